@@ -3,13 +3,16 @@
  * with another. A mutant may do anything: whoever started this bounds its time and its memory.
  */
 import { createInterface } from "node:readline";
-import { drawPlan, runPlan } from "../../src/simulator/index.js";
+import { switches } from "./random/switches.js";
+
+// The sources may use the switches as they are loaded.
+const { drawPlan, runPlan } = await import("../../src/simulator/index.js");
 
 for await (const order of createInterface({ input: process.stdin })) {
   const { seed, mistake, fault } = JSON.parse(order);
   const plan = drawPlan(seed);
-  // Of sources that hold many mistakes, the one to make.
-  Object.assign(globalThis, { mistake });
+  switches.made = mistake;
   const isRun = fault === undefined || plan.swarm.includes(fault);
-  process.stdout.write(`${JSON.stringify({ violation: isRun ? runPlan(plan).violation : undefined })}\n`);
+  const violation = isRun ? runPlan(plan).violation : undefined;
+  process.stdout.write(`${JSON.stringify({ violation, met: switches.takeMet() })}\n`);
 }

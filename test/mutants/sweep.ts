@@ -2,16 +2,18 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { z } from "zod";
+import { ENGINE_OPTIONS } from "../../src/cli/sim/sweep.js";
 import { ROOT, type SourceCopy } from "./source-copy.js";
 
 const HANGS = "hangs";
 /** A run takes about a second; a mutant may make it run in circles. */
-const SEED_MS_MAX = 120_000;
+const SEED_MS_MAX = 60_000;
 const HEAP_MB_MAX = 1_024;
 const COMPLAINT_CHARS_MAX = 2_000;
 
 const ANSWER = z.object({
   violation: z.object({ invariant: z.string(), message: z.string() }).optional(),
+  met: z.array(z.number()),
 });
 
 export interface SeedRange {
@@ -26,17 +28,20 @@ export interface Breach {
   readonly message: string;
 }
 
-interface SweepOptions {
+/** What `sweep-worker.ts` is told of a run. */
+interface SeedOrder {
+  readonly seed: number;
   /** Which mistake to make, of sources that hold many. */
   readonly mistake?: number;
   /** Seeds without this fault keep all promises, and are not run. */
   readonly fault?: string | undefined;
-  /** After so long no further seed is begun. */
-  readonly limitMs?: number;
 }
 
-/** What `sweep-worker.ts` is told of a run. */
-type SeedOrder = { readonly seed: number } & Omit<SweepOptions, "limitMs">;
+interface SeedResult {
+  readonly breach: Breach | undefined;
+  /** Of sources that hold many mistakes, those that could have changed the run. */
+  readonly met: readonly number[];
+}
 
 /** The first seed that breaks a promise; undefined when all keep them. */
 export async function sweep(
@@ -47,13 +52,17 @@ export async function sweep(
 ): Promise<Breach | undefined> {
   const process = new SweepProcess(copy);
   try {
-    return (await process.run(seeds, signal, { fault })).breach;
+    for (let seed = seeds.first; seed <= seeds.last; seed++) {
+      const { breach } = await process.run({ seed, fault }, signal);
+      if (breach !== undefined) return breach;
+    }
+    return undefined;
   } finally {
     process.end();
   }
 }
 
-/** Sweeps one after the other: the first runs of a process take several times as long as those after them. */
+/** Runs one seed after the other: the first runs of a process take several times as long as those after them. */
 export class SweepProcess {
   readonly #copy: SourceCopy;
   #child: ChildProcess | undefined;
@@ -69,23 +78,13 @@ export class SweepProcess {
     this.#child?.kill("SIGKILL");
   }
 
-  /** Answers the first breach, if there is one, and the last seed that was looked at. */
-  async run(
-    { first, last }: SeedRange,
-    signal: AbortSignal,
-    { limitMs = Number.POSITIVE_INFINITY, ...choice }: SweepOptions = {},
-  ): Promise<{ readonly breach: Breach | undefined; readonly seed: number }> {
-    const untilMs = performance.now() + limitMs;
-    for (let seed = first; seed <= last; seed++) {
-      let breach = await this.#runSeed({ seed, ...choice }, signal);
-      // A run that hangs hangs again. If the machine stood still for a while, only the first attempt took too long.
-      if (breach?.invariant === HANGS) breach = await this.#runSeed({ seed, ...choice }, signal);
-      if (breach !== undefined || performance.now() >= untilMs) return { breach, seed };
-    }
-    return { breach: undefined, seed: last };
+  async run(order: SeedOrder, signal: AbortSignal): Promise<SeedResult> {
+    const result = await this.#attempt(order, signal);
+    // A run that hangs hangs again. If the machine stood still for a while, only the first attempt took too long.
+    return result.breach?.invariant === HANGS ? await this.#attempt(order, signal) : result;
   }
 
-  async #runSeed(order: SeedOrder, signal: AbortSignal): Promise<Breach | undefined> {
+  async #attempt(order: SeedOrder, signal: AbortSignal): Promise<SeedResult> {
     const { seed } = order;
     const stop = (): void => this.end();
     let hangs = false;
@@ -102,16 +101,20 @@ export class SweepProcess {
     clearTimeout(patience);
     signal.removeEventListener("abort", stop);
     signal.throwIfAborted();
-    if (hangs) return { seed, invariant: HANGS, message: `no end within ${SEED_MS_MAX} ms` };
-    if (line === undefined) return { seed, invariant: "crashes", message: this.#complaints };
-    const { violation } = ANSWER.parse(JSON.parse(line));
-    return violation && { seed, ...violation };
+    const failed = (invariant: string, message: string) => ({
+      breach: { seed, invariant, message },
+      met: [],
+    });
+    if (hangs) return failed(HANGS, `no end within ${SEED_MS_MAX} ms`);
+    if (line === undefined) return failed("crashes", this.#complaints);
+    const { violation, met } = ANSWER.parse(JSON.parse(line));
+    return { breach: violation && { seed, ...violation }, met };
   }
 
   #start(): ChildProcess {
     const child = spawn(
       process.execPath,
-      [`--max-old-space-size=${HEAP_MB_MAX}`, "--import", "tsx", this.#copy.worker],
+      [`--max-old-space-size=${HEAP_MB_MAX}`, ...ENGINE_OPTIONS, this.#copy.buildWorker()],
       { cwd: ROOT, stdio: "pipe" },
     );
     this.#complaints = "";

@@ -13,7 +13,7 @@ const COMPLAINT_CHARS_MAX = 10_000;
  * A run calls much code a few thousand times, which V8 would leave to its interpreter. Compiled at once, and collected by
  * the thread that runs it, a sweep takes about a tenth less processor time.
  */
-const ENGINE_OPTIONS = [
+export const ENGINE_OPTIONS = [
   "--always-sparkplug",
   "--maglev",
   "--no-lazy-feedback-allocation",

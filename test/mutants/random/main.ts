@@ -6,41 +6,32 @@ import { parseArgs } from "node:util";
 import { ProgressBar } from "../../../src/cli/progress-bar.js";
 import { stopOnSignals } from "../../../src/cli/stop-on-signals.js";
 import { SourceCopy } from "../source-copy.js";
-import { type Breach, SweepProcess } from "../sweep.js";
-import { type Drawn, FOLDERS, inOrder, madeIn, sourceFiles, thatCompile } from "./draw.js";
-import { ENDLESS, failingTest, TESTED_WITH } from "./folder-tests.js";
+import { FOLDERS, inOrder, sourceFiles, thatCompile } from "./draw.js";
 import { withSwitches } from "./switched.js";
+import { TESTED_WITH } from "./test-runs.js";
+import { STAGES, type Stage, Trials, type Verdict } from "./trials.js";
 
 const USAGE = `npm run mutate -- [OPTION …]
 
 Makes small mistakes in ${FOLDERS.join(", ")}, one at a time, and
-runs the tests of the folder and the simulator on each until one of them fails.
+runs the tests of the folder, the simulator and the other tests on virtual time
+on each until one of them fails. All of these run once without a mistake first.
+A mistake is tried only on the tests and seeds that it could change.
 
   --seed N      which mistakes are drawn (default 1)
   --count N     how many (default 20)
   --from N      leaves out those before this number, to go on with a draw (default 0)
   --numbers N,… only these of the draw, which are known to compile: to try survivors again
   --only FILE   draws from this source file alone
-  --stages LIST what runs on each, in this order (default tests,simulator)
-  --seeds N     of the simulator, for each mistake (default 200)
-  --limit N     seconds for each stage of a mistake (default 120)
+  --stages LIST what runs on each, in this order (default ${STAGES.join(",")})
+  --seeds N     of the simulator (default 600)
+  --limit N     seconds for each stage of a mistake (default 60)
   --json        print one JSON document
   --help        print this
 
 Exits with 0 if every mistake was caught, 1 if one survived, 2 for options that make no sense.`;
 
 const EXIT = { caught: 0, survived: 1, misused: 2 } as const;
-const STAGES = ["tests", "simulator"] as const;
-type Stage = (typeof STAGES)[number];
-
-interface Verdict extends Pick<Drawn, "number" | "file" | "line" | "kind" | "before" | "after"> {
-  readonly caughtBy: Stage | undefined;
-  /** The test, or the broken promise with its seed. */
-  readonly by: string | undefined;
-  /** How many seeds the simulator ran. */
-  readonly seeds: number;
-  readonly seconds: number;
-}
 
 type Arguments = Exclude<ReturnType<typeof readArguments>, "help">;
 
@@ -53,9 +44,9 @@ function readArguments(argv: readonly string[]) {
       from: { type: "string", default: "0" },
       numbers: { type: "string" },
       only: { type: "string" },
-      stages: { type: "string", default: "tests,simulator" },
-      seeds: { type: "string", default: "200" },
-      limit: { type: "string", default: "120" },
+      stages: { type: "string", default: STAGES.join(",") },
+      seeds: { type: "string", default: "600" },
+      limit: { type: "string", default: "60" },
       json: { type: "boolean", default: false },
       help: { type: "boolean", short: "h", default: false },
     },
@@ -80,80 +71,13 @@ function readArguments(argv: readonly string[]) {
 function stageNamed(name: string): Stage {
   const stage = STAGES.find((known) => known === name);
   if (stage === undefined)
-    throw new Error(`--stages: there is no ${JSON.stringify(name)}, only ${STAGES.join(" and ")}`);
+    throw new Error(`--stages: there is no ${JSON.stringify(name)}, only ${STAGES.join(", ")}`);
   return stage;
 }
 
 function whole(name: string, text: string, least: number): number {
   if (/^\d{1,9}$/.test(text) && Number(text) >= least) return Number(text);
   throw new Error(`--${name} has to be a whole number from ${least} on: ${text}`);
-}
-
-/** Two copies: tests see one mistake as somebody would make it, the simulator keeps all of them at hand. */
-class Trials {
-  readonly #plain: SourceCopy;
-  readonly #sweeps: SweepProcess;
-  readonly #given: Arguments;
-  readonly #signal: AbortSignal;
-
-  constructor(plain: SourceCopy, switched: SourceCopy, given: Arguments, signal: AbortSignal) {
-    this.#plain = plain;
-    this.#sweeps = new SweepProcess(switched);
-    this.#given = given;
-    this.#signal = signal;
-  }
-
-  end(): void {
-    this.#sweeps.end();
-  }
-
-  async verdictOn(mistake: Drawn): Promise<Verdict> {
-    const startedAtMs = performance.now();
-    let [caughtBy, by, seeds]: [Stage | undefined, string | undefined, number] = [undefined, undefined, 0];
-    for (const stage of this.#given.stages) {
-      if (stage === "tests") by = await this.#test(mistake);
-      else {
-        const { breach, seed } = await this.#simulate(mistake);
-        seeds = seed;
-        by = breach && `(${breach.invariant}) with seed ${breach.seed}: ${breach.message.split("\n")[0]}`;
-      }
-      if (by !== undefined) {
-        caughtBy = stage;
-        break;
-      }
-    }
-    const { number, file, line, kind, before, after } = mistake;
-    const seconds = Math.round((performance.now() - startedAtMs) / 1_000);
-    return { number, file, line, kind, before, after, caughtBy, by, seeds, seconds };
-  }
-
-  async #test(mistake: Drawn): Promise<string | undefined> {
-    const text = this.#plain.read(mistake.file);
-    await this.#plain.write(new Map([[mistake.file, madeIn(text, mistake)]]));
-    const run = () => failingTest(this.#plain, mistake.file, this.#given.limitMs, this.#signal);
-    let failing: string | undefined;
-    try {
-      failing = await run();
-    } finally {
-      await this.#plain.write(new Map([[mistake.file, text]]));
-    }
-    // Without the mistake, they may take as long on a busy machine.
-    return failing === ENDLESS && (await run()) !== undefined ? undefined : failing;
-  }
-
-  /** A seed that breaks a promise without any mistake, too, says nothing. */
-  async #simulate({
-    number,
-  }: Drawn): Promise<{ readonly breach: Breach | undefined; readonly seed: number }> {
-    const { limitMs, seeds: last } = this.#given;
-    for (let first = 1; ; ) {
-      const found = await this.#sweeps.run({ first, last }, this.#signal, { mistake: number, limitMs });
-      if (found.breach === undefined) return found;
-      const own = await this.#sweeps.run({ first: found.seed, last: found.seed }, this.#signal);
-      if (own.breach === undefined) return found;
-      first = found.seed + 1;
-    }
-  }
 }
 
 async function tryAll(
@@ -176,6 +100,8 @@ async function tryAll(
   const trials = new Trials(plain, switched, given, signal);
   const verdicts: Verdict[] = [];
   try {
+    process.stderr.write("running tests and seeds without a mistake, which takes some minutes\n");
+    await trials.survey().catch(unlessInterrupted(signal));
     for (const mistake of mistakes) {
       progress.update(verdicts.length, verdicts.length / mistakes.length);
       const verdict = await trials.verdictOn(mistake).catch(unlessInterrupted(signal));
@@ -198,10 +124,11 @@ function unlessInterrupted(signal: AbortSignal): (error: unknown) => undefined {
   };
 }
 
-function lineOf({ number, file, line, kind, before, after, caughtBy, by, seeds, seconds }: Verdict): string {
+function lineOf({ number, file, line, kind, before, after, caughtBy, by, tried, seconds }: Verdict): string {
   const what = `#${number} ${file}:${line} ${kind}, ${seconds} s`;
-  if (caughtBy !== undefined) return `caught   ${what}, by the ${caughtBy}: ${by}`;
-  return `SURVIVED ${what}, ${seeds} seeds\n  - ${before}\n  + ${after}`;
+  if (caughtBy !== undefined) return `caught   ${what}, by ${caughtBy}: ${by}`;
+  const counts = Object.entries(tried).map(([stage, { met, run }]) => `${stage} ${run} of ${met}`);
+  return `SURVIVED ${what}, ${counts.join(", ")}\n  - ${before}\n  + ${after}`;
 }
 
 function say(line: string): void {
@@ -224,7 +151,7 @@ async function main(): Promise<number> {
   const signals = stopOnSignals(process, async () => interrupted.abort());
   const copies: SourceCopy[] = [];
   try {
-    copies.push(await SourceCopy.make(TESTED_WITH), await SourceCopy.make());
+    copies.push(await SourceCopy.make(TESTED_WITH), await SourceCopy.make(TESTED_WITH));
     const verdicts = await tryAll(given, copies, interrupted.signal);
     const survivors = verdicts.filter(({ caughtBy }) => caughtBy === undefined);
     const next = (verdicts.at(-1)?.number ?? given.from) + 1;

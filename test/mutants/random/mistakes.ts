@@ -20,6 +20,8 @@ export interface Mistake {
   readonly before: string;
   readonly after: string;
   readonly isStatement: boolean;
+  /** Of a comparison whose bound is moved. The mistake changes the result only where the two sides are equal. */
+  readonly comparison?: readonly [left: string, operator: string, right: string] | undefined;
 }
 
 interface Node {
@@ -40,7 +42,12 @@ const ONLY_TELLS = /^(this\.)?([\w#.]+\.)?#?(log|counters|lag|latency)\.\w+$|\bc
 export function mistakesIn(file: string, text: string): Mistake[] {
   const found: Mistake[] = [];
   const textOf = ({ start, end }: Node): string => text.slice(start, end);
-  const add = (kind: Mistake["kind"], node: Node, after: string, isStatement = false): void => {
+  const add = (
+    kind: Mistake["kind"],
+    node: Node,
+    after: string,
+    comparison?: Mistake["comparison"],
+  ): void => {
     const line = text.slice(0, node.start).split("\n").length;
     found.push({
       file,
@@ -50,7 +57,8 @@ export function mistakesIn(file: string, text: string): Mistake[] {
       end: node.end,
       before: textOf(node),
       after,
-      isStatement,
+      isStatement: kind === "call left out",
+      comparison,
     });
   };
   const visit = (node: Node, parent: Node | undefined): void => {
@@ -60,7 +68,7 @@ export function mistakesIn(file: string, text: string): Mistake[] {
     if (call?.type === "CallExpression") {
       const called = nodeAt(call, "callee");
       if (called !== undefined && called.type !== "Super" && !ONLY_TELLS.test(textOf(called)))
-        add("call left out", node, ";", true);
+        add("call left out", node, ";");
     }
     if (test !== undefined && (node.type === "IfStatement" || node.type === "ConditionalExpression")) {
       add("condition turned", test, `!(${textOf(test)})`);
@@ -73,7 +81,12 @@ export function mistakesIn(file: string, text: string): Mistake[] {
       if (turned !== undefined)
         add("condition turned", node, `(${textOf(left)}) ${turned} (${textOf(right)})`);
       const moved = MOVED[operator];
-      if (moved !== undefined) add("bound moved", node, `${textOf(left)} ${moved} ${textOf(right)}`);
+      if (moved !== undefined)
+        add("bound moved", node, `${textOf(left)} ${moved} ${textOf(right)}`, [
+          textOf(left),
+          operator,
+          textOf(right),
+        ]);
       if ((operator === "+" || operator === "-") && textOf(right) === "1")
         add("bound moved", node, textOf(left));
     }

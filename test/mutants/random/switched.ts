@@ -1,6 +1,7 @@
 /**
- * A file with many mistakes at once, of which one at a time is made: the one whose number stands in `globalThis.mistake`. So a
- * process tries one after the other without being started anew, which takes longer than most of them live.
+ * A file with many mistakes at once, of which one at a time is made: the one that `switches.ts` names. So a process tries one after
+ * the other without being started anew, which takes longer than most of them live. While a mistake is not made, its place notes
+ * when the mistake could have changed something.
  */
 import type { Mistake } from "./mistakes.js";
 
@@ -28,8 +29,20 @@ function between(text: string, from: number, to: number, mistakes: readonly Numb
   }
 }
 
-function switched(original: string, { after, isStatement, number }: Numbered): string {
+function switched(original: string, mistake: Numbered): string {
+  const { after, isStatement, number } = mistake;
+  const isMade = `globalThis.switches.made === ${number}`;
+  const meet = `globalThis.switches.meet(${number})`;
   return isStatement
-    ? `{ if (globalThis.mistake !== ${number}) { ${original} } }`
-    : `(globalThis.mistake === ${number} ? (${after}) : (${original}))`;
+    ? `{ if (!(${isMade})) { ${meet}; ${original} } }`
+    : `(${isMade} ? (${after}) : (${noting(original, mistake, meet)}))`;
+}
+
+/** The original expression, which also notes that the mistake is met. Each part of it is still evaluated once. */
+function noting(original: string, { before, comparison, kind }: Numbered, meet: string): string {
+  if (kind === "branch left out") return `(${original}) && ${meet}`;
+  // The sides of a comparison are the source's, without the switches of mistakes in them.
+  if (comparison === undefined || original !== before) return `${meet}, ${original}`;
+  const [left, operator, right] = comparison;
+  return `((a, b) => (a == b && ${meet}, a ${operator} b))(${left}, ${right})`;
 }

@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 import { inOrder, madeIn, sourceFiles } from "../../../mutants/random/draw.js";
 import { mistakesIn } from "../../../mutants/random/mistakes.js";
 import { withSwitches } from "../../../mutants/random/switched.js";
+import { switches } from "../../../mutants/random/switches.js";
 
 const TEXT = `
 const heard: string[] = [];
@@ -17,11 +18,13 @@ function judge(value: number, isStrict: boolean): string {
 `;
 const numbered = mistakesIn("a.ts", TEXT).map((mistake, number) => ({ ...mistake, number }));
 
+const CALLS = "[judge(2, false), judge(3, false), judge(3, true), judge(4, true), ...heard].join()";
+
 /** What the text answers for some values. */
-function answers(text: string, mistake?: number): string {
+function answers(text: string, mistake?: number, calls = CALLS): string {
   const { code } = transformSync(text, { loader: "ts" });
-  const calls = "[judge(2, false), judge(3, false), judge(3, true), judge(4, true), ...heard].join()";
-  return String(runInNewContext(`${code}\n${calls}`, { mistake }));
+  switches.made = mistake;
+  return String(runInNewContext(`${code}\n${calls}`, { switches }));
 }
 
 describe("the mistakes in a text", () => {
@@ -45,6 +48,30 @@ describe("the mistakes in a text", () => {
     const switched = withSwitches(TEXT, numbered);
     expect(answers(switched, mistake.number)).toBe(answers(madeIn(TEXT, mistake)));
     expect(answers(switched)).toBe(answers(TEXT));
+  });
+
+  it.each(numbered)("$kind: $before is met by every call that it changes", (mistake) => {
+    for (const switched of [withSwitches(TEXT, numbered), withSwitches(TEXT, [mistake])])
+      for (const call of ["judge(2, false)", "judge(3, false)", "judge(3, true)", "judge(4, true)"]) {
+        const calls = `[${call}, ...heard].join()`;
+        const isChanged =
+          answers(madeIn(TEXT, mistake), undefined, calls) !== answers(TEXT, undefined, calls);
+        switches.takeMet();
+        answers(switched, undefined, calls);
+        if (isChanged) expect(switches.takeMet()).toContain(mistake.number);
+      }
+  });
+
+  it("are not met where a bound is not hit, and where a branch is not taken", () => {
+    const mistakes = numbered.filter(({ after }) => after === "value <= 3" || after === "false");
+    const met = (calls: string): string[] => {
+      switches.takeMet();
+      answers(withSwitches(TEXT, mistakes), undefined, calls);
+      return switches.takeMet().map((number) => numbered[number]?.kind ?? "");
+    };
+    expect(met("judge(4, false)")).toEqual([]);
+    expect(met("judge(3, false)")).toEqual(["bound moved"]);
+    expect(met("judge(2, false)")).toEqual(["branch left out"]);
   });
 
   it("are drawn in an order that the seed decides", () => {
