@@ -61,6 +61,11 @@ export function mistakesIn(file: string, text: string): Mistake[] {
       comparison,
     });
   };
+  /** The parentheses around the two sides stay. */
+  const withOperator = (node: Node, left: Node, right: Node, operator: string): string =>
+    text.slice(node.start, left.end) +
+    text.slice(left.end, right.start).replace(/[<>]=?/, operator) +
+    text.slice(right.start, node.end);
   const visit = (node: Node, parent: Node | undefined): void => {
     const [test, left, right, callee] = ["test", "left", "right", "callee"].map((name) => nodeAt(node, name));
     if (node.type === "ThrowStatement" || (callee && ONLY_TELLS.test(textOf(callee)))) return;
@@ -82,7 +87,7 @@ export function mistakesIn(file: string, text: string): Mistake[] {
         add("condition turned", node, `(${textOf(left)}) ${turned} (${textOf(right)})`);
       const moved = MOVED[operator];
       if (moved !== undefined)
-        add("bound moved", node, `${textOf(left)} ${moved} ${textOf(right)}`, [
+        add("bound moved", node, withOperator(node, left, right, moved), [
           textOf(left),
           operator,
           textOf(right),

@@ -38,6 +38,11 @@ describe("the mistakes in a text", () => {
     expect(shown).toContain("7 bound moved: value - 1 -> value");
   });
 
+  it("keep the parentheses of a comparison", () => {
+    const [moved] = mistakesIn("a.ts", "const is = a < (b ?? 0);");
+    expect(moved?.after).toBe("a <= (b ?? 0)");
+  });
+
   it("leave out what only logs and counts, and the texts of errors", () => {
     const told =
       'this.#log.warn({ a }, a < 1 ? "b" : "c"); counters.add("d", 1); throw new Error(a < 1 ? b : c);';
