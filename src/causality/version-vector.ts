@@ -80,8 +80,8 @@ export class VersionVector implements Covers {
 
   /** Every member that is closed in the other is closed here, at least up to there. */
   includesClosed(other: VersionVector): boolean {
-    for (const [member, incarnation] of other.#closed)
-      if (incarnation > this.closedUpTo(member)) return false;
+    if (other.#closed === this.#closed) return true;
+    for (const pair of other.#closed) if (pair[1] > this.closedUpTo(pair[0])) return false;
     return true;
   }
 
@@ -122,7 +122,7 @@ export class VersionVector implements Covers {
   join(other: VersionVector): void {
     for (const { actor, counter } of other.dots) this.raise(actor, counter);
     if (this.#closed.length === 0) this.#closed = other.#closed;
-    else for (const [member, incarnation] of other.#closed) this.close(member, incarnation);
+    else for (const pair of other.#closed) this.close(pair[0], pair[1]);
   }
 
   /** Members and the incarnation up to which they are closed, by member. */
@@ -171,7 +171,7 @@ export class VersionVector implements Covers {
   countBeyond(other: VersionVector): number {
     let count = 0;
     for (const { actor, counter } of this.dots) count += Math.max(0, counter - other.get(actor));
-    for (const [member, incarnation] of this.closed()) if (incarnation > other.closedUpTo(member)) count++;
+    for (const pair of this.#closed) if (pair[1] > other.closedUpTo(pair[0])) count++;
     return count;
   }
 }

@@ -21,7 +21,7 @@ const SPAN_28 = 2 ** 28;
 const SPAN_31 = 2 ** 31;
 const SPAN_32 = 2 ** 32;
 const VARINT_BYTES_MAX = 8;
-/** For integers of 64 bits. A `DataView` converts them several times as fast as a `Buffer`. */
+/** For numbers of 64 bits. A `DataView` converts them several times as fast as a `Buffer`. */
 const EIGHT_BYTES = new DataView(new ArrayBuffer(8));
 /** Up to this length, writing a string here is faster than a call of native code. */
 const LOOPED_CHARACTERS_MAX = 32;
@@ -78,14 +78,14 @@ export class ByteWriter {
 
   double(value: number): void {
     this.#reserve(8);
-    this.#length = this.#buffer.writeDoubleBE(value, this.#length);
+    EIGHT_BYTES.setFloat64(0, value);
+    this.#eightBytes();
   }
 
   uint64(value: bigint): void {
     this.#reserve(8);
     EIGHT_BYTES.setBigUint64(0, value);
-    this.#uint32(EIGHT_BYTES.getUint32(0));
-    this.#uint32(EIGHT_BYTES.getUint32(4));
+    this.#eightBytes();
   }
 
   hlc(value: Hlc): void {
@@ -182,6 +182,11 @@ export class ByteWriter {
     else for (let at = 0; at < value.length; at++) this.#buffer[this.#length++] = value.charCodeAt(at);
   }
 
+  #eightBytes(): void {
+    this.#uint32(EIGHT_BYTES.getInt32(0));
+    this.#uint32(EIGHT_BYTES.getInt32(4));
+  }
+
   /** The lower 32 bits of a number. There is room for them. */
   #uint32(value: number): void {
     this.#buffer[this.#length++] = value >>> 24;
@@ -274,16 +279,11 @@ export class ByteReader {
   }
 
   double(): number {
-    this.#need(8);
-    this.#offset += 8;
-    return this.#buffer.readDoubleBE(this.#offset - 8);
+    return this.#eightBytes().getFloat64(0);
   }
 
   uint64(): bigint {
-    this.#need(8);
-    EIGHT_BYTES.setUint32(0, this.#uint32());
-    EIGHT_BYTES.setUint32(4, this.#uint32());
-    return EIGHT_BYTES.getBigUint64(0);
+    return this.#eightBytes().getBigUint64(0);
   }
 
   hlc(): Hlc {
@@ -403,6 +403,13 @@ export class ByteReader {
     for (let at = 0; at < text.length; at++)
       if (this.#buffer[start + at] !== text.charCodeAt(at)) return false;
     return true;
+  }
+
+  #eightBytes(): DataView {
+    this.#need(8);
+    EIGHT_BYTES.setUint32(0, this.#uint32());
+    EIGHT_BYTES.setUint32(4, this.#uint32());
+    return EIGHT_BYTES;
   }
 
   /** The caller has checked that four bytes are left. */

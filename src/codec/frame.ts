@@ -4,7 +4,7 @@
  */
 import type { Hlc } from "../causality/index.js";
 import { readAudit, writeAudit } from "./audit-codec.js";
-import { ByteReader, ByteWriter, CodecError, withScratch } from "./bytes.js";
+import { ByteReader, ByteWriter, CodecError, written } from "./bytes.js";
 import { readPage, readPageRequest, writePage, writePageRequest } from "./catch-up-codec.js";
 import {
   readChangesReply,
@@ -58,6 +58,8 @@ export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 
 const DELTA_RELAYED = 1;
 const DELTA_AWAITED = 2;
+/** Most deltas are long enough for a length of two bytes, and most other messages are not. */
+const DELTA_BYTES_EXPECTED = 128;
 
 const TYPE = {
   delta: 1,
@@ -108,8 +110,9 @@ const TYPE = {
   batches: 46,
 } as const satisfies Record<Message["type"], number>;
 
-const NAMES = new Map<number, Message["type"]>(
-  Object.entries(TYPE).map(([name, number]) => [number, name as Message["type"]]),
+/** By number. */
+const NAMES = Array.from({ length: 256 }, (_, number) =>
+  (Object.keys(TYPE) as Message["type"][]).find((name) => TYPE[name] === number),
 );
 
 /** Begins a frame. `appendMessage` adds to it. */
@@ -120,10 +123,24 @@ export function beginFrame(): ByteWriter {
 }
 
 export function appendMessage(frame: ByteWriter, message: Message): void {
-  withScratch((body) => {
-    writeBody(body, message);
+  const before = frame.length;
+  try {
     frame.uint8(TYPE[message.type]);
-    frame.bytes(body.view());
+    const part = frame.beginPart(message.type === "delta" ? DELTA_BYTES_EXPECTED : 0);
+    writeBody(frame, message);
+    frame.endPart(part);
+  } catch (error) {
+    // The messages before it are still to be sent.
+    frame.truncate(before);
+    throw error;
+  }
+}
+
+/** A whole frame of one small message. */
+export function frameOfOne(message: Message): Buffer {
+  return written((frame) => {
+    frame.uint8(PROTOCOL_VERSION);
+    appendMessage(frame, message);
   });
 }
 
@@ -148,9 +165,9 @@ function readRepairOutcome(reader: ByteReader): RepairOutcome {
  * has a stamp after `latestHlc`.
  */
 export function readFrame(frame: Buffer, take: (message: Message) => void, latestHlc?: Hlc): void {
-  eachBody(new ByteReader(frame, 0, frame.length, latestHlc), (type, body) =>
-    take(readWholeBody(type, body)),
-  );
+  const reader = new ByteReader(frame, 0, frame.length, latestHlc);
+  readVersion(reader);
+  while (reader.remaining > 0) take(readWholeBody(readType(reader), reader.part()));
 }
 
 /** For observers, who need few of the messages: those of other types are skipped, not decoded. */
@@ -159,21 +176,25 @@ export function readMessagesOf<T extends Message["type"]>(
   frame: Buffer,
   take: (message: Extract<Message, { type: T }>) => void,
 ): void {
-  eachBody(new ByteReader(frame), (type, body) => {
-    if (types.some((wanted) => wanted === type))
-      take(readWholeBody(type, body) as Extract<Message, { type: T }>);
-  });
+  const reader = new ByteReader(frame);
+  readVersion(reader);
+  while (reader.remaining > 0) {
+    const type = readType(reader);
+    if (types.includes(type as T)) take(readWholeBody(type, reader.part()) as Extract<Message, { type: T }>);
+    else reader.skip(reader.count(1));
+  }
 }
 
-function eachBody(reader: ByteReader, take: (type: Message["type"], body: ByteReader) => void): void {
+function readVersion(reader: ByteReader): void {
   const version = reader.uint8();
   if (version !== PROTOCOL_VERSION) throw new CodecError(`frame version ${version} is unknown`);
-  while (reader.remaining > 0) {
-    const number = reader.uint8();
-    const type = NAMES.get(number);
-    if (type === undefined) throw new CodecError(`message type ${number} is unknown`);
-    take(type, reader.part());
-  }
+}
+
+function readType(reader: ByteReader): Message["type"] {
+  const number = reader.uint8();
+  const type = NAMES[number];
+  if (type === undefined) throw new CodecError(`message type ${number} is unknown`);
+  return type;
 }
 
 function readWholeBody(type: Message["type"], body: ByteReader): Message {

@@ -17,7 +17,7 @@ export type {
   CodedCells,
 } from "./audit-messages.js";
 export { CELL_WORDS } from "./audit-messages.js";
-export { ByteReader, ByteWriter, CodecError, copied } from "./bytes.js";
+export { ByteReader, ByteWriter, CodecError, copied, written } from "./bytes.js";
 export {
   readContext,
   readLive,
@@ -34,6 +34,7 @@ export {
   beginFrame,
   FEATURE_LEVEL,
   FEATURES,
+  frameOfOne,
   messageBytes,
   PROTOCOL_VERSION,
   readFrame,

@@ -102,14 +102,27 @@ export class FailureDetector {
    * long frame. The next link would have to carry that frame again, and would end the same way.
    */
   silent(nowMs: number): number[] {
-    return [...this.#peers]
-      .filter(([, peer]) => peer.isLinked && isSilent(peer, nowMs) && !isSending(peer, nowMs))
-      .map(([number]) => number);
+    const silent: number[] = [];
+    this.#peers.forEach((peer, number) => {
+      if (peer.isLinked && isSilent(peer, nowMs) && !isSending(peer, nowMs)) silent.push(number);
+    });
+    return silent;
   }
 
   isAlive(peer: number, nowMs: number): boolean {
     const known = this.#peers.get(peer);
-    return known?.isLinked === true && known.hearsUs && !isSilent(known, nowMs);
+    return known !== undefined && isAlive(known, nowMs);
+  }
+
+  /** See `PeerHealth`. Of those among the members that are alive and were measured. */
+  clockOffsetsMs(members: readonly { readonly number: number }[], nowMs: number, wallMs: number): number[] {
+    const offsets: number[] = [];
+    for (const { number } of members) {
+      const peer = this.#peers.get(number);
+      const best = peer !== undefined && isAlive(peer, nowMs) ? peer.filter.best : undefined;
+      if (best !== undefined) offsets.push(best.offsetMs + nowMs - wallMs);
+    }
+    return offsets;
   }
 
   roundTripMs(peer: number): number {
@@ -128,6 +141,10 @@ export class FailureDetector {
       clockOffsetMs: best === undefined ? undefined : best.offsetMs + nowMs - wallMs,
     };
   }
+}
+
+function isAlive(peer: Peer, nowMs: number): boolean {
+  return peer.isLinked && peer.hearsUs && !isSilent(peer, nowMs);
 }
 
 function isSending(peer: Peer, nowMs: number): boolean {

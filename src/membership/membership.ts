@@ -64,7 +64,7 @@ interface ClockOffsets {
 
 export class Membership {
   readonly #runtime: Runtime;
-  readonly #settings: MembershipSettings;
+  #settings: MembershipSettings;
   readonly #links: PeerLinks;
   readonly #hlc: HybridClock;
   readonly #events: MembershipEvents;
@@ -106,6 +106,11 @@ export class Membership {
 
   close(): void {
     this.#timer?.cancel();
+  }
+
+  /** The node goes by a later layout from now on. */
+  layoutChanged(view: LayoutView): void {
+    this.#settings = { ...this.#settings, view };
   }
 
   /** It started so short ago that it may not know yet who is there. */
@@ -319,13 +324,11 @@ export class Membership {
   }
 
   #sendHeartbeat(peer: number): void {
-    this.#links.sendUrgent(peer, {
-      type: "heartbeat",
-      sentMs: this.#nowMs(),
-      wallMs: this.#runtime.clock.wallMs(),
-      hlc: this.#hlc.last,
-      ...this.#detector.echo(peer, this.#nowMs()),
-    });
+    const sentMs = this.#nowMs();
+    const { echoDelayMs, echoMs, isHeard } = this.#detector.echo(peer, sentMs);
+    const wallMs = this.#runtime.clock.wallMs();
+    const hlc = this.#hlc.last;
+    this.#links.sendUrgent(peer, { type: "heartbeat", sentMs, echoMs, echoDelayMs, wallMs, hlc, isHeard });
   }
 
   #watchDrift(): void {
@@ -354,23 +357,15 @@ export class Membership {
   #measuredOffsets(): ClockOffsets {
     const atMs = Math.floor(this.#nowMs());
     if (this.#offsets.atMs !== atMs) {
-      const { maxClockDriftMs } = this.#settings;
-      const peersMs = this.#peerOffsetsMs();
+      const { maxClockDriftMs, view } = this.#settings;
+      const peersMs = this.#detector.clockOffsetsMs(
+        view.layout.members,
+        this.#nowMs(),
+        this.#runtime.clock.wallMs(),
+      );
       this.#offsets = { atMs, peersMs, driftMs: driftFromMedian(peersMs, maxClockDriftMs) };
     }
     return this.#offsets;
-  }
-
-  /** Of the peers that are alive and were measured. */
-  #peerOffsetsMs(): number[] {
-    const { view, self } = this.#settings;
-    const offsets: number[] = [];
-    for (const { number } of view.layout.members) {
-      if (number === self.number || !this.isAlive(number)) continue;
-      const offset = this.health(number).clockOffsetMs;
-      if (offset !== undefined) offsets.push(offset);
-    }
-    return offsets;
   }
 
   #nowMs(): number {

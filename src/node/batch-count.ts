@@ -51,7 +51,8 @@ export class BatchCount {
 
   /** Throws `StoreError`. */
   writeMark(wasStoppedCleanly: boolean): void {
-    this.#mark.write(encodeMark({ ...this.#begun, batches: this.#batches, wasStoppedCleanly }));
+    const { incarnation, salvagedIn } = this.#begun;
+    this.#mark.write(encodeMark({ incarnation, salvagedIn, batches: this.#batches, wasStoppedCleanly }));
   }
 
   /** Does nothing if the mark was not written since. A batch on its way to the disk comes into the mark once it is durable. */

@@ -4,7 +4,7 @@
  * store from before then still has the losses of its repair. The flag of a clean stop is for people. No decision relies
  * on it alone, because a restored backup carries a valid one.
  */
-import { ByteReader, ByteWriter, CodecError } from "../codec/index.js";
+import { ByteReader, CodecError, written } from "../codec/index.js";
 
 const MARK_VERSION = 1;
 
@@ -17,13 +17,13 @@ export interface Mark {
 }
 
 export function encodeMark(mark: Mark): Buffer {
-  const writer = new ByteWriter(32);
-  writer.uint8(MARK_VERSION);
-  writer.incarnation(mark.incarnation);
-  writer.varint(mark.batches);
-  writer.incarnation(mark.salvagedIn);
-  writer.uint8(mark.wasStoppedCleanly ? 1 : 0);
-  return writer.take();
+  return written((writer) => {
+    writer.uint8(MARK_VERSION);
+    writer.incarnation(mark.incarnation);
+    writer.varint(mark.batches);
+    writer.incarnation(mark.salvagedIn);
+    writer.uint8(mark.wasStoppedCleanly ? 1 : 0);
+  });
 }
 
 /** Undefined for none, and for one that cannot be read. */

@@ -73,8 +73,11 @@ export class StartedNode {
   readonly #calls: Calls;
   readonly #fence = new LayoutFence(() => this.view.layout.version);
   readonly #hello: PeerHello;
-  /** What the parts of replication share. */
-  readonly #shared: Environment;
+  /**
+   * What the parts of replication share. It has a field for the view, not a getter: V8 keeps an object literal with a getter as a hash
+   * table, and every step of an operation reads from this one.
+   */
+  readonly #shared: Environment & { view: LayoutView };
   readonly #end: (end: NodeEnd) => void;
   readonly #stored: Pick<OpenedStore, "catchUps" | "left" | "logAges" | "peers">;
   readonly #dirty = new Set<PartitionReplica>();
@@ -270,17 +273,14 @@ export class StartedNode {
 
   /** Everything that is held in memory and must stay bounded, by name; bytes where the name says so. */
   fills(): Record<string, Fill> {
-    const queues = this.view.layout.members
-      .filter(({ number }) => number !== this.self.number)
-      .map(({ nodeId, number }) => [`peer_queue_bytes/${nodeId}`, this.links.queueFill(number)] as const);
-    return {
-      ...Object.fromEntries(queues),
-      ...this.replicator.fills(),
-      operations_in_flight: this.operations.fill,
-      calls_in_flight: { size: this.#calls.inFlight, max: undefined },
-      scans_in_flight: { size: this.#commit.scansInFlight, max: undefined },
-      row_cache_bytes: this.#commit.cacheBytes,
-    };
+    const fills = this.replicator.fills();
+    fills.operations_in_flight = this.operations.fill;
+    fills.calls_in_flight = { size: this.#calls.inFlight, max: undefined };
+    fills.scans_in_flight = { size: this.#commit.scansInFlight, max: undefined };
+    fills.row_cache_bytes = this.#commit.cacheBytes;
+    for (const { nodeId, number } of this.view.layout.members)
+      if (number !== this.self.number) fills[`peer_queue_bytes/${nodeId}`] = this.links.queueFill(number);
+    return fills;
   }
 
   /** Whether a member is one still, as far as this node has heard. */
@@ -330,6 +330,8 @@ export class StartedNode {
   #adopted(layout: Layout): void {
     if (this.#isOver) return;
     this.#view = viewOf(layout);
+    this.#shared.view = this.#view;
+    this.membership.layoutChanged(this.#view);
     this.#neighbourhoods.clear();
     this.links.endFrames();
     const changes = this.#partitions.hold(this.#view.partitionsOf(this.self.number));
@@ -357,13 +359,10 @@ export class StartedNode {
 
   #environment(): Environment {
     const actor: Actor = actorOf(this.self.number, this.incarnation);
-    const present = (): LayoutView => this.view;
     return {
       self: this.self,
       actor,
-      get view() {
-        return present();
-      },
+      view: this.view,
       fence: this.#fence,
       configured: this.#configured,
       clock: this.#runtime.clock,
@@ -386,17 +385,9 @@ export class StartedNode {
 
   #buildMembership(settings: NodeSettings, opened: OpenedStore): Membership {
     const { maxClockDriftMs } = settings;
-    const present = (): LayoutView => this.view;
     return new Membership(
       this.#runtime,
-      {
-        self: this.#hello,
-        get view() {
-          return present();
-        },
-        maxClockDriftMs,
-        incarnations: opened.incarnations,
-      },
+      { self: this.#hello, view: this.view, maxClockDriftMs, incarnations: opened.incarnations },
       this.links,
       this.#hlc,
       {
@@ -429,14 +420,11 @@ export class StartedNode {
       { counters: this.counters, log: this.#runtime.log, timers: this.#timers },
       (partition, rowKey) => this.replicator.rowDamaged(partition, rowKey),
     );
-    const conflicts = this.#conflicts;
     const environment = {
       commit: this.#commit,
       journal: opened.logs && new DotJournal(this.#commit, opened.logs),
       hlc: this.#hlc,
-      get conflicts() {
-        return conflicts.isEnabled ? conflicts : undefined;
-      },
+      conflicts: this.#conflicts,
       markDirty: (replica: PartitionReplica) => {
         this.#dirty.add(replica);
         partitions.noteDoubt(replica);

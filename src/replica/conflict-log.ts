@@ -96,6 +96,7 @@ export class ConflictLog {
    * whose bucket has no conflict log. Throws `StoreError`.
    */
   noteJoin(rowKey: RowKey, row: Row, clock: VersionVector, theirs: RowState): void {
+    if (!this.isEnabled) return;
     const conflicts = conflictsOf(rowKeyType(rowKey), row, clock, theirs);
     if (conflicts.length === 0 || !this.#isLogged(rowKey)) return;
     for (const conflict of conflicts) this.#note(rowKey, conflict);
@@ -103,7 +104,7 @@ export class ConflictLog {
 
   /** Like `noteJoin`, for the change that a delta makes to its row. */
   noteDelta(row: Row, clock: VersionVector, delta: Delta): void {
-    this.noteJoin(delta.rowKey, row, clock, delta.announced?.state ?? changeState(delta));
+    if (this.isEnabled) this.noteJoin(delta.rowKey, row, clock, delta.announced?.state ?? changeState(delta));
   }
 
   /** The numbers of the durable records, or of those below `below`. If there are none, `last` is less than `first`. */

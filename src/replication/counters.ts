@@ -64,6 +64,8 @@ export class Counters {
   }
 
   snapshot(): Record<string, number> {
-    return Object.fromEntries(this.#counts);
+    const counts: Record<string, number> = {};
+    for (const [name, count] of this.#counts) counts[name] = count;
+    return counts;
   }
 }

@@ -226,11 +226,7 @@ export class Replicator {
   }
 
   hints(): PeerHints[] {
-    const { view } = this.#environment;
-    return this.downPeers.report().map((hints) => {
-      const peer = view.memberById(hints.nodeId);
-      return { ...hints, copiesHeld: peer === undefined ? 0 : this.#copies.countFor(peer.number) };
-    });
+    return this.downPeers.report((member) => this.#copies.countFor(member));
   }
 
   /** @param stored what the store has of when this node ended: of its peers, and of catch-ups under way */

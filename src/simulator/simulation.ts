@@ -208,8 +208,9 @@ export class Simulation {
       checkHintsAddUp(member.nodeId, api.hints());
       const gone = this.#cutHints.check(node, (nodeId) => this.#nodeNamed(nodeId) ?? JOINING, this.nowMs);
       if (inspection !== undefined && !this.#budget.hasDestroyed) this.#checkHintsFor(gone, node, inspection);
-      checkNothingRepaired(member, api.counters(), this.#budget, hasMoved);
-      checkFullSyncs(member.nodeId, api.counters(), this.#plan, this.#budget);
+      const counters = api.counters();
+      checkNothingRepaired(member, counters, this.#budget, hasMoved);
+      checkFullSyncs(member.nodeId, counters, this.#plan, this.#budget);
     }
     checkUniqueDots(this.#ledger);
     checkStamps(this.#ledger);

@@ -49,12 +49,10 @@ const LAYOUT_FIELDS: readonly (keyof Layout)[] = [
 export function readLayout(value: unknown): Layout {
   const fields = readFields(value, "the layout", LAYOUT_FIELDS);
   const listed = readList(fields.get("members"), "members");
-  const members = readMembers(listed);
-  for (const [at, member] of members.entries()) {
-    if (readMember(listed[at], `members[${at}]`).number !== member.number) {
-      throw new LayoutError("members must be sorted by ascending number");
-    }
-  }
+  const members = listed.map(readListedMember);
+  checkTogether(members);
+  if (members.some((member, at) => member.number < (members[at - 1]?.number ?? 0)))
+    throw new LayoutError("members must be sorted by ascending number");
   const highest = members.at(-1)?.number ?? 0;
   const usedUpTo = fields.get("numbersUsedUpTo");
   const removed = fields.get("removed");
@@ -93,8 +91,17 @@ function readMoves(value: unknown): readonly Move[] {
 
 /** Members as a layout lists them: each valid, no two at odds, by ascending number. Throws `LayoutError`. */
 export function readMembers(values: readonly unknown[]): readonly Member[] {
-  if (values.length === 0) throw new LayoutError("members must list at least one node");
-  const members = values.map((value, at) => readMember(value, `members[${at}]`));
+  const members = values.map(readListedMember);
+  checkTogether(members);
+  return members.sort((a, b) => a.number - b.number);
+}
+
+function readListedMember(value: unknown, at: number): Member {
+  return readMember(value, `members[${at}]`);
+}
+
+function checkTogether(members: readonly Member[]): void {
+  if (members.length === 0) throw new LayoutError("members must list at least one node");
   checkDistinct(members, "number", (member) => [member.number]);
   checkDistinct(members, "nodeId", (member) => [member.nodeId]);
   checkDistinct(members, "address", (member) => [
@@ -107,7 +114,6 @@ export function readMembers(values: readonly unknown[]): readonly Member[] {
     throw new LayoutError(`members name ${regions.size} regions; at most ${MAX_REGIONS} are supported`);
   }
   for (const [region, nodes] of regions) checkRegion(region, nodes);
-  return members.sort((a, b) => a.number - b.number);
 }
 
 /** No value twice, be it between two members or within one. */

@@ -25,8 +25,9 @@ export function readFields(
   if (typeof value !== "object" || value === null || Array.isArray(value)) {
     throw refusal(path, "must be an object", value);
   }
-  const fields = new Map<string, unknown>(Object.entries(value));
-  for (const name of fields.keys()) {
+  const fields = new Map<string, unknown>();
+  for (const name of Object.keys(value)) {
+    fields.set(name, (value as Record<string, unknown>)[name]);
     if (!known.includes(name)) throw new LayoutError(`${path} has the unknown field ${show(name)}`);
   }
   return fields;

@@ -156,24 +156,32 @@ export class DownPeers {
     this.#environment.commit.put(peerKey(member), undefined);
   }
 
-  report(): Omit<PeerHints, "copiesHeld">[] {
+  /** @param copiesHeld how many copies of sloppy writes this node keeps for a member */
+  report(copiesHeld: (member: number) => number): PeerHints[] {
     const { self, view } = this.#environment;
     return view.layout.members
       .filter(({ number }) => number !== self.number)
       .map(({ number, nodeId }) => {
         const away = this.#away.get(number);
         if (away !== undefined) this.#update(number, away);
-        const counts = sumOf(this.#totals.get(number) ?? NONE, away?.ledger.counts ?? NONE);
+        const { created, delivered, expired, dropped } = sumOf(
+          this.#totals.get(number) ?? NONE,
+          away?.ledger.counts ?? NONE,
+        );
         const pending = away?.ledger.pending ?? 0;
         const ratePerSecond = away?.ratePerSecond ?? 0;
         return {
           nodeId,
-          ...counts,
+          created,
+          delivered,
+          expired,
+          dropped,
           pending,
           oldestAgeMs: away === undefined ? 0 : this.#ageMs(away),
           ratePerSecond,
           estimatedMs: ratePerSecond === 0 ? 0 : Math.ceil((pending / ratePerSecond) * 1_000),
           isFullSyncDue: away !== undefined && (away.record.isCut || away.isBehindLog),
+          copiesHeld: copiesHeld(number),
         };
       });
   }

@@ -7,7 +7,7 @@
  * flight are limited, because every later write queues behind them on the wire. The limit is low while live messages
  * flow, and high when the link has nothing else to carry.
  */
-import { appendMessage, type ByteWriter, beginFrame, type Message } from "../../codec/index.js";
+import { appendMessage, type ByteWriter, beginFrame, frameOfOne, type Message } from "../../codec/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import { BULK_QUEUE_BYTES_MAX, BulkLane, InFlightBytes } from "./lanes.js";
@@ -108,16 +108,18 @@ export class PeerLink {
 
   /** Heartbeats and credits do not wait behind data, nor for credit: else a full link would look dead, or stay full. */
   sendUrgent(message: Message): void {
-    if (!this.#isUp) return;
-    const frame = beginFrame();
-    appendMessage(frame, message);
-    this.#transmit(frame.take());
+    if (this.#isUp) this.#transmit(frameOfOne(message));
   }
 
   /** At the end of a turn: sends what it produced, as far as the credit goes. */
   flush(): void {
     if (!this.#isUp) return;
     this.endFrame();
+    if (this.#queue.length > 0) this.#flushLive();
+    if (this.#queue.length === 0 && this.#bulk.bytes > 0) this.#flushBulk();
+  }
+
+  #flushLive(): void {
     let sent = 0;
     for (const frame of this.#queue) {
       if (this.#credit <= 0) break;
@@ -128,7 +130,6 @@ export class PeerLink {
       sent++;
     }
     if (sent > 0) this.#queue = this.#queue.slice(sent);
-    if (this.#queue.length === 0) this.#flushBulk();
   }
 
   #flushBulk(): void {

@@ -76,8 +76,9 @@ export class ExpiryReclaimer {
   #turn(): void {
     const turn = this.#turns++;
     if (turn % COUNT_TURNS === 0) this.backlog.count(this.#held(), this.#pastMs());
+    if (this.#isBusy || this.#environment.commit.isBehind || !this.#hasAnyEnd()) return;
     const nowMs = this.#environment.liveness.commonPastMs();
-    if (this.#isBusy || nowMs === undefined || this.#environment.commit.isBehind) return;
+    if (nowMs === undefined) return;
     const due = this.#dueAt(nowMs);
     if (due.length === 0) return;
     const queue = [...due.slice(turn % due.length), ...due.slice(0, turn % due.length)];
@@ -87,6 +88,13 @@ export class ExpiryReclaimer {
   }
 
   /** Most partitions have no row that expires, and this looks at all of them ten times a second. */
+  #hasAnyEnd(): boolean {
+    const { replica, self, view } = this.#environment;
+    return view
+      .partitionsOf(self.number)
+      .some((partition) => Number.isFinite(replica(partition)?.rows.expirations.soonestMs));
+  }
+
   #dueAt(nowMs: number): PartitionReplica[] {
     const { self, view } = this.#environment;
     const due: PartitionReplica[] = [];

@@ -26,8 +26,8 @@ export class NetworkPath {
   readonly time: VirtualTime;
   readonly random: SeededRandom;
   readonly #latency: () => Latency;
-  /** Lanes with something under way. */
-  readonly #busy = new Set<Lane>();
+  /** Lanes with something under way, in the order in which they got it. */
+  readonly #busy: Lane[] = [];
   readonly #delays = new Set<Latency>();
   readonly #losses = new Set<{ readonly probability: number }>();
   #cutSinceMs: number | undefined;
@@ -84,10 +84,11 @@ export class NetworkPath {
   }
 
   noteBusy(lane: Lane, isBusy: boolean): void {
-    if (isBusy) {
-      this.#busy.add(lane);
-    } else {
-      this.#busy.delete(lane);
+    const place = this.#busy.indexOf(lane);
+    if (isBusy && place < 0) {
+      this.#busy.push(lane);
+    } else if (!isBusy && place >= 0) {
+      this.#busy.splice(place, 1);
     }
   }
 
@@ -115,7 +116,7 @@ export class NetworkPath {
   }
 
   #wake(): void {
-    for (const lane of this.#busy) {
+    for (const lane of [...this.#busy]) {
       lane.wake();
     }
   }

@@ -17,20 +17,22 @@ export class OrderedBytes {
     return this.#values.get(key);
   }
 
-  /** Puts `value`, or removes the key when it is undefined. */
-  set(key: string, value: Buffer | undefined): void {
-    const isHeld = this.#values.has(key);
+  /** Puts `value`, or removes the key when it is undefined. Returns the value before. */
+  set(key: string, value: Buffer | undefined): Buffer | undefined {
+    const before = this.#values.get(key);
+    const isHeld = before !== undefined;
     if (value === undefined) {
       if (isHeld) {
         this.#values.delete(key);
         this.#keys.remove(key);
       }
-      return;
+      return before;
     }
     if (!isHeld) {
       this.#keys.add(key);
     }
     this.#values.set(key, value);
+    return before;
   }
 
   /** The keys in `[from, to)`, at most `limit`, the last ones first when `reverse`. */
@@ -45,7 +47,8 @@ export class OrderedBytes {
 
 /** The bytes as a key of this map. */
 export function toKey(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("latin1");
+  const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  return buffer.toString("latin1");
 }
 
 export function fromKey(key: string): Buffer {

@@ -9,6 +9,8 @@ import type { Random } from "../random.js";
 
 /** Rounds after which sfc32 has mixed its seed into all of its state. */
 const WARM_UP_ROUNDS = 12;
+const SPAN_26 = 2 ** 26;
+const SPAN_53 = 2 ** 53;
 
 export class SeededRandom implements Random {
   readonly #seed: string;
@@ -44,7 +46,7 @@ export class SeededRandom implements Random {
   fraction(): number {
     const high = this.uint32() >>> 5;
     const low = this.uint32() >>> 6;
-    return (high * 2 ** 26 + low) / 2 ** 53;
+    return (high * SPAN_26 + low) / SPAN_53;
   }
 
   /** An integer in [0, bound). */

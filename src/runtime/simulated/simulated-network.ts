@@ -34,8 +34,8 @@ export class SimulatedNetwork implements NetworkPort {
   readonly #pluggedIn = new Map<number, SimulatedTransport>();
   /** Nodes whose machine is down: nothing there answers that nobody listens. */
   readonly #dark = new Set<number>();
-  readonly #paths = new Map<string, NetworkPath>();
-  readonly #latencyOverrides = new Map<string, Latency>();
+  readonly #paths = new Map<number, NetworkPath>();
+  readonly #latencyOverrides = new Map<number, Latency>();
 
   constructor(time: VirtualTime, random: SeededRandom, options: NetworkOptions = {}) {
     this.#time = time;
@@ -99,9 +99,9 @@ export class SimulatedNetwork implements NetworkPort {
   /** From a to b messages now take this long, whatever the regions; undefined: as the regions say. */
   setLatency(a: number, b: number, latency: Latency | undefined): void {
     if (latency === undefined) {
-      this.#latencyOverrides.delete(pathName(a, b));
+      this.#latencyOverrides.delete(pathNumber(a, b));
     } else {
-      this.#latencyOverrides.set(pathName(a, b), latency);
+      this.#latencyOverrides.set(pathNumber(a, b), latency);
     }
   }
 
@@ -155,12 +155,12 @@ export class SimulatedNetwork implements NetworkPort {
   }
 
   #path(from: number, to: number): NetworkPath {
-    const name = pathName(from, to);
-    let path = this.#paths.get(name);
+    const number = pathNumber(from, to);
+    let path = this.#paths.get(number);
     if (path === undefined) {
-      const latency = () => this.#latencyOverrides.get(name) ?? this.#regionLatency(from, to);
-      path = new NetworkPath(this.#time, this.#random.split(name), latency);
-      this.#paths.set(name, path);
+      const latency = () => this.#latencyOverrides.get(number) ?? this.#regionLatency(from, to);
+      path = new NetworkPath(this.#time, this.#random.split(`${from}-${to}`), latency);
+      this.#paths.set(number, path);
     }
     return path;
   }
@@ -170,6 +170,7 @@ export class SimulatedNetwork implements NetworkPort {
   }
 }
 
-function pathName(from: number, to: number): string {
-  return `${from}-${to}`;
+/** Tells the ways between nodes apart. Numbers of members take less than 16 bits. */
+export function pathNumber(from: number, to: number): number {
+  return from * 65_536 + to;
 }

@@ -37,36 +37,11 @@ export class SimulatedTimers implements Timers {
   }
 
   after(delayMs: number, task: () => void): Timer {
-    if (this.#hasCrashed) {
-      return { cancel: () => undefined };
-    }
-    let isCancelled = false;
-    const event = this.#time.schedule(Math.max(delayMs, SHORTEST_DELAY_MS), () =>
-      this.deliver(() => {
-        this.#armed.delete(timer);
-        if (!isCancelled) {
-          task();
-        }
-      }),
-    );
-    const timer: Timer = {
-      cancel: () => {
-        isCancelled = true;
-        event.cancel();
-        this.#armed.delete(timer);
-      },
-    };
-    this.#armed.add(timer);
-    return timer;
+    return this.#arm(delayMs, task, false);
   }
 
   every(periodMs: number, task: () => void): Timer {
-    const fire = () => {
-      current = this.after(periodMs, fire);
-      task();
-    };
-    let current = this.after(periodMs, fire);
-    return { cancel: () => current.cancel() };
+    return this.#arm(periodMs, task, true);
   }
 
   endOfTurn(task: () => void): void {
@@ -107,6 +82,37 @@ export class SimulatedTimers implements Timers {
     for (const timer of [...this.#armed]) {
       timer.cancel();
     }
+  }
+
+  /** Most events of a run are periodic timers, so a period makes nothing new but its event. */
+  #arm(delayMs: number, task: () => void, isRepeated: boolean): Timer {
+    if (this.#hasCrashed) {
+      return { cancel: () => undefined };
+    }
+    const afterMs = Math.max(delayMs, SHORTEST_DELAY_MS);
+    let isCancelled = false;
+    const fire = (): void => {
+      if (isCancelled) {
+        return;
+      }
+      if (isRepeated) {
+        event = this.#time.schedule(afterMs, due);
+      } else {
+        this.#armed.delete(timer);
+      }
+      task();
+    };
+    const due = (): void => this.deliver(fire);
+    let event = this.#time.schedule(afterMs, due);
+    const timer: Timer = {
+      cancel: () => {
+        isCancelled = true;
+        event.cancel();
+        this.#armed.delete(timer);
+      },
+    };
+    this.#armed.add(timer);
+    return timer;
   }
 
   /** What comes while the process is at work on an event waits for its end. */

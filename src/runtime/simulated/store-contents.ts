@@ -74,8 +74,7 @@ export class StoreContents {
     }
     const undo = [];
     for (const { key, value } of batch) {
-      undo.push({ key, value: this.#bytes.get(key) });
-      this.#bytes.set(key, value);
+      undo.push({ key, value: this.#bytes.set(key, value) });
       this.#logBytes += key.length + (value?.length ?? 0);
     }
     this.#log.push({ batch, undo: undo.reverse() });

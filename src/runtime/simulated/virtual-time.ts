@@ -83,8 +83,9 @@ export class VirtualTime {
   #run(options: RunOptions): RunEnd {
     const untilMs = options.untilMs ?? Number.POSITIVE_INFINITY;
     const maxEvents = options.maxEvents ?? DEFAULT_MAX_EVENTS;
+    const goesOn = options.while;
     for (let count = 0; ; count++) {
-      if (options.while?.() === false) {
+      if (goesOn?.() === false) {
         return "condition";
       }
       const event = this.#events.peek();

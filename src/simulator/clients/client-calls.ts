@@ -63,7 +63,7 @@ export class ClientCalls {
     nodeIndex: number,
     answered: Answered,
   ): void {
-    this.#attempt(newCall({ ...call, ...OF_A_READ }), nodeIndex, answered);
+    this.#attempt(newCall(call, undefined, undefined, Number.POSITIVE_INFINITY), nodeIndex, answered);
   }
 
   /** Calls back with each answer, until one says that the write was done. */
@@ -76,7 +76,7 @@ export class ClientCalls {
       undefined,
   ): void {
     const { told } = call;
-    const made = newCall({ ...call, lateFromMs: this.nowMs + this.#retriesWithinMs });
+    const made = newCall(call, call.requestId, told, this.nowMs + this.#retriesWithinMs);
     this.#attempt(made, call.planned.node, (outcome, answeredBy) => {
       if (told.fate === "acknowledged") return;
       told.endedAtMs = this.nowMs;
@@ -182,17 +182,29 @@ export function restingLayout({ nodes }: ClusterProcesses): number | undefined {
 
 const UNREACHABLE: Outcome = { kind: "failed", reason: "NOT_READY", message: "no node is up", metadata: {} };
 
-const OF_A_READ = {
-  requestId: undefined,
-  told: undefined,
-  lateFromMs: Number.POSITIVE_INFINITY,
-} as const;
-
 /** The rest of the window is for calls that still wait inside the cluster, and for fast clocks. */
 const RETRIES_SHARE_OF_WINDOW = 0.6;
 
-function newCall(call: Omit<Call, "attempts" | "first" | "open" | "mayHaveApplied" | "isDone">): Call {
-  return { ...call, attempts: 0, first: undefined, open: 0, mayHaveApplied: false, isDone: false };
+function newCall(
+  { planned, operation, name, session }: Pick<Call, "planned" | "operation" | "name" | "session">,
+  requestId: Call["requestId"],
+  told: Call["told"],
+  lateFromMs: number,
+): Call {
+  return {
+    planned,
+    operation,
+    name,
+    session,
+    requestId,
+    told,
+    lateFromMs,
+    attempts: 0,
+    first: undefined,
+    open: 0,
+    mayHaveApplied: false,
+    isDone: false,
+  };
 }
 
 function inWords(outcome: Outcome): string {

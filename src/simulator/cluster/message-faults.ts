@@ -14,7 +14,7 @@
  */
 import { appendMessage, beginFrame, type Message, readFrame } from "../../codec/index.js";
 import type { Runtime } from "../../runtime/index.js";
-import type { SeededRandom, SimulatedWorld } from "../../runtime/simulated/index.js";
+import { pathNumber, type SeededRandom, type SimulatedWorld } from "../../runtime/simulated/index.js";
 
 /** For each kind of disturbance, the probability that it affects a message. */
 export interface MessageDisturbance {
@@ -43,7 +43,7 @@ export class MessageFaults {
   readonly counts: Record<Fate, number> = { dropped: 0, duplicated: 0, delayed: 0 };
   readonly #world: SimulatedWorld;
   readonly #random: SeededRandom;
-  readonly #disturbances = new Map<string, Set<MessageDisturbance>>();
+  readonly #disturbances = new Map<number, Set<MessageDisturbance>>();
 
   constructor(world: SimulatedWorld) {
     this.#world = world;
@@ -52,7 +52,7 @@ export class MessageFaults {
 
   /** Disturbs for a while what the node `from` sends to the node `to`. */
   disturb(from: number, to: number, disturbance: MessageDisturbance, forMs: number): void {
-    const path = `${from}-${to}`;
+    const path = pathNumber(from, to);
     const active = this.#disturbances.get(path) ?? new Set();
     this.#disturbances.set(path, active.add(disturbance));
     this.#world.time.schedule(forMs, () => {
@@ -79,7 +79,7 @@ export class MessageFaults {
         reset: (peer, reason) => transport.reset(peer, reason),
         close: (done) => transport.close(done),
         send: (peer, frame) => {
-          const active = this.#disturbances.get(`${number}-${peer}`);
+          const active = this.#disturbances.get(pathNumber(number, peer));
           if (active === undefined || active.size === 0) return transport.send(peer, frame);
           const late = (message: Message): void => this.#sendLate(runtime, peer, message);
           const left = this.#disturbed(frame, active, late);

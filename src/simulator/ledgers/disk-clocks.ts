@@ -67,6 +67,8 @@ export class DiskClocks {
   /** The members in the newest layout that any node has stored. Undefined until there is one. */
   #members: ReadonlySet<number> | undefined;
   #layoutVersion = 0;
+  /** The record of a layout that was written last. */
+  #layoutRecord: Buffer | undefined;
   /** The purged tombstones, by the store key of their row. */
   readonly #purged = new Map<string, { readonly hlc: Hlc; readonly atMs: number }[]>();
   readonly #early: string[] = [];
@@ -83,7 +85,8 @@ export class DiskClocks {
     this.#noteCopies(node, batch);
     const purged: [key: string, tombstone: StampedDot][] = [];
     const changed = new Set<string | undefined>();
-    const keys = new Set(batch.map(({ key }) => key));
+    const catchUps = new Set<string>();
+    for (const { key } of batch) if (key.startsWith(CATCH_UP_PREFIX)) catchUps.add(key);
     const number = batchNumberIn(batch);
     for (const { key, value } of batch) {
       if (key.startsWith("p") && value === undefined) this.#left(node, partitionOf(key));
@@ -93,7 +96,8 @@ export class DiskClocks {
         if (record === undefined) continue;
         // A catch-up brings dots of past actors. The batch that adopts its clock removes its record, so this is no live
         // delta.
-        if (!keys.has(catchUpKey(partition))) this.#checkLive(node, partition, record, atMs);
+        if (catchUps.size === 0 || !catchUps.has(catchUpKey(partition)))
+          this.#checkLive(node, partition, record, atMs);
         this.#addRecord(node, partition, record, atMs);
         if (number !== undefined) this.#witnessed.written(node, number, partition, record.clock);
       }
@@ -110,10 +114,9 @@ export class DiskClocks {
         this.#checkPurged(node, key, tombstone);
       }
     for (const { key, value } of batch) {
-      const member = /^mincarnation\/(\d+)$/.exec(key)?.[1];
-      if (member !== undefined && value !== undefined)
+      if (key.startsWith(INCARNATION_PREFIX) && value !== undefined)
         this.#learned.set(
-          `${node}/${member}`,
+          `${node}/${key.slice(INCARNATION_PREFIX.length)}`,
           openUnlessDamaged(key, value, (reader) => reader.incarnation()) ?? 0,
         );
     }
@@ -122,8 +125,8 @@ export class DiskClocks {
   /** A copy of a partition that did not end is discarded with its tombstones. Nobody has purged those. */
   #noteCopies(node: number, batch: Batch): void {
     for (const { key, value } of batch) {
-      const partition = /^mcatch-up\/(\d+)$/.exec(key)?.[1];
-      if (partition !== undefined) this.#noteCopy(node, Number(partition), value);
+      if (key.startsWith(CATCH_UP_PREFIX))
+        this.#noteCopy(node, Number(key.slice(CATCH_UP_PREFIX.length)), value);
     }
   }
 
@@ -237,14 +240,15 @@ export class DiskClocks {
    * nothing of the partition, and its node may hold that no longer.
    */
   #memberDisksOf(partition: number): Pick<Disk, "clock" | "filledAtMs" | "last" | "node">[] {
-    return [...this.#disksOf(partition)].flatMap(({ filledAtMs, hasLeft, held, last, node }) =>
-      (this.#members?.has(node) ?? true) &&
-      !hasLeft &&
-      (last !== undefined || !this.#lost.has(node)) &&
-      !isUnfilled(last?.doubt)
-        ? [{ node, last, filledAtMs, clock: held }]
-        : [],
-    );
+    return [...this.#disksOf(partition)]
+      .filter(
+        ({ hasLeft, last, node }) =>
+          (this.#members?.has(node) ?? true) &&
+          !hasLeft &&
+          (last !== undefined || !this.#lost.has(node)) &&
+          !isUnfilled(last?.doubt),
+      )
+      .map(({ filledAtMs, held, last, node }) => ({ node, last, filledAtMs, clock: held }));
   }
 
   #left(node: number, partition: number): void {
@@ -259,6 +263,9 @@ export class DiskClocks {
   }
 
   #addLayout(key: string, bytes: Buffer): void {
+    // Every node stores each layout.
+    if (this.#layoutRecord?.equals(bytes)) return;
+    this.#layoutRecord = bytes;
     const layout = openUnlessDamaged(key, bytes, (reader) => decodeLayout(reader.bytes()));
     // A removed node may start again with the older layout that still includes it.
     if (layout === undefined || layout.version < this.#layoutVersion) return;
@@ -295,10 +302,9 @@ export class DiskClocks {
     const last = this.#disk(node, partition)?.last;
     if (last === undefined) return;
     this.#checkTrimmed(node, partition, last, now, atMs);
-    for (const [actor, counter] of now.clock.entries()) {
-      const member = actorMember(actor);
-      const isPast = actorIncarnation(actor) < (this.#learned.get(`${node}/${member}`) ?? 0);
-      if (isPast && counter > last.clock.counterOf(actor))
+    for (const { actor, counter } of now.clock.dots) {
+      if (counter <= last.clock.counterOf(actor)) continue;
+      if (actorIncarnation(actor) < (this.#learned.get(`${node}/${actorMember(actor)}`) ?? 0))
         this.#late.push(
           `node ${node} applies ${formatDot({ actor, counter })} of partition ${partition} live, and knows a newer incarnation`,
         );
@@ -317,7 +323,7 @@ export class DiskClocks {
     atMs: number,
   ): void {
     if (this.#lost.has(node)) return;
-    for (const [actor, counter] of now.floor.entries())
+    for (const { actor, counter } of now.floor.dots)
       if (counter > last.floor.counterOf(actor))
         for (const { node: other, clock, filledAtMs } of this.#memberDisksOf(partition))
           if (!clock.covers(actor, counter) && atMs - filledAtMs >= HEARD_MS)
@@ -332,18 +338,22 @@ export class DiskClocks {
    */
   #checkForgetting(partition: number, { node }: Disk, before: PartitionRecord, now: PartitionRecord): void {
     for (const [member, incarnation] of now.clock.closed()) {
+      const isClosed = incarnation > before.clock.closedUpTo(member);
+      const isForgotten =
+        incarnation > before.floor.closedUpTo(member) && incarnation <= now.floor.closedUpTo(member);
+      if (!isClosed && !isForgotten) continue;
       const others = this.#memberDisksOf(partition).filter(
         (disk) => disk.node !== node && !this.#lost.has(disk.node),
       );
       const isFirst = others.every(({ clock }) => clock.closedUpTo(member) < incarnation);
-      if (isFirst && incarnation > before.clock.closedUpTo(member))
+      if (isFirst && isClosed)
         for (const { node: other, clock } of others)
           for (const actor of pastActors([now.clock, clock], member, incarnation))
             if (!clock.isClosed(actor) && clock.counterOf(actor) !== now.clock.counterOf(actor))
               this.#early.push(
                 `node ${node} closes ${formatDot({ actor, counter: now.clock.counterOf(actor) })} in partition ${partition}, and node ${other} holds ${clock.counterOf(actor)}`,
               );
-      if (incarnation > before.floor.closedUpTo(member) && incarnation <= now.floor.closedUpTo(member))
+      if (isForgotten)
         for (const { node: other, clock } of others)
           if (clock.closedUpTo(member) < incarnation)
             this.#early.push(
@@ -405,6 +415,8 @@ export class DiskClocks {
 }
 
 const LAYOUT_KEY = metaKey("layout");
+const CATCH_UP_PREFIX = "mcatch-up/";
+const INCARNATION_PREFIX = "mincarnation/";
 const PROGRESS_KEY = metaKey("progress");
 
 /** Undefined if the batch has no number: its node was starting. */

@@ -29,12 +29,11 @@ export function withLogEntries(batch: Batch): Batch {
   const number = record && numberOfJournal(record.key as StoreKey);
   const isAdding = (key: string): boolean =>
     key.startsWith("j") || (key.startsWith("k") && addressOfChunk(key as StoreKey).number !== number);
-  const added = batch.flatMap(({ key, value }) =>
-    value !== undefined && isAdding(key) ? (openUnlessDamaged(key, value, readLoggedDots) ?? []) : [],
-  );
-  return added.length === 0
-    ? batch
-    : [...batch, ...added.map(entryOf).map(([key, value]) => ({ key, value }))];
+  const entries: Batch[number][] = [];
+  for (const { key, value } of batch)
+    if (value !== undefined && isAdding(key))
+      for (const dot of openUnlessDamaged(key, value, readLoggedDots) ?? []) entries.push(entryOf(dot));
+  return entries.length === 0 ? batch : batch.concat(entries);
 }
 
 /** All entries of all logs on a disk, of whichever format. The later one of the same dot counts. */
@@ -44,12 +43,18 @@ export function logEntriesOn(host: Pick<SimulatedHost, "disk">): ReadonlyMap<str
       ([key, record]) => openUnlessDamaged(key, record, readLoggedDots) ?? [],
     );
   const dots = [...dotsIn(CHUNKS), ...dotsIn(journalRange())];
-  return new Map([...recordsOn(host, formerLogRange()), ...dots.map(entryOf)]);
+  return new Map([
+    ...recordsOn(host, formerLogRange()),
+    ...dots.map(entryOf).map(({ key, value }) => [key, value] as const),
+  ]);
 }
 
 const CHUNKS = { from: "k", to: "l" } as StoreKeyRange;
 
-function entryOf({ actor, counter, entry, partition }: LoggedDot): readonly [key: string, record: Buffer] {
+function entryOf({ actor, counter, entry, partition }: LoggedDot): {
+  readonly key: string;
+  readonly value: Buffer;
+} {
   const key = logKey(partition, actor, counter);
-  return [key, sealRecord(key, (writer) => writeLogEntry(writer, entry))];
+  return { key, value: sealRecord(key, (writer) => writeLogEntry(writer, entry)) };
 }

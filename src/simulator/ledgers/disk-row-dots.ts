@@ -8,21 +8,24 @@ export interface StampedDot extends Dot {
 }
 
 export class DiskRowDots {
-  readonly #known = new Set<string>();
+  /** By the store key of a log entry, that of its row. */
+  readonly #rows = new Map<string, StoreKey>();
   /** By the store key of the row. */
   readonly #byRow = new Map<string, StampedDot[]>();
 
   /** Adds a log entry. Returns the store key of its row. */
   logWritten(partition: number, key: StoreKey, value: Buffer): StoreKey | undefined {
+    const known = this.#rows.get(key);
+    if (known !== undefined) return known;
     const entry = openUnlessDamaged(key, value, readLogEntry);
     if (entry?.rowKey === undefined) return undefined;
     const row = rowStoreKey(partition, entry.rowKey);
-    if (!this.#known.has(key)) this.#add(key, row, entry.hlc);
+    this.#add(key, row, entry.hlc);
     return row;
   }
 
   #add(key: StoreKey, row: StoreKey, hlc: Hlc): void {
-    this.#known.add(key);
+    this.#rows.set(key, row);
     const { actor, counter } = dotOfLogKey(key);
     const dots = this.#byRow.get(row) ?? [];
     this.#byRow.set(row, dots);

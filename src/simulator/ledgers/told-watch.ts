@@ -6,6 +6,8 @@ import { type Dot, formatDot, type Hlc, latestCredibleHlc, ZERO_HLC } from "../.
 import { readMessagesOf } from "../../codec/index.js";
 import type { DiskClocks } from "./disk-clocks.js";
 
+const WATCHED = ["ack", "batches", "clock"] as const;
+
 /** The present process of a member, and its wall clock. */
 interface Process {
   readonly api: object;
@@ -39,14 +41,13 @@ export class ToldWatch {
   }
 
   frameDelivered(from: number, to: number, frame: Buffer): void {
-    readMessagesOf(["ack", "batches", "clock"], frame, (message) => {
+    readMessagesOf(WATCHED, frame, (message) => {
       if (message.type === "batches") return this.#clocks.told(from, to, message.own);
       this.#hear(to, message.hlc);
       if (message.type === "ack") {
         for (const entry of message.entries) this.#check(from, entry.partition, entry, "acknowledges");
       } else {
-        for (const [actor, counter] of message.clock.entries())
-          this.#check(from, message.partition, { actor, counter }, "tells that it has");
+        for (const dot of message.clock.dots) this.#check(from, message.partition, dot, "tells that it has");
       }
     });
   }

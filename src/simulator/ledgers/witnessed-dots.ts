@@ -39,10 +39,11 @@ export class WitnessedDots {
   told(node: number, peer: number, batches: number): void {
     const told = this.#told.get(node) ?? new Map<number, number>();
     this.#told.set(node, told.set(peer, batches));
-    if (told.size < this.#nodes.size - 1) return;
+    const untold = this.#untold.get(node) ?? [];
+    if (told.size < this.#nodes.size - 1 || untold.length === 0) return;
     const byAll = Math.min(...told.values());
     const left: CountedClock[] = [];
-    for (const each of this.#untold.get(node) ?? [])
+    for (const each of untold)
       if (each.batch <= byAll) this.#joined(node, each.partition).join(each.clock);
       else left.push(each);
     this.#untold.set(node, left);

@@ -179,8 +179,8 @@ export const DOUBTING: readonly Mutant[] = [
     edits: [
       {
         file: "src/membership/failure-detector.ts",
-        find: "return known?.isLinked === true && known.hearsUs && !isSilent(known, nowMs);",
-        replace: "return known?.isLinked === true && !isSilent(known, nowMs);",
+        find: "return peer.isLinked && peer.hearsUs && !isSilent(peer, nowMs);",
+        replace: "return peer.isLinked && !isSilent(peer, nowMs);",
       },
       {
         file: "src/membership/failure-detector.ts",
