@@ -95,7 +95,7 @@ export const replicationLag: Goal = {
 export const wanBytes: Goal = {
   id: "G9",
   measure: "WAN bytes per put, per remote region, at load",
-  target: "≤ 200",
+  target: "≤ 160",
   needs: [],
   run: async (bench) => {
     const regions = WAN_SHAPE.regions.length;
@@ -119,7 +119,7 @@ export const wanBytes: Goal = {
         {
           what: `frames between nodes of different regions, both ways and all included, until all hold the same ÷ puts of 120 bytes ÷ ${regions - 1} remote regions; 3 regions of ${BYTES_NODES} nodes, a client process in each with ${inFlight(PEAK_IN_FLIGHT)}`,
           unit: "bytes",
-          bound: atMost(200),
+          bound: atMost(160),
           rounds: bytes.rounds.map((all) => all / (regions - 1)),
           parts: [bytes, { name: "load", unit: "puts a second", rounds: puts.slice(1) }],
         },
@@ -209,12 +209,17 @@ async function lagsAt(bench: Bench, cluster: LocalCluster, perSecond: number): P
   }
 }
 
-/** The bytes since the nodes started. */
-async function bytesBetweenRegions({ nodes }: LocalCluster): Promise<number> {
-  const sent = await Promise.all(
+/** The bytes since the nodes started, after compression. */
+async function bytesBetweenRegions(cluster: LocalCluster): Promise<number> {
+  const sent = await countBetweenRegions(cluster, "atoll_peer_bytes_sent_total");
+  return sent - (await countBetweenRegions(cluster, "atoll_peer_bytes_saved_total"));
+}
+
+async function countBetweenRegions({ nodes }: LocalCluster, metric: string): Promise<number> {
+  const counts = await Promise.all(
     nodes.map(({ admin, region }) =>
-      countsOf([admin], "atoll_peer_bytes_sent_total", (labels) => !labels.includes(`region="${region}"`)),
+      countsOf([admin], metric, (labels) => !labels.includes(`region="${region}"`)),
     ),
   );
-  return sent.flat().reduce<number>((sum, bytes) => sum + (bytes ?? Number.NaN), 0);
+  return counts.flat().reduce<number>((sum, bytes) => sum + (bytes ?? Number.NaN), 0);
 }

@@ -37,8 +37,8 @@ export interface StreamOptions {
   readonly processes: number;
 }
 
-/** Values are parts of this many random bytes. */
-const POOL_BYTES = 2 ** 18;
+/** Values are parts of this many random bytes. With fewer, values that are sent together would overlap, and could be compressed. */
+const POOL_BYTES = 2 ** 22;
 const NOTHING = new Uint8Array();
 const ELEMENT_NAMES = Array.from({ length: ELEMENTS }, (_, at) => `field${at}`);
 
@@ -129,5 +129,7 @@ export class OperationStream {
 
 function randomBytes(length: number, seed: number): Uint8Array {
   const random = new SeededRandom(seed, -1);
-  return Uint8Array.from({ length }, () => random.below(256));
+  const words = new Uint32Array(Math.ceil(length / 4));
+  for (let at = 0; at < words.length; at++) words[at] = random.below(2 ** 32);
+  return new Uint8Array(words.buffer, 0, length);
 }

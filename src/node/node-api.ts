@@ -105,8 +105,10 @@ export interface PeerStatus {
   readonly roundTripMs: number;
   readonly lastHeardMs: number;
   readonly queueBytes: number;
-  /** Since the node object was built. */
+  /** Since the node object was built, before compression. */
   readonly sentBytes: number;
+  /** How many of them compression has saved. */
+  readonly savedBytes: number;
   readonly clockOffsetMs: number;
   /** For people: why there is no connection. Empty if there is one, or if nothing is known. */
   readonly problem: string;

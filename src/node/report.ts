@@ -59,6 +59,7 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
         lastHeardMs: health.silentMs,
         queueBytes: node.links.queuedBytes(number),
         sentBytes: node.links.sentBytes(number),
+        savedBytes: node.links.savedBytes(number),
         clockOffsetMs: health.clockOffsetMs ?? 0,
         problem: node.links.problem(number) ?? "",
       };

@@ -16,6 +16,8 @@ export interface Transport {
    * frames always come whole may say 0.
    */
   receivedBytes(peerNumber: number): number;
+  /** By how many bytes compression has shortened the frames to the peer. A transport that compresses nothing need not say. */
+  savedBytes?(peerNumber: number): number;
   /** For people: why there is no link to the peer. Undefined if there is one, or if nothing is known. */
   problem(peerNumber: number): string | undefined;
   /** Closes one link, which is dialled again: for a peer that broke the protocol. */

@@ -1,5 +1,6 @@
 /** What a node makes of a peer that keeps to the protocol of a link only halfway. */
 import { once } from "node:events";
+import { deflateRawSync } from "node:zlib";
 import { status } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it } from "vitest";
 import { type peer, peerService } from "../../src/wire/index.js";
@@ -14,6 +15,8 @@ describe("a peer that breaks the protocol once its link is up", () => {
     ["nothing", Buffer.alloc(0)],
     ["what is no message", Buffer.from("ffffffff", "hex")],
     ["a huge frame", { frame: Buffer.alloc(9 * 2 ** 20) }],
+    ["a huge frame, compressed", { deflatedFrame: deflateRawSync(Buffer.alloc(9 * 2 ** 20)) }],
+    ["a compressed frame that is damaged", { deflatedFrame: Buffer.from("ffffffff", "hex") }],
   ])("with %s where it sends loses both halves", async (_, message) => {
     const linked = await HandmadePeer.link();
     const { node, ownDial, nodesDial } = linked;
@@ -60,6 +63,16 @@ describe("a peer that breaks the protocol once its link is up", () => {
     await node.close();
     // It gives its peers a second; this one would never let go.
     expect(performance.now() - closingAtMs).toBeLessThan(20_000);
+  });
+});
+
+describe("a peer of an earlier build", () => {
+  it("is sent no compressed frames", async () => {
+    const { node, ownDial } = await HandmadePeer.link({ isCompressedTo: () => true });
+    const frame = Buffer.alloc(5_000, "a value");
+    node.transport.send(3, frame);
+    await until(() => ownDial.received.length === 2);
+    expect(ownDial.received[1]?.includes(frame)).toBe(true);
   });
 });
 

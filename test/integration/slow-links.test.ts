@@ -1,4 +1,5 @@
 /** What nodes make of a link on which a single write takes longer than the failure timeout. */
+import { randomBytes } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +13,8 @@ import { SILENT } from "../unit/server/server-fixture.js";
 import { linked } from "./linked.js";
 
 const MEBIBYTE = 2 ** 20;
-const VALUE = "v".repeat(8 * MEBIBYTE);
+/** Random, so that compression does not shorten it. */
+const VALUE = randomBytes(8 * MEBIBYTE);
 /** The value takes over eight seconds. */
 const SLOW = { delayMs: 5, jitterFraction: 0, bitsPerSecond: 8_000_000 };
 
@@ -73,7 +75,7 @@ it("a value that was written while a region was cut off reaches it over a slow l
     "the value to arrive",
     async () => {
       const read = await us?.register("b").get("k", { consistency: "LOCAL_ONE" });
-      return read?.value === VALUE ? undefined : "it is not there";
+      return read?.value instanceof Uint8Array && VALUE.equals(read.value) ? undefined : "it is not there";
     },
     60_000,
   );

@@ -95,6 +95,11 @@ export class PeerLinks {
     return this.#sentBytes.get(peer) ?? 0;
   }
 
+  /** See `Transport`. */
+  savedBytes(peer: number): number {
+    return this.#transport.savedBytes?.(peer) ?? 0;
+  }
+
   /** The bytes that wait for one peer's credit. */
   queueFill(peer: number): Fill {
     return this.#link(peer).fill;

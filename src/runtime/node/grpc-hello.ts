@@ -2,9 +2,10 @@
  * The Hello that opens a stream, between its form on the wire and the core's. What comes in was written by a stranger:
  * nothing of it is used before it was looked at here.
  */
-import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { deflateRawSync } from "node:zlib";
 import type { peer } from "../../wire/index.js";
 import type { PeerHello } from "../transport.js";
+import { inflated } from "./grpc-compression.js";
 import { LAYOUT_BYTES_MAX } from "./grpc-limits.js";
 
 /** Ids are short; a longer one would travel into logs and refusals. */
@@ -32,8 +33,8 @@ export function decodeHello(hello: peer.Hello__Output): PeerHello | string {
   const incarnation = Number(hello.incarnation);
   if (incarnation < 1 || !Number.isSafeInteger(incarnation))
     return "Hello without incarnation: they count from 1, and fit 53 bits";
-  const layout = hello.layout.length === 0 ? undefined : inflated(hello.layout);
-  if (layout === "malformed") return "Hello with a layout that cannot be read";
+  const layout = hello.layout.length === 0 ? undefined : inflated(hello.layout, LAYOUT_BYTES_MAX);
+  if (hello.layout.length > 0 && layout === undefined) return "Hello with a layout that cannot be read";
   return {
     clusterId,
     nodeId,
@@ -44,12 +45,4 @@ export function decodeHello(hello: peer.Hello__Output): PeerHello | string {
     features,
     layout,
   };
-}
-
-function inflated(bytes: Buffer): Buffer | "malformed" {
-  try {
-    return inflateRawSync(bytes, { maxOutputLength: LAYOUT_BYTES_MAX });
-  } catch {
-    return "malformed";
-  }
 }

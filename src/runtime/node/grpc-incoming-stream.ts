@@ -9,6 +9,7 @@ import { type ChannelCredentials, status } from "@grpc/grpc-js";
 import { PeerServiceClient, type peer } from "../../wire/index.js";
 import type { PeerAddress, PeerHello } from "../transport.js";
 import { ClosingCredentials } from "./grpc-closing-credentials.js";
+import { inflated } from "./grpc-compression.js";
 import type { Ending } from "./grpc-ending.js";
 import { decodeHello, encodeHello } from "./grpc-hello.js";
 import { channelOptions, DIAL_TIMEOUT_MS, type GrpcTransportLimits } from "./grpc-limits.js";
@@ -42,7 +43,7 @@ export class IncomingStream {
   readonly linkId: string;
   readonly #peer: PeerAddress;
   readonly #events: IncomingEvents;
-  readonly #pairTimeoutMs: number;
+  readonly #limits: GrpcTransportLimits;
   readonly #credentials: ClosingCredentials;
   readonly #hangUp: () => void;
   #state: "dialling" | "greeted" | "up" | "over" = "dialling";
@@ -55,7 +56,7 @@ export class IncomingStream {
     this.#peer = peer;
     this.linkId = linkId;
     this.#events = events;
-    this.#pairTimeoutMs = settings.limits.pairTimeoutMs;
+    this.#limits = settings.limits;
     const credentials = new ClosingCredentials(settings.credentials);
     this.#credentials = credentials;
     const client = new PeerServiceClient(peer.address, credentials, channelOptions(settings.limits));
@@ -71,7 +72,12 @@ export class IncomingStream {
     // The status says the same; without a listener the error would end the process.
     call.on("error", () => undefined);
     const layout = settings.layoutFor?.(peer.number);
-    call.write({ hello: encodeHello({ ...settings.self, layout }), link: linkId, to: peer.number });
+    call.write({
+      hello: encodeHello({ ...settings.self, layout }),
+      link: linkId,
+      to: peer.number,
+      takesDeflatedFrames: true,
+    });
   }
 
   /** The peer's Hello; undefined before it. */
@@ -97,7 +103,7 @@ export class IncomingStream {
     this.#finish(code, reason, false);
   }
 
-  #receive({ body, hello, frame }: peer.ExchangeResponse__Output): void {
+  #receive({ body, deflatedFrame, hello, frame }: peer.ExchangeResponse__Output): void {
     if (this.#state === "dialling") {
       if (body === "hello" && hello) this.#greet(hello);
       else this.end(status.INVALID_ARGUMENT, "the first message of a stream must be a Hello");
@@ -105,8 +111,17 @@ export class IncomingStream {
       this.end(status.INVALID_ARGUMENT, "nothing was expected before the other half of the link");
     } else if (this.#state === "up") {
       if (body === "frame" && frame !== undefined) this.#events.onFrame(frame);
+      else if (body === "deflatedFrame" && deflatedFrame !== undefined) this.#inflate(deflatedFrame);
       else this.end(status.INVALID_ARGUMENT, `a frame was expected, not ${body ?? "nothing"}`);
     }
+  }
+
+  #inflate(bytes: Buffer): void {
+    const { frameBytes } = this.#limits;
+    const frame = inflated(bytes, frameBytes);
+    if (frame !== undefined) this.#events.onFrame(frame);
+    else
+      this.end(status.INVALID_ARGUMENT, `a compressed frame is damaged, or longer than ${frameBytes} bytes`);
   }
 
   #greet(message: peer.Hello__Output): void {
@@ -121,7 +136,7 @@ export class IncomingStream {
       );
     }
     clearTimeout(this.#timer);
-    this.#timer = this.#endAfter(this.#pairTimeoutMs, "no other half of the link");
+    this.#timer = this.#endAfter(this.#limits.pairTimeoutMs, "no other half of the link");
     this.#state = "greeted";
     this.#hello = hello;
     this.#events.onGreeted();

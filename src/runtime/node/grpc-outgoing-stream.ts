@@ -10,6 +10,7 @@
 import { status } from "@grpc/grpc-js";
 import { type peer, statusMessage } from "../../wire/index.js";
 import type { PeerHello } from "../transport.js";
+import type { FrameCompression } from "./grpc-compression.js";
 import type { Ending } from "./grpc-ending.js";
 import { decodeHello, encodeHello } from "./grpc-hello.js";
 import type { GrpcTransportLimits } from "./grpc-limits.js";
@@ -21,7 +22,7 @@ interface AcceptedCall {
   /** The peer's certificate, in DER. Undefined without TLS. */
   readonly certificate: Buffer | undefined;
   /** Calls `written` once the message left this process; never, when the stream ends before. */
-  write(message: Outgoing, written: () => void): void;
+  write(message: Outgoing | { readonly deflatedFrame: Buffer }, written: () => void): void;
   end(code: status, reason: string): void;
 }
 
@@ -50,12 +51,15 @@ export class OutgoingStream {
   readonly #events: OutgoingEvents;
   #state: "greeting" | "greeted" | "up" | "over" = "greeting";
   #greeting: Greeting | undefined;
+  #takesDeflatedFrames = false;
+  /** Undefined: frames are sent as they are. */
+  #compression: FrameCompression | undefined;
   #timer: NodeJS.Timeout;
   /** Messages that wait, from `#head` on; those before it are gone. */
   #queue: (Outgoing | undefined)[] = [];
   #head = 0;
   #queuedBytes = 0;
-  /** The frame bytes in gRPC's hands; undefined when it has none. */
+  /** The bytes of the frame that is being compressed, or is in gRPC's hands; undefined when none is. */
   #writingBytes: number | undefined;
 
   constructor(call: AcceptedCall, limits: GrpcTransportLimits, events: OutgoingEvents) {
@@ -89,9 +93,14 @@ export class OutgoingStream {
     this.#enqueue({ hello: encodeHello(hello) });
   }
 
-  /** The other half is there: frames are welcome. */
-  open(): void {
+  /**
+   * The other half is there: frames are welcome.
+   *
+   * @param compression is used if the peer takes compressed frames
+   */
+  open(compression: FrameCompression | undefined): void {
     if (this.isOver) return;
+    if (this.#takesDeflatedFrames) this.#compression = compression;
     clearTimeout(this.#timer);
     this.#state = "up";
   }
@@ -117,7 +126,7 @@ export class OutgoingStream {
   }
 
   /** A message came in. */
-  receive({ hello, link, to }: peer.ExchangeRequest__Output): void {
+  receive({ hello, link, takesDeflatedFrames, to }: peer.ExchangeRequest__Output): void {
     if (this.isOver) return;
     if (this.#state !== "greeting")
       return this.end(status.INVALID_ARGUMENT, "the dialling node says Hello once, and nothing after it");
@@ -128,6 +137,7 @@ export class OutgoingStream {
     clearTimeout(this.#timer);
     this.#timer = this.#endAfter(this.#limits.pairTimeoutMs, "no other half of the link");
     this.#state = "greeted";
+    this.#takesDeflatedFrames = takesDeflatedFrames;
     this.#greeting = { hello: decoded, linkId: link, to };
     this.#events.onGreeting(this, this.#greeting);
   }
@@ -165,7 +175,12 @@ export class OutgoingStream {
       this.#head = 0;
     }
     this.#writingBytes = "frame" in message ? message.frame.length : 0;
-    this.#call.write(message, this.#written);
+    if (this.#compression === undefined || !("frame" in message))
+      return this.#call.write(message, this.#written);
+    this.#compression.compress(message.frame, (deflatedFrame) => {
+      if (!this.isOver)
+        this.#call.write(deflatedFrame === undefined ? message : { deflatedFrame }, this.#written);
+    });
   }
 
   readonly #written = (): void => {

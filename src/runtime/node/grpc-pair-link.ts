@@ -27,6 +27,7 @@ import { randomBytes } from "node:crypto";
 import { status } from "@grpc/grpc-js";
 import type { PeerAddress, PeerHello } from "../transport.js";
 import { BACKOFF_MAX_MS } from "./grpc-backoff.js";
+import type { FrameCompression } from "./grpc-compression.js";
 import { type DialerOptions, PeerDialer } from "./grpc-dialer.js";
 import type { Ending } from "./grpc-ending.js";
 import type { IncomingEnding } from "./grpc-incoming-stream.js";
@@ -59,6 +60,7 @@ export class PairLink {
   readonly peer: PeerAddress;
   readonly #options: DialerOptions;
   readonly #events: PairEvents;
+  readonly #compression: FrameCompression | undefined;
   readonly #isLeader: boolean;
   readonly #dialer: PeerDialer;
   #outgoing: OutgoingStream | undefined;
@@ -69,9 +71,14 @@ export class PairLink {
   /** What came of the last dial, if no link did. */
   #failure: string | undefined;
 
-  /** Dials at once. */
-  constructor(peer: PeerAddress, options: DialerOptions, events: PairEvents) {
+  /**
+   * Dials at once.
+   *
+   * @param compression of the frames to the peer; undefined: none
+   */
+  constructor(peer: PeerAddress, options: DialerOptions, events: PairEvents, compression?: FrameCompression) {
     this.peer = peer;
+    this.#compression = compression;
     this.#options = options;
     this.#events = events;
     this.#isLeader = options.self.number < peer.number;
@@ -181,7 +188,7 @@ export class PairLink {
       return;
     }
     incoming.open();
-    outgoing.open();
+    outgoing.open(this.#compression);
     this.#isUp = true;
     this.#failure = undefined;
     this.#events.onUp(hello);

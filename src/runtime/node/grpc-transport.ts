@@ -8,6 +8,7 @@ import { type ChannelCredentials, type ServerCredentials, status } from "@grpc/g
 import type { Log } from "../log.js";
 import type { PeerAddress, PeerHello, Transport, TransportHandler } from "../transport.js";
 import { type JoinHandler, PeerAcceptor } from "./grpc-acceptor.js";
+import { FrameCompression } from "./grpc-compression.js";
 import type { DialerOptions } from "./grpc-dialer.js";
 import type { Ending } from "./grpc-ending.js";
 import { DEFAULT_TRANSPORT_LIMITS, type GrpcTransportLimits } from "./grpc-limits.js";
@@ -25,6 +26,8 @@ export interface GrpcTransportOptions {
   readonly checkPeer?: (hello: PeerHello, certificate: Buffer | undefined) => string | undefined;
   /** Undefined: nobody can join the cluster here. */
   readonly join?: JoinHandler;
+  /** Whether frames to a peer are compressed. By default, none are. */
+  readonly isCompressedTo?: (peer: PeerAddress) => boolean;
 }
 
 interface Started {
@@ -41,6 +44,8 @@ export class GrpcTransport implements Transport {
   readonly #acceptor: PeerAcceptor;
   /** By member number. */
   readonly #pairs = new Map<number, PairLink>();
+  /** By member number. It outlasts a change of the peer's address, so that what it counts never falls. */
+  readonly #compressions = new Map<number, FrameCompression>();
   #peers: readonly PeerAddress[] = [];
   #started: Started | undefined;
   #isListening = false;
@@ -104,6 +109,10 @@ export class GrpcTransport implements Transport {
     return this.#pairs.get(peerNumber)?.receivedBytes ?? 0;
   }
 
+  savedBytes(peerNumber: number): number {
+    return this.#compressions.get(peerNumber)?.savedBytes ?? 0;
+  }
+
   problem(peerNumber: number): string | undefined {
     return this.#pairs.get(peerNumber)?.problem;
   }
@@ -131,8 +140,16 @@ export class GrpcTransport implements Transport {
       pair.close({ code: status.ABORTED, reason: "the peer moved, or is not among the peers any more" });
     }
     for (const [number, peer] of wanted) {
-      if (!this.#pairs.has(number)) this.#pairs.set(number, new PairLink(peer, dialling, events));
+      if (!this.#pairs.has(number))
+        this.#pairs.set(number, new PairLink(peer, dialling, events, this.#compressionTo(peer)));
     }
+  }
+
+  #compressionTo(peer: PeerAddress): FrameCompression | undefined {
+    if (this.#options.isCompressedTo?.(peer) !== true) return undefined;
+    const compression = this.#compressions.get(peer.number) ?? new FrameCompression();
+    this.#compressions.set(peer.number, compression);
+    return compression;
   }
 
   #greet(stream: OutgoingStream, { hello, linkId, to }: Greeting, { dialling, handler }: Started): void {

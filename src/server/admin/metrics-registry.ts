@@ -254,16 +254,28 @@ export class MetricsRegistry {
       "Peers with a link that is up.",
       () => node.status().peers.filter((peer) => peer.isConnected).length,
     );
-    new Counter({
-      name: "atoll_peer_bytes_sent_total",
-      help: "Bytes of frames sent to the peer, since the node started.",
-      labelNames: PEER_LABELS,
-      registers: [this.#registry],
-      collect() {
-        this.reset();
-        for (const peer of node.status().peers) this.inc(labelsOf(peer), peer.sentBytes);
-      },
-    });
+    const countPerPeer: typeof perPeer = (name, help, read) => {
+      new Counter({
+        name,
+        help,
+        labelNames: PEER_LABELS,
+        registers: [this.#registry],
+        collect() {
+          this.reset();
+          for (const peer of node.status().peers) this.inc(labelsOf(peer), read(peer));
+        },
+      });
+    };
+    countPerPeer(
+      "atoll_peer_bytes_sent_total",
+      "Bytes of frames sent to the peer, before compression, since the node started.",
+      (peer) => peer.sentBytes,
+    );
+    countPerPeer(
+      "atoll_peer_bytes_saved_total",
+      "Bytes of frames to the peer that compression has saved, since the node started.",
+      (peer) => peer.savedBytes,
+    );
     perPeer("atoll_peer_alive", "1 when the peer hears us and we hear it.", (peer) => (peer.isAlive ? 1 : 0));
     perPeer("atoll_peer_queue_bytes", "Bytes that wait for the peer.", (peer) => peer.queueBytes);
     perPeer("atoll_peer_round_trip_seconds", "Round trip to the peer.", (peer) => peer.roundTripMs / 1_000);

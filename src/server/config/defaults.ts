@@ -14,6 +14,7 @@ export const DEFAULTS = {
   hint_budget_mb: 1_024,
   fallback_max_mb: 64,
   catch_up_mb_per_second: 64,
+  compress_between_regions: true,
   disk_reserve_mb: 256,
   row_cache_mb: 64,
   conflict_log_records: 10_000,

@@ -309,6 +309,12 @@ export const settingsSchema = z.strictObject({
     .describe(
       "Most that this node fetches from its peers in a second while it catches up on writes that it missed.",
     ),
+  compress_between_regions: z
+    .boolean()
+    .optional()
+    .describe(
+      "Whether this node compresses what it sends to nodes of other regions. That takes a few microseconds for each write, and saves from a sixth of the bytes for random values to two thirds for JSON.",
+    ),
   disk_reserve_mb: whole(0, HIGHEST_DISK_RESERVE_MB)
     .optional()
     .describe(

@@ -93,6 +93,8 @@ export interface ServerConfig {
   readonly hintBudgetBytes: number;
   readonly fallbackBytesMax: number;
   readonly catchUpBytesPerSecond: number;
+  /** Whether frames to nodes of other regions are compressed. */
+  readonly compressesBetweenRegions: boolean;
   /** With less free space on its disk, the node takes no values. */
   readonly diskReserveBytes: number;
   readonly rowCacheBytes: number;

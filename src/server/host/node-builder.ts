@@ -58,6 +58,7 @@ export function realNodes(
   return async ({ describeSelf, listen, layoutAt, minimumIncarnation, onEnd, peerAddresses }) => {
     let check: PeerCheck | undefined;
     let built: NodeApi | undefined;
+    const regionOf = (id: string) => built?.layout.members.find(({ nodeId }) => nodeId === id)?.region;
     const transport = new GrpcTransport({
       listenAddress: formatHostPort(listen),
       serverCredentials: credentials.peersAccepted,
@@ -69,6 +70,8 @@ export function realNodes(
         return check?.(hello, certificate);
       },
       join: admission(() => built, config.auth.isRequired),
+      isCompressedTo: ({ nodeId }) =>
+        config.compressesBetweenRegions && regionOf(nodeId) !== regionOf(config.nodeId),
       limits: limitsFor(longestMessage(config.limits)),
     });
     const peerPort = await transport.listen().catch(async (error: unknown) => {

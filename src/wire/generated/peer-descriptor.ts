@@ -89,6 +89,10 @@ export const descriptor = `{
           "to": {
            "type": "uint32",
            "id": 3
+          },
+          "takesDeflatedFrames": {
+           "type": "bool",
+           "id": 4
           }
          }
         },
@@ -97,7 +101,8 @@ export const descriptor = `{
           "body": {
            "oneof": [
             "hello",
-            "frame"
+            "frame",
+            "deflatedFrame"
            ]
           }
          },
@@ -109,6 +114,10 @@ export const descriptor = `{
           "frame": {
            "type": "bytes",
            "id": 2
+          },
+          "deflatedFrame": {
+           "type": "bytes",
+           "id": 3
           }
          }
         },

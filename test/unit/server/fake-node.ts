@@ -217,6 +217,7 @@ export class FakeNode implements NodeApi {
           lastHeardMs: 12.25,
           queueBytes: 2_048,
           sentBytes: 4_096,
+          savedBytes: 0,
           clockOffsetMs: -1.5,
           problem: "",
         },

@@ -17,6 +17,10 @@ export interface ExchangeRequest {
    * to mean whoever answers.
    */
   'to'?: (number);
+  /**
+   * The dialling node understands deflated_frame. Earlier builds do not say so, and are sent none.
+   */
+  'takesDeflatedFrames'?: (boolean);
 }
 
 export interface ExchangeRequest__Output {
@@ -33,4 +37,8 @@ export interface ExchangeRequest__Output {
    * to mean whoever answers.
    */
   'to': (number);
+  /**
+   * The dialling node understands deflated_frame. Earlier builds do not say so, and are sent none.
+   */
+  'takesDeflatedFrames': (boolean);
 }

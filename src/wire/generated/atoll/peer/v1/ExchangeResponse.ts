@@ -8,7 +8,11 @@ export interface ExchangeResponse {
    * docs/wire.md lays out its bytes.
    */
   'frame'?: (Buffer | Uint8Array | string);
-  'body'?: "hello"|"frame";
+  /**
+   * A frame in raw DEFLATE, without reference to any other. The limit on the length of frames holds for the inflated one.
+   */
+  'deflatedFrame'?: (Buffer | Uint8Array | string);
+  'body'?: "hello"|"frame"|"deflatedFrame";
 }
 
 export interface ExchangeResponse__Output {
@@ -17,5 +21,9 @@ export interface ExchangeResponse__Output {
    * docs/wire.md lays out its bytes.
    */
   'frame'?: (Buffer);
-  'body'?: "hello"|"frame";
+  /**
+   * A frame in raw DEFLATE, without reference to any other. The limit on the length of frames holds for the inflated one.
+   */
+  'deflatedFrame'?: (Buffer);
+  'body'?: "hello"|"frame"|"deflatedFrame";
 }
