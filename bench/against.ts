@@ -7,11 +7,12 @@ import { mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { type LocalCluster, startCluster } from "../cluster/index.js";
-import { KEY_BYTES, median, VALUE_BYTES } from "./ceilings/index.js";
+import type { LocalCluster } from "../cluster/index.js";
+import { median } from "./ceilings/index.js";
 import { benchmark, calledWith, parseWords, wholeNumber } from "./command-line.js";
 import { runBenchmark } from "./interruption.js";
 import { packageRoot } from "./load/index.js";
+import { medianRatio, runLoadTool, shown, startThreeNodes } from "./side-by-side.js";
 import { type Side, takeTurns } from "./turns.js";
 
 const COMMAND = benchmark("bench:against", "Compares this build with that of another commit.")
@@ -27,7 +28,6 @@ const { only, rev, rounds, seconds, records } = calledWith((words) => {
 });
 
 const run = promisify(execFile);
-const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 
 /** What of a document of `atoll bench run --json` is compared. All builds since b139094 print it. */
 interface Result {
@@ -63,27 +63,17 @@ const MEASURES: readonly Measure[] = [
 
 /** A build with its own cluster of three nodes. */
 class Build {
-  readonly #program: string;
+  readonly #root: string;
   readonly #cluster: LocalCluster;
 
-  private constructor(program: string, cluster: LocalCluster) {
-    this.#program = program;
+  private constructor(root: string, cluster: LocalCluster) {
+    this.#root = root;
     this.#cluster = cluster;
   }
 
   /** @param root of the checkout that was built */
   static async start(root: string, signal: AbortSignal): Promise<Build> {
-    const program = join(root, "dist", "src", "cli", "main.js");
-    const programs = { node: [program], links: [join(root, "dist", "cluster", "links-process.js")] };
-    // Without emulated links, which would take a good part of the processor, and more for a build that sends more frames.
-    const cluster = await startCluster({
-      regions: ["local"],
-      nodesPerRegion: 3,
-      direct: true,
-      programs,
-      signal,
-    });
-    const build = new Build(program, cluster);
+    const build = new Build(root, await startThreeNodes(root, signal));
     try {
       await build.measure(
         ["--workload", "writes", "--operations", "1", "--records", String(records)],
@@ -97,21 +87,8 @@ class Build {
   }
 
   async measure(words: readonly string[], signal: AbortSignal): Promise<Result> {
-    const common = [
-      "--keys",
-      "uniform",
-      "--key-size",
-      String(KEY_BYTES),
-      "--value-size",
-      String(VALUE_BYTES),
-    ];
-    const target = ["--endpoint", this.#cluster.endpoints().join(","), "--timeout", "60000", "--json"];
-    const { stdout } = await run(
-      process.execPath,
-      [this.#program, "bench", "run", ...common, ...target, ...words],
-      { signal, maxBuffer: OUTPUT_BYTES_MAX },
-    );
-    return JSON.parse(stdout);
+    const target = ["--endpoint", this.#cluster.endpoints().join(",")];
+    return JSON.parse(await runLoadTool(this.#root, [...target, ...words], signal));
   }
 
   async end(): Promise<void> {
@@ -153,9 +130,7 @@ async function compare(ours: Build, theirs: Build, signal: AbortSignal): Promise
       (round) => process.stderr.write(`${name}: round ${round} of ${rounds}\n`),
     );
     const [own = [], other = []] = sides.map(({ values }) => values);
-    const ratio = median(own.map((value, round) => value / (other[round] ?? Number.NaN)));
-    const shown = (value: number): string => value.toLocaleString("en-US", { maximumSignificantDigits: 3 });
-    row(name, [shown(median(own)), shown(median(other)), ratio.toFixed(2)]);
+    row(name, [shown(median(own)), shown(median(other)), medianRatio(own, other).toFixed(2)]);
   }
 }
 

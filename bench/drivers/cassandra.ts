@@ -2,12 +2,13 @@
  * Cassandra and stores with the same protocol, through the package `cassandra-driver`. AtollDB does not depend on it.
  * Install it to compare.
  */
+import { createRequire } from "node:module";
 import * as z from "zod";
 import type { Operation } from "../workload/index.js";
 import { type Connection, type Driver, DriverError, type Target } from "./driver.js";
 
-const PACKAGE = "cassandra-driver";
-const KEYSPACE = "atoll_bench";
+export const PACKAGE = "cassandra-driver";
+export const KEYSPACE = "atoll_bench";
 const LEVELS: Readonly<Record<string, string>> = {
   ONE: "one",
   TWO: "two",
@@ -46,6 +47,9 @@ interface CassandraClient {
 
 type LoadPackage = () => Promise<unknown>;
 
+/** Unlike an import, this also looks in the folders of `NODE_PATH`, so the package need not be in the checkout. */
+const requirePackage: LoadPackage = async () => createRequire(import.meta.url)(PACKAGE);
+
 /** The exports of the package that are used here. Functions cannot be checked further. */
 const Package = z.object({
   Client: z.custom<new (options: object) => CassandraClient>((value) => typeof value === "function"),
@@ -66,8 +70,8 @@ export class CassandraConnection implements Connection {
   }
 
   /** @param load loads the package */
-  static async open(target: Target, load: LoadPackage = () => import(PACKAGE)): Promise<CassandraConnection> {
-    const { Client, types } = await loaded(load);
+  static async open(target: Target, load: LoadPackage = requirePackage): Promise<CassandraConnection> {
+    const { Client, types } = await loadedPackage(load);
     const level = (name: Target["readConsistency"]): number => {
       const code = types.consistencies[LEVELS[name ?? "LOCAL_QUORUM"] ?? ""];
       if (code !== undefined) return code;
@@ -83,10 +87,7 @@ export class CassandraConnection implements Connection {
     });
     const table = `${KEYSPACE}.${tableOf(target.bucket)}`;
     const [reads, writes] = [terms(target.readConsistency), terms(target.writeConsistency)];
-    const client = new Client({
-      contactPoints: target.endpoints,
-      localDataCenter: target.region ?? "datacenter1",
-    });
+    const client = new Client(clientOptions(target));
     try {
       await client.connect();
       const once = { consistency: level("LOCAL_ONE") };
@@ -132,7 +133,18 @@ export class CassandraConnection implements Connection {
   }
 }
 
-async function loaded(load: LoadPackage): Promise<z.infer<typeof Package>> {
+/** The package learns only the addresses of the other nodes, and would look for them at Cassandra's usual port. */
+export function clientOptions({ endpoints, region }: Pick<Target, "endpoints" | "region">): object {
+  const [, port] = /:(\d+)$/.exec(endpoints[0] ?? "") ?? [];
+  return {
+    contactPoints: endpoints,
+    localDataCenter: region ?? "datacenter1",
+    ...(port === undefined ? {} : { protocolOptions: { port: Number(port) } }),
+  };
+}
+
+/** Loads the package, and checks that it has what is used here. */
+export async function loadedPackage(load: LoadPackage): Promise<z.infer<typeof Package>> {
   let given: unknown;
   try {
     given = await load();

@@ -35,7 +35,7 @@ describe("the driver of cassandra", () => {
     const db = await CassandraConnection.open({ ...TARGET, readConsistency: "LOCAL_ONE" }, load);
     expect(queries[0]).toEqual([
       "client",
-      { contactPoints: ["127.0.0.1:9042"], localDataCenter: "datacenter1" },
+      { contactPoints: ["127.0.0.1:9042"], localDataCenter: "datacenter1", protocolOptions: { port: 9042 } },
     ]);
     queries.length = 0;
     expect(await db.perform(operation("update"))).toBe(true);
