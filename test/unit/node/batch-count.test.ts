@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { BatchCount } from "../../../src/node/batch-count.js";
 import { decodeMark } from "../../../src/node/mark.js";
 import type { MarkFile } from "../../../src/runtime/index.js";
+import { FolderFixture } from "./folder-fixture.js";
 
 /** A mark that a power cut takes back to what was flushed. */
 class FlushedMark implements MarkFile {
@@ -51,4 +52,31 @@ it("flushes the mark of each batch, also if the one before was flushed while the
   // Nothing was written since.
   flush();
   expect(mark.flushes).toBe(2);
+});
+
+it("goes on counting after batches that were lost, and never counts back", () => {
+  const mark = new FlushedMark();
+  const count = new BatchCount(mark, { incarnation: 8, batches: 4, salvagedIn: 6 });
+  count.continueAfter(20);
+  count.continueAfter(10);
+  count.add();
+  expect([count.batches, count.durable]).toEqual([21, 4]);
+  count.noteDurable();
+  count.writeMark(true);
+  expect(count.durable).toBe(21);
+  expect(decodeMark(mark.read())).toEqual({
+    incarnation: 8,
+    batches: 21,
+    salvagedIn: 6,
+    wasStoppedCleanly: true,
+  });
+});
+
+it("tells of a mark that cannot be flushed", () => {
+  const f = new FolderFixture();
+  const count = new BatchCount(f.runtime.disk.mark, { incarnation: 1, batches: 4, salvagedIn: 0 });
+  count.add();
+  count.noteDurable();
+  f.failsAt = () => true;
+  expect(f.outcomeOf((failed) => count.flushMark(failed))).toEqual([f.failure]);
 });

@@ -1,10 +1,13 @@
 /** Logs as format 1 has them, and how they are converted once the upgrade of a node is finalized. */
 import { expect, it } from "vitest";
 import { convertLogs } from "../../../src/node/log-conversion.js";
+import { readStoredLogs, type StoredLogs } from "../../../src/node/stored-logs.js";
 import { type Store, withKnobs } from "../../../src/runtime/index.js";
 import { SimulatedWorld } from "../../../src/runtime/simulated/index.js";
-import { requestKey, type StoreKey } from "../../../src/storage/index.js";
+import { logKey, requestKey, type StoreKey } from "../../../src/storage/index.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "../replica/replica-fixture.js";
+import { FolderFixture, GARBAGE } from "./folder-fixture.js";
+import { chunkRecords, formerLogRecord, WRITER } from "./stored-records.js";
 
 const ENTRIES = 40;
 const idOf = (i: number): string => i.toString(16).padStart(32, "0");
@@ -88,4 +91,87 @@ it("still knows that a request id cannot be read", () => {
   f.isOfFormat1 = false;
   f.crash();
   expect(f.replica.log.hasLostRequests).toBe(true);
+});
+
+/** Converts in pages of two records. */
+function convert(f: FolderFixture): Error | undefined {
+  return withKnobs({ "stored-page-entries": 2 }, () =>
+    f.withStore((store) => f.outcomeOf<[Error | undefined]>((done) => convertLogs(f.runtime, store, done))),
+  )[0];
+}
+
+/** The counters in each chunk of a partition, and how many of its chunks count as lost. */
+function logsOf(f: FolderFixture, ...partitions: number[]): { counters: number[][]; losses: number }[] {
+  const [, logs] = f.withStore((store) =>
+    f.outcomeOf<[Error | undefined, StoredLogs]>((done) => readStoredLogs(f.runtime, store, false, done)),
+  );
+  return partitions.map((partition) => {
+    const { chunks, damaged } = logs.take(partition);
+    const counters = chunks.map(({ runs }) => runs.flatMap(({ first, last }) => [first, last]));
+    return { counters, losses: damaged.length };
+  });
+}
+
+it("keeps the entries beside one that cannot be read, and notes the loss in that partition alone", () => {
+  const f = new FolderFixture().plant(
+    formerLogRecord(3, 1),
+    [logKey(3, WRITER, 2), GARBAGE],
+    formerLogRecord(3, 3),
+    formerLogRecord(4, 8),
+  );
+  expect(convert(f)).toBeUndefined();
+  expect(f.keysOf("lq")).toEqual([]);
+  expect(logsOf(f, 3, 4)).toEqual([
+    {
+      counters: [
+        [1, 1],
+        [3, 3],
+      ],
+      losses: 1,
+    },
+    { counters: [[8, 8]], losses: 0 },
+  ]);
+});
+
+it("goes on after the chunks that are there, also when only request ids are left to convert", () => {
+  const f = new FolderFixture().plant(
+    ...chunkRecords(3, 4, 1),
+    ...chunkRecords(3, 40, 2),
+    formerLogRecord(3, 3),
+  );
+  convert(f);
+  convert(f.plant([requestKey(3, idOf(1)), GARBAGE]));
+  expect(f.keysOf("lq")).toEqual([]);
+  expect(logsOf(f, 3)).toEqual([
+    {
+      counters: [
+        [1, 1],
+        [2, 2],
+        [3, 3],
+      ],
+      losses: 1,
+    },
+  ]);
+});
+
+it("says once that it converts a small log, and has next to nothing to do the next time", () => {
+  const f = new FolderFixture().plant(...[1, 2, 3, 4, 5].map((counter) => formerLogRecord(3, counter)));
+  convert(f);
+  f.steps.length = 0;
+  expect(convert(f)).toBeUndefined();
+  expect(f.logged).toEqual([["warn", expect.stringMatching(/^converting the logs/), { records: 2 }]]);
+  expect(f.steps).toEqual(["open", "scan l", "scan q"]);
+});
+
+it("ends with the first step at which the disk fails, and says why", () => {
+  const folder = (): FolderFixture =>
+    new FolderFixture().plant(formerLogRecord(3, 1), [requestKey(3, idOf(1)), GARBAGE]);
+  const whole = folder();
+  convert(whole);
+  for (let count = 2; count <= whole.steps.length; count++) {
+    const f = folder();
+    f.failsAt = () => f.steps.length === count;
+    expect(convert(f)).toBe(f.failure);
+    expect(f.steps).toEqual(whole.steps.slice(0, count));
+  }
 });

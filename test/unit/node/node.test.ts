@@ -1,8 +1,18 @@
 /** A running node: what it makes of a bad disk and of news about members, and what is left of it when it stops. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
+import { hlcAt, hlcWallMs } from "../../../src/causality/index.js";
+import { FEATURE_LEVEL, FEATURES, PROTOCOL_VERSION } from "../../../src/codec/index.js";
+import { DataType } from "../../../src/crdt/index.js";
 import type { RemovalOutcome } from "../../../src/node/index.js";
+import { decodeMark } from "../../../src/node/mark.js";
+import { StoreError } from "../../../src/runtime/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../../src/simulator/index.js";
 import type { Layout } from "../../../src/topology/index.js";
+import { encodeLayout, removeMember, withMember } from "../../../src/topology/index.js";
+import { member, members } from "../topology/clusters.js";
+import { FolderFixture } from "./folder-fixture.js";
+import { layoutWith, peerHello, StartedFixture } from "./started-fixture.js";
+import { liveRow, partitionRecord, rowRecord } from "./stored-records.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
 
@@ -121,4 +131,321 @@ it("finds its cluster again though all members that it knows were replaced while
   );
   expect(away.ends).toEqual([]);
   cluster.stopAll();
+});
+
+const THREE = layoutWith(members(3));
+const HEARTBEAT = {
+  type: "heartbeat",
+  sentMs: 1,
+  echoMs: 0,
+  echoDelayMs: 0,
+  wallMs: 0,
+  hlc: 0n,
+  isHeard: true,
+} as const;
+
+/** The layout that follows when the next node has joined. */
+function grown(layout: Layout): Layout {
+  const { number: _number, ...newcomer } = member(layout.members.length + 1);
+  return withMember(layout, newcomer, undefined);
+}
+
+describe("a node that starts", () => {
+  it("introduces itself, and dials the other members where it is told to reach them", () => {
+    const f = new StartedFixture(THREE, undefined, { peerAddressOverrides: { n3: "detour.test:1" } });
+    expect(f.started.hello).toEqual({
+      clusterId: "c",
+      nodeId: "n1",
+      number: 1,
+      incarnation: f.opened.incarnation,
+      instance: expect.stringMatching(/^[0-9a-f]{16}$/),
+      protocolVersion: PROTOCOL_VERSION,
+      features: FEATURE_LEVEL,
+    });
+    expect(f.dialled).toEqual([
+      { number: 2, nodeId: "n2", address: member(2).peerAddress },
+      { number: 3, nodeId: "n3", address: "detour.test:1" },
+    ]);
+    f.node.reachPeersAt({ n2: "moved.test:2" });
+    expect(f.dialled?.map(({ address }) => address)).toEqual(["moved.test:2", member(3).peerAddress]);
+  });
+
+  it("counts a repair of its store in the life that salvages it, and in no other", () => {
+    const folder = new FolderFixture();
+    const repairs = (): number => {
+      const f = new StartedFixture(undefined, folder);
+      f.stop();
+      return f.node.counters.snapshot().stores_repaired ?? 0;
+    };
+    expect(repairs()).toBe(0);
+    folder.repair();
+    expect([repairs(), repairs()]).toEqual([1, 0]);
+  });
+
+  it("goes on emptying a partition that an earlier life has left", () => {
+    const layout = removeMember(layoutWith(members(3), 1, 4), "n3");
+    const left = layout.replicaSets.findIndex((replicas) => !replicas.includes(1));
+    const { folder } = stopped(new StartedFixture(layout));
+    folder.plant(partitionRecord(left), rowRecord(left, "k", liveRow()));
+    expect(new StartedFixture(layout, folder).node.replicas.has(left)).toBe(false);
+    folder.runFor(1_000);
+    expect(folder.keysOf("r")).toEqual([]);
+  });
+
+  it("stamps above all that its last life has heard, and above what a crash may have lost", () => {
+    const stampOf = (f: StartedFixture): bigint => {
+      f.link(peerHello(2));
+      return f.sent("heartbeat")[0]?.hlc ?? -1n;
+    };
+    const first = new StartedFixture(THREE);
+    expect(stampOf(first)).toBe(0n);
+    const second = new StartedFixture(THREE, stopped(first).folder);
+    expect(hlcWallMs(stampOf(second))).toBeGreaterThan(second.node.wallMs);
+    const hlc = hlcAt(second.node.wallMs + 3_600_000);
+    second.receive(2, { ...HEARTBEAT, hlc });
+    expect(stampOf(new StartedFixture(THREE, stopped(second).folder))).toBe(hlc);
+  });
+
+  it("refuses incarnations of its peers that its last life knew to be over", () => {
+    const first = new StartedFixture(THREE);
+    first.link(peerHello(2, { incarnation: 71 }));
+    const { handler } = new StartedFixture(THREE, stopped(first).folder).started;
+    expect(handler.onHello(peerHello(2, { incarnation: 70 }))).toMatch(/^INCARNATION 71 /);
+  });
+});
+
+function stopped(f: StartedFixture): StartedFixture {
+  f.stop();
+  return f;
+}
+
+describe("a node that stops", () => {
+  it("marks the stop as clean, flushes the mark, and leaves the sketches for its next start", () => {
+    const f = new StartedFixture();
+    f.execute(putOf("k", "v"));
+    expect(f.folder.keysOf("s")).toEqual([]);
+    const { folder, node } = stopped(f);
+    expect(folder.steps.slice(-2)).toEqual(["mark write", "mark sync"]);
+    expect(decodeMark(folder.runtime.disk.mark.read())).toEqual({
+      incarnation: node.incarnation,
+      batches: node.counters.snapshot().commits,
+      salvagedIn: 0,
+      wasStoppedCleanly: true,
+    });
+    expect([f.ends, folder.unclosed.size]).toEqual([[], 0]);
+    expect(new StartedFixture(undefined, folder).opened.sketches.get(0)).toEqual(
+      node.replicas.get(0)?.sketch.checkpoint(),
+    );
+    expect(folder.keysOf("s")).toHaveLength(1);
+  });
+
+  it("takes no more operations, frames or layouts, and reports no end", () => {
+    const f = new StartedFixture(THREE);
+    f.link(peerHello(2));
+    f.node.layoutChange.adopt(grown(THREE), () => undefined);
+    f.node.halt("the test stops it", "DRAINING");
+    f.receive(2, { type: "report-request", id: 4 });
+    f.started.handler.onRefused(2, "REMOVED 9 node n1 was removed");
+    expect(f.execute(getOf("k"))).toMatchObject({ reason: "NOT_READY" });
+    expect([f.sent("report-reply"), f.ends, f.node.view.layout.version]).toEqual([[], [], 1]);
+  });
+
+  it("still runs a task that was put off to a later turn", () => {
+    const { folder, node } = new StartedFixture();
+    let runs = 0;
+    node.inLaterTurn(() => runs++);
+    node.halt("the test stops it", "DRAINING");
+    expect(runs).toBe(0);
+    folder.runFor(10);
+    expect(runs).toBe(1);
+  });
+});
+
+describe("a node whose disk fails", () => {
+  it.each([
+    ["write and flush", "DISK_FULL", true],
+    ["mark write", "IO", false],
+    ["mark sync", "IO", false],
+  ] as const)("at a %s ends with %s, and does not mark its stop as clean", (failing, code, isDiskFull) => {
+    const f = new StartedFixture();
+    const { folder } = f;
+    folder.failure = new StoreError(code, "so it goes");
+    folder.failsAt = (step) => step === failing;
+    f.execute(putOf("k", "v"));
+    folder.runFor(10_000);
+    const message = `the store failed (${code}): so it goes`;
+    expect(f.ends).toEqual([{ kind: "storage-failed", message, isDiskFull }]);
+    expect(folder.logged).toContainEqual(["error", message, { end: "storage-failed" }]);
+    folder.failsAt = () => false;
+    folder.steps.length = 0;
+    f.stop();
+    expect(folder.steps).not.toContain("mark sync");
+    expect(decodeMark(folder.runtime.disk.mark.read())?.wasStoppedCleanly).toBe(false);
+  });
+
+  it("at the read of an operation ends, and says so in the answer", () => {
+    const f = new StartedFixture();
+    f.folder.failsAt = (step) => step.startsWith("get r");
+    expect(f.execute(getOf("k"))).toMatchObject({ reason: "STORAGE_FAILED" });
+    expect(f.ends).toMatchObject([{ kind: "storage-failed" }]);
+  });
+
+  it("in a task of a later turn ends, but does not take a mistake of the program for that", () => {
+    const { ends, folder, node } = new StartedFixture();
+    const throwLater = (error: Error): void => {
+      node.inLaterTurn(() => {
+        throw error;
+      });
+      folder.runFor(10);
+    };
+    expect(() => throwLater(new TypeError("a mistake"))).toThrow("a mistake");
+    expect(ends).toEqual([]);
+    throwLater(folder.failure);
+    expect(ends).toMatchObject([{ kind: "storage-failed" }]);
+  });
+});
+
+describe("a running node", () => {
+  it("answers an operation that throws as an internal error, logs why, and goes on", () => {
+    const f = new StartedFixture();
+    const error = new TypeError("a mistake");
+    f.folder.failsAt = (step) => {
+      if (step.startsWith("get r")) throw error;
+      return false;
+    };
+    expect(f.execute(getOf("k"))).toMatchObject({ reason: "INTERNAL" });
+    expect(f.folder.logged).toContainEqual([
+      "error",
+      "an operation failed with an unexpected error",
+      { error },
+    ]);
+    expect([f.ends, f.node.operations.size]).toEqual([[], 0]);
+  });
+
+  it("reads the copies of a key", () => {
+    const f = new StartedFixture();
+    const address = { bucket: "b", key: Buffer.from("k"), type: DataType.register };
+    expect(f.folder.outcomeOf((done) => f.node.readCopies(address, 100, done))).toMatchObject([
+      { copies: [{ nodeId: "n1", state: "read" }] },
+    ]);
+  });
+
+  it("tells what it holds in memory, with a queue for each peer", () => {
+    const fills = new StartedFixture(THREE).node.fills();
+    expect(fills).toMatchObject({
+      operations_in_flight: { size: 0, max: 50 },
+      calls_in_flight: { size: 0, max: undefined },
+      scans_in_flight: { max: undefined },
+      row_cache_bytes: { size: 0, max: 65_536 },
+    });
+    const queues = Object.keys(fills).filter((name) => name.startsWith("peer_queue_bytes"));
+    expect(queues).toEqual(["peer_queue_bytes/n2", "peer_queue_bytes/n3"]);
+  });
+
+  it("knows the other replicas of a partition: all, those of its region, and the groups in which quorums count", () => {
+    const { node } = new StartedFixture(layoutWith([...members(2), ...members(2, { region: "us" }, 3)], 2));
+    const { groups, local, others } = node.replicaPeers(0);
+    expect([[...others].sort(), local]).toEqual([[2, 3, 4], [2]]);
+    expect(groups?.map(({ size, others: peers }) => [size, [...peers].sort()])).toEqual([
+      [4, [2, 3, 4]],
+      [2, [2]],
+    ]);
+  });
+
+  it("answers a request for its report, unless that comes from an incarnation that is over", () => {
+    const f = new StartedFixture(THREE, undefined, { describeSelf: () => Buffer.from("well") });
+    f.link(peerHello(2));
+    f.receive(2, { type: "report-request", id: 4 });
+    f.node.membership.learn(2, 71);
+    f.receive(2, { type: "report-request", id: 5 });
+    expect(f.sent("report-reply")).toEqual([{ type: "report-reply", id: 4, bytes: Buffer.from("well") }]);
+  });
+
+  it.each([
+    ["a changed layout to a peer that knows of layouts", grown(THREE), FEATURES.layouts, [2]],
+    ["no layout to a peer that does not", grown(THREE), FEATURES.layouts - 1, []],
+    ["no layout that was never changed", THREE, FEATURE_LEVEL, []],
+  ])("names %s at the head of its frames", (_what, layout, features, versions) => {
+    const f = new StartedFixture(layout);
+    f.link(peerHello(2, { features }));
+    f.frames.length = 0;
+    f.receive(2, { type: "report-request", id: 4 });
+    const frame = f.frames.find(({ messages }) => messages.some(({ type }) => type === "report-reply"));
+    expect(frame?.messages.flatMap((each) => (each.type === "layout-version" ? [each.version] : []))).toEqual(
+      versions,
+    );
+  });
+
+  it("shows its layout once to a peer that does not know it as a member", () => {
+    const { handler } = new StartedFixture(THREE).started;
+    handler.onRefused(2, "IDENTITY member 1 is not in layout 1");
+    handler.onRefused(3, "PROTOCOL this node speaks version 9");
+    expect([2, 2, 3].map((peer) => handler.layoutFor?.(peer))).toEqual([
+      encodeLayout(THREE),
+      undefined,
+      undefined,
+    ]);
+  });
+
+  it("learns a later layout from a member that it does not know, and from nobody else that it refuses", () => {
+    const f = new StartedFixture(THREE);
+    const { handler } = f.started;
+    const layout = encodeLayout(grown(THREE));
+    expect(handler.onHello(peerHello(4, { layout, protocolVersion: 99 }))).toMatch(/^PROTOCOL /);
+    expect(handler.onHello(peerHello(4))).toMatch(/^IDENTITY member 4 /);
+    f.folder.runFor(100);
+    expect(f.node.view.layout.version).toBe(1);
+    expect(handler.onHello(peerHello(4, { layout }))).toMatch(/^IDENTITY member 4 /);
+    f.folder.runFor(100);
+    expect(handler.onHello(peerHello(4))).toBeUndefined();
+    expect(f.dialled?.map(({ number }) => number)).toEqual([2, 3, 4]);
+  });
+
+  it("takes on the partitions of a member that a later layout removes", () => {
+    const layout = layoutWith(members(2), 1, 2);
+    const partition = layout.replicaSets.findIndex((replicas) => replicas.includes(2));
+    const { folder, node } = new StartedFixture(layout);
+    const standing = () => [
+      node.replicas.has(partition),
+      node.isAdded(partition),
+      node.replicaPeers(partition).others,
+    ];
+    expect(standing()).toEqual([false, false, [2]]);
+    folder.outcomeOf((done) => node.layoutChange.adopt(removeMember(layout, "n2"), done));
+    expect(standing()).toEqual([true, true, []]);
+  });
+});
+
+describe("a node that its peers refuse", () => {
+  it("ends to start again above the incarnation that they know", () => {
+    const f = new StartedFixture(THREE);
+    const knownIncarnation = f.node.incarnation + 5;
+    const message = `INCARNATION ${knownIncarnation} of node n1 is known`;
+    f.started.handler.onRefused(2, message);
+    expect(f.ends).toEqual([{ kind: "incarnation-behind", message, knownIncarnation }]);
+  });
+
+  it("ends when they keep saying that another process has its id", () => {
+    const f = new StartedFixture(THREE);
+    const message = "IN_USE another live process is node n1";
+    f.started.handler.onRefused(2, message);
+    f.folder.runFor(30_000);
+    f.started.handler.onRefused(2, message);
+    expect(f.ends).toEqual([{ kind: "identity-refused", message }]);
+  });
+
+  it.each([
+    ["held a partition", THREE, false],
+    ["was leaving", { ...THREE, leaving: [1] }, true],
+    ["held nothing", layoutWith([member(1, { capacity: 0 }), ...members(2, {}, 2)], 2), true],
+  ])(
+    "ends as removed, knows who stays, and tells whether it was emptied: it %s",
+    (_what, layout, wasEmptied) => {
+      const f = new StartedFixture(layout);
+      expect(f.node.isStaying(3)).toBe(true);
+      f.started.handler.onRefused(2, "REMOVED 9 node n1 was removed; members: 2.");
+      expect(f.ends).toEqual([{ kind: "removed", message: "node n1 was removed", wasEmptied }]);
+      expect([2, 3].map((each) => f.node.isStaying(each))).toEqual([true, false]);
+    },
+  );
 });

@@ -1,22 +1,36 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { actorOf, INCARNATION_MAX, VersionVector } from "../../../src/causality/index.js";
-import { FEATURE_LEVEL, sealRecord, writePartition } from "../../../src/codec/index.js";
+import { FEATURE_LEVEL, FEATURES, sealRecord, writePartition } from "../../../src/codec/index.js";
 import { sealCheckpoint } from "../../../src/node/checkpoint.js";
-import { encodeMark } from "../../../src/node/mark.js";
+import { decodeMark, encodeMark } from "../../../src/node/mark.js";
 import {
   FORMAT_VERSION,
+  FORMER_FORMAT_VERSION,
   IDENTITY_KEY,
   incarnationKey,
   LAYOUT_KEY,
   PROGRESS_KEY,
+  readIdentity,
+  readProgress,
   sealIdentity,
   sealIncarnation,
   sealLayout,
+  sealProgress,
 } from "../../../src/node/node-record.js";
 import { NodeStartError } from "../../../src/node/node-start-error.js";
 import { type OpenedStore, openNodeStore } from "../../../src/node/open-store.js";
 import { catchUpKey, sealCatchUp } from "../../../src/replication/catch-up/record.js";
-import { ACCESS_KEY, logAgesKey, peerKey, WITNESS_KEY } from "../../../src/replication/index.js";
+import {
+  ACCESS_KEY,
+  abstention,
+  logAgesKey,
+  peerKey,
+  sealCopy,
+  sealVote,
+  UNHEARD_KEY,
+  VOTE_KEYS,
+  WITNESS_KEY,
+} from "../../../src/replication/index.js";
 import {
   FEATURE_LEVEL_KEY,
   LEVEL_OF_FIRST_RELEASE,
@@ -26,8 +40,16 @@ import {
 } from "../../../src/replication/stability/feature-level.js";
 import { type Change, StoreError } from "../../../src/runtime/index.js";
 import { type SimulatedHost, SimulatedWorld } from "../../../src/runtime/simulated/index.js";
-import { partitionKey, type StoreKey, sketchKey } from "../../../src/storage/index.js";
+import {
+  copyKey,
+  doneRequestKey,
+  partitionKey,
+  type StoreKey,
+  sketchKey,
+} from "../../../src/storage/index.js";
 import { createLayout, type Layout, type Member, removeMember } from "../../../src/topology/index.js";
+import { FolderFixture, GARBAGE } from "./folder-fixture.js";
+import { clockOf, formerLogRecord, liveRow, partitionRecord, rowRecord, WRITER } from "./stored-records.js";
 
 function member(number: number): Member {
   const at = (base: number): string => `127.0.0.1:${base + number}`;
@@ -481,5 +503,202 @@ describe("opening a node's folder", () => {
     expect(salvagedIn).toBe(0);
     host.runtime.timers.endOfTurn(() => host.disk.findDamage());
     expect(opened().salvagedIn).toBeGreaterThan(incarnation);
+  });
+});
+
+/** Opens the folder for node 1, and closes it again if that succeeds. */
+function tryOpening(f: FolderFixture, layout = layoutOf("c", 2)): OpenedStore | Error | undefined {
+  const [error, opened] = f.outcomeOf<[Error | undefined, OpenedStore | undefined]>((done) =>
+    openNodeStore(f.runtime, { layout, self: member(1), minimumIncarnation: 0 }, done),
+  );
+  if (opened !== undefined) f.outcomeOf((done) => opened.store.close(done));
+  return error ?? opened;
+}
+
+function opening(f: FolderFixture, layout?: Layout): OpenedStore {
+  const opened = tryOpening(f, layout);
+  if (opened === undefined || opened instanceof Error) throw opened;
+  return opened;
+}
+
+/** A folder that was opened once, and in which partition 0 has served. */
+function usedFolder(): FolderFixture {
+  const f = new FolderFixture();
+  opening(f);
+  f.steps.length = 0;
+  return f.plant(partitionRecord(0, { clock: clockOf(WRITER) }));
+}
+
+/** A folder of format 1 with one log entry, in a cluster that was finalized up to this level. */
+function formerFolder(level: number): FolderFixture {
+  const identity = { clusterId: "c", nodeId: "n1", number: 1, partitionCount: 2 };
+  return usedFolder().plant(
+    [IDENTITY_KEY, sealIdentity({ ...identity, formatVersion: FORMER_FORMAT_VERSION })],
+    [FEATURE_LEVEL_KEY, sealFeatureLevel(level)],
+    formerLogRecord(0, 1),
+  );
+}
+
+const formatOf = (f: FolderFixture): number | undefined => f.withStore(readIdentity)?.formatVersion;
+
+describe("a folder of the former format", () => {
+  it("stays as the version before can read it until the upgrade is finalized, also after a repair", () => {
+    const f = formerFolder(FEATURES.journals - 1);
+    expect(opening(f).logs).toBeUndefined();
+    expect(opening(f.repair()).logs).toBeUndefined();
+    expect([formatOf(f), f.keysOf("ijkl")]).toEqual([FORMER_FORMAT_VERSION, [formerLogRecord(0, 1)[0]]]);
+  });
+
+  it("is converted once the upgrade is finalized", () => {
+    const f = formerFolder(FEATURES.journals);
+    expect(opening(f).logs?.take(0).chunks).toMatchObject([{ runs: [{ actor: WRITER, first: 1, last: 1 }] }]);
+    expect([formatOf(f), f.keysOf("l")]).toEqual([FORMAT_VERSION, []]);
+  });
+
+  it("is closed to the version before ahead of its conversion, which the next start finishes", () => {
+    const f = formerFolder(FEATURES.journals);
+    f.failsAt = (step) => step === "scan l";
+    expect(tryOpening(f)).toBe(f.failure);
+    expect([formatOf(f), f.keysOf("l").length]).toEqual([FORMAT_VERSION, 1]);
+    f.failsAt = () => false;
+    expect(opening(f).logs?.take(0).chunks).toHaveLength(1);
+  });
+});
+
+describe("a disk that fails while the folder is opened", () => {
+  const row = rowRecord(0, "k", liveRow());
+
+  it.each<[string, () => FolderFixture, (step: string) => boolean]>([
+    ["a read of a used folder", usedFolder, (step) => step.startsWith("get")],
+    ["another step with a new folder", () => new FolderFixture(), (step) => !step.startsWith("get")],
+    [
+      "another step with a repaired folder",
+      () => usedFolder().plant(row).repair(),
+      (step) => !step.startsWith("get"),
+    ],
+    ["a write of a conversion", () => formerFolder(FEATURES.journals), (step) => step.startsWith("write")],
+  ])("ends the start with its error and closes the store, at %s", (_what, folder, isMeant) => {
+    const whole = folder();
+    opening(whole);
+    for (const [at, step] of whole.steps.entries()) {
+      if (!isMeant(step)) continue;
+      const f = folder();
+      f.failsAt = () => f.steps.length === at + 1;
+      expect(tryOpening(f), step).toBe(f.failure);
+      expect([f.steps.length, f.unclosed.size], step).toEqual([at + 1, 0]);
+    }
+  });
+
+  it("is tried a second time if its files are damaged, and no third time", () => {
+    const f = usedFolder();
+    f.failure = new StoreError("CORRUPT", "a table is damaged");
+    f.failsAt = (step) => step.startsWith("get");
+    expect(tryOpening(f)).toBe(f.failure);
+    expect(f.steps.filter((step) => step === "open")).toHaveLength(2);
+  });
+});
+
+describe("a new life", () => {
+  it("goes on from the progress of the last one, and is flushed to the store and then to the mark", () => {
+    const f = usedFolder();
+    f.plant([PROGRESS_KEY, sealProgress({ ...f.withStore(readProgress), batches: 12, hlc: 99n })]);
+    const { batches, hlc, incarnation } = opening(f);
+    expect([batches, hlc, f.logged]).toEqual([12, 99n, []]);
+    expect(f.steps.filter((step) => !/^(get|scan|open)/.test(step))).toEqual([
+      "write and flush",
+      "mark write",
+      "mark sync",
+    ]);
+    expect(f.withStore(readProgress)).toEqual({ incarnation, batches, hlc });
+    expect(decodeMark(f.runtime.disk.mark.read())).toEqual({
+      incarnation,
+      batches,
+      salvagedIn: 0,
+      wasStoppedCleanly: false,
+    });
+  });
+
+  it("finds the copies that were kept for others, and the requests that were done", () => {
+    const key = copyKey({ home: 2, partition: 1, actor: WRITER, counter: 5 });
+    const f = usedFolder().plant([key, Buffer.alloc(17)], [doneRequestKey(6), Buffer.from("done")]);
+    expect(opening(f)).toMatchObject({
+      copies: [{ key, bytes: 17 }],
+      doneRequests: [{ key: doneRequestKey(6), number: 6, record: Buffer.from("done") }],
+    });
+  });
+
+  it("marks a partition that the node has left as being emptied, in place of its clock", () => {
+    const layout = removeMember(listOf(3, 1), "n3");
+    const partition = layout.replicaSets.findIndex((replicas) => !replicas.includes(1));
+    const f = new FolderFixture();
+    opening(f, layout);
+    expect(opening(f.plant(partitionRecord(partition)), layout).left).toEqual([partition]);
+    expect(f.keysOf("p")).toEqual([]);
+    expect(f.host.disk.peek(catchUpKey(partition))).toEqual(sealCopy(partition));
+  });
+
+  it("salvages a repaired store once, and knows neither its sketches nor all of its request ids", () => {
+    const f = usedFolder().repair();
+    const { incarnation, logs, partitions, salvagedIn, sketches } = opening(f);
+    expect([salvagedIn, sketches.size, partitions.get(0)?.clock.size]).toEqual([incarnation, 0, 0]);
+    expect(logs?.take(0).hasLostEntries).toBe(true);
+    expect(f.logged[0]).toEqual(["error", expect.stringMatching(/^the files of the store were damaged/), {}]);
+    const next = opening(f.plant(partitionRecord(0, { clock: clockOf(WRITER) })));
+    expect([next.salvagedIn, next.partitions.get(0)?.clock.size]).toEqual([incarnation, 1]);
+  });
+
+  it.each([IDENTITY_KEY, PROGRESS_KEY])("begins although a repair has lost the record %s", (key) => {
+    expect(opening(usedFolder().plant([key, undefined]).repair()).sketches.size).toBe(0);
+  });
+
+  it("logs that the store is older than its mark", () => {
+    const f = usedFolder();
+    f.runtime.disk.mark.write(
+      encodeMark({ incarnation: 1, batches: 3, salvagedIn: 0, wasStoppedCleanly: false }),
+    );
+    opening(f);
+    expect(f.logged).toEqual([
+      ["error", expect.stringMatching(/^the store is older than its mark/), { batches: 0, mark: 3 }],
+    ]);
+  });
+
+  it.each<[string, StoreKey, object]>([
+    ["the record of a member's incarnation", incarnationKey(2), { member: 2 }],
+    ["the record of a peer's absence", peerKey(2), { member: 2 }],
+    ["the record of users", ACCESS_KEY, {}],
+    ["the record of how far the stores", WITNESS_KEY, {}],
+    ["the record of how far the stores of members", UNHEARD_KEY, {}],
+    ["the record of what the cluster was finalized for", FEATURE_LEVEL_KEY, {}],
+    ["the record of this node's votes", VOTE_KEYS[0], {}],
+    ["the record of a catch-up", catchUpKey(1), { partition: 1 }],
+    ["the record of the ages of a log", logAgesKey(1), { partition: 1 }],
+    ["the clock of a partition", partitionKey(1), { partition: 1 }],
+  ])("logs damage to %s", (words, key, fields) => {
+    const f = usedFolder().plant([key, GARBAGE]);
+    opening(f);
+    expect(f.logged[0]).toEqual(["error", expect.stringContaining(words), fields]);
+    expect(new Set(f.logged.map(([, message]) => message)).size).toBe(1);
+  });
+});
+
+describe("the votes of a node", () => {
+  const [key] = VOTE_KEYS;
+  const vote = { version: 2, promised: 5, ballot: 3, layout: Buffer.from("layout") };
+
+  it("are kept from one life to the next", () => {
+    const f = usedFolder();
+    expect(opening(f).votes).toEqual([]);
+    f.plant([key, sealVote(key, vote)]);
+    expect([opening(f).votes, opening(f).votes]).toEqual([[vote], [vote]]);
+  });
+
+  it.each<[string, (f: FolderFixture) => void]>([
+    ["their record is damaged", (f) => f.plant([key, GARBAGE])],
+    ["the store was repaired", (f) => f.repair()],
+    ["the mark is lost", (f) => f.runtime.disk.mark.write(GARBAGE)],
+  ])("count as forgotten when %s, also in the life after", (_what, damage) => {
+    const f = usedFolder();
+    damage(f);
+    expect([opening(f).votes, opening(f).votes]).toEqual([[abstention(2)], [abstention(2)]]);
   });
 });

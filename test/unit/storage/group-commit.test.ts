@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { StoreError } from "../../../src/runtime/index.js";
+import { StoreError, withKnobs } from "../../../src/runtime/index.js";
 import { CommitFixture, key } from "./commit-fixture.js";
 
 describe("a group commit", () => {
@@ -389,4 +389,109 @@ it("the rows of a copy push nothing out of the cache, and change what is in ther
   expect(get).not.toHaveBeenCalled();
   expect(f.durable("r-copied")).toBe("copied");
   expect(get).toHaveBeenCalledOnce();
+});
+
+describe("what waits to be written", () => {
+  it("is counted in keys and values, with the values that they hide", () => {
+    const f = new CommitFixture();
+    f.store.plant("ra", "old");
+    f.write("ra", "12345");
+    expect(f.commit.fillingBytes.size).toBe(2 + 3 + 5);
+    f.write("ra", "1");
+    f.commit.put(key("mark"), Buffer.from("1234567"));
+    expect(f.commit.fillingBytes.size).toBe(2 + 3 + 1 + 4 + 7);
+    f.timers.turn();
+    expect(f.commit.fillingBytes.size).toBe(0);
+  });
+
+  it("puts the disk behind from its bound on, and leaves room beyond that", () => {
+    withKnobs({ "filling-batch-bytes": 10 }, () => {
+      const f = new CommitFixture();
+      f.write("ra", "1234567");
+      expect(f.commit.isBehind).toBe(false);
+      f.write("ra", "12345678");
+      expect(f.commit.isBehind).toBe(true);
+      expect(f.commit.fillingBytes.max).toBeGreaterThan(10);
+    });
+  });
+
+  it("counts as under way only once it is durable, where batches are not flushed one by one", () => {
+    const f = new CommitFixture("interval");
+    f.write("ra", "1");
+    f.commit.whenUnderWay(() => f.events.push("under way"));
+    f.timers.turn();
+    expect(f.events).toEqual(["before"]);
+    f.store.complete();
+    expect(f.events).toEqual(["before", "after", "under way"]);
+  });
+});
+
+it("remembers that it has looked for a key in vain, but not for any number of keys", () => {
+  const f = new CommitFixture();
+  const readsFor = (...names: string[]): number => {
+    const before = f.store.readCount;
+    for (const name of names) f.pending(name);
+    return f.store.readCount - before;
+  };
+  expect(readsFor("qa", "qb", "qa", "qb")).toBe(2);
+  for (let i = 0; i < 30_000; i++) f.pending(`q${i}`);
+  expect(readsFor("qa")).toBe(1);
+});
+
+it("does not take a mistake of the program in a waiting task for a failure of the disk", () => {
+  const f = new CommitFixture();
+  f.commit.whenDurable(() => {
+    throw new TypeError("a mistake");
+  });
+  expect(() => f.timers.turn()).toThrow("a mistake");
+  expect(f.events).toEqual([]);
+});
+
+it("runs nothing for a batch that lands after a failure has closed the store", () => {
+  const f = new CommitFixture();
+  f.write("ra", "1");
+  f.whenDurable("durable");
+  f.timers.turn();
+  f.scan("durable");
+  f.store.answerScan(new StoreError("IO", "the test failed this scan"));
+  f.commit.close(() => f.events.push("closed"));
+  f.store.complete();
+  expect(f.events).toEqual(["before", "failed IO", "closed"]);
+});
+
+describe("a clearing that is under way", () => {
+  /** The first of two ranges is being cleared. */
+  function clearing(prepare: (f: CommitFixture) => void = () => undefined): CommitFixture {
+    const f = new CommitFixture();
+    prepare(f);
+    const ranges = [
+      { from: key("a"), to: key("b") },
+      { from: key("t"), to: key("u") },
+    ];
+    f.commit.clear(ranges, () => f.events.push("cleared"));
+    f.timers.turn();
+    return f;
+  }
+
+  it("ends it all when the store cannot remove them", () => {
+    const f = clearing(({ store }) =>
+      vi
+        .spyOn(store, "clear")
+        .mockImplementationOnce((_range, done) => done(new StoreError("IO", "it cannot"))),
+    );
+    expect([f.events, f.store.isClearing]).toEqual([["failed IO"], false]);
+  });
+
+  it.each<[string, (f: CommitFixture) => void]>([
+    ["the store is closed", (f) => f.commit.close(() => undefined)],
+    ["a write has failed", (f) => f.write("ra", "1")],
+  ])("does not go on with the next one once %s", (_what, interrupt) => {
+    const f = clearing();
+    interrupt(f);
+    f.timers.turn();
+    f.store.fail();
+    f.store.endClear();
+    expect(f.store.isClearing).toBe(false);
+    expect(f.events).not.toContain("cleared");
+  });
 });

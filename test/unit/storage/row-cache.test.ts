@@ -143,3 +143,11 @@ class FullCache {
     return process.cpuUsage(before).user;
   }
 }
+
+it("forgets a range from its first key on, and keeps the key at its end", () => {
+  const cache = new RowCache(100_000);
+  const [a, b, c] = [key("r00a"), key("r00b"), key("r00c")];
+  for (const each of [a, b, c]) cache.set(each, undefined);
+  cache.forget({ from: b, to: c });
+  expect([a, b, c].map((each) => cache.get(each))).toEqual([undefined, "unknown", undefined]);
+});

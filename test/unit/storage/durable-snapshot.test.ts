@@ -1,0 +1,87 @@
+import { expect, it } from "vitest";
+import { StoreError } from "../../../src/runtime/index.js";
+import { type DurableSnapshot, GroupCommit } from "../../../src/storage/index.js";
+import { FolderFixture } from "../node/folder-fixture.js";
+import { key } from "./commit-fixture.js";
+
+const ROWS = { from: key("r"), to: key("s") };
+const TWO = { entries: 2, bytes: 1_000 };
+
+/** Runs a test with a snapshot of three rows, and with the failures that its group commit reports. */
+function withSnapshot(
+  test: (snapshot: DurableSnapshot, f: FolderFixture, failures: StoreError[]) => void,
+): void {
+  const f = new FolderFixture().plant(
+    ...["q", "ra", "rb", "r\xff", "s"].map((name) => [key(name), Buffer.from("v")] as const),
+  );
+  const failures: StoreError[] = [];
+  f.withStore((store) => {
+    const commit = new GroupCommit(
+      store,
+      f.runtime.timers,
+      { fsync: "always", fsyncIntervalMs: 100, cacheBytes: 0 },
+      {
+        beforeCommit: () => undefined,
+        afterCommit: () => undefined,
+        onFailed: (error) => failures.push(error),
+      },
+    );
+    test(f.outcomeOf<[DurableSnapshot]>((done) => commit.snapshot(done))[0], f, failures);
+  });
+}
+
+it("reads a range page by page, by store keys, and says which page is the last", () => {
+  withSnapshot((snapshot, f) => {
+    const entry = (name: string) => [name, Buffer.from("v")];
+    expect(f.outcomeOf((done) => snapshot.scan(ROWS, TWO, done))).toEqual([
+      [entry("ra"), entry("rb")],
+      false,
+    ]);
+    const rest = { ...ROWS, from: key("rc") };
+    expect(f.outcomeOf((done) => snapshot.scan(rest, TWO, done))).toEqual([[entry("r\xff")], true]);
+  });
+});
+
+it.each([
+  ["IO", 1],
+  ["CLOSED", 0],
+] as const)(
+  "gives no page where the scan fails with %s, and reports %d failures of the disk",
+  (code, count) => {
+    withSnapshot((snapshot, f, failures) => {
+      f.failure = new StoreError(code, "the test failed this scan");
+      f.failsAt = (step) => step === "snapshot scan";
+      let pages = 0;
+      snapshot.scan(ROWS, TWO, () => pages++);
+      f.runFor(100);
+      expect([pages, failures.length]).toEqual([0, count]);
+    });
+  },
+);
+
+it.each<[string, (snapshot: DurableSnapshot, task: () => void) => void]>([
+  ["a guarded task", (snapshot, task) => snapshot.guarded(task)],
+  ["a later task", (snapshot, task) => snapshot.later(task)],
+  ["the reader of a page", (snapshot, task) => snapshot.scan(ROWS, TWO, task)],
+])("reports a read that fails in %s", (_where, run) => {
+  withSnapshot((snapshot, f, failures) => {
+    f.failsAt = (step) => step === "snapshot get";
+    run(snapshot, () => snapshot.read(key("ra")));
+    f.runFor(100);
+    expect(failures).toEqual([f.failure]);
+  });
+});
+
+it("runs a later task unless it is closed by then, and gives the store's snapshot back", () => {
+  withSnapshot((snapshot, f) => {
+    const ran: string[] = [];
+    snapshot.later(() => ran.push("open"));
+    expect(ran).toEqual([]);
+    f.runFor(10);
+    snapshot.later(() => ran.push("closed"));
+    const before = f.unclosed.size;
+    snapshot.close();
+    f.runFor(10);
+    expect([ran, f.unclosed.size]).toEqual([["open"], before - 1]);
+  });
+});
