@@ -1,17 +1,22 @@
 /** When a node reads a partition for a backup, what it waits for, and what it sends. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { actorOf, type VersionVector } from "../../../../src/causality/index.js";
 import { decodeRowKey, encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
+import type { PartitionSnapshot } from "../../../../src/replica/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
+import { PartitionReads } from "../../../../src/replication/backups/partition-reads.js";
 import type {
   Failure,
   PartitionPage,
   PartitionReadHandle,
   PartitionReadPlan,
 } from "../../../../src/replication/index.js";
+import { failure } from "../../../../src/replication/index.js";
+import { withKnobs } from "../../../../src/runtime/index.js";
 import { rowStoreKey } from "../../../../src/storage/index.js";
 import { Lab } from "../lab.js";
+import { leftAt, sentBy } from "../lab-steps.js";
 
 const NONE = Buffer.alloc(0);
 const ALL: PartitionReadPlan = { partition: 0, since: undefined, bucket: undefined, prefix: NONE };
@@ -191,5 +196,173 @@ describe("a read of a partition", () => {
     expect(next(lab, last)).toEqual(why);
     expect(opening.read).toMatchObject({ kind: "failed" });
     expect(partitionReads.fill.size).toBe(0);
+  });
+});
+
+/** How many rows each page has. */
+function pageSizes(lab: Lab, read: PartitionReadHandle): number[] {
+  const page = next(lab, read);
+  if (page.kind === "failed") throw new Error(page.message);
+  return [page.rows.length, ...(page.isLast ? [] : pageSizes(lab, read))];
+}
+
+describe("the pages of a partition", () => {
+  it("are one empty page where nothing is selected", () => {
+    const lab = new Lab({ eu: 1 });
+    put(lab, 1, "a", "1");
+    expect(next(lab, open(lab, 1, { ...ALL, bucket: "other" }))).toEqual({
+      kind: "page",
+      rows: [],
+      isLast: true,
+    });
+  });
+
+  it.each([undefined, "b"])("hold only the keys with the prefix, for the bucket %s", (bucket) => {
+    const lab = new Lab({ eu: 1 });
+    const plan = { ...ALL, bucket, prefix: Buffer.from("x") };
+    for (const key of ["a", "x1", "y"]) put(lab, 1, key, "1");
+    const first = open(lab, 1, plan);
+    expect(rowsOf(lab, first)).toEqual(["x1=1"]);
+    for (const key of ["a", "x2"]) put(lab, 1, key, "2");
+    expect(rowsOf(lab, open(lab, 1, { ...plan, since: first.position }))).toEqual(["x2=2"]);
+  });
+
+  it("are bounded by their number of rows, whether they hold all rows or the changed ones", () =>
+    withKnobs({ "backup-page-rows": 2 }, () => {
+      const lab = new Lab({ eu: 1 });
+      put(lab, 1, "a", "0");
+      const since = open(lab, 1).position;
+      for (const key of "abcde") put(lab, 1, key, "1");
+      expect(pageSizes(lab, open(lab, 1))).toEqual([2, 2, 1]);
+      expect(pageSizes(lab, open(lab, 1, { ...ALL, since }))).toEqual([2, 2, 1]);
+    }));
+
+  it("end with a changed row that is large", () => {
+    const lab = new Lab({ eu: 1 });
+    put(lab, 1, "a", "0");
+    const since = open(lab, 1).position;
+    for (const key of "abc") put(lab, 1, key, key === "b" ? "v".repeat(2 ** 20) : "1");
+    expect(pageSizes(lab, open(lab, 1, { ...ALL, since }))).toEqual([2, 1]);
+  });
+
+  it("leave out a deleted row where all rows are read", () => {
+    const lab = new Lab({ eu: 2 });
+    for (const key of "ab") put(lab, 1, key, "1");
+    remove(lab, 1, "a");
+    expect(rowsOf(lab, open(lab, 1))).toEqual(["b=1"]);
+  });
+});
+
+describe("the beginning of a read of a partition", () => {
+  const DRAINING = failure("DRAINING", "it ends");
+
+  /** Calls `taken` when the replica has made a snapshot, and `used` once the read has got it. Returns how many are open. */
+  function snapshotsOf(lab: Lab, { taken = () => {}, used = () => {} } = {}): () => number {
+    const { replica } = lab.node(1);
+    const snapshot = replica.snapshot.bind(replica);
+    const open = new Set<PartitionSnapshot>();
+    replica.snapshot = (done) =>
+      snapshot((made) => {
+        const close = made.close.bind(made);
+        open.add(made);
+        made.close = () => {
+          open.delete(made);
+          close();
+        };
+        taken();
+        done(made);
+        used();
+      });
+    return () => open.size;
+  }
+
+  it("does without a silent replica if a quorum has answered, and waits for it no longer", () => {
+    const lab = new Lab({ eu: 3 });
+    put(lab, 1, "a", "1");
+    lab.loses = (_message, from) => from === 3;
+    open(lab, 1);
+    expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+  });
+
+  it("counts neither a silent replica nor one in doubt, and says how many could be asked", () => {
+    const lab = new Lab({ eu: 5 });
+    lab.loses = (_message, from) => from === 3;
+    lab.node(4).replica.setDoubt(newDoubt("regressed"));
+    lab.dead.add(5);
+    const begun = begin(lab, 1);
+    lab.runFor(10_000);
+    expect(begun.read).toMatchObject({
+      reason: "QUORUM_UNAVAILABLE",
+      metadata: { required: "3", alive: "2" },
+    });
+    expect(
+      sentBy(lab, 1, "changes-request")
+        .map(({ to }) => to)
+        .sort(),
+    ).toEqual([2, 3, 4]);
+  });
+
+  it("takes no longer than the answers of the live replicas", () => {
+    const lab = new Lab({ eu: 3 });
+    put(lab, 1, "a", "1");
+    const withAll = begin(lab, 1);
+    lab.runFor(50);
+    expect(withAll.read).toMatchObject({ isComplete: true });
+    expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+    lab.dead.add(2).add(3);
+    expect(begin(lab, 1).read).toMatchObject({ reason: "QUORUM_UNAVAILABLE" });
+  });
+
+  it("fetches what its replica lacks, and stops waiting for it when the node ends", () => {
+    const lab = new Lab({ eu: 2 });
+    lab.loses = ({ type }) => type === "delta";
+    put(lab, 2, "a", "1");
+    const [fetch, done] = [vi.fn(), vi.fn()];
+    const reads = new PartitionReads(lab.node(1).environment, fetch);
+    reads.begin(ALL, done);
+    lab.runFor(100);
+    reads.end(DRAINING);
+    lab.runFor(100);
+    expect([fetch.mock.calls, done.mock.calls]).toEqual([[[0]], [[DRAINING]]]);
+    expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+  });
+
+  it("is refused where the replica falls into doubt before its snapshot, which is given back", () => {
+    const lab = new Lab({ eu: 1 });
+    put(lab, 1, "a", "1");
+    const { environment, replica } = lab.node(1);
+    const snapshots = snapshotsOf(lab);
+    // The snapshot waits for the batch of this turn, and the doubt joins that batch.
+    environment.commit.touch();
+    const begun = begin(lab, 1);
+    replica.setDoubt(newDoubt("regressed"));
+    lab.runFor(100);
+    expect([begun.read, snapshots()]).toMatchObject([{ reason: "NOT_READY" }, 0]);
+  });
+
+  it.each(["taken", "used"])("gives its snapshot back if the node ends when that is %s", (moment) => {
+    const lab = new Lab({ eu: 1 });
+    put(lab, 1, "a", "0");
+    const since = open(lab, 1).position;
+    put(lab, 1, "a", "1");
+    const { partitionReads } = lab.node(1).replicator;
+    const snapshots = snapshotsOf(lab, { [moment]: () => partitionReads.end(DRAINING) });
+    const begun = begin(lab, 1, { ...ALL, since });
+    lab.runFor(100);
+    expect([snapshots(), partitionReads.fill.size]).toEqual([0, 0]);
+    expect(begun.read).toEqual(DRAINING);
+  });
+
+  it("keeps its snapshot until it is closed, and tells whoever waits for a page then", () => {
+    const lab = new Lab({ eu: 1 });
+    put(lab, 1, "a", "1");
+    const snapshots = snapshotsOf(lab);
+    const read = open(lab, 1);
+    const done = vi.fn();
+    read.next(done);
+    expect(snapshots()).toBe(1);
+    read.close();
+    lab.runFor(100);
+    expect([snapshots(), done.mock.calls]).toMatchObject([0, [[{ reason: "INTERNAL" }]]]);
   });
 });

@@ -65,3 +65,9 @@ it("forgets the parts that it knows when the layout changes", () => {
   levels.layoutChanged();
   expect(levels.of({ level: "ALL" }, 0)).toHaveLength(2);
 });
+
+it("refuses a level that the partition has too few replicas for, and says so", () => {
+  expect(partsOf(FIVE, "LOCAL_ONE", "asia")).toBe(
+    "options.consistency: consistency LOCAL_ONE needs 1 replicas, and the key has 0 that count for it",
+  );
+});

@@ -18,6 +18,7 @@ import {
 } from "../../../../src/replication/operations/operation-codec.js";
 import { decodeOutcome, encodeOutcome } from "../../../../src/replication/operations/outcome-codec.js";
 import { anyRowKey, anyVector } from "../../codec/arbitraries.js";
+import { keyOf, updateOf } from "../lab-steps.js";
 
 const anyBytes = fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes));
 const anyText = fc.string({ unit: "grapheme", maxLength: 20 });
@@ -223,5 +224,56 @@ describe("outcomes", () => {
       fc.assert(
         fc.property(fc.uint8Array(), (bytes) => decodeOrRefuse(decodeOutcome, Buffer.from([kind, ...bytes]))),
       );
+  });
+});
+
+describe("bytes that no node of this build writes", () => {
+  const options = {
+    ...{ consistency: undefined, timeoutMs: 9, requestId: undefined },
+    ...{ isRetry: false, isSloppy: false, session: undefined },
+  };
+  const put = {
+    ...({ kind: "put", address: keyOf(DataType.register), context: Buffer.alloc(0) } as const),
+    ...({ value: { data: Buffer.from("v"), encoding: 0 }, condition: undefined } as const),
+  };
+  const bytesOf = (operation: Operation): Buffer => encodeOperation({ operation, options });
+
+  /** Sets the first byte in which two encodings differ. */
+  function patched(bytes: Buffer, other: Buffer, byte: number): Buffer {
+    return Buffer.from(bytes).fill(byte, ...spanOfDifference(bytes, other));
+  }
+
+  function spanOfDifference(bytes: Buffer, other: Buffer): [number, number] {
+    const at = bytes.findIndex((byte, index) => byte !== other[index]);
+    return [at, at + 1];
+  }
+
+  it.each([
+    ["condition 3", 3, bytesOf({ ...put, condition: "absent" })],
+    ["value encoding 4", 4, bytesOf({ ...put, value: { ...put.value, encoding: 1 } })],
+    ["data type 99", 99, bytesOf({ ...put, address: keyOf(DataType.multi) })],
+    [
+      "consistency 10",
+      10,
+      encodeOperation({ operation: put, options: { ...options, consistency: { level: "ONE" } } }),
+    ],
+  ])("are refused where they name the %s", (what, byte, other) => {
+    expect(() => decodeOperation(patched(bytesOf(put), other, byte))).toThrow(
+      new CodecError(`${what} is unknown`),
+    );
+  });
+
+  it.each([0.5, 2 ** 53, Number.NaN])("are refused where they add %d to a counter", (amount) => {
+    expect(() => decodeOperation(bytesOf(updateOf(DataType.counter, { kind: "increment", amount })))).toThrow(
+      CodecError,
+    );
+  });
+
+  it("are refused where the outcome for a counter shows a flag", () => {
+    const flag = encodeOutcome({ kind: "flag", isEnabled: true, expiresAtMs: 0 });
+    const counter = encodeOutcome({ kind: "counter", value: 1n, isFound: true, expiresAtMs: 0 });
+    expect(() => decodeOutcome(patched(flag, counter, counter.readUInt8(0)))).toThrow(
+      "says counter and shows flag",
+    );
   });
 });

@@ -80,3 +80,13 @@ describe("a page of large rows", () => {
     expect(found).toEqual([["a", "b"], ["c", "d"], ["e"]].map((page) => page.map(rowKey)));
   });
 });
+
+it.each([
+  [false, ["a", "b"]],
+  [true, ["c", "b"]],
+])("includes the row at which a page ends (backwards: %s)", (isReverse, keys) => {
+  const lab = new Lab({ eu: 3 });
+  for (const key of "abc") lab.execute(1, putOf(key, "v"), { consistency: { level: "ALL" } });
+  const { rows, upTo } = read(lab, bucket(isReverse), 2);
+  expect([rows.map((row) => row.rowKey), upTo]).toEqual([keys.map(rowKey), rowKey("b")]);
+});

@@ -1,9 +1,13 @@
 import { describe, expect, it } from "vitest";
 import type { Message } from "../../../../src/codec/index.js";
+import { FEATURES } from "../../../../src/codec/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import type { Outcome } from "../../../../src/replication/index.js";
+import { Waits } from "../../../../src/replication/index.js";
+import { withKnobs } from "../../../../src/runtime/index.js";
 import { getOf, putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
+import { sentBy } from "../lab-steps.js";
 
 const ONE = { consistency: { level: "ONE" } } as const;
 const ALL = { consistency: { level: "ALL" } } as const;
@@ -129,4 +133,59 @@ describe("the read of a register at a quorum of three", () => {
       expect(shownBy(read.outcome)).toBe("NOT_READY");
     },
   );
+});
+
+describe("the comparison of records", () => {
+  it("is split into several messages where a turn has many reads", () =>
+    withKnobs({ "compared-rows": 2 }, () => {
+      const lab = filled("k");
+      const reads = Array.from({ length: 5 }, () => lab.begin(1, getOf("k")));
+      lab.runFor(100);
+      expect(sentBy(lab, 1, "compare-request").map(({ rows }) => rows.length)).toEqual([2, 2, 1]);
+      expect(reads.map(({ outcome }) => shownBy(outcome))).toEqual(Array(5).fill("of k"));
+    }));
+
+  it.each([
+    [FEATURES.comparisons - 1, 0],
+    [FEATURES.comparisons, 1],
+  ])("is asked of a peer with features %i so many times: %i", (features, count) => {
+    const lab = filled("k");
+    lab.node(1).environment.liveness.featuresOf = () => features;
+    expect(shownBy(lab.execute(1, getOf("k")))).toBe("of k");
+    expect([sent(lab, "compare-request"), sent(lab, "read-request")]).toEqual([count, 1 - count]);
+  });
+
+  it("is left out where the deadline leaves no time for a second question", () => {
+    const lab = filled("k");
+    expect(shownBy(lab.execute(1, getOf("k"), { timeoutMs: 30 }))).toBe("of k");
+    expect(sent(lab, "compare-request")).toBe(0);
+  });
+
+  it("is noted as a wait, which is not answered where the peer cannot tell", () => {
+    const lab = filled("k");
+    const waitsOfRead = (): unknown[] => {
+      const waits = new Waits();
+      lab.execute(1, getOf("k"), { waits });
+      return waits.all.map(({ fromMs, isAnswered, member, toMs }) => [
+        member,
+        Math.round(toMs - fromMs),
+        isAnswered,
+      ]);
+    };
+    expect(waitsOfRead()).toEqual([[2, 10, true]]);
+    lab.node(2).replica.setDoubt(newDoubt("regressed"));
+    expect(waitsOfRead().at(0)).toEqual([2, 10, false]);
+  });
+
+  it("gives no second outcome to a read that has ended, while another read of its message still waits", () => {
+    const lab = filled("k", "l");
+    lab.holds = ({ type }) => type === "compare-reply";
+    lab.loses = (message) => message.type === "read-request" && message.rowKey.includes("l");
+    const reads = [lab.begin(1, getOf("k")), lab.begin(1, getOf("l"))];
+    lab.runFor(200);
+    expect(reads.map(({ outcome }) => shownBy(outcome))).toEqual(["of k", undefined]);
+    lab.release();
+    lab.runFor(2_000);
+    expect(reads.map(({ outcome }) => shownBy(outcome))).toEqual(["of k", "of l"]);
+  });
 });

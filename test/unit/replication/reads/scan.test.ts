@@ -312,3 +312,31 @@ it("ends a page after many deleted rows, behind which another scan can go on", (
   }
   throw new Error("the scan comes to no end");
 });
+
+it.each([false, true])(
+  "names no row as passed that a partition has not reached (backwards: %s)",
+  (isReverse) => {
+    const name = (at: number): RowKey => rowKey(String(isReverse ? 9_999 - at : at).padStart(4, "0"));
+    // The rows of the second partition are dense, so it lags behind. Only its last one shows something.
+    const sparse = Array.from({ length: 1_500 }, (_, at) => name(6 * at + 1));
+    const dense = Array.from({ length: 1_500 }, (_, at) => name(2 * at));
+    const partitions = new Partitions([sparse, dense, sparse], new Set([...sparse, ...dense.slice(0, -1)]));
+    const pages: unknown[] = [];
+    const reached = new Map<number, RowKey | undefined>();
+    new Scan([0, 1, 2], bucket(isReverse), (partition, range, rows, done) => {
+      const outcome = partitions.read(partition, range, rows);
+      if (outcome.kind === "page") reached.set(partition, outcome.upTo);
+      done(outcome);
+    }).next(10, (page) => pages.push(page));
+    expect(pages).toEqual([{ rows: [], isEnd: false, upTo: reached.get(1) }]);
+  },
+);
+
+it("returns rows that are no whole values, such as those of counters", () => {
+  const reading = { kind: "counter", value: 3n, isFound: true, expiresAtMs: 0 } as const;
+  const row = { rowKey: encodeRowKey(DataType.counter, "b", Buffer.from("k")), reading, context: NOTHING };
+  const scan = new Scan([0], bucket(false, DataType.counter), (_partition, _range, _rows, done) =>
+    done({ kind: "page", rows: [row], upTo: undefined }),
+  );
+  expect(scanAll(scan, 10)).toEqual([row.rowKey]);
+});

@@ -177,3 +177,14 @@ describe("a session", () => {
     expect(textsOf(user.do(2, getOf("k")))).toBe("SESSION_LOST");
   });
 });
+
+it("serves a session that has seen exactly the last write of a closed incarnation", () => {
+  const lab = new Lab({ eu: 2 });
+  const { actor } = lab.node(2).environment;
+  lab.execute(2, putOf("k", "v"), { consistency: { level: "ALL" } });
+  lab.node(1).replica.closeActors(2, actorIncarnation(actor) + 1);
+  lab.runFor(50);
+  const read = (counter: number): Outcome =>
+    lab.execute(1, getOf("k"), { ...ONE, session: VersionVector.from([[actor, counter]]) });
+  expect([textsOf(read(1)), textsOf(read(2))]).toEqual([["v"], "SESSION_LOST"]);
+});

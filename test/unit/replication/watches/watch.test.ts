@@ -1,10 +1,11 @@
 /** Who serves a watch, what it is told when replicas lack what it was shown, and that a scan behind it misses nothing. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { actorOf, Context, VersionVector } from "../../../../src/causality/index.js";
 import { type ChangesBody, decodeRowKey, decodeWatch, rowKeysOfBucket } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import type { Failure, OperationOptions, WatchHandle } from "../../../../src/replication/index.js";
+import { failure } from "../../../../src/replication/index.js";
 import { ChangeSource } from "../../../../src/replication/watches/change-source.js";
 import { Watch } from "../../../../src/replication/watches/watch.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
@@ -12,6 +13,7 @@ import { LayoutView } from "../../../../src/topology/index.js";
 import { live } from "../../crdt/row-builders.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
+import { registerRow } from "../lab-steps.js";
 
 const NONE = Buffer.alloc(0);
 const RANGE = rowKeysOfBucket(DataType.register, "b", { prefix: NONE, start: NONE, end: undefined }, false);
@@ -485,4 +487,91 @@ it("ends at a node that the other replicas of its region have gone on without", 
   expect(watch.failure).toBeUndefined();
   lab.runFor(3_000);
   expect(watch.failure).toMatchObject({ reason: "QUORUM_UNAVAILABLE" });
+});
+
+it("goes on at a node that reaches half of the replicas of its region", () => {
+  const lab = new Lab({ eu: 2 });
+  const watch = follow(lab, 1);
+  lab.dead.add(2);
+  lab.runFor(20_000);
+  expect(watch.failure).toBeUndefined();
+});
+
+/** A watch of partitions that only node 1 holds. The test answers its questions in the place of the replica. */
+function scripted(partitionCount: number) {
+  const lab = new Lab({ eu: 1 });
+  const partitions = Array.from({ length: partitionCount }, (_, partition) => partition);
+  const view = new LayoutView({ ...lab.view.layout, partitionCount, replicaSets: partitions.map(() => [1]) });
+  const source = new ChangeSource(lab.node(1).environment, () => undefined, 2 ** 16);
+  const asked = new Map<number, (body: ChangesBody) => void>();
+  source.ask = ({ partition }, _waitMs, answer) => {
+    asked.set(partition, answer);
+    return () => void asked.delete(partition);
+  };
+  const listener = { began: vi.fn(), changed: vi.fn(), failed: vi.fn() };
+  const plan = { range: RANGE, partitions, from: undefined };
+  const watch = new Watch({ ...lab.node(1).environment, view }, source, plan, listener);
+  const clock = new VersionVector();
+  const answer = (partition: number, body: Partial<ChangesBody>): void => {
+    const take = asked.get(partition);
+    asked.delete(partition);
+    take?.(
+      Object.assign({ kind: "changes", position: clock, clock, rows: [], isMore: false } as const, body),
+    );
+  };
+  watch.start();
+  return { lab, watch, listener, asked, answer };
+}
+
+describe("a watch of several partitions", () => {
+  const ACTOR = actorOf(1, 7);
+  const REFUSED = { kind: "refused", reason: "in-doubt" } as const;
+  const rowOf = (ahead = new Context()) => ({ rowKey: registerRow("k"), live: [], ahead, dots: [], hlc: 1n });
+
+  it("begins once every partition has a position", () => {
+    const { answer, listener, watch } = scripted(2);
+    answer(1, {});
+    expect([listener.began.mock.calls.length, [...watch.positions().keys()]]).toEqual([0, [1]]);
+    answer(0, {});
+    answer(0, {});
+    expect(listener.began).toHaveBeenCalledOnce();
+  });
+
+  it("fetches from the others while no replica serves one of them", () => {
+    const { answer, listener, watch } = scripted(2);
+    for (const partition of [0, 1]) answer(partition, { isMore: true });
+    watch.pull();
+    answer(0, REFUSED);
+    answer(1, { rows: [rowOf()] });
+    expect(listener.changed.mock.calls).toMatchObject([[[{ partition: 1, isDeleted: true }]]]);
+  });
+
+  it("fails once and asks nothing more, though none of them is served", () => {
+    const { answer, asked, lab, listener, watch } = scripted(2);
+    for (const partition of [0, 1]) answer(partition, REFUSED);
+    lab.runFor(20_000);
+    watch.checkProgress();
+    answer(0, REFUSED);
+    watch.checkProgress();
+    watch.fail(failure("DRAINING", "the node ends"));
+    expect(listener.failed.mock.calls).toMatchObject([[{ reason: "QUORUM_UNAVAILABLE" }]]);
+    expect(asked.size).toBe(0);
+  });
+
+  it("ignores an answer that comes after it was closed", () => {
+    const { asked, listener, watch } = scripted(1);
+    const take = asked.get(0);
+    const clock = new VersionVector();
+    watch.close();
+    take?.({ kind: "changes", position: clock, clock, rows: [], isMore: false });
+    expect([listener.began.mock.calls, asked.size]).toEqual([[], 0]);
+  });
+
+  it("has seen the dots that a row showed beyond the clock of its replica", () => {
+    const { answer, watch } = scripted(1);
+    answer(0, { isMore: true });
+    watch.pull();
+    answer(0, { rows: [rowOf(new Context(VersionVector.from([[ACTOR, 4]])))] });
+    expect(watch.positions().get(0)?.seen.entries()).toEqual([[ACTOR, 4]]);
+  });
 });

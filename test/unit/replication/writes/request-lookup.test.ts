@@ -50,3 +50,30 @@ describe("the lookup of a request while its partition moves", () => {
     expect(result.kind).toBe("found");
   });
 });
+
+it("cannot tell at its deadline whether an unknown request was applied, while the node lacks the latest layout", () => {
+  const lab = new Lab({ eu: 3 });
+  const { environment, replica } = lab.node(1);
+  vi.spyOn(environment.fence, "isBehind", "get").mockReturnValue(true);
+  lab.loses = () => true;
+  const done = vi.fn();
+  const goal = { parts: () => FORMER, deadlineMs: environment.clock.monotonicMs() + 500 };
+  new RequestLookup(environment, replica, REQUEST_ID, goal).run(done);
+  lab.runFor(1_000);
+  expect(done.mock.calls).toEqual([[{ kind: "cannot-tell" }]]);
+});
+
+it("ends once where this replica alone is enough and no link is up", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.execute(1, putOf("k", "v"), { ...ONE, requestId: REQUEST_ID });
+  const { environment, replica } = lab.node(1);
+  for (const peer of [2, 3]) environment.links.down(peer);
+  const done = vi.fn();
+  const goal = {
+    parts: () => [{ count: 1, members: [1, 2, 3] }],
+    deadlineMs: environment.clock.monotonicMs() + 500,
+  };
+  new RequestLookup(environment, replica, REQUEST_ID, goal).run(done);
+  lab.runFor(1_000);
+  expect(done.mock.calls).toMatchObject([[{ kind: "found", acksReceived: 1 }]]);
+});

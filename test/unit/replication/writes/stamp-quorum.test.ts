@@ -1,5 +1,6 @@
 /** Of two writes of a register the one that began after the other was acknowledged wins, whatever the clocks say (rule 24). */
 import { describe, expect, it } from "vitest";
+import { FEATURES } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import type { Operation, OperationOptions, Outcome } from "../../../../src/replication/index.js";
@@ -144,4 +145,25 @@ describe("the question for stamps", () => {
     expect(pending.outcome).toMatchObject({ reason: "QUORUM_UNAVAILABLE" });
     expect([...lab.node(1).replica.clock.entries()]).toEqual([]);
   });
+});
+
+it.each([
+  [FEATURES.stamps - 1, 0],
+  [FEATURES.stamps, 1],
+])("writes beside peers with features %i, after so many questions for stamps: %i", (features, count) => {
+  const lab = new Lab({ eu: 3 });
+  lab.node(1).environment.liveness.featuresOf = () => features;
+  expect([lab.execute(1, putOf("k", "v")).kind, stampRequests(lab, 1)]).toEqual(["written", count]);
+});
+
+it("asks nobody else for a write that has given up, when a late answer does not count", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.dead.add(3);
+  lab.node(2).replica.setDoubt(newDoubt("regressed"));
+  lab.holds = ({ type }) => type === "stamp-reply";
+  expect(lab.execute(1, putOf("k", "v"), { timeoutMs: 100 })).toMatchObject({ reason: "QUORUM_UNAVAILABLE" });
+  lab.dead.clear();
+  lab.release();
+  lab.runFor(100);
+  expect(stampRequests(lab, 1)).toBe(1);
 });

@@ -5,8 +5,9 @@ import { actorOf, hlcAt, VersionVector } from "../../../../src/causality/index.j
 import { leafOf } from "../../../../src/codec/index.js";
 import { ABSENT_ROW, compileEdit, DataType } from "../../../../src/crdt/index.js";
 import type { Action, Change } from "../../../../src/replication/index.js";
-import { clearedRanges, editsOf } from "../../../../src/replication/writes/update-edits.js";
+import { clearedRanges, editsOf, tooManyRows } from "../../../../src/replication/writes/update-edits.js";
 import { DeltaReader } from "../delta-reader.js";
+import { keyOf, membersOf } from "../lab-steps.js";
 
 fc.configureGlobal({ seed: 2003, numRuns: 400 });
 
@@ -207,4 +208,12 @@ describe("the changes of an update", () => {
     expect(editsOf(ADDRESS, changesOf(1_000), [], NEVER)).toHaveProperty("size", 1_000);
     expect(editsOf(ADDRESS, changesOf(1_001), [], NEVER)).toMatchObject({ reason: "BAD_REQUEST" });
   });
+});
+
+it.each([
+  [1_000, undefined],
+  [1_001, "BAD_REQUEST"],
+])("counts a row that is named twice as one, so %i different rows give the refusal %s", (count, reason) => {
+  const change: Change = { path: [], action: { kind: "add-members", members: membersOf(count) } };
+  expect(tooManyRows(keyOf(DataType.set), [change, change])?.reason).toBe(reason);
 });

@@ -1,0 +1,118 @@
+/** Whom a read asks and repairs, and how it ends when they do not answer. */
+import { describe, expect, it, vi } from "vitest";
+import { VersionVector } from "../../../../src/causality/index.js";
+import { DataType } from "../../../../src/crdt/index.js";
+import { newDoubt } from "../../../../src/replica/index.js";
+import { Waits } from "../../../../src/replication/index.js";
+import { LAYOUT_CHANGED } from "../../../../src/replication/operations/failures.js";
+import { getOf, putOf } from "../../../../src/simulator/index.js";
+import { Lab } from "../lab.js";
+import {
+  AT_ALL,
+  AT_ONE,
+  hearOfLaterLayout,
+  leftAt,
+  listOf,
+  membersOf,
+  replaceLayout,
+  sentBy,
+  updateOf,
+  verdictOf,
+} from "../lab-steps.js";
+
+const TWO = { consistency: { level: "TWO" } } as const;
+const GET = getOf("k", "multi");
+const ADD = updateOf(DataType.set, { kind: "add-members", members: membersOf(2) });
+
+/** Only node 1 has a value and a set. */
+function ahead(replicas: number): Lab {
+  const lab = new Lab({ eu: replicas });
+  lab.loses = ({ type }) => type === "delta";
+  for (const write of [putOf("k", "v", "multi"), ADD]) lab.execute(1, write, AT_ONE);
+  lab.runFor(10);
+  return lab;
+}
+
+describe("the repair of a read", () => {
+  it.each([
+    ["hears of", (lab: Lab) => void hearOfLaterLayout(lab, 1, 3)],
+    ["goes by", (lab: Lab) => replaceLayout(lab, { version: lab.view.layout.version + 1 })],
+  ])("gives no result if the node %s a later layout meanwhile", (_, change) => {
+    const lab = ahead(3);
+    lab.holds = ({ type }) => type === "repair-reply";
+    const read = lab.begin(1, GET);
+    lab.runFor(20);
+    change(lab);
+    lab.release();
+    lab.runFor(100);
+    expect(read.outcome).toEqual(LAYOUT_CHANGED);
+  });
+
+  it("is offered to one replica after the other while they are silent, and leaves nothing behind", () => {
+    const lab = ahead(5);
+    lab.loses = ({ type }, _from, to) => type === "repair-request" && to < 4;
+    expect(verdictOf(lab.execute(1, GET, TWO))).toBe("read");
+    expect(sentBy(lab, 1, "repair-request").map(({ to }) => to)).toEqual([2, 3, 4]);
+    expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+  });
+
+  it("of a page does not count a replica that puts its rows off", () => {
+    const lab = ahead(2);
+    vi.spyOn(lab.node(2).environment.commit, "isBehind", "get").mockReturnValue(true);
+    expect(lab.execute(1, listOf(DataType.set), TWO)).toMatchObject({
+      reason: "QUORUM_TIMEOUT",
+      metadata: { required: "2", received: "1" },
+    });
+  });
+});
+
+describe("a read of a session whose own replica is slow", () => {
+  /** The session was admitted by node 1, whose page is still being read. */
+  function begun(lab: Lab) {
+    const { environment, replica } = lab.node(1);
+    const session = VersionVector.from([[environment.actor, replica.clock.get(environment.actor)]]);
+    lab.node(1).host.disk.slowFactor = 1e6;
+    return lab.begin(1, listOf(DataType.set), { ...AT_ONE, session });
+  }
+
+  it("shows nothing of a replica that lacks what the session has seen, and says why at its deadline", () => {
+    const lab = ahead(2);
+    const read = begun(lab);
+    lab.runFor(1_100);
+    expect(verdictOf(read.outcome)).toBe("SESSION_BEHIND");
+  });
+});
+
+it("notes whom it waited for: those that answered, those that were lost, and those that stayed silent", () => {
+  const lab = new Lab({ eu: 5 });
+  const waits = new Waits();
+  lab.loses = (_message, from) => from > 2;
+  const read = lab.begin(1, GET, { waits });
+  lab.runFor(20);
+  lab.breakLink(1, 3);
+  lab.runFor(1_000);
+  expect(read.outcome).toMatchObject({
+    reason: "QUORUM_TIMEOUT",
+    metadata: { required: "3", received: "2" },
+  });
+  expect(waits.all.map(({ isAnswered, member, on }) => [on, member, isAnswered])).toEqual([
+    ["replica", 2, true],
+    ["replica", 3, false],
+    ["replica", 4, false],
+    ["replica", 5, false],
+  ]);
+  expect(waits.all.slice(0, 2).map(({ fromMs, toMs }) => Math.round(toMs - fromMs))).toEqual([10, 20]);
+  expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+});
+
+it("fails at once when too few replicas are left that can answer, and says how many", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.node(3).replica.setDoubt(newDoubt("regressed"));
+  const read = lab.begin(1, GET, AT_ALL);
+  lab.runFor(20);
+  expect(read.outcome).toMatchObject({
+    reason: "QUORUM_UNAVAILABLE",
+    metadata: { required: "3", alive: "2" },
+  });
+  expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+});

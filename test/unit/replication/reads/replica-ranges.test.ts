@@ -1,0 +1,17 @@
+import { expect, it } from "vitest";
+import { VersionVector } from "../../../../src/causality/index.js";
+import { rowKeysBelow } from "../../../../src/codec/index.js";
+import { ReplicaRanges } from "../../../../src/replication/reads/replica-ranges.js";
+import { Lab } from "../lab.js";
+import { registerRow } from "../lab-steps.js";
+
+it("refuses a range at once when as many wait as may", () => {
+  const { environment, replica } = new Lab({ eu: 1 }).node(1);
+  const ranges = new ReplicaRanges(environment.timers);
+  const question = { range: rowKeysBelow(registerRow("k")), limit: 1, against: new VersionVector() };
+  const { max = 0 } = ranges.fill;
+  const answers: string[] = [];
+  for (let asked = 0; asked < 2 * max && answers.length === 0; asked++)
+    ranges.read(replica, question, ({ kind }) => answers.push(kind));
+  expect([answers, ranges.fill.size]).toEqual([["refused"], max]);
+});

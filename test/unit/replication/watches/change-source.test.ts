@@ -1,0 +1,70 @@
+/** Which questions for changes a node keeps, and when it lets go of them. */
+import { expect, it, vi } from "vitest";
+import { VersionVector } from "../../../../src/causality/index.js";
+import { rowKeysBelow } from "../../../../src/codec/index.js";
+import { ChangeSource } from "../../../../src/replication/watches/change-source.js";
+import { putOf } from "../../../../src/simulator/index.js";
+import { Lab } from "../lab.js";
+import { leftAt, registerRow, sentBy } from "../lab-steps.js";
+
+const NOTHING = new VersionVector();
+const QUESTION = {
+  partition: 0,
+  range: rowKeysBelow(registerRow("k")),
+  since: NOTHING,
+  seen: NOTHING,
+  hasRows: true,
+};
+const NOT_HELD = { kind: "refused", reason: "not-held" };
+
+function sourceAtOne() {
+  const lab = new Lab({ eu: 3 });
+  const [fetch, answer] = [vi.fn(), vi.fn()];
+  return { lab, fetch, answer, source: new ChangeSource(lab.node(1).environment, fetch, 2 ** 16) };
+}
+
+it("drops the questions of a peer that is lost, and answers the others when the range changes", () => {
+  const { answer, lab, source } = sourceAtOne();
+  for (const peer of [2, 3])
+    source.serve(peer, { ...QUESTION, type: "changes-request", id: 7, waitMs: 5_000 });
+  source.ask(QUESTION, 5_000, answer);
+  expect(source.fill.size).toBe(2);
+  source.peerDown(2);
+  expect(source.fill.size).toBe(1);
+  lab.execute(1, putOf("k", "v"));
+  expect(sentBy(lab, 1, "changes-reply")).toMatchObject([{ to: 3, id: 7, body: { rows: [{}] } }]);
+  expect([answer.mock.calls.length, source.fill.size]).toEqual([1, 0]);
+});
+
+it("refuses a question for a partition that the node does not hold", () => {
+  const { answer, source } = sourceAtOne();
+  source.ask({ ...QUESTION, partition: 5 }, 5_000, answer);
+  expect(answer.mock.calls).toEqual([[NOT_HELD]]);
+});
+
+it("keeps nothing once it is closed, and refuses further questions", () => {
+  const { answer, lab, source } = sourceAtOne();
+  source.ask(QUESTION, 5_000, answer);
+  source.close();
+  expect(leftAt(lab, 1).timers).toBe(0);
+  source.ask(QUESTION, 5_000, answer);
+  expect(answer.mock.calls).toEqual([[NOT_HELD]]);
+});
+
+it("fetches what a watch has seen elsewhere, and says that it is behind long before the wait is over", () => {
+  const { answer, fetch, lab, source } = sourceAtOne();
+  source.ask({ ...QUESTION, seen: VersionVector.from([[lab.node(2).environment.actor, 1]]) }, 60_000, answer);
+  expect([fetch.mock.calls, answer.mock.calls]).toEqual([[[0]], []]);
+  lab.runFor(5_000);
+  expect(answer.mock.calls).toMatchObject([[{ kind: "behind" }]]);
+});
+
+it("keeps a question for its whole wait once the replica has caught up", () => {
+  const { answer, lab, source } = sourceAtOne();
+  source.ask({ ...QUESTION, seen: VersionVector.from([[lab.node(2).environment.actor, 1]]) }, 60_000, answer);
+  lab.execute(2, putOf("other", "v"));
+  lab.runFor(59_000);
+  expect(answer).not.toHaveBeenCalled();
+  lab.runFor(1_000);
+  expect(answer.mock.calls).toMatchObject([[{ kind: "changes", rows: [] }]]);
+});

@@ -1,0 +1,75 @@
+/** How many watches a node takes, what it counts of them, and how they end. */
+import { expect, it, vi } from "vitest";
+import { rowKeysBelow } from "../../../../src/codec/index.js";
+import { failure, type WatchHandle } from "../../../../src/replication/index.js";
+import { Watches } from "../../../../src/replication/watches/watches.js";
+import { putOf } from "../../../../src/simulator/index.js";
+import { Lab } from "../lab.js";
+import { leftAt, registerRow } from "../lab-steps.js";
+
+const PLAN = { range: rowKeysBelow(registerRow("k")), partitions: [0], from: undefined };
+const DRAINING = failure("DRAINING", "the node ends");
+
+/** A node that follows two partitions at most. */
+function watching() {
+  const lab = new Lab({ eu: 1 });
+  const { environment, replicator } = lab.node(1);
+  const settings = { catchUpPageBytes: 2 ** 16, watchedPartitionsMax: 2 };
+  const watches = new Watches(environment, replicator.sessions, () => undefined, settings);
+  const listener = { began: vi.fn(), changed: vi.fn(), failed: vi.fn() };
+  const begin = (): WatchHandle => {
+    const handle = watches.begin(PLAN, listener);
+    if ("kind" in handle) throw new Error(handle.reason);
+    return handle;
+  };
+  return { lab, watches, listener, begin };
+}
+
+it("refuses a watch beyond its bound, and has room for one more when one is closed, however often", () => {
+  const { begin, watches } = watching();
+  const first = begin();
+  begin();
+  expect(begin).toThrow("OVERLOADED");
+  first.close();
+  first.close();
+  expect([watches.open, watches.fills().watched_partitions]).toEqual([1, { size: 1, max: 2 }]);
+  begin();
+  expect(begin).toThrow("OVERLOADED");
+});
+
+it("ends every watch once with the reason of the node, and refuses new ones for it", () => {
+  const { begin, lab, listener, watches } = watching();
+  begin();
+  begin();
+  lab.runFor(10);
+  watches.end(DRAINING);
+  expect(listener.failed.mock.calls).toEqual([[DRAINING], [DRAINING]]);
+  expect(watches.begin(PLAN, listener)).toEqual(DRAINING);
+  expect([watches.open, leftAt(lab, 1).timers]).toEqual([0, 0]);
+});
+
+it("says nothing of a watch that is closed in the turn in which it began", () => {
+  const { lab, listener, watches } = watching();
+  const handle = watches.begin({ ...PLAN, partitions: [] }, listener);
+  if (!("kind" in handle)) handle.close();
+  lab.runFor(10);
+  expect(listener.began).not.toHaveBeenCalled();
+});
+
+it("counts watches and their changes, and has a new token only when the position moves", () => {
+  const { begin, lab } = watching();
+  const handle = begin();
+  handle.pull();
+  lab.runFor(10);
+  const version = handle.tokenVersion;
+  lab.runFor(130_000);
+  expect([version > 0, handle.tokenVersion]).toEqual([true, version]);
+  lab.execute(1, putOf("k", "v"));
+  lab.runFor(10);
+  expect(handle.tokenVersion).toBeGreaterThan(version);
+  expect(lab.node(1).environment.counters.snapshot()).toEqual({
+    watches_begun: 1,
+    watch_changes: 1,
+    writes_coordinated: 1,
+  });
+});

@@ -1,0 +1,49 @@
+/** Writes that are refused for what they say, or for the row that they meet. */
+import { expect, it } from "vitest";
+import { Context, hlcAt } from "../../../../src/causality/index.js";
+import { encodeRowKey, encodeToken } from "../../../../src/codec/index.js";
+import { DataType } from "../../../../src/crdt/index.js";
+import type { KeyWrite } from "../../../../src/replication/index.js";
+import { Lab } from "../lab.js";
+import { damageRow, keyOf, registerRow, updateOf, verdictOf } from "../lab-steps.js";
+
+const PUT = {
+  kind: "put",
+  address: keyOf(DataType.register),
+  value: { data: Buffer.from("v"), encoding: 0 },
+  context: Buffer.alloc(0),
+  condition: undefined,
+} as const;
+
+function contextAt(wallMs: number, key = "k"): Buffer {
+  return encodeToken(registerRow(key), { context: new Context(), hlc: hlcAt(wallMs), live: [] });
+}
+
+it.each<[string, string, KeyWrite]>([
+  ["to a counter", "address.type", { ...PUT, address: keyOf(DataType.counter) }],
+  ["with a context that no read returned", "context", { ...PUT, context: Buffer.from("nonsense") }],
+  ["with the context of another key", "context", { ...PUT, context: contextAt(0, "other") }],
+  ["that requires an unchanged key without a context", "context", { ...PUT, condition: "unchanged" }],
+])("refuses a put %s, names the field %s, and writes nothing", (_, field, put) => {
+  const lab = new Lab({ eu: 1 });
+  expect(lab.execute(1, put)).toMatchObject({ reason: "BAD_REQUEST", metadata: { field } });
+  expect(lab.node(1).replica.clock.size).toBe(0);
+});
+
+it("stamps above a context that is a little ahead, and refuses one that is a day ahead", () => {
+  const lab = new Lab({ eu: 1 });
+  const { clock, hlc } = lab.node(1).environment;
+  const [soonMs, forgedMs] = [clock.wallMs() + 10_000, clock.wallMs() + 24 * 3_600_000];
+  expect(verdictOf(lab.execute(1, { ...PUT, context: contextAt(forgedMs) }))).toBe("BAD_REQUEST");
+  expect(hlc.last).toBeLessThan(hlcAt(soonMs));
+  const written = lab.execute(1, { ...PUT, context: contextAt(soonMs) });
+  expect(written.kind === "written" && written.hlc > hlcAt(soonMs)).toBe(true);
+});
+
+it("refuses an update of a damaged row", () => {
+  const lab = new Lab({ eu: 1 });
+  const increment = updateOf(DataType.counter, { kind: "increment", amount: 1 });
+  lab.execute(1, increment);
+  damageRow(lab, 1, encodeRowKey(DataType.counter, "b", Buffer.from("k")));
+  expect(verdictOf(lab.execute(1, increment))).toBe("ROW_DAMAGED");
+});
