@@ -126,3 +126,14 @@ describe("a page of conflicts", () => {
     expect(told).toHaveLength(1);
   });
 });
+
+it("a page of conflicts lets an error through that is not one of the store", () => {
+  const told: StoreError[] = [];
+  const read = (): never => {
+    throw new TypeError("a mistake");
+  };
+  expect(() =>
+    conflictPage({ ...logOf([keyed("a")]), read }, VIEW, ALL, (error) => told.push(error)),
+  ).toThrow("a mistake");
+  expect(told).toEqual([]);
+});

@@ -1,8 +1,11 @@
-import { expect, it } from "vitest";
-import { decodeRowKey } from "../../../src/codec/index.js";
+import { describe, expect, it } from "vitest";
+import { Context } from "../../../src/causality/index.js";
+import { decodeRowKey, encodeRowKey } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
 import { type KeyCopies, readCopies } from "../../../src/node/replica-copies.js";
-import type { Operation } from "../../../src/replication/index.js";
+import { newDoubt } from "../../../src/replica/index.js";
+import type { Environment, Operation } from "../../../src/replication/index.js";
+import { B, dot } from "../crdt/row-builders.js";
 import { Lab } from "../replication/lab.js";
 
 const SET = { type: DataType.set, bucket: "b", key: Buffer.from("s") };
@@ -52,4 +55,70 @@ it("reads the first members of a large set, as far as all replicas have told", (
   expect(copies.hasMore).toBe(true);
   // The answer of node 1 ends one member earlier. Beyond it, nobody can say what node 1 lacks.
   expect(membersIn(copies)).toEqual([names.slice(0, 100), names.slice(1, 100)]);
+});
+
+describe("the copies of a key", () => {
+  /** The list that is returned gets the state of each replica, for each answer. */
+  function statesOf(environment: Environment): string[][] {
+    const told: string[][] = [];
+    readCopies(environment, SET, 100, ({ copies }) =>
+      told.push(copies.map(({ nodeId, region, state }) => `${nodeId} in ${region}: ${state}`)),
+    );
+    return told;
+  }
+
+  it("come as soon as all replicas that are alive have answered, and say who refused and who is away", () => {
+    const lab = new Lab({ eu: 2, us: 1 });
+    lab.node(2).replica.setDoubt(newDoubt("empty"));
+    lab.dead.add(3);
+    const timersBefore = lab.node(1).host.armedTimers;
+    const told = statesOf(lab.node(1).environment);
+    lab.runFor(50);
+    expect(told).toEqual([["eu-1 in eu: read", "eu-2 in eu: refused", "us-3 in us: silent"]]);
+    expect(lab.node(1).host.armedTimers).toBe(timersBefore);
+  });
+
+  it("come at the timeout without a replica that is too slow, and its call is given up", () => {
+    const lab = new Lab({ eu: 2 });
+    lab.loses = (_message, from) => from === 2;
+    const told = statesOf(lab.node(1).environment);
+    lab.runFor(99);
+    expect(told).toEqual([]);
+    lab.runFor(2);
+    expect(told).toEqual([["eu-1 in eu: read", "eu-2 in eu: silent"]]);
+    expect(lab.node(1).environment.calls.inFlight).toBe(0);
+  });
+
+  it("come once, though the node's own disk answers after the timeout", () => {
+    const lab = new Lab({ eu: 1 });
+    lab.node(1).host.disk.slowFactor = 1e5;
+    const told = statesOf(lab.node(1).environment);
+    lab.runFor(600_000);
+    expect(told).toEqual([["eu-1 in eu: silent"]]);
+  });
+
+  it("come at once if no replica can be asked", () => {
+    const lab = new Lab({ eu: 2 });
+    lab.dead.add(2);
+    expect(statesOf({ ...lab.node(1).environment, replica: () => undefined })).toEqual([
+      ["eu-1 in eu: silent", "eu-2 in eu: silent"],
+    ]);
+  });
+
+  it("are those of its replicas, and of no other member", () => {
+    const lab = new Lab({ eu: 3 }, 1, 2);
+    const replicas = lab.view.replicaSet(0).toSorted();
+    expect(copiesOf(lab).copies.map(({ nodeId }) => nodeId)).toEqual(
+      replicas.map((number) => `eu-${number}`),
+    );
+  });
+
+  it("leave out a row in which nothing is alive", () => {
+    const lab = new Lab({ eu: 1 });
+    lab.execute(1, adding("a"));
+    const removed = encodeRowKey(SET.type, SET.bucket, SET.key, [Buffer.from("removed")]);
+    lab.node(1).replica.join(removed, { live: [], context: Context.ofDots([dot(B, 3)]) });
+    lab.runFor(50);
+    expect(membersIn(copiesOf(lab))).toEqual([["a"]]);
+  });
 });
