@@ -1,10 +1,24 @@
 import { describe, expect, it } from "vitest";
-import type { LayoutOutcome, NodeApi, RemovalOutcome } from "../../../src/node/index.js";
+import { FEATURES } from "../../../src/codec/index.js";
+import type { LayoutOutcome, LayoutRequest, NodeApi, RemovalOutcome } from "../../../src/node/index.js";
 import { LayoutChange } from "../../../src/node/layout-change.js";
-import type { Replicator } from "../../../src/replication/index.js";
+import { incarnationKey, LAYOUT_KEY, sealLayout } from "../../../src/node/node-record.js";
+import { type Failure, failure, type Propose, type Replicator } from "../../../src/replication/index.js";
 import { SimulatedCluster } from "../../../src/simulator/index.js";
-import { type Newcomer, removeMember } from "../../../src/topology/index.js";
+import type { GroupCommit } from "../../../src/storage/index.js";
+import {
+  abortChange,
+  applyChange,
+  createLayout,
+  type Layout,
+  type Newcomer,
+  removeMember,
+  stageChange,
+  unstageChange,
+  withMember,
+} from "../../../src/topology/index.js";
 import { Lab } from "../replication/lab.js";
+import { member, members } from "../topology/clusters.js";
 
 const DEAD_AFTER_MS = 5_000;
 
@@ -159,4 +173,237 @@ describe("two new nodes with one name", () => {
     expect(outcomes.flat()).toMatchObject([{ kind: "changed" }, { kind: "changed" }]);
     those.stopAll();
   });
+});
+
+/** A node whose proposals all win their vote, and whose disk is durable when the test says so. */
+class Proposer {
+  layout: Layout;
+  canVote = true;
+  nowMs = 0;
+  /** The level of features that the cluster may use. */
+  level: number = FEATURES.paces;
+  readonly away = new Set<number>();
+  /** What the replicator says of a removal. */
+  removal: ReturnType<Propose> = failure("REMOVAL_REFUSED", "it is alive");
+  /** Those of the last proposal. */
+  voters: readonly number[] | undefined;
+  /** What the replicator and the disk were told, in order. */
+  readonly events: unknown[] = [];
+  readonly waiting: (() => void)[] = [];
+  readonly change: LayoutChange;
+
+  constructor(count: number) {
+    this.layout = createLayout({
+      clusterId: "test",
+      partitionCount: 4,
+      replicasPerRegion: 1,
+      members: members(count),
+    });
+    const self = this;
+    const replicator = {
+      get canVote() {
+        return self.canVote;
+      },
+      isDiscovering: false,
+      isHere: (number: number) => !this.away.has(number),
+      layoutWithout: () => this.removal,
+      layoutWithoutLost: () => this.removal,
+      layoutStored: (layout: Layout) => this.events.push(["stored", layout]),
+      downPeers: { memberRemoved: (number: number) => this.events.push(["removed", number]) },
+      featureLevel: {
+        askFor: (feature: number, done: (refusal?: Failure) => void) =>
+          done(feature > this.level ? failure("NOT_FINALIZED", "not yet") : undefined),
+      },
+      votes: {
+        change: (propose: Propose, done: (outcome: unknown) => void) => {
+          const next = propose(this.layout);
+          if (next.kind === "next") [this.layout, this.voters] = [next.layout, next.voters];
+          done(next);
+        },
+      },
+    };
+    const commit = {
+      put: (key: string, record: Buffer | undefined) => this.events.push([key, record]),
+      whenDurable: (task: () => void) => this.waiting.push(task),
+    };
+    this.change = new LayoutChange({
+      present: () => this.layout,
+      configured: this.layout,
+      clock: { monotonicMs: () => this.nowMs, wallMs: () => 0 },
+      commit: commit as unknown as GroupCommit,
+      replicator: replicator as unknown as Replicator,
+      adopted: (layout) => {
+        this.layout = layout;
+        this.events.push("adopted");
+      },
+    });
+  }
+
+  ask(request: LayoutRequest): LayoutOutcome[] {
+    const outcomes: LayoutOutcome[] = [];
+    this.change.change(request, (outcome) => outcomes.push(outcome));
+    return outcomes;
+  }
+
+  flush(): void {
+    for (const task of this.waiting.splice(0)) task();
+  }
+}
+
+const STAGE = { kind: "stage", edit: { replicasPerRegion: 2 } } as const;
+const APPLY = { kind: "apply", version: undefined } as const;
+
+/** The member with this number, as it introduces itself. */
+function joining(of: number, place: Partial<Newcomer> = {}, number?: number): LayoutRequest {
+  const { number: _, ...newcomer } = member(of, place);
+  return { kind: "join", newcomer, number };
+}
+
+describe("a request of an operator", () => {
+  it("plans a change, forgets it, begins it at its pace or aborts it, with the votes of all members", () => {
+    const node = new Proposer(3);
+    const steps: [LayoutRequest, (layout: Layout) => Layout][] = [
+      [STAGE, (layout) => stageChange(layout, STAGE.edit)],
+      [{ kind: "unstage" }, unstageChange],
+      [STAGE, (layout) => stageChange(layout, STAGE.edit)],
+      [{ kind: "apply", version: 4, maxMbps: 25 }, (layout) => applyChange(layout, 25)],
+      [{ kind: "abort" }, abortChange],
+    ];
+    for (const [request, step] of steps) {
+      const layout = step(node.layout);
+      expect(node.ask(request)).toEqual([{ kind: "changed", layout }]);
+      expect(node.voters).toEqual([1, 2, 3]);
+    }
+  });
+
+  it("is refused with the reason of the layout", () =>
+    expect(new Proposer(3).ask({ kind: "unstage" })).toEqual([
+      failure("LAYOUT_REFUSED", "nothing is planned; nothing was done"),
+    ]));
+
+  it("lets an error through that is not one of the layout", () => {
+    const edit = {
+      get leaving(): never {
+        throw new TypeError("a mistake");
+      },
+    };
+    expect(() => new Proposer(3).ask({ kind: "stage", edit })).toThrow("a mistake");
+  });
+
+  it("does not apply a plan that has changed since the operator saw it", () => {
+    const node = new Proposer(3);
+    node.ask(STAGE);
+    expect(node.ask({ kind: "apply", version: 1 })).toEqual([
+      failure(
+        "LAYOUT_REFUSED",
+        "the layout has version 2 by now, and not 1; nothing was done: look at the plan again",
+      ),
+    ]);
+    expect(node.ask(APPLY)).toMatchObject([{ kind: "changed" }]);
+  });
+
+  it("is refused while some members cannot vote", () => {
+    const node = new Proposer(3);
+    node.canVote = false;
+    expect(node.ask(STAGE)).toMatchObject([
+      { reason: "LAYOUT_REFUSED", message: expect.stringMatching(/^some members run an earlier version/) },
+    ]);
+  });
+
+  it("needs a cluster that may use layouts, and for a pace one that may use paces", () => {
+    const node = new Proposer(3);
+    node.level = FEATURES.layouts - 1;
+    expect(node.ask(STAGE)).toMatchObject([{ reason: "NOT_FINALIZED" }]);
+    node.level = FEATURES.layouts;
+    expect(node.ask(STAGE)).toMatchObject([{ kind: "changed" }]);
+    expect(node.ask({ ...APPLY, maxMbps: 25 })).toMatchObject([{ reason: "NOT_FINALIZED" }]);
+    expect(node.ask(APPLY)).toMatchObject([{ kind: "changed" }]);
+  });
+
+  it("gives up lost members though an upgrade is not finalized", () => {
+    const node = new Proposer(3);
+    const layout = removeMember(node.layout, "n3");
+    node.level = 1;
+    node.removal = { kind: "next", layout, voters: [1] };
+    expect(node.ask({ kind: "give-up", nodeIds: ["n3"] })).toEqual([{ kind: "changed", layout }]);
+  });
+
+  it.each(["failed", "later"])(
+    "to remove a member without a vote hears why it cannot be done (%s)",
+    (kind) => {
+      const node = new Proposer(3);
+      const why = failure("REMOVAL_REFUSED", "not now");
+      node.canVote = false;
+      node.removal = kind === "failed" ? why : { kind: "later", why };
+      const outcomes: RemovalOutcome[] = [];
+      node.change.remove("n3", (outcome) => outcomes.push(outcome));
+      expect([outcomes, node.events]).toEqual([[why], []]);
+    },
+  );
+});
+
+describe("a node that joins", () => {
+  it.each([
+    ["without it, if the first member is there", 4, 3, [], [1, 2, 4]],
+    ["with it, if the first member is away", 4, 3, [1], [1, 2, 3, 4]],
+    ["with it, if it is the first member", 4, 1, [], [1, 2, 3, 4]],
+    ["by the other one of two", 2, 1, [1], [2]],
+  ])("again is voted on %s", (_how, count, number, away, voters) => {
+    const node = new Proposer(count);
+    for (const each of away) node.away.add(each);
+    expect(node.ask(joining(number, {}, number))).toMatchObject([{ kind: "changed" }]);
+    expect(node.voters).toEqual(voters);
+  });
+
+  it.each([
+    ["at all its addresses", {}, ["n1", "n2", "n3"]],
+    ["in another region", { region: "us" }, undefined],
+    ["at another client address", { clientAddress: "other.test:1" }, undefined],
+    ["at another peer address", { peerAddress: "other.test:1" }, undefined],
+    ["at another admin address", { adminAddress: "other.test:1" }, undefined],
+  ])("without a name is taken for a member that is away only at its place: %s", (_where, place, nodeIds) => {
+    const node = new Proposer(3);
+    node.away.add(3);
+    const [outcome] = node.ask(joining(3, { ...place, nodeId: "" }));
+    const isReturned = outcome?.kind === "changed" && outcome.layout.members.length === 3;
+    expect(isReturned ? outcome.layout.members.map(({ nodeId }) => nodeId) : undefined).toEqual(nodeIds);
+    expect(outcome).not.toMatchObject({ message: expect.stringMatching(/is a member of region/) });
+  });
+
+  it("with a number that is not that of its name is refused", () => {
+    const node = new Proposer(3);
+    node.away.add(3);
+    expect(node.ask(joining(3, {}, 2))).toMatchObject([{ reason: "LAYOUT_REFUSED" }]);
+  });
+
+  it("elsewhere with the name of a member has to wait only if that one has just joined", () => {
+    const node = new Proposer(3);
+    node.nowMs = 500_000;
+    const { number: _, ...newcomer } = member(4);
+    node.change.adopt(withMember(node.layout, newcomer, undefined), () => undefined);
+    node.flush();
+    node.away.add(3).add(4);
+    expect(node.ask(joining(3, { peerAddress: "other.test:3" }))).toMatchObject([{ kind: "changed" }]);
+    expect(node.ask(joining(4, { peerAddress: "other.test:4" }))).toMatchObject([
+      {
+        reason: "NOT_READY",
+        message: expect.stringMatching(/^n4 is a member at node4.test:7401, and may be/),
+      },
+    ]);
+  });
+});
+
+it("a layout is stored without the traces of removed members, and counts once it is durable", () => {
+  const node = new Proposer(3);
+  const layout = removeMember(node.layout, "n2");
+  node.change.adopt(layout, () => node.events.push("durable"));
+  node.change.adopt(removeMember(layout, "n3"), () => node.events.push("the second one is durable"));
+  expect(node.events.splice(0)).toEqual([
+    ["removed", 2],
+    [incarnationKey(2), undefined],
+    [LAYOUT_KEY, sealLayout(layout)],
+    ["stored", layout],
+  ]);
+  node.flush();
+  expect(node.events).toEqual(["adopted", "durable"]);
 });

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { DataType, ValueEncoding } from "../../../src/crdt/index.js";
 import { OperationsInFlight } from "../../../src/node/operations-in-flight.js";
-import type { Operation, Outcome } from "../../../src/replication/index.js";
+import { failure, type Operation, type Outcome } from "../../../src/replication/index.js";
 
 const address = { type: DataType.register, bucket: "b", key: Buffer.from("k") };
 const GET: Operation = { kind: "get", address, element: [] };
@@ -48,4 +48,31 @@ describe("operations in flight", () => {
     expect(told).toMatchObject([{ reason: "MAYBE_APPLIED" }]);
     expect(operations.refusalOf(put(100))).toBeUndefined();
   });
+});
+
+it("the write that reaches the limit of bytes exactly is the last one to be taken", () => {
+  const operations = new OperationsInFlight(10, 100);
+  operations.begin(put(99), () => undefined);
+  expect(operations.fill).toEqual({ size: 1, max: 10 });
+  expect(operations.refusalOf(put(0))).toEqual(
+    failure(
+      "OVERLOADED",
+      "writes of 100 bytes are in flight, the most that this node takes; nothing was done, try again later",
+    ),
+  );
+});
+
+it("the end of a node tells a reader to try again, and a writer to read first", () => {
+  const operations = new OperationsInFlight(10);
+  const told: Outcome[] = [];
+  for (const operation of [GET, put(1)]) operations.begin(operation, (outcome) => told.push(outcome));
+  operations.failAll("it ends", "DRAINING");
+  expect(operations.size).toBe(0);
+  expect(told).toEqual([
+    failure("DRAINING", "it ends; a read changes nothing, so try again"),
+    failure(
+      "MAYBE_APPLIED",
+      "it ends; the write may or may not have been applied, and is never applied twice: read before you write again",
+    ),
+  ]);
 });

@@ -1,13 +1,17 @@
 /** What a node has that no other is known to have, as its quarantine gets it. */
-import { expect, it } from "vitest";
-import { actorOf, Context } from "../../../src/causality/index.js";
+import { describe, expect, it, vi } from "vitest";
+import { actorOf, Context, type VersionVector } from "../../../src/causality/index.js";
+import type { RowKey } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
 import type { UnreplicatedWrite } from "../../../src/node/index.js";
 import type { StartedNode } from "../../../src/node/node.js";
 import { collectUnreplicated } from "../../../src/node/unreplicated.js";
+import { newDoubt } from "../../../src/replica/index.js";
+import { StoreError } from "../../../src/runtime/index.js";
 import { putOf, SimulatedCluster } from "../../../src/simulator/index.js";
-import { live } from "../crdt/row-builders.js";
-import { rowKeyOf } from "../replica/replica-fixture.js";
+import { rowStoreKey } from "../../../src/storage/index.js";
+import { clockOf, live } from "../crdt/row-builders.js";
+import { PARTITION, ReplicaFixture, rowKeyOf } from "../replica/replica-fixture.js";
 import { Lab } from "../replication/lab.js";
 
 const ONE = { consistency: { level: "ONE" } } as const;
@@ -104,4 +108,172 @@ it("also has a write that no clock tells of, because its author has lost its dis
   );
   lab.runFor(100);
   expect(keys).toEqual(["left", "done"]);
+});
+
+describe("the writes that only a removed node has", () => {
+  interface Others {
+    /** What member 2 is known to hold. */
+    readonly held?: VersionVector;
+    readonly isStaying?: boolean;
+    /** That of every member, as far as the node knows. */
+    readonly incarnation?: number;
+  }
+
+  function register(name: string): RowKey {
+    return rowKeyOf(name, DataType.register);
+  }
+
+  /** The fixture is member 1 of two. */
+  function collect(
+    fixture: ReplicaFixture,
+    { held = clockOf(), incarnation = 1, isStaying = true }: Others = {},
+  ) {
+    const { replica } = fixture;
+    const clockAt = (partition: number, member: number): VersionVector => {
+      if (partition !== PARTITION) return clockOf();
+      return member === 2 ? held : replica.durableClock;
+    };
+    const node = {
+      ...{ replicas: new Map([[PARTITION, replica]]), self: { number: 1 }, isStaying: () => isStaying },
+      view: { layout: { members: [{ number: 1 }, { number: 2 }] } },
+      replicator: { peerClocks: { get: clockAt } },
+      membership: { incarnationOf: () => incarnation },
+    } as unknown as StartedNode;
+    const pages: (readonly UnreplicatedWrite[])[] = [];
+    const ends: string[] = [];
+    const take = (writes: readonly UnreplicatedWrite[], next: () => void): void => {
+      pages.push(writes);
+      next();
+    };
+    fixture.settle();
+    collectUnreplicated(node, take, (error) => ends.push(error?.message ?? "done"));
+    fixture.settle();
+    return { pages, ends, told: [...pages.flat().map(({ key, state }) => `${key}: ${state.kind}`), ...ends] };
+  }
+
+  function fixtureWith(...names: readonly string[]): ReplicaFixture {
+    const fixture = new ReplicaFixture();
+    for (const name of names) fixture.put(register(name));
+    return fixture;
+  }
+
+  it("are told with their place, their dot, their stamp and their value", () => {
+    const fixture = new ReplicaFixture();
+    const { actor, hlc } = fixture.put(register("k"), "v", undefined, 2 ** 45);
+    const state = { kind: "value", encoding: 0, data: Buffer.from("v"), expiresAtMs: 2 ** 45 };
+    const place = { partition: PARTITION, type: DataType.register, bucket: "b", key: Buffer.from("k") };
+    expect(collect(fixture).pages).toEqual([[{ ...place, dot: { actor, counter: 1 }, hlc, state }]]);
+  });
+
+  it("make no page if there are none", () =>
+    expect(collect(fixtureWith())).toMatchObject({ pages: [], ends: ["done"] }));
+
+  it("leave out a write that was replaced, and have deletes", () => {
+    const fixture = fixtureWith("twice", "twice", "deleted");
+    fixture.put(rowKeyOf("multi"));
+    fixture.remove(register("deleted"));
+    const { actor, counter, hlc } = fixture.remove(rowKeyOf("multi")) ?? {};
+    const { pages, told } = collect(fixture);
+    expect(new Set(told)).toEqual(new Set(["twice: value", "deleted: deleted", "multi: deleted", "done"]));
+    expect(told.filter((line) => !line.startsWith("multi"))).toHaveLength(3);
+    expect(pages.flat().at(-1)).toMatchObject({ dot: { actor, counter }, hlc });
+  });
+
+  it("have a write whose row cannot be read as damaged", () => {
+    const fixture = fixtureWith("a", "b");
+    fixture.rot(rowStoreKey(PARTITION, register("a")));
+    expect(collect(fixture).told).toEqual(["a: damaged", "b: value", "done"]);
+  });
+
+  it.each([
+    [true, ["b: value", "done"]],
+    [false, ["a: value", "b: value", "done"]],
+  ])("count what another member holds only if that one stays (%s)", (isStaying, told) => {
+    const fixture = fixtureWith("a", "b");
+    expect(collect(fixture, { held: clockOf([fixture.actor, 1]), isStaying }).told).toEqual(told);
+  });
+
+  it.each([
+    ["leave out those of a member's present life", 1, false, ["done"]],
+    ["have those of a member's former life", 2, false, ["theirs: value", "done"]],
+    ["leave out those of a life that is closed", 2, true, ["done"]],
+  ])("%s", (_what, incarnation, isClosed, told) => {
+    const fixture = new ReplicaFixture();
+    fixture.replica.apply(new ReplicaFixture(fixture.world, 2).put(register("theirs")));
+    if (isClosed) fixture.replica.closeActors(2, 1);
+    expect(collect(fixture, { incarnation }).told).toEqual(told);
+  });
+
+  it("are found in the rows if the log has lost them", () => {
+    const fixture = fixtureWith("shared", "b", "a");
+    vi.spyOn(fixture.replica.log, "read").mockReturnValue(undefined);
+    expect(collect(fixture, { held: clockOf([fixture.actor, 1]) }).told).toEqual([
+      "a: value",
+      "b: value",
+      "done",
+    ]);
+  });
+
+  it("are looked for in all rows while the replica is in doubt", () => {
+    const fixture = fixtureWith();
+    const dot = live(fixture.actor, 7, 5);
+    fixture.replica.join(register("unmarked"), { live: [dot], context: Context.ofDots([dot]) });
+    vi.spyOn(fixture.replica.aheadRows, "list").mockImplementation((_after, done) => done([]));
+    fixture.replica.setDoubt(newDoubt("regressed"));
+    expect(collect(fixture).told).toEqual(["unmarked: value", "done"]);
+  });
+
+  it("are looked for in all rows if those that are ahead cannot be listed", () => {
+    const fixture = fixtureWith();
+    const dot = live(fixture.actor, 7, 5);
+    fixture.replica.join(register("ahead"), { live: [dot], context: Context.ofDots([dot]) });
+    vi.spyOn(fixture.replica.aheadRows, "list").mockImplementation((_after, done) => done(undefined));
+    expect(collect(fixture).told).toEqual(["ahead: value", "done"]);
+  });
+
+  it("have only what is ahead and may be lost of a row that is ahead", () => {
+    const fixture = new ReplicaFixture();
+    fixture.put(rowKeyOf("k"));
+    const dots = [live(actorOf(2, 1), 7, 5), live(actorOf(2, 2), 9, 6)];
+    fixture.replica.join(rowKeyOf("k"), { live: dots, context: Context.ofDots(dots) });
+    const { pages } = collect(fixture, { incarnation: 2 });
+    expect(pages.flat().map(({ dot }) => dot.counter)).toEqual([1, 7]);
+  });
+
+  it("have all rows that are ahead, though these take several lists", () => {
+    const fixture = new ReplicaFixture();
+    const names = Array.from({ length: 300 }, (_, at) => `k${at}`).sort();
+    for (const [at, name] of names.entries()) {
+      const dot = live(fixture.actor, 7 + at, 5);
+      fixture.replica.join(register(name), { live: [dot], context: Context.ofDots([dot]) });
+    }
+    expect(collect(fixture).told).toEqual([...names.map((name) => `${name}: value`), "done"]);
+  });
+
+  it("come in several full pages if the rows have many", () => {
+    const names = Array.from({ length: 1_100 }, (_, at) => `k${at}`).sort();
+    const fixture = fixtureWith(...names);
+    vi.spyOn(fixture.replica.log, "countersAfter").mockReturnValue([]);
+    const { pages, told } = collect(fixture);
+    expect(told).toEqual([...names.map((name) => `${name}: value`), "done"]);
+    expect(pages.length).toBeGreaterThan(1);
+    expect(pages.length).toBeLessThan(50);
+  });
+
+  it("end with the failure of a scan of the rows", () => {
+    const fixture = fixtureWith();
+    fixture.replica.setDoubt(newDoubt("regressed"));
+    vi.spyOn(fixture.replica.rows, "scan").mockImplementation((_after, _limit, _view, done) =>
+      done(new StoreError("IO", "the disk is gone"), []),
+    );
+    expect(collect(fixture).told).toEqual(["the disk is gone"]);
+  });
+
+  it("let an error through that is not one of the store", () => {
+    const fixture = fixtureWith("a");
+    vi.spyOn(fixture.replica.log, "read").mockImplementation(() => {
+      throw new TypeError("a mistake");
+    });
+    expect(() => collect(fixture)).toThrow("a mistake");
+  });
 });
