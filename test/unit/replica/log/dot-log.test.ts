@@ -2,11 +2,15 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Actor, VersionVector } from "../../../../src/causality/index.js";
+import { sealRecord, writeLoggedDots } from "../../../../src/codec/index.js";
+import { DotJournal } from "../../../../src/replica/index.js";
+import { DotLog } from "../../../../src/replica/log/dot-log.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
 import { SimulatedWorld } from "../../../../src/runtime/simulated/index.js";
-import { chunkHeadKey, chunkKey } from "../../../../src/storage/index.js";
+import { chunkHeadKey, chunkKey, journalKey } from "../../../../src/storage/index.js";
 import { copyAll } from "../replica-copy.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "../replica-fixture.js";
+import { keysOfKind, replicaOf } from "../replica-probes.js";
 
 const idOf = (i: number): string => i.toString(16).padStart(32, "0");
 
@@ -233,3 +237,150 @@ function expectAll({ replica }: ReplicaFixture, written: readonly Written[]): vo
   expect(log.hasLostRequests).toBe(false);
   expect(replica.findRequest("f".repeat(32))).toBeUndefined();
 }
+
+describe("a log that has lost entries", () => {
+  function withLoss(): ReplicaFixture {
+    const f = new ReplicaFixture();
+    writeTo(f, 2);
+    f.rot(journalKey(1));
+    return f;
+  }
+
+  it("is over its loss once it is cleared, and the damaged record goes", () => {
+    const f = withLoss();
+    expect(f.replica.log.hasLostRequests).toBe(true);
+    f.replica.copy.discard(() => undefined);
+    f.settle();
+    expect([f.replica.log.hasLostRequests, keysOfKind(f, "ijk")]).toEqual([false, []]);
+  });
+
+  it("is over its loss when the first clock that it had out of doubt has aged, and not while it is in doubt", () => {
+    const f = withLoss();
+    const { clock, log } = f.replica;
+    const afterAging = (aged: VersionVector | undefined, isInDoubt: boolean): boolean => {
+      log.noteAged(aged, isInDoubt);
+      return log.hasLostRequests;
+    };
+    const inDoubt = clock.copy();
+    expect(afterAging(inDoubt, true)).toBe(true);
+    f.put(rowKeyOf("k"));
+    const outOfDoubt = clock.copy();
+    expect(afterAging(inDoubt, false)).toBe(true);
+    f.put(rowKeyOf("k"));
+    expect([afterAging(outOfDoubt, true), afterAging(outOfDoubt, false)]).toEqual([true, false]);
+  });
+});
+
+describe("a log in chunks", () => {
+  function withChunks(entries: number): ReplicaFixture {
+    const f = new ReplicaFixture();
+    withKnobs({ "log-chunk-entries": 2 }, () => writeTo(f, entries));
+    return f;
+  }
+
+  it("forgets the request ids of its chunks once all of them have aged, over a restart, too, and keeps the entries", () => {
+    const f = withChunks(4);
+    const { actor } = f;
+    f.replica.log.noteAged(VersionVector.from([[actor, 3]]));
+    expect(f.replica.log.findRequest(idOf(4))).toMatchObject({ counter: 4 });
+    f.replica.log.noteAged(VersionVector.from([[actor, 4]]));
+    expect(f.replica.log.findRequest(idOf(4))).toBeUndefined();
+    f.settle();
+    f.crash();
+    expect([f.replica.log.findRequest(idOf(1)), f.replica.log.read(actor, 1)?.rowKey]).toEqual([
+      undefined,
+      rowKeyOf("k1"),
+    ]);
+  });
+
+  it("cannot tell of a request whose chunk is damaged, and still finds those of other chunks", () => {
+    const f = withChunks(4);
+    f.rot(chunkKey(PARTITION, 4));
+    const found = [1, 3, 9].map((number) => f.replica.findRequest(idOf(number))?.kind);
+    expect(found).toEqual(["applied", "damaged", undefined]);
+  });
+
+  it("takes no entry into its tail at a start that one of its chunks has", () => {
+    const f = withChunks(2);
+    const { actor } = f;
+    const entry = { rowKey: rowKeyOf("k1"), requestId: undefined, following: 0, hlc: 9n };
+    const key = journalKey(3);
+    f.commit.put(
+      key,
+      sealRecord(key, (writer) =>
+        writeLoggedDots(writer, [{ partition: PARTITION, actor, counter: 1, entry }]),
+      ),
+    );
+    f.settle();
+    f.crash();
+    expect([...f.replica.log.countersAfter(actor, 0)]).toEqual([1, 2]);
+  });
+});
+
+describe("the records of a log on the disk", () => {
+  /** Writes a batch that adds nothing, and returns the keys of journal and chunks. */
+  function keysAfterBatch(f: ReplicaFixture): string[] {
+    f.settle();
+    f.commit.touch();
+    f.settle();
+    return keysOfKind(f, "ijk");
+  }
+
+  function withJournal(): ReplicaFixture {
+    const f = new ReplicaFixture();
+    writeTo(f, 3);
+    return f;
+  }
+
+  it("stay in the journal after a restart, as long as no chunk has their entries", () => {
+    const f = withJournal();
+    f.crash();
+    expect(keysAfterBatch(f)).toEqual([1, 2, 3].map(journalKey));
+  });
+
+  it("leave the journal as far as the log is trimmed, and the other request ids are still found", () => {
+    const f = withJournal();
+    f.replica.trimLog(VersionVector.from([[f.actor, 2]]));
+    expect(keysAfterBatch(f)).toEqual([journalKey(3)]);
+    expect([2, 3].map((number) => f.replica.findRequest(idOf(number))?.kind)).toEqual([undefined, "applied"]);
+    f.replica.trimLog(VersionVector.from([[f.actor, 3]]));
+    expect(keysAfterBatch(f)).toEqual([]);
+  });
+
+  it("leave the journal when the log is cleared, and it writes no chunk of them", () => {
+    const f = withJournal();
+    f.replica.copy.discard(() => undefined);
+    expect(keysAfterBatch(f)).toEqual([]);
+  });
+
+  it("go with a chunk that is trimmed, its head and its body", () => {
+    const f = new ReplicaFixture();
+    withKnobs({ "log-chunk-entries": 2 }, () => writeTo(f, 4));
+    f.replica.trimLog(VersionVector.from([[f.actor, 3]]));
+    expect(keysAfterBatch(f)).toEqual([chunkHeadKey(PARTITION, 4), chunkKey(PARTITION, 4)]);
+    expect(f.replica.findRequest(idOf(4))?.kind).toBe("applied");
+  });
+
+  it("keep a damaged record of the journal until its loss is over, and no longer", () => {
+    const f = withJournal();
+    f.rot(journalKey(2));
+    expect(keysAfterBatch(f)).toEqual([1, 2, 3].map(journalKey));
+    f.replica.log.noteAged(f.replica.clock);
+    expect(keysAfterBatch(f)).toEqual([1, 3].map(journalKey));
+  });
+
+  it("keep a damaged record of the journal while another log of the node has not got over it", () => {
+    const f = replicaOf(1, true);
+    f.commit.put(journalKey(1), Buffer.alloc(1));
+    const journal = new DotJournal(f.commit, { records: [], damaged: [1], last: 1 });
+    const stored = { chunks: [], tail: [], damaged: [], hasLostEntries: true };
+    const logs = [1, 2].map(
+      (partition) => new DotLog(partition, f.commit, journal, new VersionVector(), stored),
+    );
+    const keysAfterEach = logs.map((log) => {
+      log.noteAged(new VersionVector());
+      return keysAfterBatch(f);
+    });
+    expect(keysAfterEach).toEqual([[journalKey(1)], []]);
+  });
+});

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { RequestFilter } from "../../../../src/replica/log/request-filter.js";
+import { IdSet, RequestFilter } from "../../../../src/replica/log/request-filter.js";
 
 /** More than one generation has. */
 const IDS = 20_000;
@@ -38,4 +38,10 @@ it("forgets the oldest ids, a generation at a time, and none that are still need
   expect(known(filter, IDS - CHUNK * 10, IDS)).toBe(CHUNK * 10);
   filter.forgetBefore(undefined);
   expect(known(filter, 0, IDS)).toBe(0);
+});
+
+it("a set of fingerprints counts each of them once, zero included", () => {
+  const ids = new IdSet();
+  for (const id of [7, 0, 7, 0]) ids.add(id);
+  expect([ids.size, ids.has(0), ids.has(7), ids.has(8)]).toEqual([2, true, true, false]);
 });
