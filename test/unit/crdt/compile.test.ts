@@ -119,3 +119,8 @@ describe("unequal contexts under equal dots", () => {
     for (const type of Object.values(DataType)) expect(contextMatters(type)).toBe(type !== register);
   });
 });
+
+it("a delete of a register leaves a tombstone beside an unseen value with the very stamp that its client read", () => {
+  const intent = compileDelete(register, rowWith(live(B, 1, 5)), tokenOf(live(A, 1, 5)));
+  expect(intent?.payload?.isTombstone).toBe(true);
+});

@@ -103,3 +103,16 @@ describe("a register", () => {
       expect(dropLosers(type, siblings)).toHaveLength(type === DataType.register ? 1 : 2);
   });
 });
+
+it("a tombstone in place of an expired value wins over that value, and of two such tombstones the higher dot wins", () => {
+  const inItsPlace = { isTombstone: true, inPlaceOf: { actor: B, counter: 1 } };
+  const order = [
+    live(A, 9, 2),
+    live(B, 1, 2),
+    live(A, 3, 2, inItsPlace),
+    live(A, 4, 2, inItsPlace),
+    live(B, 2, 2),
+  ];
+  for (const [low, a] of order.entries())
+    for (const [high, b] of order.entries()) expect(wins(a, b)).toBe(low > high);
+});

@@ -4,8 +4,10 @@ import { type Actor, actorOf, Context, hlcAt, VersionVector } from "../../../src
 import type { Delta } from "../../../src/codec/index.js";
 import type { LiveDot, RowState } from "../../../src/crdt/index.js";
 import type { AheadReport } from "../../../src/replica/ahead-rows.js";
-import { aheadKey, GroupCommit } from "../../../src/storage/index.js";
+import { withKnobs } from "../../../src/runtime/index.js";
+import { aheadKey, GroupCommit, rowStoreKey } from "../../../src/storage/index.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
+import { answerOf, failNextScan, keysOfKind } from "./replica-probes.js";
 
 const [PAST, OTHER, ALSO_PAST] = [actorOf(2, 1), actorOf(3, 1), actorOf(4, 1)];
 const K = rowKeyOf("k");
@@ -150,5 +152,103 @@ describe("a row ahead of the clock, of an actor that died", () => {
     f.replica.announce(f.actor, K, (actor) => actor === PAST);
     f.replica.join(K, stateOf(live(17)));
     expect(sweep(f).orphaned).toEqual([K]);
+  });
+});
+
+const isPast = (actor: Actor): boolean => actor === PAST;
+
+describe("a sweep", () => {
+  const HINDRANCES: [string, (f: ReplicaFixture) => void][] = [
+    ["the disk fails", failNextScan],
+    ["the partition is being copied", (f) => Object.assign(f.replica.rows, { isCopying: true })],
+  ];
+
+  it.each(HINDRANCES)("reports nothing if %s, and rows may still be ahead", (_why, hinder) => {
+    const f = new ReplicaFixture();
+    hinder(f);
+    expect(answerOf(f, (done) => f.replica.aheadRows.sweep(isPast, done))).toBeUndefined();
+    expect(f.replica.rows.mayBeAhead).toBe(true);
+  });
+
+  it.each(HINDRANCES)("by pages gets no page if %s", (_why, hinder) => {
+    const f = new ReplicaFixture();
+    hinder(f);
+    expect(answerOf(f, (done) => f.replica.aheadRows.list(undefined, done))).toBeUndefined();
+  });
+
+  it("does not search the disk after one that found nothing, until a row is ahead or actors are closed", () => {
+    const f = new ReplicaFixture();
+    const scans = vi.spyOn(f.commit, "scanKeys");
+    const counts = [
+      () => undefined,
+      () => f.put(K),
+      () => f.replica.closeActors(9, 1),
+      () => f.replica.join(K, stateOf(live(5, OTHER))),
+      () => undefined,
+    ].map((step) => {
+      step();
+      sweep(f);
+      return scans.mock.calls.length;
+    });
+    expect(counts).toEqual([1, 1, 2, 3, 4]);
+  });
+
+  it("reports each orphaned row once over its pages, and nothing of actors that are alive", () => {
+    const f = new ReplicaFixture();
+    const rowKeys = ["a", "b", "c", "d", "e"].map((name) => rowKeyOf(name));
+    for (const [at, rowKey] of rowKeys.entries())
+      f.replica.join(rowKey, stateOf(live(9 - at, at === 2 ? OTHER : PAST)));
+    const { announced, orphaned, orphans } = withKnobs({ "ahead-page-rows": 2 }, () => sweep(f));
+    expect([orphaned, orphans.entries(), announced.entries()]).toEqual([
+      rowKeys.toSpliced(2, 1),
+      [[PAST, 9]],
+      [],
+    ]);
+  });
+
+  it("lists a limited number of orphaned rows, and reports the highest dot of all of them", () => {
+    const f = new ReplicaFixture();
+    const count = 1_200;
+    for (let at = 1; at <= count; at++) f.replica.join(rowKeyOf(`k${10_000 + at}`), stateOf(live(at + 1)));
+    const { orphaned, orphans } = sweep(f);
+    expect(orphaned.length).toBeLessThan(count);
+    expect(orphans.entries()).toEqual([[PAST, count + 1]]);
+  });
+});
+
+describe("an announcement", () => {
+  it("is not made of a damaged row, which is no orphan either", () => {
+    const f = new ReplicaFixture();
+    f.put(K);
+    f.rot(rowStoreKey(PARTITION, K));
+    f.replica.join(K, stateOf(live(5)));
+    const { orphaned, orphans } = sweep(f);
+    expect([orphaned, orphans.entries(), f.replica.rows.mayBeAhead]).toEqual([[], [], true]);
+    expect(f.replica.announce(f.actor, K, isPast)).toBeUndefined();
+  });
+
+  it("leaves no mark where the clock covers all of the row", () => {
+    const f = new ReplicaFixture();
+    f.replica.adopt(VersionVector.from([[PAST, 5]]), undefined);
+    expect(f.replica.apply(announcement(stateOf(live(5)), 1))).toBe("applied");
+    f.settle();
+    expect(keysOfKind(f, "a")).toEqual([]);
+  });
+
+  it("has the whole row under the next dot, names only past actors, and is made once", () => {
+    const f = new ReplicaFixture();
+    f.replica.join(K, stateOf(live(5), [[OTHER, 2]]));
+    expect(f.replica.announce(f.actor, K, isPast)).toMatchObject({
+      partition: PARTITION,
+      actor: f.actor,
+      counter: 1,
+      rowKey: K,
+      following: 0,
+      payload: undefined,
+      replaced: [],
+      announced: { actors: [PAST], state: { live: [live(5)] } },
+    });
+    expect(f.replica.announce(f.actor, K, isPast)).toBeUndefined();
+    expect(f.replica.clock.entries()).toEqual([[f.actor, 1]]);
   });
 });

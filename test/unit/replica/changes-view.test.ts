@@ -13,9 +13,10 @@ import {
   rowKeysOfBucket,
 } from "../../../src/codec/index.js";
 import { DataType, joinStates, type RowState } from "../../../src/crdt/index.js";
-import { newDoubt, readChanges } from "../../../src/replica/index.js";
+import { newDoubt, readChanges, rowBytes } from "../../../src/replica/index.js";
 import { SimulatedWorld } from "../../../src/runtime/simulated/index.js";
 import { rowStoreKey } from "../../../src/storage/index.js";
+import { B, C, clockOf } from "../crdt/row-builders.js";
 import { CatchUpReceiver } from "./catch-up-receiver.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
 
@@ -432,4 +433,40 @@ describe("what was closed and forgotten", () => {
     expect([kindOf(other, none), kindOf(other, before)]).toEqual(["below-floor", "below-floor"]);
     expect(kindOf(other, pageAt(f, before).position)).toBe("changes");
   });
+});
+
+describe("a page of changes", () => {
+  function withRows(): ReplicaFixture {
+    const f = new ReplicaFixture();
+    for (const rowKey of ROW_KEYS) f.put(rowKey);
+    f.settle();
+    return f;
+  }
+
+  it("has the first key of its range, and not the key at which the range ends", () => {
+    const range = { from: rowKeyOf("b"), to: rowKeyOf("d"), isReverse: false };
+    const { rows } = pageAt(withRows(), NOTHING, { range });
+    expect(rows.map(({ rowKey }) => rowKey)).toEqual([rowKeyOf("b"), rowKeyOf("c")]);
+  });
+
+  it("ends with the row that reaches the limit of bytes, keys included", () => {
+    const f = withRows();
+    const bytes = 2 * (rowBytes(f.durable(rowKeyOf("a"))) + rowKeyOf("a").length);
+    const question = { range: rangeOf(), since: NOTHING, seen: NOTHING, hasRows: true };
+    const pages = [bytes, bytes + 1].map((most) => readChanges(f.replica, question, most));
+    expect(pages).toMatchObject([{ rows: { length: 2 } }, { rows: { length: 3 } }]);
+  });
+});
+
+it("a changed row has the highest stamp of the dots that touched it, in whatever order the log has them", () => {
+  const f = new ReplicaFixture();
+  const entry = (hlc: bigint) => ({ rowKey: rowKeyOf("a"), requestId: undefined, following: 0, hlc });
+  f.replica.addPointers([
+    { actor: B, counter: 1, entry: entry(5n) },
+    { actor: B, counter: 2, entry: entry(9n) },
+    { actor: C, counter: 1, entry: entry(7n) },
+  ]);
+  f.replica.adopt(clockOf([B, 2], [C, 1]), undefined);
+  f.settle();
+  expect(pageAt(f, NOTHING).rows.map(({ hlc }) => hlc)).toEqual([9n]);
 });

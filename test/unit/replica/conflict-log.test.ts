@@ -4,6 +4,7 @@ import { encodeRowKey, mapElement, type RowKey } from "../../../src/codec/index.
 import { compileEdit, DataType, rowState } from "../../../src/crdt/index.js";
 import { CONFLICT_VALUE_BYTES_MAX } from "../../../src/replica/conflict-log.js";
 import type { ConflictLogSettings } from "../../../src/replica/index.js";
+import { ConflictLog } from "../../../src/replica/index.js";
 import { conflictKey, metaKey } from "../../../src/storage/index.js";
 import { ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
 
@@ -245,4 +246,40 @@ describe("a conflict log is bounded", () => {
     eu.rot(conflictKey(1));
     expect(discarded(eu).map((value) => value.slice(-1))).toEqual(["2", "0"]);
   });
+});
+
+it("a conflict log keeps records that fill its limit of bytes exactly, and always the newest one", () => {
+  const afterTwo = (bytesMax: number): ReplicaFixture => {
+    const both = pair({ bytesMax });
+    for (const name of ["0", "1"]) conflict(both, rowKeyOf(name, DataType.register), name);
+    return both[0];
+  };
+  const { disk } = afterTwo(SETTINGS.bytesMax).host;
+  const bytes = [0, 1]
+    .map(conflictKey)
+    .reduce((sum, key) => sum + key.length + (disk.peek(key)?.length ?? 0), 0);
+  const keptWith = (most: number): string[] => discarded(afterTwo(most)).map((value) => value.slice(-1));
+  expect([bytes, bytes - 1, 1].map(keptWith)).toEqual([["1", "0"], ["1"], ["1"]]);
+});
+
+/** Another view of the conflict log on the disk of a replica. */
+function logOf(f: ReplicaFixture, settings: ConflictLogSettings): ConflictLog {
+  return new ConflictLog(f.commit, settings, f.host.runtime.clock, { add: () => undefined });
+}
+
+it("a conflict log is enabled only while some bucket asks for it", () => {
+  const buckets = new Set<string>();
+  const log = logOf(new ReplicaFixture(), { ...SETTINGS, buckets });
+  expect(log.isEnabled).toBe(false);
+  buckets.add("b");
+  expect(log.isEnabled).toBe(true);
+});
+
+it("a conflict log names the numbers of its records, or of those below a given one", () => {
+  const both = pair({ recordsMax: 3 });
+  for (const name of "01234") conflict(both, rowKeyOf(name, DataType.register));
+  const log = logOf(both[0], SETTINGS);
+  expect([undefined, 9, 4, 2].map((below) => log.numbersBelow(below))).toEqual(
+    [4, 4, 3, 1].map((last) => ({ first: 2, last })),
+  );
 });

@@ -8,10 +8,12 @@ import {
   messageBytes,
   type RowKey,
 } from "../../../src/codec/index.js";
-import { aboveFloor, newDoubt } from "../../../src/replica/index.js";
+import { aboveFloor, buildPage, newDoubt, rowBytes } from "../../../src/replica/index.js";
+import { withKnobs } from "../../../src/runtime/index.js";
 import { rowStoreKey } from "../../../src/storage/index.js";
 import { pageOf } from "./catch-up-receiver.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
+import { answerOf, failNextScan } from "./replica-probes.js";
 
 const NOTHING = new VersionVector();
 const LARGE = Buffer.alloc(150 * 1024, "x");
@@ -250,4 +252,49 @@ describe("the log behind a full sync", () => {
     expect(start.get(f.actor)).toBe(5);
     expect(aboveFloor(NOTHING, VersionVector.from([[f.actor, 3]])).get(f.actor)).toBe(3);
   });
+});
+
+describe("the end of a page", () => {
+  function pageWithin(f: ReplicaFixture, pageBytes: number, part: Partial<CatchUpRequest> = {}): CatchUpBody {
+    return answerOf<CatchUpBody>(f, (done) => buildPage(f.replica, request(part), done, false, pageBytes));
+  }
+
+  it("comes after a write of several rows, and not inside it", () => {
+    const f = new ReplicaFixture();
+    for (const [at, following] of [2, 1, 0, 0].entries()) f.put(name(at), "v", undefined, 0, following);
+    f.settle();
+    expect(pageWithin(f, 1)).toMatchObject({
+      entries: [{ counter: 1 }, { counter: 2 }, { counter: 3 }],
+      isLast: false,
+    });
+  });
+
+  it("of rows comes with the row that reaches the limit of bytes, keys included", () => {
+    const f = withRows(4);
+    const bytes = 2 * (rowBytes(f.durable(name(0))) + name(0).length);
+    const pages = [bytes, bytes + 1].map((most) => pageWithin(f, most, { rows: { after: undefined } }));
+    expect(pages).toMatchObject([{ upTo: name(1) }, { upTo: name(2) }]);
+  });
+
+  it("of rows is not the end of the partition if the page has as many rows as it may", () => {
+    const f = withRows(2);
+    const upToWith = (rows: number) => withKnobs({ "catch-up-page-rows": rows }, () => rowPage(f).upTo);
+    expect([1, 2, 3].map(upToWith)).toEqual([name(0), name(1), undefined]);
+  });
+});
+
+it("a source whose disk fails refuses a page of rows, and does not say that it has none", () => {
+  const f = withRows(1);
+  failNextScan(f);
+  expect(pageOf(f, request({ rows: { after: undefined } }))).toEqual({
+    kind: "refused",
+    reason: "the source cannot scan its rows: the disk is broken",
+  });
+});
+
+it("a source in doubt serves an asker that is in doubt, too", () => {
+  const f = withRows(1);
+  f.replica.setDoubt(newDoubt("regressed"));
+  const page = answerOf<CatchUpBody>(f, (done) => buildPage(f.replica, request(), done, true));
+  expect(page).toMatchObject({ kind: "log", rows: [{ rowKey: name(0) }], isLast: true });
 });

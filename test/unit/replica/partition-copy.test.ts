@@ -1,10 +1,27 @@
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { actorOf, Context } from "../../../src/causality/index.js";
-import { DataType } from "../../../src/crdt/index.js";
+import {
+  CodecError,
+  RecordDamagedError,
+  type StoredEntry,
+  sealRecord,
+  writeRow,
+} from "../../../src/codec/index.js";
+import { ABSENT_ROW, DataType, damagedRow, type Row } from "../../../src/crdt/index.js";
 import { scrub } from "../../../src/replica/index.js";
 import { SimulatedWorld } from "../../../src/runtime/simulated/index.js";
+import {
+  chunkKey,
+  logKey,
+  partitionKey,
+  requestKey,
+  rowRange,
+  rowStoreKey,
+} from "../../../src/storage/index.js";
+import { B, clockOf, dot, live } from "../crdt/row-builders.js";
 import { copyAll } from "./replica-copy.js";
-import { ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
+import { PARTITION, ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
+import { answerOf, failNextScan, idOf, keysOfKind } from "./replica-probes.js";
 
 const KEPT = rowKeyOf("kept");
 const BRIEF = rowKeyOf("brief");
@@ -61,4 +78,70 @@ it("a copy that is discarded leaves nothing, and another one can take its place"
   scrub(copy.replica, { pause: (next) => next(), done: (wasWrong) => wereWrong.push(wasWrong) });
   copy.settle();
   expect(wereWrong).toEqual([false]);
+});
+
+function stored(key: string, row: Row = { ...ABSENT_ROW, live: [live(B, 1, 1)] }): StoredEntry {
+  return [Buffer.from(key, "latin1"), sealRecord(key, (writer) => writeRow(writer, row))];
+}
+
+describe("a copy", () => {
+  it.each<[string, (f: ReplicaFixture) => void, boolean]>([
+    ["begins on a replica without rows", () => undefined, true],
+    ["does not begin on a replica with a row, durable or not", (f) => f.put(KEPT), false],
+    ["does not begin if the disk cannot tell whether there are rows", failNextScan, false],
+  ])("%s, and keeps other writers away while it looks", (_name, prepare, hasBegun) => {
+    const f = new ReplicaFixture();
+    prepare(f);
+    const answer = answerOf<boolean>(f, (done) => {
+      f.replica.copy.begin(done);
+      expect(f.replica.rows.isCopying).toBe(true);
+    });
+    expect([answer, f.replica.rows.isCopying]).toEqual([hasBegun, hasBegun]);
+  });
+
+  it("lets others write again once it is discarded", () => {
+    const f = new ReplicaFixture();
+    answerOf<boolean>(f, (done) => f.replica.copy.begin(done));
+    answerOf<void>(f, (done) => f.replica.copy.discard(done));
+    expect(f.replica.rows.isCopying).toBe(false);
+  });
+
+  it("counts the rows that it takes, and passes over an index of request ids and a chunk that cannot be read", () => {
+    const f = new ReplicaFixture();
+    const rows = [rowStoreKey(PARTITION, KEPT), rowStoreKey(PARTITION, BRIEF)];
+    const keys = [chunkKey(PARTITION, 3), requestKey(PARTITION, idOf(1)), ...rows];
+    expect(f.replica.copy.take(keys.map((key) => stored(key)))).toBe(2);
+    expect(f.replica.rows.isDurable).toBe(false);
+    f.settle();
+    expect(keysOfKind(f, "ijklqr")).toEqual(rows.toSorted());
+  });
+
+  it.each([
+    ["a row of the partition before", rowStoreKey(PARTITION - 1, KEPT)],
+    ["a row of the next partition", rowStoreKey(PARTITION + 1, KEPT)],
+    ["the first key after its rows", rowRange(PARTITION).to],
+    ["a log entry of another partition", logKey(PARTITION + 1, B, 1)],
+    ["the record of the partition itself", partitionKey(PARTITION)],
+  ])("refuses %s", (_name, key) => {
+    const { copy } = new ReplicaFixture().replica;
+    expect(() => copy.take([stored(key)])).toThrow(new CodecError("a copied entry is of another partition"));
+  });
+
+  it("refuses a row that its source has marked as damaged", () => {
+    const { copy } = new ReplicaFixture().replica;
+    const entry = stored(rowStoreKey(PARTITION, KEPT), damagedRow(clockOf([B, 1])));
+    expect(() => copy.take([entry])).toThrow(RecordDamagedError);
+  });
+
+  it.each<[string, Row, readonly boolean[]]>([
+    ["an ordinary row", { ...ABSENT_ROW, live: [live(B, 1, 1)] }, [false, false]],
+    ["a tombstone", { ...ABSENT_ROW, live: [live(B, 1, 1, { isTombstone: true })] }, [true, false]],
+    ["a row that is ahead", { ...ABSENT_ROW, ahead: Context.ofDots([dot(B, 4)]) }, [false, true]],
+  ])("that takes %s tells whether a purge or a sweep is needed", (_name, row, needs) => {
+    const { copy, rows } = new ReplicaFixture().replica;
+    rows.mayHaveTombstones = false;
+    rows.mayBeAhead = false;
+    copy.take([stored(rowStoreKey(PARTITION, REMOVED), row)]);
+    expect([rows.mayHaveTombstones, rows.mayBeAhead]).toEqual(needs);
+  });
 });

@@ -4,8 +4,10 @@ import type { Delta, RowKey } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
 import { newDoubt } from "../../../src/replica/index.js";
 import { withKnobs } from "../../../src/runtime/index.js";
-import { aheadKey, rowStoreKey } from "../../../src/storage/index.js";
+import { aheadKey, chunkHeadKey, partitionKey, rowStoreKey } from "../../../src/storage/index.js";
+import { clockOf } from "../crdt/row-builders.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
+import { keysOfKind } from "./replica-probes.js";
 
 const B = actorOf(2, 1);
 const K = rowKeyOf("k");
@@ -354,4 +356,98 @@ describe("a register", () => {
     f.remove(key);
     expect(f.live(key).map(({ payload }) => payload.isTombstone)).toEqual([true]);
   });
+});
+
+describe("a replica whose log was damaged", () => {
+  it.each([
+    ["nothing is missing", [1, 2, 3, 4, 5], 0],
+    ["the first entry is missing", [2, 3, 4, 5], 1],
+    ["entries are missing in two places", [1, 3, 5], 4],
+    ["the last entry is missing", [1, 2, 3, 4], 5],
+    ["entries are missing only beyond its clock", [1, 2, 3, 4, 5, 8], 0],
+  ])("starts with its floor at the last missing entry if %s", (_name, counters, floor) => {
+    const f = new ReplicaFixture();
+    f.replica.addPointers(counters.map((counter) => ({ actor: B, counter, entry: delta(counter) })));
+    f.replica.adopt(clockOf([B, 5]), undefined);
+    f.commit.put(chunkHeadKey(PARTITION, 99), Buffer.alloc(1));
+    f.settle();
+    f.crash();
+    expect(f.replica.floor.get(B)).toBe(floor);
+  });
+});
+
+it("a replica closes a member in its floor only if the adopted floor has closed it further than its own clock", () => {
+  const f = new ReplicaFixture();
+  f.replica.closeActors(2, 5);
+  f.replica.closeActors(3, 5);
+  const floor = new VersionVector();
+  floor.close(2, 5);
+  floor.close(3, 6);
+  f.replica.adopt(floor.copy(), floor);
+  expect(f.replica.floor.closed()).toEqual([[3, 6]]);
+});
+
+it("a replica has no loss to accept in a row that is whole", () => {
+  const f = new ReplicaFixture();
+  f.put(K, "v", REQUEST);
+  f.settle();
+  f.replica.acceptLoss(K);
+  expect([f.replica.findRequest(REQUEST)?.kind, f.commit.fillingBytes.size]).toEqual(["applied", 0]);
+});
+
+it("a replica that the node has given up does not write its record", () => {
+  const f = new ReplicaFixture();
+  f.replica.save(false);
+  f.settle();
+  expect(keysOfKind(f, "p")).toEqual([]);
+  f.replica.save();
+  f.settle();
+  expect(keysOfKind(f, "p")).toEqual([partitionKey(PARTITION)]);
+});
+
+it("a replica tells its listener once for each batch, when the durable clock has advanced", () => {
+  const f = new ReplicaFixture();
+  const heard: number[] = [];
+  f.replica.onAdvance = () => heard.push(f.replica.durableClock.get(B));
+  for (const counters of [[1, 2], [3]]) {
+    for (const counter of counters) f.replica.apply(delta(counter));
+    f.settle();
+  }
+  expect(heard).toEqual([2, 3]);
+});
+
+it("a replica that restores a row replaces its dots, keeps what it is ahead by, and stamps later writes above them", () => {
+  const f = new ReplicaFixture();
+  f.replica.apply(delta(1, [{ actor: actorOf(3, 1), counter: 4 }]));
+  const hlc = stampAhead(f);
+  const payload = {
+    hlc,
+    isTombstone: false,
+    encoding: 0,
+    expiresAtMs: 0,
+    data: Buffer.from("right"),
+  } as const;
+  f.replica.restore(K, [{ actor: B, counter: 1, payload }]);
+  expect(f.live(K)).toEqual([{ actor: B, counter: 1, payload }]);
+  expect(f.replica.rows.readPending(K).ahead.dots).toEqual([{ actor: actorOf(3, 1), counter: 4 }]);
+  expect(f.put(K).hlc).toBeGreaterThan(hlc);
+});
+
+it("a replica does not take the pointer of a dot again that it has trimmed from its log", () => {
+  const f = new ReplicaFixture();
+  f.replica.apply(delta(1));
+  f.replica.trimLog(clockOf([B, 1]));
+  f.replica.addPointers([1, 2].map((counter) => ({ actor: B, counter, entry: delta(counter) })));
+  expect([...f.replica.log.countersAfter(B, 0)]).toEqual([2]);
+});
+
+it("a replica writes nothing for a trim that does not raise its floor", () => {
+  const f = new ReplicaFixture();
+  f.replica.apply(delta(1));
+  f.replica.trimLog(clockOf([B, 1]));
+  f.settle();
+  const batch = f.commit.fillingBatch;
+  expect(f.replica.trimLog(clockOf([B, 1]))).toEqual({ entries: 0, isDone: true });
+  f.settle();
+  expect(f.commit.fillingBatch).toBe(batch);
 });

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { RowKey } from "../../../src/codec/index.js";
 import { PartitionSketch, SketchItems, scrub } from "../../../src/replica/index.js";
 import { rowStoreKey } from "../../../src/storage/index.js";
+import { B, live } from "../crdt/row-builders.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
 
 const NAMES = Array.from({ length: 300 }, (_, at) => `row${String(at).padStart(3, "0")}`);
@@ -153,4 +154,22 @@ describe("a checkpoint", () => {
     expect(again.isReady).toBe(true);
     expect(again.check).toBe(empty.check);
   });
+});
+
+it("a scan follows a write to the very row that it has read last", () => {
+  const items = new SketchItems("fixture");
+  const [scanned, written] = [new PartitionSketch(items, undefined), new PartitionSketch(items, "empty")];
+  const [rowKey, before, after] = [rowKeyOf("k"), [live(B, 1, 1)], [live(B, 2, 2)]];
+  scanned.beginScan();
+  scanned.addScanned([[rowKey, before]]);
+  scanned.replace(rowKey, before, after);
+  scanned.endScan();
+  written.replace(rowKey, [], after);
+  expect(scanned.check).toBe(written.check);
+});
+
+it("a sketch stays empty when a row without dots is written", () => {
+  const sketch = new PartitionSketch(new SketchItems("fixture"), "empty");
+  sketch.replace(rowKeyOf("k"), [], []);
+  expect(sketch.checkpoint()).toBe("empty");
 });

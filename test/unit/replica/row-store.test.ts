@@ -1,8 +1,18 @@
 import { describe, expect, it } from "vitest";
 import { actorOf, Context, VersionVector } from "../../../src/causality/index.js";
 import type { RowKey } from "../../../src/codec/index.js";
-import { aheadKey, aheadRange, type StoreKey } from "../../../src/storage/index.js";
+import { DataType } from "../../../src/crdt/index.js";
+import { PartitionSketch } from "../../../src/replica/index.js";
+import {
+  aheadKey,
+  aheadRange,
+  rowStoreKey,
+  type StoreKey,
+  tombstoneKey,
+} from "../../../src/storage/index.js";
+import { clockOf, live } from "../crdt/row-builders.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
+import { keysOfKind } from "./replica-probes.js";
 
 const B = actorOf(2, 1);
 
@@ -110,3 +120,126 @@ function scan(f: ReplicaFixture, view: "pending" | "durable", after?: RowKey): R
 function rowCount(f: ReplicaFixture): number {
   return scan(f, "durable").length;
 }
+
+describe("a state of a row is part of a sync under way", () => {
+  const isPart = (f: ReplicaFixture, name: string, ...counters: readonly number[]): boolean =>
+    f.replica.rows.isPartOfSync(rowKeyOf(name), { live: counters.map((counter) => live(B, counter, 1)) });
+
+  it("if the target of the sync covers one of its dots", () => {
+    const f = new ReplicaFixture();
+    expect(isPart(f, "a", 5)).toBe(false);
+    f.replica.rows.syncTarget = clockOf([B, 5]);
+    expect([isPart(f, "a", 5, 6), isPart(f, "a", 6), isPart(f, "a")]).toEqual([true, false, false]);
+  });
+
+  it("only if the sync has come as far as the row", () => {
+    const f = new ReplicaFixture();
+    f.replica.rows.syncTarget = clockOf([B, 5]);
+    f.replica.rows.syncedUpTo = rowKeyOf("b");
+    expect(["a", "b", "c"].map((name) => isPart(f, name, 5))).toEqual([true, true, false]);
+  });
+
+  it("in any case while the partition is being copied", () => {
+    const f = new ReplicaFixture();
+    f.replica.rows.isCopying = true;
+    expect(isPart(f, "a", 5)).toBe(true);
+  });
+});
+
+describe("the record of a row", () => {
+  const K = rowKeyOf("k", DataType.register);
+
+  it("has a size as soon as it is written, and a digest once it is durable", () => {
+    const f = new ReplicaFixture();
+    const { rows } = f.replica;
+    const told = () => ({
+      bytes: rows.pendingBytes(K),
+      digest: rows.recordDigest(K),
+      isDurable: rows.isDurable,
+    });
+    expect(told()).toEqual({ bytes: 0, digest: 0n, isDurable: true });
+    f.put(K);
+    const pending = told();
+    f.settle();
+    expect(pending).toEqual({
+      bytes: f.host.disk.peek(rowStoreKey(PARTITION, K))?.length,
+      digest: 0n,
+      isDurable: false,
+    });
+    expect(told()).toEqual({
+      bytes: pending.bytes,
+      digest: expect.toSatisfy((digest) => digest !== 0n),
+      isDurable: true,
+    });
+  });
+
+  it("is not marked as damaged over a pending write that replaces it", () => {
+    const f = new ReplicaFixture();
+    f.put(K, "first");
+    f.settle();
+    const key = rowStoreKey(PARTITION, K);
+    const [whole, before] = [f.host.disk.peek(key), f.live(K)];
+    f.rot(key);
+    f.commit.write(key, whole);
+    expect(f.durable(K).damagedAt).toBeDefined();
+    f.settle();
+    expect(f.durable(K)).toMatchObject({ live: before, damagedAt: undefined });
+    expect(f.damageNews).toEqual(["met"]);
+  });
+
+  it("lacks dots of all actors of the clock once it is damaged, except for those that have come since", () => {
+    const f = new ReplicaFixture();
+    const { actor } = f.put(K);
+    f.replica.adopt(clockOf([B, 2]), undefined);
+    expect(f.replica.rows.missingOf(K)).toBeUndefined();
+    f.rot(rowStoreKey(PARTITION, K));
+    expect(f.replica.rows.missingOf(K)).toEqual([actor, B]);
+    f.replica.join(K, { live: [], context: new Context(clockOf([B, 2])) });
+    expect(f.replica.rows.missingOf(K)).toEqual([actor]);
+  });
+});
+
+describe("a write of a row", () => {
+  const K = rowKeyOf("k", DataType.register);
+
+  it("marks it as a tombstone for as long as it is one", () => {
+    const f = new ReplicaFixture();
+    const marksAfter = (write: () => void): string[] => {
+      write();
+      f.settle();
+      return keysOfKind(f, "at");
+    };
+    expect([() => f.put(K), () => f.remove(K), () => f.put(K)].map(marksAfter)).toEqual([
+      [],
+      [tombstoneKey(PARTITION, K)],
+      [],
+    ]);
+  });
+
+  it("adds nothing but the record to the batch if the row needs no mark", () => {
+    const f = new ReplicaFixture();
+    f.put(K);
+    expect(f.commit.fillingBytes.size).toBe(
+      rowStoreKey(PARTITION, K).length + f.replica.rows.pendingBytes(K),
+    );
+  });
+
+  it("replaces its item in the sketch", () => {
+    const f = new ReplicaFixture();
+    f.replica.sketch.clear();
+    f.put(K, "first");
+    f.put(K, "second");
+    const expected = new PartitionSketch(f.replica.sketch.items, "empty");
+    expected.replace(K, [], f.live(K));
+    expect(f.replica.sketch.check).toBe(expected.check);
+  });
+
+  it("as damaged leaves the sketch unknown", () => {
+    const f = new ReplicaFixture();
+    f.put(K);
+    f.rot(rowStoreKey(PARTITION, K));
+    f.replica.sketch.clear();
+    f.durable(K);
+    expect(f.replica.sketch.isReady).toBe(false);
+  });
+});

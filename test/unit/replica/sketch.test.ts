@@ -8,12 +8,13 @@ import {
   addCells,
   decodeDifference,
   emptyCells,
+  rowVersionOf,
   SKETCH_CELLS,
   Sketch,
   SketchItems,
 } from "../../../src/replica/index.js";
 import { SeededRandom } from "../../../src/runtime/simulated/index.js";
-import { live } from "../crdt/row-builders.js";
+import { A, B, live } from "../crdt/row-builders.js";
 
 type Item = Parameters<Sketch["update"]>[0];
 
@@ -214,4 +215,34 @@ it("the item of a row has a version that tells what it shows, and a key that doe
   const found = rows.map((row) => items.itemOf(rowKey, row));
   expect(new Set(found.map((item) => `${item?.k0} ${item?.k1}`)).size).toBe(1);
   expect(new Set(found.map((item) => `${item?.v0} ${item?.v1}`)).size).toBe(3);
+});
+
+describe("cells that differ in one respect only", () => {
+  const ITEM = { k0: 1, k1: 2, v0: 3, v1: 4 };
+
+  it.each<[string, (cells: CodedCells) => void]>([
+    ["a word", ({ words }) => words.set([9], 2)],
+    ["a count", ({ counts }) => counts.set([2], 0)],
+  ])("are not equal, and do not decode completely, if that is %s", (_what, change) => {
+    const cells = emptyCells(SKETCH_CELLS);
+    change(cells);
+    const [changed, empty] = [new Sketch(KEY, cells), new Sketch(KEY)];
+    expect(changed.equals(empty)).toBe(false);
+    expect(decode(changed, empty)).toEqual({ isComplete: false, ours: [], theirs: [] });
+  });
+
+  it.each([4, 5])("reveal no item if the half of the checksum in word %i is wrong", (word) => {
+    const cells = sketchOf([ITEM]).cells(0, 1);
+    cells.words.set([(cells.words[word] ?? 0) ^ 1], word);
+    expect(decodeDifference(KEY, cells, emptyCells(1))).toEqual({ isComplete: false, ours: [], theirs: [] });
+  });
+});
+
+it("the item of a row is the hash of its key and the version of its values, which is zero if it shows nothing", () => {
+  const items = new SketchItems("cluster");
+  const rowKey = encodeRowKey(DataType.multi, "b", Buffer.from("k"));
+  const [value, tombstone] = [live(A, 1, 1), live(B, 1, 2, { isTombstone: true })];
+  const item = items.itemOf(rowKey, [value]);
+  expect(item && rowVersionOf(item)).toBe((items.keyHash(rowKey) << 64n) | items.versionOf([value]));
+  expect([items.versionOf([tombstone]), items.itemOf(rowKey, [tombstone])]).toEqual([0n, undefined]);
 });

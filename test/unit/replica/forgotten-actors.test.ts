@@ -1,0 +1,56 @@
+import { describe, expect, it } from "vitest";
+import { actorOf, VersionVector } from "../../../src/causality/index.js";
+import { ForgottenActors } from "../../../src/replica/forgotten-actors.js";
+
+const [FIRST, SECOND] = [actorOf(2, 5), actorOf(3, 1)];
+
+function closed(member: number, incarnation: number): VersionVector {
+  const vector = new VersionVector();
+  vector.close(member, incarnation);
+  return vector;
+}
+
+describe("the actors that a replica has forgotten", () => {
+  it("cover each dot up to the last counter of its actor, and no dot of another actor", () => {
+    const forgotten = new ForgottenActors(new VersionVector());
+    forgotten.add(FIRST, 4);
+    expect([1, 4, 5].map((counter) => forgotten.covers(FIRST, counter))).toEqual([true, true, false]);
+    expect(forgotten.covers(SECOND, 1)).toBe(false);
+  });
+
+  it("are covered by a position that has the last dot of each of them", () => {
+    const forgotten = new ForgottenActors(new VersionVector());
+    forgotten.add(FIRST, 4);
+    forgotten.add(SECOND, 7);
+    const isCoveredBy = (first: number, second: number): boolean =>
+      forgotten.isCoveredBy(
+        VersionVector.from([
+          [FIRST, first],
+          [SECOND, second],
+        ]),
+      );
+    expect([isCoveredBy(4, 7), isCoveredBy(3, 7), isCoveredBy(4, 6)]).toEqual([true, false, false]);
+  });
+
+  it("are covered only by a position that has closed them, if they were forgotten before the start", () => {
+    const forgotten = new ForgottenActors(closed(2, 5));
+    const positions = [VersionVector.from([[FIRST, 1_000]]), closed(2, 4), closed(2, 5)];
+    expect(positions.map((position) => forgotten.isCoveredBy(position))).toEqual([false, false, true]);
+  });
+
+  it("are limited in number: the oldest go, and a position must have closed those from then on", () => {
+    const forgotten = new ForgottenActors(new VersionVector());
+    const actors = Array.from({ length: 500 }, (_, at) => actorOf(1_000, at + 1));
+    for (const actor of actors) forgotten.add(actor, 3);
+    const kept = actors.filter((actor) => forgotten.covers(actor, 3));
+    const gone = actors.length - kept.length;
+    expect(kept.length).toBeGreaterThan(8);
+    expect(gone).toBeGreaterThan(0);
+    expect(kept).toEqual(actors.slice(gone));
+    const position = VersionVector.from(actors.map((actor) => [actor, 3] as const));
+    position.close(1_000, gone - 1);
+    expect(forgotten.isCoveredBy(position)).toBe(false);
+    position.close(1_000, gone);
+    expect(forgotten.isCoveredBy(position)).toBe(true);
+  });
+});
