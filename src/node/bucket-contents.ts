@@ -5,10 +5,11 @@
 import { decodeRowKey, type RowKey, rowKeysOfBucket, rowKeyType } from "../codec/index.js";
 import type { DataType } from "../crdt/index.js";
 import type { PartitionReplica } from "../replica/index.js";
+import { StoreError } from "../runtime/index.js";
 
 /** In each partition, a bucket with fewer rows is counted. */
 const COUNTED_ROWS = 64;
-/** Of a large bucket, partitions are counted until that many rows were. */
+/** Of a large bucket, whole partitions are counted until they come to this many rows. */
 const SAMPLED_ROWS = 20_000;
 const PAGE_ROWS = 1_000;
 const BUCKETS_MAX = 10_000;
@@ -46,7 +47,8 @@ export function bucketContents(
   const found = new Map<string, Found>();
   const walk = (at: number): void => {
     const replica = replicas[at];
-    if (replica === undefined || found.size >= BUCKETS_MAX) return estimate([...found.values()]);
+    if (replica === undefined || found.size >= BUCKETS_MAX)
+      return estimate([...found.values()].filter(({ isLarge }) => isLarge));
     findIn(replica, undefined, found, (error) => (error === undefined ? walk(at + 1) : done(error, [])));
   };
   const answer = (): void => {
@@ -60,11 +62,10 @@ export function bucketContents(
       contents.sort((one, other) => (one.bucket < other.bucket ? -1 : 1)),
     );
   };
-  const estimate = (buckets: readonly Found[]): void => {
-    const [next, ...others] = buckets;
+  const estimate = (large: Found[]): void => {
+    const next = large.pop();
     if (next === undefined) return answer();
-    if (!next.isLarge) return estimate(others);
-    sample(replicas, next, (error) => (error === undefined ? estimate(others) : done(error, [])));
+    sample(replicas, next, (error) => (error === undefined ? estimate(large) : done(error, [])));
   };
   walk(0);
 }
@@ -86,11 +87,18 @@ function findIn(
       const known = found.get(name) ?? { bucket, type, rows: 0, bytes: 0, isLarge: false, isSampled: false };
       found.set(name, known);
       known.rows += rowKeys.length;
-      const { bytes, isAll } = bytesOf(replica, rowKeys);
-      known.bytes += bytes;
-      known.isSampled ||= !isAll;
+      try {
+        const { bytes, isAll } = bytesOf(replica, rowKeys);
+        known.bytes += bytes;
+        known.isSampled ||= !isAll;
+      } catch (unreadable) {
+        // The caller hears of it, and the node ends for it.
+        if (unreadable instanceof StoreError) done(unreadable);
+        throw unreadable;
+      }
       known.isLarge ||= rowKeys.length === COUNTED_ROWS;
-      findIn(replica, range.to, found, done);
+      if (found.size >= BUCKETS_MAX) done(undefined);
+      else findIn(replica, range.to, found, done);
     });
   });
 }
@@ -105,7 +113,7 @@ function sample(
   let [rows, counted] = [0, 0];
   const next = (from: RowKey): void => {
     const replica = replicas[counted];
-    if (replica === undefined || rows >= SAMPLED_ROWS) {
+    if (replica === undefined || (from === range.from && rows >= SAMPLED_ROWS)) {
       bucket.rows = (rows * replicas.length) / Math.max(1, counted);
       bucket.bytes = bucket.rows * meanBytes;
       return done(undefined);

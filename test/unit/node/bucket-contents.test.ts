@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { DataType } from "../../../src/crdt/index.js";
 import { type BucketContents, bucketContents } from "../../../src/node/bucket-contents.js";
 import type { PartitionReplica } from "../../../src/replica/index.js";
+import { StoreError } from "../../../src/runtime/index.js";
 import { keysOf, ListedRows } from "./listed-rows.js";
 
 /** The bytes of a row of a bucket whose name has one letter, without its value. */
@@ -61,6 +62,32 @@ describe("the contents of buckets", () => {
     const disk = new ListedRows();
     const replicas = [disk.replica(keysOf("a", 3)), disk.replica(keysOf("a", 4))];
     expect(told(disk, replicas, 6)).toEqual(once(bucket("a", 21, true)));
+  });
+
+  it.each([15_000, 50_000])("are estimated from whole partitions, though each has %i rows", (rows) => {
+    const disk = new ListedRows();
+    const replica = disk.replica(keysOf("a", rows));
+    expect(told(disk, [replica, replica, replica])).toEqual(once(bucket("a", 3 * rows, true)));
+  });
+
+  it("are told for thousands of buckets, but not for any number", () => {
+    const disk = new ListedRows();
+    const rowKeys = Array.from({ length: 12_000 }, (_, at) => keysOf(`b${at}`, 1)).flat();
+    const [answer] = told(disk, [disk.replica(rowKeys)]);
+    expect(answer?.contents.length).toBeGreaterThan(9_000);
+    expect(answer?.contents.length).toBeLessThan(rowKeys.length);
+  });
+
+  it("fail if the store cannot read a row", () => {
+    const disk = new ListedRows();
+    const replica = disk.replica(keysOf("a", 1));
+    replica.rows.readDurable = () => {
+      throw new StoreError("IO", "unreadable");
+    };
+    const errors: (string | undefined)[] = [];
+    bucketContents([replica], 1, (error) => errors.push(error?.message));
+    expect(() => disk.settle()).toThrow(StoreError);
+    expect(errors).toEqual(["unreadable"]);
   });
 
   it("of a small bucket take one pass over its rows", () => {
