@@ -1,11 +1,12 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
-import { PeerClocks } from "../../../../src/replication/deltas/acks.js";
+import { AckSender, PeerClocks } from "../../../../src/replication/deltas/acks.js";
 import { QuorumTracker } from "../../../../src/replication/operations/quorum.js";
 import { PendingWrites } from "../../../../src/replication/writes/pending-writes.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
+import { LoneMember } from "../lone-member.js";
 
 const A = actorOf(1, 7);
 const B = actorOf(2, 7);
@@ -177,4 +178,34 @@ describe("writes that wait", () => {
     pending.acknowledge(0, 2, 20);
     expect(answered).toHaveLength(10 + 4);
   });
+});
+
+describe("the store's knowledge of what peers hold", () => {
+  const writer = actorOf(1, 7);
+  const upTo = (counter: number): VersionVector => VersionVector.from([[writer, counter]]);
+
+  it("is renewed once for each member of which something has changed", () => {
+    const clocks = new PeerClocks();
+    for (const member of [2, 3, 4, 5]) clocks.restore(0, member, upTo(5));
+    clocks.set(0, 2, upTo(5));
+    clocks.set(0, 3, upTo(4));
+    clocks.raise(0, 4, writer, 6);
+    expect([clocks.takeChanged(), clocks.takeChanged()]).toEqual([[3, 4], []]);
+  });
+
+  it("has nothing of a member that was removed", () => {
+    const clocks = new PeerClocks();
+    for (const partition of [0, 1]) for (const member of [2, 3]) clocks.set(partition, member, upTo(5));
+    clocks.drop(2);
+    expect([clocks.get(0, 2).size, clocks.get(1, 2).size, clocks.get(1, 3).size]).toEqual([0, 0, 1]);
+    expect(clocks.takeChanged()).toEqual([3]);
+  });
+});
+
+it("a node acknowledges nothing to itself, also not the writes of its earlier incarnations", () => {
+  const member = new LoneMember({ eu: 2 });
+  const acks = new AckSender(member.environment);
+  for (const actor of [actorOf(1, 3), B]) acks.add({ partition: 0, actor, counter: 4 }, true);
+  acks.flush();
+  expect(member.take()).toMatchObject([{ to: 2, entries: [{ actor: B, counter: 4 }] }]);
 });

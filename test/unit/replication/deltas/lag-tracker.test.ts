@@ -73,3 +73,38 @@ describe("LagTracker", () => {
     expect(tracker.report(laterMs - 3_600_000)).toMatchObject([{ recentMaxMs: 0 }]);
   });
 });
+
+describe("a reported lag", () => {
+  it("stays in the recent maximum for a whole minute, wherever in time it fell", () => {
+    for (let offsetMs = 0; offsetMs < 20_000; offsetMs += 3_333) {
+      const tracker = new LagTracker();
+      const atMs = WALL_MS + offsetMs;
+      tracker.add("eu", lagged(700, atMs), atMs);
+      expect(tracker.report(atMs + 59_999)).toMatchObject([{ recentMaxMs: 700 }]);
+    }
+  });
+
+  it("is the highest whole millisecond of its bucket, so that it is a lag which the bucket can hold", () => {
+    const medianBeside = (lagMs: number): number => {
+      const tracker = new LagTracker();
+      for (const each of [lagMs, 10_000_000]) tracker.add("eu", lagged(each), WALL_MS);
+      return tracker.report(WALL_MS)[0]?.p50Ms ?? 0;
+    };
+    const medians = [3, 100, 777, 54_321].map(medianBeside);
+    expect(medians.map(medianBeside)).toEqual(medians);
+  });
+
+  it("counts for the quantiles even if a clock is wrong by years", () => {
+    const tracker = new LagTracker();
+    for (const lagMs of [5, 2 ** 40]) tracker.add("eu", lagged(lagMs), WALL_MS);
+    const [region] = tracker.report(WALL_MS);
+    expect(region).toMatchObject({ count: 2, p50Ms: 5, maxMs: 2 ** 40 });
+    expect(region?.p99Ms).toBeGreaterThan(365 * 86_400_000);
+  });
+});
+
+it("a lag that equals a bound of the metrics counts for that bound", () => {
+  const tracker = new LagTracker();
+  for (const lagMs of [LAG_BOUNDS_MS[0], LAG_BOUNDS_MS[0] + 1]) tracker.add("eu", lagged(lagMs), WALL_MS);
+  expect(tracker.report(WALL_MS)[0]?.counts.slice(0, 2)).toEqual([1, 2]);
+});

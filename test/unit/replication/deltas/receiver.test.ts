@@ -204,3 +204,53 @@ describe("deltas of another node", () => {
     expect(lab.node(2).sent).toEqual([]);
   });
 });
+
+describe("a receiver", () => {
+  it("applies nothing while the partition is copied, and what waited afterwards", () => {
+    const { lab, receiver, held } = makeReceiver();
+    const { replica } = lab.node(2);
+    receiver.receive(message(delta(2), false));
+    replica.rows.isCopying = true;
+    receiver.receive(message(delta(1), false));
+    expect(held()).toBe(0);
+    replica.adopt(VersionVector.from([[WRITER, 1]]), undefined);
+    receiver.retryBuffered(replica);
+    expect(held()).toBe(1);
+    replica.rows.isCopying = false;
+    receiver.retryBuffered(replica);
+    expect(held()).toBe(2);
+  });
+
+  it("leaves new deltas to a catch-up while its disk is behind, and acknowledges those that it has", () => {
+    const { lab, receiver, gaps, held } = makeReceiver();
+    const { commit, counters } = lab.node(2).environment;
+    receiver.receive(message(delta(1), false));
+    vi.spyOn(commit, "isBehind", "get").mockReturnValue(true);
+    for (const counter of [1, 2]) receiver.receive(message(delta(counter), false));
+    expect([held(), gaps, receiver.bufferedBytes.size]).toEqual([1, [2], 0]);
+    expect(counters.snapshot()).toEqual({ deltas_received: 3, deltas_applied: 1, deltas_duplicate: 1 });
+  });
+
+  it("applies a write only when all its parts are there, in whichever order they come", () => {
+    const { receiver, held } = makeReceiver();
+    const heldAfter = (counter: number): number => {
+      receiver.receive(message({ ...delta(counter), following: 4 - counter }, false));
+      return held();
+    };
+    expect([1, 4, 2, 3, 2].map(heldAfter)).toEqual([0, 0, 0, 4, 4]);
+    expect(receiver.bufferedBytes.size).toBe(0);
+  });
+
+  it("refuses the deltas of a node that is no member", () => {
+    const { counters, receiver, replica } = makeLearning();
+    receiver.receive(message(delta(1, 10, actorOf(9, 7)), false));
+    expect([replica.clock.size, counters.get("deltas_refused")]).toEqual([0, 1]);
+  });
+});
+
+it("the deltas of the newest known incarnation of a member are applied", () => {
+  const { learn, receiver, replica } = makeLearning();
+  learn(7);
+  receiver.receive(message(delta(1), false));
+  expect(replica.clock.get(WRITER)).toBe(1);
+});

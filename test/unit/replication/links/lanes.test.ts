@@ -139,3 +139,23 @@ describe("the lanes of a link", () => {
     expect(link.queuedBytes).toBe(0);
   });
 });
+
+it("pages that were under way on a former link do not hold up those of the next one", () => {
+  let frames = 0;
+  const link = new PeerLink(() => frames++);
+  for (const session of [1, 2]) {
+    link.up();
+    link.send(page(session, 512 * KIBIBYTE));
+    link.flush();
+    link.down();
+  }
+  expect(frames).toBe(2);
+});
+
+it("pages that wait when a link goes down are dropped", () => {
+  const link = new PeerLink(() => undefined);
+  link.up();
+  link.send(page(1, 100));
+  link.down();
+  expect(link.queuedBytes).toBe(0);
+});

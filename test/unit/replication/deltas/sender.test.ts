@@ -1,0 +1,39 @@
+/** Which replicas get a delta from its author, and which from a relay. */
+import { expect, it } from "vitest";
+import { DeltaSender } from "../../../../src/replication/deltas/sender.js";
+import { LoneMember } from "../lone-member.js";
+import { nextDelta } from "../next-delta.js";
+
+/** Member 1 writes. Members 4, 5 and 6 are in another region. */
+function senderOf() {
+  const member = new LoneMember({ eu: 3, us: 3 });
+  member.goBy({ replicaSets: [[1, 2, 3, 4, 5, 6]] });
+  const { actor, counters } = member.environment;
+  const delta = nextDelta(member.replica(), actor, "k");
+  const counted = (): number[] => [counters.get("deltas_sent"), counters.get("deltas_not_sent")];
+  return { counted, delta, member, sender: new DeltaSender(member.environment) };
+}
+
+it.each([
+  { dead: [], unlinked: [], relays: [4], counts: [3, 0] },
+  { dead: [4], unlinked: [], relays: [5], counts: [3, 0] },
+  { dead: [5], unlinked: [4], relays: [6], counts: [3, 0] },
+  { dead: [4, 5], unlinked: [6], relays: [], counts: [2, 1] },
+])("another region gets a delta through its first replica that is alive and takes it: %j", (row) => {
+  const { counted, delta, member, sender } = senderOf();
+  for (const number of row.dead) member.dead.add(number);
+  for (const number of row.unlinked) member.unlinked.add(number);
+  sender.send(delta);
+  expect(member.take()).toEqual(
+    [2, 3, ...row.relays].map((to) => ({ to, type: "delta", delta, isAwaited: false, isRelayed: to > 3 })),
+  );
+  expect(counted()).toEqual(row.counts);
+});
+
+it("a relay passes a delta on within its region, and counts what a link does not take", () => {
+  const { counted, delta, member, sender } = senderOf();
+  member.unlinked.add(2);
+  sender.relay(delta, true);
+  expect(member.take()).toEqual([{ to: 3, type: "delta", delta, isAwaited: true, isRelayed: false }]);
+  expect(counted()).toEqual([1, 1]);
+});
