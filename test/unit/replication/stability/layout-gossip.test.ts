@@ -1,9 +1,18 @@
 /** A peer is sent the layout once, when it says that it has an older one: so that one may not get lost. */
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import type { ViewMessage } from "../../../../src/codec/index.js";
 import type { Replicator } from "../../../../src/replication/index.js";
-import { encodeLayout, type Layout, layoutHash, stageChange } from "../../../../src/topology/index.js";
+import { LayoutGossip } from "../../../../src/replication/stability/layout-gossip.js";
+import {
+  encodeLayout,
+  type Layout,
+  layoutHash,
+  nameOf,
+  removeMember,
+  stageChange,
+} from "../../../../src/topology/index.js";
 import { Lab } from "../lab.js";
+import { LoneMember } from "../lone-member.js";
 
 const OF_AN_OLDER_LAYOUT: ViewMessage = {
   type: "view",
@@ -89,4 +98,93 @@ it("goes by the later layout of a node that is no member yet, and by no other on
   expect(adopt).not.toHaveBeenCalled();
   replicator.layouts.learn(encodeLayout(next));
   expect(adopt).toHaveBeenCalledWith(next, expect.anything());
+});
+
+/** A member that goes by layout 2. It can go on to layout 3. */
+function gossipOf() {
+  const member = new LoneMember({ eu: 4 });
+  const staged = (layout: Layout, capacity: number): Layout =>
+    stageChange(layout, { capacities: new Map([["eu-3", capacity]]) });
+  const earlier = member.layout;
+  member.goBy(staged(earlier, 7));
+  const agreeing = new Set<number>();
+  const recognise = vi.fn();
+  const gossip = new LayoutGossip(member.environment, {
+    hasOurLayout: (peer) => agreeing.has(peer),
+    recognise,
+  });
+  const receive = (layout: Layout): void =>
+    gossip.receive(2, { type: "layout", bytes: encodeLayout(layout) });
+  const compare = (layoutVersion: number): void =>
+    gossip.compare(2, { ...OF_AN_OLDER_LAYOUT, layoutVersion });
+  return { agreeing, compare, earlier, gossip, later: staged(member.layout, 8), member, receive, recognise };
+}
+
+describe("the layout of a peer", () => {
+  it("is adopted if it is a later one, and ignored if it is an earlier one", () => {
+    const { earlier, gossip, later, member, receive } = gossipOf();
+    receive(earlier);
+    receive(later);
+    expect([member.adopted, gossip.disputes.size, member.errors]).toEqual([[later], 0, []]);
+  });
+
+  it("is disputed if this node cannot take it, and the log has that once", () => {
+    const { gossip, member, receive } = gossipOf();
+    receive(removeMember(member.layout, "eu-1"));
+    receive(removeMember(member.layout, "eu-1"));
+    const difference = "it has layout 3, which this node cannot take: this node is not a member of it";
+    expect([...gossip.disputes]).toEqual([[2, difference]]);
+    expect([member.adopted, member.errors]).toEqual([[], [{ peer: 2, difference }]]);
+  });
+
+  it("ends the link if it cannot be read", () => {
+    const { gossip, member } = gossipOf();
+    gossip.receive(2, { type: "layout", bytes: Buffer.from("{}") });
+    expect(member.resets).toEqual([{ peer: 2, reason: expect.stringContaining("a layout that is none") }]);
+  });
+
+  it("is waited for if its name is a later one", () => {
+    const { compare, gossip, member } = gossipOf();
+    compare(3);
+    expect([member.take(), gossip.disputes.size]).toEqual([[], 0]);
+  });
+
+  it("is recognised if it is ours, which ends a dispute", () => {
+    const { compare, gossip, member, receive, recognise } = gossipOf();
+    compare(2);
+    expect([...gossip.disputes]).toEqual([[2, "it has another layout 2"]]);
+    receive(member.layout);
+    expect([recognise.mock.calls, gossip.disputes.size]).toEqual([[[2, nameOf(member.layout).hash]], 0]);
+  });
+
+  it("stays disputed for the reason that tells most, until the peer names ours", () => {
+    const { agreeing, compare, gossip, member, receive } = gossipOf();
+    receive(removeMember(member.layout, "eu-1"));
+    compare(2);
+    expect(gossip.disputes.get(2)).toContain("cannot take");
+    expect(member.take()).toHaveLength(1);
+    agreeing.add(2);
+    compare(2);
+    expect([member.take(), gossip.disputes.size]).toEqual([[], 0]);
+  });
+});
+
+it("a new layout ends all disputes, and goes only to linked peers that lack it", () => {
+  const { agreeing, compare, gossip, member } = gossipOf();
+  compare(2);
+  member.take();
+  agreeing.add(3);
+  member.unlinked.add(4);
+  gossip.tellAll();
+  expect(member.take()).toEqual([{ to: 2, type: "layout", bytes: encodeLayout(member.layout) }]);
+  expect([gossip.disputes.size, member.resets]).toEqual([0, []]);
+});
+
+it("a stranger changes nothing with what is no layout, or with another one of no later version", () => {
+  const { earlier, gossip, member } = gossipOf();
+  gossip.learn(Buffer.from("{}"));
+  gossip.learn(encodeLayout(earlier));
+  for (let capacity = 10; capacity < 20; capacity++)
+    gossip.learn(encodeLayout(stageChange(earlier, { capacities: new Map([["eu-3", capacity]]) })));
+  expect([member.adopted, member.resets]).toEqual([[], []]);
 });

@@ -1,8 +1,17 @@
 /** One ballot after the other for the same change. */
 import { describe, expect, it } from "vitest";
+import { FEATURES, type VoteReply, type VoteRequest } from "../../../../src/codec/index.js";
 import { failure } from "../../../../src/replication/index.js";
-import { abstention, LayoutVotes } from "../../../../src/replication/stability/layout-votes.js";
 import {
+  abstention,
+  LayoutVotes,
+  openVote,
+  type Propose,
+  VOTE_KEYS,
+  type VoteRecord,
+} from "../../../../src/replication/stability/layout-votes.js";
+import {
+  EPOCH_VERSIONS,
   encodeLayout,
   giveUpMembers,
   type Layout,
@@ -11,6 +20,7 @@ import {
   stageChange,
 } from "../../../../src/topology/index.js";
 import { Lab } from "../lab.js";
+import { LoneMember } from "../lone-member.js";
 
 it("knows its own change again when an earlier attempt has left votes behind", () => {
   const lab = new Lab({ eu: 3 });
@@ -437,4 +447,498 @@ it("a member that has forgotten its votes asks for them at once: in a small clus
   lab.runFor(50);
   expect(sent.filter(({ message }) => message.type === "vote-request")).toHaveLength(1);
   votes.close();
+});
+
+const NO_LAYOUT = Buffer.alloc(0);
+const FAR_VERSION = 1 + EPOCH_VERSIONS;
+
+type Answer = Partial<Omit<VoteReply, "type" | "id">>;
+
+function staged(present: Layout, capacity: number): Layout {
+  return stageChange(present, { capacities: new Map([["eu-2", capacity]]) });
+}
+
+function staging(capacity: number): Propose {
+  return (present) => ({
+    kind: "next",
+    layout: staged(present, capacity),
+    voters: present.members.map(({ number }) => number),
+  });
+}
+
+/** Member 1, which goes by each layout that it adopts. Its peers are silent until the test gives them answers. */
+function voter(members = 3, stored: (first: Layout) => VoteRecord[] = () => []) {
+  const member = new LoneMember({ eu: members });
+  const first = member.layout;
+  const votes = new LayoutVotes(member.environment, stored(first));
+  const goBy = (layout: Layout): void => {
+    member.view = new LayoutView(layout);
+    votes.layoutChanged();
+  };
+  member.adopts = (layout) => {
+    member.adopted.push(layout);
+    goBy(layout);
+  };
+  const outcomes: unknown[] = [];
+  return {
+    first,
+    goBy,
+    member,
+    outcomes,
+    votes,
+    change: (propose: Propose): void => votes.change(propose, (outcome) => outcomes.push(outcome)),
+    /** Peers grant each request for which this returns something, unless that says otherwise. */
+    peersAnswer: (answer: (request: VoteRequest, peer: number) => Answer | undefined): void => {
+      member.answers = (message, to) => {
+        if (message.type !== "vote-request") return undefined;
+        const own = answer(message, to);
+        const granted = { isGranted: true, version: 1, ballot: 0, layout: NO_LAYOUT };
+        return own && { type: "vote-reply", id: message.id, ...granted, ...own };
+      };
+    },
+    /** Member 2 asks for a promise, or with a layout for a vote. */
+    asked: (version: number, ballot: number, layout?: Layout): VoteReply | undefined => {
+      votes.serve(2, {
+        type: "vote-request",
+        id: 5,
+        version,
+        ballot,
+        layout: layout ? encodeLayout(layout) : NO_LAYOUT,
+      });
+      member.runFor(50);
+      return member.takeOnly("vote-reply")[0];
+    },
+    onDisk: (): (VoteRecord | undefined)[] =>
+      VOTE_KEYS.map((key) => {
+        const record = member.environment.commit.readDurable(key);
+        return record && openVote(key, record);
+      }),
+  };
+}
+
+function voteOn(layout: Layout, ballot = 10): VoteRecord {
+  return { version: layout.version, promised: ballot, ballot, layout: encodeLayout(layout) };
+}
+
+describe("a member that is asked", () => {
+  it("keeps its promise, and tells a later ballot what it has voted for", () => {
+    const { asked, first, onDisk } = voter();
+    const layout = staged(first, 7);
+    const bytes = encodeLayout(layout);
+    expect([asked(2, 20), asked(2, 19, layout), asked(2, 20, layout), asked(2, 30)]).toMatchObject([
+      { id: 5, to: 2, isGranted: true, version: 1, ballot: 0, layout: NO_LAYOUT },
+      { isGranted: false, version: 1, ballot: 20, layout: NO_LAYOUT },
+      { isGranted: true, ballot: 0, layout: NO_LAYOUT },
+      { isGranted: true, ballot: 20, layout: bytes },
+    ]);
+    expect(onDisk()).toEqual([{ version: 2, promised: 30, ballot: 20, layout: bytes }, undefined]);
+    expect(asked(2, 30, layout)).toMatchObject({ isGranted: true, ballot: 20, layout: bytes });
+  });
+
+  it("votes on the next version and on the one that gives members up, and on no other", () => {
+    const { asked } = voter();
+    const versions = [1, 2, 3, FAR_VERSION - 1, FAR_VERSION, FAR_VERSION + 1];
+    expect(versions.filter((version) => asked(version, 10)?.isGranted)).toEqual([2, FAR_VERSION]);
+  });
+
+  it("is not bound by its vote on an earlier version", () => {
+    const { asked, first, goBy } = voter();
+    asked(2, 90, staged(first, 7));
+    goBy(staged(first, 7));
+    expect(asked(3, 10)).toMatchObject({ isGranted: true, version: 2, ballot: 0, layout: NO_LAYOUT });
+  });
+
+  it("takes part in no other change once it has voted to give members up, until it has a later layout", () => {
+    const { asked, first, goBy, onDisk } = voter();
+    const layout = giveUpMembers(first, ["eu-3"]);
+    asked(FAR_VERSION, 10, layout);
+    expect(onDisk()).toEqual([undefined, voteOn(layout)]);
+    expect([asked(2, 20), asked(FAR_VERSION, 20)]).toMatchObject([{ isGranted: false }, { isGranted: true }]);
+    goBy(layout);
+    expect(asked(FAR_VERSION + 1, 30)).toMatchObject({ isGranted: true });
+  });
+
+  it("keeps the promises of both kinds apart after a start", () => {
+    const promise = (version: number, promised: number) => ({
+      version,
+      promised,
+      ballot: 0,
+      layout: NO_LAYOUT,
+    });
+    const { asked } = voter(3, () => [promise(2, 20), promise(FAR_VERSION, 40)]);
+    expect([asked(2, 10), asked(FAR_VERSION, 30)]).toMatchObject([
+      { isGranted: false, ballot: 20 },
+      { isGranted: false, ballot: 40 },
+    ]);
+  });
+
+  it("may vote to give members up although it has forgotten its votes", () => {
+    const { asked } = voter(3, () => [abstention(2)]);
+    expect([asked(2, 10), asked(FAR_VERSION, 10)]).toMatchObject([{ isGranted: false }, { isGranted: true }]);
+  });
+});
+
+describe("a member that proposes", () => {
+  it("makes its changes one after the other, and leaves no call or timer behind", () => {
+    const { change, first, member, outcomes, peersAnswer } = voter();
+    peersAnswer((_request, peer) => (peer === 2 ? {} : undefined));
+    change(staging(7));
+    change(staging(8));
+    member.runFor(300);
+    const layouts = [staged(first, 7), staged(staged(first, 7), 8)];
+    expect(outcomes).toEqual(layouts.map((layout) => ({ kind: "adopted", layout })));
+    expect([member.environment.calls.inFlight, member.host.armedTimers]).toEqual([0, 0]);
+  });
+
+  it("finishes the latest ballot that others have voted in, and then makes its change out of the result", () => {
+    const { change, first, member, outcomes, peersAnswer } = voter(5);
+    peersAnswer(({ version }, peer) => {
+      if (peer > 3) return undefined;
+      return version === 2 ? { ballot: peer === 2 ? 30 : 20, layout: encodeLayout(staged(first, peer)) } : {};
+    });
+    change(staging(7));
+    member.runFor(300);
+    expect(member.adopted).toEqual([staged(first, 2), staged(staged(first, 2), 7)]);
+    expect(outcomes).toEqual([{ kind: "adopted", layout: member.layout }]);
+  });
+
+  it("says that nothing was done if the ballot of another layout has ended its own", () => {
+    const { change, first, member, outcomes, peersAnswer } = voter();
+    const refusal = failure("LAYOUT_REFUSED", "it is too late");
+    const theirs = { ballot: 2 ** 30, layout: encodeLayout(staged(first, 2)) };
+    peersAnswer(({ layout }) => (layout.length === 0 ? {} : undefined));
+    change((present) => (present.version === 1 ? staging(7)(present) : refusal));
+    member.runFor(500);
+    peersAnswer(() => theirs);
+    member.runFor(2_000);
+    expect([member.adopted, outcomes]).toEqual([[staged(first, 2)], [refusal]]);
+  });
+
+  it("outbids soon the ballot for which it was refused", () => {
+    const { change, member, outcomes, peersAnswer } = voter();
+    const promised = 2 ** 30 + 2;
+    peersAnswer(({ ballot }) => (ballot < promised ? { isGranted: false, ballot: promised } : {}));
+    change(staging(7));
+    member.runFor(300);
+    expect(outcomes).toMatchObject([{ kind: "adopted" }]);
+  });
+
+  it("begins above every ballot that it has promised, before or since its start", () => {
+    const before = voter(3, () => [{ version: 2, promised: 2 ** 30, ballot: 0, layout: NO_LAYOUT }]);
+    const since = voter();
+    since.asked(2, 2 ** 30);
+    for (const { change, member } of [before, since]) {
+      change(staging(7));
+      expect(member.takeOnly("vote-request")[0]?.ballot).toBeGreaterThan(2 ** 30);
+    }
+  });
+
+  it("pauses longer after each ballot that it has lost", () => {
+    const { change, member, peersAnswer } = voter(2);
+    peersAnswer(() => ({ isGranted: false }));
+    change(staging(7));
+    const ballotsIn = (ms: number): number => {
+      member.runFor(ms);
+      return member.take().length;
+    };
+    const [early, late] = [ballotsIn(2_000), ballotsIn(2_000)];
+    expect(late).toBeGreaterThan(0);
+    expect(late).toBeLessThan(early - 2);
+  });
+
+  it("asks nobody else once a majority is out of reach", () => {
+    const { change, member } = voter(4);
+    member.unlinked.add(2).add(3);
+    change(staging(7));
+    expect([member.take(), member.environment.calls.inFlight]).toEqual([[], 0]);
+  });
+
+  it("names members of an earlier version among those that were not heard", () => {
+    const { change, member, outcomes } = voter();
+    member.features.set(2, FEATURES.layouts - 1).set(3, FEATURES.layouts);
+    change(staging(7));
+    member.runFor(15_000);
+    expect(outcomes).toMatchObject([{ metadata: { not_heard: "eu-2", not_agreed: "eu-3" } }]);
+  });
+
+  it("gives only the reasons that apply to its last ballot", () => {
+    const [refused, unheard] = [voter(2), voter(2)];
+    refused.peersAnswer(() => ({ isGranted: false }));
+    for (const { change, member } of [refused, unheard]) {
+      change(staging(7));
+      member.runFor(2_000);
+    }
+    unheard.member.dead.add(2);
+    for (const { member } of [refused, unheard]) member.runFor(15_000);
+    expect([...refused.outcomes, ...unheard.outcomes]).toMatchObject([
+      { message: expect.stringContaining("in time; heard, and did not vote for it: eu-2. Nothing") },
+      { message: expect.stringContaining("in time; not heard, or of an earlier version: eu-2. Nothing") },
+    ]);
+  });
+
+  it("waits while the change cannot be made yet, and says why if that lasts", () => {
+    const { change, member, outcomes, peersAnswer } = voter();
+    const why = failure("REMOVAL_REFUSED", "not yet");
+    let isPossible = false;
+    peersAnswer(() => ({}));
+    change((present) => (isPossible ? staging(7)(present) : { kind: "later", why }));
+    member.runFor(2_000);
+    expect([outcomes, member.take()]).toEqual([[], []]);
+    isPossible = true;
+    member.runFor(500);
+    change(() => ({ kind: "later", why }));
+    member.runFor(15_000);
+    expect(outcomes).toMatchObject([{ kind: "adopted" }, why]);
+  });
+
+  it("asks nobody to vote for a layout that others could not read", () => {
+    const { change, member, outcomes } = voter();
+    change((present) => ({
+      kind: "next",
+      layout: { ...present, version: 2, partitionCount: 4 },
+      voters: [1, 2],
+    }));
+    expect([outcomes, member.take()]).toMatchObject([[{ reason: "LAYOUT_REFUSED" }], []]);
+  });
+
+  it("has succeeded if a voter has finished the ballot that it lost", () => {
+    const { change, first, goBy, member, outcomes, peersAnswer } = voter();
+    peersAnswer(({ layout }) => (layout.length === 0 ? {} : undefined));
+    change(staging(7));
+    member.runFor(500);
+    goBy(staged(first, 7));
+    member.runFor(2_000);
+    expect(outcomes).toEqual([{ kind: "adopted", layout: staged(first, 7) }]);
+  });
+
+  it("cannot tell what became of its change if the layout has moved on by two versions", () => {
+    const { change, first, goBy, member, outcomes, peersAnswer } = voter();
+    peersAnswer(({ layout }) => (layout.length === 0 ? {} : undefined));
+    change((present) => (present.version === 1 ? staging(7)(present) : failure("LAYOUT_REFUSED", "no")));
+    member.runFor(500);
+    goBy(staged(staged(first, 7), 8));
+    member.runFor(2_000);
+    expect(outcomes).toMatchObject([{ reason: "MAYBE_APPLIED" }]);
+  });
+
+  it("answers only once it goes by the layout that has won, though another one comes first", () => {
+    const { change, first, goBy, member, outcomes, peersAnswer } = voter();
+    const layout = giveUpMembers(first, ["eu-3"]);
+    member.adopts = (adopted) => member.adopted.push(adopted);
+    peersAnswer(() => ({}));
+    change(() => ({ kind: "next", layout, voters: [1, 2] }));
+    member.runFor(300);
+    goBy(staged(first, 7));
+    expect([outcomes, member.adopted]).toEqual([[], [layout, layout]]);
+    goBy(layout);
+    expect(outcomes).toEqual([{ kind: "adopted", layout }]);
+  });
+
+  it("takes a layout that leaves it out if it holds no data", () => {
+    const { change, first, member, peersAnswer } = voter(4);
+    const layout = removeMember(first, "eu-1");
+    member.goBy({ replicaSets: [[2, 3, 4]] });
+    peersAnswer(() => ({}));
+    change(() => ({ kind: "next", layout, voters: [1, 2, 3, 4] }));
+    member.runFor(300);
+    expect(member.adopted).toEqual([layout]);
+  });
+
+  it("answers a change once if the node ends during its ballot", () => {
+    const { change, member, outcomes, peersAnswer, votes } = voter();
+    peersAnswer(() => ({}));
+    change(staging(7));
+    votes.close();
+    member.runFor(300);
+    expect(outcomes).toMatchObject([{ reason: "MAYBE_APPLIED" }]);
+  });
+});
+
+describe("a ballot that was left behind", () => {
+  it("is finished by a member three seconds after its vote, and then nothing more is asked", () => {
+    const { asked, first, member, peersAnswer, votes } = voter();
+    peersAnswer(() => ({}));
+    votes.start();
+    member.runFor(10_000);
+    asked(2, 10, staged(first, 7));
+    member.runFor(2_500);
+    // A promise does not put it off.
+    asked(2, 11);
+    expect(member.adopted).toEqual([]);
+    member.runFor(2_000);
+    expect(member.adopted).toEqual([staged(first, 7)]);
+    member.take();
+    member.runFor(10_000);
+    expect(member.take()).toEqual([]);
+    votes.close();
+    expect(member.host.armedTimers).toBe(0);
+  });
+
+  it.each([
+    { name: "all members", next: (first: Layout) => removeMember(first, "eu-3"), asked: [2, 3] },
+    { name: "those who stay", next: (first: Layout) => giveUpMembers(first, ["eu-3"]), asked: [2] },
+  ])("is put to $name, as it was at first", ({ asked, next }) => {
+    const { first, member, peersAnswer, votes } = voter(3, (layout) => [voteOn(next(layout))]);
+    peersAnswer(() => ({}));
+    votes.start();
+    member.runFor(5_000);
+    expect(member.adopted).toEqual([next(first)]);
+    expect(member.take().map(({ to }) => to)).toEqual([...asked, ...asked]);
+  });
+
+  it("is given up when its version is taken", () => {
+    const { first, goBy, member, votes } = voter(3, (layout) => [voteOn(staged(layout, 7))]);
+    votes.start();
+    member.runFor(4_500);
+    expect(member.take()).not.toEqual([]);
+    goBy(staged(first, 8));
+    member.runFor(10_000);
+    expect(member.take()).toEqual([]);
+  });
+
+  it("is tried again and again, and gives way after one attempt to a change that waits", () => {
+    const { change, member, outcomes, votes } = voter(2, (layout) => [voteOn({ ...layout, version: 2 })]);
+    votes.start();
+    member.runFor(5_800);
+    expect(member.take().length).toBeGreaterThan(1);
+    change(() => failure("LAYOUT_REFUSED", "it was its turn"));
+    expect(outcomes).toEqual([]);
+    member.runFor(1_300);
+    expect(outcomes).toMatchObject([{ message: "it was its turn" }]);
+  });
+});
+
+describe("a member that has forgotten its votes", () => {
+  it("stores that, so that a restart does not make it vote", () => {
+    const { member, onDisk, votes } = voter();
+    votes.forget();
+    member.runFor(100);
+    expect(onDisk()).toEqual([abstention(2), undefined]);
+    votes.close();
+    member.runFor(2_000);
+    expect(member.host.armedTimers).toBe(0);
+  });
+
+  it("stores the latest vote that others tell as its own, and asks no more", () => {
+    const { first, member, onDisk, peersAnswer, votes } = voter(5, () => [abstention(2)]);
+    const ballots = new Map([
+      [2, 20],
+      [3, 40],
+      [4, 30],
+    ]);
+    peersAnswer((_request, peer) => ({
+      ballot: ballots.get(peer) ?? 0,
+      layout: encodeLayout(staged(first, peer)),
+    }));
+    votes.start();
+    const promised = member.takeOnly("vote-request")[0]?.ballot;
+    member.runFor(900);
+    expect(onDisk()).toEqual([{ ...voteOn(staged(first, 3), 40), promised }, undefined]);
+    expect(member.take()).toEqual([]);
+  });
+
+  it("keeps what is left of its own vote", () => {
+    const { first, member, onDisk, peersAnswer, votes } = voter(3, (layout) => [
+      voteOn(staged(layout, 7)),
+      abstention(2),
+    ]);
+    peersAnswer(() => ({}));
+    votes.start();
+    member.runFor(500);
+    expect(onDisk()[0]).toMatchObject({ ballot: 10, layout: encodeLayout(staged(first, 7)) });
+  });
+
+  it("asks again soon while nobody is linked, and once at a time while answers are due", () => {
+    const { member, votes } = voter(2, () => [abstention(2)]);
+    member.unlinked.add(2);
+    votes.start();
+    member.runFor(150);
+    member.unlinked.clear();
+    member.runFor(600);
+    expect(member.take()).toHaveLength(1);
+  });
+
+  it("outbids the promises for which it was refused", () => {
+    const { member, onDisk, peersAnswer, votes } = voter(2, () => [abstention(2)]);
+    peersAnswer(({ ballot }) => (ballot < 2 ** 30 ? { isGranted: false, ballot: 2 ** 30 } : {}));
+    votes.start();
+    member.runFor(2_000);
+    expect(onDisk()[0]?.promised).toBeGreaterThan(2 ** 30);
+  });
+
+  it("asks anew if the layout has changed while it asked", () => {
+    const { first, goBy, member, onDisk, peersAnswer, votes } = voter(3, () => [abstention(2)]);
+    peersAnswer(() => ({}));
+    votes.start();
+    goBy(staged(first, 7));
+    member.runFor(500);
+    expect(onDisk()[0]).toMatchObject({ version: 3 });
+  });
+});
+
+describe("a change whose ballot was lost", () => {
+  const refusal = failure("LAYOUT_REFUSED", "it is too late");
+  const onFirstOnly: Propose = (present) => (present.version === 1 ? staging(7)(present) : refusal);
+
+  it("is tried again, though another change waits behind it", () => {
+    const { change, member, outcomes, peersAnswer } = voter();
+    change(staging(7));
+    change(staging(8));
+    peersAnswer(() => ({}));
+    member.runFor(2_000);
+    expect(outcomes).toMatchObject([{ kind: "adopted" }, { kind: "adopted" }]);
+  });
+
+  it("is tried again only once, though this member's own answer comes after the end of the ballot", () => {
+    const { change, member } = voter();
+    let attempts = 0;
+    member.unlinked.add(2).add(3);
+    change((present) => {
+      attempts++;
+      return staging(7)(present);
+    });
+    member.runFor(2_000);
+    expect(attempts).toBeLessThan(30);
+  });
+
+  it("does not blame a member that refused at first and has agreed since", () => {
+    const { change, member, outcomes, peersAnswer } = voter(5);
+    peersAnswer((_request, peer) => (peer === 2 ? { isGranted: false } : undefined));
+    change(staging(7));
+    peersAnswer((_request, peer) => (peer === 2 ? {} : undefined));
+    member.runFor(15_000);
+    expect(outcomes).toMatchObject([{ metadata: { not_agreed: "eu-3, eu-4, eu-5" } }]);
+  });
+
+  it("may have been made if its version has a layout that differs in addresses only", () => {
+    const { change, first, goBy, member, outcomes, peersAnswer } = voter();
+    peersAnswer(({ layout }) => (layout.length === 0 ? {} : undefined));
+    change(onFirstOnly);
+    member.runFor(500);
+    const members = first.members.map((each) => ({ ...each, peerAddress: `${each.nodeId}:1` }));
+    goBy({ ...staged(first, 7), members });
+    member.runFor(2_000);
+    expect(outcomes).toMatchObject([{ reason: "MAYBE_APPLIED" }]);
+  });
+
+  it("was not made if this member saw another layout win, however far the layout has moved on", () => {
+    const { change, first, goBy, member, outcomes, peersAnswer } = voter();
+    member.adopts = (layout) => goBy(staged(layout, 8));
+    peersAnswer(({ layout }) => (layout.length === 0 ? {} : undefined));
+    change(onFirstOnly);
+    member.runFor(500);
+    peersAnswer(() => ({ ballot: 2 ** 30, layout: encodeLayout(staged(first, 2)) }));
+    member.runFor(2_000);
+    expect(outcomes).toEqual([refusal]);
+  });
+});
+
+it("a member waits longer for answers once it has seen a long layout in a message", () => {
+  const [usualMs = 0, slowMs] = [0, 2 ** 20].map((bytes) => {
+    const { change, member, outcomes, votes } = voter();
+    votes.isReadable(2, { type: "vote-request", id: 1, version: 2, ballot: 1, layout: Buffer.alloc(bytes) });
+    change(staging(7));
+    return member.timeUntil(() => outcomes.length > 0, 60_000);
+  });
+  expect(slowMs).toBeGreaterThan(1.5 * usualMs);
 });

@@ -1,9 +1,16 @@
 /** A dead member is removed from clusters with very many partitions, too. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { type Environment, failure } from "../../../../src/replication/index.js";
 import { layoutWithout, layoutWithoutLost } from "../../../../src/replication/stability/member-removal.js";
-import { encodeLayout, type Layout, LayoutView, type Move } from "../../../../src/topology/index.js";
+import {
+  encodeLayout,
+  type Layout,
+  LayoutView,
+  type Move,
+  removeMember,
+} from "../../../../src/topology/index.js";
 import { Lab } from "../lab.js";
+import { LoneMember } from "../lone-member.js";
 
 const PARTITIONS = 2 ** 16;
 const KNOWN = { hasOurLayout: () => true };
@@ -63,5 +70,91 @@ it("tells who reaches too few members how to remove those that are lost for good
   expect(layoutWithoutLost(environment, KNOWN, ["eu-2"])).toMatchObject({
     reason: "REMOVAL_REFUSED",
     message: expect.stringMatching(/ 2 of the 4 members that would stay, .*; ask a node that reaches more; /),
+  });
+});
+
+describe("the removal of a member", () => {
+  const featureLevel = { refusalOf: () => undefined };
+  const without = (
+    { environment }: LoneMember,
+    nodeId: string,
+    views: { hasOurLayout(peer: number): boolean } = KNOWN,
+  ) => layoutWithout(environment, { views, featureLevel }, nodeId);
+  const refusal = (why: string) => failure("REMOVAL_REFUSED", `${why}; nothing was done`);
+
+  function among(members: number, dead: readonly number[], self = 1): LoneMember {
+    const member = new LoneMember({ eu: members }, { self });
+    for (const number of dead) member.dead.add(number);
+    return member;
+  }
+
+  it("is refused for the node itself, for one that is alive, and for one that is gone already", () => {
+    const member = among(4, [4]);
+    member.view = new LayoutView(removeMember(member.layout, "eu-4"));
+    expect(["eu-1", "eu-2", "eu-4"].map((nodeId) => without(member, nodeId))).toEqual([
+      refusal("node eu-1 cannot remove itself; ask another node"),
+      refusal("node eu-2 is alive; stop it for good before you remove it"),
+      refusal("eu-4 was removed by layout 2"),
+    ]);
+  });
+
+  it("is a bad request for a name that no member ever had", () => {
+    expect(without(among(2, []), "us-9")).toMatchObject({
+      reason: "BAD_REQUEST",
+      message: "node_id: us-9 is not a member; the members are eu-1, eu-2",
+    });
+  });
+
+  it("is refused with the reason if no layout can do without the member", () => {
+    const member = new LoneMember({ eu: 2, us: 1 });
+    member.dead.add(3);
+    expect(without(member, "us-3")).toMatchObject({
+      reason: "REMOVAL_REFUSED",
+      message: expect.stringContaining("us-3 is the last member of region us"),
+    });
+  });
+
+  it("waits while the node has just started", () => {
+    const member = among(3, [3]);
+    member.isDiscovering = true;
+    expect(without(member, "eu-3")).toMatchObject({
+      kind: "later",
+      why: { message: expect.stringContaining("has just started") },
+    });
+  });
+
+  it("waits for the live peers that have another layout, and names them", () => {
+    expect(without(among(5, [4, 5]), "eu-5", { hasOurLayout: (peer) => peer === 2 })).toMatchObject({
+      kind: "later",
+      why: { message: expect.stringMatching(/^eu-3 has another layout/) },
+    });
+  });
+
+  it.each([
+    { members: 3, dead: [3], self: 1, voters: [1, 2, 3] },
+    { members: 2, dead: [2], self: 1, voters: [1] },
+    { members: 2, dead: [1], self: 2, voters: undefined },
+    { members: 4, dead: [4, 3], self: 2, voters: [1, 2, 3] },
+    { members: 4, dead: [2, 1], self: 3, voters: undefined },
+  ])("needs a majority, or the half that has the first member: %j", ({ dead, members, self, voters }) => {
+    const member = among(members, dead, self);
+    const nodeId = `eu-${dead[0]}`;
+    expect(without(member, nodeId)).toMatchObject(
+      voters === undefined
+        ? { reason: "REMOVAL_REFUSED" }
+        : { kind: "next", voters, layout: removeMember(member.layout, nodeId) },
+    );
+  });
+
+  it("is decided by a majority of those who stay if members are lost, and never by half of them", () => {
+    const { environment } = among(5, [3, 4, 5]);
+    expect(layoutWithoutLost(environment, KNOWN, ["eu-4", "eu-5"])).toMatchObject({ voters: [1, 2, 3] });
+    expect(layoutWithoutLost(environment, KNOWN, ["eu-5"])).toMatchObject({ reason: "REMOVAL_REFUSED" });
+  });
+
+  it("is possible before an upgrade from the first release is finalized, if the layout is short", () => {
+    const notFinalized = { refusalOf: () => failure("NOT_FINALIZED", "not finalized") };
+    const parts = { views: KNOWN, featureLevel: notFinalized };
+    expect(layoutWithout(among(3, [3]).environment, parts, "eu-3")).toMatchObject({ kind: "next" });
   });
 });

@@ -2,15 +2,18 @@
  * When a next replica may say that it has finished the second step: then the former ones are no longer asked (rule 25). And when the
  * next layout is made.
  */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { actorOf, Context, VersionVector } from "../../../../src/causality/index.js";
 import { FEATURES } from "../../../../src/codec/index.js";
 import type { LayoutOutcome, LayoutRequest } from "../../../../src/node/index.js";
+import { newDoubt } from "../../../../src/replica/index.js";
 import { PeerClocks } from "../../../../src/replication/deltas/acks.js";
+import { LayoutVotes, type Propose } from "../../../../src/replication/stability/layout-votes.js";
 import { PartitionMoves } from "../../../../src/replication/stability/partition-moves.js";
 import { Statements } from "../../../../src/replication/stability/statements.js";
 import { Views } from "../../../../src/replication/stability/views.js";
 import { SimulatedCluster } from "../../../../src/simulator/index.js";
+import type { Move } from "../../../../src/topology/index.js";
 import {
   advanceMoves,
   applyChange,
@@ -21,6 +24,8 @@ import {
 import { live } from "../../crdt/row-builders.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
+import { LoneMember } from "../lone-member.js";
+import { write, writeAhead } from "../next-delta.js";
 
 const ROOM = { isLow: false };
 
@@ -277,4 +282,226 @@ it("leaves a partition where it is while the disk of its next replica is nearly 
   cluster.waitUntil("all has moved", () => cluster.view.layout.moves === undefined);
   expect(cluster.view.layout.replicaSets.every((set) => set.includes(4))).toBe(true);
   cluster.stopAll();
+});
+
+const WRITER = actorOf(2, 7);
+
+/** By layout 5, each partition moves from members 1, 2 and 3 to members 2, 3 and 4. */
+function moving(self: number, step: Move["step"], partitions = 1) {
+  const member = new LoneMember({ eu: 5 }, { self, partitions, replicas: 3 });
+  const beginStep = (since: number): void => {
+    const [former, next] = [
+      [1, 2, 3],
+      [2, 3, 4],
+    ];
+    const replicaSets = Array.from({ length: partitions }, () => (step === "leave" ? next : former));
+    const replicas = step === "leave" ? former : next;
+    const moves = replicaSets.map((_, partition) => ({ partition, step, since, replicas }));
+    member.goBy({ version: since, isManaged: true, replicaSets, moves });
+  };
+  beginStep(5);
+  for (const { rows } of member.replicas.values()) rows.mayBeAhead = false;
+  const changes: { readonly propose: Propose; readonly end: () => void }[] = [];
+  const votes = new LayoutVotes(member.environment, []);
+  votes.change = (propose, done) =>
+    void changes.push({ propose, end: () => done({ kind: "adopted", layout: member.layout }) });
+  const parts = {
+    ...{ peerClocks: new PeerClocks(), room: ROOM, statements: new Statements(), votes },
+    views: new Views({ version: 5, hash: "" }, self, new Map()),
+  };
+  const moves = new PartitionMoves(member.environment, parts);
+  const report = (members: readonly number[], version = 5, unfinished: readonly number[] = []): void => {
+    for (const from of members) moves.receive(from, { type: "moves", version, unfinished });
+  };
+  const hear = (
+    from: number,
+    { clock = new VersionVector(), isInDoubt = false, kept = [] as number[] } = {},
+  ): void => {
+    const nothing = { layoutHash: "", incarnations: new Map(), releases: new Map() };
+    parts.views.receive(from, { type: "view", version: 1, layoutVersion: 5, kept, ...nothing });
+    parts.statements.set(from, 0, { clock, isInDoubt, view: 1, orphans: undefined });
+  };
+  moves.start();
+  return { beginStep, changes, hear, member, moves, peerClocks: parts.peerClocks, report };
+}
+
+describe("the next step of a partition", () => {
+  it.each([
+    { step: "copy", finished: [4], dead: [], isReady: true },
+    { step: "copy", finished: [2, 3], dead: [], isReady: false },
+    { step: "copy", finished: [2, 3], dead: [4], isReady: false },
+    { step: "copy", finished: [4], dead: [2], isReady: true },
+    { step: "copy", finished: [4], dead: [2, 3], isReady: false },
+    { step: "both", finished: [2, 3, 4], dead: [], isReady: true },
+    { step: "both", finished: [2, 4], dead: [], isReady: false },
+    { step: "both", finished: [2, 4], dead: [3], isReady: true },
+    { step: "leave", finished: [], dead: [], isReady: true },
+  ] as const)("waits for all next replicas but dead ones that have a copy, and for a majority: %j", (row) => {
+    const { changes, member, report } = moving(1, row.step);
+    for (const number of row.dead) member.dead.add(number);
+    report(row.finished);
+    member.runFor(500);
+    expect(changes).toHaveLength(row.isReady ? 1 : 0);
+  });
+
+  it("waits in the second step until enough present replicas have handed over their rows", () => {
+    const { changes, member, report } = moving(2, "both");
+    member.goBy({ moves: [{ partition: 0, step: "both", since: 5, replicas: [3, 4, 5] }] });
+    member.dead.add(1);
+    report([3, 4, 5]);
+    writeAhead(member.replica(), actorOf(9, 1), 5, "k");
+    member.runFor(500);
+    expect(changes).toEqual([]);
+    report([1]);
+    member.runFor(500);
+    expect(changes).toHaveLength(1);
+  });
+
+  it("waits in the last step for the former replica, and for what members that leave keep for others", () => {
+    const { changes, hear, member, report } = moving(2, "leave");
+    member.goBy({ leaving: [1] });
+    hear(1);
+    member.runFor(500);
+    hear(1, { kept: [0] });
+    report([1]);
+    member.runFor(500);
+    expect(changes).toEqual([]);
+    hear(1);
+    member.runFor(500);
+    expect(changes).toHaveLength(1);
+  });
+
+  it("does not count a report from before the step, or over a link that is down", () => {
+    const { changes, member, moves, report } = moving(1, "copy");
+    report([4], 4);
+    member.runFor(500);
+    report([4]);
+    moves.peerDown(4);
+    member.runFor(500);
+    expect(changes).toEqual([]);
+  });
+
+  it("is put to all members for the partitions that are ready when its turn comes", () => {
+    const { changes, member, report } = moving(1, "copy", 2);
+    report([4]);
+    member.runFor(500);
+    report([4], 5, [0]);
+    expect(changes[0]?.propose(member.layout)).toMatchObject({
+      kind: "next",
+      voters: [1, 2, 3, 4, 5],
+      layout: { version: 6, moves: [{ step: "copy" }, { step: "both" }] },
+    });
+    report([4], 5, [0, 1]);
+    expect(changes[0]?.propose(member.layout)).toMatchObject({ reason: "LAYOUT_REFUSED" });
+  });
+
+  it("is proposed by another member if the first one makes no layout for half a minute", () => {
+    const { changes, member, report } = moving(2, "copy");
+    report([4]);
+    member.runFor(20_000);
+    member.goBy({ version: 6 });
+    member.runFor(20_000);
+    expect(changes).toEqual([]);
+    member.runFor(15_000);
+    expect(changes).toHaveLength(1);
+  });
+
+  it("is not put off by other layouts while the first member gathers partitions", () => {
+    const { changes, member, report } = moving(1, "copy", 2);
+    report([4], 5, [0]);
+    member.runFor(2_000);
+    member.goBy({ version: 6 });
+    member.runFor(2_000);
+    expect(changes).toHaveLength(1);
+    changes[0]?.end();
+    member.runFor(2_000);
+    expect(changes).toHaveLength(1);
+  });
+});
+
+describe("the part of a member in a step", () => {
+  it.each([
+    ["copy", [4]],
+    ["both", [1, 2, 3, 4]],
+    ["leave", [1]],
+  ] as const)("is open in %s for members %j while they have no replica", (step, members) => {
+    const isOpen = (self: number): boolean => {
+      const { member, moves } = moving(self, step);
+      member.replicas.clear();
+      return moves.unfinished.length > 0;
+    };
+    expect([1, 2, 3, 4, 5].filter(isOpen)).toEqual(members);
+  });
+
+  it.each(["copy", "both"] as const)("is open in %s while a next replica is in doubt", (step) => {
+    const { hear, member, moves } = moving(4, step);
+    for (const from of [1, 2]) hear(from);
+    expect(moves.unfinished).toEqual([]);
+    member.replica().setDoubt(newDoubt("empty"));
+    expect(moves.unfinished).toEqual([0]);
+  });
+
+  it("is done for a replica that stays once it has heard one other, which is in no doubt", () => {
+    const { beginStep, hear, moves } = moving(2, "both");
+    hear(3, { isInDoubt: true });
+    expect(moves.unfinished).toEqual([0]);
+    hear(3);
+    expect(moves.unfinished).toEqual([]);
+    // Later writes of the other one do not undo that, but another step does.
+    hear(3, { clock: VersionVector.from([[WRITER, 1]]) });
+    expect(moves.unfinished).toEqual([]);
+    beginStep(6);
+    expect(moves.unfinished).toEqual([0]);
+  });
+
+  it("is done for a former replica once a majority has what it had when the last step began", () => {
+    const { member, moves, peerClocks } = moving(1, "leave");
+    write(member.replica(), WRITER, "before");
+    expect(moves.unfinished).toEqual([0]);
+    write(member.replica(), WRITER, "afterwards");
+    peerClocks.raise(0, 2, WRITER, 1);
+    expect(moves.unfinished).toEqual([0]);
+    peerClocks.raise(0, 4, WRITER, 1);
+    expect(moves.unfinished).toEqual([]);
+  });
+
+  it.each([
+    ["both", []],
+    ["leave", [0]],
+  ] as const)("takes in a row that is repaired later only in the last step: %s", (step, unfinished) => {
+    const { member, moves } = moving(1, step);
+    expect(moves.unfinished).toEqual([]);
+    writeAhead(member.replica(), actorOf(9, 1), 5, "k");
+    member.replica().rows.repaired++;
+    expect(moves.unfinished).toEqual(unfinished);
+  });
+
+  it("is told to the others when it changes, and otherwise now and then", () => {
+    const { member } = moving(4, "copy");
+    const toldIn = (ms: number): unknown[] => {
+      member.runFor(ms);
+      return member.takeOnly("moves").filter(({ to }) => to === 1);
+    };
+    member.replica().setDoubt(newDoubt("empty"));
+    expect(toldIn(700)).toEqual([{ to: 1, type: "moves", version: 5, unfinished: [0] }]);
+    member.replica().setDoubt(undefined);
+    expect(toldIn(200)).toEqual([{ to: 1, type: "moves", version: 5, unfinished: [] }]);
+    const repeats = toldIn(10_000).length;
+    expect(repeats).toBeGreaterThan(1);
+    expect(repeats).toBeLessThan(15);
+  });
+
+  it.each(["the move", "the node"])("ends with %s: nothing is told, and no call waits", (what) => {
+    const { member, moves } = moving(1, "leave");
+    const { calls } = member.environment;
+    writeAhead(member.replica(), actorOf(9, 1), 5, "k");
+    member.runFor(500);
+    expect(calls.inFlight).toBe(3);
+    member.take();
+    const { moves: _moves, ...settled } = member.layout;
+    if (what === "the node") moves.close();
+    else member.view = new LayoutView(settled);
+    member.runFor(5_000);
+    expect([calls.inFlight, member.take()]).toEqual([0, []]);
+  });
 });

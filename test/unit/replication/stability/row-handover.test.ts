@@ -1,10 +1,13 @@
 /** Rows with writes that no clock tells of go with a partition wherever it moves (rule 25). */
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { actorOf, Context } from "../../../../src/causality/index.js";
+import { newDoubt } from "../../../../src/replica/index.js";
 import { RowHandover } from "../../../../src/replication/stability/row-handover.js";
 import { live } from "../../crdt/row-builders.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
+import { LoneMember } from "../lone-member.js";
+import { write, writeAhead } from "../next-delta.js";
 
 it("gives them to the next replicas of each step, though those of an earlier one have them", () => {
   const lab = new Lab({ eu: 3 });
@@ -34,4 +37,141 @@ it("are not looked for on the disk where there can be none", () => {
   expect(handover.isDone(replica, receivers)).toBe(true);
   expect(list).not.toHaveBeenCalled();
   handover.clear();
+});
+
+const GONE = actorOf(9, 1);
+
+/** Member 1 has some rows that are ahead, and members 2 and 3 have to get them. */
+function handoverOf(rows: number, withLater = false) {
+  const member = new LoneMember({ eu: 3 });
+  const replica = member.replica();
+  const rowKeys = Array.from({ length: rows }, (_, at) => writeAhead(replica, GONE, 5 + at, `k${100 + at}`));
+  const handover = new RowHandover(member.environment);
+  const isEnough = (holders: ReadonlySet<number>): boolean => holders.size === 3;
+  const isDone = (since = 2): boolean =>
+    handover.isDone(replica, { since, members: [1, 2, 3], isEnough, withLater });
+  /** Asks in every round, as the moves do. Returns the requests of that time. */
+  const goOnFor = (ms: number) => {
+    for (let atMs = 0; atMs < ms; atMs += 200) {
+      isDone();
+      member.runFor(200);
+    }
+    return member.takeOnly("repair-request");
+  };
+  /** The others refuse. */
+  const takenBy = (...peers: number[]): void => {
+    member.answers = (message, to) =>
+      message.type === "repair-request"
+        ? { type: "repair-reply", id: message.id, outcome: peers.includes(to) ? "done" : "later" }
+        : undefined;
+  };
+  return { goOnFor, handover, isDone, member, replica, rowKeys, takenBy };
+}
+
+describe("rows that are ahead", () => {
+  it("go once to each receiver, all of them, and then the handover stays done", () => {
+    const { goOnFor, isDone, rowKeys, takenBy } = handoverOf(20);
+    takenBy(2, 3);
+    const given = goOnFor(200).map(({ rowKey, to }) => [rowKey, to]);
+    expect(given).toEqual(rowKeys.flatMap((rowKey) => [2, 3].map((to) => [rowKey, to])));
+    expect([isDone(), goOnFor(30_000), isDone()]).toEqual([true, [], true]);
+  });
+
+  it("are under way a few at a time", () => {
+    const { goOnFor } = handoverOf(40);
+    expect(goOnFor(2_000).length).toBeLessThan(40);
+  });
+
+  it("go again after a pause to those alone who refused them", () => {
+    const { goOnFor, isDone, takenBy } = handoverOf(1);
+    takenBy(2);
+    expect(goOnFor(800).map(({ to }) => to)).toEqual([2, 3]);
+    expect(isDone()).toBe(false);
+    takenBy(2, 3);
+    expect(goOnFor(2_000).map(({ to }) => to)).toEqual([3]);
+    expect(isDone()).toBe(true);
+  });
+
+  it("go again if no answer comes, with twice the patience each time, and the old calls end", () => {
+    const { goOnFor, member } = handoverOf(1);
+    goOnFor(200);
+    const waitMs = (): number => {
+      let ms = 200;
+      while (goOnFor(200).length === 0 && ms < 100_000) ms += 200;
+      return ms;
+    };
+    const first = waitMs();
+    expect(first).toBeGreaterThan(2_000);
+    expect(waitMs() / first).toBeCloseTo(2, 1);
+    expect(member.environment.calls.inFlight).toBe(2);
+  });
+
+  it("are looked for again after a pause if they could not be listed", () => {
+    const { goOnFor, isDone, replica, takenBy } = handoverOf(1);
+    takenBy(2, 3);
+    replica.rows.isCopying = true;
+    expect([goOnFor(400), isDone()]).toEqual([[], false]);
+    replica.rows.isCopying = false;
+    expect([goOnFor(2_000).length, isDone()]).toEqual([2, true]);
+  });
+
+  it("are not sent once the clock has overtaken them", () => {
+    const { goOnFor, isDone, replica } = handoverOf(1);
+    const clock = replica.clock.copy();
+    clock.raise(GONE, 5);
+    replica.adopt(clock, undefined);
+    expect([goOnFor(400), isDone()]).toEqual([[], true]);
+  });
+
+  it.each([true, false])("that a repair brings later are handed over only on demand: %s", (withLater) => {
+    const { goOnFor, isDone, replica, takenBy } = handoverOf(1, withLater);
+    takenBy(2, 3);
+    goOnFor(400);
+    expect(isDone()).toBe(true);
+    const rowKey = writeAhead(replica, GONE, 50, "a");
+    replica.rows.repaired++;
+    expect(goOnFor(400).some((request) => request.rowKey === rowKey)).toBe(withLater);
+    expect(isDone()).toBe(true);
+  });
+
+  it.each([true, false])("go with the clock of the replica, unless that is in doubt: %s", (isInDoubt) => {
+    const { goOnFor, replica } = handoverOf(1);
+    const writer = actorOf(2, 7);
+    write(replica, writer, "other");
+    if (isInDoubt) replica.setDoubt(newDoubt("regressed"));
+    const context = goOnFor(200)[0]?.state.context;
+    expect([context?.covers(GONE, 5), context?.covers(writer, 1)]).toEqual([true, !isInDoubt]);
+  });
+});
+
+describe("a handover that has ended", () => {
+  it("does not search the disk", () => {
+    const { handover, isDone, member, replica } = handoverOf(1);
+    const list = vi.spyOn(replica.aheadRows, "list");
+    isDone();
+    handover.clear();
+    member.runFor(200);
+    expect(list).not.toHaveBeenCalled();
+  });
+
+  it("sends nothing of what its search finds", () => {
+    const { handover, isDone, member, replica } = handoverOf(1);
+    const list = vi.spyOn(replica.aheadRows, "list");
+    isDone();
+    member.timeUntil(() => list.mock.calls.length > 0, 200);
+    handover.clear();
+    member.runFor(200);
+    expect(member.take()).toEqual([]);
+  });
+
+  it("waits for no answers, and the next one begins at once", () => {
+    const { goOnFor, handover, isDone, member } = handoverOf(1);
+    const { calls } = member.environment;
+    goOnFor(200);
+    handover.clear();
+    expect(calls.inFlight).toBe(0);
+    expect(goOnFor(200)).toHaveLength(2);
+    isDone(3);
+    expect(calls.inFlight).toBe(0);
+  });
 });
