@@ -1,7 +1,14 @@
-import { expect, it } from "vitest";
-import { AccessList } from "../../../../src/access/index.js";
-import { AccessGossip, type AccessOutcome } from "../../../../src/replication/stability/access-gossip.js";
+import { describe, expect, it, vi } from "vitest";
+import { type AccessChange, AccessList } from "../../../../src/access/index.js";
+import { type AccessMessage, FEATURES } from "../../../../src/codec/index.js";
+import {
+  ACCESS_KEY,
+  AccessGossip,
+  type AccessOutcome,
+  openAccess,
+} from "../../../../src/replication/stability/access-gossip.js";
 import { Lab } from "../lab.js";
+import { LoneMember } from "../lone-member.js";
 
 it("answers a change once, also if the node ends before it is on the disk", () => {
   const lab = new Lab({ eu: 1 });
@@ -61,4 +68,171 @@ it("takes no change by a clock that is far off, which would forget every token",
   expect(outcomes).toMatchObject([{ reason: "CLOCK_DRIFT" }]);
   expect(access.list?.user("ann")).toBeUndefined();
   access.close();
+});
+
+const NO_BYTES = Buffer.alloc(0);
+
+function adding(name: string): AccessChange {
+  return { kind: "add-user", user: { name, id: name, passwordHash: undefined } };
+}
+
+function listWith(...names: string[]): AccessList {
+  const list = new AccessList();
+  for (const [at, name] of names.entries()) list.change(adding(name), { member: 2, hlc: BigInt(at + 1) }, 0);
+  return list;
+}
+
+function telling(
+  { fingerprint }: AccessList,
+  isAnswerWanted: boolean,
+  bytes: Buffer = NO_BYTES,
+): AccessMessage {
+  return { type: "access", fingerprint, isAnswerWanted, bytes };
+}
+
+function gossipOf(members: number, list = listWith("ann")) {
+  const member = new LoneMember({ eu: members });
+  const access = new AccessGossip(member.environment, list);
+  const outcomes: AccessOutcome[] = [];
+  const add = (name: string): void => access.change(adding(name), (outcome) => outcomes.push(outcome));
+  const stored = (): AccessList | undefined => {
+    const record = member.environment.commit.readDurable(ACCESS_KEY);
+    return record && openAccess(record);
+  };
+  return { access, add, list, member, outcomes, stored };
+}
+
+describe("a node without users", () => {
+  it.each([
+    { members: 1, heard: [], isDiscovering: false, isKnown: true },
+    { members: 1, heard: [], isDiscovering: true, isKnown: false },
+    { members: 3, heard: [], isDiscovering: false, isKnown: false },
+    { members: 5, heard: [2], isDiscovering: true, isKnown: false },
+    { members: 5, heard: [2], isDiscovering: false, isKnown: true },
+    { members: 5, heard: [2, 3], isDiscovering: true, isKnown: true },
+  ])("knows that there are none once half of the others, or all that it can meet, agree: %j", (row) => {
+    const { access, list, member } = gossipOf(row.members, listWith());
+    member.isDiscovering = row.isDiscovering;
+    for (const peer of row.heard) access.receive(peer, telling(list, false));
+    expect(access.list !== undefined).toBe(row.isKnown);
+  });
+
+  it.each([
+    { features: FEATURES.access - 1, isAlive: true, isKnown: true },
+    { features: FEATURES.access - 1, isAlive: false, isKnown: false },
+    { features: FEATURES.access, isAlive: true, isKnown: false },
+  ])("takes a live member of a release without users for proof that there are none: %j", (row) => {
+    const { access, member } = gossipOf(3, listWith());
+    member.features.set(2, row.features);
+    if (!row.isAlive) member.dead.add(2);
+    expect(access.list !== undefined).toBe(row.isKnown);
+  });
+
+  it("takes no change before it knows whether there are any", () => {
+    const { add, list, outcomes } = gossipOf(3, listWith());
+    add("bob");
+    expect(outcomes).toMatchObject([{ reason: "NOT_READY" }]);
+    expect(list.hasUsers).toBe(false);
+  });
+});
+
+describe("a change of the users", () => {
+  it("is refused with its problem, and then nothing is stored or sent", () => {
+    const { add, member, outcomes, stored } = gossipOf(2);
+    add("ann");
+    member.runFor(3_000);
+    expect(outcomes).toMatchObject([
+      { reason: "BAD_REQUEST", message: "change: there is a user ann already" },
+    ]);
+    expect([stored(), member.take()]).toEqual([undefined, []]);
+  });
+
+  it("is stored, then sent to all who know of users, and answered when the live ones have it", () => {
+    const { access, add, list, member, outcomes, stored } = gossipOf(5);
+    member.features.set(3, FEATURES.access).set(5, FEATURES.access - 1);
+    member.dead.add(4);
+    add("bob");
+    expect(member.take()).toEqual([]);
+    member.runFor(100);
+    expect(stored()?.user("bob")).toBeDefined();
+    expect(member.take()).toEqual([2, 3, 4].map((to) => ({ to, ...telling(list, true, list.bytes) })));
+    access.receive(2, telling(list, false));
+    member.runFor(100);
+    expect(outcomes).toEqual([]);
+    access.receive(3, telling(list, false));
+    member.runFor(100);
+    expect(outcomes).toEqual([{ kind: "changed", lacking: ["eu-4", "eu-5"] }]);
+  });
+
+  it("is answered as made if the node ends after it is on the disk", () => {
+    const { access, add, member, outcomes } = gossipOf(2);
+    add("bob");
+    member.runFor(100);
+    access.close();
+    expect(outcomes).toEqual([{ kind: "changed", lacking: ["eu-2"] }]);
+  });
+});
+
+describe("the fingerprint of the list", () => {
+  it("is told over each new link to a member that knows of users", () => {
+    const { access, list, member } = gossipOf(3);
+    member.features.set(2, FEATURES.access).set(3, FEATURES.access - 1);
+    for (const peer of [2, 3]) access.peerUp(peer);
+    expect(member.take()).toEqual([{ to: 2, ...telling(list, true) }]);
+  });
+
+  it("is told again until the peer has said on its present link that it has the same", () => {
+    const { access, list, member } = gossipOf(3);
+    access.start();
+    access.receive(2, telling(list, false));
+    member.runFor(1_500);
+    expect(member.take()).toEqual([{ to: 3, ...telling(list, true) }]);
+    access.receive(3, telling(list, false));
+    access.peerDown(2);
+    member.runFor(1_000);
+    expect(member.take()).toEqual([{ to: 2, ...telling(list, true) }]);
+    access.close();
+    member.runFor(5_000);
+    expect(member.take()).toEqual([]);
+  });
+
+  it("is answered with the whole list by a node that has another one", () => {
+    const { access, list, member } = gossipOf(2);
+    access.receive(2, telling(listWith(), false));
+    member.runFor(100);
+    expect(member.take()).toEqual([{ to: 2, ...telling(list, true, list.bytes) }]);
+  });
+});
+
+describe("the list of a peer", () => {
+  it("is confirmed only after its news is on the disk", () => {
+    const { access, member, stored } = gossipOf(2);
+    const theirs = listWith("ann", "bob");
+    access.receive(2, telling(theirs, true, theirs.bytes));
+    expect(member.take()).toEqual([]);
+    member.runFor(100);
+    expect(stored()?.user("bob")).toBeDefined();
+    expect(member.take()).toEqual([{ to: 2, ...telling(theirs, false) }]);
+  });
+
+  it("is not stored if it has no news", () => {
+    const { access, list, member, stored } = gossipOf(2);
+    access.receive(2, telling(list, false, list.bytes));
+    member.runFor(100);
+    expect([stored(), member.take()]).toEqual([undefined, []]);
+  });
+
+  it("ends the link if it cannot be read, and a fault of this node does not", () => {
+    const { access, list, member } = gossipOf(2);
+    access.receive(2, telling(list, true, Buffer.from([0xff])));
+    member.runFor(100);
+    expect(member.take()).toEqual([]);
+    vi.spyOn(list, "merge").mockImplementation(() => {
+      throw new RangeError("out of memory");
+    });
+    expect(() => access.receive(2, telling(list, true, list.bytes))).toThrow(RangeError);
+    expect(member.resets).toEqual([
+      { peer: 2, reason: expect.stringContaining("a list of users that is none") },
+    ]);
+  });
 });

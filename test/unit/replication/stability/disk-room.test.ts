@@ -1,10 +1,12 @@
 import { describe, expect, it } from "vitest";
+import { FEATURES } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import type { Operation, Outcome } from "../../../../src/replication/index.js";
 import type { WriteOperation } from "../../../../src/replication/operations/operation.js";
 import { DiskRoom } from "../../../../src/replication/stability/disk-room.js";
 import { applyChange, LayoutView, stageChange } from "../../../../src/topology/index.js";
 import { Lab } from "../lab.js";
+import { LoneMember } from "../lone-member.js";
 
 const ADDRESS = { type: DataType.register, bucket: "b", key: Buffer.from("k") };
 const SET = { type: DataType.set, bucket: "b", key: Buffer.from("s") };
@@ -80,5 +82,42 @@ describe("a disk that is nearly full", () => {
     expect(reasonOf(lab.execute(1, PUT))).toBe("written");
     lab.runFor(6_000);
     expect(reasonOf(lab.execute(1, PUT))).toBe("OVERLOADED");
+  });
+});
+
+describe("the news that a disk is nearly full", () => {
+  function roomOf() {
+    const member = new LoneMember({ eu: 4 });
+    return { member, room: new DiskRoom(member.environment) };
+  }
+
+  it("goes once to each member that can read it, however often the disk is measured", () => {
+    const { member, room } = roomOf();
+    member.features.set(3, FEATURES.reports).set(4, FEATURES.reports - 1);
+    room.isLow = true;
+    room.isLow = true;
+    expect(member.take()).toEqual([2, 3].map((to) => ({ to, type: "disk-low" })));
+  });
+
+  it.each([
+    ["the disk has room again", (room: DiskRoom) => Object.assign(room, { isLow: false })],
+    ["the node ends", (room: DiskRoom) => room.close()],
+  ])("is told no more once %s", (_name, end) => {
+    const { member, room } = roomOf();
+    room.isLow = true;
+    member.take();
+    end(room);
+    member.runFor(60_000);
+    expect(member.take()).toEqual([]);
+  });
+
+  it("names the node in refusals, and is forgotten when it is not repeated", () => {
+    const { member, room } = roomOf();
+    expect(room.isTight).toBe(false);
+    room.receive(3);
+    member.runFor(6_000);
+    expect(room.refusal(PUT as WriteOperation, 0)).toMatchObject({ metadata: { nodeId: "eu-3" } });
+    member.runFor(60_000);
+    expect([room.fullReplicaOf(0), room.isTight]).toEqual([undefined, false]);
   });
 });

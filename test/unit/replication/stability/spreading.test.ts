@@ -50,3 +50,26 @@ it("is not before the change is durable, and when the node ends", () => {
   lab.runFor(5_000);
   expect(answers).toHaveLength(1);
 });
+
+it("is with the outcome if the node ends after the change is durable, and leaves no timer", () => {
+  const { answers, change, end, lab } = spreading();
+  const { host } = lab.node(1);
+  const timers = host.armedTimers;
+  change();
+  lab.runFor(100);
+  end();
+  expect([answers, host.armedTimers]).toEqual([["made"], timers]);
+});
+
+it("is the last thing that a node does for a change: once it has ended, it tells nobody", () => {
+  const lab = new Lab({ eu: 1 });
+  const changes = new Spreading(lab.node(1).environment, { isKnown: () => true, outcome: () => "made" });
+  const events: string[] = [];
+  changes.add(
+    () => events.push("told"),
+    () => events.push("answered"),
+  );
+  changes.close();
+  lab.runFor(100);
+  expect(events).toEqual(["answered"]);
+});

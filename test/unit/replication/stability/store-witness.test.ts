@@ -1,5 +1,6 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import type { BatchesMessage } from "../../../../src/codec/index.js";
+import { FEATURES } from "../../../../src/codec/index.js";
 import {
   openUnheard,
   openWitness,
@@ -8,9 +9,11 @@ import {
   sealWitness,
   UNHEARD_KEY,
   type Unheard,
+  WITNESS_KEY,
   type Witnessed,
 } from "../../../../src/replication/stability/store-witness.js";
 import { Lab } from "../lab.js";
+import { LoneMember } from "../lone-member.js";
 
 interface Told extends Omit<BatchesMessage, "type"> {
   readonly to: number;
@@ -150,4 +153,49 @@ it("tells all peers twice a second, also where nothing else is sent", () => {
   runFor(600);
   expect(told.slice(2)).toMatchObject([{ own: 41 }, { own: 41 }]);
   witness.close();
+});
+
+function loneWitness(witnessed: Witnessed = new Map()) {
+  const member = new LoneMember({ eu: 3 });
+  const batches = { durable: 40, continueAfter: () => undefined };
+  return { member, witness: new StoreWitness(member.environment, batches, { witnessed }, () => undefined) };
+}
+
+it("tells nothing to members of a version that bears no witness, and nothing after its end", () => {
+  const { member, witness } = loneWitness();
+  member.features.set(2, FEATURES.witnesses - 1).set(3, FEATURES.witnesses);
+  for (const peer of [2, 3]) witness.peerUp(peer);
+  expect(member.take()).toEqual([{ to: 3, type: "batches", own: 40, known: 0 }]);
+  witness.start();
+  witness.close();
+  expect(member.host.armedTimers).toBe(0);
+});
+
+it("counts a peer as heard in the very batch that is written next, and writes only what is news", () => {
+  const { member, witness } = loneWitness();
+  const { commit } = member.environment;
+  member.incarnations.set(2, 5);
+  witness.receive(2, { own: 9, known: 0 });
+  witness.save();
+  expect(openUnheard(commit.readPending(UNHEARD_KEY) ?? Buffer.alloc(0))).toEqual(new Map([[3, 40]]));
+  expect(openWitness(commit.readPending(WITNESS_KEY) ?? Buffer.alloc(0))).toEqual(
+    new Map([[2, { incarnation: 5, batches: 9 }]]),
+  );
+  member.runFor(100);
+  witness.receive(2, { own: 9, known: 0 });
+  witness.save();
+  expect(commit.fillingBytes.size).toBe(0);
+});
+
+it("has a batch written when it first hears a peer, though the node is idle", () => {
+  const { member, witness } = loneWitness();
+  const touch = vi.spyOn(member.environment.commit, "touch");
+  for (const own of [9, 10]) witness.receive(2, { own, known: 0 });
+  expect(touch).toHaveBeenCalledTimes(1);
+});
+
+it("waits for no other peer once one has shown that the store went back", () => {
+  const { unheard, witness } = witnessOf(40);
+  witness.receive(2, { own: 1, known: 41 });
+  expect(unheard().size).toBe(0);
 });

@@ -114,3 +114,98 @@ describe("views", () => {
     expect(one.receive(FALLBACK, fallback.message())).toBe(false);
   });
 });
+
+describe("the view of a member", () => {
+  it("agrees on no partition of which the member itself keeps copies", () => {
+    const { one } = members();
+    one.setPartitionsHeldForOthers(new Set([PARTITION]));
+    expect([one.isAgreedOn(PARTITION), one.isAgreedOn(PARTITION + 1)]).toEqual([false, true]);
+  });
+
+  it("forgets the releases of a member that has restarted and made none since", () => {
+    const { one, fallback } = members();
+    fallback.setPartitionsHeldForOthers(new Set([PARTITION]));
+    fallback.setPartitionsHeldForOthers(new Set());
+    tell(fallback, FALLBACK, one);
+    expect(one.receive(FALLBACK, new Views(LAYOUT, FALLBACK, incarnations(11)).message())).toBe(true);
+    expect([...one.message().releases]).toEqual([]);
+  });
+
+  it("changes only for an incarnation that is newer, and then nobody agrees with it", () => {
+    const { one } = members();
+    const { version } = one;
+    expect(one.dissenters(PARTITION)).toEqual([]);
+    one.learned(2, 10);
+    one.learned(2, 9);
+    expect([one.version, one.incarnationOf(2)]).toEqual([version, 10]);
+    one.learned(2, 11);
+    expect(one.version).toBeGreaterThan(version);
+    expect(one.dissenters(PARTITION)).toEqual([2, FALLBACK]);
+  });
+
+  it("has nobody's agreement after its own release, or after a change of the layout", () => {
+    for (const change of [
+      (views: Views) => views.setPartitionsHeldForOthers(new Set()),
+      (views: Views) => views.layoutChanged({ ...LAYOUT, version: 2 }, [1, 2, FALLBACK]),
+    ]) {
+      const { one } = members();
+      one.setPartitionsHeldForOthers(new Set([PARTITION]));
+      expect(one.dissenters(PARTITION)).toEqual([]);
+      change(one);
+      expect(one.dissenters(PARTITION)).toEqual([2, FALLBACK]);
+    }
+  });
+
+  it("names who keeps copies of a partition among the dissenters of that one alone", () => {
+    const { one, fallback } = members();
+    fallback.setPartitionsHeldForOthers(new Set([PARTITION]));
+    tell(fallback, FALLBACK, one);
+    expect([one.dissenters(PARTITION), one.dissenters(PARTITION + 1)]).toEqual([[FALLBACK], []]);
+    expect([one.keepsNothing(2), one.keepsNothing(FALLBACK)]).toEqual([true, false]);
+  });
+
+  it("counts nothing that a peer has said over a link that is down", () => {
+    const { one } = members();
+    expect(one.isAgreedOn(PARTITION)).toBe(true);
+    one.peerDown(2);
+    expect([one.isAgreedOn(PARTITION), one.hasOurLayout(2), one.keepsNothing(2)]).toEqual([
+      false,
+      false,
+      false,
+    ]);
+  });
+
+  it.each([
+    ["the link is down", (views: Views) => views.peerDown(2)],
+    ["the layout changes", (views: Views) => views.layoutChanged(LAYOUT, [1, 2, FALLBACK])],
+  ])("takes a layout with other addresses for its own until %s", (_name, end) => {
+    const { one, home } = members();
+    const view = { ...home.message(), layoutHash: "other" };
+    one.receive(2, view);
+    expect(one.dissenters(PARTITION)).toEqual([2]);
+    one.recognise(2, "other");
+    expect(one.dissenters(PARTITION)).toEqual([]);
+    end(one);
+    one.receive(2, view);
+    expect(one.dissenters(PARTITION)).toEqual([2]);
+  });
+
+  it("confirms its layout when all others have it, or one that is established", () => {
+    const { one } = members();
+    expect(one.isLayoutConfirmed(() => false)).toBe(true);
+    one.peerDown(FALLBACK);
+    const confirmedBy = (established: number): boolean =>
+      one.isLayoutConfirmed((peer) => peer === established);
+    expect([confirmedBy(2), confirmedBy(FALLBACK)]).toEqual([true, false]);
+  });
+});
+
+it("each release of a member is news to its peers, not only the first one", () => {
+  const { one, fallback } = members();
+  const news = [1, 2, 3].map(() => {
+    fallback.setPartitionsHeldForOthers(new Set([PARTITION]));
+    fallback.setPartitionsHeldForOthers(new Set());
+    return one.receive(FALLBACK, fallback.message());
+  });
+  expect(news).toEqual([true, true, true]);
+});

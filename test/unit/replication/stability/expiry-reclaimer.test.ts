@@ -1,0 +1,254 @@
+/** Who removes expired rows, how fast, and what operators are told of those that wait. */
+import { describe, expect, it, vi } from "vitest";
+import { actorOf } from "../../../../src/causality/index.js";
+import { DataType } from "../../../../src/crdt/index.js";
+import { newDoubt } from "../../../../src/replica/index.js";
+import { DeltaSender } from "../../../../src/replication/deltas/sender.js";
+import { ExpiryReclaimer } from "../../../../src/replication/stability/expiry-reclaimer.js";
+import { rowKeyOf } from "../../replica/replica-fixture.js";
+import { LoneMember } from "../lone-member.js";
+import { write } from "../next-delta.js";
+
+/** The members are in line by their numbers. */
+function reclaimerOf(self: number, partitions = 1) {
+  const member = new LoneMember({ eu: 3 }, { self, partitions });
+  member.goBy({ replicaSets: Array.from({ length: partitions }, () => [1, 2, 3]) });
+  const { environment } = member;
+  const reclaimer = new ExpiryReclaimer(environment, new DeltaSender(environment));
+  let keys = 0;
+  /** Writes rows that expire after some time. */
+  const expiring = (inMs: number, rows = 1, partition = 0, bytes = 1): void => {
+    const part = { expiresAtMs: Math.floor(environment.clock.wallMs()) + inMs, data: Buffer.alloc(bytes) };
+    for (let row = 0; row < rows; row++) write(member.replica(partition), actorOf(3, 1), `k${keys++}`, part);
+  };
+  const removed = (): number => environment.counters.get("rows_reclaimed");
+  /** Returns how many rows the next turn removes. */
+  const nextTurn = (): number => {
+    const before = removed();
+    member.timeUntil(() => removed() > before, 2_000);
+    member.runFor(50);
+    return removed() - before;
+  };
+  reclaimer.start();
+  return { expiring, member, nextTurn, reclaimer, removed };
+}
+
+describe("an expired row", () => {
+  it("is removed by the first replica, which sends the removal to the others", () => {
+    const { expiring, member, removed } = reclaimerOf(1);
+    expiring(1_000);
+    expiring(60_000);
+    member.runFor(900);
+    expect(removed()).toBe(0);
+    member.runFor(400);
+    const delta = { rowKey: rowKeyOf("k0", DataType.register), payload: { isTombstone: true } };
+    expect([removed(), member.take()]).toMatchObject([1, [2, 3].map((to) => ({ to, delta }))]);
+  });
+
+  it.each([
+    { self: 2, dead: [], afterSeconds: 30 },
+    { self: 3, dead: [], afterSeconds: 60 },
+    { self: 3, dead: [1], afterSeconds: 30 },
+    { self: 3, dead: [1, 2], afterSeconds: 0 },
+  ])("is removed half a minute later for each live replica that is ahead in line: %j", (row) => {
+    const { expiring, member, removed } = reclaimerOf(row.self);
+    for (const number of row.dead) member.dead.add(number);
+    expiring(0);
+    expiring(5_000);
+    expect(Math.round(member.timeUntil(() => removed() > 0, 100_000) / 1_000)).toBe(row.afterSeconds);
+    expect(removed()).toBe(1);
+  });
+
+  it.each<[string, (member: LoneMember, reclaimer: ExpiryReclaimer) => void]>([
+    ["has ended", (_member, reclaimer) => reclaimer.close()],
+    ["sees too few clocks", (member) => Object.assign(member, { seesEnoughClocks: false })],
+    ["is in doubt", (member) => member.replica().setDoubt(newDoubt("regressed"))],
+    [
+      "has a disk that is behind",
+      ({ environment }) => vi.spyOn(environment.commit, "isBehind", "get").mockReturnValue(true),
+    ],
+    [
+      "still copies the partition",
+      (member) =>
+        member.goBy({
+          replicaSets: [[2, 3]],
+          moves: [{ partition: 0, step: "copy", since: 1, replicas: [1, 2] }],
+        }),
+    ],
+  ])("is left alone by a node that %s", (_name, hinder) => {
+    const { expiring, member, reclaimer, removed } = reclaimerOf(1);
+    expiring(0);
+    hinder(member, reclaimer);
+    member.runFor(3_000);
+    expect(removed()).toBe(0);
+  });
+
+  it("is left alone if the clocks get out of sight while the disk is searched", () => {
+    const { expiring, member, removed } = reclaimerOf(1);
+    const search = vi.spyOn(member.replica().rows.expirations, "due");
+    expiring(0);
+    member.timeUntil(() => search.mock.calls.length > 0, 1_000);
+    member.seesEnoughClocks = false;
+    member.runFor(1_000);
+    expect(removed()).toBe(0);
+  });
+});
+
+describe("the removal of expired rows", () => {
+  it("counts and sends nothing for an entry of the index that has no row", () => {
+    const { member, removed } = reclaimerOf(1);
+    const { expirations } = member.replica().rows;
+    expirations.replace(rowKeyOf("gone"), 0, 5);
+    member.runFor(1_000);
+    expect([removed(), member.take(), expirations.soonestMs]).toEqual([0, [], Number.POSITIVE_INFINITY]);
+  });
+
+  it("does not search the disk before a row is this node's to remove", () => {
+    const { expiring, member } = reclaimerOf(2);
+    member.runFor(500);
+    expiring(1_000);
+    const search = vi.spyOn(member.replica().rows.expirations, "due");
+    member.runFor(10_000);
+    expect(search).not.toHaveBeenCalled();
+  });
+
+  it("begins no turn while the search of the last one goes on", () => {
+    const { member } = reclaimerOf(1);
+    const search = vi.spyOn(member.replica().rows.expirations, "due").mockImplementation(() => undefined);
+    member.runFor(1_000);
+    expect(search).toHaveBeenCalledTimes(1);
+  });
+
+  it("gets faster while rows are left, and begins slowly again afterwards", () => {
+    const { expiring, member, nextTurn, removed } = reclaimerOf(1);
+    expiring(500, 350);
+    const first = nextTurn();
+    expect(nextTurn()).toBe(2 * first);
+    member.runFor(500);
+    expect(removed()).toBe(350);
+    expiring(500, first + 1);
+    expect(nextTurn()).toBe(first);
+  });
+
+  it("takes few rows in a turn if they are large", () => {
+    const { expiring, member, nextTurn, removed } = reclaimerOf(1);
+    expiring(1_000, 7, 0, 2 ** 20);
+    expect(nextTurn()).toBeLessThan(7);
+    member.runFor(2_000);
+    expect(removed()).toBe(7);
+  });
+
+  it("lets no partition keep the others waiting", () => {
+    const { expiring, member, nextTurn } = reclaimerOf(1, 2);
+    for (const partition of [0, 1]) expiring(500, 310, partition);
+    const partitions = [1, 2].map(() => {
+      nextTurn();
+      return [...new Set(member.takeOnly("delta").map(({ delta }) => delta.partition))];
+    });
+    expect(partitions.toSorted()).toEqual([[0], [1]]);
+  });
+
+  it("goes through all partitions in one turn if they have few rows", () => {
+    const { expiring, nextTurn } = reclaimerOf(1, 2);
+    expiring(550, 3, 0);
+    expiring(550, 4, 1);
+    expect(nextTurn()).toBe(7);
+  });
+});
+
+describe("the lag of the removal", () => {
+  it("is zero before the disk was searched, and while no row has expired", () => {
+    const { expiring, member, reclaimer } = reclaimerOf(1);
+    expect(reclaimer.lagMs).toBe(0);
+    expiring(60_000);
+    member.runFor(1_000);
+    expect(reclaimer.lagMs).toBe(0);
+  });
+
+  it("is the time for which the oldest row has been this node's to remove", () => {
+    const { expiring, member, reclaimer } = reclaimerOf(2, 2);
+    member.runFor(500);
+    member.seesEnoughClocks = false;
+    expiring(1_000, 1, 0);
+    expiring(4_000, 1, 1);
+    member.runFor(20_000);
+    expect(reclaimer.lagMs).toBe(0);
+    member.runFor(20_000);
+    expect(reclaimer.lagMs).toBeCloseTo(9_000, -1);
+  });
+});
+
+describe("the backlog", () => {
+  it.each<[string, number, (member: LoneMember) => void, number[]]>([
+    ["the first in line", 3, () => undefined, [1]],
+    ["the first in line that is alive", 3, ({ dead }) => dead.add(1), [2]],
+    ["this node, if its clock is wrong", 2, (member) => Object.assign(member, { clockDrift: "ahead" }), [2]],
+    ["this node, if it is in doubt", 1, (member) => member.replica().setDoubt(newDoubt("regressed")), [1]],
+    [
+      "those who are away, if too few clocks are in sight",
+      1,
+      (member) => Object.assign(member, { seesEnoughClocks: false }).dead.add(2).add(3),
+      [2, 3],
+    ],
+    [
+      "nobody, if this node is about to remove the rows",
+      1,
+      ({ environment }) => vi.spyOn(environment.commit, "isBehind", "get").mockReturnValue(true),
+      [],
+    ],
+  ])("waits for %s", (_name, self, hinder, members) => {
+    const { expiring, member, reclaimer } = reclaimerOf(self);
+    member.runFor(500);
+    hinder(member);
+    expiring(0, 3);
+    expiring(60_000);
+    member.runFor(10_000);
+    expect(reclaimer.backlog.rows).toBe(3);
+    expect(reclaimer.backlog.blockers).toMatchObject(
+      members.map((number) => ({ member: number, partitions: 1 })),
+    );
+  });
+
+  it("blames nobody for rows that have just expired, and is empty once they are removed", () => {
+    const { expiring, member, reclaimer } = reclaimerOf(2, 2);
+    member.runFor(500);
+    expiring(0, 2, 0);
+    expiring(0, 3, 1);
+    member.runFor(3_000);
+    const { backlog } = reclaimer;
+    expect([backlog.rows, backlog.blockers]).toEqual([5, []]);
+    member.runFor(10_000);
+    expect(backlog.blockers).toMatchObject([{ member: 1, partitions: 2 }]);
+    member.runFor(25_000);
+    expect([backlog.rows, backlog.blockers]).toEqual([0, []]);
+  });
+
+  it("blames nobody for a partition without expired rows that was not searched yet", () => {
+    const { member, reclaimer } = reclaimerOf(1);
+    member.clockDrift = "ahead";
+    member.runFor(10_000);
+    expect([reclaimer.backlog.rows, reclaimer.backlog.blockers]).toEqual([0, []]);
+  });
+
+  it("is counted now and then, once at a time, and only where rows have expired", () => {
+    const { expiring, member } = reclaimerOf(2);
+    member.runFor(500);
+    const count = vi.spyOn(member.replica().rows.expirations, "count");
+    expiring(5_000);
+    member.runFor(4_900);
+    expect(count).not.toHaveBeenCalled();
+    member.runFor(10_000);
+    expect(count.mock.calls.length).toBeLessThanOrEqual(10);
+    count.mockClear().mockImplementation(() => undefined);
+    member.runFor(10_000);
+    expect(count).toHaveBeenCalledTimes(1);
+  });
+});
+
+it("a partition whose replica is not open yet does not keep expired rows in the others", () => {
+  const { expiring, member, reclaimer, removed } = reclaimerOf(1, 2);
+  member.replicas.delete(0);
+  expiring(0, 1, 1);
+  member.runFor(500);
+  expect([removed(), reclaimer.lagMs]).toEqual([1, 0]);
+});
