@@ -172,3 +172,15 @@ describe("the drift from the median", () => {
     );
   });
 });
+
+it.each([
+  [[-500, -9_000, -9_000], undefined],
+  [[-501, -9_000, -9_000], 501],
+  [[500, 9_000, 9_000], undefined],
+  [[501, 9_000, 9_000], -501],
+])(
+  "takes a clock with peers at %j for wrong only if it is beyond the bound of the nearer half",
+  (offsetsMs, driftMs) => {
+    expect(driftFromMedian(offsetsMs, 500)).toBe(driftMs);
+  },
+);

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
+import { INCARNATION_MAX } from "../../../src/causality/index.js";
 import { PROTOCOL_VERSION } from "../../../src/codec/index.js";
-import { readRefusal, refusalText, refuseHello } from "../../../src/membership/hello.js";
+import { isCredible, readRefusal, refusalText, refuseHello } from "../../../src/membership/hello.js";
 import type { PeerHello } from "../../../src/runtime/index.js";
 import { createLayout, LayoutView, type Member, removeMember } from "../../../src/topology/index.js";
 
@@ -124,4 +125,9 @@ describe("a member that was removed", () => {
     const gap = createLayout({ clusterId: "c", partitionCount: 1, members: [member(1), member(3)] });
     expect(refusalOf(gap, {})).toMatch(/^IDENTITY member 2 is not in layout 1/);
   });
+});
+
+it("believes in no incarnation that a node could not exceed", () => {
+  const self = { ...SELF, incarnation: INCARNATION_MAX - 10 };
+  expect([INCARNATION_MAX - 1, INCARNATION_MAX].map((each) => isCredible(each, self))).toEqual([true, false]);
 });

@@ -14,6 +14,8 @@ export class FolderFixture {
   readonly logged: [level: string, message: string, fields: object][] = [];
   /** What was asked of the disk through `runtime`, in order, such as "get midentity", "scan j" or "mark sync". */
   readonly steps: string[] = [];
+  /** The keys of each batch that was written through `runtime`. */
+  readonly batches: string[][] = [];
   /** Decides whether a step fails with `failure`. The step is the last of `steps` by then. */
   failsAt: (step: string) => boolean = () => false;
   failure = new StoreError("IO", "the test failed this step");
@@ -120,8 +122,10 @@ export class FolderFixture {
           () => store.scan(range, limit, done),
           (error) => done(error, []),
         ),
-      write: (changes, sync, done) =>
-        this.#later(sync ? "write and flush" : "write", () => store.write(changes, sync, done), done),
+      write: (changes, sync, done) => {
+        this.batches.push(changes.map(({ key }) => textOf(key)));
+        this.#later(sync ? "write and flush" : "write", () => store.write(changes, sync, done), done);
+      },
       clear: (range, done) => this.#later("clear", () => store.clear(range, done), done),
       snapshot: () => this.#atOnce("snapshot", () => this.#snapshot(store.snapshot())),
       close: (done) => {

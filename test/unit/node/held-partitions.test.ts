@@ -6,7 +6,7 @@ import { HeldPartitions } from "../../../src/node/held-partitions.js";
 import { StoredLogs } from "../../../src/node/stored-logs.js";
 import { DotJournal, newDoubt, SketchItems } from "../../../src/replica/index.js";
 import { catchUpKey, sealCopy } from "../../../src/replication/index.js";
-import { partitionKey, sketchKey } from "../../../src/storage/index.js";
+import { chunkHeadKey, partitionKey, sketchKey } from "../../../src/storage/index.js";
 import { Lab } from "../replication/lab.js";
 import { clockOf, liveRow, loggedDot, partitionRecord, rowRecord, WRITER } from "./stored-records.js";
 
@@ -128,12 +128,14 @@ it("are opened anew once they are empty, if they come back before", () => {
 
 it("come with the log that the store has of them if they were kept, and otherwise with none", () => {
   const logs = new StoredLogs();
-  logs.addRecord(1, [loggedDot(3, 1), loggedDot(4, 1)]);
+  for (const partition of [3, 4])
+    logs.addChunk(chunkHeadKey(partition, 1), { runs: [{ actor: WRITER, first: 1, last: 1 }], ids: [] });
+  logs.addRecord(2, [loggedDot(3, 2), loggedDot(4, 2)]);
   const { held } = partitionsOf(new Lab({ eu: 2 }), [3], logs);
   held.hold([3, 4]);
   const [kept, other] = [3, 4].map((partition) => held.replicas.get(partition));
   expect([kept, other].map((replica) => [...(replica?.log.countersAfter(WRITER, 0) ?? [])])).toEqual([
-    [1],
+    [1, 2],
     [],
   ]);
   // The rows of a kept partition have yet to be read.

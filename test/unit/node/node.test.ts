@@ -1,12 +1,20 @@
 /** A running node: what it makes of a bad disk and of news about members, and what is left of it when it stops. */
 import { describe, expect, it } from "vitest";
 import { hlcAt, hlcWallMs } from "../../../src/causality/index.js";
-import { FEATURE_LEVEL, FEATURES, PROTOCOL_VERSION } from "../../../src/codec/index.js";
+import {
+  encodeRowKey,
+  FEATURE_LEVEL,
+  FEATURES,
+  PROTOCOL_VERSION,
+  rowKeysBelow,
+} from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
 import type { RemovalOutcome } from "../../../src/node/index.js";
 import { decodeMark } from "../../../src/node/mark.js";
+import { WITNESS_KEY } from "../../../src/replication/index.js";
 import { StoreError } from "../../../src/runtime/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../../src/simulator/index.js";
+import { partitionKey } from "../../../src/storage/index.js";
 import type { Layout } from "../../../src/topology/index.js";
 import { encodeLayout, removeMember, withMember } from "../../../src/topology/index.js";
 import { member, members } from "../topology/clusters.js";
@@ -246,7 +254,10 @@ describe("a node that stops", () => {
     f.node.halt("the test stops it", "DRAINING");
     f.receive(2, { type: "report-request", id: 4 });
     f.started.handler.onRefused(2, "REMOVED 9 node n1 was removed");
-    expect(f.execute(getOf("k"))).toMatchObject({ reason: "NOT_READY" });
+    expect(f.execute(getOf("k"))).toMatchObject({
+      reason: "NOT_READY",
+      message: expect.stringMatching(/^this node is restarting; nothing was done/),
+    });
     expect([f.sent("report-reply"), f.ends, f.node.view.layout.version]).toEqual([[], [], 1]);
   });
 
@@ -448,4 +459,95 @@ describe("a node that its peers refuse", () => {
       expect([2, 3].map((each) => f.node.isStaying(each))).toEqual([true, false]);
     },
   );
+});
+
+describe("a node that halts", () => {
+  it("ends its watches and its reads of partitions, and says where to go on", () => {
+    const { folder, node } = new StartedFixture();
+    const told: unknown[] = [];
+    const range = rowKeysBelow(encodeRowKey(DataType.register, "b", Buffer.from("k")));
+    node.replicator.watches.begin(
+      { range, partitions: [0], from: undefined },
+      { began: () => undefined, changed: () => undefined, failed: (failure) => told.push(failure) },
+    );
+    node.replicator.partitionReads.begin(
+      { partition: 0, since: undefined, bucket: undefined, prefix: Buffer.alloc(0) },
+      (read) => told.push(read),
+    );
+    node.halt("it is over", "DRAINING");
+    folder.runFor(100);
+    expect(told).toMatchObject([
+      { reason: "DRAINING", message: "it is over; go on with the watch at another node" },
+      { reason: "DRAINING", message: "it is over; read the partition from another node" },
+    ]);
+  });
+
+  it("answers an operator who waits for its peers", () => {
+    const f = new StartedFixture(THREE);
+    for (const peer of [2, 3]) f.link(peerHello(peer));
+    const outcomes: unknown[] = [];
+    f.node.replicator.featureLevel.finalize((outcome) => outcomes.push(outcome));
+    f.folder.runFor(100);
+    expect(outcomes).toEqual([]);
+    f.node.halt("it is over", "DRAINING");
+    expect(outcomes).toHaveLength(1);
+  });
+});
+
+describe("the batches of a node", () => {
+  it("carry the clock of a partition that has changed, and of no other", () => {
+    const f = new StartedFixture();
+    f.execute(putOf("k", "v"));
+    expect(f.folder.batches.find((keys) => keys.some((key) => key.startsWith("r")))).toContain(
+      partitionKey(0),
+    );
+    const { batches } = stopped(f).folder;
+    expect(batches.at(-1)).not.toContain(partitionKey(0));
+    expect(new StartedFixture(undefined, f.folder).opened.partitions.get(0)?.clock.size).toBe(1);
+  });
+
+  it("carry how far the stores of its peers have got", () => {
+    const f = new StartedFixture(THREE);
+    f.link(peerHello(2));
+    f.receive(2, { type: "batches", own: 33, known: 0 });
+    expect(stopped(f).folder.batches.flat()).toContain(WITNESS_KEY);
+    expect(new StartedFixture(THREE, f.folder).opened.witnessed.get(2)).toEqual({
+      incarnation: 70,
+      batches: 33,
+    });
+  });
+});
+
+it("sends what it says by a later layout in another frame than what it said before", () => {
+  const layout = grown(THREE);
+  const f = new StartedFixture(layout);
+  f.link(peerHello(2));
+  const ask = (id: number) => () => f.node.links.send(2, { type: "report-request", id });
+  // The first request waits for the same batch as the layout, and is ahead of it.
+  f.node.membership.learn(3, 5);
+  f.node.whenSettled(ask(1));
+  f.node.layoutChange.adopt(grown(layout), ask(2));
+  f.folder.runFor(100);
+  const heads = f.frames.flatMap(({ messages }) =>
+    messages.flatMap((message) => (message.type === "report-request" ? [[message.id, messages[0]]] : [])),
+  );
+  expect(heads).toEqual([
+    [1, { type: "layout-version", version: 2 }],
+    [2, { type: "layout-version", version: 3 }],
+  ]);
+});
+
+it("keeps the conflicts of a bucket for which it is told to", () => {
+  const conflictLog = { buckets: new Set(["b"]), recordsMax: 10, bytesMax: 10_000 };
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], partitions: 1, settings: { conflictLog } });
+  cluster.cutRegions("eu", "us");
+  for (const nodeId of ["eu-1", "us-1"])
+    cluster.put(nodeId, "k", nodeId, { consistency: { level: "LOCAL_ONE" } });
+  cluster.healAll();
+  cluster.converge();
+  const query = { bucket: undefined, prefix: Buffer.alloc(0), limit: 10, below: undefined };
+  expect(cluster.node("eu-1").api.conflicts(query)).toMatchObject({
+    conflicts: [{ bucket: "b", kept: { region: "us" }, discarded: { region: "eu" } }],
+  });
+  cluster.stopAll();
 });

@@ -126,3 +126,10 @@ it.each(["snapshot", "snapshot scan", "write and flush"])(
     expect(f.host.disk.peek(partitionKey(3))).toEqual(GARBAGE);
   },
 );
+
+it("marks every row of a partition that has several pages of them", () => {
+  const row = liveRow();
+  const f = new FolderFixture().plant(...Array.from({ length: 1_200 }, (_, i) => rowRecord(3, `k${i}`, row)));
+  expect(salvageOf(f, [3])).toBeUndefined();
+  expect(f.keysOf("a")).toHaveLength(1_200);
+});

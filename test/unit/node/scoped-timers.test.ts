@@ -51,3 +51,12 @@ it("lets go of a timer that has fired or was cancelled: nodes that run for month
   timers.close();
   expect(cancelled).toBe(2);
 });
+
+it("starts no timer once it is closed", () => {
+  const host = new SimulatedWorld(1).addNode(1, { region: "eu" });
+  const timers = new ScopedTimers(host.runtime.timers, (task) => task());
+  timers.close();
+  timers.after(10, () => undefined);
+  timers.every(10, () => undefined);
+  expect(host.armedTimers).toBe(0);
+});

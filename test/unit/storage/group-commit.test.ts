@@ -495,3 +495,136 @@ describe("a clearing that is under way", () => {
     expect(f.events).not.toContain("cleared");
   });
 });
+
+describe("the value that a write hides", () => {
+  /** A row that has just been read, as before each write. */
+  function justRead(): CommitFixture {
+    const f = new CommitFixture();
+    f.store.plant("ra", "old");
+    f.pending("ra");
+    return f;
+  }
+
+  it.each<[string, (f: CommitFixture) => void, string | undefined]>([
+    ["a write", (f) => f.write("ra", "between"), "between"],
+    ["a put", (f) => f.commit.put(key("ra"), Buffer.from("between")), "between"],
+    [
+      "a look at the disk",
+      (f) => {
+        f.store.plant("ra", "between");
+        f.commit.readStored(key("ra"));
+      },
+      "between",
+    ],
+    [
+      "a clearing",
+      (f) => {
+        f.commit.clear([{ from: key("r"), to: key("s") }], () => undefined);
+        f.timers.turn();
+        f.store.endClear();
+      },
+      undefined,
+    ],
+  ])("is not the one that was read before %s", (_what, change, hidden) => {
+    const f = justRead();
+    change(f);
+    f.flush();
+    f.write("ra", "new");
+    expect(f.durable("ra")).toBe(hidden);
+  });
+
+  it("is not read from the store a second time", () => {
+    const f = new CommitFixture("always", 0);
+    f.pending("ra");
+    f.commit.put(key("mark"), Buffer.alloc(0));
+    f.write("ra", "new");
+    expect(f.store.readCount).toBe(1);
+  });
+});
+
+it("reads a row from the store once, and not at all after it has written it", () => {
+  const f = new CommitFixture();
+  f.store.plant("ra", "old");
+  expect([f.durable("ra"), f.durable("ra"), f.store.readCount]).toEqual(["old", "old", 1]);
+  const other = new CommitFixture("always", 20_000);
+  other.write("rb", "new");
+  // The read before the write is pushed out of the cache.
+  for (let i = 0; i < 1_000; i++) other.durable(`r${i}`);
+  other.flush();
+  const before = other.store.readCount;
+  expect([other.durable("rb"), other.store.readCount]).toEqual(["new", before]);
+});
+
+it("finds a key that it looked for in vain, once that was put", () => {
+  const f = new CommitFixture();
+  f.pending("qa");
+  f.commit.put(key("qa"), Buffer.from("1"));
+  f.flush();
+  expect(f.durable("qa")).toBe("1");
+});
+
+it("numbers its batches, and tells which of them are durable", () => {
+  const f = new CommitFixture();
+  const standing = () => [f.commit.fillingBatch, f.commit.isDurable(1), f.commit.isDurable(2)];
+  f.write("ra", "1");
+  expect(standing()).toEqual([1, false, false]);
+  f.timers.turn();
+  expect(standing()).toEqual([2, false, false]);
+  f.store.complete();
+  expect(standing()).toEqual([2, true, false]);
+});
+
+it("lets others add to each batch", () => {
+  const f = new CommitFixture();
+  f.commit.addToEach(() => f.commit.put(key("journal"), Buffer.alloc(1)));
+  for (const name of ["ra", "rb"]) {
+    f.write(name, "1");
+    f.timers.turn();
+    expect(f.store.writing).toEqual([name, "journal"]);
+    f.store.complete();
+  }
+});
+
+it("finds by a probe that the store refuses reads", () => {
+  const f = new CommitFixture();
+  vi.spyOn(f.store, "get").mockImplementation(() => {
+    throw new StoreError("CORRUPT", "a table is damaged");
+  });
+  expect(() => f.commit.probe()).toThrow("a table is damaged");
+});
+
+it("ends a scan with the first answer that fills its page, and counts it until then", () => {
+  const f = new CommitFixture();
+  for (const name of ["ra", "rb", "rc"]) f.store.plant(name, "old");
+  const answer = f.scan("durable", 2);
+  expect(f.commit.scansInFlight).toBe(1);
+  f.store.answerScan();
+  expect([answer.keys, f.commit.scansInFlight]).toEqual([["ra", "rb"], 0]);
+});
+
+it("flushes a batch after a clearing before it says that the ranges are gone", () => {
+  const f = new CommitFixture();
+  f.commit.clear([{ from: key("a"), to: key("b") }], () => f.events.push("cleared"));
+  f.timers.turn();
+  f.store.endClear();
+  f.flush();
+  expect([f.events, f.store.syncs]).toEqual([["before", "after", "cleared"], [true]]);
+});
+
+it("calls back when it is closed again after it has closed", () => {
+  const f = new CommitFixture();
+  f.commit.close(() => f.events.push("first"));
+  f.timers.turn();
+  f.write("ra", "1");
+  f.commit.close(() => f.events.push("second"));
+  f.timers.turn();
+  expect([f.events, f.store.isWriting]).toEqual([["first", "second"], false]);
+});
+
+it.each([
+  ["always", 0],
+  ["interval", 1],
+  ["never", 0],
+] as const)("has, with the policy %s, %d timers that flush", (policy, timers) => {
+  expect(new CommitFixture(policy).timers.armed).toBe(timers);
+});

@@ -151,3 +151,38 @@ it("forgets a range from its first key on, and keeps the key at its end", () => 
   cache.forget({ from: b, to: c });
   expect([a, b, c].map((each) => cache.get(each))).toEqual([undefined, "unknown", undefined]);
 });
+
+it.each([
+  ["the beginning of a partition", "r00", "r00b", [false, true, true, true]],
+  ["two partitions", "r00", "r02", [false, false, false, true]],
+])("forgets a range that is %s, and no more", (_what, from, to, known) => {
+  const cache = new RowCache(100_000);
+  const keys = ["r00a", "r00c", "r01a", "r02a"].map(key);
+  for (const each of keys) cache.set(each, undefined);
+  cache.forget({ from: key(from), to: key(to) });
+  expect(keys.map((each) => cache.get(each) !== "unknown")).toEqual(known);
+});
+
+it("keeps nothing of the keys that it has dropped, so a correction does not bring them back", () => {
+  const cache = new RowCache(20_000);
+  const keys = Array.from({ length: 1_000 }, (_, i) => key(`r00${i}`));
+  for (const each of keys) cache.set(each, Buffer.alloc(100));
+  const dropped = keys.filter((each) => cache.get(each) === "unknown");
+  expect(dropped.length).toBeGreaterThan(800);
+  const back = dropped.filter((each) => {
+    cache.refresh(each, Buffer.alloc(1));
+    return cache.get(each) !== "unknown";
+  });
+  expect(back).toEqual([]);
+});
+
+it("keeps a record that is in use when the memory that it first lay in is dropped", () => {
+  const cache = new RowCache(20_000);
+  cache.set(key("r00used"), Buffer.alloc(100));
+  let misses = 0;
+  for (let i = 0; i < 1_000; i++) {
+    cache.set(key(`r00${i}`), Buffer.alloc(100));
+    if (cache.get(key("r00used")) === "unknown") misses++;
+  }
+  expect(misses).toBe(0);
+});

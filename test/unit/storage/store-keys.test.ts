@@ -14,6 +14,9 @@ import {
   copyKey,
   copyRange,
   dotOfLogKey,
+  expirationKey,
+  expirationOf,
+  expirationRange,
   journalKey,
   journalRange,
   logKey,
@@ -181,5 +184,23 @@ describe("the key layout", () => {
           expect(Buffer.from(key, "latin1").toString("latin1")).toBe(key);
       }),
     );
+  });
+});
+
+describe("the keys of one row", () => {
+  const rowKey = encodeRowKey(DataType.register, "b", Buffer.from("k"));
+
+  it("differ from partition to partition", () => {
+    expect([1, 258, 1].map((partition) => rowStoreKey(partition, rowKey))).toEqual(
+      ["r\x00\x01", "r\x01\x02", "r\x00\x01"].map((prefix) => prefix + rowKey),
+    );
+  });
+
+  it("are among the expirations up to a time if it expires then or before", () => {
+    const atMs = 1_735_689_600_000;
+    const key = expirationKey(3, atMs, rowKey);
+    const ranges = [atMs - 1, atMs, undefined].map((upToMs) => expirationRange(3, upToMs));
+    expect(ranges.map(({ from, to }) => key >= from && key < to)).toEqual([false, true, true]);
+    expect(expirationOf(key)).toEqual({ expiresAtMs: atMs, rowKey });
   });
 });
