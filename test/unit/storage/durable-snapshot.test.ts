@@ -1,10 +1,10 @@
 import { expect, it } from "vitest";
 import { StoreError } from "../../../src/runtime/index.js";
-import { type DurableSnapshot, GroupCommit } from "../../../src/storage/index.js";
+import { bytesOf, type DurableSnapshot, GroupCommit } from "../../../src/storage/index.js";
 import { FolderFixture } from "../node/folder-fixture.js";
 import { key } from "./commit-fixture.js";
 
-const ROWS = { from: key("r"), to: key("s") };
+const ROWS = bytesOf({ from: key("r"), to: key("s") });
 const TWO = { entries: 2, bytes: 1_000 };
 
 /** Runs a test with a snapshot of three rows, and with the failures that its group commit reports. */
@@ -30,15 +30,15 @@ function withSnapshot(
   });
 }
 
-it("reads a range page by page, by store keys, and says which page is the last", () => {
+it("reads a range page by page, and says which page is the last", () => {
   withSnapshot((snapshot, f) => {
-    const entry = (name: string) => [name, Buffer.from("v")];
-    expect(f.outcomeOf((done) => snapshot.scan(ROWS, TWO, done))).toEqual([
+    const entry = (name: string) => [Buffer.from(name, "latin1"), Buffer.from("v")];
+    expect(f.outcomeOf((done) => snapshot.scanBytes(ROWS, TWO, done))).toEqual([
       [entry("ra"), entry("rb")],
       false,
     ]);
-    const rest = { ...ROWS, from: key("rc") };
-    expect(f.outcomeOf((done) => snapshot.scan(rest, TWO, done))).toEqual([[entry("r\xff")], true]);
+    const rest = { ...ROWS, from: Buffer.from("rc") };
+    expect(f.outcomeOf((done) => snapshot.scanBytes(rest, TWO, done))).toEqual([[entry("r\xff")], true]);
   });
 });
 
@@ -52,7 +52,7 @@ it.each([
       f.failure = new StoreError(code, "the test failed this scan");
       f.failsAt = (step) => step === "snapshot scan";
       let pages = 0;
-      snapshot.scan(ROWS, TWO, () => pages++);
+      snapshot.scanBytes(ROWS, TWO, () => pages++);
       f.runFor(100);
       expect([pages, failures.length]).toEqual([0, count]);
     });
@@ -62,7 +62,7 @@ it.each([
 it.each<[string, (snapshot: DurableSnapshot, task: () => void) => void]>([
   ["a guarded task", (snapshot, task) => snapshot.guarded(task)],
   ["a later task", (snapshot, task) => snapshot.later(task)],
-  ["the reader of a page", (snapshot, task) => snapshot.scan(ROWS, TWO, task)],
+  ["the reader of a page", (snapshot, task) => snapshot.scanBytes(ROWS, TWO, task)],
 ])("reports a read that fails in %s", (_where, run) => {
   withSnapshot((snapshot, f, failures) => {
     f.failsAt = (step) => step === "snapshot get";
