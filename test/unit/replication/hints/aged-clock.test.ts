@@ -48,3 +48,12 @@ describe("an aged clock", () => {
     expect(aged.agedAt(AGE_MS)?.get(A)).toBe(1);
   });
 });
+
+it("an aged clock takes a sample only of a clock that has changed, and few of one that changes all the time", () => {
+  const aged = new AgedClock(10_000);
+  const at = (counter: number): VersionVector => VersionVector.from([[A, counter]]);
+  expect([aged.note(0, at(1)), aged.note(9_000, at(1))]).toEqual([true, false]);
+  for (let step = 1; step <= 1_000; step++) aged.note(9_000 + step * 10, at(1 + step));
+  expect(aged.samples.length).toBeGreaterThan(2);
+  expect(aged.samples.length).toBeLessThan(50);
+});

@@ -108,3 +108,24 @@ describe("copies", () => {
     expect(copies.read(key)).toBe("damaged");
   });
 });
+
+it("a copy that was removed cannot be read, put off or removed again", () => {
+  const copies = open(new CommitFixture());
+  for (const counter of [1, 2]) copies.hold(HOME, deltaOf(counter));
+  const [gone, kept] = keysOf(copies);
+  if (gone === undefined) throw new Error("unreachable");
+  copies.remove(gone);
+  const { fill } = copies;
+  copies.putOff(gone);
+  copies.remove(gone);
+  expect([copies.read(gone), keysOf(copies), copies.fill]).toEqual(["damaged", [kept], fill]);
+  expect(copies.partitions).toEqual(new Set([7]));
+});
+
+it("a copy is held that fills the room to the last byte", () => {
+  const measured = open(new CommitFixture());
+  measured.hold(HOME, deltaOf(1));
+  const holds = (bytesMax: number): boolean =>
+    new FallbackCopies(new CommitFixture().commit, bytesMax, []).hold(HOME, deltaOf(1));
+  expect([holds(measured.fill.size), holds(measured.fill.size - 1)]).toEqual([true, false]);
+});

@@ -1,10 +1,12 @@
 import { describe, expect, it, vi } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
+import { PeerClocks } from "../../../../src/replication/deltas/acks.js";
 import { type LogAge, logAgesKey, openLogAges } from "../../../../src/replication/hints/log-ages.js";
 import { LogTrimming } from "../../../../src/replication/hints/log-trimming.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab, type LabNode } from "../lab.js";
+import { alike, ScriptedNode } from "../scripted-node.js";
 
 const WINDOW_MS = 300_000;
 
@@ -147,4 +149,38 @@ it("forgets request ids that no retry can bring, also while the replica is in do
   lab.runFor(2 * WINDOW_MS);
   const [aged, isInDoubt] = noteAged.mock.lastCall ?? [];
   expect([aged?.get(node.environment.actor), isInDoubt]).toEqual([10, true]);
+});
+
+describe("a round of trimming", () => {
+  /** Runs the first round, and returns when each log was trimmed. Partition 0 needs so many steps. */
+  function firstRound(partitions: number, stepsOfFirst: number) {
+    const node = new ScriptedNode(alike(partitions, [1]));
+    const steps: { readonly partition: number; readonly atMs: number }[] = [];
+    let left = stepsOfFirst;
+    for (const [partition, replica] of node.replicas)
+      replica.trimLog = () => {
+        steps.push({ partition, atMs: Math.round(node.world.time.nowMs) });
+        return { entries: 2, isDone: partition !== 0 || --left <= 0 };
+      };
+    const windows = { requestIdWindowMs: 1_000 };
+    new LogTrimming(node.environment, new PeerClocks(), { isLogKeptFor: () => true }, windows).start(
+      new Map(),
+    );
+    node.world.time.runUntil(() => steps.length > 0, 60_000);
+    node.runFor(1_000);
+    return { counts: node.counts, steps, turns: new Set(steps.map(({ atMs }) => atMs)).size };
+  }
+
+  it("looks at each log once, and at some of them in each turn", () => {
+    const { counts, steps, turns } = firstRound(40, 1);
+    expect([steps.length, new Set(steps.map(({ partition }) => partition)).size]).toEqual([40, 40]);
+    expect(turns).toBeGreaterThan(1);
+    expect(turns).toBeLessThan(20);
+    expect(counts).toEqual({ log_entries_trimmed: 80 });
+  });
+
+  it("goes on with a long log after a pause, until nothing more is due", () => {
+    const { steps, turns } = firstRound(1, 3);
+    expect([steps.length, turns]).toEqual([3, 3]);
+  });
 });

@@ -1,9 +1,12 @@
 /** Who stands in for whom. */
 import { describe, expect, it } from "vitest";
 import { Context } from "../../../../src/causality/index.js";
+import { WriteFallbacks } from "../../../../src/replication/hints/write-fallbacks.js";
 import type { Operation } from "../../../../src/replication/index.js";
+import type { QuorumPart } from "../../../../src/replication/operations/quorum.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab, type LabNode } from "../lab.js";
+import { deltaOf, ScriptedNode } from "../scripted-node.js";
 
 const SLOPPY = { isSloppy: true, consistency: { level: "LOCAL_QUORUM" } } as const;
 
@@ -112,5 +115,46 @@ describe("a fallback", () => {
     expect(answers(first, fallback, home, { announced })).toBe(false);
     lab.node(fallback).replicator.learned(first, 99);
     expect(answers(first, fallback, home, { counter: 2 })).toBe(false);
+  });
+});
+
+describe("the copies of a write of two rows", () => {
+  /** Replica 3 is down, and member 4 is the only node that can stand in for it. */
+  function sentToFallback() {
+    const node = new ScriptedNode([[1, 2, 3]]);
+    node.dead.add(3);
+    const part: Pick<QuorumPart, "members"> = { members: [1, 2, 3] };
+    const fallbacks = new WriteFallbacks(node.environment, 0, [part as QuorumPart]);
+    const held: number[] = [];
+    fallbacks.sendCopies([deltaOf(0, "a", 1), deltaOf(0, "b", 2)], (home) => held.push(home));
+    const answers = node.take("hold-request").map(
+      ({ id, peer }) =>
+        (isHeld: boolean) =>
+          node.environment.calls.reply(peer, { type: "hold-reply", id, isHeld }),
+    );
+    return { answers, fallbacks, held, node };
+  }
+
+  it("count once the fallback holds both", () => {
+    const { answers, held } = sentToFallback();
+    answers[0]?.(true);
+    expect(held).toEqual([]);
+    answers[1]?.(true);
+    expect(held).toEqual([3]);
+  });
+
+  it("go nowhere else once the last node has refused them", () => {
+    const { answers, fallbacks, held, node } = sentToFallback();
+    expect([2, 3].map((home) => fallbacks.hasFallbackFor(home))).toEqual([false, true]);
+    for (const answer of answers) answer(false);
+    expect([fallbacks.hasFallbackFor(3), held, node.sent]).toEqual([false, [], []]);
+  });
+
+  it("are awaited no longer once the write was answered", () => {
+    const { answers, fallbacks, held, node } = sentToFallback();
+    fallbacks.cancel();
+    expect(node.environment.calls.inFlight).toBe(0);
+    for (const answer of answers) answer(true);
+    expect(held).toEqual([]);
   });
 });
