@@ -1,11 +1,18 @@
 import { describe, expect, it } from "vitest";
+import { actorOf } from "../../../../src/causality/index.js";
 import type { Message } from "../../../../src/codec/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { AntiEntropy } from "../../../../src/replication/catch-up/anti-entropy.js";
+import type { CatchUp } from "../../../../src/replication/catch-up/catch-up.js";
+import { PeerClocks } from "../../../../src/replication/deltas/acks.js";
 import type { Environment } from "../../../../src/replication/index.js";
+import type { ClockGossip } from "../../../../src/replication/stability/clock-gossip.js";
+import type { Stability } from "../../../../src/replication/stability/stability.js";
+import type { Views } from "../../../../src/replication/stability/views.js";
 import { SimulatedWorld } from "../../../../src/runtime/simulated/index.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab, type LabNode } from "../lab.js";
+import { alike, clockAt, keysUpTo, ScriptedNode, WRITER } from "../scripted-node.js";
 
 const ONE = { consistency: { level: "ONE" } } as const;
 
@@ -172,4 +179,374 @@ it("after a change of the layout, the clocks of moving partitions go out a few a
   expect(Math.max(...told.map((some) => some.length))).toBeLessThan(20);
   expect(told.flat()).toEqual(moves.map(({ partition }) => partition).filter((partition) => partition !== 7));
   antiEntropy.close();
+});
+
+const ROUND_MS = 2_000;
+
+/** The anti-entropy of node 1, with a record of what it asks of the parts around it. Member 4 is of another region. */
+function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
+  const node = new ScriptedNode(replicaSets, { regions: ["eu", "eu", "eu", "us"] });
+  const state = { isFull: false, isFilling: false, isLayoutConfirmed: true };
+  const started: [partition: number, source: number, counter: number][] = [];
+  const [missing, advanced, blockers]: [number[], number[], number[]] = [[], [], []];
+  const told: string[] = [];
+  const catchUp: Partial<CatchUp> = {
+    isFullFor: () => state.isFull,
+    get isFilling() {
+      return state.isFilling;
+    },
+    start: ({ partition }, source, clock) => void started.push([partition, source, clock.get(WRITER)]),
+    noteMissing: (dots) => void missing.push(dots),
+  };
+  const clockGossip: Partial<ClockGossip> = {
+    gossip: () => undefined,
+    tell: (partitions) => void told.push(`partitions ${partitions}`),
+    tellAll: () => void told.push("all"),
+    viewChanged: () => void told.push("view"),
+    sendToAllPeers: (partition) => void told.push(`partition ${partition}`),
+  };
+  const stability: Partial<Stability> = {
+    advance: ({ partition }) => void advanced.push(partition),
+    noteBlockers: (replicas) => void blockers.push([...replicas].length),
+  };
+  const views: Partial<Views> = {
+    isLayoutConfirmed: (isEstablished) => state.isLayoutConfirmed || isEstablished(2),
+  };
+  const antiEntropy = new AntiEntropy(node.environment, {
+    peerClocks: new PeerClocks(),
+    catchUp: catchUp as CatchUp,
+    clockGossip: clockGossip as ClockGossip,
+    stability: stability as Stability,
+    views: views as Views,
+  });
+  return {
+    ...{ advanced, antiEntropy, blockers, missing, node, state, told },
+    /** The catch-ups that were begun since the last call. */
+    started: () => started.splice(0),
+    tell: (from: number, counter: number, { partition = 0, isInDoubt = false, hlc = 1n } = {}): void =>
+      antiEntropy.receive(from, {
+        type: "clock",
+        partition,
+        hlc,
+        clock: clockAt(counter),
+        isInDoubt,
+        view: 1,
+        orphans: undefined,
+      }),
+  };
+}
+
+describe("the clock of a peer", () => {
+  it("begins a catch-up at once on a new link, and later only if the replica is still behind after a round", () => {
+    const { antiEntropy, node, started, tell } = deciding();
+    antiEntropy.start();
+    node.runFor(100);
+    tell(2, 1);
+    expect(started()).toEqual([[0, 2, 1]]);
+    for (const counter of [2, 3]) {
+      node.write(0, ["k"]);
+      node.runFor(ROUND_MS);
+      tell(2, counter);
+      node.runFor(ROUND_MS);
+      expect(started()).toEqual([]);
+    }
+    node.runFor(ROUND_MS);
+    expect(started()).toEqual([[0, 2, 3]]);
+  });
+
+  it("begins none if it has nothing new, is in doubt, or is of a partition that the two do not share", () => {
+    const { node, started, tell } = deciding([
+      [1, 2, 3],
+      [2, 3],
+    ]);
+    const hlc = node.environment.hlc.next() + 1_000_000_000n;
+    tell(2, 0);
+    tell(3, 5, { isInDoubt: true });
+    tell(4, 5);
+    tell(2, 5, { partition: 1, hlc });
+    expect(started()).toEqual([]);
+    expect(node.environment.hlc.last).toBeGreaterThanOrEqual(hlc);
+  });
+
+  it("tells whether its replica is in doubt, until its link goes down", () => {
+    const { antiEntropy, tell } = deciding();
+    tell(2, 1, { isInDoubt: true });
+    tell(3, 1);
+    expect([2, 3, 4].map((peer) => antiEntropy.isInDoubt(0, peer))).toEqual([true, false, false]);
+    antiEntropy.peerDown(2);
+    expect(antiEntropy.isInDoubt(0, 2)).toBe(false);
+  });
+
+  it("that waits for room begins its catch-up once, as soon as a session has ended", () => {
+    const { antiEntropy, started, state, tell } = deciding();
+    state.isFull = true;
+    tell(2, 5);
+    antiEntropy.sessionEnded();
+    expect(started()).toEqual([]);
+    state.isFull = false;
+    antiEntropy.sessionEnded();
+    antiEntropy.sessionEnded();
+    expect(started()).toEqual([[0, 2, 5]]);
+  });
+});
+
+describe("the source of a catch-up", () => {
+  it("is of the own region before others, then the one furthest ahead, and none that has refused in this round", () => {
+    const { antiEntropy, node, started, tell } = deciding();
+    for (const peer of [2, 3, 4]) tell(peer, peer * 10);
+    started();
+    antiEntropy.fetch(0);
+    for (const peer of [3, 2, 4]) antiEntropy.refused(node.replica(), peer);
+    expect(started().map(([, source]) => source)).toEqual([3, 2, 4]);
+    antiEntropy.start();
+    node.runFor(ROUND_MS * 2.5);
+    expect(started()).toEqual([[0, 3, 30]]);
+  });
+
+  it("is whoever minted the dots behind a gap, once for all gaps that open close together", () => {
+    const { antiEntropy, node, started, tell } = deciding();
+    for (const peer of [3, 2]) tell(peer, 0);
+    for (const counter of [4, 6]) antiEntropy.gap({ partition: 0, actor: WRITER, counter });
+    expect(started()).toEqual([]);
+    node.runFor(1_000);
+    antiEntropy.gap({ partition: 0, actor: actorOf(3, 7), counter: 2 });
+    node.runFor(1_000);
+    expect(started()).toEqual([
+      [0, 2, 6],
+      [0, 3, 0],
+    ]);
+  });
+
+  it("is the next one that has more, as soon as a catch-up is complete", () => {
+    const { antiEntropy, node, started, tell } = deciding();
+    tell(2, 1);
+    tell(3, 5);
+    node.write(0, ["k"]);
+    started();
+    antiEntropy.adopted(node.replica(), 2, true);
+    expect(started()).toEqual([[0, 3, 5]]);
+  });
+
+  it("is not in another region while it is the turn of a neighbour to fetch from there", () => {
+    const { antiEntropy, node, started, tell } = deciding([[2, 1, 4]]);
+    node.replica().setDoubt(newDoubt("empty"));
+    tell(4, 5);
+    expect(started()).toEqual([]);
+    node.dead.add(2);
+    tell(4, 5);
+    node.dead.clear();
+    expect(started()).toEqual([[0, 4, 5]]);
+    antiEntropy.layoutChanged([0]);
+    tell(4, 5);
+    expect(started()).toEqual([]);
+  });
+
+  it("is nobody for a partition that has left the node", () => {
+    const { antiEntropy, node, started, tell } = deciding();
+    tell(2, 0);
+    antiEntropy.gap({ partition: 0, actor: WRITER, counter: 4 });
+    node.place([[2, 3]]);
+    node.runFor(1_000);
+    expect(started()).toEqual([]);
+  });
+});
+
+describe("a round", () => {
+  it("looks at each partition once, a few in a turn, and then notes what is missing and who blocks", () => {
+    const { advanced, antiEntropy, blockers, missing, node, tell } = deciding(alike(64, [1, 2, 3]));
+    node.write(0, keysUpTo(2));
+    tell(2, 5);
+    tell(3, 9);
+    tell(2, 4, { partition: 63 });
+    antiEntropy.start();
+    node.runFor(ROUND_MS * 0.6);
+    expect([advanced.length > 0, advanced.length < 64, missing]).toEqual([true, true, []]);
+    node.runFor(ROUND_MS * 1.5);
+    expect(advanced).toEqual([...node.replicas.keys(), ...node.replicas.keys()]);
+    expect([missing, blockers]).toEqual([
+      [11, 11],
+      [64, 64],
+    ]);
+  });
+
+  it("tells the region while the node fills replicas, and only then", () => {
+    const { antiEntropy, node, state } = deciding();
+    antiEntropy.start();
+    node.runFor(ROUND_MS * 1.5);
+    expect(node.sent).toEqual([]);
+    state.isFilling = true;
+    node.runFor(ROUND_MS);
+    expect(node.take("filling").map(({ peer }) => peer)).toEqual([2, 3]);
+  });
+
+  it("keeps its pace after a change of the layout, which peers hear of with the clocks of moving partitions that are held", () => {
+    const { advanced, antiEntropy, node, told } = deciding();
+    antiEntropy.start();
+    const moves = [0, 1].map((partition) => ({
+      partition,
+      replicas: [3, 4],
+      step: "copy" as const,
+      since: 1,
+    }));
+    node.place(
+      [
+        [1, 2],
+        [2, 3],
+      ],
+      { moves },
+    );
+    antiEntropy.layoutChanged([]);
+    node.runFor(ROUND_MS * 2.5);
+    expect([told, advanced]).toEqual([
+      ["view", "partitions 0"],
+      [0, 0],
+    ]);
+    antiEntropy.layoutChanged([]);
+    antiEntropy.gap({ partition: 0, actor: WRITER, counter: 4 });
+    antiEntropy.close();
+    expect(node.host.armedTimers).toBe(0);
+  });
+});
+
+describe("doubt", () => {
+  it.each([
+    ["error", undefined],
+    ["info", newDoubt("regressed")],
+  ])(
+    "begins, with a line of level %s, for all replicas that have others when the store went back",
+    (level, before) => {
+      const { antiEntropy, node, told } = deciding([[1, 2], [1, 3], [1]]);
+      node.replica(0).setDoubt({ ...newDoubt("empty"), settled: [2] });
+      node.replica(1).setDoubt(before);
+      antiEntropy.storeWentBack();
+      expect([0, 1, 2].map((partition) => node.replica(partition).doubt)).toEqual([
+        newDoubt("empty"),
+        newDoubt("regressed"),
+        undefined,
+      ]);
+      expect([node.logged.map((line) => line.level), node.counts, told]).toEqual([
+        [level],
+        { stores_regressed: 1 },
+        ["all"],
+      ]);
+    },
+  );
+
+  it("begins for a replica that is distrusted, and for no other", () => {
+    const { antiEntropy, node } = deciding([
+      [1, 2],
+      [1, 2],
+      [2, 3],
+    ]);
+    for (const partition of [1, 2]) antiEntropy.distrust(partition);
+    expect([node.replica(0).doubt, node.replica(1).doubt]).toEqual([undefined, newDoubt("regressed")]);
+  });
+
+  it("takes a peer for heard if the replica has all of its clock, or all of a catch-up from it", () => {
+    const { antiEntropy, node, started, tell } = deciding();
+    const replica = node.replica();
+    replica.setDoubt(newDoubt("regressed"));
+    tell(2, 0);
+    tell(3, 5);
+    tell(3, 5);
+    expect(started()).toEqual([
+      [0, 3, 5],
+      [0, 3, 5],
+    ]);
+    antiEntropy.adopted(replica, 3, false);
+    tell(4, 7, { isInDoubt: true });
+    antiEntropy.adopted(replica, 4, true);
+    expect(replica.doubt).toEqual({ cause: "regressed", settled: [2], hasCaughtUp: true });
+    antiEntropy.adopted(replica, 3, true);
+    expect(replica.doubt?.settled).toEqual([2, 3]);
+  });
+
+  it.each(["a round", "an empty clock"])(
+    "takes empty peers for heard only once the layout is known to be the cluster's, at %s",
+    (when) => {
+      const { antiEntropy, node, state, tell } = deciding(alike(3, [1, 2, 3]));
+      const settled = () => [0, 1].map((partition) => node.replica(partition).doubt?.settled);
+      state.isLayoutConfirmed = false;
+      for (const partition of [0, 1]) {
+        node.replica(partition).setDoubt(newDoubt("empty"));
+        tell(2, 0, { partition, isInDoubt: true });
+      }
+      tell(3, 4, { isInDoubt: true });
+      expect(settled()).toEqual([[], []]);
+      tell(2, 0, { partition: 2 });
+      if (when === "an empty clock") tell(2, 0, { isInDoubt: true });
+      else {
+        antiEntropy.start();
+        node.runFor(ROUND_MS * 1.5);
+      }
+      expect(settled()).toEqual([[2], [2]]);
+    },
+  );
+
+  it("takes empty peers for heard at the end of a copy, during which nobody was", () => {
+    const { antiEntropy, node, tell } = deciding();
+    const replica = node.replica();
+    replica.setDoubt(newDoubt("empty"));
+    replica.rows.isCopying = true;
+    tell(3, 0, { isInDoubt: true });
+    expect(replica.doubt?.settled).toEqual([]);
+    replica.rows.isCopying = false;
+    antiEntropy.adopted(replica, 2, true);
+    expect(replica.doubt?.settled).toEqual([2, 3]);
+  });
+
+  it("of all replicas lets one fetch from the others in turn, and ends when it has what each has", () => {
+    const { antiEntropy, node, started, tell, told } = deciding([[1, 2, 3]]);
+    node.replica().setDoubt(newDoubt("regressed"));
+    for (const peer of [2, 3]) tell(peer, peer, { isInDoubt: true });
+    antiEntropy.refused(node.replica(), 2);
+    expect(started().map(([, source]) => source)).toEqual([2, 2, 3]);
+    node.write(0, keysUpTo(3));
+    antiEntropy.fetch(0);
+    node.settle();
+    expect([node.replica().doubt, told, started()]).toEqual([undefined, ["partition 0"], []]);
+  });
+});
+
+it("a neighbour that has nothing new does not keep a replica from fetching in another region", () => {
+  const { antiEntropy, started, tell } = deciding();
+  tell(2, 0);
+  tell(4, 5);
+  started();
+  antiEntropy.fetch(0);
+  expect(started()).toEqual([[0, 4, 5]]);
+});
+
+describe("a replica in doubt that finds no source", () => {
+  it("does not fetch from a peer whose link has gone down", () => {
+    const { antiEntropy, node, started, tell } = deciding();
+    node.replica().setDoubt(newDoubt("regressed"));
+    tell(2, 5, { isInDoubt: true });
+    started();
+    antiEntropy.peerDown(2);
+    antiEntropy.fetch(0);
+    expect(started()).toEqual([]);
+  });
+
+  it("does not take an empty peer for heard while the layout may not be the cluster's", () => {
+    const { antiEntropy, node, state, tell } = deciding([[1, 2]]);
+    state.isLayoutConfirmed = false;
+    node.replica().setDoubt(newDoubt("regressed"));
+    tell(2, 0, { isInDoubt: true });
+    antiEntropy.fetch(0);
+    node.settle();
+    expect(node.replica().doubt).toEqual(newDoubt("regressed"));
+  });
+
+  it("does not count whom an earlier replica of the partition had heard", () => {
+    const { antiEntropy, node, tell } = deciding([[1, 2, 3]]);
+    node.write(0, ["k"]);
+    node.replica().setDoubt(newDoubt("regressed"));
+    tell(2, 1, { isInDoubt: true });
+    antiEntropy.peerDown(2);
+    antiEntropy.layoutChanged([0]);
+    tell(3, 1, { isInDoubt: true });
+    node.settle();
+    expect(node.replica().doubt).toEqual(newDoubt("regressed"));
+  });
 });

@@ -1,8 +1,9 @@
 /** When a replica that may have lost what it acknowledged votes again (rule 13). */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { DoubtResolver } from "../../../../src/replication/catch-up/doubt-resolver.js";
 import { Lab } from "../lab.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 it("a replica whose store loses writes while its doubt ends stays in doubt until it has heard the others anew", () => {
   const lab = new Lab({ eu: 3 });
@@ -20,4 +21,45 @@ it("a replica whose store loses writes while its doubt ends stays in doubt until
   hearAll();
   lab.runFor(100);
   expect(replica.doubt).toBeUndefined();
+});
+
+describe("a replica in doubt", () => {
+  function doubting() {
+    const node = new ScriptedNode([[1, 2, 3]]);
+    const replica = node.replica();
+    const doubts = new DoubtResolver(node.environment);
+    replica.setDoubt(newDoubt("regressed"));
+    const hear = (member: number, how: Parameters<DoubtResolver["markHeard"]>[2] = "is-in-doubt"): void => {
+      doubts.markHeard(replica, member, how, () => undefined);
+      node.settle();
+    };
+    return { doubts, hear, replica };
+  }
+
+  it.each<[string, (scene: ReturnType<typeof doubting>) => void]>([
+    ["its partition was opened anew", ({ doubts }) => doubts.opened(0)],
+    ["its store went back", ({ doubts, replica }) => doubts.storeWentBack(replica)],
+    [
+      "an earlier doubt ended",
+      ({ hear, replica }) => {
+        hear(3);
+        replica.setDoubt(newDoubt("regressed"));
+      },
+    ],
+  ])("does not count a member in doubt that it heard before %s", (_when, happen) => {
+    const scene = doubting();
+    scene.hear(2);
+    happen(scene);
+    scene.hear(3);
+    expect(scene.replica.doubt).toEqual(newDoubt("regressed"));
+    scene.hear(2);
+    expect(scene.replica.doubt).toBeUndefined();
+  });
+
+  it("has caught up after a catch-up from a member that held nothing before", () => {
+    const { hear, replica } = doubting();
+    hear(2, "holds-nothing");
+    hear(2, "caught-up");
+    expect(replica.doubt).toEqual({ cause: "regressed", settled: [2], hasCaughtUp: true });
+  });
 });

@@ -131,3 +131,11 @@ describe("the receiving side of catch-up", () => {
     expect(receiver.takenAtMs).toHaveLength(1);
   });
 });
+
+it("a live write that comes while a page waits makes the node rest after that page", () => {
+  const receiver = new Receiver();
+  receiver.pages(2);
+  receiver.liveWrite();
+  receiver.runFor(1_000);
+  expect(receiver.pausesMs[0]).toBeGreaterThan(WORK_MS);
+});

@@ -9,9 +9,17 @@ import type {
   RowSnapshot,
 } from "../../../../src/codec/index.js";
 import { ABSENT_ROW, type LiveDot } from "../../../../src/crdt/index.js";
-import { notBrought, progressFrom, skipHeld } from "../../../../src/replication/catch-up/progress.js";
+import {
+  notBrought,
+  noteLeftOut,
+  progressFrom,
+  reportOf,
+  skipHeld,
+} from "../../../../src/replication/catch-up/progress.js";
+import { withKnobs } from "../../../../src/runtime/index.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
+import { clockAt, rowOf, ScriptedNode, WRITER } from "../scripted-node.js";
 
 const [B, C] = [actorOf(2, 1), actorOf(3, 1)];
 const [ROW, OTHER] = [rowKeyOf("row"), rowKeyOf("other")];
@@ -133,4 +141,63 @@ test("what pages have brought is not missing any more, though no clock has it ye
   expect(notBrought(20, [session])).toBe(1);
   session.rows = { after: undefined };
   expect(notBrought(100, [session])).toBeUndefined();
+});
+
+test("the report sums up the catch-ups whose target the replica still lacks", () => {
+  const begun = { ...progressFrom(clockAt(2)), target: clockAt(12), position: clockAt(5), rowsReceived: 7 };
+  const all = [
+    begun,
+    { ...begun, rows: { after: undefined } },
+    { ...begun, floor: clockAt(4) },
+    progressFrom(clockAt(2)),
+    { ...begun, target: clockAt(6) },
+  ];
+  expect(reportOf(new Map(all.entries()), () => clockAt(6))).toEqual({
+    partitions: 4,
+    fullSyncs: 2,
+    dotsTotal: 30,
+    dotsDone: 9,
+    rowsReceived: 21,
+  });
+});
+
+test("a session remembers the rows that were left out up to a bound, and knows none from then on", () => {
+  const progress = progressFrom(clockAt(0));
+  const leave = (rowKey: RowKey) => {
+    noteLeftOut(progress, { entries: [pointerTo(put(B, 1, rowKey))], rows: [] });
+    return progress.leftOut;
+  };
+  withKnobs({ "catch-up-left-out": 1 }, () =>
+    expect([ROW, OTHER, ROW].map(leave)).toEqual([new Set([ROW]), undefined, undefined]),
+  );
+});
+
+test.each([
+  ["up to the target", "none", 3, 3],
+  ["up to what is durable", "none", 9, 4],
+  ["up to a write of a row that was left out", "c", 9, 2],
+])("what came live is skipped %s", (_how, leftOut, target, position) => {
+  const node = new ScriptedNode([[1, 2]]);
+  node.write(0, ["a", "b", "c", "d"]);
+  node.apply(0, ["e"]);
+  const progress = {
+    ...progressFrom(clockAt(0)),
+    target: clockAt(target),
+    leftOut: new Set([rowOf(leftOut)]),
+  };
+  skipHeld(progress, node.replica());
+  expect([progress.position.get(WRITER), progress.begin.get(WRITER)]).toEqual([position, 4]);
+});
+
+test.each([
+  ["moves over all that came live if no row was left out", {}, 4],
+  ["stays if nobody knows which rows were left out", { leftOut: undefined }, 0],
+  ["stays during a full sync", { rows: { after: undefined } }, 0],
+  ["stays during a copy", { copy: { after: undefined } }, 0],
+])("the position %s", (_what, state, position) => {
+  const node = new ScriptedNode([[1, 2]]);
+  node.write(0, ["a", "b", "c", "d"]);
+  const progress = { ...progressFrom(clockAt(0)), target: clockAt(2), ...state };
+  skipHeld(progress, node.replica());
+  expect(progress.position.get(WRITER)).toBe(position);
 });

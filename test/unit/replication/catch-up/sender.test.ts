@@ -2,6 +2,7 @@ import { describe, expect, it, vi } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
 import { CatchUpSender } from "../../../../src/replication/catch-up/sender.js";
 import { Lab } from "../lab.js";
+import { clockAt, ScriptedNode } from "../scripted-node.js";
 
 const ASKED_MAX = 4_096;
 
@@ -136,5 +137,56 @@ describe("the sending side of catch-up", () => {
     let answered = 0;
     for (let turn = source.turn(); turn !== undefined; turn = source.turn()) answered += turn.length;
     expect(answered).toBe(ASKED_MAX);
+  });
+});
+
+describe("a source", () => {
+  function serving() {
+    const node = new ScriptedNode([
+      [1, 2, 3],
+      [2, 3],
+    ]);
+    const sender = new CatchUpSender(node.environment, () => false, 1_000);
+    node.write(0, ["a"]);
+    const ask = (from: number, partition: number, copy?: { readonly after: undefined }): void => {
+      const rest = { target: undefined, position: clockAt(0), rows: undefined, copy };
+      sender.serve(from, { type: "catch-up-request", partition, session: 1, ...rest });
+      node.runFor(20);
+    };
+    return { ask, node, sender };
+  }
+
+  it.each([
+    [2, 1, "the partition is not held here"],
+    [4, 0, "the source does not know of this replica yet"],
+  ])("tells member %i why it gets nothing of partition %i", (from, partition, reason) => {
+    const { ask, node } = serving();
+    ask(from, partition);
+    expect(node.take("catch-up-page")).toMatchObject([
+      { peer: from, partition, body: { kind: "refused", reason } },
+    ]);
+  });
+
+  it("builds no page again for a peer that went down, but does for the others", () => {
+    const { ask, node, sender } = serving();
+    for (const peer of [2, 3]) {
+      node.unlinked.add(peer);
+      ask(peer, 0);
+    }
+    sender.peerDown(2);
+    node.unlinked.clear();
+    node.runFor(1_000);
+    expect(node.take("catch-up-page").map(({ peer }) => peer)).toEqual([3]);
+  });
+
+  it("keeps no copy for a peer that went down, and leaves no timer behind when the node ends", () => {
+    const { ask, node, sender } = serving();
+    ask(2, 0, { after: undefined });
+    sender.peerDown(2);
+    expect(node.host.armedTimers).toBe(0);
+    node.unlinked.add(3);
+    ask(3, 0, { after: undefined });
+    sender.close();
+    expect(node.host.armedTimers).toBe(0);
   });
 });
