@@ -1,12 +1,14 @@
 /** How often a node compares its rows with a peer, and what it then reads. */
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { encodeRowKey } from "../../../../src/codec/index.js";
 import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
+import { newDoubt } from "../../../../src/replica/index.js";
 import { Audit } from "../../../../src/replication/audit/audit.js";
 import type { AuditResult } from "../../../../src/replication/audit/session.js";
 import { DamageVotes } from "../../../../src/replication/index.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
+import { AuditedPair, INTERVAL_MS, NOTHING_FOUND } from "./audited-pair.js";
 
 function auditOf(lab: Lab, number: number): Audit {
   const { environment } = lab.node(number);
@@ -59,4 +61,99 @@ it("looks up rows of a partition under writes only if they still differ the next
   const repaired = visits(14).reduce((sum, result) => sum + result.repaired, 0);
   expect([repaired, environment.counters.get("rows_damaged")]).toEqual([1, 0]);
   expect(scans).toHaveBeenCalled();
+});
+
+describe("the audit of a node", () => {
+  it("compares with one peer at a time", () => {
+    const pair = new AuditedPair();
+    const begin = (): boolean => pair.audit.runWith(2, false, () => undefined);
+    expect([begin(), begin()]).toEqual([true, false]);
+    pair.ours.settle();
+    expect([begin(), pair.requests()]).toEqual([true, ["audit-request", "audit-request"]]);
+  });
+
+  it("takes those peers in turn that share a partition and are there, until the node ends", () => {
+    const { audit, ours } = new AuditedPair();
+    ours.place([
+      [1, 2, 3],
+      [2, 4],
+    ]);
+    ours.onSend = (to) => ours.environment.timers.after(1, () => ours.environment.calls.peerDown(to));
+    const visited = (rounds: number): number[] => {
+      ours.runFor(rounds * INTERVAL_MS + 100);
+      return ours.take("audit-request").map(({ peer }) => peer);
+    };
+    audit.start();
+    expect([audit.peers, visited(3)]).toEqual([
+      [2, 3],
+      [2, 3, 2],
+    ]);
+    ours.dead.add(2);
+    expect(visited(2)).toEqual([3, 3]);
+    ours.unlinked.add(3);
+    expect([visited(2), ours.counts.audit_rounds]).toEqual([[], 5]);
+    audit.close();
+    expect(ours.host.armedTimers).toBe(0);
+  });
+
+  it("is as old as the last comparison that came to its end", () => {
+    const pair = new AuditedPair();
+    expect(pair.audit.ageMs).toBeUndefined();
+    pair.run();
+    pair.ours.runFor(3_000);
+    pair.ours.unlinked.add(2);
+    expect(pair.run()).toEqual({ ...NOTHING_FOUND, isComplete: false });
+    expect(pair.audit.ageMs).toBeCloseTo(3_000, -3);
+  });
+
+  it("compares again soon after it has repaired a row, and not once more when all is equal", () => {
+    const pair = new AuditedPair();
+    pair.write(0, ["a", "b"]);
+    pair.ours.lose(0, ["a"]);
+    pair.audit.start();
+    pair.ours.runFor(INTERVAL_MS * 1.5);
+    expect(pair.ours.counts).toMatchObject({ audit_rounds: 2, audit_mismatches: 1, rows_repaired: 1 });
+  });
+
+  it("leaves out a partition whose clocks differ, and repairs one that is being written here when that is forced", () => {
+    const pair = new AuditedPair();
+    pair.write(0, ["a", "b"]);
+    pair.ours.lose(0, ["a"]);
+    pair.theirs.write(0, ["on its way"]);
+    expect(pair.run()).toEqual({ ...NOTHING_FOUND, busy: [0] });
+    pair.ours.apply(0, ["ours"], "v", pair.ours.environment.actor);
+    expect(pair.run(true)).toEqual({ ...NOTHING_FOUND, unequal: [0], repaired: 1 });
+    expect(pair.ours.present(0, ["a", "b", "on its way"])).toEqual(["a", "b"]);
+  });
+
+  it("names no replica in doubt, and one with writes on their way to the disk only when that is forced", () => {
+    const pair = new AuditedPair(3);
+    pair.ours.replica(1).setDoubt(newDoubt("regressed"));
+    const named = (isForced: boolean) => {
+      pair.ours.apply(0, ["k"]);
+      pair.run(isForced);
+      return pair.ours
+        .take("audit-request")
+        .flatMap(({ entries }) => entries.map(({ partition }) => partition));
+    };
+    expect(named(false)).toEqual([2]);
+    expect(named(true)).toEqual([0, 2]);
+  });
+
+  it("counts anew how often a partition is left out once it was compared", () => {
+    const pair = new AuditedPair();
+    pair.theirs.write(0, ["on its way"]);
+    const outcomes = Array.from({ length: 30 }, () => (pair.run()?.busy.length === 1 ? "-" : "c")).join("");
+    expect(outcomes).toMatch(/^(-{2,})cc\1cc/);
+  });
+});
+
+it("a partition that is always being written here is compared now and then", () => {
+  const pair = new AuditedPair();
+  const outcomes = Array.from({ length: 20 }, () => {
+    for (const node of [pair.ours, pair.theirs]) node.apply(0, ["k"]);
+    pair.run();
+    return pair.ours.take("audit-request")[0]?.entries.length === 1 ? "c" : "-";
+  });
+  expect(outcomes.join("")).toMatch(/^(-{2,})c\1c/);
 });

@@ -1,12 +1,14 @@
 /** A row that a peer shows otherwise: what is lag, what is damage, and what is a write under way. */
 import { describe, expect, it } from "vitest";
 import { actorOf, Context } from "../../../../src/causality/index.js";
-import { encodeRowKey } from "../../../../src/codec/index.js";
+import { encodeRowKey, type RowKey } from "../../../../src/codec/index.js";
 import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
 import { AuditRows } from "../../../../src/replication/audit/rows.js";
 import { DamageVotes } from "../../../../src/replication/index.js";
+import { withKnobs } from "../../../../src/runtime/index.js";
 import { deleteOf, putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
+import { alike, clockAt, rowOf, ScriptedNode, shownRow } from "../scripted-node.js";
 
 const ROW = encodeRowKey(DataType.multi, "b", Buffer.from("k"));
 const ALL = { consistency: { level: "ALL" } } as const;
@@ -108,4 +110,89 @@ describe("a row that a peer shows otherwise", () => {
     expect(makeGood(lab)).toBe(true);
     expect(values(lab, 1)).toEqual(["later"]);
   });
+});
+
+describe("the rows of an audit", () => {
+  function ofTwoPartitions() {
+    const node = new ScriptedNode(alike(2, [1, 2]));
+    const { environment } = node;
+    node.write(0, ["a", "b", "c"]);
+    node.write(1, ["d", "e"]);
+    const healed: RowKey[] = [];
+    const votes = new DamageVotes(environment);
+    const rows = new AuditRows(
+      environment,
+      { repair: (_replica, rowKey) => void healed.push(rowKey) },
+      votes,
+    );
+    const find = (keys: readonly string[]) => {
+      const hashes = new Set(keys.map((key) => node.replica().sketch.items.keyHash(rowOf(key))));
+      const found: [number, RowKey][][] = [];
+      rows.find([...node.replicas.values()], hashes, (all) =>
+        found.push(all.map(({ replica, rowKey }) => [replica.partition, rowKey])),
+      );
+      node.settle();
+      return found;
+    };
+    return { find, healed, node, rows };
+  }
+
+  it("are found by their hashes on all pages of all partitions", () => {
+    const { find } = ofTwoPartitions();
+    expect(withKnobs({ "audit-list-rows": 2 }, () => find(["c", "d", "none"]))).toEqual([
+      [
+        [0, rowOf("c")],
+        [1, rowOf("d")],
+      ],
+    ]);
+  });
+
+  it("are looked for no further once the keys cannot be read", () => {
+    const { find, node } = ofTwoPartitions();
+    node.replica().rows.scan = (_after, _limit, _view, done) => done(new Error("the disk failed"), []);
+    expect(find(["d"])).toEqual([[]]);
+  });
+
+  it("are healed if they are damaged, whatever the peer shows", () => {
+    const { healed, node, rows } = ofTwoPartitions();
+    node.rot("a");
+    const outcomes: boolean[] = [];
+    rows.repair(node.replica(), { peer: 2, clock: clockAt(3), row: shownRow("a", 1) }, (is) =>
+      outcomes.push(is),
+    );
+    expect([outcomes, healed]).toEqual([[false], [rowOf("a")]]);
+  });
+
+  it.each([
+    ["are joined and counted if the peer knows more", false, { rows_repaired: 1 }],
+    ["are left to a full sync that is under way", true, {}],
+  ])("%s", (_name, isSyncing, counts) => {
+    const { node, rows } = ofTwoPartitions();
+    if (isSyncing) node.replica().rows.syncTarget = clockAt(9);
+    const shown = shownRow("new", 9);
+    rows.repair(
+      node.replica(),
+      { peer: 2, clock: clockAt(3), row: { ...shown, ahead: Context.ofDots(shown.live) } },
+      () => undefined,
+    );
+    expect([node.counts, node.present(0, ["new"])]).toEqual([counts, isSyncing ? [] : ["new"]]);
+  });
+
+  it("have one digest for the clocks of their partitions, in whatever order these are named", () => {
+    const { rows } = ofTwoPartitions();
+    expect(rows.clocks([1, 0, 1])).toBe(rows.clocks([0, 1]));
+    expect(rows.clocks([0])).not.toBe(rows.clocks([0, 1]));
+  });
+});
+
+it("no vote is held on a row of which we know more than the peer", () => {
+  const node = new ScriptedNode([[1, 2, 3]]);
+  const { live, rowKey } = shownRow("k", 9);
+  node.replica().join(rowKey, { live, context: Context.ofDots(live) });
+  node.settle();
+  const rows = new AuditRows(node.environment, NO_HEALING, new DamageVotes(node.environment));
+  const outcomes: boolean[] = [];
+  const row = { rowKey, live: [], ahead: ABSENT_ROW.ahead };
+  rows.repair(node.replica(), { peer: 2, clock: clockAt(0), row }, (is) => outcomes.push(is));
+  expect([outcomes, node.sent]).toEqual([[false], []]);
 });

@@ -1,5 +1,5 @@
 /** Large rows, too, are compared in pages that take a few milliseconds to read, here and at the peer. */
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { encodeRowKey, type RowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { AuditClient } from "../../../../src/replication/audit/client.js";
@@ -8,6 +8,7 @@ import { AuditWalk } from "../../../../src/replication/audit/walk.js";
 import { DamageVotes } from "../../../../src/replication/index.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
+import { keysUpTo, rowOf, ScriptedNode } from "../scripted-node.js";
 
 const ONE = { consistency: { level: "ONE" } } as const;
 const ROWS = 9;
@@ -67,4 +68,69 @@ it("we read no more than that of our own rows at a time", () => {
   });
   expect(walk(lab)).toEqual(ALL_ROWS);
   expect(readBefore).toEqual([0, 3, 6]);
+});
+
+describe("a walk", () => {
+  function walking(keys: readonly string[]) {
+    const node = new ScriptedNode([[1, 2]]);
+    const { environment } = node;
+    node.write(0, keys);
+    const replica = node.replica();
+    const rows = new AuditRows(environment, { repair: () => undefined }, new DamageVotes(environment));
+    const [pages, ends]: [RowKey[][], boolean[]] = [[], []];
+    new AuditWalk(replica, rows, new AuditClient(environment, 2), {
+      differing: (found, done) => {
+        pages.push(found.map(({ rowKey }) => rowKey));
+        done();
+      },
+      done: (isComplete) => ends.push(isComplete),
+    }).begin();
+    /** The peer lists the rows that it has as we do, and those that it has otherwise. */
+    const answer = (equal: readonly string[], other: readonly string[], upTo?: string): void => {
+      const versionOf = (key: string): bigint =>
+        replica.sketch.items.versionOf(replica.rows.readPending(rowOf(key)).live);
+      const entries = [...equal, ...other].map((key) => ({
+        rowKey: rowOf(key),
+        version: other.includes(key) ? 1n : versionOf(key),
+      }));
+      for (const { id } of node.take("audit-list-request"))
+        environment.calls.reply(2, {
+          type: "audit-list-reply",
+          id,
+          entries,
+          upTo: upTo === undefined ? undefined : rowOf(upTo),
+        });
+      node.settle();
+    };
+    return { answer, ends, node, pages };
+  }
+
+  it("finds the rows that differ or that one side lacks, in the stretch of each page, but not our damaged ones", () => {
+    const { answer, ends, node, pages } = walking(["a", "b", "d", "e", "f", "g"]);
+    node.rot("g");
+    answer(["a"], ["c", "b"], "d");
+    answer(["e"], ["g"]);
+    expect([pages, ends]).toEqual([[["b", "d", "c"].map(rowOf), [rowOf("f")]], [true]]);
+  });
+
+  it("reads all of our rows, however many are in one stretch", () => {
+    const keys = keysUpTo(1_001);
+    const { answer, pages } = walking(keys);
+    answer([], []);
+    expect(pages).toEqual([keys.map(rowOf)]);
+  });
+
+  it("is incomplete if the list of the peer does not advance", () => {
+    const { answer, ends, node } = walking(["a"]);
+    answer(["a"], [], "a");
+    answer([], [], "a");
+    expect([ends, node.sent]).toEqual([[false], []]);
+  });
+
+  it("is incomplete if our keys cannot be read", () => {
+    const { answer, ends, node, pages } = walking(["a"]);
+    node.replica().rows.scan = (_after, _limit, _view, done) => done(new Error("the disk failed"), []);
+    answer(["a"], []);
+    expect([pages, ends]).toEqual([[], [false]]);
+  });
 });

@@ -1,10 +1,12 @@
 /** Who is right, where each replica knows of every write that the others know of. */
 import { describe, expect, it, vi } from "vitest";
+import { Context } from "../../../../src/causality/index.js";
 import { encodeRowKey } from "../../../../src/codec/index.js";
-import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
+import { ABSENT_ROW, DataType, type LiveDot } from "../../../../src/crdt/index.js";
 import { DamageVotes } from "../../../../src/replication/repair/damage-vote.js";
 import { deleteOf, putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
+import { clockAt, keysUpTo, rowOf, ScriptedNode, shownRow } from "../scripted-node.js";
 
 const ROW = encodeRowKey(DataType.multi, "b", Buffer.from("k"));
 const ALL = { consistency: { level: "ALL" } } as const;
@@ -166,4 +168,176 @@ describe("a vote on a row that is damaged somewhere", () => {
     expect(vote(lab, 3, 1)).toBe(true);
     expect(values(lab, 3)).toEqual([]);
   });
+});
+
+/** The dots of a row, each with its stamp. */
+function stamped(...stamps: number[]): LiveDot[] {
+  return stamps.flatMap((stamp) => shownRow("k", stamp).live);
+}
+
+/** Node 1 has applied nine writes. Member 2 has shown a row, and the test answers for the others. */
+function voting(members: number, ours: readonly LiveDot[] = []) {
+  const numbers = Array.from({ length: members }, (_, at) => at + 1);
+  const node = new ScriptedNode([numbers], { regions: numbers.map(() => "eu") });
+  const replica = node.replica();
+  node.write(0, keysUpTo(9));
+  replica.restore(rowOf("k"), ours);
+  node.settle();
+  const votes = new DamageVotes(node.environment);
+  const outcomes: boolean[] = [];
+  return {
+    ...{ node, outcomes, votes },
+    hold: (theirs: readonly LiveDot[], key = "k"): void =>
+      votes.hold({
+        replica,
+        rowKey: rowOf(key),
+        peer: 2,
+        theirs,
+        done: (isRestored) => outcomes.push(isRestored),
+      }),
+    /** The members that were asked show these rows, in order. Those beyond them lose their links. */
+    answer: (...rows: (readonly LiveDot[])[]): void => {
+      const { calls } = node.environment;
+      for (const [at, { id, peer }] of node.take("read-request").entries()) {
+        const live = rows[at];
+        const body =
+          live &&
+          ({
+            kind: "row",
+            live,
+            ahead: ABSENT_ROW.ahead,
+            clock: clockAt(9),
+            isTouchedBeyond: false,
+          } as const);
+        if (body === undefined) calls.peerDown(peer);
+        else calls.reply(peer, { type: "read-reply", id, body });
+      }
+    },
+    stamps: (): number[] => replica.rows.readPending(rowOf("k")).live.map(({ counter }) => counter),
+  };
+}
+
+describe("the winner of a vote", () => {
+  it.each([
+    ["is the row with the latest stamp", [1, 2], [3], [3]],
+    ["is ours if that has the latest stamp", [3], [1, 2], [3]],
+    ["is the row with more dots where the stamps are equal", [3], [1, 3], [1, 3]],
+    ["is ours if that has more dots", [1, 3], [3], [1, 3]],
+  ])("without a majority %s", (_which, ours, theirs, winner) => {
+    const { hold, stamps } = voting(2, stamped(...ours));
+    hold(stamped(...theirs));
+    expect(stamps()).toEqual(winner);
+  });
+
+  it("is the same on both sides where stamps and the number of dots are equal", () => {
+    const [one, other] = [stamped(1, 3), stamped(2, 3)];
+    const [first, second] = [voting(2, one), voting(2, other)];
+    first.hold(other);
+    second.hold(one);
+    expect(first.stamps()).toEqual(second.stamps());
+  });
+
+  it("is the row of the majority although it is older, which is counted and logged", () => {
+    const { answer, hold, node, outcomes, stamps } = voting(3, stamped(5));
+    hold(stamped(1));
+    answer(stamped(1));
+    expect([outcomes, stamps(), node.counts]).toEqual([[true], [1], { rows_repaired: 1, rows_outvoted: 1 }]);
+    expect(node.logged).toMatchObject([{ level: "warn", fields: { partition: 0, votes: 3 } }]);
+  });
+
+  it.each([
+    ["is nobody if only half of the replicas were heard", [], false],
+    ["is found if more than half of them were heard", [stamped(1)], true],
+  ])("%s", (_name, shown, isRestored) => {
+    const { answer, hold, outcomes } = voting(4);
+    hold(stamped(1));
+    answer(...shown);
+    expect(outcomes).toEqual([isRestored]);
+  });
+
+  it("is nobody if an answer comes too late", () => {
+    const { answer, hold, node, outcomes, stamps } = voting(3);
+    hold(stamped(1));
+    node.runFor(60_000);
+    answer(stamped(1));
+    expect([outcomes, stamps()]).toEqual([[false], []]);
+  });
+});
+
+describe("votes", () => {
+  it("on one row are held one at a time", () => {
+    const { answer, hold, node, outcomes, stamps, votes } = voting(3);
+    hold(stamped(1));
+    hold(stamped(1));
+    expect([outcomes, votes.fill.size]).toEqual([[false], 1]);
+    answer(stamped(1));
+    node.settle();
+    hold(stamped(2));
+    answer(stamped(2));
+    expect([outcomes, stamps(), votes.fill.size]).toEqual([[false, true, true], [2], 0]);
+  });
+
+  it("wait for each other when there are many, and are refused beyond their bound", () => {
+    const { hold, node, outcomes, votes } = voting(3);
+    const { max } = votes.fill;
+    for (let row = 0; row <= max; row++) hold(stamped(1), `row ${row}`);
+    const [first, ...others] = node.take("read-request");
+    expect([outcomes, votes.fill.size, others.length < max / 2]).toEqual([[false], max, true]);
+    const body = { kind: "row", ...ABSENT_ROW, clock: clockAt(9), isTouchedBeyond: false } as const;
+    node.environment.calls.reply(3, { type: "read-reply", id: first?.id ?? 0, body });
+    expect(node.take("read-request").map(({ rowKey }) => rowKey)).toEqual([
+      rowOf(`row ${others.length + 1}`),
+    ]);
+    expect(votes.fill.size).toBe(max - 1);
+  });
+
+  it.each([
+    ["our row and another one", [1, 2], [[], [1]], [3]],
+    ["another row and ours", [3, 1], [[1], []], [2]],
+    ["the rows of two others", [2, 3], [[1], []], []],
+    ["rows that are equal", [1, 2], [[], []], []],
+  ] as const)(
+    "follow from a read's dispute between %s only if we take part and differ",
+    (_what, members, rows, asked) => {
+      const { node, votes } = voting(3);
+      const shown = (at: 0 | 1) => ({ member: members[at], live: stamped(...rows[at]) });
+      votes.settle(node.replica(), rowOf("k"), [[shown(0), shown(1)]]);
+      expect(node.take("read-request").map(({ peer }) => peer)).toEqual(asked);
+    },
+  );
+});
+
+it("half of the replicas are no majority against a row with a later stamp", () => {
+  const { answer, hold, stamps } = voting(4, stamped(5));
+  hold(stamped(1));
+  answer(stamped(1), stamped(2));
+  expect(stamps()).toEqual([5]);
+});
+
+it("a vote that has ended leaves no timer behind", () => {
+  const { answer, hold, node } = voting(3);
+  hold([]);
+  answer([]);
+  expect(node.host.armedTimers).toBe(0);
+});
+
+it.each<[string, (node: ScriptedNode) => void]>([
+  ["was replaced", (node) => node.replica().restore(rowOf("k"), stamped(4))],
+  [
+    "has heard of a write beyond the clock",
+    (node) => node.replica().join(rowOf("k"), { live: [], context: Context.ofDots(stamped(20)) }),
+  ],
+  [
+    "was found damaged",
+    (node) => {
+      node.rot("k");
+      node.replica().rows.readStored(rowOf("k"));
+    },
+  ],
+])("a vote replaces no row that %s meanwhile", (_what, happen) => {
+  const { answer, hold, node, outcomes } = voting(3, stamped(5));
+  hold(stamped(1));
+  happen(node);
+  answer(stamped(1));
+  expect([outcomes, node.counts]).toEqual([[false], {}]);
 });

@@ -4,6 +4,7 @@ import { encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { RowLog } from "../../../../src/replication/index.js";
 import { SimulatedWorld } from "../../../../src/runtime/simulated/index.js";
+import { rowOf, ScriptedNode } from "../scripted-node.js";
 
 it("names twenty rows a minute, and counts the others", () => {
   const lines: { readonly message: string; readonly fields: object }[] = [];
@@ -30,4 +31,18 @@ it("names twenty rows a minute, and counts the others", () => {
   world.time.runFor(120_000);
   expect(lines).toHaveLength(41);
   expect(JSON.stringify(lines)).not.toContain("secret");
+});
+
+it("counts a minute from the first row on", () => {
+  const node = new ScriptedNode([]);
+  const log = new RowLog(node.environment, "warn", "rotten");
+  log.add(3, rowOf("first"));
+  node.runFor(59_000);
+  for (let row = 0; row < 24; row++) log.add(3, rowOf(`k${row}`));
+  node.runFor(2_000);
+  expect(node.logged.at(-1)).toEqual({
+    level: "warn",
+    fields: { others: 5 },
+    message: "5 more in the last minute: rotten",
+  });
 });

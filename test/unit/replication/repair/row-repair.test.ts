@@ -1,10 +1,12 @@
 import { describe, expect, it, vi } from "vitest";
-import { actorIncarnation } from "../../../../src/causality/index.js";
-import { encodeRowKey } from "../../../../src/codec/index.js";
-import { DataType } from "../../../../src/crdt/index.js";
+import { type Actor, actorIncarnation } from "../../../../src/causality/index.js";
+import { type AuditPart, encodeRowKey } from "../../../../src/codec/index.js";
+import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
 import { readCopies } from "../../../../src/node/replica-copies.js";
+import { RowRepair, type Views } from "../../../../src/replication/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
+import { clockAt, rowOf, ScriptedNode, shownRow, WRITER } from "../scripted-node.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
 const ROW = encodeRowKey(DataType.register, "b", Buffer.from("k"));
@@ -157,5 +159,109 @@ describe("a damaged row with a write of this node that no other replica has", ()
   it("ends the node if the write reaches none in time: its next incarnation can do without", () => {
     const lab = damagedBeforeItSpread();
     expect(() => lab.runFor(10_000)).toThrow("held writes of this node that no other replica has");
+  });
+});
+
+describe("the repair of a damaged row", () => {
+  const LACKING: AuditPart = {
+    partition: 0,
+    clock: clockAt(0),
+    rows: [{ rowKey: rowOf("k"), live: [], ahead: ABSENT_ROW.ahead }],
+  };
+  const HOLDING: AuditPart = { partition: 0, clock: clockAt(1), rows: [shownRow("k", 1)] };
+
+  /** Node 1 has found the row damaged, which held one write. The test answers for members 2 and 3. */
+  function healing({ isPast = false, isAgreed = true, isOwn = false } = {}) {
+    const node = new ScriptedNode([[1, 2, 3]]);
+    const replica = node.replica();
+    const actor: Actor = isOwn ? node.environment.actor : WRITER;
+    node.write(0, ["k"], "v", actor);
+    node.rot("k");
+    replica.rows.readStored(rowOf("k"));
+    const views: Pick<Views, "isAgreedOn" | "isPast"> = { isAgreedOn: () => isAgreed, isPast: () => isPast };
+    const repair = new RowRepair(node.environment, views as Views);
+    repair.start();
+    repair.repair(replica, rowOf("k"));
+    node.settle();
+    return {
+      ...{ node, repair },
+      /** Each member that was asked answers with its parts. Then the next round begins. */
+      answer: (ofSecond: AuditPart[], ofThird = ofSecond): void => {
+        for (const { id, peer } of node.take("audit-rows-request")) {
+          const parts = peer === 2 ? ofSecond : ofThird;
+          node.environment.calls.reply(peer, {
+            type: "audit-rows-reply",
+            id,
+            hlc: 1n,
+            isMoved: false,
+            parts,
+          });
+        }
+        node.world.time.runUntil(() => node.sent.length > 0, 10_000);
+      },
+      isDamaged: (): boolean => replica.rows.readPending(rowOf("k")).damagedAt !== undefined,
+    };
+  }
+
+  it("ends with the first answer that has all its writes", () => {
+    const { answer, isDamaged, node, repair } = healing();
+    expect(repair.fill.size).toBe(1);
+    answer([HOLDING], []);
+    expect([isDamaged(), node.present(0, ["k"]), repair.fill.size, node.sent]).toEqual([false, ["k"], 0, []]);
+  });
+
+  it("asks those who are alive again in each round, waits for no older call, and ends with the node", () => {
+    const { node, repair } = healing();
+    node.sent.length = 0;
+    node.dead.add(3);
+    node.runFor(10_000);
+    expect(new Set(node.take("audit-rows-request").map(({ peer }) => peer))).toEqual(new Set([2]));
+    expect(node.environment.calls.inFlight).toBe(1);
+    repair.close();
+    node.runFor(10_000);
+    expect(node.sent).toEqual([]);
+  });
+
+  it("gives up a write of a past incarnation that nobody has, and says so", () => {
+    const { answer, isDamaged, node } = healing({ isPast: true });
+    answer([LACKING]);
+    expect([isDamaged(), node.counts]).toEqual([false, { rows_lost: 1 }]);
+    expect(node.logged).toMatchObject([
+      { level: "error", fields: { partition: 0 }, message: expect.stringContaining("they are lost") },
+    ]);
+  });
+
+  it.each([
+    ["a replica shows no row", { isPast: true }, []],
+    ["a replica shows a row without its clock", { isPast: true }, [{ ...LACKING, clock: undefined }]],
+    ["the members do not agree on their incarnations", { isPast: true, isAgreed: false }, [LACKING]],
+    ["the write of another node may still be on its way", {}, [LACKING]],
+  ])("gives up nothing while %s", (_why, options, ofThird) => {
+    const { answer, isDamaged, node } = healing(options);
+    for (let round = 0; round < 10; round++) answer([LACKING], ofThird);
+    expect([isDamaged(), node.counts, node.failures]).toEqual([true, {}, []]);
+  });
+
+  it("leaves the row to a full sync that has to bring it", () => {
+    const { answer, isDamaged, node } = healing();
+    node.replica().rows.syncTarget = clockAt(1);
+    answer([HOLDING]);
+    expect(isDamaged()).toBe(true);
+  });
+
+  it("ends the node for a write of its own only after several rounds", () => {
+    const { answer, node } = healing({ isOwn: true });
+    answer([LACKING]);
+    expect(node.failures).toEqual([]);
+    for (let round = 0; round < 10; round++) answer([LACKING]);
+    expect(node.failures[0]).toBe("a damaged row held writes of this node that no other replica has");
+  });
+
+  it("takes on no more rows than its bound", () => {
+    const { node, repair } = healing();
+    node.dead.add(2).add(3);
+    for (let row = 0; row <= (repair.fill.max ?? 0); row++)
+      repair.repair(node.replica(), rowOf(`row ${row}`));
+    expect(repair.fill.size).toBe(repair.fill.max);
   });
 });

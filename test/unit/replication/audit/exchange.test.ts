@@ -1,0 +1,85 @@
+/** How two nodes exchange the rows that differ. */
+import { expect, it } from "vitest";
+import { withKnobs } from "../../../../src/runtime/index.js";
+import { keysUpTo, rowOf, shownRow } from "../scripted-node.js";
+import { AuditedPair, NOTHING_FOUND } from "./audited-pair.js";
+
+const LARGE = "v".repeat(150_000);
+
+function lostBy(side: "ours" | "theirs", count: number, value = "v") {
+  const pair = new AuditedPair();
+  const keys = keysUpTo(count);
+  pair.write(0, keys, value);
+  pair[side].lose(0, keys);
+  return { keys, pair };
+}
+
+function rowCounts(
+  messages: readonly { readonly parts: readonly { readonly rows: readonly unknown[] }[] }[],
+): number[] {
+  return messages.map(({ parts }) => parts.flatMap(({ rows }) => rows).length);
+}
+
+it.each([
+  ["large", LARGE, {}],
+  ["many", "v", { "audit-rows": 2 }],
+])("%s rows that the peer has lost go there in several messages", (_what, value, knobs) => {
+  const { keys, pair } = lostBy("theirs", 3, value);
+  expect(withKnobs(knobs, () => pair.run())).toEqual({ ...NOTHING_FOUND, unequal: [0] });
+  const requests = pair.ours.take("audit-rows-request");
+  expect([rowCounts(requests), pair.theirs.present(0, keys), pair.scrubbed]).toEqual([[2, 1], keys, []]);
+  expect(requests).toMatchObject(
+    requests.map(() => ({ among: [], wanted: [], parts: [{ clock: undefined }] })),
+  );
+});
+
+it("large rows that we have lost come in several messages", () => {
+  const { pair } = lostBy("ours", 3, LARGE);
+  expect(pair.run()).toEqual({ ...NOTHING_FOUND, unequal: [0], repaired: 3 });
+  expect(rowCounts(pair.theirs.take("audit-rows-reply"))).toEqual([2, 1]);
+});
+
+it("if the peer's clock has moved meanwhile, we ask again with our clock, and only we repair", () => {
+  const pair = new AuditedPair();
+  pair.write(0, ["lost here", "lost there"]);
+  pair.ours.lose(0, ["lost here"]);
+  pair.theirs.lose(0, ["lost there"]);
+  pair.audit.runWith(2, false, () => undefined);
+  pair.ours.world.time.runUntil(() => pair.theirs.sent.length > 0, 1_000);
+  pair.theirs.write(0, ["new"]);
+  pair.ours.runFor(1_000);
+  const [, again] = pair.ours.take("audit-rows-request");
+  expect(again).toMatchObject({
+    clocks: undefined,
+    parts: [{ rows: [{ rowKey: rowOf("lost there"), live: [] }] }],
+  });
+  expect(again?.parts[0]?.clock?.equals(pair.ours.replica().clock)).toBe(true);
+  expect(pair.ours.present(0, ["lost here", "new"])).toEqual(["lost here"]);
+  expect([pair.theirs.present(0, ["lost there"]), pair.scrubbed]).toEqual([[], []]);
+});
+
+it("the exchange is incomplete if the peer says twice that its clock has moved", () => {
+  const { pair } = lostBy("ours", 1);
+  pair.tamper = (message) => (message.type === "audit-rows-reply" ? { ...message, isMoved: true } : message);
+  expect(pair.run()).toEqual({ ...NOTHING_FOUND, isComplete: false, unequal: [0] });
+  expect(pair.ours.take("audit-rows-request")).toHaveLength(2);
+});
+
+it("rows of a partition that was not compared are ignored", () => {
+  const { pair } = lostBy("ours", 1);
+  const stray = { partition: 9, clock: pair.ours.replica().clock, rows: [shownRow("stray", 1)] };
+  pair.tamper = (message) =>
+    message.type === "audit-rows-reply" ? { ...message, parts: [stray, ...message.parts] } : message;
+  expect([pair.run()?.repaired, pair.ours.present(0, ["stray"])]).toEqual([1, []]);
+});
+
+it.each([
+  ["ours", "theirs"],
+  ["theirs", "ours"],
+] as const)("a later stamp of %s is merged by %s", (ahead, behind) => {
+  const { pair } = lostBy("ours", 1);
+  const later = pair[ahead].environment.hlc.next() + 1_000_000_000n;
+  pair[ahead].environment.hlc.observe(later);
+  pair.run();
+  expect(pair[behind].environment.hlc.last).toBeGreaterThanOrEqual(later);
+});
