@@ -295,3 +295,17 @@ describe("an operation at a node that has heard of a later layout", () => {
     expect(lab.node(1).replica.clock.size).toBe(0);
   });
 });
+
+it("keeps in a session what it had seen before its write", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.loses = (_message, _from, to) => to === 3;
+  lab.execute(2, putOf("k", "v"));
+  const [writer, earlier] = [lab.node(1).environment.actor, lab.node(2).environment.actor];
+  const outcome = lab.execute(1, putOf("l", "v"), { session: VersionVector.from([[earlier, 1]]) });
+  expect(outcome.kind === "written" && new Map(outcome.seen?.entries())).toEqual(
+    new Map([
+      [writer, 1],
+      [earlier, 1],
+    ]),
+  );
+});

@@ -9,7 +9,7 @@ import { encodeOperation } from "../../../src/replication/operations/operation-c
 import { decodeOutcome } from "../../../src/replication/operations/outcome-codec.js";
 import { deleteOf, putOf } from "../../../src/simulator/index.js";
 import { Lab } from "./lab.js";
-import { AT_ALL, AT_ONE, registerRow, sentBy } from "./lab-steps.js";
+import { AT_ALL, AT_ONE, registerRow, sentBy, verdictOf } from "./lab-steps.js";
 
 const OPTIONS = {
   consistency: { level: "ONE" },
@@ -136,4 +136,36 @@ it("refuses a read of a replica in doubt, and names that partition beside its st
     repliesTo(lab, { type: "read-request", id: 7, partition: 0, rowKey: ROW, against: undefined }),
   ).toMatchObject([{ body: { kind: "refused", reason: "in-doubt" } }]);
   expect(repliesTo(lab, { type: "stamp-request", id: 8 })).toMatchObject([{ id: 8, inDoubt: [0] }]);
+});
+
+describe("a lookup at a node that is looking up the same request", () => {
+  function crossed(by: number) {
+    const lab = new Lab({ eu: 3 });
+    lab.holds = ({ type }) => type === "lookup-request";
+    const retry = lab.begin(2, putOf("k", "v", "multi"), { requestId: REQUEST_ID, isRetry: true });
+    lab.runFor(20);
+    lab
+      .node(2)
+      .replicator.receive(by, { type: "lookup-request", id: 7, partition: 0, requestId: REQUEST_ID });
+    lab.runFor(20);
+    return { lab, retry };
+  }
+
+  it("waits if it comes from a higher number, until the write is minted and no longer", () => {
+    const { lab, retry } = crossed(3);
+    expect(sentBy(lab, 2, "lookup-reply")).toEqual([]);
+    lab.loses = ({ type }) => type === "ack";
+    lab.release();
+    lab.runFor(100);
+    expect(sentBy(lab, 2, "lookup-reply")).toMatchObject([{ to: 3, found: { counter: 1 } }]);
+    expect(retry.outcome).toBeUndefined();
+  });
+
+  it("is answered at once if it comes from a lower number, and the node then asks all replicas anew", () => {
+    const { lab, retry } = crossed(1);
+    expect(sentBy(lab, 2, "lookup-reply")).toMatchObject([{ to: 1, found: undefined }]);
+    lab.release();
+    lab.runFor(100);
+    expect([verdictOf(retry.outcome), sentBy(lab, 2, "lookup-request").length]).toEqual(["written", 4]);
+  });
 });

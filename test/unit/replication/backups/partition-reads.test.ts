@@ -366,3 +366,51 @@ describe("the beginning of a read of a partition", () => {
     expect([snapshots(), done.mock.calls]).toMatchObject([0, [[{ reason: "INTERNAL" }]]]);
   });
 });
+
+describe("a replica that lacks writes", () => {
+  /** Node 3 has a write that is held back on its way to the others. */
+  function lagging(): Lab {
+    const lab = new Lab({ eu: 2, us: 1 });
+    put(lab, 1, "a", "1");
+    lab.runFor(20);
+    lab.holds = ({ type }) => type === "delta";
+    put(lab, 3, "b", "1");
+    return lab;
+  }
+
+  it("refuses in the end, where a replica that it asked has them", () => {
+    const lab = lagging();
+    const begun = begin(lab, 1);
+    lab.runFor(20_000);
+    expect(begun.read).toMatchObject({
+      reason: "NOT_READY",
+      message: expect.stringContaining("did not get them in time"),
+    });
+  });
+
+  it("waits for those that the earlier read has seen, so that it can send the changes only", () => {
+    const lab = lagging();
+    const since = open(lab, 3).position;
+    lab.dead.add(3);
+    const begun = begin(lab, 1, { ...ALL, since });
+    lab.runFor(200);
+    lab.release();
+    lab.runFor(200);
+    expect(begun.read).toMatchObject({ isComplete: false });
+  });
+
+  it("refuses at once where it is in doubt", () => {
+    const lab = lagging();
+    lab.node(1).replica.setDoubt(newDoubt("regressed"));
+    expect(begin(lab, 1).read).toMatchObject({ reason: "NOT_READY" });
+  });
+});
+
+it("keeps the first reason why a read has ended", () => {
+  const lab = new Lab({ eu: 1 });
+  put(lab, 1, "a", "1");
+  const read = open(lab, 1);
+  lab.node(1).replicator.partitionReads.end(failure("DRAINING", "it ends"));
+  read.close();
+  expect(next(lab, read)).toMatchObject({ reason: "DRAINING" });
+});

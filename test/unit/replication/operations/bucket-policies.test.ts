@@ -57,3 +57,11 @@ describe("how buckets are kept", () => {
     expect(list.bucketSettings().size).toBe(0);
   });
 });
+
+it("knows whether any bucket has a conflict log as soon as an operator has changed that", () => {
+  const list = new AccessList();
+  const policies = new BucketPolicies(CONFIGURED, list);
+  expect(policies.keepConflicts).toBe(true);
+  setAt(list, 1n, "carts", { conflict_log: "false" });
+  expect(policies.keepConflicts).toBe(false);
+});

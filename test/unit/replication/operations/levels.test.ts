@@ -71,3 +71,11 @@ it("refuses a level that the partition has too few replicas for, and says so", (
     "options.consistency: consistency LOCAL_ONE needs 1 replicas, and the key has 0 that count for it",
   );
 });
+
+it("waits for each number of replicas that it is asked for", () => {
+  const levels = new Levels("eu", () => new LayoutView(FIVE));
+  expect([1, 3].map((replicas) => levels.of({ replicas }, 0))).toMatchObject([
+    [{ count: 1 }],
+    [{ count: 3 }],
+  ]);
+});

@@ -1,5 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { CodecError } from "../../../../src/codec/index.js";
 import { DataType, type Reading, ValueEncoding } from "../../../../src/crdt/index.js";
 import { CONSISTENCY_LEVELS, type Consistency } from "../../../../src/replication/operations/consistency.js";
@@ -276,4 +277,16 @@ describe("bytes that no node of this build writes", () => {
       "says counter and shows flag",
     );
   });
+});
+
+it("brings back with an outcome what its session has seen", () => {
+  const seen = VersionVector.from([[actorOf(2, 7), 5]]);
+  const outcome = decodeOutcome(encodeOutcome({ kind: "flag", isEnabled: true, expiresAtMs: 0, seen }));
+  expect(outcome.kind === "flag" && outcome.seen?.entries()).toEqual(seen.entries());
+});
+
+it("refuses an operation of an unknown kind, and a failure for an unknown reason", () => {
+  const failed = encodeOutcome({ kind: "failed", reason: "INTERNAL", message: "", metadata: {} });
+  expect(() => decodeOutcome(failed.fill(200, 2, 3))).toThrow("a failure's reason is unknown");
+  expect(() => decodeOperation(Buffer.of(200))).toThrow("an operation's kind is unknown");
 });

@@ -1,11 +1,13 @@
 /** Whom a read asks and repairs, and how it ends when they do not answer. */
 import { describe, expect, it, vi } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
+import { encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { Waits } from "../../../../src/replication/index.js";
 import { LAYOUT_CHANGED } from "../../../../src/replication/operations/failures.js";
-import { getOf, putOf } from "../../../../src/simulator/index.js";
+import { deleteOf, getOf, putOf } from "../../../../src/simulator/index.js";
+import { rowStoreKey } from "../../../../src/storage/index.js";
 import { Lab } from "../lab.js";
 import {
   AT_ALL,
@@ -115,4 +117,49 @@ it("fails at once when too few replicas are left that can answer, and says how m
     metadata: { required: "3", alive: "2" },
   });
   expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+});
+
+it("leaves no timer and no call behind when no repair is needed", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.loses = (_message, from) => from === 2;
+  expect(verdictOf(lab.execute(1, GET))).toBe("read");
+  expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+});
+
+it("waits for no slow replica's answer any more once it repairs", () => {
+  const lab = ahead(3);
+  lab.loses = ({ type }, from) => from === 2 || type === "repair-reply";
+  lab.begin(1, GET);
+  lab.world.time.runUntil(() => sentBy(lab, 1, "repair-request").length > 0, 1_000);
+  expect(leftAt(lab, 1).calls).toBe(1);
+});
+
+it("sends each stale replica only the rows of a page that it lacks, and all of them to one that takes its place", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.loses = ({ type }) => type === "delta";
+  const members = membersOf(3);
+  lab.execute(1, updateOf(DataType.set, { kind: "add-members", members: members.slice(0, 1) }), AT_ONE);
+  lab.execute(2, updateOf(DataType.set, { kind: "add-members", members: members.slice(1) }), AT_ONE);
+  lab.runFor(10);
+  lab.loses = ({ type }, from) => type === "repair-reply" && from === 2;
+  expect(lab.execute(1, listOf(DataType.set))).toMatchObject({ rows: [{}, {}, {}] });
+  expect(sentBy(lab, 1, "repair-request").map(({ to }) => to)).toEqual([2, 3, 3, 3]);
+});
+
+it("shows a value that another replica has silently lost, and calls a vote on it", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.execute(1, putOf("k", "v", "multi"), AT_ALL);
+  const stored = rowStoreKey(0, encodeRowKey(DataType.multi, "b", Buffer.from("k")));
+  lab.node(2).host.disk.loseRecord((key) => key.toString("latin1") === stored);
+  expect(lab.execute(1, GET)).toMatchObject({ values: [{ data: Buffer.from("v") }] });
+  expect(lab.node(1).replicator.fills().audit_votes?.size).toBe(1);
+});
+
+it("repairs a replica that shows the same and has not heard of a removal, and not itself", () => {
+  const lab = ahead(2);
+  lab.execute(1, deleteOf("k", "multi"), AT_ONE);
+  lab.runFor(10);
+  const join = vi.spyOn(lab.node(1).replica, "join");
+  lab.execute(1, GET);
+  expect([sentBy(lab, 1, "repair-request").length, join.mock.calls.length]).toEqual([1, 0]);
 });

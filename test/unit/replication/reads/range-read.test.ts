@@ -90,3 +90,14 @@ it.each([
   const { rows, upTo } = read(lab, bucket(isReverse), 2);
   expect([rows.map((row) => row.rowKey), upTo]).toEqual([keys.map(rowKey), rowKey("b")]);
 });
+
+it("names the row itself where a replica of an earlier version sends one instead of its name", () => {
+  const lab = new Lab({ eu: 2 });
+  lab.loses = ({ type }) => type === "delta";
+  for (const key of "ab") lab.execute(2, putOf(key, "v"), { consistency: { level: "ONE" } });
+  const { replicator } = lab.node(2);
+  const receive = replicator.receive.bind(replicator);
+  replicator.receive = (from, message) =>
+    receive(from, message.type === "range-request" ? { ...message, limit: 1 } : message);
+  expect(read(lab, bucket(false), 0)).toEqual({ kind: "page", rows: [], upTo: rowKey("a") });
+});

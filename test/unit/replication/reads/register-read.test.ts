@@ -189,3 +189,13 @@ describe("the comparison of records", () => {
     expect(reads.map(({ outcome }) => shownBy(outcome))).toEqual(["of k", "of l"]);
   });
 });
+
+it("learns from comparisons how long a peer takes, and asks another when it takes longer", () => {
+  const lab = filled("k");
+  lab.wayMs = () => 15;
+  lab.execute(1, getOf("k"));
+  // The peer is now slower than it has been, though not as slow as an unknown one may be.
+  lab.wayMs = () => 20;
+  lab.execute(1, getOf("k"));
+  expect(lab.node(1).environment.counters.get("reads_hedged")).toBe(1);
+});

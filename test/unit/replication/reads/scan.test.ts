@@ -340,3 +340,59 @@ it("returns rows that are no whole values, such as those of counters", () => {
   );
   expect(scanAll(scan, 10)).toEqual([row.rowKey]);
 });
+
+function numbered(count: number): RowKey[] {
+  return Array.from({ length: count }, (_, at) => rowKey(String(at).padStart(4, "0")));
+}
+
+it("fills each page up to its limit, and reads small rows many at a time", () => {
+  const partitions = new Partitions([numbered(500)]);
+  let reads = 0;
+  const scan = new Scan([0], bucket(false), (partition, range, rows, done) => {
+    reads++;
+    done(partitions.read(partition, range, rows));
+  });
+  const sizes: number[] = [];
+  for (const limit of [1, 3, 400, 400])
+    scan.next(limit, (page) => sizes.push("rows" in page ? page.rows.length : -1));
+  expect(sizes).toEqual([1, 3, 400, 96]);
+  expect(reads).toBeLessThan(15);
+});
+
+describe("a scan of many partitions that answer later", () => {
+  function begun() {
+    const keys = numbered(100);
+    const partitions = new Partitions(keys.map((key) => [key]));
+    const waiting: ((instead?: Outcome) => void)[] = [];
+    const pages: unknown[] = [];
+    new Scan([...keys.keys()], bucket(false), (partition, range, rows, done) =>
+      waiting.push((instead) => done(instead ?? partitions.read(partition, range, rows))),
+    ).next(1_000, (page) => pages.push(page));
+    return { keys, waiting, pages };
+  }
+
+  it("asks the next partition whenever one has answered", () => {
+    const { keys, pages, waiting } = begun();
+    for (const answer of waiting) answer();
+    expect(pages).toMatchObject([{ rows: keys.map((key) => ({ rowKey: key })), isEnd: true }]);
+  });
+
+  it("asks no further one after a failure, and reports that once the others have answered", () => {
+    const { pages, waiting } = begun();
+    const asked = waiting.length;
+    expect(asked).toBeLessThan(100);
+    const failed = failure("QUORUM_TIMEOUT", "late");
+    for (const [at, answer] of waiting.entries()) answer(at === 0 ? failed : undefined);
+    expect([pages, waiting.length]).toEqual([[failed], asked]);
+  });
+});
+
+it("ends no page inside a set, however many of its members are deleted", () => {
+  const members = Array.from({ length: 300 }, (_, at) => elementKey("k", at));
+  const partitions = new Partitions([members], new Set(members.slice(0, -1)));
+  const pages: unknown[] = [];
+  new Scan([0], bucket(false, DataType.set), (partition, range, rows, done) =>
+    done(partitions.read(partition, range, rows)),
+  ).next(10, (page) => pages.push(page));
+  expect(pages).toMatchObject([{ rows: [{ rowKey: members.at(-1) }], isEnd: true }]);
+});

@@ -1,8 +1,9 @@
 /** What a session is promised while its user moves between replicas that know different things. */
-import { describe, expect, it } from "vitest";
-import { actorIncarnation, actorOf, VersionVector } from "../../../../src/causality/index.js";
+import { describe, expect, it, vi } from "vitest";
+import { actorIncarnation, actorOf, Context, VersionVector } from "../../../../src/causality/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import type { Operation, OperationOptions, Outcome } from "../../../../src/replication/index.js";
+import { dotsSeen, Sessions } from "../../../../src/replication/reads/sessions.js";
 import { getOf, putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
 
@@ -187,4 +188,56 @@ it("serves a session that has seen exactly the last write of a closed incarnatio
   const read = (counter: number): Outcome =>
     lab.execute(1, getOf("k"), { ...ONE, session: VersionVector.from([[actor, counter]]) });
   expect([textsOf(read(1)), textsOf(read(2))]).toEqual([["v"], "SESSION_LOST"]);
+});
+
+describe("the admission of a session", () => {
+  /** The session has seen so many writes of node 2. */
+  function admitting(writes: number) {
+    const lab = new Lab({ eu: 2 });
+    const { environment, replica, replicator } = lab.node(1);
+    const [fetch, done] = [vi.fn(), vi.fn()];
+    const dots = new VersionVector();
+    if (writes > 0) dots.raise(lab.node(2).environment.actor, writes);
+    new Sessions(environment, replicator.peerClocks, fetch).admit(replica, dots, 400, done);
+    return { lab, fetch, done };
+  }
+
+  it("is immediate and fetches nothing where the replica has all that it has seen", () => {
+    const { done, fetch } = admitting(0);
+    expect([done.mock.calls, fetch.mock.calls]).toEqual([[[undefined]], []]);
+  });
+
+  it("fetches what the replica lacks, and follows soon after that has come", () => {
+    const { done, fetch, lab } = admitting(1);
+    lab.runFor(50);
+    expect([done.mock.calls, fetch.mock.calls]).toEqual([[], [[0]]]);
+    lab.execute(2, putOf("k", "v"));
+    lab.runFor(20);
+    expect(done.mock.calls).toEqual([[undefined]]);
+  });
+
+  it("is refused after half of the operation's time, with the number of writes that are missing", () => {
+    const { done, lab } = admitting(3);
+    lab.runFor(190);
+    expect(done).not.toHaveBeenCalled();
+    lab.runFor(30);
+    expect(done.mock.calls).toMatchObject([[{ reason: "SESSION_BEHIND", metadata: { missing: "3" } }]]);
+  });
+});
+
+it("names no partition in a token whose dots all replicas hold", () => {
+  const lab = new Lab({ eu: 1 });
+  const { environment, replicator } = lab.node(1);
+  lab.execute(1, putOf("k", "v"));
+  const named = (counter: number): number[] => [
+    ...replicator.sessions
+      .unstableDotsByPartition([[0, VersionVector.from([[environment.actor, counter]])]])
+      .keys(),
+  ];
+  expect([named(1), named(2)]).toEqual([[], [0]]);
+});
+
+it("takes a single dot of a context for all dots of its actor up to it", () => {
+  const actor = actorOf(2, 7);
+  expect(dotsSeen(Context.ofDots([{ actor, counter: 5 }])).entries()).toEqual([[actor, 5]]);
 });

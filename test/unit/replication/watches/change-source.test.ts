@@ -68,3 +68,14 @@ it("keeps a question for its whole wait once the replica has caught up", () => {
   lab.runFor(1_000);
   expect(answer.mock.calls).toMatchObject([[{ kind: "changes", rows: [] }]]);
 });
+
+it("fetches nothing for a question that lacks nothing, and counts a question out once", () => {
+  const { answer, fetch, lab, source } = sourceAtOne();
+  const takeBack = source.ask(QUESTION, 5_000, vi.fn());
+  takeBack();
+  takeBack();
+  source.ask(QUESTION, 5_000, answer);
+  takeBack();
+  lab.execute(1, putOf("k", "v"));
+  expect([fetch.mock.calls.length, answer.mock.calls.length]).toEqual([0, 1]);
+});

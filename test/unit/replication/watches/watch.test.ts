@@ -1,7 +1,13 @@
 /** Who serves a watch, what it is told when replicas lack what it was shown, and that a scan behind it misses nothing. */
 import { describe, expect, it, vi } from "vitest";
 import { actorOf, Context, VersionVector } from "../../../../src/causality/index.js";
-import { type ChangesBody, decodeRowKey, decodeWatch, rowKeysOfBucket } from "../../../../src/codec/index.js";
+import {
+  type ChangesBody,
+  decodeRowKey,
+  decodeWatch,
+  encodeWatch,
+  rowKeysOfBucket,
+} from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import type { Failure, OperationOptions, WatchHandle } from "../../../../src/replication/index.js";
@@ -13,7 +19,7 @@ import { LayoutView } from "../../../../src/topology/index.js";
 import { live } from "../../crdt/row-builders.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
-import { registerRow } from "../lab-steps.js";
+import { leftAt, registerRow, replaceLayout, sentBy } from "../lab-steps.js";
 
 const NONE = Buffer.alloc(0);
 const RANGE = rowKeysOfBucket(DataType.register, "b", { prefix: NONE, start: NONE, end: undefined }, false);
@@ -574,4 +580,135 @@ describe("a watch of several partitions", () => {
     answer(0, { rows: [rowOf(new Context(VersionVector.from([[ACTOR, 4]])))] });
     expect(watch.positions().get(0)?.seen.entries()).toEqual([[ACTOR, 4]]);
   });
+});
+
+describe("a watch in a region without replicas", () => {
+  const REFUSED = { kind: "refused", reason: "in-doubt" } as const;
+  const SEEN = VersionVector.from([[actorOf(1, 7), 9]]);
+  const clock = new VersionVector();
+  const MORE = { kind: "changes", position: clock, clock, rows: [], isMore: true } as const;
+
+  /** The watch goes on at node 4. The test answers in the place of the replicas. */
+  function remote() {
+    const lab = new Lab({ eu: 3, us: 1 });
+    replaceLayout(lab, { replicaSets: [[3, 2, 1]] });
+    lab.loses = () => true;
+    const { handle } = follow(lab, 4, encodeWatch(new Map([[0, { position: clock, seen: SEEN }]])));
+    const asked = () => sentBy(lab, 4, "changes-request");
+    const answer = (body: ChangesBody): void => {
+      const { id = 0, to = 0 } = asked().at(-1) ?? {};
+      lab.node(4).replicator.receive(to, { type: "changes-reply", id, body });
+      lab.runFor(1);
+    };
+    return { lab, handle, answer, asked };
+  }
+
+  it("gives up on a silent replica of another region, and asks the next", () => {
+    const { asked, lab } = remote();
+    lab.runFor(9_000);
+    expect([asked().map(({ to }) => to), leftAt(lab, 4).calls]).toEqual([[1, 2], 1]);
+  });
+
+  it("stays with the replica that serves it, and names what it has seen only to others", () => {
+    const { answer, asked } = remote();
+    const row = { rowKey: registerRow("k"), live: [], ahead: new Context(), dots: [], hlc: 1n };
+    for (const body of [REFUSED, MORE, { ...MORE, rows: [row] }, REFUSED]) answer(body);
+    expect(asked().map(({ seen, to }) => [to, seen.size])).toEqual([
+      [1, 1],
+      [2, 1],
+      [2, 0],
+      [2, 0],
+      [1, 1],
+    ]);
+  });
+
+  it("begins again with the nearest replica once all have refused", () => {
+    const { answer, asked, lab } = remote();
+    for (const body of [REFUSED, MORE, REFUSED, REFUSED]) answer(body);
+    lab.runFor(1_000);
+    expect(asked().map(({ to }) => to)).toEqual([1, 2, 2, 3, 1]);
+  });
+
+  it("asks a replica that has refused again, after another one has served it", () => {
+    const { answer, asked, lab } = remote();
+    for (const body of [REFUSED, { ...MORE, isMore: false }]) answer(body);
+    lab.runFor(1_000);
+    answer(REFUSED);
+    expect(asked().map(({ to }) => to)).toEqual([1, 2, 2, 1]);
+  });
+});
+
+describe("the pages of a watch whose partitions answer at once", () => {
+  /** Each partition has so many changes of this size, and one of them in each answer. Returns the partitions of each page. */
+  function pagesOf(partitionCount: number, changes: number, bytes: number, pulls: number): number[][] {
+    const lab = new Lab({ eu: 1 });
+    const partitions = Array.from({ length: partitionCount }, (_, partition) => partition);
+    const view = new LayoutView({
+      ...lab.view.layout,
+      partitionCount,
+      replicaSets: partitions.map(() => [1]),
+    });
+    const source = new ChangeSource(lab.node(1).environment, () => undefined, 2 ** 16);
+    const clock = new VersionVector();
+    const dot = live(actorOf(1, 7), 1, 5, { data: Buffer.alloc(bytes) });
+    const row = { rowKey: registerRow("k"), live: [dot], ahead: new Context(), dots: [dot], hlc: 1n };
+    const left = partitions.map(() => changes);
+    source.ask = ({ hasRows, partition }, _waitMs, answer) => {
+      const count = left[partition] ?? 0;
+      left[partition] = count - 1;
+      if (hasRows)
+        answer({ kind: "changes", position: clock, clock, rows: count > 0 ? [row] : [], isMore: count > 1 });
+      return () => undefined;
+    };
+    const pages: number[][] = [];
+    const from = new Map(partitions.map((partition) => [partition, { position: clock, seen: clock }]));
+    const watch = new Watch(
+      { ...lab.node(1).environment, view },
+      source,
+      { range: RANGE, partitions, from },
+      {
+        began: () => undefined,
+        changed: (page) => pages.push(page.map(({ partition }) => partition)),
+        failed: () => undefined,
+      },
+    );
+    watch.pull();
+    watch.start();
+    for (let pull = 1; pull < pulls; pull++) watch.pull();
+    lab.runFor(10);
+    return pages;
+  }
+
+  it("hold the changes of several partitions, up to a number", () =>
+    withKnobs({ "watch-page-changes": 2 }, () => expect(pagesOf(3, 1, 10, 3)).toEqual([[0, 1], [2]])));
+
+  it("end with a large value", () => {
+    expect(pagesOf(2, 1, 2 ** 20, 3)).toEqual([[0], [1]]);
+  });
+
+  it("hold one answer of a partition each, and come only when they are asked for", () => {
+    expect(pagesOf(1, 3, 10, 1)).toEqual([[0]]);
+  });
+
+  it("are never empty, however many partitions have nothing to show", () => {
+    expect(pagesOf(40, 0, 10, 2)).toEqual([]);
+  });
+});
+
+it("keeps its position where an answer comes after the reader has got its page", () => {
+  const { answer, watch } = scripted(2);
+  const rows = [{ rowKey: registerRow("k"), live: [], ahead: new Context(), dots: [], hlc: 1n }];
+  const position = VersionVector.from([[actorOf(1, 7), 1]]);
+  for (const partition of [0, 1]) answer(partition, { isMore: true });
+  watch.pull();
+  for (const partition of [0, 1]) answer(partition, { rows, position, clock: position });
+  expect([...watch.positions().values()].map((at) => at.position.size)).toEqual([1, 0]);
+});
+
+it("fetches from one partition at a time, also when another one loses its replica meanwhile", () => {
+  const { answer, asked, watch } = scripted(3);
+  for (const partition of [0, 1, 2]) answer(partition, { isMore: partition < 2 });
+  watch.pull();
+  answer(2, { kind: "refused", reason: "in-doubt" });
+  expect([...asked.keys()]).toEqual([0]);
 });

@@ -1,6 +1,8 @@
 /** How many watches a node takes, what it counts of them, and how they end. */
 import { expect, it, vi } from "vitest";
+import { VersionVector } from "../../../../src/causality/index.js";
 import { rowKeysBelow } from "../../../../src/codec/index.js";
+import { newDoubt } from "../../../../src/replica/index.js";
 import { failure, type WatchHandle } from "../../../../src/replication/index.js";
 import { Watches } from "../../../../src/replication/watches/watches.js";
 import { putOf } from "../../../../src/simulator/index.js";
@@ -72,4 +74,27 @@ it("counts watches and their changes, and has a new token only when the position
     watch_changes: 1,
     writes_coordinated: 1,
   });
+});
+
+it("goes on checking a watch after another one was closed", () => {
+  const { begin, lab, listener } = watching();
+  lab.node(1).replica.setDoubt(newDoubt("regressed"));
+  begin();
+  begin().close();
+  lab.runFor(20_000);
+  expect(listener.failed.mock.calls).toMatchObject([[{ reason: "QUORUM_UNAVAILABLE" }]]);
+  expect(lab.node(1).environment.counters.get("watch_resyncs")).toBe(0);
+});
+
+it("counts a watch that ends because the log does not reach back to it", () => {
+  const { lab, listener, watches } = watching();
+  const { environment, replica } = lab.node(1);
+  lab.execute(1, putOf("k", "v"));
+  replica.trimLog(replica.clock);
+  const from = new Map([[0, { position: new VersionVector(), seen: new VersionVector() }]]);
+  const handle = watches.begin({ ...PLAN, from }, listener);
+  if (!("kind" in handle)) handle.pull();
+  lab.runFor(100);
+  expect(listener.failed.mock.calls).toMatchObject([[{ reason: "RESYNC" }]]);
+  expect(environment.counters.get("watch_resyncs")).toBe(1);
 });

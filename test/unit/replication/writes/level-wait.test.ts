@@ -52,3 +52,14 @@ it("notes the stamps, its disk and each replica as what a put waited for", () =>
   expect(waits.all.filter(({ fromMs, toMs }) => toMs <= fromMs)).toEqual([]);
   expect(lab.node(1).replicator.fills().pending_writes?.size).toBe(0);
 });
+
+it("does not blame a replica for the time before the write was sent", () => {
+  const lab = new Lab({ eu: 2 });
+  const waits = new Waits();
+  lab.node(1).host.disk.slowFactor = 200;
+  lab.begin(1, putOf("earlier", "v", "multi"));
+  lab.runFor(1);
+  const begunAtMs = lab.node(1).environment.clock.monotonicMs();
+  lab.execute(1, PUT, { waits, timeoutMs: 4_000 });
+  expect(waits.all.find(({ member }) => member === 2)?.fromMs).toBeGreaterThan(begunAtMs);
+});

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { RequestFences } from "../../../../src/replication/writes/request-fences.js";
-import { numberOfDoneRequest, type StoreKey } from "../../../../src/storage/index.js";
+import { doneRequestKey, numberOfDoneRequest, type StoreKey } from "../../../../src/storage/index.js";
 
 const MAX = 100_000;
 
@@ -56,4 +56,16 @@ describe("request fences", () => {
     const fillingUs = cpuUsOf(fences, 0, MAX);
     expect(cpuUsOf(fences, MAX, MAX) / fillingUs).toBeLessThan(10);
   });
+});
+
+it("keeps one record of a request that is noted twice", () => {
+  const puts: [StoreKey, boolean][] = [];
+  const fences = new RequestFences({ put: (key, record) => void puts.push([key, record !== undefined]) }, []);
+  fences.done("ab".repeat(16));
+  fences.done("ab".repeat(16));
+  expect(puts).toEqual([
+    [doneRequestKey(1), true],
+    [doneRequestKey(2), true],
+    [doneRequestKey(1), false],
+  ]);
 });

@@ -3,6 +3,7 @@ import type { QuorumPart } from "../../../../src/replication/operations/quorum.j
 import { RequestLookup } from "../../../../src/replication/writes/request-lookup.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
+import { leftAt } from "../lab-steps.js";
 
 const REQUEST_ID = "00112233445566778899aabbccddeeff";
 const ONE = { consistency: { level: "ONE" } } as const;
@@ -76,4 +77,21 @@ it("ends once where this replica alone is enough and no link is up", () => {
   new RequestLookup(environment, replica, REQUEST_ID, goal).run(done);
   lab.runFor(1_000);
   expect(done.mock.calls).toMatchObject([[{ kind: "found", acksReceived: 1 }]]);
+});
+
+it("ends as soon as its level holds the write, and waits for nobody afterwards", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.loses = (_message, from) => from === 3;
+  lab.execute(1, putOf("k", "v"), { requestId: REQUEST_ID });
+  const retry = lab.begin(1, putOf("k", "v"), { requestId: REQUEST_ID, isRetry: true });
+  lab.runFor(50);
+  expect(retry.outcome).toMatchObject({ kind: "written", acksReceived: 2 });
+  expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+});
+
+it("does not take a request for unknown where the log of this replica has lost some", () => {
+  const lab = new Lab({ eu: 2 });
+  vi.spyOn(lab.node(1).replica.log, "hasLostRequests", "get").mockReturnValue(true);
+  const outcome = lab.execute(1, putOf("k", "v"), { requestId: REQUEST_ID, isRetry: true });
+  expect(outcome).toMatchObject({ reason: "MAYBE_APPLIED" });
 });

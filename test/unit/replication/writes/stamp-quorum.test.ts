@@ -167,3 +167,23 @@ it("asks nobody else for a write that has given up, when a late answer does not 
   lab.runFor(100);
   expect(stampRequests(lab, 1)).toBe(1);
 });
+
+it("shares no question that has left already with a write of a later turn", () => {
+  const lab = new Lab({ eu: 2 });
+  for (const key of ["k", "l"]) {
+    lab.begin(1, putOf(key, "v"));
+    lab.runFor(1);
+  }
+  expect(stampRequests(lab, 1)).toBe(2);
+});
+
+it("asks the next replica as soon as one cannot tell, and gives up as soon as none is left", () => {
+  const lab = new Lab({ eu: 3 });
+  for (const peer of [2, 3]) lab.node(peer).replica.setDoubt(newDoubt("regressed"));
+  const write = lab.begin(1, putOf("k", "v"));
+  lab.runFor(25);
+  expect(write.outcome).toMatchObject({
+    reason: "QUORUM_UNAVAILABLE",
+    metadata: { required: "2", alive: "1" },
+  });
+});

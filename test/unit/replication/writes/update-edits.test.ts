@@ -217,3 +217,13 @@ it.each([
   const change: Change = { path: [], action: { kind: "add-members", members: membersOf(count) } };
   expect(tooManyRows(keyOf(DataType.set), [change, change])?.reason).toBe(reason);
 });
+
+it.each([DataType.register, DataType.multi])(
+  "refuses even a clear as a change of a whole value of type %i",
+  (type) => {
+    expect(editsOf(keyOf(type), [{ path: [], action: { kind: "clear" } }], [], NEVER)).toMatchObject({
+      reason: "BAD_REQUEST",
+      metadata: { field: "operations[0]" },
+    });
+  },
+);

@@ -5,7 +5,7 @@ import { encodeRowKey, encodeToken } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import type { KeyWrite } from "../../../../src/replication/index.js";
 import { Lab } from "../lab.js";
-import { damageRow, keyOf, registerRow, updateOf, verdictOf } from "../lab-steps.js";
+import { damageRow, keyOf, membersOf, registerRow, updateOf, verdictOf } from "../lab-steps.js";
 
 const PUT = {
   kind: "put",
@@ -46,4 +46,23 @@ it("refuses an update of a damaged row", () => {
   lab.execute(1, increment);
   damageRow(lab, 1, encodeRowKey(DataType.counter, "b", Buffer.from("k")));
   expect(verdictOf(lab.execute(1, increment))).toBe("ROW_DAMAGED");
+});
+
+it.each([
+  [999, "written"],
+  [1_000, "BAD_REQUEST"],
+])("answers a batch of a put and %i members with %s", (count, verdict) => {
+  const writes = [PUT, updateOf(DataType.set, { kind: "add-members", members: membersOf(count) })];
+  expect(verdictOf(new Lab({ eu: 1 }).execute(1, { kind: "batch", writes }))).toBe(verdict);
+});
+
+it("bounds the siblings of a multi by the setting of its bucket", () => {
+  const lab = new Lab({ eu: 1 });
+  lab.access.change(
+    { kind: "alter-bucket", bucket: "b", settings: { siblings: "2" } },
+    { member: 1, hlc: 1n },
+    0,
+  );
+  const put = () => verdictOf(lab.execute(1, { ...PUT, address: keyOf(DataType.multi) }));
+  expect([put(), put(), put()]).toEqual(["written", "written", "TOO_MANY_SIBLINGS"]);
 });
