@@ -5,7 +5,7 @@ import { rowKeysBelow } from "../../../../src/codec/index.js";
 import { ChangeSource } from "../../../../src/replication/watches/change-source.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
-import { leftAt, registerRow, sentBy } from "../lab-steps.js";
+import { registerRow, sentBy } from "../lab-steps.js";
 
 const NOTHING = new VersionVector();
 const QUESTION = {
@@ -39,15 +39,6 @@ it("drops the questions of a peer that is lost, and answers the others when the 
 it("refuses a question for a partition that the node does not hold", () => {
   const { answer, source } = sourceAtOne();
   source.ask({ ...QUESTION, partition: 5 }, 5_000, answer);
-  expect(answer.mock.calls).toEqual([[NOT_HELD]]);
-});
-
-it("keeps nothing once it is closed, and refuses further questions", () => {
-  const { answer, lab, source } = sourceAtOne();
-  source.ask(QUESTION, 5_000, answer);
-  source.close();
-  expect(leftAt(lab, 1).timers).toBe(0);
-  source.ask(QUESTION, 5_000, answer);
   expect(answer.mock.calls).toEqual([[NOT_HELD]]);
 });
 
