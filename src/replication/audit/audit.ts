@@ -109,13 +109,13 @@ export class Audit {
       now.set(partition, differences);
       return new Set<bigint>();
     };
-    const forced = [...others, ...(isForced ? [] : settled)].filter(isDue);
+    const forced = [...others, ...settled].filter(isDue);
     new AuditSession({
       environment,
       rows: this.#rows,
       ask: new AuditClient(environment, peer),
       peer,
-      settled: settled.filter((replica) => !forced.includes(replica)),
+      settled: settled.filter((replica) => !isDue(replica)),
       forced,
       lasting,
       scrub: ({ partition }) => this.#scrubber.request(partition),

@@ -126,6 +126,16 @@ describe("the audit of a node", () => {
     expect(pair.ours.present(0, ["a", "b", "on its way"])).toEqual(["a", "b"]);
   });
 
+  it("repairs a partition when it is forced, also if the write on its way is the peer's alone", () => {
+    const pair = new AuditedPair();
+    pair.write(0, ["a", "b"]);
+    pair.ours.lose(0, ["a"]);
+    pair.theirs.write(0, ["on its way"]);
+    expect(pair.run()).toEqual({ ...NOTHING_FOUND, busy: [0] });
+    expect(pair.run(true)).toEqual({ ...NOTHING_FOUND, unequal: [0], repaired: 1 });
+    expect(pair.ours.present(0, ["a", "b", "on its way"])).toEqual(["a", "b"]);
+  });
+
   it("names no replica in doubt, and one with writes on their way to the disk only when that is forced", () => {
     const pair = new AuditedPair(3);
     pair.ours.replica(1).setDoubt(newDoubt("regressed"));
