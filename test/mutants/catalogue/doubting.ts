@@ -184,8 +184,8 @@ export const DOUBTING: readonly Mutant[] = [
       },
       {
         file: "src/membership/failure-detector.ts",
-        find: "      .filter(([, peer]) => peer.isLinked && isSilent(peer, nowMs) &&",
-        replace: "      .filter(([, peer]) => peer.isLinked && isSilent(peer, nowMs - 3_600_000) &&",
+        find: "if (peer.isLinked && isSilent(peer, nowMs) &&",
+        replace: "if (peer.isLinked && isSilent(peer, nowMs - 3_600_000) &&",
       },
     ],
   },
