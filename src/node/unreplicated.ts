@@ -72,15 +72,14 @@ class ReplicaCollection {
     const actors = this.#replica.durableClock
       .entries()
       .flatMap(([actor, counter]) => (this.#isUnshared({ actor, counter }) ? [actor] : []));
-    const next: Done = (error) => {
-      if (error !== undefined) return this.#done(error);
+    const next = (): void => {
       const actor = actors.shift();
       if (actor !== undefined) return this.#readLog(actor, next);
       // In doubt the clock, and so the log, tells less than the rows.
       if (this.#missing > 0 || this.#replica.doubt !== undefined) this.#readRows(undefined);
       else this.#readAhead(undefined);
     };
-    next(undefined);
+    next();
   }
 
   #isUnshared({ actor, counter }: Dot): boolean {
@@ -90,23 +89,18 @@ class ReplicaCollection {
     return mayBeLost && !this.#shared.covers(actor, counter) && !this.#replica.durableClock.isClosed(actor);
   }
 
-  #readLog(actor: Actor, done: Done): void {
+  #readLog(actor: Actor, done: () => void): void {
     const first = this.#shared.counterOf(actor);
     const last = this.#replica.durableClock.counterOf(actor);
     const counters = [...this.#replica.log.countersAfter(actor, first)].filter((counter) => counter <= last);
     this.#missing += last - first;
-    this.#each(
-      counters,
-      (counter) => this.#addDot({ actor, counter }),
-      () => done(undefined),
-    );
+    this.#each(counters, (counter) => this.#addDot({ actor, counter }), done);
   }
 
   #addDot(dot: Dot): void {
     const entry = this.#replica.log.read(dot.actor, dot.counter);
     if (entry === undefined) return;
     this.#missing--;
-    if (entry.rowKey === undefined) return;
     const row = this.#replica.rows.readDurable(entry.rowKey);
     if (row.damagedAt !== undefined) return this.#add(entry.rowKey, dot, entry.hlc, { kind: "damaged" });
     const live = row.live.find(({ actor, counter }) => actor === dot.actor && counter === dot.counter);

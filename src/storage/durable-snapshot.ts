@@ -2,8 +2,6 @@
 import type { Entry, KeyRange, PageLimits, StoreError, StoreSnapshot } from "../runtime/index.js";
 import type { StoreKey, StoreKeyRange } from "./store-keys.js";
 
-type StoredEntry = readonly [key: StoreKey, value: Buffer];
-
 /** The part of the group commit that its snapshots use. */
 interface SnapshotOwner {
   /** Called when a scan finds that the disk is broken. */
@@ -36,7 +34,7 @@ export class DurableSnapshot {
     });
   }
 
-  /** Throws `StoreError`, so call it inside `guarded` or a callback of `scan`. */
+  /** Throws `StoreError`, so call it inside `guarded` or a callback of `scanBytes`. */
   read(key: StoreKey): Buffer | undefined {
     return this.#snapshot.get(Buffer.from(key, "latin1"));
   }
@@ -45,20 +43,6 @@ export class DurableSnapshot {
    * Calls back with a page of a range, and with whether the range has no more; see `StoreSnapshot`. There is no call if
    * the disk fails first, or if the snapshot is closed.
    */
-  scan(
-    range: StoreKeyRange,
-    most: PageLimits,
-    done: (entries: readonly StoredEntry[], isLast: boolean) => void,
-  ): void {
-    this.scanBytes(bytesOf(range), most, (entries, isLast) =>
-      done(
-        entries.map(([key, value]) => [key.toString("latin1") as StoreKey, value] as const),
-        isLast,
-      ),
-    );
-  }
-
-  /** Like `scan`, with keys as they are on the disk. */
   scanBytes(
     range: KeyRange,
     most: PageLimits,

@@ -34,7 +34,6 @@ export class ChangeSource {
   readonly #kept = new Map<number, Set<Kept>>();
   readonly #woken = new Set<number>();
   #keptForPeers = 0;
-  #isClosed = false;
 
   /**
    * @param fetch asks for what a partition lacks, soon
@@ -80,11 +79,6 @@ export class ChangeSource {
       this.#answer(kept, { kind: "refused", reason: "not-held" });
   }
 
-  close(): void {
-    this.#isClosed = true;
-    for (const kept of this.#all()) this.#drop(kept);
-  }
-
   #ask(
     from: number | undefined,
     question: ChangesQuestion,
@@ -92,7 +86,7 @@ export class ChangeSource {
     answer: (body: ChangesBody) => void,
   ): () => void {
     const replica = this.#environment.replica(question.partition);
-    if (replica === undefined || this.#isClosed) {
+    if (replica === undefined) {
       answer({ kind: "refused", reason: "not-held" });
       return () => undefined;
     }
