@@ -9,7 +9,7 @@ import { DRIFT_MS_MAX, helloOf, MembershipFixture } from "./membership-fixture.j
 it("tells of no refusal by a node that is no member any more", () => {
   const lab = new Lab({ eu: 3 });
   const { environment, host } = lab.node(1);
-  let { view } = lab;
+  const { view } = lab;
   const membership = new Membership(
     host.runtime,
     {
@@ -17,9 +17,7 @@ it("tells of no refusal by a node that is no member any more", () => {
         ...{ clusterId: "lab", nodeId: "eu-1", number: 1, incarnation: 7, instance: "a" },
         ...{ protocolVersion: PROTOCOL_VERSION, features: 0 },
       },
-      get view() {
-        return view;
-      },
+      view,
       maxClockDriftMs: 500,
       incarnations: new Map(),
     },
@@ -36,7 +34,7 @@ it("tells of no refusal by a node that is no member any more", () => {
   );
   membership.refused(3, "IDENTITY member 1 is not in layout 1");
   expect(membership.disputes()).toMatchObject([{ nodeId: "eu-3" }]);
-  view = new LayoutView(removeMember(view.layout, "eu-3"));
+  membership.layoutChanged(new LayoutView(removeMember(view.layout, "eu-3")));
   expect(membership.disputes()).toEqual([]);
 });
 
