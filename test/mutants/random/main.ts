@@ -1,6 +1,6 @@
 /**
  * `npm run mutate`: makes small mistakes in the core, drawn by a seed, and looks whether tests or simulator notice. Run by hand;
- * `--help` says how. docs/simulation.md has the last result, and what was learnt from it.
+ * `--help` says how. docs/simulation.md has the last result.
  */
 import { parseArgs } from "node:util";
 import { ProgressBar } from "../../../src/cli/progress-bar.js";
