@@ -52,7 +52,7 @@ function runDrawn(plan: Plan, trace: Trace): RunReport {
 
 /** Removes the folder of the checkout from a stack trace, so that the result is the same wherever the code is. */
 function withoutPlaces(stack: string): string {
-  return stack.replace(/(?:file:\/\/)?\/[^\s()]*\/(src|test|node_modules)\//g, "$1/");
+  return stack.replace(/(?:file:\/\/)?\/[^\s()]*\/(src|test|programs|node_modules)\//g, "$1/");
 }
 
 function violationOf(error: unknown): NonNullable<RunReport["violation"]> {

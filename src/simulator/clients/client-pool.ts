@@ -215,6 +215,13 @@ export class ClientPool {
     const dot = minted.length === 1 ? minted[0] : tokenOf(write.key, outcome.context).live[0];
     write.hlc = outcome.hlc;
     write.minter = dot === undefined ? undefined : actorMember(dot.actor);
+    write.soleHolder =
+      dot &&
+      this.#disks.dots.soleHolderOf({
+        actor: dot.actor,
+        counter: dot.counter,
+        partition: this.#partitionOf(write.key.name),
+      });
     if (planned.level === "LOCAL_QUORUM" && !planned.isSloppy && planned.retries.length === 0)
       write.orderedIn = this.#cluster.view.memberByNumber(write.minter ?? 0)?.region;
     // A delete that found nothing mints no dot.

@@ -143,6 +143,8 @@ function takeIn(
     const joined = outcome.layout.members.find(({ nodeId }) => nodeId === name);
     if (joined === undefined) return;
     isMember = true;
+    // Two faults of one moment ask for the same node.
+    if (stage.nodes.some(({ member }) => member.number === joined.number)) return;
     stage.join(joined, outcome.layout);
     stage.fired(fault);
     operate(stage, fault, planned(name), 0);

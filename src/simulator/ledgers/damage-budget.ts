@@ -21,7 +21,10 @@ import type { Write } from "./history.js";
  */
 export type Damage = "seen" | "unseen" | "removed";
 
-type Acknowledgement = Pick<Write, "fate" | "startedAtMs" | "acksReceived" | "fallbackAcks" | "minter">;
+type Acknowledgement = Pick<
+  Write,
+  "fate" | "startedAtMs" | "acksReceived" | "fallbackAcks" | "minter" | "soleHolder"
+>;
 
 export class DamageBudget {
   /** The member number of the victim. */
@@ -104,6 +107,6 @@ export class DamageBudget {
   mayBeLost(write: Acknowledgement, untilMs: number): boolean {
     const isAfter = this.#destroyedAtMs.some((atMs) => atMs >= write.startedAtMs && atMs <= untilMs);
     if (!isAfter || write.acksReceived + write.fallbackAcks >= 2) return false;
-    return write.minter === undefined || write.minter === this.victim;
+    return write.minter === undefined || write.minter === this.victim || write.soleHolder === this.victim;
   }
 }

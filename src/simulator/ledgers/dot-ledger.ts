@@ -101,10 +101,10 @@ export class DotLedger {
     }
   }
 
-  /** Whether the dot of a request was on no disk but that of one node. */
-  wasOnlyAt(node: number, dot: Pick<LoggedDot, "partition" | "actor" | "counter">): boolean {
-    const holders = this.#holders.get(nameOfDot(dot.partition, dot));
-    return holders?.size === 1 && holders.has(node);
+  /** The node on whose disk the dot of a request was, if it was on no other. */
+  soleHolderOf(dot: Pick<LoggedDot, "partition" | "actor" | "counter">): number | undefined {
+    const [first, second] = this.#holders.get(nameOfDot(dot.partition, dot)) ?? [];
+    return second === undefined ? first : undefined;
   }
 
   /** Returns a dot for each time that the request was applied. Empty if it never was, as far as disks show. */
