@@ -1,7 +1,7 @@
 /**
  * Compresses the frames of a link between regions, where bytes cost money and bandwidth is short. Each frame is compressed by itself
- * with the fastest level of DEFLATE. The deltas of a frame repeat their actor, their bucket and most of their stamp, so a frame gets a
- * sixth shorter even if its values are random. Higher levels and Brotli gain hardly more on such frames.
+ * with the fastest level of DEFLATE. The deltas of a frame repeat their actor, their bucket and most of their stamp, so a full frame gets a
+ * fifth shorter even if its values are random. Higher levels and Brotli gain hardly more on such frames.
  */
 import { constants, deflateRaw, deflateRawSync, inflateRawSync } from "node:zlib";
 

@@ -313,7 +313,7 @@ export const settingsSchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      "Whether this node compresses what it sends to nodes of other regions. That takes a few microseconds for each write, and saves from a sixth of the bytes for random values to two thirds for JSON.",
+      "Whether this node compresses what it sends to nodes of other regions. Under load that takes a few microseconds for each write, and saves a fifth of the bytes even for random values. It saves little while writes travel one by one.",
     ),
   disk_reserve_mb: whole(0, HIGHEST_DISK_RESERVE_MB)
     .optional()
