@@ -1,56 +1,28 @@
 /** Creates a node object; see `NodeApi`. */
-import type { AccessChange, AccessList } from "../access/index.js";
-import type { VersionVector } from "../causality/index.js";
-import { FEATURES } from "../codec/index.js";
-import {
-  type AccessOutcome,
-  type Failure,
-  type FinalizeOutcome,
-  failure,
-  type Operation,
-  type OperationOptions,
-  type Outcome,
-  type PartitionReadHandle,
-  type PartitionReadPlan,
-  type PeerHints,
-  type RepairStep,
-  type WatchHandle,
-  type WatchListener,
-  type WatchPlan,
-} from "../replication/index.js";
+import { failure, type Operation, type OperationOptions, type Outcome } from "../replication/index.js";
 import type { Runtime, Timer } from "../runtime/index.js";
 import type { Layout } from "../topology/index.js";
-import { type BucketContents, bucketContents } from "./bucket-contents.js";
-import { digestOf } from "./digest.js";
 import { inspect, inspectRows } from "./inspection.js";
 import { StartedNode } from "./node.js";
-import {
-  type ConflictPage,
-  type ConflictQuery,
-  type DigestReport,
-  type LagReport,
-  type LayoutOutcome,
-  type LayoutRequest,
-  NO_CATCH_UP,
-  type NodeApi,
-  type NodeCounters,
-  type NodeEnd,
-  type NodeInspection,
-  type NodeSettings,
-  type NodeStatus,
-  type RemovalOutcome,
-  type RowsInspected,
+import type {
+  NodeApi,
+  NodeEnd,
+  NodeInspection,
+  NodeSettings,
+  NodeStatus,
+  RowsInspected,
 } from "./node-api.js";
+import { NodeFront } from "./node-front.js";
 import { NodeStartError } from "./node-start-error.js";
 import { openNodeStore } from "./open-store.js";
-import { NO_COPIES } from "./replica-copies.js";
-import { lagOf, statusOf } from "./report.js";
-import { SharedRead } from "./shared-read.js";
+import { emptyStatus, statusOf } from "./report.js";
 import { collectUnreplicated } from "./unreplicated.js";
 
 /** How long `stop` lets operations in flight finish. */
 const DRAIN_MS_MAX = 2_000;
 const DRAIN_POLL_MS = 20;
+const OPENING = "the node is opening its store";
+const NOT_RUNNING = failure("NOT_READY", "this node is starting or shutting down; nothing was done");
 
 /**
  * @param end called at most once, when the node ended by itself. It no longer takes part in anything; call `stop`, then
@@ -60,18 +32,19 @@ export function createNode(runtime: Runtime, settings: NodeSettings, end: (end: 
   return new Node(runtime, settings, end);
 }
 
-class Node implements NodeApi {
+/** The life cycle of a node is here, and its front answers all other calls. */
+class Node extends NodeFront implements NodeApi {
+  protected readonly refusal = NOT_RUNNING;
   readonly #runtime: Runtime;
   readonly #settings: NodeSettings;
   readonly #end: (end: NodeEnd) => void;
   #started: StartedNode | undefined;
-  #digest: SharedRead<DigestReport> | undefined;
-  #buckets: SharedRead<readonly BucketContents[]> | undefined;
   #state: "new" | "opening" | "running" | "draining" | "stopping" | "stopped" = "new";
   #whenStopped: (() => void)[] = [];
   #drainTimer: Timer | undefined;
 
   constructor(runtime: Runtime, settings: NodeSettings, end: (end: NodeEnd) => void) {
+    super();
     this.#runtime = runtime;
     this.#settings = settings;
     this.#end = end;
@@ -81,9 +54,16 @@ class Node implements NodeApi {
     return this.#started?.view.layout ?? this.#settings.layout;
   }
 
-  get isCatchingUp(): boolean {
-    const started = this.#started;
-    return started === undefined || started.membership.isNew || started.replicator.catchUp.isBusy;
+  protected get started(): StartedNode | undefined {
+    return this.#started;
+  }
+
+  protected get running(): StartedNode | undefined {
+    return this.#state === "running" ? this.#started : undefined;
+  }
+
+  protected get noStore(): Error {
+    return new NodeStartError(OPENING);
   }
 
   start(done: (error: Error | undefined) => void): void {
@@ -105,12 +85,6 @@ class Node implements NodeApi {
         });
       const started = new StartedNode(this.#runtime, this.#settings, opened, this.#end);
       this.#started = started;
-      this.#digest = new SharedRead((read) =>
-        digestOf([...started.replicas.values()], (next) => started.inLaterTurn(next), read),
-      );
-      this.#buckets = new SharedRead((read) =>
-        bucketContents([...started.replicas.values()], this.layout.partitionCount, read),
-      );
       started.start();
       this.#state = "running";
       done(undefined);
@@ -132,49 +106,12 @@ class Node implements NodeApi {
     started.execute(operation, options, done);
   }
 
-  watch(plan: WatchPlan, listener: WatchListener): WatchHandle | Failure {
-    if (this.#started === undefined || this.#state !== "running") return NOT_RUNNING;
-    return this.#started.replicator.watches.begin(plan, listener);
-  }
-
-  readPartition(plan: PartitionReadPlan, done: (read: PartitionReadHandle | Failure) => void): void {
-    if (this.#started === undefined || this.#state !== "running") return done(NOT_RUNNING);
-    this.#started.replicator.partitionReads.begin(plan, done);
-  }
-
-  unstable(partition: number, dots: VersionVector): VersionVector {
-    return this.#started?.replicator.sessions.unstableDots(partition, dots) ?? dots;
-  }
-
-  get watchesOpen(): number {
-    return this.#started?.replicator.watches.open ?? 0;
-  }
-
-  get reclaimLagMs(): number {
-    return this.#started?.replicator.reclaimer.lagMs ?? 0;
-  }
-
   reachPeersAt(addresses: Readonly<Record<string, string>>): void {
     this.#started?.reachPeersAt(addresses);
   }
 
   setDiskLow(isLow: boolean): void {
     if (this.#started !== undefined) this.#started.replicator.room.isLow = isLow;
-  }
-
-  askMembers(timeoutMs: number, done: (reports: ReadonlyMap<string, Buffer>) => void): void {
-    if (this.#started === undefined || this.#state !== "running") return done(new Map());
-    this.#started.reports.ask(timeoutMs, done);
-  }
-
-  bucketContents(...[done]: Parameters<NodeApi["bucketContents"]>): void {
-    if (this.#buckets === undefined) return done(new NodeStartError("the node is opening its store"), []);
-    this.#buckets.ask((error, contents = []) => done(error, contents));
-  }
-
-  readCopies(...[address, timeoutMs, done]: Parameters<NodeApi["readCopies"]>): void {
-    if (this.#started === undefined || this.#state !== "running") return done(NO_COPIES);
-    this.#started.readCopies(address, timeoutMs, done);
   }
 
   drain(): void {
@@ -202,85 +139,8 @@ class Node implements NodeApi {
   }
 
   status(): NodeStatus {
-    const started = this.#started;
-    const opening = this.#runtime.disk.busyWith ?? "the node is opening its store";
-    if (started === undefined)
-      return {
-        state: "JOINING",
-        reason: opening,
-        writeProblem: opening,
-        incarnation: 0,
-        layoutVersion: this.layout.version,
-        partitionsHeld: 0,
-        partitionsCatchingUp: 0,
-        catchUp: NO_CATCH_UP,
-        purgeBlockers: [],
-        rowsToReclaim: 0,
-        reclaimBlockers: [],
-        layoutDisputes: [],
-        isUpgradeOpen: false,
-        peers: [],
-      };
-    return statusOf(started, this.#state !== "running");
-  }
-
-  lag(): LagReport {
-    return this.#started === undefined ? { peers: [], regions: [] } : lagOf(this.#started);
-  }
-
-  hints(): readonly PeerHints[] {
-    return this.#started?.replicator.hints() ?? [];
-  }
-
-  digest(done: (error: Error | undefined, report: DigestReport | undefined) => void): void {
-    if (this.#digest === undefined)
-      return done(new NodeStartError("the node is opening its store"), undefined);
-    this.#digest.ask(done);
-  }
-
-  removeMember(nodeId: string, done: (outcome: RemovalOutcome) => void): void {
-    if (this.#started !== undefined && this.#state === "running")
-      return this.#started.layoutChange.remove(nodeId, done);
-    done(NOT_RUNNING);
-  }
-
-  changeLayout(request: LayoutRequest, done: (outcome: LayoutOutcome) => void): void {
-    if (this.#started !== undefined && this.#state === "running")
-      return this.#started.layoutChange.change(request, done);
-    done(NOT_RUNNING);
-  }
-
-  repair(isFull: boolean, step: (step: RepairStep) => void): () => void {
-    if (this.#started !== undefined && this.#state === "running")
-      return this.#started.replicator.repair(isFull, step);
-    step(NOT_RUNNING);
-    return () => undefined;
-  }
-
-  conflicts(query: ConflictQuery): ConflictPage | Failure {
-    if (this.#started === undefined || this.#state !== "running") return NOT_RUNNING;
-    return this.#started.conflicts(query);
-  }
-
-  get access(): AccessList | undefined {
-    return this.#started?.replicator.access.list;
-  }
-
-  changeAccess(change: AccessChange, done: (outcome: AccessOutcome) => void): void {
-    if (this.#started === undefined || this.#state !== "running") return done(NOT_RUNNING);
-    const { access, featureLevel } = this.#started.replicator;
-    const refusal = featureLevel.refusalOf(FEATURES.access);
-    if (refusal === undefined) access.change(change, done);
-    else done(refusal);
-  }
-
-  finalize(done: (outcome: FinalizeOutcome) => void): void {
-    if (this.#started === undefined || this.#state !== "running") return done(NOT_RUNNING);
-    this.#started.replicator.featureLevel.finalize(done);
-  }
-
-  counters(): NodeCounters {
-    return this.#started?.counters.snapshot() ?? {};
+    if (this.#started !== undefined) return statusOf(this.#started, this.#state !== "running");
+    return emptyStatus("JOINING", this.#runtime.disk.busyWith ?? OPENING, 0, this.layout.version);
   }
 
   inspect(): NodeInspection | undefined {
@@ -289,7 +149,7 @@ class Node implements NodeApi {
 
   unreplicated(...[take, done]: Parameters<NodeApi["unreplicated"]>): void {
     const started = this.#started;
-    if (started === undefined) return done(new NodeStartError("the node is opening its store"));
+    if (started === undefined) return done(this.noStore);
     started.whenSettled((error) => {
       if (error === undefined) collectUnreplicated(started, take, done);
       else done(error);
@@ -297,7 +157,7 @@ class Node implements NodeApi {
   }
 
   inspectRows(done: RowsInspected): void {
-    if (this.#started === undefined) return done(new NodeStartError("the node is opening its store"), []);
+    if (this.#started === undefined) return done(this.noStore, []);
     inspectRows(this.#started, done);
   }
 
@@ -319,5 +179,3 @@ class Node implements NodeApi {
     for (const task of tasks) task();
   }
 }
-
-const NOT_RUNNING = failure("NOT_READY", "this node is starting or shutting down; nothing was done");

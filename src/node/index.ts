@@ -12,6 +12,7 @@ export type {
   LayoutOutcome,
   LayoutRequest,
   NodeApi,
+  NodeCalls,
   NodeCounters,
   NodeEnd,
   NodeInspection,
@@ -24,4 +25,6 @@ export type {
   UnreplicatedWrite,
 } from "./node-api.js";
 export { NO_CATCH_UP, NO_COUNTS } from "./node-api.js";
-export { type KeyCopies, NO_COPIES, type ReplicaCopy } from "./replica-copies.js";
+export { AbsentNode } from "./node-front.js";
+export type { KeyCopies, ReplicaCopy } from "./replica-copies.js";
+export { emptyStatus } from "./report.js";

@@ -391,6 +391,22 @@ export interface NodeApi {
   inspectRows(done: RowsInspected): void;
 }
 
+/** These calls need nothing of a node's life cycle, so they have an answer also where there is no node. */
+export type NodeCalls = Omit<
+  NodeApi,
+  | "start"
+  | "drain"
+  | "stop"
+  | "execute"
+  | "layout"
+  | "status"
+  | "reachPeersAt"
+  | "setDiskLow"
+  | "inspect"
+  | "inspectRows"
+  | "unreplicated"
+>;
+
 /** Of a node that fetches nothing. */
 export const NO_CATCH_UP: CatchUpReport = {
   partitions: 0,

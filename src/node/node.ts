@@ -31,18 +31,28 @@ import { type PeerHello, type Runtime, StoreError } from "../runtime/index.js";
 import { GroupCommit, sketchKey } from "../storage/index.js";
 import { encodeLayout, type Layout, type LayoutView, type Member, viewOf } from "../topology/index.js";
 import { BatchCount } from "./batch-count.js";
+import { type BucketContents, bucketContents } from "./bucket-contents.js";
 import { sealCheckpoint } from "./checkpoint.js";
 import { conflictPage } from "./conflicts.js";
 import { DamageReports } from "./damage-reports.js";
+import { digestOf } from "./digest.js";
 import { HeldPartitions } from "./held-partitions.js";
 import { LayoutChange } from "./layout-change.js";
 import { MemberReports } from "./member-reports.js";
-import type { ConflictPage, ConflictQuery, NodeApi, NodeEnd, NodeSettings } from "./node-api.js";
+import type {
+  ConflictPage,
+  ConflictQuery,
+  DigestReport,
+  NodeApi,
+  NodeEnd,
+  NodeSettings,
+} from "./node-api.js";
 import { incarnationKey, PROGRESS_KEY, sealIncarnation, sealProgress } from "./node-record.js";
 import type { OpenedStore } from "./open-store.js";
 import { OperationsInFlight } from "./operations-in-flight.js";
 import { readCopies } from "./replica-copies.js";
 import { ScopedTimers } from "./scoped-timers.js";
+import { SharedRead } from "./shared-read.js";
 
 /** Beside the store's own flushes: at most one more in so many milliseconds. */
 const MARK_SYNC_MS = 2_000;
@@ -60,6 +70,12 @@ export class StartedNode {
   readonly counters = new Counters();
   readonly links: PeerLinks;
   readonly operations: OperationsInFlight;
+  readonly digest = new SharedRead<DigestReport>((done) =>
+    digestOf([...this.replicas.values()], (next) => this.inLaterTurn(next), done),
+  );
+  readonly contents = new SharedRead<readonly BucketContents[]>((done) =>
+    bucketContents([...this.replicas.values()], this.view.layout.partitionCount, done),
+  );
   readonly #runtime: Runtime;
   readonly #configured: Layout;
   #peerAddresses: NodeSettings["peerAddressOverrides"];

@@ -1,7 +1,39 @@
-/** What a running node tells about itself. */
+/** What a node tells about itself. */
 import { mayCoordinate } from "../replica/index.js";
 import type { StartedNode } from "./node.js";
-import type { LagReport, NodeState, NodeStatus, PeerLag, PeerStatus } from "./node-api.js";
+import {
+  type LagReport,
+  NO_CATCH_UP,
+  type NodeState,
+  type NodeStatus,
+  type PeerLag,
+  type PeerStatus,
+} from "./node-api.js";
+
+/** A node without an open store holds nothing and knows no peer. */
+export function emptyStatus(
+  state: NodeState,
+  reason: string,
+  incarnation: number,
+  layoutVersion: number,
+): NodeStatus {
+  return {
+    state,
+    reason,
+    writeProblem: reason,
+    incarnation,
+    layoutVersion,
+    partitionsHeld: 0,
+    partitionsCatchingUp: 0,
+    catchUp: NO_CATCH_UP,
+    purgeBlockers: [],
+    rowsToReclaim: 0,
+    reclaimBlockers: [],
+    layoutDisputes: [],
+    isUpgradeOpen: false,
+    peers: [],
+  };
+}
 
 export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   const replicas = [...node.replicas.values()];

@@ -11,7 +11,6 @@ import {
   tokenIdOf,
   type Verb,
 } from "../../access/index.js";
-import type { NodeApi } from "../../node/index.js";
 import { type Failure, failure } from "../../replication/index.js";
 import type { admin } from "../../wire/index.js";
 import { type AuditLog, fieldsOf } from "../access/audit-log.js";
@@ -19,6 +18,7 @@ import { hashPassword } from "../access/passwords.js";
 import { sha256 } from "../access/secret-hash.js";
 import { TOKEN_PREFIX } from "../access/sign-in.js";
 import { USERS_UNKNOWN } from "../access/user-caller.js";
+import type { HostedNode } from "../host/node-host.js";
 import { bucketProblem } from "../requests/address-decoding.js";
 import type { Caller } from "../requests/caller.js";
 import { badRequest, internalFailure, isFailure } from "../requests/failure.js";
@@ -42,7 +42,7 @@ const VERB_OF: Readonly<Record<admin.Verb__Output, Verb | undefined>> = {
 const VERB_NAMES = { read: "VERB_READ", write: "VERB_WRITE", admin: "VERB_ADMIN" } as const;
 
 interface AccessCallParts {
-  readonly node: Pick<NodeApi, "access" | "changeAccess">;
+  readonly node: Pick<HostedNode, "access" | "present">;
   readonly audit: Pick<AuditLog, "changed">;
   readonly isSignInRequired: boolean;
 }
@@ -65,7 +65,7 @@ type Changed = (result: { readonly nodesLacking: string[] } | Failure) => void;
 export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts): AccessCalls {
   /** @param fields for the audit log */
   const change = (caller: Caller, made: AccessChange, fields: object, answer: Changed): void =>
-    node.changeAccess(made, (outcome) => {
+    node.present.changeAccess(made, (outcome) => {
       if (outcome.kind === "failed") return answer(outcome);
       audit.changed(caller.user, made.kind, fields);
       answer({ nodesLacking: [...outcome.lacking] });

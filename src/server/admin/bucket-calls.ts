@@ -1,13 +1,14 @@
 /** The methods of AdminService that list buckets and change their settings. */
-import type { NodeApi } from "../../node/index.js";
+
 import type { admin, kv } from "../../wire/index.js";
 import type { AuditLog } from "../access/audit-log.js";
+import type { HostedNode } from "../host/node-host.js";
 import { bucketProblem } from "../requests/address-decoding.js";
 import { internalFailure } from "../requests/failure.js";
 import type { UnaryWork } from "../requests/unary-call.js";
 
 interface BucketCallParts {
-  readonly node: Pick<NodeApi, "access" | "bucketContents" | "changeAccess">;
+  readonly node: Pick<HostedNode, "access" | "present">;
   readonly audit: Pick<AuditLog, "changed">;
 }
 
@@ -19,7 +20,7 @@ interface BucketCalls {
 export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
   return {
     ListBuckets: (_request, _remainingMs, answer) =>
-      node.bucketContents((error, found) => {
+      node.present.bucketContents((error, found) => {
         if (error !== undefined) return answer(internalFailure(error));
         const settings = node.access?.bucketSettings() ?? new Map();
         const names = new Set([...found.map(({ bucket }) => bucket), ...settings.keys()]);
@@ -36,7 +37,7 @@ export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
     AlterBucket: ({ bucket, settings }, _remainingMs, answer, caller) => {
       const problem = bucketProblem(bucket, "bucket");
       if (problem !== undefined) return answer(problem);
-      node.changeAccess({ kind: "alter-bucket", bucket, settings: { ...settings } }, (outcome) => {
+      node.present.changeAccess({ kind: "alter-bucket", bucket, settings: { ...settings } }, (outcome) => {
         if (outcome.kind === "failed") return answer(outcome);
         audit.changed(caller.user, "alter-bucket", { bucket, ...settings });
         answer({ nodesLacking: [...outcome.lacking] });

@@ -9,10 +9,10 @@ const REPORTS_MS = 1_000;
 
 /** Calls back with the reports by node id. Members that did not answer are left out. */
 export function askReports(
-  node: Pick<HostedNode, "askMembers">,
+  node: Pick<HostedNode, "present">,
   done: (reports: ReadonlyMap<string, MemberReport>) => void,
 ): void {
-  node.askMembers(REPORTS_MS, (answers) => done(reportsOf(answers)));
+  node.present.askMembers(REPORTS_MS, (answers) => done(reportsOf(answers)));
 }
 
 /**
@@ -21,7 +21,7 @@ export function askReports(
  * @param self the id of the node that is asked
  */
 export function askCluster(
-  node: Pick<HostedNode, "askMembers" | "layout" | "status">,
+  node: Pick<HostedNode, "present" | "layout" | "status">,
   self: string,
   maxClockDriftMs: number,
   done: (state: ClusterState | Failure) => void,

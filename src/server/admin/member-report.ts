@@ -43,7 +43,7 @@ const REPORT = z.object({
 export type MemberReport = z.infer<typeof REPORT>;
 
 interface SelfParts {
-  readonly node: Pick<HostedNode, "status" | "lag" | "hints">;
+  readonly node: Pick<HostedNode, "present" | "status">;
   readonly region: string;
   readonly version: string;
   readonly disk: DiskUsage;
@@ -61,7 +61,7 @@ export function describeSelf({
   version,
 }: SelfParts): MemberReport {
   const status = node.status();
-  const hints = node.hints();
+  const hints = node.present.hints();
   const offsets = status.peers.flatMap(({ clockOffsetMs, isAlive }) => (isAlive ? [clockOffsetMs] : []));
   return {
     version,
@@ -100,8 +100,8 @@ export function decodeReport(bytes: Buffer): MemberReport | undefined {
 }
 
 /** A region is silent for as long as the last of its nodes that was heard. */
-function delaysOf(node: Pick<HostedNode, "lag">, own: string): MemberReport["delays"] {
-  const { peers, regions } = node.lag();
+function delaysOf(node: Pick<HostedNode, "present">, own: string): MemberReport["delays"] {
+  const { peers, regions } = node.present.lag();
   const recent = new Map(regions.map(({ recentMaxMs, region }) => [region, recentMaxMs]));
   const names = new Set([...recent.keys(), ...peers.map(({ region }) => region)]);
   return [...names].sort().map((region) => {

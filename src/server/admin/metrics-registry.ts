@@ -84,7 +84,7 @@ export class MetricsRegistry {
     this.#gauge(
       "atoll_reclaim_lag_seconds",
       "For how long the row that waits the longest has been this node's to remove, its end being past by every clock.",
-      () => node.reclaimLagMs / 1_000,
+      () => node.present.reclaimLagMs / 1_000,
     );
     this.#gauge(
       "atoll_rows_to_reclaim",
@@ -96,7 +96,7 @@ export class MetricsRegistry {
       "Members that keep these rows from being removed; the admin status names them.",
       () => node.status().reclaimBlockers.length,
     );
-    this.#gauge("atoll_watches_open", "Watches that clients follow.", () => node.watchesOpen);
+    this.#gauge("atoll_watches_open", "Watches that clients follow.", () => node.present.watchesOpen);
     this.#gauge(
       "atoll_partitions_moving",
       "Partitions of the cluster that get other replicas.",
@@ -139,7 +139,7 @@ export class MetricsRegistry {
   #lag(): Registry {
     const name = "atoll_replication_lag_seconds";
     const help = "From the stamp of a write to its place on the disk of this node, by regions.";
-    const values = this.#node.lag().regions.flatMap(({ count, counts, region, sumMs }) => {
+    const values = this.#node.present.lag().regions.flatMap(({ count, counts, region, sumMs }) => {
       const labels = { from_region: region, to_region: this.#counts.region };
       const buckets = counts.map((upTo, at) => {
         const le = (LAG_BOUNDS_MS[at] ?? 0) / 1_000;
@@ -212,10 +212,10 @@ export class MetricsRegistry {
   #defineHints(): void {
     const node = this.#node;
     this.#gauge("atoll_hints_pending", "Writes that the node keeps for peers that are away.", () =>
-      node.hints().reduce((sum, { pending }) => sum + pending, 0),
+      node.present.hints().reduce((sum, { pending }) => sum + pending, 0),
     );
     this.#gauge("atoll_hints_oldest_seconds", "For how long the first of these peers has been away.", () =>
-      Math.max(0, ...node.hints().map(({ oldestAgeMs }) => oldestAgeMs / 1_000)),
+      Math.max(0, ...node.present.hints().map(({ oldestAgeMs }) => oldestAgeMs / 1_000)),
     );
     this.#gauge(
       "atoll_deletes_blocked_seconds",

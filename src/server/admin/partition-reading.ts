@@ -5,7 +5,6 @@
 import type { Metadata } from "@grpc/grpc-js";
 import { VersionVector } from "../../causality/index.js";
 import { ByteWriter, CodecError, encodeWatch } from "../../codec/index.js";
-import type { NodeApi } from "../../node/index.js";
 import {
   type Failure,
   failure,
@@ -15,6 +14,7 @@ import {
 } from "../../replication/index.js";
 import { type admin, adminService } from "../../wire/index.js";
 import type { AuditLog } from "../access/audit-log.js";
+import type { HostedNode } from "../host/node-host.js";
 import type { Limits } from "../limits.js";
 import { bucketProblem } from "../requests/address-decoding.js";
 import { clusterProblem } from "../requests/call.js";
@@ -43,7 +43,7 @@ interface PartitionStream extends ReplyStream<Buffer> {
 
 interface ReadingParts {
   readonly audit: Pick<AuditLog, "begun">;
-  readonly node: Pick<NodeApi, "layout" | "readPartition">;
+  readonly node: Pick<HostedNode, "layout" | "present">;
   readonly limits: Pick<Limits, "keyBytes">;
   /** One for all reads of the server. */
   readonly turns: BackupTurns;
@@ -62,7 +62,9 @@ export async function readPartition(
   const refusal = caller.refusal("admin", stream.request);
   if (refusal !== undefined) return refusal;
   audit.begun(caller.user, "backup", stream.request);
-  const read = await new Promise<PartitionReadHandle | Failure>((done) => node.readPartition(plan, done));
+  const read = await new Promise<PartitionReadHandle | Failure>((done) =>
+    node.present.readPartition(plan, done),
+  );
   if (isFailure(read)) return read;
   const ending = new AbortController();
   const end = (): void => ending.abort();
@@ -128,7 +130,7 @@ function headOf(
 
 function decodePlan(
   { bucket, clusterId, partition, prefix, since }: admin.ReadPartitionRequest__Output,
-  { layout }: Pick<NodeApi, "layout">,
+  { layout }: Pick<HostedNode, "layout">,
   limits: Pick<Limits, "keyBytes">,
 ): PartitionReadPlan | Failure {
   const stray = clusterProblem(clusterId, layout);

@@ -4,15 +4,15 @@
  */
 import type { handleServerStreamingCall } from "@grpc/grpc-js";
 import { EVERYTHING } from "../../access/index.js";
-import type { NodeApi } from "../../node/index.js";
 import type { admin } from "../../wire/index.js";
 import type { AuditLog } from "../access/audit-log.js";
+import type { HostedNode } from "../host/node-host.js";
 import { callerOf } from "../requests/caller.js";
 import { toStatus } from "../requests/failure.js";
 import type { RequestObserver } from "../requests/unary-call.js";
 
 export function repairCall(
-  node: Pick<NodeApi, "repair">,
+  node: Pick<HostedNode, "present">,
   observe: RequestObserver,
   audit: Pick<AuditLog, "begun">,
 ): handleServerStreamingCall<admin.RepairRequest__Output, admin.RepairResponse> {
@@ -24,7 +24,7 @@ export function repairCall(
       observe("Repair", outcome, (performance.now() - startedAt) / 1_000);
     };
     audit.begun(callerOf(call).user, "repair", EVERYTHING);
-    const cancel = node.repair(call.request.isFull, (step) => {
+    const cancel = node.present.repair(call.request.isFull, (step) => {
       if (isOver) return;
       if (step.kind === "failed") {
         end(step.reason.toLowerCase());

@@ -1,8 +1,8 @@
 /** AdminService over a node: status, replication lag, hints, digest, conflicts, repair, removal of members. */
 import type { ServiceDefinition, UntypedServiceImplementation } from "@grpc/grpc-js";
-import type { NodeApi } from "../../node/index.js";
 import { type admin, adminService } from "../../wire/index.js";
 import type { AuditLog } from "../access/audit-log.js";
+import type { HostedNode } from "../host/node-host.js";
 import type { Limits } from "../limits.js";
 import { internalFailure, isFailure } from "../requests/failure.js";
 import type { Identity } from "../requests/reply-header.js";
@@ -23,28 +23,8 @@ import { describeLayout, layoutRequestOf } from "./layout-calls.js";
 import { readPartition } from "./partition-reading.js";
 import { repairCall } from "./repair-call.js";
 
-/** What the service needs of a node. */
-type AdminNode = Pick<
-  NodeApi,
-  | "access"
-  | "askMembers"
-  | "bucketContents"
-  | "changeAccess"
-  | "changeLayout"
-  | "conflicts"
-  | "digest"
-  | "finalize"
-  | "hints"
-  | "lag"
-  | "layout"
-  | "readPartition"
-  | "removeMember"
-  | "repair"
-  | "status"
->;
-
 export interface AdminServiceParts {
-  readonly node: AdminNode;
+  readonly node: HostedNode;
   readonly identity: Identity;
   readonly limits: Limits;
   /** Of the package. */
@@ -109,7 +89,7 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
     GetLag: unary<admin.GetLagRequest__Output, admin.GetLagResponse>(
       "GetLag",
       (_request, _remainingMs, answer) => {
-        const { peers, regions } = node.lag();
+        const { peers, regions } = node.present.lag();
         answer({
           nodeId: identity.nodeId,
           peers: peers.map((peer) => ({ ...peer, silentMs: Math.round(peer.silentMs) })),
@@ -120,7 +100,7 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
     GetDigest: unary<admin.GetDigestRequest__Output, admin.GetDigestResponse>(
       "GetDigest",
       (request, _remainingMs, answer) => {
-        node.digest((error, report) => {
+        node.present.digest((error, report) => {
           if (report === undefined) {
             answer(internalFailure(error ?? "the digest is missing"));
             return;
@@ -134,19 +114,19 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
       "ListHints",
       (_request, _remainingMs, answer) => {
         answer({
-          peers: node.hints().map((peer) => ({ ...peer, oldestAgeMs: Math.round(peer.oldestAgeMs) })),
+          peers: node.present.hints().map((peer) => ({ ...peer, oldestAgeMs: Math.round(peer.oldestAgeMs) })),
         });
       },
     ),
     ListConflicts: unary<admin.ListConflictsRequest__Output, admin.ListConflictsResponse>(
       "ListConflicts",
       (request, _remainingMs, answer, caller) =>
-        answer(caller.refusal("admin", request) ?? listConflicts(node, request)),
+        answer(caller.refusal("admin", request) ?? listConflicts(node.present, request)),
     ),
     RemoveMember: unary<admin.RemoveMemberRequest__Output, admin.RemoveMemberResponse>(
       "RemoveMember",
       (request, _remainingMs, answer, caller) => {
-        node.removeMember(request.nodeId, (outcome) => {
+        node.present.removeMember(request.nodeId, (outcome) => {
           if (outcome.kind === "failed") return answer(outcome);
           parts.audit.changed(caller.user, "remove-member", { member: request.nodeId });
           answer({ layoutVersion: outcome.layoutVersion });
@@ -156,7 +136,7 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
     Finalize: unary<admin.FinalizeRequest__Output, admin.FinalizeResponse>(
       "Finalize",
       (_request, _remainingMs, answer, caller) => {
-        node.finalize((outcome) => {
+        node.present.finalize((outcome) => {
           if (outcome.kind === "failed") return answer(outcome);
           const { level } = outcome;
           parts.audit.changed(caller.user, "finalize", { featureLevel: level });
@@ -174,7 +154,7 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
       (request, _remainingMs, answer, caller) => {
         const asked = layoutRequestOf(request);
         if (asked.kind === "failed") return answer(asked);
-        node.changeLayout(asked, (outcome) => {
+        node.present.changeLayout(asked, (outcome) => {
           if (outcome.kind === "failed") return answer(outcome);
           const { version } = outcome.layout;
           parts.audit.changed(caller.user, "change-layout", { change: asked.kind, version });

@@ -14,7 +14,7 @@ import { keyView } from "./key-view.js";
 import { CONTENT_SECURITY_POLICY, consolePage } from "./page.js";
 
 interface ConsoleParts {
-  readonly node: Pick<HostedNode, "askMembers" | "layout" | "readCopies" | "status">;
+  readonly node: Pick<HostedNode, "layout" | "present" | "status">;
   readonly nodeId: string;
   readonly maxClockDriftMs: number;
   /**
@@ -71,7 +71,7 @@ export class Console {
     const { node, showsKeysToUsersOnly } = this.#parts;
     if (showsKeysToUsersOnly && caller.user === undefined) return page(SIGN_IN, {}, 401);
     const view = await new Promise<Html>((done) =>
-      node.readCopies(address, COPIES_MS, (copies) => done(keyView(type, copies, Date.now()))),
+      node.present.readCopies(address, COPIES_MS, (copies) => done(keyView(type, copies, Date.now()))),
     );
     return page(view.text);
   }

@@ -1,41 +1,31 @@
 /**
  * Keeps a node alive. A node object ends by itself when its disk fails or when a peer knows a newer incarnation; the
  * host then closes it and builds another one over a reopened store, with a pause that grows while that keeps failing.
- * Towards the services it is always there: between two nodes it answers for the missing one.
+ * Towards the services it is always there: between two nodes an `AbsentNode` answers for the missing one.
  *
  *     starting ──▶ serving ──▶ recovering ──▶ serving … ──▶ stopped
  *        │            │             ▲ └─ next attempt after a pause
  *        │            └─ identity refused, or removed from the cluster: reported, never built again
  *        └─ the disk is full: recovering, until there is room
  */
-import type { AccessChange, AccessList } from "../../access/index.js";
+import type { AccessList } from "../../access/index.js";
 import type { VersionVector } from "../../causality/index.js";
 import {
-  type ConflictPage,
-  type ConflictQuery,
-  type DigestReport,
-  type LagReport,
-  type LayoutOutcome,
-  type LayoutRequest,
-  NO_CATCH_UP,
-  NO_COPIES,
+  AbsentNode,
+  emptyStatus,
   type NodeApi,
+  type NodeCalls,
   type NodeCounters,
   type NodeEnd,
   type NodeStatus,
-  type RemovalOutcome,
 } from "../../node/index.js";
 import {
-  type AccessOutcome,
   type Failure,
   type FailureReason,
-  type FinalizeOutcome,
   failure,
   type Operation,
   type OperationOptions,
   type Outcome,
-  type PartitionReadHandle,
-  type PartitionReadPlan,
   Waits,
   type WatchHandle,
   type WatchListener,
@@ -80,30 +70,10 @@ export type FinalEnd = Extract<NodeEnd, { readonly kind: "identity-refused" | "r
 /** What the services see of a node; always there, whatever becomes of the node behind it. */
 export type HostedNode = Pick<
   NodeApi,
-  | "execute"
-  | "layout"
-  | "isCatchingUp"
-  | "unstable"
-  | "status"
-  | "lag"
-  | "hints"
-  | "digest"
-  | "removeMember"
-  | "changeLayout"
-  | "repair"
-  | "conflicts"
-  | "access"
-  | "changeAccess"
-  | "finalize"
-  | "readPartition"
-  | "counters"
-  | "watch"
-  | "watchesOpen"
-  | "reclaimLagMs"
-  | "askMembers"
-  | "readCopies"
-  | "bucketContents"
+  "execute" | "layout" | "status" | "counters" | "access" | "isCatchingUp" | "unstable" | "watch"
 > & {
+  /** This is the node of this moment, or one that answers for the missing one. Nobody may keep it for a later call. */
+  readonly present: NodeCalls;
   /** Of all that clients have asked since the process started. */
   readonly operations: OperationTally;
   /** For what the server asks by itself: it counts for no client, and is in no log or trace. */
@@ -214,13 +184,23 @@ export class NodeHost implements HostedNode {
     await this.#keeping;
   }
 
+  get present(): NodeCalls {
+    if (this.#node !== undefined) return this.#node;
+    const { reason, message } = this.#whyAbsent();
+    return new AbsentNode(reason, message);
+  }
+
   /** The layout as this node knows it; version 0 before the first node has started. */
   get layout(): Layout {
     return this.#node?.layout ?? this.#lastLayout;
   }
 
   get isCatchingUp(): boolean {
-    return this.#node?.isCatchingUp ?? true;
+    return this.present.isCatchingUp;
+  }
+
+  get access(): AccessList | undefined {
+    return this.present.access;
   }
 
   execute(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
@@ -246,21 +226,6 @@ export class NodeHost implements HostedNode {
     done(failure(reason, `${message}; nothing was done`));
   }
 
-  askMembers(timeoutMs: number, done: (reports: ReadonlyMap<string, Buffer>) => void): void {
-    if (this.#node === undefined) done(new Map());
-    else this.#node.askMembers(timeoutMs, done);
-  }
-
-  bucketContents(...[done]: Parameters<NodeApi["bucketContents"]>): void {
-    if (this.#node === undefined) done(new Error(this.#whyAbsent().message), []);
-    else this.#node.bucketContents(done);
-  }
-
-  readCopies(...[address, timeoutMs, done]: Parameters<NodeApi["readCopies"]>): void {
-    if (this.#node === undefined) done(NO_COPIES);
-    else this.#node.readCopies(address, timeoutMs, done);
-  }
-
   /** See `NodeApi`. The next node is told as well. */
   setDiskLow(isLow: boolean): void {
     this.#isDiskLow = isLow;
@@ -268,7 +233,11 @@ export class NodeHost implements HostedNode {
   }
 
   unstable(partition: number, dots: VersionVector): VersionVector {
-    return this.#node?.unstable(partition, dots) ?? dots;
+    return this.present.unstable(partition, dots);
+  }
+
+  watch(plan: WatchPlan, listener: WatchListener): WatchHandle | Failure {
+    return this.present.watch(plan, listener);
   }
 
   status(): NodeStatus {
@@ -279,100 +248,12 @@ export class NodeHost implements HostedNode {
         ? { ...status, state: "DRAINING", reason: message, writeProblem: message }
         : status;
     const why = this.#opening === undefined ? message : `${message}; ${this.#opening.status().reason}`;
-    return {
-      state: reason === "DRAINING" ? "DRAINING" : "RECOVERING",
-      reason: why,
-      writeProblem: why,
-      incarnation: this.#lastIncarnation,
-      layoutVersion: this.#lastLayout.version,
-      partitionsHeld: 0,
-      partitionsCatchingUp: 0,
-      catchUp: NO_CATCH_UP,
-      purgeBlockers: [],
-      rowsToReclaim: 0,
-      reclaimBlockers: [],
-      layoutDisputes: [],
-      isUpgradeOpen: false,
-      peers: [],
-    };
-  }
-
-  hints(): ReturnType<NodeApi["hints"]> {
-    return this.#node?.hints() ?? [];
-  }
-
-  lag(): LagReport {
-    return this.#node?.lag() ?? { peers: [], regions: [] };
-  }
-
-  digest(done: (error: Error | undefined, report: DigestReport | undefined) => void): void {
-    if (this.#node === undefined) done(new Error(this.#whyAbsent().message), undefined);
-    else this.#node.digest(done);
-  }
-
-  removeMember(nodeId: string, done: (outcome: RemovalOutcome) => void): void {
-    if (this.#node !== undefined) return this.#node.removeMember(nodeId, done);
-    const { reason, message } = this.#whyAbsent();
-    done(failure(reason, `${message}; nothing was done`));
-  }
-
-  changeLayout(request: LayoutRequest, done: (outcome: LayoutOutcome) => void): void {
-    if (this.#node !== undefined) return this.#node.changeLayout(request, done);
-    const { reason, message } = this.#whyAbsent();
-    done(failure(reason, `${message}; nothing was done`));
-  }
-
-  repair(isFull: boolean, step: Parameters<NodeApi["repair"]>[1]): () => void {
-    if (this.#node !== undefined) return this.#node.repair(isFull, step);
-    const { reason, message } = this.#whyAbsent();
-    step(failure(reason, `${message}; nothing was done`));
-    return () => undefined;
-  }
-
-  conflicts(query: ConflictQuery): ConflictPage | Failure {
-    if (this.#node !== undefined) return this.#node.conflicts(query);
-    const { reason, message } = this.#whyAbsent();
-    return failure(reason, `${message}; nothing was done`);
-  }
-
-  get access(): AccessList | undefined {
-    return this.#node?.access;
-  }
-
-  changeAccess(change: AccessChange, done: (outcome: AccessOutcome) => void): void {
-    if (this.#node !== undefined) return this.#node.changeAccess(change, done);
-    const { reason, message } = this.#whyAbsent();
-    done(failure(reason, `${message}; nothing was done`));
-  }
-
-  finalize(done: (outcome: FinalizeOutcome) => void): void {
-    if (this.#node !== undefined) return this.#node.finalize(done);
-    const { reason, message } = this.#whyAbsent();
-    done(failure(reason, `${message}; nothing was done`));
-  }
-
-  readPartition(plan: PartitionReadPlan, done: (read: PartitionReadHandle | Failure) => void): void {
-    if (this.#node !== undefined) return this.#node.readPartition(plan, done);
-    const { reason, message } = this.#whyAbsent();
-    done(failure(reason, `${message}; nothing was done`));
-  }
-
-  watch(plan: WatchPlan, listener: WatchListener): WatchHandle | Failure {
-    if (this.#node !== undefined) return this.#node.watch(plan, listener);
-    const { reason, message } = this.#whyAbsent();
-    return failure(reason, `${message}; nothing was done`);
-  }
-
-  get watchesOpen(): number {
-    return this.#node?.watchesOpen ?? 0;
-  }
-
-  get reclaimLagMs(): number {
-    return this.#node?.reclaimLagMs ?? 0;
+    const state = reason === "DRAINING" ? "DRAINING" : "RECOVERING";
+    return emptyStatus(state, why, this.#lastIncarnation, this.#lastLayout.version);
   }
 
   counters(): NodeCounters {
-    return sumOf(this.#pastCounters, this.#node?.counters() ?? {});
+    return sumOf(this.#pastCounters, this.present.counters());
   }
 
   #whyAbsent(): Absence {

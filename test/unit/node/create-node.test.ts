@@ -3,13 +3,8 @@ import { describe, expect, it } from "vitest";
 import { VersionVector } from "../../../src/causality/index.js";
 import { FEATURE_LEVEL, rowKeysOfBucket } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
-import {
-  createNode,
-  NO_CATCH_UP,
-  NO_COPIES,
-  type NodeApi,
-  type NodeSettings,
-} from "../../../src/node/index.js";
+import { createNode, NO_CATCH_UP, type NodeApi, type NodeSettings } from "../../../src/node/index.js";
+import { NO_COPIES } from "../../../src/node/replica-copies.js";
 import { type Failure, failure, type WatchListener } from "../../../src/replication/index.js";
 import { FEATURE_LEVEL_KEY, sealFeatureLevel } from "../../../src/replication/stability/feature-level.js";
 import { getOf, putOf, SimulatedCluster } from "../../../src/simulator/index.js";

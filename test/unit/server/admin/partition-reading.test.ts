@@ -4,6 +4,7 @@ import { EventEmitter } from "node:events";
 import { Metadata } from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
+import { AbsentNode } from "../../../../src/node/index.js";
 import type { PartitionReadHandle } from "../../../../src/replication/index.js";
 import { BackupTurns } from "../../../../src/server/admin/backup-turns.js";
 import { readPartition } from "../../../../src/server/admin/partition-reading.js";
@@ -62,10 +63,12 @@ class Reading {
       next,
       close: this.close,
     };
+    const present = new AbsentNode("NOT_READY", "only reads of partitions are expected");
+    present.readPartition = (_plan, done) => done(read);
     rememberCaller(this.stream.metadata, trustedCaller("ann"));
     this.outcome = readPartition(this.stream, {
       audit: this.audit,
-      node: { layout: fakeLayout(), readPartition: (_plan, done) => done(read) },
+      node: { layout: fakeLayout(), present },
       limits: { keyBytes: 100 },
       turns: new BackupTurns(this.calls),
       draining: this.calls.draining,

@@ -1,6 +1,7 @@
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { connectAdmin } from "../../../../src/client/index.js";
+import { AbsentNode } from "../../../../src/node/index.js";
 import type { RepairStep } from "../../../../src/replication/index.js";
 import { repairCall } from "../../../../src/server/admin/repair-call.js";
 import { adminService } from "../../../../src/wire/index.js";
@@ -36,8 +37,9 @@ async function repairing() {
       one.isCancelled = true;
     };
   };
+  const present = Object.assign(new AbsentNode("NOT_READY", "only repairs are expected"), { repair });
   server.addService(adminService, {
-    Repair: repairCall({ repair }, (_method, outcome) => outcomes.push(outcome), {
+    Repair: repairCall({ present }, (_method, outcome) => outcomes.push(outcome), {
       begun: (_user, action) => audited.push(action),
     }),
   });

@@ -144,6 +144,25 @@ describe("NodeHost", () => {
     expect(host.status().state).toBe("READY");
   });
 
+  it("tells operators why there is no node, and passes their calls to the next one", async () => {
+    const answers = (): unknown[] => {
+      const told: unknown[] = [];
+      host.present.finalize((refusal) => told.push(refusal));
+      host.present.digest((error) => told.push(error?.message));
+      return told;
+    };
+    const refusal = (reason: string, why: string) => [{ reason, message: `${why}; nothing was done` }, why];
+    expect(answers()).toMatchObject(refusal("NOT_READY", "this node is starting"));
+    await host.start();
+    nodes.last.end(storageFailed);
+    await settle();
+    expect(answers()).toMatchObject(refusal("NOT_READY", "the disk is full"));
+    await vi.advanceTimersByTimeAsync(500);
+    expect(host.present).toBe(nodes.built[1]);
+    await host.stop();
+    expect(answers()).toMatchObject(refusal("DRAINING", "this node is shutting down"));
+  });
+
   it("waits longer each time while a new node cannot start, up to five seconds", async () => {
     await host.start();
     const startedAt = performance.now();
