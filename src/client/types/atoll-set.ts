@@ -9,6 +9,7 @@ import { plainBytes } from "../values/value-codec.js";
 import { expiryOf } from "../values/values.js";
 import { Keyed } from "./keyed.js";
 import type { MemberCodec } from "./members.js";
+import { setAdd, setRemove } from "./operations.js";
 
 /** The member of a set that a change concerns. */
 export interface SetShown<Member> {
@@ -39,14 +40,16 @@ export class AtollSet<Member extends Key = string> extends Keyed<SetShown<Member
    * Adds up to 1,000 members, all together or none: `add(key, "a", "b")`, or with options `add(key, ["a", "b"], {…})`.
    */
   async add(key: Key, ...given: GivenMembers<Member, LastingOptions>): Promise<WriteResult> {
-    return this.#update(key, given, (members) => ({ setAdd: { members } }));
+    const [members, options = {}] = isList(given) ? given : [given];
+    return writeResult(await this.#calls.update(key, [setAdd(this.#codec, members)], options));
   }
 
   /**
    * Removes members, all together or none. They are given as for `add`. Removing a member that does not exist succeeds.
    */
   async remove(key: Key, ...given: GivenMembers<Member>): Promise<WriteResult> {
-    return this.#update(key, given, (members) => ({ setRemove: { members } }));
+    const [members, options = {}] = isList(given) ? given : [given];
+    return writeResult(await this.#calls.update(key, [setRemove(this.#codec, members)], options));
   }
 
   /** Whether the set has this member. It reads no other member. */
@@ -95,16 +98,6 @@ export class AtollSet<Member extends Key = string> extends Keyed<SetShown<Member
       { member: () => this.#codec.decode(member, location) },
       { kind: isDeleted ? "deleted" : "put" },
     );
-  }
-
-  async #update(
-    key: Key,
-    given: GivenMembers<Member, LastingOptions>,
-    operation: (members: Buffer[]) => kv.Operation,
-  ): Promise<WriteResult> {
-    const [members, options = {}] = isList(given) ? given : [given];
-    const encoded = members.map((member) => this.#codec.encode(member));
-    return writeResult(await this.#calls.update(key, [operation(encoded)], options));
   }
 }
 

@@ -10,11 +10,11 @@ import { checkContext, checkPutTerms, wirePutTerms, wireValue } from "../values/
 import { changesOf } from "./atoll-map.js";
 import { type GivenMembers, isList } from "./atoll-set.js";
 import { areBytes, type BucketOptions, codecOf, type SetOptions } from "./bucket-options.js";
-import { checkAmount } from "./counter.js";
 import { ENTRIES, type PathCursor } from "./map-entries.js";
 import { chosen, clearAt, type MapChange, type MapRef, PLACE } from "./map-place.js";
 import { type MapCursor, type MapFields, type MapSchema, map } from "./map-schema.js";
 import { BYTE_MEMBERS, type MemberCodec, TEXT_MEMBERS } from "./members.js";
+import { counterAdd, counterSubtract, flagSet, setAdd, setRemove } from "./operations.js";
 
 /** @internal */
 export const WRITE = Symbol("write");
@@ -134,6 +134,7 @@ class Place {
     });
   }
 
+  /** If building the actions throws an `AtollError`, only this write fails. */
   update(key: Key, actions: () => readonly kv.Operation[], lifetime: Lifetime = {}): Write {
     checkOptions(lifetime, LIFETIME_NAMES);
     return this.#write(key, (address) => {
@@ -192,22 +193,17 @@ export class CounterWrites {
 
   /** Adds a whole number; a negative one subtracts. */
   add(key: Key, amount = 1, lifetime: Lifetime = {}): Write {
-    return this.#add(key, () => checkAmount(amount), lifetime);
+    return this.#place.update(key, () => [counterAdd(amount)], lifetime);
   }
 
   /** Subtracts a whole number. */
   subtract(key: Key, amount = 1, lifetime: Lifetime = {}): Write {
-    return this.#add(key, () => -checkAmount(amount), lifetime);
+    return this.#place.update(key, () => [counterSubtract(amount)], lifetime);
   }
 
   /** Resets a counter to 0. */
   clear(key: Key): Write {
     return this.#place.delete(key, undefined);
-  }
-
-  /** If the amount is not valid, only this write fails. */
-  #add(key: Key, amount: () => number, lifetime: Lifetime): Write {
-    return this.#place.update(key, () => [{ counterAdd: amount() }], lifetime);
   }
 }
 
@@ -222,12 +218,12 @@ export class FlagWrites {
 
   /** Switches a flag on. */
   enable(key: Key, lifetime: Lifetime = {}): Write {
-    return this.#place.update(key, () => [{ flagSet: true }], lifetime);
+    return this.#place.update(key, () => [flagSet(true)], lifetime);
   }
 
   /** Switches a flag off. */
   disable(key: Key): Write {
-    return this.#place.update(key, () => [{ flagSet: false }]);
+    return this.#place.update(key, () => [flagSet(false)]);
   }
 }
 
@@ -245,21 +241,17 @@ export class SetWrites<Member extends Key = string> {
   /** Adds members. To set a lifetime, use `add(key, ["a", "b"], { ttlMs })`. */
   add(key: Key, ...given: GivenMembers<Member, Lifetime>): Write {
     const [members, lifetime = {}] = isList(given) ? given : [given];
-    return this.#place.update(key, () => [{ setAdd: { members: this.#encoded(members) } }], lifetime);
+    return this.#place.update(key, () => [setAdd(this.#codec, members)], lifetime);
   }
 
   /** Removes members. */
   remove(key: Key, ...members: readonly Member[]): Write {
-    return this.#place.update(key, () => [{ setRemove: { members: this.#encoded(members) } }]);
+    return this.#place.update(key, () => [setRemove(this.#codec, members)]);
   }
 
   /** Removes all members. */
   clear(key: Key): Write {
     return this.#place.delete(key, undefined);
-  }
-
-  #encoded(members: readonly Member[]): Buffer[] {
-    return members.map((member) => this.#codec.encode(member));
   }
 }
 
@@ -302,9 +294,9 @@ const OPERATION_OVERHEAD_BYTES = 16;
 
 function bytesOf(operations: readonly kv.Operation[]): number {
   let bytes = 0;
-  for (const { path = [], put, setAdd, setRemove } of operations) {
+  for (const { path = [], put, setAdd: added, setRemove: removed } of operations) {
     bytes += OPERATION_OVERHEAD_BYTES + (put?.data?.length ?? 0);
-    for (const part of [...path, ...(setAdd?.members ?? setRemove?.members ?? [])])
+    for (const part of [...path, ...(added?.members ?? removed?.members ?? [])])
       bytes += OPERATION_OVERHEAD_BYTES + part.length;
   }
   return bytes;

@@ -21,13 +21,13 @@ import {
   type TextKeys,
 } from "../calls/scan.js";
 import { AtollError } from "../errors/atoll-error.js";
-import { given } from "../options/given.js";
 import type { CallOptions, LastingOptions, UpdateOptions } from "../options/settings.js";
 import { type Key, type KeyLocation, listOf, locationMetadata, locationText } from "../values/key.js";
 import { decodedEntry, type MayBeUndecoded } from "../values/undecoded.js";
 import { plainBytes } from "../values/value-codec.js";
 import { expiryOf } from "../values/values.js";
 import { Keyed } from "./keyed.js";
+import { counterAdd, counterSubtract } from "./operations.js";
 
 /** The value of a counter. Beyond ±(2^53 - 1) it is a bigint, because a number would be rounded. */
 export type Count = number | bigint;
@@ -71,13 +71,12 @@ export class Counter extends Keyed<CounterShown> {
    * to 0 by itself. All additions of one node to one counter may total 2^53 - 1, and so may its subtractions.
    */
   async add(key: Key, amount = 1, options: LastingOptions = {}): Promise<WriteResult> {
-    const counterAdd = checkAmount(amount);
-    return writeResult(await this.#calls.update(key, [{ counterAdd }], options));
+    return writeResult(await this.#calls.update(key, [counterAdd(amount)], options));
   }
 
   /** Subtracts a whole number. */
   async subtract(key: Key, amount = 1, options: LastingOptions = {}): Promise<WriteResult> {
-    return this.add(key, -checkAmount(amount), options);
+    return writeResult(await this.#calls.update(key, [counterSubtract(amount)], options));
   }
 
   /**
@@ -140,15 +139,6 @@ export class Counter extends Keyed<CounterShown> {
       );
     return new Scan(this.#calls, options, { isKeysOnly: false, read });
   }
-}
-
-/** @throws AtollError INVALID_ARGUMENT for anything but a whole number that is exact */
-export function checkAmount(amount: number): number {
-  if (Number.isSafeInteger(amount)) return amount;
-  throw AtollError.invalid(
-    "amount",
-    `the amount is ${given(amount)}: use a whole number from -(2^53 - 1) to 2^53 - 1`,
-  );
 }
 
 /** Converts the digits on the wire. It does not throw, because one large counter must not end a read of many. */

@@ -13,6 +13,7 @@ import type { CallOptions, LastingOptions, UpdateOptions } from "../options/sett
 import { type Key, listOf } from "../values/key.js";
 import { expiryOf } from "../values/values.js";
 import { Keyed } from "./keyed.js";
+import { flagSet } from "./operations.js";
 
 /** What a change says about a flag. `deleted`: it is off. */
 export type FlagShown =
@@ -36,12 +37,12 @@ export class Flag extends Keyed<FlagShown> {
 
   /** Switches a flag on. */
   async enable(key: Key, options: LastingOptions = {}): Promise<WriteResult> {
-    return writeResult(await this.#calls.update(key, [{ flagSet: true }], options));
+    return writeResult(await this.#calls.update(key, [flagSet(true)], options));
   }
 
   /** Switches a flag off, and removes everything that was stored for it. */
   async disable(key: Key, options: UpdateOptions = {}): Promise<WriteResult> {
-    return writeResult(await this.#calls.update(key, [{ flagSet: false }], options));
+    return writeResult(await this.#calls.update(key, [flagSet(false)], options));
   }
 
   /** Whether the flag is on. */

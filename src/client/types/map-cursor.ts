@@ -6,7 +6,6 @@
 import type { Key } from "../values/key.js";
 import { type Codec, encodeValue } from "../values/value-codec.js";
 import { wireValue } from "../values/values.js";
-import { checkAmount } from "./counter.js";
 import {
   changeAt,
   clearAt,
@@ -18,6 +17,7 @@ import {
   type Place,
 } from "./map-place.js";
 import type { MemberCodec } from "./members.js";
+import { counterAdd, counterSubtract, flagSet, setAdd, setRemove } from "./operations.js";
 
 /** A register in a map. */
 export class RegisterCursor<T> implements LeafRef<T | undefined> {
@@ -55,12 +55,12 @@ export class CounterCursor implements LeafRef<number> {
 
   /** Adds a whole number; a negative one subtracts. */
   add(amount = 1): MapChange {
-    return changeAt(this[PLACE].location, { counterAdd: checkAmount(amount) });
+    return changeAt(this[PLACE].location, counterAdd(amount));
   }
 
   /** Subtracts a whole number. */
   subtract(amount = 1): MapChange {
-    return this.add(-checkAmount(amount));
+    return changeAt(this[PLACE].location, counterSubtract(amount));
   }
 
   /** Resets the counter to 0, and removes everything else at and below this path. */
@@ -81,12 +81,12 @@ export class FlagCursor implements LeafRef<boolean> {
 
   /** Switches the flag on. */
   enable(): MapChange {
-    return changeAt(this[PLACE].location, { flagSet: true });
+    return changeAt(this[PLACE].location, flagSet(true));
   }
 
   /** Switches the flag off. */
   disable(): MapChange {
-    return changeAt(this[PLACE].location, { flagSet: false });
+    return changeAt(this[PLACE].location, flagSet(false));
   }
 
   /** Removes everything at and below this path. */
@@ -110,20 +110,16 @@ export class SetCursor<Member extends Key> implements MapRef<ReadonlySet<Member>
 
   /** Adds members. */
   add(...members: readonly Member[]): MapChange {
-    return changeAt(this[PLACE].location, { setAdd: { members: this.#encoded(members) } });
+    return changeAt(this[PLACE].location, setAdd(this.codec, members));
   }
 
   /** Removes members. */
   remove(...members: readonly Member[]): MapChange {
-    return changeAt(this[PLACE].location, { setRemove: { members: this.#encoded(members) } });
+    return changeAt(this[PLACE].location, setRemove(this.codec, members));
   }
 
   /** Removes all members, and everything else at and below this path. */
   clear(): MapChange {
     return clearAt(this[PLACE].location);
-  }
-
-  #encoded(members: readonly Member[]): Buffer[] {
-    return members.map((member) => this.codec.encode(member));
   }
 }
