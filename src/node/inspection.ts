@@ -6,6 +6,7 @@
 import { type RowKey, rowKeyType } from "../codec/index.js";
 import { DataType } from "../crdt/index.js";
 import { type PartitionReplica, rowExpiryMs } from "../replica/index.js";
+import { StoreError } from "../runtime/index.js";
 import type { StartedNode } from "./node.js";
 import type { NodeInspection, RowInspection, RowsInspected } from "./node-api.js";
 
@@ -58,10 +59,22 @@ class ReplicaInspection {
   #readRows(after: RowKey | undefined): void {
     this.#replica.rows.scan(after, PAGE_ROWS, "durable", (error, rowKeys) => {
       if (error !== undefined) return this.#done(error);
-      for (const rowKey of rowKeys) this.#addRow(rowKey);
+      this.#reading(() => {
+        for (const rowKey of rowKeys) this.#addRow(rowKey);
+      });
       if (rowKeys.length < PAGE_ROWS) this.#countExpirations();
       else this.#readRows(rowKeys.at(-1));
     });
+  }
+
+  /** The caller hears of a store that cannot be read, and the node ends for it. */
+  #reading(read: () => void): void {
+    try {
+      read();
+    } catch (unreadable) {
+      if (unreadable instanceof StoreError) this.#done(unreadable);
+      throw unreadable;
+    }
   }
 
   #addRow(rowKey: RowKey): void {
@@ -82,7 +95,7 @@ class ReplicaInspection {
     this.#replica.rows.expirations.count(undefined, PAGE_ROWS, (error, count) => {
       if (error !== undefined) return this.#done(error);
       this.#found.expirations = count;
-      this.#countLog();
+      this.#reading(() => this.#countLog());
       this.#done();
     });
   }

@@ -6,9 +6,11 @@ import type { RowInspection } from "../../../src/node/index.js";
 import { inspect, inspectRows } from "../../../src/node/inspection.js";
 import type { StartedNode } from "../../../src/node/node.js";
 import { newDoubt } from "../../../src/replica/index.js";
+import { StoreError } from "../../../src/runtime/index.js";
 import { rowStoreKey } from "../../../src/storage/index.js";
 import { B, C, clockOf, live } from "../crdt/row-builders.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "../replica/replica-fixture.js";
+import { keysOf, ListedRows } from "./listed-rows.js";
 
 const NOTHING: RowInspection = {
   ...{ partition: PARTITION, rows: 0, tombstones: 0, rowsAhead: 0, actorsAhead: new Set(), rowsDamaged: 0 },
@@ -137,5 +139,44 @@ describe("an inspection of rows", () => {
       vi.spyOn(rows, "scan").mockImplementation((_after, _limit, _view, done) => done(error, []));
     else vi.spyOn(rows.expirations, "count").mockImplementation((_nowMs, _limit, done) => done(error, 0));
     expect(rowsOf(high, low)).toEqual(["the disk is gone", []]);
+  });
+
+  it.each([
+    [
+      "tells the caller and the node of a row that the store cannot read",
+      new StoreError("IO", "no"),
+      ["no", []],
+    ],
+    ["lets an error through that is not one of the store", new TypeError("no"), []],
+  ])("%s", (_what, error, expected) => {
+    const disk = new ListedRows();
+    const replica = disk.replica(keysOf("b", 1));
+    vi.spyOn(replica.rows, "readDurable").mockImplementation(() => {
+      throw error;
+    });
+    const told: unknown[] = [];
+    const node = { replicas: new Map([[0, replica]]) } as unknown as StartedNode;
+    inspectRows(node, (failure, partitions) => told.push(failure?.message, partitions));
+    expect(() => disk.settle()).toThrow(error);
+    expect(told).toEqual(expected);
+  });
+
+  it("tells the caller of a log that the store cannot read", () => {
+    const fixture = new ReplicaFixture();
+    const error = new StoreError("IO", "no");
+    fixture.put(register("a"));
+    fixture.settle();
+    vi.spyOn(fixture.replica.rows, "scan").mockImplementation((_after, _limit, _view, done) =>
+      done(undefined, []),
+    );
+    vi.spyOn(fixture.replica.rows.expirations, "count").mockImplementation((_nowMs, _limit, done) =>
+      done(undefined, 0),
+    );
+    vi.spyOn(fixture.replica.log, "countersAfter").mockImplementation(() => {
+      throw error;
+    });
+    const done = vi.fn();
+    expect(() => inspectRows(nodeOf(fixture), done)).toThrow(error);
+    expect(done.mock.calls).toEqual([[error, []]]);
   });
 });
