@@ -14,7 +14,8 @@ export const USAGE = `npm run sim:mutants -- [OPTION …]
   --markdown      write the table of docs/mutants.md
   --help          print this, and the names
 
-Exits with 0 if every mutant was caught, 1 if one survived, 2 for options that make no sense.`;
+Exits with 0 if every mutant was caught, 1 if one survived, 2 for options that make no sense,
+130 if it was interrupted.`;
 
 interface Arguments {
   readonly mutants: readonly Mutant[];

@@ -1,7 +1,7 @@
 /**
  * `npm run sim:mutants -- [--only NAME,…] [--seeds N] [--jobs N] [--markdown]`: plants one bug after the other into a
  * copy of the sources, and runs the simulator's default mix of seeds until a promise breaks. Exits with 0 if every one
- * was caught, 1 if one survived, 2 for options that make no sense. `--help` names the mutants.
+ * was caught, 1 if one survived, 2 for options that make no sense, 130 if it was interrupted. `--help` names the mutants.
  */
 import { stopOnSignals } from "../../src/cli/stop-on-signals.js";
 import { helpText, readArguments, USAGE } from "./arguments.js";
@@ -14,6 +14,7 @@ import { presentCommit, writeTable } from "./table.js";
 const EXIT_CAUGHT = 0;
 const EXIT_SURVIVED = 1;
 const EXIT_USAGE = 2;
+const EXIT_INTERRUPTED = 130;
 /** Of the unmodified sources, before anything is planted: if these break, there is nothing to be learnt. */
 const OWN_SEEDS = 20;
 
@@ -31,6 +32,10 @@ async function main(): Promise<number> {
   try {
     for (let i = 0; i <= given.jobs; i++) copies.push(await SourceCopy.make());
     return await huntAll(given, copies, interrupted.signal, commit);
+  } catch (error) {
+    if (!interrupted.signal.aborted) throw error;
+    process.stderr.write("interrupted before all mutants were tried\n");
+    return EXIT_INTERRUPTED;
   } finally {
     signals.close();
     for (const copy of copies) await copy.dispose();
@@ -67,7 +72,9 @@ async function huntAll(
       say(lineOf(found));
     }
   };
-  await Promise.all(copies.map(work));
+  const working = copies.map(work);
+  // After an interruption each job still writes to its copy, which must not be removed before that.
+  await Promise.all(working).finally(() => signal.aborted && Promise.allSettled(working));
   for (const { seed, invariant, message } of await hunt.ownBreaches())
     say(`seed ${seed} breaks the unmodified sources, too: (${invariant}) ${message}`);
   const survivors = catches.filter(({ breach }) => breach === undefined);

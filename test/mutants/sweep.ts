@@ -85,6 +85,7 @@ export class SweepProcess {
   }
 
   async #attempt(order: SeedOrder, signal: AbortSignal): Promise<SeedResult> {
+    signal.throwIfAborted();
     const { seed } = order;
     const stop = (): void => this.end();
     let hangs = false;
