@@ -15,6 +15,8 @@ import { SubscriptionGauges } from "./subscription-gauges.js";
 
 const NANOSECONDS = 1e9;
 
+type Peer = NodeStatus["peers"][number];
+
 /** What the server counted of requests, and what surrounds the node. All go on changing. */
 interface RequestCounts {
   readonly durations: RequestDurations;
@@ -229,57 +231,61 @@ export class MetricsRegistry {
     );
   }
 
-  #definePeers(): void {
+  /** The values are set anew at each scrape, so a peer that has left has none. */
+  #perPeer(
+    Metric: typeof Counter | typeof Gauge,
+    name: string,
+    help: string,
+    read: (peer: Peer) => number,
+  ): void {
     const node = this.#node;
-    const perPeer = (
-      name: string,
-      help: string,
-      read: (peer: NodeStatus["peers"][number]) => number,
-    ): void => {
-      new Gauge({
-        name,
-        help,
-        labelNames: PEER_LABELS,
-        registers: [this.#registry],
-        collect() {
-          this.reset();
-          for (const peer of node.status().peers) {
-            this.set(labelsOf(peer), read(peer));
-          }
-        },
-      });
-    };
+    new Metric({
+      name,
+      help,
+      labelNames: PEER_LABELS,
+      registers: [this.#registry],
+      collect(this: Counter | Gauge) {
+        this.reset();
+        for (const peer of node.status().peers) this.inc(labelsOf(peer), read(peer));
+      },
+    });
+  }
+
+  #definePeers(): void {
     this.#gauge(
       "atoll_peers_connected",
       "Peers with a link that is up.",
-      () => node.status().peers.filter((peer) => peer.isConnected).length,
+      () => this.#node.status().peers.filter((peer) => peer.isConnected).length,
     );
-    const countPerPeer: typeof perPeer = (name, help, read) => {
-      new Counter({
-        name,
-        help,
-        labelNames: PEER_LABELS,
-        registers: [this.#registry],
-        collect() {
-          this.reset();
-          for (const peer of node.status().peers) this.inc(labelsOf(peer), read(peer));
-        },
-      });
-    };
-    countPerPeer(
+    this.#perPeer(
+      Counter,
       "atoll_peer_bytes_sent_total",
       "Bytes of frames sent to the peer, before compression, since the node started.",
       (peer) => peer.sentBytes,
     );
-    countPerPeer(
+    this.#perPeer(
+      Counter,
       "atoll_peer_bytes_saved_total",
       "Bytes of frames to the peer that compression has saved, since the node started.",
       (peer) => peer.savedBytes,
     );
-    perPeer("atoll_peer_alive", "1 when the peer hears us and we hear it.", (peer) => (peer.isAlive ? 1 : 0));
-    perPeer("atoll_peer_queue_bytes", "Bytes that wait for the peer.", (peer) => peer.queueBytes);
-    perPeer("atoll_peer_round_trip_seconds", "Round trip to the peer.", (peer) => peer.roundTripMs / 1_000);
-    perPeer(
+    this.#perPeer(Gauge, "atoll_peer_alive", "1 when the peer hears us and we hear it.", (peer) =>
+      peer.isAlive ? 1 : 0,
+    );
+    this.#perPeer(
+      Gauge,
+      "atoll_peer_queue_bytes",
+      "Bytes that wait for the peer.",
+      (peer) => peer.queueBytes,
+    );
+    this.#perPeer(
+      Gauge,
+      "atoll_peer_round_trip_seconds",
+      "Round trip to the peer.",
+      (peer) => peer.roundTripMs / 1_000,
+    );
+    this.#perPeer(
+      Gauge,
       "atoll_peer_clock_offset_seconds",
       "The peer's wall clock minus ours.",
       (peer) => peer.clockOffsetMs / 1_000,
@@ -293,10 +299,7 @@ export class MetricsRegistry {
  */
 const PEER_LABELS = ["peer", "region", "peer_region"] as const;
 
-function labelsOf({
-  nodeId,
-  region,
-}: NodeStatus["peers"][number]): Record<(typeof PEER_LABELS)[number], string> {
+function labelsOf({ nodeId, region }: Peer): Record<(typeof PEER_LABELS)[number], string> {
   return { peer: nodeId, region, peer_region: region };
 }
 
