@@ -13,6 +13,7 @@ import {
 } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
 import { anyMessage, MESSAGES } from "./any-message.js";
+import { HEARTBEAT } from "./heartbeat.js";
 import { plain, weigh } from "./plain.js";
 
 fc.configureGlobal({ seed: 3004, numRuns: 300 });
@@ -89,15 +90,7 @@ describe("a frame", () => {
   });
 
   it("keeps nothing of a message whose times are no numbers", () => {
-    const heartbeat = frameOf({
-      type: "heartbeat",
-      sentMs: 1,
-      echoMs: 0,
-      echoDelayMs: 0,
-      wallMs: 0,
-      hlc: 0n,
-      isHeard: true,
-    });
+    const heartbeat = frameOf(HEARTBEAT);
     for (const time of [Number.NaN, Number.POSITIVE_INFINITY]) {
       const hostile = Buffer.from(heartbeat);
       hostile.writeDoubleBE(time, 3);

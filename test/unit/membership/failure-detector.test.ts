@@ -3,13 +3,13 @@ import { describe, expect, it } from "vitest";
 import type { HeartbeatMessage } from "../../../src/codec/index.js";
 import { ClockFilter, driftFromMedian } from "../../../src/membership/clock-filter.js";
 import { FailureDetector, FRAME_TIMEOUT_MS } from "../../../src/membership/failure-detector.js";
+import { HEARTBEAT } from "../codec/heartbeat.js";
 
 const PEER = 2;
 const FAILURE_TIMEOUT_MS = 3_000;
 
 function heartbeat(fields: Partial<HeartbeatMessage> = {}): HeartbeatMessage {
-  const silent = { sentMs: 1, echoMs: 0, echoDelayMs: 0, wallMs: 0, hlc: 0n, isHeard: true };
-  return { type: "heartbeat", ...silent, ...fields };
+  return { ...HEARTBEAT, ...fields };
 }
 
 describe("the failure detector", () => {

@@ -6,6 +6,7 @@ import { PeerLinks } from "../../../src/replication/index.js";
 import type { PeerHello, Transport } from "../../../src/runtime/index.js";
 import { type SimulatedHost, SimulatedWorld } from "../../../src/runtime/simulated/index.js";
 import { createLayout, LayoutView } from "../../../src/topology/index.js";
+import { HEARTBEAT } from "../codec/heartbeat.js";
 import { member } from "../topology/clusters.js";
 
 export const DRIFT_MS_MAX = 400;
@@ -99,8 +100,7 @@ export class MembershipFixture {
   }
 
   hear(peer: number, fields: Partial<HeartbeatMessage> = {}): void {
-    const plain = { sentMs: 1, echoMs: 0, echoDelayMs: 0, wallMs: 0, hlc: 0n, isHeard: true };
-    this.membership.heartbeat(peer, { type: "heartbeat", ...plain, ...fields });
+    this.membership.heartbeat(peer, { ...HEARTBEAT, ...fields });
   }
 
   /** The peers from number 2 on prove to be 20 ms away and back, with clocks that are so far ahead of ours. */

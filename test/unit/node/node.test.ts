@@ -17,6 +17,7 @@ import { getOf, putOf, SimulatedCluster } from "../../../src/simulator/index.js"
 import { partitionKey } from "../../../src/storage/index.js";
 import type { Layout } from "../../../src/topology/index.js";
 import { encodeLayout, removeMember, withMember } from "../../../src/topology/index.js";
+import { HEARTBEAT } from "../codec/heartbeat.js";
 import { member, members } from "../topology/clusters.js";
 import { FolderFixture } from "./folder-fixture.js";
 import { layoutWith, peerHello, StartedFixture } from "./started-fixture.js";
@@ -142,15 +143,6 @@ it("finds its cluster again though all members that it knows were replaced while
 });
 
 const THREE = layoutWith(members(3));
-const HEARTBEAT = {
-  type: "heartbeat",
-  sentMs: 1,
-  echoMs: 0,
-  echoDelayMs: 0,
-  wallMs: 0,
-  hlc: 0n,
-  isHeard: true,
-} as const;
 
 /** The layout that follows when the next node has joined. */
 function grown(layout: Layout): Layout {

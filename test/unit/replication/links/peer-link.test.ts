@@ -1,17 +1,9 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { type Message, readFrame } from "../../../../src/codec/index.js";
 import { PeerLink } from "../../../../src/replication/links/peer-link.js";
+import { HEARTBEAT } from "../../codec/heartbeat.js";
 
 const MEBIBYTE = 1024 * 1024;
-const HEARTBEAT: Message = {
-  type: "heartbeat",
-  sentMs: 1,
-  echoMs: 0,
-  echoDelayMs: 0,
-  wallMs: 0,
-  hlc: 0n,
-  isHeard: true,
-};
 
 /** A message of about so many bytes. */
 function ofBytes(bytes: number, id = 1): Message {

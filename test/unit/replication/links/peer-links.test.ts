@@ -3,17 +3,9 @@ import { describe, expect, it } from "vitest";
 import { appendMessage, beginFrame, type Message, readFrame } from "../../../../src/codec/index.js";
 import { PeerLinks } from "../../../../src/replication/index.js";
 import { SimulatedWorld } from "../../../../src/runtime/simulated/index.js";
+import { HEARTBEAT } from "../../codec/heartbeat.js";
 
 const HEADER: Message = { type: "disk-low" };
-const HEARTBEAT: Message = {
-  type: "heartbeat",
-  sentMs: 1,
-  echoMs: 0,
-  echoDelayMs: 0,
-  wallMs: 0,
-  hlc: 0n,
-  isHeard: true,
-};
 
 function request(bytes = 10) {
   return { type: "forward-request", id: 1, body: Buffer.alloc(bytes) } as const;
