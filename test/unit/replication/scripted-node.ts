@@ -27,19 +27,33 @@ import { type SimulatedHost, SimulatedWorld } from "../../../src/runtime/simulat
 import { GroupCommit } from "../../../src/storage/index.js";
 import { createLayout, type Layout, LayoutView, type Member } from "../../../src/topology/index.js";
 
+export const INCARNATION = 7;
 /** The actor of all writes that name no other one. */
-export const WRITER = actorOf(2, 7);
+export const WRITER = actorOf(2, INCARNATION);
 const ITEMS = new SketchItems("scripted");
 /** The disk has taken a batch after this time. */
 const SETTLE_MS = 50;
+const ROUND_TRIP_MS = 10;
 
 type ReplicaSets = readonly (readonly number[])[];
+type CallReply = Parameters<Calls["reply"]>[1];
 type MessageOf<T extends Message["type"]> = Extract<Message, { type: T }>;
+type Sent<T extends Message["type"]> = MessageOf<T> & { readonly to: number };
+
+interface Shape {
+  /** The number of the node itself. */
+  readonly self?: number;
+  readonly partitions?: number;
+  /** Each region has so many replicas of a partition. By default every member holds every partition. */
+  readonly replicas?: number;
+}
 
 interface ScriptedOptions {
   /** The region of each member. Members are numbered from 1. Default: four members in one region. */
   readonly regions?: readonly string[];
   readonly number?: number;
+  /** The node is configured with this layout. By default it is one of a single partition. */
+  readonly configured?: Layout;
   readonly world?: SimulatedWorld;
 }
 
@@ -90,31 +104,63 @@ export class ScriptedNode {
   readonly unlinked = new Set<number>();
   /** The feature levels of members that run an earlier version. */
   readonly features = new Map<number, number>();
+  readonly incarnations = new Map<number, number>();
+  /** A part has asked the node to go by these layouts. */
+  readonly adopted: Layout[] = [];
+  readonly resets: { readonly peer: number; readonly reason: string }[] = [];
+  view: LayoutView;
   isDiscovering = false;
+  clockDrift: string | undefined;
+  seesEnoughClocks = true;
+  /** The messages for which this holds find their queue full. */
+  refuses: (message: Message, to: number) => boolean = () => false;
+  /** A peer gives this answer after a round trip, or none if it is undefined. */
+  answers: (message: Message, to: number) => CallReply | undefined = () => undefined;
+  adopts: (layout: Layout) => void = (layout) => void this.adopted.push(layout);
   onSend: (to: number, message: Message) => void = () => undefined;
   readonly #first: Layout;
   readonly #journal: DotJournal;
   readonly #dirty = new Set<PartitionReplica>();
-  #view: LayoutView;
 
   /** @param replicaSets the members that hold each partition */
   constructor(replicaSets: ReplicaSets, options: ScriptedOptions = {}) {
     const { regions = ["eu", "eu", "eu", "eu"], number = 1, world = new SimulatedWorld(1) } = options;
-    const members = regions.map((region, at) => memberOf(at + 1, region));
     const self = memberOf(number, regions[number - 1] ?? "eu");
     this.world = world;
     this.host = world.addNode(number, { region: self.region });
-    this.#first = createLayout({ clusterId: "scripted", partitionCount: 1, replicasPerRegion: 1, members });
-    this.#view = new LayoutView(this.#first);
+    this.#first = options.configured ?? layoutOf(regions, 1, 1);
+    this.view = new LayoutView(this.#first);
     this.environment = this.#environmentOf(self);
     this.#journal = new DotJournal(this.environment.commit);
     this.place(replicaSets);
   }
 
+  /**
+   * Builds a node whose partitions are placed as in a real cluster. Members are numbered from 1, region by region. The node has a
+   * replica of every partition, so that a test may move any of them here.
+   */
+  static among(byRegion: Readonly<Record<string, number>>, shape: Shape = {}): ScriptedNode {
+    const { partitions = 1, replicas = Math.max(...Object.values(byRegion)), self = 1 } = shape;
+    const regions = Object.entries(byRegion).flatMap(([region, count]) => Array<string>(count).fill(region));
+    const configured = layoutOf(regions, partitions, replicas);
+    const node = new ScriptedNode(alike(partitions, [self]), { regions, number: self, configured });
+    node.view = new LayoutView(configured);
+    return node;
+  }
+
+  get layout(): Layout {
+    return this.view.layout;
+  }
+
+  /** The node goes by a changed layout, and keeps the replicas that it has. */
+  goBy(changes: Partial<Layout>): void {
+    this.view = new LayoutView({ ...this.layout, ...changes });
+  }
+
   /** The node goes by another layout. It opens the replicas that are new, and gives up those that have left. */
   place(replicaSets: ReplicaSets, more: Partial<Layout> = {}): void {
-    this.#view = new LayoutView({ ...this.#first, partitionCount: replicaSets.length, replicaSets, ...more });
-    const held = this.#view.partitionsOf(this.environment.self.number);
+    this.view = new LayoutView({ ...this.#first, partitionCount: replicaSets.length, replicaSets, ...more });
+    const held = this.view.partitionsOf(this.environment.self.number);
     for (const partition of this.replicas.keys())
       if (!held.includes(partition)) this.replicas.delete(partition);
     for (const partition of held) if (!this.replicas.has(partition)) this.#open(partition);
@@ -128,6 +174,14 @@ export class ScriptedNode {
 
   runFor(ms: number): void {
     this.world.time.runFor(ms);
+  }
+
+  /** Returns how long it took until the condition held. */
+  timeUntil(condition: () => boolean, withinMs: number): number {
+    const { time } = this.world;
+    const startMs = time.nowMs;
+    if (!time.runUntil(condition, withinMs)) throw new Error(`it did not happen within ${withinMs} ms`);
+    return time.nowMs - startMs;
   }
 
   /** Lets the disk take what waits for it. */
@@ -167,12 +221,25 @@ export class ScriptedNode {
     return keys.filter((key) => this.replica(partition).rows.readPending(rowOf(key)).live.length > 0);
   }
 
-  /** Removes the messages of a type from `sent`, and returns them with their receivers. */
-  take<T extends Message["type"]>(type: T): (MessageOf<T> & { readonly peer: number })[] {
+  /**
+   * Removes the messages of a type from `sent`, and returns them with their receivers in `to`. A request for audit cells has a
+   * field of that name itself, and keeps it.
+   */
+  take<T extends Message["type"]>(type: T): Sent<T>[] {
     const isOfType = (message: Message): message is MessageOf<T> => message.type === type;
     const all = this.sent.splice(0);
     this.sent.push(...all.filter(({ message }) => !isOfType(message)));
-    return all.flatMap(({ to, message }) => (isOfType(message) ? [{ ...message, peer: to }] : []));
+    return all.flatMap(({ to, message }) => (isOfType(message) ? [{ to, ...message }] : []));
+  }
+
+  /** Removes all messages from `sent`, and returns them with their receivers. */
+  takeAll(): Sent<Message["type"]>[] {
+    return this.sent.splice(0).map(({ to, message }) => ({ to, ...message }));
+  }
+
+  /** Returns the fields of each line that was logged as an error. */
+  get errors(): object[] {
+    return this.logged.filter(({ level }) => level === "error").map(({ fields }) => fields);
   }
 
   /** The counters that are not zero. */
@@ -206,11 +273,11 @@ export class ScriptedNode {
       void this.logged.push({ level, fields, message });
     return {
       self,
-      actor: actorOf(self.number, 7),
+      actor: actorOf(self.number, INCARNATION),
       get view() {
-        return node.#view;
+        return node.view;
       },
-      fence: new LayoutFence(() => this.#view.layout.version),
+      fence: new LayoutFence(() => this.view.layout.version),
       configured: this.#first,
       clock,
       timers,
@@ -224,33 +291,37 @@ export class ScriptedNode {
         get isDiscovering() {
           return node.isDiscovering;
         },
-        roundTripMs: () => 1,
-        incarnationOf: () => 0,
+        roundTripMs: () => ROUND_TRIP_MS,
+        incarnationOf: (member) => this.incarnations.get(member) ?? 0,
         featuresOf: (member) => this.features.get(member) ?? FEATURE_LEVEL,
         learn: () => undefined,
-        clockDrift: () => undefined,
+        clockDrift: () => this.clockDrift,
         expiryNowMs: () => clock.wallMs(),
-        commonPastMs: () => undefined,
+        commonPastMs: () =>
+          this.seesEnoughClocks && this.clockDrift === undefined ? clock.wallMs() : undefined,
       },
       counters: new Counters(),
       buckets: new BucketPolicies({ defaultTtlsMs: new Map(), maxSiblings: 100 }, new AccessList()),
-      adoptLayout: () => undefined,
+      adoptLayout: (layout) => this.adopts(layout),
       failStorage: (message) => void this.failures.push(message),
       replica: (partition) => this.replicas.get(partition),
       partitionsInDoubt: () =>
         [...this.replicas].flatMap(([partition, { doubt }]) => (doubt ? [partition] : [])),
       replicaPeers: (partition) => ({
-        others: this.#view.replicaSet(partition).filter((member) => member !== self.number),
-        local: this.#view.replicasIn(partition, self.region).filter((member) => member !== self.number),
+        others: this.view.replicaSet(partition).filter((member) => member !== self.number),
+        local: this.view.replicasIn(partition, self.region).filter((member) => member !== self.number),
       }),
     };
   }
 
   #links(): PeerLinks {
     const send = (to: number, message: Message): boolean => {
-      if (this.unlinked.has(to)) return false;
+      if (this.unlinked.has(to) || this.refuses(message, to)) return false;
       this.sent.push({ to, message });
       this.onSend(to, message);
+      const reply = this.answers(message, to);
+      if (reply !== undefined)
+        this.world.time.schedule(ROUND_TRIP_MS, () => this.environment.calls.reply(to, reply));
       return true;
     };
     return Object.assign(new PeerLinks(this.host.runtime), {
@@ -258,6 +329,7 @@ export class ScriptedNode {
       answer: (to: number, _generation: number, reply: Message) => send(to, reply),
       isUp: (peer: number) => !this.unlinked.has(peer),
       isReceiving: () => false,
+      reset: (peer: number, reason: string) => void this.resets.push({ peer, reason }),
     });
   }
 
@@ -293,9 +365,14 @@ function payloadOf(counter: number, value: string) {
   } as const;
 }
 
+function layoutOf(regions: readonly string[], partitionCount: number, replicasPerRegion: number): Layout {
+  const members = regions.map((region, at) => memberOf(at + 1, region));
+  return createLayout({ clusterId: "scripted", partitionCount, replicasPerRegion, members });
+}
+
 function memberOf(number: number, region: string): Member {
   const at = (base: number): string => `127.0.0.1:${base + number}`;
-  const nodeId = `n${number}`;
+  const nodeId = `${region}-${number}`;
   const addresses = { clientAddress: at(1000), peerAddress: at(2000), adminAddress: at(3000) };
   return { number, nodeId, region, zone: "a", host: nodeId, ...addresses };
 }

@@ -81,7 +81,7 @@ describe("the audit of a node", () => {
     ours.onSend = (to) => ours.environment.timers.after(1, () => ours.environment.calls.peerDown(to));
     const visited = (rounds: number): number[] => {
       ours.runFor(rounds * INTERVAL_MS + 100);
-      return ours.take("audit-request").map(({ peer }) => peer);
+      return ours.take("audit-request").map(({ to }) => to);
     };
     audit.start();
     expect([audit.peers, visited(3)]).toEqual([

@@ -122,7 +122,7 @@ describe("a repair", () => {
     const { compared, node, steps } = repairing([{ isComplete: false, repaired: 1 }]);
     node.runFor(5_000);
     expect(compared).toEqual(["2", "3"]);
-    expect(steps.at(-1)).toMatchObject({ kind: "done", progress: { nodesMissed: ["n2"] } });
+    expect(steps.at(-1)).toMatchObject({ kind: "done", progress: { nodesMissed: ["eu-2"] } });
   });
 
   it("that is full reads all partitions before it compares, and reports each step", () => {

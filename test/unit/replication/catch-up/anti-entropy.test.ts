@@ -376,7 +376,7 @@ describe("a round", () => {
     expect(node.sent).toEqual([]);
     state.isFilling = true;
     node.runFor(ROUND_MS);
-    expect(node.take("filling").map(({ peer }) => peer)).toEqual([2, 3]);
+    expect(node.take("filling").map(({ to }) => to)).toEqual([2, 3]);
   });
 
   it("keeps its pace after a change of the layout, which peers hear of with the clocks of moving partitions that are held", () => {

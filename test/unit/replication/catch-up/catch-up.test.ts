@@ -124,7 +124,7 @@ function receiving({ partitions = 1, catchUpBytesPerSecond = 2 ** 30, isEmpty = 
     },
     /** The requests since the last call. */
     asked: () =>
-      node.take("catch-up-request").map(({ copy, peer, position, rows, target }) => ({
+      node.take("catch-up-request").map(({ copy, to: peer, position, rows, target }) => ({
         ...{ peer, rows, copy },
         position: position.get(WRITER),
         target: target?.get(WRITER),

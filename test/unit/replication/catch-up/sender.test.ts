@@ -163,7 +163,7 @@ describe("a source", () => {
     const { ask, node } = serving();
     ask(from, partition);
     expect(node.take("catch-up-page")).toMatchObject([
-      { peer: from, partition, body: { kind: "refused", reason } },
+      { to: from, partition, body: { kind: "refused", reason } },
     ]);
   });
 
@@ -176,7 +176,7 @@ describe("a source", () => {
     sender.peerDown(2);
     node.unlinked.clear();
     node.runFor(1_000);
-    expect(node.take("catch-up-page").map(({ peer }) => peer)).toEqual([3]);
+    expect(node.take("catch-up-page").map(({ to }) => to)).toEqual([3]);
   });
 
   it("keeps no copy for a peer that went down, and leaves no timer behind when the node ends", () => {

@@ -6,7 +6,7 @@ import { QuorumTracker } from "../../../../src/replication/operations/quorum.js"
 import { PendingWrites } from "../../../../src/replication/writes/pending-writes.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
-import { LoneMember } from "../lone-member.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 const A = actorOf(1, 7);
 const B = actorOf(2, 7);
@@ -203,9 +203,9 @@ describe("the store's knowledge of what peers hold", () => {
 });
 
 it("a node acknowledges nothing to itself, also not the writes of its earlier incarnations", () => {
-  const member = new LoneMember({ eu: 2 });
+  const member = ScriptedNode.among({ eu: 2 });
   const acks = new AckSender(member.environment);
   for (const actor of [actorOf(1, 3), B]) acks.add({ partition: 0, actor, counter: 4 }, true);
   acks.flush();
-  expect(member.take()).toMatchObject([{ to: 2, entries: [{ actor: B, counter: 4 }] }]);
+  expect(member.takeAll()).toMatchObject([{ to: 2, entries: [{ actor: B, counter: 4 }] }]);
 });

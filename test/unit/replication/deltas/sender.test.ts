@@ -1,12 +1,12 @@
 /** Which replicas get a delta from its author, and which from a relay. */
 import { expect, it } from "vitest";
 import { DeltaSender } from "../../../../src/replication/deltas/sender.js";
-import { LoneMember } from "../lone-member.js";
 import { nextDelta } from "../next-delta.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 /** Member 1 writes. Members 4, 5 and 6 are in another region. */
 function senderOf() {
-  const member = new LoneMember({ eu: 3, us: 3 });
+  const member = ScriptedNode.among({ eu: 3, us: 3 });
   member.goBy({ replicaSets: [[1, 2, 3, 4, 5, 6]] });
   const { actor, counters } = member.environment;
   const delta = nextDelta(member.replica(), actor, "k");
@@ -24,7 +24,7 @@ it.each([
   for (const number of row.dead) member.dead.add(number);
   for (const number of row.unlinked) member.unlinked.add(number);
   sender.send(delta);
-  expect(member.take()).toEqual(
+  expect(member.takeAll()).toEqual(
     [2, 3, ...row.relays].map((to) => ({ to, type: "delta", delta, isAwaited: false, isRelayed: to > 3 })),
   );
   expect(counted()).toEqual(row.counts);
@@ -34,6 +34,6 @@ it("a relay passes a delta on within its region, and counts what a link does not
   const { counted, delta, member, sender } = senderOf();
   member.unlinked.add(2);
   sender.relay(delta, true);
-  expect(member.take()).toEqual([{ to: 3, type: "delta", delta, isAwaited: true, isRelayed: false }]);
+  expect(member.takeAll()).toEqual([{ to: 3, type: "delta", delta, isAwaited: true, isRelayed: false }]);
   expect(counted()).toEqual([1, 1]);
 });

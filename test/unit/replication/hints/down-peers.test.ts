@@ -38,7 +38,7 @@ function unstarted(budgetEntries = 1e6) {
     },
     holds: (member: number, counter: number, partition = 0): void =>
       peerClocks.set(partition, member, clockAt(counter)),
-    hints: (member = 2) => peers.report(() => 0).find(({ nodeId }) => nodeId === `n${member}`),
+    hints: (member = 2) => peers.report(() => 0).find(({ nodeId }) => nodeId === `eu-${member}`),
     stored: (member = 2) => {
       const bytes = node.environment.commit.readPending(peerKey(member));
       if (bytes === undefined) return undefined;
@@ -74,9 +74,9 @@ describe("a peer that is down", () => {
     node.runFor(3_000);
     node.write(1, keysUpTo(2));
     expect(peers.report(() => 0)).toMatchObject([
-      { ...NO_HINTS, nodeId: "n2", created: 9, pending: 9, oldestAgeMs: expect.closeTo(3_050, -1) },
-      { ...NO_HINTS, nodeId: "n3" },
-      { ...NO_HINTS, nodeId: "n4" },
+      { ...NO_HINTS, nodeId: "eu-2", created: 9, pending: 9, oldestAgeMs: expect.closeTo(3_050, -1) },
+      { ...NO_HINTS, nodeId: "eu-3" },
+      { ...NO_HINTS, nodeId: "eu-4" },
     ]);
     expect(node.counts).toEqual({ hints_created: 9 });
     expect(node.logged).toEqual([
@@ -102,7 +102,11 @@ describe("a peer that is down", () => {
     const { hints, lose, node, stored } = started();
     lose(4);
     node.runFor(20_000);
-    expect([hints(4), stored(4), node.logged]).toMatchObject([{ ...NO_HINTS, nodeId: "n4" }, undefined, []]);
+    expect([hints(4), stored(4), node.logged]).toMatchObject([
+      { ...NO_HINTS, nodeId: "eu-4" },
+      undefined,
+      [],
+    ]);
   });
 
   it("is not followed before the node has started, nor after it has ended", () => {
@@ -160,7 +164,7 @@ describe("a peer that returns", () => {
     expect([hints()?.pending, stored()?.absence?.isCut]).toEqual([1, false]);
     holds(2, 10);
     node.runFor(1_000);
-    expect(hints()).toMatchObject({ ...NO_HINTS, nodeId: "n2", created: 7, delivered: 7 });
+    expect(hints()).toMatchObject({ ...NO_HINTS, nodeId: "eu-2", created: 7, delivered: 7 });
     expect(stored()).toEqual({ absence: undefined, counters: [10, 0] });
     expect(node.counts).toEqual({ hints_created: 7, hints_delivered: 7 });
     expect(node.logged.slice(1)).toEqual([
@@ -298,7 +302,7 @@ describe("after a restart of the node", () => {
     peers.start(recordOf({ sinceMs: wallMs() - 40_000, isCut: false }, 6));
     expect(hints()).toMatchObject({
       ...NO_HINTS,
-      nodeId: "n2",
+      nodeId: "eu-2",
       created: 4,
       pending: 4,
       oldestAgeMs: expect.closeTo(40_000),
@@ -309,7 +313,7 @@ describe("after a restart of the node", () => {
     const { hints, node, peerClocks, peers } = unstarted();
     node.write(0, keysUpTo(10));
     peers.start(recordOf(undefined, 6));
-    expect([hints(), peerClocks.get(0, 2).get(WRITER)]).toMatchObject([{ ...NO_HINTS, nodeId: "n2" }, 6]);
+    expect([hints(), peerClocks.get(0, 2).get(WRITER)]).toMatchObject([{ ...NO_HINTS, nodeId: "eu-2" }, 6]);
   });
 
   it("a peer whose window has passed meanwhile has time to connect before it loses its hints", () => {
@@ -348,7 +352,7 @@ describe("a change of the layout", () => {
     expect(stored()?.absence).toBeDefined();
     holds(2, 2, 1);
     node.runFor(1_000);
-    expect(hints()).toMatchObject({ ...NO_HINTS, nodeId: "n2", created: 9, dropped: 7, delivered: 2 });
+    expect(hints()).toMatchObject({ ...NO_HINTS, nodeId: "eu-2", created: 9, dropped: 7, delivered: 2 });
   });
 
   it("gives the peer hints for a partition that comes to it, as far as the log reaches", () => {
@@ -371,7 +375,7 @@ describe("a change of the layout", () => {
     ]);
     peers.layoutChanged();
     expect(node.counts).toEqual({ hints_created: 7, hints_dropped: 7 });
-    expect(hints()).toMatchObject({ ...NO_HINTS, nodeId: "n2", created: 7, dropped: 7 });
+    expect(hints()).toMatchObject({ ...NO_HINTS, nodeId: "eu-2", created: 7, dropped: 7 });
     expect(stored()).toEqual({ absence: undefined, counters: [] });
   });
 

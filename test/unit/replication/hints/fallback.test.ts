@@ -103,7 +103,7 @@ function standingIn(keys: readonly string[]) {
     },
     /** Answers the copies that are under way, and returns where they went. */
     answer: (outcome: RepairOutcome) =>
-      node.take("repair-request").map(({ id, peer, rowKey }) => {
+      node.take("repair-request").map(({ id, to: peer, rowKey }) => {
         calls.reply(peer, { type: "repair-reply", id, outcome });
         return [peer, rowKey];
       }),
@@ -123,7 +123,7 @@ describe("a copy that a fallback takes", () => {
     expect([told, node.sent]).toEqual([[[0]], []]);
     node.settle();
     expect(node.take("hold-reply")).toEqual(
-      [1, 2].map((id) => ({ type: "hold-reply", id, isHeld: true, peer: 2 })),
+      [1, 2].map((id) => ({ type: "hold-reply", id, isHeld: true, to: 2 })),
     );
     expect(node.counts).toEqual({ fallback_held: 2 });
   });

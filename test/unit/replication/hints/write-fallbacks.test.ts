@@ -128,7 +128,7 @@ describe("the copies of a write of two rows", () => {
     const held: number[] = [];
     fallbacks.sendCopies([deltaOf(0, "a", 1), deltaOf(0, "b", 2)], (home) => held.push(home));
     const answers = node.take("hold-request").map(
-      ({ id, peer }) =>
+      ({ id, to: peer }) =>
         (isHeld: boolean) =>
           node.environment.calls.reply(peer, { type: "hold-reply", id, isHeld }),
     );

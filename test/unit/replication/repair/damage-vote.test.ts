@@ -198,7 +198,7 @@ function voting(members: number, ours: readonly LiveDot[] = []) {
     /** The members that were asked show these rows, in order. Those beyond them lose their links. */
     answer: (...rows: (readonly LiveDot[])[]): void => {
       const { calls } = node.environment;
-      for (const [at, { id, peer }] of node.take("read-request").entries()) {
+      for (const [at, { id, to: peer }] of node.take("read-request").entries()) {
         const live = rows[at];
         const body =
           live &&
@@ -302,7 +302,7 @@ describe("votes", () => {
       const { node, votes } = voting(3);
       const shown = (at: 0 | 1) => ({ member: members[at], live: stamped(...rows[at]) });
       votes.settle(node.replica(), rowOf("k"), [[shown(0), shown(1)]]);
-      expect(node.take("read-request").map(({ peer }) => peer)).toEqual(asked);
+      expect(node.take("read-request").map(({ to }) => to)).toEqual(asked);
     },
   );
 });

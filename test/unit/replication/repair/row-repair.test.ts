@@ -187,7 +187,7 @@ describe("the repair of a damaged row", () => {
       ...{ node, repair },
       /** Each member that was asked answers with its parts. Then the next round begins. */
       answer: (ofSecond: AuditPart[], ofThird = ofSecond): void => {
-        for (const { id, peer } of node.take("audit-rows-request")) {
+        for (const { id, to: peer } of node.take("audit-rows-request")) {
           const parts = peer === 2 ? ofSecond : ofThird;
           node.environment.calls.reply(peer, {
             type: "audit-rows-reply",
@@ -215,7 +215,7 @@ describe("the repair of a damaged row", () => {
     node.sent.length = 0;
     node.dead.add(3);
     node.runFor(10_000);
-    expect(new Set(node.take("audit-rows-request").map(({ peer }) => peer))).toEqual(new Set([2]));
+    expect(new Set(node.take("audit-rows-request").map(({ to }) => to))).toEqual(new Set([2]));
     expect(node.environment.calls.inFlight).toBe(1);
     repair.close();
     node.runFor(10_000);

@@ -8,7 +8,7 @@ import {
   openAccess,
 } from "../../../../src/replication/stability/access-gossip.js";
 import { Lab } from "../lab.js";
-import { LoneMember } from "../lone-member.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 it("answers a change once, also if the node ends before it is on the disk", () => {
   const lab = new Lab({ eu: 1 });
@@ -91,7 +91,7 @@ function telling(
 }
 
 function gossipOf(members: number, list = listWith("ann")) {
-  const member = new LoneMember({ eu: members });
+  const member = ScriptedNode.among({ eu: members });
   const access = new AccessGossip(member.environment, list);
   const outcomes: AccessOutcome[] = [];
   const add = (name: string): void => access.change(adding(name), (outcome) => outcomes.push(outcome));
@@ -144,7 +144,7 @@ describe("a change of the users", () => {
     expect(outcomes).toMatchObject([
       { reason: "BAD_REQUEST", message: "change: there is a user ann already" },
     ]);
-    expect([stored(), member.take()]).toEqual([undefined, []]);
+    expect([stored(), member.takeAll()]).toEqual([undefined, []]);
   });
 
   it("is stored, then sent to all who know of users, and answered when the live ones have it", () => {
@@ -152,10 +152,10 @@ describe("a change of the users", () => {
     member.features.set(3, FEATURES.access).set(5, FEATURES.access - 1);
     member.dead.add(4);
     add("bob");
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
     member.runFor(100);
     expect(stored()?.user("bob")).toBeDefined();
-    expect(member.take()).toEqual([2, 3, 4].map((to) => ({ to, ...telling(list, true, list.bytes) })));
+    expect(member.takeAll()).toEqual([2, 3, 4].map((to) => ({ to, ...telling(list, true, list.bytes) })));
     access.receive(2, telling(list, false));
     member.runFor(100);
     expect(outcomes).toEqual([]);
@@ -178,7 +178,7 @@ describe("the fingerprint of the list", () => {
     const { access, list, member } = gossipOf(3);
     member.features.set(2, FEATURES.access).set(3, FEATURES.access - 1);
     for (const peer of [2, 3]) access.peerUp(peer);
-    expect(member.take()).toEqual([{ to: 2, ...telling(list, true) }]);
+    expect(member.takeAll()).toEqual([{ to: 2, ...telling(list, true) }]);
   });
 
   it("is told again until the peer has said on its present link that it has the same", () => {
@@ -186,21 +186,21 @@ describe("the fingerprint of the list", () => {
     access.start();
     access.receive(2, telling(list, false));
     member.runFor(1_500);
-    expect(member.take()).toEqual([{ to: 3, ...telling(list, true) }]);
+    expect(member.takeAll()).toEqual([{ to: 3, ...telling(list, true) }]);
     access.receive(3, telling(list, false));
     access.peerDown(2);
     member.runFor(1_000);
-    expect(member.take()).toEqual([{ to: 2, ...telling(list, true) }]);
+    expect(member.takeAll()).toEqual([{ to: 2, ...telling(list, true) }]);
     access.close();
     member.runFor(5_000);
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
   });
 
   it("is answered with the whole list by a node that has another one", () => {
     const { access, list, member } = gossipOf(2);
     access.receive(2, telling(listWith(), false));
     member.runFor(100);
-    expect(member.take()).toEqual([{ to: 2, ...telling(list, true, list.bytes) }]);
+    expect(member.takeAll()).toEqual([{ to: 2, ...telling(list, true, list.bytes) }]);
   });
 });
 
@@ -209,24 +209,24 @@ describe("the list of a peer", () => {
     const { access, member, stored } = gossipOf(2);
     const theirs = listWith("ann", "bob");
     access.receive(2, telling(theirs, true, theirs.bytes));
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
     member.runFor(100);
     expect(stored()?.user("bob")).toBeDefined();
-    expect(member.take()).toEqual([{ to: 2, ...telling(theirs, false) }]);
+    expect(member.takeAll()).toEqual([{ to: 2, ...telling(theirs, false) }]);
   });
 
   it("is not stored if it has no news", () => {
     const { access, list, member, stored } = gossipOf(2);
     access.receive(2, telling(list, false, list.bytes));
     member.runFor(100);
-    expect([stored(), member.take()]).toEqual([undefined, []]);
+    expect([stored(), member.takeAll()]).toEqual([undefined, []]);
   });
 
   it("ends the link if it cannot be read, and a fault of this node does not", () => {
     const { access, list, member } = gossipOf(2);
     access.receive(2, telling(list, true, Buffer.from([0xff])));
     member.runFor(100);
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
     vi.spyOn(list, "merge").mockImplementation(() => {
       throw new RangeError("out of memory");
     });

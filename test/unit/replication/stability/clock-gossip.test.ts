@@ -5,8 +5,8 @@ import { ClockGossip } from "../../../../src/replication/stability/clock-gossip.
 import { Views } from "../../../../src/replication/stability/views.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
-import { LoneMember } from "../lone-member.js";
 import { write } from "../next-delta.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 const ONE = { consistency: { level: "ONE" } } as const;
 const NOTHING = { peers: new Map(), catchUps: new Map(), logAges: new Map() };
@@ -77,7 +77,7 @@ it("a full queue that takes no clock keeps nobody in doubt: the next round tells
 
 const WRITER = actorOf(2, 7);
 
-function gossipOf(member: LoneMember) {
+function gossipOf(member: ScriptedNode) {
   const { environment, layout } = member;
   const incarnations = new Map(layout.members.map(({ number }) => [number, 7]));
   const views = new Views({ version: 1, hash: "" }, environment.self.number, incarnations);
@@ -93,7 +93,7 @@ function gossipOf(member: LoneMember) {
   );
   const told = (): string[] =>
     member
-      .take()
+      .takeAll()
       .map((sent) => `${sent.type === "clock" ? `clock ${sent.partition}` : sent.type} to ${sent.to}`);
   const move = (): void => {
     write(member.replica(), WRITER, "k");
@@ -104,7 +104,7 @@ function gossipOf(member: LoneMember) {
 
 /** Member 1 shares partition 0 with member 2, and partition 1 with member 3. */
 function twoPartitions() {
-  const member = new LoneMember({ eu: 3 }, { partitions: 2, replicas: 2 });
+  const member = ScriptedNode.among({ eu: 3 }, { partitions: 2, replicas: 2 });
   member.goBy({
     replicaSets: [
       [1, 2],
@@ -170,7 +170,7 @@ describe("a clock", () => {
     write(member.replica(), WRITER, "not durable yet");
     Object.assign(state, { orphans: VersionVector.from([[actorOf(3, 1), 9]]), awaits: true });
     gossip.sendAll(2);
-    expect(member.takeOnly("clock")).toEqual([
+    expect(member.take("clock")).toEqual([
       {
         ...{ to: 2, type: "clock", partition: 0, hlc: member.environment.hlc.last, view: views.version },
         ...{ clock: VersionVector.from([[WRITER, 1]]), isInDoubt: false },
@@ -217,14 +217,14 @@ describe("a clock", () => {
 
   /** Returns whom a member tells in each of some rounds, while its clock moves in all but the last. */
   function roundsOf(self: number): number[][] {
-    const { gossip, member, move } = gossipOf(new LoneMember({ ap: 2, eu: 2, us: 2 }, { self }));
+    const { gossip, member, move } = gossipOf(ScriptedNode.among({ ap: 2, eu: 2, us: 2 }, { self }));
     member.goBy({ replicaSets: [[1, 2, 3, 4, 5, 6]] });
     gossip.tellAll();
-    member.take();
+    member.takeAll();
     return Array.from({ length: 14 }, (_, at) => {
       if (at < 13) move();
       gossip.gossip(at + 1, [0]);
-      return member.takeOnly("clock").map(({ to }) => to);
+      return member.take("clock").map(({ to }) => to);
     });
   }
 

@@ -6,7 +6,7 @@ import type { WriteOperation } from "../../../../src/replication/operations/oper
 import { DiskRoom } from "../../../../src/replication/stability/disk-room.js";
 import { applyChange, LayoutView, stageChange } from "../../../../src/topology/index.js";
 import { Lab } from "../lab.js";
-import { LoneMember } from "../lone-member.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 const ADDRESS = { type: DataType.register, bucket: "b", key: Buffer.from("k") };
 const SET = { type: DataType.set, bucket: "b", key: Buffer.from("s") };
@@ -87,7 +87,7 @@ describe("a disk that is nearly full", () => {
 
 describe("the news that a disk is nearly full", () => {
   function roomOf() {
-    const member = new LoneMember({ eu: 4 });
+    const member = ScriptedNode.among({ eu: 4 });
     return { member, room: new DiskRoom(member.environment) };
   }
 
@@ -96,7 +96,7 @@ describe("the news that a disk is nearly full", () => {
     member.features.set(3, FEATURES.reports).set(4, FEATURES.reports - 1);
     room.isLow = true;
     room.isLow = true;
-    expect(member.take()).toEqual([2, 3].map((to) => ({ to, type: "disk-low" })));
+    expect(member.takeAll()).toEqual([2, 3].map((to) => ({ to, type: "disk-low" })));
   });
 
   it.each([
@@ -105,10 +105,10 @@ describe("the news that a disk is nearly full", () => {
   ])("is told no more once %s", (_name, end) => {
     const { member, room } = roomOf();
     room.isLow = true;
-    member.take();
+    member.takeAll();
     end(room);
     member.runFor(60_000);
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
   });
 
   it("names the node in refusals, and is forgotten when it is not repeated", () => {

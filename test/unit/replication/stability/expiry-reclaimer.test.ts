@@ -6,12 +6,12 @@ import { newDoubt } from "../../../../src/replica/index.js";
 import { DeltaSender } from "../../../../src/replication/deltas/sender.js";
 import { ExpiryReclaimer } from "../../../../src/replication/stability/expiry-reclaimer.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
-import { LoneMember } from "../lone-member.js";
 import { write } from "../next-delta.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 /** The members are in line by their numbers. */
 function reclaimerOf(self: number, partitions = 1) {
-  const member = new LoneMember({ eu: 3 }, { self, partitions });
+  const member = ScriptedNode.among({ eu: 3 }, { self, partitions });
   member.goBy({ replicaSets: Array.from({ length: partitions }, () => [1, 2, 3]) });
   const { environment } = member;
   const reclaimer = new ExpiryReclaimer(environment, new DeltaSender(environment));
@@ -42,7 +42,7 @@ describe("an expired row", () => {
     expect(removed()).toBe(0);
     member.runFor(400);
     const delta = { rowKey: rowKeyOf("k0", DataType.register), payload: { isTombstone: true } };
-    expect([removed(), member.take()]).toMatchObject([1, [2, 3].map((to) => ({ to, delta }))]);
+    expect([removed(), member.takeAll()]).toMatchObject([1, [2, 3].map((to) => ({ to, delta }))]);
   });
 
   it.each([
@@ -59,7 +59,7 @@ describe("an expired row", () => {
     expect(removed()).toBe(1);
   });
 
-  it.each<[string, (member: LoneMember, reclaimer: ExpiryReclaimer) => void]>([
+  it.each<[string, (member: ScriptedNode, reclaimer: ExpiryReclaimer) => void]>([
     ["has ended", (_member, reclaimer) => reclaimer.close()],
     ["sees too few clocks", (member) => Object.assign(member, { seesEnoughClocks: false })],
     ["is in doubt", (member) => member.replica().setDoubt(newDoubt("regressed"))],
@@ -100,7 +100,7 @@ describe("the removal of expired rows", () => {
     const { expirations } = member.replica().rows;
     expirations.replace(rowKeyOf("gone"), 0, 5);
     member.runFor(1_000);
-    expect([removed(), member.take(), expirations.soonestMs]).toEqual([0, [], Number.POSITIVE_INFINITY]);
+    expect([removed(), member.takeAll(), expirations.soonestMs]).toEqual([0, [], Number.POSITIVE_INFINITY]);
   });
 
   it("does not search the disk before a row is this node's to remove", () => {
@@ -143,7 +143,7 @@ describe("the removal of expired rows", () => {
     for (const partition of [0, 1]) expiring(500, 310, partition);
     const partitions = [1, 2].map(() => {
       nextTurn();
-      return [...new Set(member.takeOnly("delta").map(({ delta }) => delta.partition))];
+      return [...new Set(member.take("delta").map(({ delta }) => delta.partition))];
     });
     expect(partitions.toSorted()).toEqual([[0], [1]]);
   });
@@ -179,7 +179,7 @@ describe("the lag of the removal", () => {
 });
 
 describe("the backlog", () => {
-  it.each<[string, number, (member: LoneMember) => void, number[]]>([
+  it.each<[string, number, (member: ScriptedNode) => void, number[]]>([
     ["the first in line", 3, () => undefined, [1]],
     ["the first in line that is alive", 3, ({ dead }) => dead.add(1), [2]],
     ["this node, if its clock is wrong", 2, (member) => Object.assign(member, { clockDrift: "ahead" }), [2]],

@@ -12,7 +12,7 @@ import {
   openFeatureLevel,
 } from "../../../../src/replication/stability/feature-level.js";
 import { Lab } from "../lab.js";
-import { LoneMember } from "../lone-member.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 /** That of a node with an empty folder. @param features those of its only peer, which is member 2 */
 function beside(features: number): FeatureLevel {
@@ -83,7 +83,7 @@ function telling(level: number, isAnswerWanted: boolean): FeatureLevelMessage {
 }
 
 function levelOf(members: number, begun: number) {
-  const member = new LoneMember({ eu: members });
+  const member = ScriptedNode.among({ eu: members });
   const level = new FeatureLevel(member.environment, begun);
   const outcomes: FinalizeOutcome[] = [];
   const answers: string[] = [];
@@ -113,9 +113,9 @@ describe("finalizing", () => {
   it("stores the level, tells all members, and answers when the live ones have it", () => {
     const { finalize, level, member, outcomes, stored } = levelOf(4, LEVEL_OF_FIRST_RELEASE);
     finalize();
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
     expect(stored()).toBe(FEATURE_LEVEL);
-    expect(member.take()).toEqual([2, 3, 4].map((to) => ({ to, ...telling(FEATURE_LEVEL, true) })));
+    expect(member.takeAll()).toEqual([2, 3, 4].map((to) => ({ to, ...telling(FEATURE_LEVEL, true) })));
     member.dead.add(4);
     level.receive(2, telling(FEATURE_LEVEL, false));
     member.runFor(100);
@@ -123,7 +123,7 @@ describe("finalizing", () => {
     level.receive(3, telling(FEATURE_LEVEL, false));
     member.runFor(100);
     expect(outcomes).toEqual([{ kind: "finalized", level: FEATURE_LEVEL }]);
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
   });
 
   it("is refused while members are away, and names them", () => {
@@ -157,7 +157,7 @@ describe("the level", () => {
     member.features.set(2, FEATURES.levels).set(3, FEATURES.levels - 1);
     for (const peer of [2, 3]) level.peerUp(peer);
     member.runFor(100);
-    expect(member.take()).toEqual([{ to: 2, ...telling(FEATURES.reports, true) }]);
+    expect(member.takeAll()).toEqual([{ to: 2, ...telling(FEATURES.reports, true) }]);
   });
 
   it("is told again until such a member has said on its present link that it has the same", () => {
@@ -166,21 +166,21 @@ describe("the level", () => {
     level.start();
     level.receive(2, telling(FEATURES.levels, false));
     member.runFor(1_500);
-    expect(member.take()).toEqual([{ to: 3, ...telling(FEATURES.levels, true) }]);
+    expect(member.takeAll()).toEqual([{ to: 3, ...telling(FEATURES.levels, true) }]);
     level.receive(3, telling(FEATURES.levels, false));
     level.peerDown(2);
     member.runFor(1_000);
-    expect(member.take()).toEqual([{ to: 2, ...telling(FEATURES.levels, true) }]);
+    expect(member.takeAll()).toEqual([{ to: 2, ...telling(FEATURES.levels, true) }]);
     level.close();
     member.runFor(5_000);
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
   });
 
   it("does not fall, and is told to a peer that asks with a lower one", () => {
     const { level, member, stored } = levelOf(3, FEATURES.paces);
     level.receive(2, telling(FEATURES.access, true));
     expect(stored()).toBeUndefined();
-    expect(member.take()).toEqual([{ to: 2, ...telling(FEATURES.paces, false) }]);
+    expect(member.takeAll()).toEqual([{ to: 2, ...telling(FEATURES.paces, false) }]);
   });
 });
 

@@ -12,7 +12,7 @@ import {
   stageChange,
 } from "../../../../src/topology/index.js";
 import { Lab } from "../lab.js";
-import { LoneMember } from "../lone-member.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 const OF_AN_OLDER_LAYOUT: ViewMessage = {
   type: "view",
@@ -102,7 +102,7 @@ it("goes by the later layout of a node that is no member yet, and by no other on
 
 /** A member that goes by layout 2. It can go on to layout 3. */
 function gossipOf() {
-  const member = new LoneMember({ eu: 4 });
+  const member = ScriptedNode.among({ eu: 4 });
   const staged = (layout: Layout, capacity: number): Layout =>
     stageChange(layout, { capacities: new Map([["eu-3", capacity]]) });
   const earlier = member.layout;
@@ -146,7 +146,7 @@ describe("the layout of a peer", () => {
   it("is waited for if its name is a later one", () => {
     const { compare, gossip, member } = gossipOf();
     compare(3);
-    expect([member.take(), gossip.disputes.size]).toEqual([[], 0]);
+    expect([member.takeAll(), gossip.disputes.size]).toEqual([[], 0]);
   });
 
   it("is recognised if it is ours, which ends a dispute", () => {
@@ -162,21 +162,21 @@ describe("the layout of a peer", () => {
     receive(removeMember(member.layout, "eu-1"));
     compare(2);
     expect(gossip.disputes.get(2)).toContain("cannot take");
-    expect(member.take()).toHaveLength(1);
+    expect(member.takeAll()).toHaveLength(1);
     agreeing.add(2);
     compare(2);
-    expect([member.take(), gossip.disputes.size]).toEqual([[], 0]);
+    expect([member.takeAll(), gossip.disputes.size]).toEqual([[], 0]);
   });
 });
 
 it("a new layout ends all disputes, and goes only to linked peers that lack it", () => {
   const { agreeing, compare, gossip, member } = gossipOf();
   compare(2);
-  member.take();
+  member.takeAll();
   agreeing.add(3);
   member.unlinked.add(4);
   gossip.tellAll();
-  expect(member.take()).toEqual([{ to: 2, type: "layout", bytes: encodeLayout(member.layout) }]);
+  expect(member.takeAll()).toEqual([{ to: 2, type: "layout", bytes: encodeLayout(member.layout) }]);
   expect([gossip.disputes.size, member.resets]).toEqual([0, []]);
 });
 

@@ -20,7 +20,7 @@ import {
   stageChange,
 } from "../../../../src/topology/index.js";
 import { Lab } from "../lab.js";
-import { LoneMember } from "../lone-member.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 it("knows its own change again when an earlier attempt has left votes behind", () => {
   const lab = new Lab({ eu: 3 });
@@ -468,7 +468,7 @@ function staging(capacity: number): Propose {
 
 /** Member 1, which goes by each layout that it adopts. Its peers are silent until the test gives them answers. */
 function voter(members = 3, stored: (first: Layout) => VoteRecord[] = () => []) {
-  const member = new LoneMember({ eu: members });
+  const member = ScriptedNode.among({ eu: members });
   const first = member.layout;
   const votes = new LayoutVotes(member.environment, stored(first));
   const goBy = (layout: Layout): void => {
@@ -506,7 +506,7 @@ function voter(members = 3, stored: (first: Layout) => VoteRecord[] = () => []) 
         layout: layout ? encodeLayout(layout) : NO_LAYOUT,
       });
       member.runFor(50);
-      return member.takeOnly("vote-reply")[0];
+      return member.take("vote-reply")[0];
     },
     onDisk: (): (VoteRecord | undefined)[] =>
       VOTE_KEYS.map((key) => {
@@ -629,7 +629,7 @@ describe("a member that proposes", () => {
     since.asked(2, 2 ** 30);
     for (const { change, member } of [before, since]) {
       change(staging(7));
-      expect(member.takeOnly("vote-request")[0]?.ballot).toBeGreaterThan(2 ** 30);
+      expect(member.take("vote-request")[0]?.ballot).toBeGreaterThan(2 ** 30);
     }
   });
 
@@ -639,7 +639,7 @@ describe("a member that proposes", () => {
     change(staging(7));
     const ballotsIn = (ms: number): number => {
       member.runFor(ms);
-      return member.take().length;
+      return member.takeAll().length;
     };
     const [early, late] = [ballotsIn(2_000), ballotsIn(2_000)];
     expect(late).toBeGreaterThan(0);
@@ -650,7 +650,7 @@ describe("a member that proposes", () => {
     const { change, member } = voter(4);
     member.unlinked.add(2).add(3);
     change(staging(7));
-    expect([member.take(), member.environment.calls.inFlight]).toEqual([[], 0]);
+    expect([member.takeAll(), member.environment.calls.inFlight]).toEqual([[], 0]);
   });
 
   it("names members of an earlier version among those that were not heard", () => {
@@ -683,7 +683,7 @@ describe("a member that proposes", () => {
     peersAnswer(() => ({}));
     change((present) => (isPossible ? staging(7)(present) : { kind: "later", why }));
     member.runFor(2_000);
-    expect([outcomes, member.take()]).toEqual([[], []]);
+    expect([outcomes, member.takeAll()]).toEqual([[], []]);
     isPossible = true;
     member.runFor(500);
     change(() => ({ kind: "later", why }));
@@ -698,7 +698,7 @@ describe("a member that proposes", () => {
       layout: { ...present, version: 2, partitionCount: 4 },
       voters: [1, 2],
     }));
-    expect([outcomes, member.take()]).toMatchObject([[{ reason: "LAYOUT_REFUSED" }], []]);
+    expect([outcomes, member.takeAll()]).toMatchObject([[{ reason: "LAYOUT_REFUSED" }], []]);
   });
 
   it("has succeeded if a voter has finished the ballot that it lost", () => {
@@ -767,9 +767,9 @@ describe("a ballot that was left behind", () => {
     expect(member.adopted).toEqual([]);
     member.runFor(2_000);
     expect(member.adopted).toEqual([staged(first, 7)]);
-    member.take();
+    member.takeAll();
     member.runFor(10_000);
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
     votes.close();
     expect(member.host.armedTimers).toBe(0);
   });
@@ -783,24 +783,24 @@ describe("a ballot that was left behind", () => {
     votes.start();
     member.runFor(5_000);
     expect(member.adopted).toEqual([next(first)]);
-    expect(member.take().map(({ to }) => to)).toEqual([...asked, ...asked]);
+    expect(member.takeAll().map(({ to }) => to)).toEqual([...asked, ...asked]);
   });
 
   it("is given up when its version is taken", () => {
     const { first, goBy, member, votes } = voter(3, (layout) => [voteOn(staged(layout, 7))]);
     votes.start();
     member.runFor(4_500);
-    expect(member.take()).not.toEqual([]);
+    expect(member.takeAll()).not.toEqual([]);
     goBy(staged(first, 8));
     member.runFor(10_000);
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
   });
 
   it("is tried again and again, and gives way after one attempt to a change that waits", () => {
     const { change, member, outcomes, votes } = voter(2, (layout) => [voteOn({ ...layout, version: 2 })]);
     votes.start();
     member.runFor(5_800);
-    expect(member.take().length).toBeGreaterThan(1);
+    expect(member.takeAll().length).toBeGreaterThan(1);
     change(() => failure("LAYOUT_REFUSED", "it was its turn"));
     expect(outcomes).toEqual([]);
     member.runFor(1_300);
@@ -831,10 +831,10 @@ describe("a member that has forgotten its votes", () => {
       layout: encodeLayout(staged(first, peer)),
     }));
     votes.start();
-    const promised = member.takeOnly("vote-request")[0]?.ballot;
+    const promised = member.take("vote-request")[0]?.ballot;
     member.runFor(900);
     expect(onDisk()).toEqual([{ ...voteOn(staged(first, 3), 40), promised }, undefined]);
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
   });
 
   it("keeps what is left of its own vote", () => {
@@ -855,7 +855,7 @@ describe("a member that has forgotten its votes", () => {
     member.runFor(150);
     member.unlinked.clear();
     member.runFor(600);
-    expect(member.take()).toHaveLength(1);
+    expect(member.takeAll()).toHaveLength(1);
   });
 
   it("outbids the promises for which it was refused", () => {

@@ -10,7 +10,7 @@ import {
   removeMember,
 } from "../../../../src/topology/index.js";
 import { Lab } from "../lab.js";
-import { LoneMember } from "../lone-member.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 const PARTITIONS = 2 ** 16;
 const KNOWN = { hasOurLayout: () => true };
@@ -76,14 +76,14 @@ it("tells who reaches too few members how to remove those that are lost for good
 describe("the removal of a member", () => {
   const featureLevel = { refusalOf: () => undefined };
   const without = (
-    { environment }: LoneMember,
+    { environment }: ScriptedNode,
     nodeId: string,
     views: { hasOurLayout(peer: number): boolean } = KNOWN,
   ) => layoutWithout(environment, { views, featureLevel }, nodeId);
   const refusal = (why: string) => failure("REMOVAL_REFUSED", `${why}; nothing was done`);
 
-  function among(members: number, dead: readonly number[], self = 1): LoneMember {
-    const member = new LoneMember({ eu: members }, { self });
+  function among(members: number, dead: readonly number[], self = 1): ScriptedNode {
+    const member = ScriptedNode.among({ eu: members }, { self });
     for (const number of dead) member.dead.add(number);
     return member;
   }
@@ -106,7 +106,7 @@ describe("the removal of a member", () => {
   });
 
   it("is refused with the reason if no layout can do without the member", () => {
-    const member = new LoneMember({ eu: 2, us: 1 });
+    const member = ScriptedNode.among({ eu: 2, us: 1 });
     member.dead.add(3);
     expect(without(member, "us-3")).toMatchObject({
       reason: "REMOVAL_REFUSED",

@@ -24,8 +24,8 @@ import {
 import { live } from "../../crdt/row-builders.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
-import { LoneMember } from "../lone-member.js";
 import { write, writeAhead } from "../next-delta.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 const ROOM = { isLow: false };
 
@@ -288,7 +288,7 @@ const WRITER = actorOf(2, 7);
 
 /** By layout 5, each partition moves from members 1, 2 and 3 to members 2, 3 and 4. */
 function moving(self: number, step: Move["step"], partitions = 1) {
-  const member = new LoneMember({ eu: 5 }, { self, partitions, replicas: 3 });
+  const member = ScriptedNode.among({ eu: 5 }, { self, partitions, replicas: 3 });
   const beginStep = (since: number): void => {
     const [former, next] = [
       [1, 2, 3],
@@ -480,7 +480,7 @@ describe("the part of a member in a step", () => {
     const { member } = moving(4, "copy");
     const toldIn = (ms: number): unknown[] => {
       member.runFor(ms);
-      return member.takeOnly("moves").filter(({ to }) => to === 1);
+      return member.take("moves").filter(({ to }) => to === 1);
     };
     member.replica().setDoubt(newDoubt("empty"));
     expect(toldIn(700)).toEqual([{ to: 1, type: "moves", version: 5, unfinished: [0] }]);
@@ -497,11 +497,11 @@ describe("the part of a member in a step", () => {
     writeAhead(member.replica(), actorOf(9, 1), 5, "k");
     member.runFor(500);
     expect(calls.inFlight).toBe(3);
-    member.take();
+    member.takeAll();
     const { moves: _moves, ...settled } = member.layout;
     if (what === "the node") moves.close();
     else member.view = new LayoutView(settled);
     member.runFor(5_000);
-    expect([calls.inFlight, member.take()]).toEqual([0, []]);
+    expect([calls.inFlight, member.takeAll()]).toEqual([0, []]);
   });
 });

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { FEATURES } from "../../../../src/codec/index.js";
 import { recallVotes } from "../../../../src/replication/stability/recalled-votes.js";
-import { LoneMember } from "../lone-member.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 const BALLOT = 77;
 const ANSWERS = {
@@ -13,8 +13,8 @@ const ANSWERS = {
 } as const;
 
 /** Members 2 and above answer in this way. */
-function among(...peers: readonly (keyof typeof ANSWERS | "silent" | "unlinked")[]): LoneMember {
-  const member = new LoneMember({ eu: peers.length + 1 });
+function among(...peers: readonly (keyof typeof ANSWERS | "silent" | "unlinked")[]): ScriptedNode {
+  const member = ScriptedNode.among({ eu: peers.length + 1 });
   for (const [at, peer] of peers.entries()) if (peer === "unlinked") member.unlinked.add(at + 2);
   member.answers = (message, to) => {
     const peer = peers[to - 2] ?? "silent";
@@ -24,7 +24,7 @@ function among(...peers: readonly (keyof typeof ANSWERS | "silent" | "unlinked")
   return member;
 }
 
-function recall(member: LoneMember, slowness = 1): { isEnough: boolean; replies: number }[] {
+function recall(member: ScriptedNode, slowness = 1): { isEnough: boolean; replies: number }[] {
   const ends: { isEnough: boolean; replies: number }[] = [];
   recallVotes(member.environment, BALLOT, slowness, ({ isEnough, replies }) =>
     ends.push({ isEnough, replies: replies.length }),
@@ -60,7 +60,7 @@ it("only members that can vote are asked, for a promise on the next version", ()
   const member = among("silent", "silent");
   member.features.set(2, FEATURES.layouts - 1).set(3, FEATURES.layouts);
   recall(member);
-  expect(member.take()).toMatchObject([{ to: 3, version: 2, ballot: BALLOT, layout: Buffer.alloc(0) }]);
+  expect(member.takeAll()).toMatchObject([{ to: 3, version: 2, ballot: BALLOT, layout: Buffer.alloc(0) }]);
 });
 
 it("answers may take longer in proportion where layouts are long", () => {

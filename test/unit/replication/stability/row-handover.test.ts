@@ -6,8 +6,8 @@ import { RowHandover } from "../../../../src/replication/stability/row-handover.
 import { live } from "../../crdt/row-builders.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
-import { LoneMember } from "../lone-member.js";
 import { write, writeAhead } from "../next-delta.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 it("gives them to the next replicas of each step, though those of an earlier one have them", () => {
   const lab = new Lab({ eu: 3 });
@@ -43,7 +43,7 @@ const GONE = actorOf(9, 1);
 
 /** Member 1 has some rows that are ahead, and members 2 and 3 have to get them. */
 function handoverOf(rows: number, withLater = false) {
-  const member = new LoneMember({ eu: 3 });
+  const member = ScriptedNode.among({ eu: 3 });
   const replica = member.replica();
   const rowKeys = Array.from({ length: rows }, (_, at) => writeAhead(replica, GONE, 5 + at, `k${100 + at}`));
   const handover = new RowHandover(member.environment);
@@ -56,7 +56,7 @@ function handoverOf(rows: number, withLater = false) {
       isDone();
       member.runFor(200);
     }
-    return member.takeOnly("repair-request");
+    return member.take("repair-request");
   };
   /** The others refuse. */
   const takenBy = (...peers: number[]): void => {
@@ -161,7 +161,7 @@ describe("a handover that has ended", () => {
     member.timeUntil(() => list.mock.calls.length > 0, 200);
     handover.clear();
     member.runFor(200);
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
   });
 
   it("waits for no answers, and the next one begins at once", () => {

@@ -7,8 +7,8 @@ import { Stability } from "../../../../src/replication/stability/stability.js";
 import { type Statement, Statements } from "../../../../src/replication/stability/statements.js";
 import { Views } from "../../../../src/replication/stability/views.js";
 import { Lab } from "../lab.js";
-import { INCARNATION, LoneMember } from "../lone-member.js";
 import { write, writeAhead } from "../next-delta.js";
+import { INCARNATION, ScriptedNode } from "../scripted-node.js";
 
 /** Two replicas that agree on who is there for the first time. Says how often one of them has looked for rows that are ahead. */
 function searchesOf(mayBeAhead: boolean): number {
@@ -37,7 +37,7 @@ const TOMBSTONE = { isTombstone: true, data: Buffer.alloc(0) };
 
 /** Member 1 of three, which all have the same view. */
 function stabilityOf(partitions = 1) {
-  const member = new LoneMember({ eu: 3 }, { partitions });
+  const member = ScriptedNode.among({ eu: 3 }, { partitions });
   const { environment } = member;
   const views = new Views(
     { version: 1, hash: "" },
@@ -217,15 +217,15 @@ describe("a row with a dot of a past incarnation that no clock reaches", () => {
     round();
     expect([stability.orphans(0), replica.clock.isClosed(PAST)]).toEqual([upTo(5, PAST), false]);
     const delta = { rowKey, actor: member.environment.actor, announced: { actors: [PAST] } };
-    expect(member.takeOnly("delta").toSorted((a, b) => a.to - b.to)).toMatchObject(
+    expect(member.take("delta").toSorted((a, b) => a.to - b.to)).toMatchObject(
       [2, 3].map((to) => ({ to, delta })),
     );
     round();
     expect([stability.orphans(0)?.size, replica.clock.isClosed(PAST)]).toEqual([0, true]);
-    expect([counters.get("rows_announced"), member.take()]).toEqual([1, []]);
+    expect([counters.get("rows_announced"), member.takeAll()]).toEqual([1, []]);
   });
 
-  it.each<[string, (member: LoneMember) => void]>([
+  it.each<[string, (member: ScriptedNode) => void]>([
     ["whose clock is wrong", (member) => Object.assign(member, { clockDrift: "ahead" })],
     [
       "that is no voter",
@@ -240,7 +240,7 @@ describe("a row with a dot of a past incarnation that no clock reaches", () => {
     writeAhead(replica, PAST, 5, "k");
     hinder(member);
     round();
-    expect([member.take(), replica.clock.isClosed(PAST)]).toEqual([[], false]);
+    expect([member.takeAll(), replica.clock.isClosed(PAST)]).toEqual([[], false]);
   });
 
   it("is announced in steps if there are many, after one search, and not if it needs that no more", () => {
@@ -282,7 +282,7 @@ describe("a row with a dot of a past incarnation that no clock reaches", () => {
     stability.advance(replica);
     statements.peerDown(3);
     member.runFor(200);
-    expect(member.take()).toEqual([]);
+    expect(member.takeAll()).toEqual([]);
   });
 });
 

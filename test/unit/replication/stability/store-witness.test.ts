@@ -13,7 +13,7 @@ import {
   type Witnessed,
 } from "../../../../src/replication/stability/store-witness.js";
 import { Lab } from "../lab.js";
-import { LoneMember } from "../lone-member.js";
+import { ScriptedNode } from "../scripted-node.js";
 
 interface Told extends Omit<BatchesMessage, "type"> {
   readonly to: number;
@@ -156,7 +156,7 @@ it("tells all peers twice a second, also where nothing else is sent", () => {
 });
 
 function loneWitness(witnessed: Witnessed = new Map()) {
-  const member = new LoneMember({ eu: 3 });
+  const member = ScriptedNode.among({ eu: 3 });
   const batches = { durable: 40, continueAfter: () => undefined };
   return { member, witness: new StoreWitness(member.environment, batches, { witnessed }, () => undefined) };
 }
@@ -165,7 +165,7 @@ it("tells nothing to members of a version that bears no witness, and nothing aft
   const { member, witness } = loneWitness();
   member.features.set(2, FEATURES.witnesses - 1).set(3, FEATURES.witnesses);
   for (const peer of [2, 3]) witness.peerUp(peer);
-  expect(member.take()).toEqual([{ to: 3, type: "batches", own: 40, known: 0 }]);
+  expect(member.takeAll()).toEqual([{ to: 3, type: "batches", own: 40, known: 0 }]);
   witness.start();
   witness.close();
   expect(member.host.armedTimers).toBe(0);
