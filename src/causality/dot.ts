@@ -57,7 +57,8 @@ export function actorFromInteger(integer: number): Actor | undefined {
 }
 
 export function hasDot(dots: readonly Dot[], { actor, counter }: Dot): boolean {
-  return dots.some((dot) => dot.actor === actor && dot.counter === counter);
+  for (const dot of dots) if (dot.actor === actor && dot.counter === counter) return true;
+  return false;
 }
 
 /** For logs: member.incarnation:counter */

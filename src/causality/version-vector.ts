@@ -1,4 +1,4 @@
-import { type Actor, actorIncarnation, actorMember, type Dot } from "./dot.js";
+import { type Actor, actorIncarnation, actorMember, actorOf, type Dot } from "./dot.js";
 
 /** What a causal context must answer: is this dot known, be it live or removed? */
 export interface Covers {
@@ -8,7 +8,7 @@ export interface Covers {
 /** A member, and the incarnation up to which all its actors are closed. */
 type Closed = readonly [number, number];
 
-const NONE: readonly Closed[] = [];
+const NONE: readonly Actor[] = [];
 
 /**
  * Actor to highest contiguous counter (Parker et al., 1983). As a partition's clock it says which dots were applied:
@@ -20,10 +20,13 @@ const NONE: readonly Closed[] = [];
  * its counter. Their entries stay, as proof for those that have not closed them yet, until they are forgotten.
  */
 export class VersionVector implements Covers {
-  /** By actor. They are a handful: a list of them is a fifth of a map, and is looked through faster. */
-  #dots: Dot[] | undefined;
-  /** Member number and the highest incarnation that is closed, by member. A handful, too, and most vectors have none. */
-  #closed: readonly Closed[] = NONE;
+  /**
+   * An actor, its counter, the next actor and so on, by actor. They are a handful, and every operation looks at some vectors. As plain
+   * numbers, they lie in one piece of memory, and raising one allocates nothing.
+   */
+  #entries: number[] | undefined;
+  /** By member, the last of its actors that is closed. Copies share the list, so it is never changed. */
+  #lastClosed = NONE;
 
   static from(entries: Iterable<readonly [Actor, number]>): VersionVector {
     const vector = new VersionVector();
@@ -31,19 +34,43 @@ export class VersionVector implements Covers {
     return vector;
   }
 
-  /** The highest dot of each actor, by actor: good until this vector changes. */
-  get dots(): readonly Dot[] {
-    return this.#dots ?? NO_DOTS;
+  /** The number of entries, those of closed actors among them. */
+  get length(): number {
+    return this.#entries === undefined ? 0 : this.#entries.length >> 1;
   }
 
-  /** A copy of them, as pairs. */
+  /** @param place of an entry, in the order of the actors */
+  actorAt(place: number): Actor {
+    return (this.#entries?.[2 * place] ?? 0) as Actor;
+  }
+
+  counterAt(place: number): number {
+    return this.#entries?.[2 * place + 1] ?? 0;
+  }
+
+  /** The highest dot of each actor, by actor, as a copy. */
+  get dots(): readonly Dot[] {
+    const dots: Dot[] = [];
+    for (let at = 0; at < this.length; at++)
+      dots.push({ actor: this.actorAt(at), counter: this.counterAt(at) });
+    return dots;
+  }
+
+  /** The same as pairs. */
   entries(): [Actor, number][] {
-    return this.dots.map(({ actor, counter }) => [actor, counter]);
+    const entries: [Actor, number][] = [];
+    for (let at = 0; at < this.length; at++) entries.push([this.actorAt(at), this.counterAt(at)]);
+    return entries;
   }
 
   /** Of entries, those of closed actors among them, and of closed members. 0: nothing is covered. */
   get size(): number {
-    return this.dots.length + this.#closed.length;
+    return this.length + this.#lastClosed.length;
+  }
+
+  /** By member, the last of its actors that is closed. */
+  get lastClosed(): readonly Actor[] {
+    return this.#lastClosed;
   }
 
   /** 0 for an actor never seen, Infinity for one that is closed: all its dots are covered. */
@@ -53,18 +80,18 @@ export class VersionVector implements Covers {
 
   /** The entry itself, also of a closed actor; 0 where there is none, or none any more. */
   counterOf(actor: Actor): number {
-    const entry = this.#dots?.[placeOf(this.#dots, actor)];
-    return entry?.actor === actor ? entry.counter : 0;
+    const place = this.#placeOf(actor);
+    return place < this.length && this.actorAt(place) === actor ? this.counterAt(place) : 0;
   }
 
   isClosed(actor: Actor): boolean {
-    return this.#closed.length > 0 && actorIncarnation(actor) <= this.closedUpTo(actorMember(actor));
+    for (const last of this.#lastClosed) if (last >= actor) return actorMember(last) === actorMember(actor);
+    return false;
   }
 
   /** The highest closed incarnation of a member; 0 for none. */
   closedUpTo(member: number): number {
-    // Taking the pairs apart would make this several times as slow, and every comparison of clocks asks.
-    for (const pair of this.#closed) if (pair[0] === member) return pair[1];
+    for (const last of this.#lastClosed) if (actorMember(last) === member) return actorIncarnation(last);
     return 0;
   }
 
@@ -74,14 +101,15 @@ export class VersionVector implements Covers {
 
   /** Every dot of the other is covered here. */
   includes(other: VersionVector): boolean {
-    for (const { actor, counter } of other.dots) if (!this.covers(actor, counter)) return false;
+    for (let at = 0; at < other.length; at++)
+      if (!this.covers(other.actorAt(at), other.counterAt(at))) return false;
     return this.includesClosed(other);
   }
 
   /** Every member that is closed in the other is closed here, at least up to there. */
   includesClosed(other: VersionVector): boolean {
-    if (other.#closed === this.#closed) return true;
-    for (const pair of other.#closed) if (pair[1] > this.closedUpTo(pair[0])) return false;
+    if (other.#lastClosed === this.#lastClosed) return true;
+    for (const last of other.#lastClosed) if (!this.isClosed(last)) return false;
     return true;
   }
 
@@ -92,100 +120,107 @@ export class VersionVector implements Covers {
   /** Raises one entry; a lower counter changes nothing. */
   raise(actor: Actor, counter: number): void {
     if (counter <= 0) return;
-    this.#dots ??= [];
-    const place = placeOf(this.#dots, actor);
-    const entry = this.#dots[place];
-    if (entry === undefined) this.#dots.push({ actor, counter });
-    else if (entry.actor !== actor) this.#dots.splice(place, 0, { actor, counter });
-    else if (counter > entry.counter) this.#dots[place] = { actor, counter };
+    const place = this.#placeOf(actor);
+    if (this.#entries === undefined) this.#entries = [actor, counter];
+    else if (place === this.length) this.#entries.push(actor, counter);
+    else if (this.actorAt(place) !== actor) this.#entries.splice(2 * place, 0, actor, counter);
+    else if (counter > this.counterAt(place)) this.#entries[2 * place + 1] = counter;
   }
 
   /** Closes all actors of a member up to an incarnation. */
   close(member: number, incarnation: number): void {
-    if (incarnation <= this.closedUpTo(member)) return;
-    let place = this.#closed.length;
-    while (place > 0 && (this.#closed[place - 1]?.[0] ?? 0) >= member) place--;
-    const isKnown = this.#closed[place]?.[0] === member;
-    const closed: Closed = [member, incarnation];
-    // Copies share the list: it stays as it is. Vectors are decoded in order, so most are added at the end.
-    this.#closed =
-      place === this.#closed.length
-        ? [...this.#closed, closed]
-        : this.#closed.toSpliced(place, isKnown ? 1 : 0, closed);
+    if (incarnation > 0) this.#closeUpTo(actorOf(member, incarnation));
   }
 
   /** Drops the entries of actors that the other has closed. Whoever does so has closed them as well. */
   forget(other: VersionVector): void {
-    if (other.#closed.length > 0) this.#dots = this.#dots?.filter(({ actor }) => !other.isClosed(actor));
+    if (other.#lastClosed.length > 0) this.#entries = this.#part((actor) => !other.isClosed(actor)).#entries;
   }
 
   join(other: VersionVector): void {
-    for (const { actor, counter } of other.dots) this.raise(actor, counter);
-    if (this.#closed.length === 0) this.#closed = other.#closed;
-    else for (const pair of other.#closed) this.close(pair[0], pair[1]);
+    for (let at = 0; at < other.length; at++) this.raise(other.actorAt(at), other.counterAt(at));
+    if (this.#lastClosed.length === 0) this.#lastClosed = other.#lastClosed;
+    else for (const last of other.#lastClosed) this.#closeUpTo(last);
   }
 
   /** Members and the incarnation up to which they are closed, by member. */
   closed(): readonly Closed[] {
-    return this.#closed;
+    return this.#lastClosed.map((last) => [actorMember(last), actorIncarnation(last)]);
   }
 
   copy(): VersionVector {
     const vector = new VersionVector();
-    vector.#dots = this.#dots?.slice();
-    vector.#closed = this.#closed;
+    vector.#entries = this.#entries?.slice();
+    vector.#lastClosed = this.#lastClosed;
     return vector;
   }
 
   /** Takes over all that a copy has, which nobody else uses any more. */
   become(copy: VersionVector): void {
-    this.#dots = copy.#dots;
-    this.#closed = copy.#closed;
+    this.#entries = copy.#entries;
+    this.#lastClosed = copy.#lastClosed;
   }
 
   /** The part of this vector that lies beyond the other's. */
   beyond(other: VersionVector): VersionVector {
-    const rest = new VersionVector();
-    const dots = this.#dots?.filter(({ actor, counter }) => !other.covers(actor, counter));
-    if (dots !== undefined && dots.length > 0) rest.#dots = dots;
-    for (const [member, incarnation] of this.closed())
-      if (incarnation > other.closedUpTo(member)) rest.close(member, incarnation);
+    const rest = this.#part((actor, counter) => !other.covers(actor, counter));
+    for (const last of this.#lastClosed) if (!other.isClosed(last)) rest.#closeUpTo(last);
     return rest;
   }
 
   /** What both vectors cover. */
   meet(other: VersionVector): VersionVector {
     const both = new VersionVector();
-    for (const [member, incarnation] of this.closed()) {
-      const shared = Math.min(incarnation, other.closedUpTo(member));
-      if (shared > 0) both.close(member, shared);
+    for (const last of this.#lastClosed) {
+      const member = actorMember(last);
+      both.close(member, Math.min(actorIncarnation(last), other.closedUpTo(member)));
     }
-    for (const { actor } of [...this.dots, ...other.dots]) {
-      const counter = Math.min(this.get(actor), other.get(actor));
-      if (Number.isFinite(counter)) both.raise(actor, counter);
-    }
+    for (const vector of [this, other])
+      for (let at = 0; at < vector.length; at++) {
+        const actor = vector.actorAt(at);
+        const counter = Math.min(this.get(actor), other.get(actor));
+        if (Number.isFinite(counter)) both.raise(actor, counter);
+      }
     return both;
   }
 
   /** How many dots of this vector the other lacks; a member that is closed further here counts for one. */
   countBeyond(other: VersionVector): number {
     let count = 0;
-    for (const { actor, counter } of this.dots) count += Math.max(0, counter - other.get(actor));
-    for (const pair of this.#closed) if (pair[1] > other.closedUpTo(pair[0])) count++;
+    for (let at = 0; at < this.length; at++)
+      count += Math.max(0, this.counterAt(at) - other.get(this.actorAt(at)));
+    for (const last of this.#lastClosed) if (!other.isClosed(last)) count++;
     return count;
   }
-}
 
-const NO_DOTS: readonly Dot[] = [];
-
-/** Of the first entry that is not below the actor. */
-function placeOf(dots: readonly Dot[], actor: Actor): number {
-  let low = 0;
-  let high = dots.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((dots[middle]?.actor ?? actor) < actor) low = middle + 1;
-    else high = middle;
+  #closeUpTo(last: Actor): void {
+    if (this.isClosed(last)) return;
+    const closed = this.#lastClosed.slice();
+    let place = closed.length;
+    while (place > 0 && actorMember(closed[place - 1] ?? last) >= actorMember(last)) place--;
+    const known = closed[place];
+    if (known === undefined || actorMember(known) === actorMember(last)) closed[place] = last;
+    else closed.splice(place, 0, last);
+    this.#lastClosed = closed;
   }
-  return low;
+
+  /** Some of the entries, and nothing closed. */
+  #part(isKept: (actor: Actor, counter: number) => boolean): VersionVector {
+    const part = new VersionVector();
+    for (let at = 0; at < this.length; at++)
+      if (isKept(this.actorAt(at), this.counterAt(at))) part.raise(this.actorAt(at), this.counterAt(at));
+    return part;
+  }
+
+  /** That of the first entry that is not below the actor. */
+  #placeOf(actor: Actor): number {
+    let low = 0;
+    let high = this.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.actorAt(middle) < actor) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
 }

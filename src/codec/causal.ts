@@ -1,5 +1,12 @@
 /** Encodes version vectors, contexts, dots and rows, for records on disk and for frames between nodes. */
-import { Context, type Dot, type Hlc, VersionVector } from "../causality/index.js";
+import {
+  actorIncarnation,
+  actorMember,
+  Context,
+  type Dot,
+  type Hlc,
+  VersionVector,
+} from "../causality/index.js";
 import { compareDots, type LiveDot, type Payload, type ValueEncoding } from "../crdt/index.js";
 import { type ByteReader, type ByteWriter, CodecError } from "./bytes.js";
 
@@ -17,16 +24,19 @@ const FLAG_STAMP_KNOWN = 0x08;
 const ENCODING_SHIFT = 4;
 
 export function writeVector(writer: ByteWriter, vector: VersionVector): void {
-  writeDots(writer, vector.dots);
+  writer.varint(vector.length);
+  for (let at = 0; at < vector.length; at++) {
+    writer.actor(vector.actorAt(at));
+    writer.varint(vector.counterAt(at));
+  }
   writeClosed(writer, vector);
 }
 
 export function writeClosed(writer: ByteWriter, vector: VersionVector): void {
-  const closed = vector.closed();
-  writer.varint(closed.length);
-  for (const [member, incarnation] of closed) {
-    writer.member(member);
-    writer.incarnation(incarnation);
+  writer.varint(vector.lastClosed.length);
+  for (const last of vector.lastClosed) {
+    writer.member(actorMember(last));
+    writer.incarnation(actorIncarnation(last));
   }
 }
 
