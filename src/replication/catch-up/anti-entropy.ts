@@ -80,6 +80,17 @@ export class AntiEntropy {
     return this.#sources.get(peer)?.get(partition)?.isInDoubt === true;
   }
 
+  /** Whether the replica has nothing, knows a peer that has something, and has not begun to fetch that. */
+  awaitsCopy(replica: PartitionReplica): boolean {
+    const { clock, partition } = replica;
+    if (clock.size > 0 || !this.#catchUp.awaitsFirstCatchUp(replica)) return false;
+    return this.#environment
+      .replicaPeers(partition)
+      .others.some(
+        (peer) => this.#isSource(partition, peer) && this.#peerClocks.get(partition, peer).size > 0,
+      );
+  }
+
   #isSource(partition: number, peer: number): boolean {
     return this.#sources.get(peer)?.get(partition)?.isInDoubt === false;
   }

@@ -27,6 +27,8 @@ const DELTA_OVERHEAD_BYTES = 256;
 interface DeltaReceiverHooks {
   /** Dots of its actor before it are missing; they may still arrive. */
   gap(delta: Delta): void;
+  /** Whether the replica has nothing, and will copy the partition from a peer. */
+  awaitsCopy(replica: PartitionReplica): boolean;
   /** Applied and durable. */
   landed(delta: Delta): void;
 }
@@ -79,6 +81,8 @@ export class DeltaReceiver {
     }
     if (replica.rows.isCopying || replica.rows.syncTarget?.covers(delta.actor, delta.counter) === true)
       return;
+    // The first dot of an actor could be applied. But a replica with a row takes no copy, and would have to merge all rows one by one.
+    if (this.#hooks.awaitsCopy(replica)) return;
     const isNew = !replica.clock.covers(delta.actor, delta.counter);
     // Others may meet the level without this disk, and go on writing. A catch-up brings what is left out.
     if (isNew && this.#environment.commit.isBehind) return this.#hooks.gap(delta);

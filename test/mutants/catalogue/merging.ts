@@ -400,6 +400,18 @@ export const MERGING: readonly Mutant[] = [
     ],
   },
   {
+    name: "first-delta-before-the-copy",
+    rule: "7, copies",
+    why: "a replica that waits for its copy can apply the first write of an actor",
+    edits: [
+      {
+        file: "src/replication/deltas/receiver.ts",
+        find: "    if (this.#hooks.awaitsCopy(replica)) return;\n",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "copy-beside-live-writes",
     rule: "7, copies",
     why: "a partition that is being copied is like any other that catches up",

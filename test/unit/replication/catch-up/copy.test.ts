@@ -157,6 +157,26 @@ describe("a copy of a partition", () => {
     expect(shown[1]).toEqual(shown[0]);
   });
 
+  it("is still made if the first write of a node comes while the replica waits for its turn", () => {
+    const lab = new Lab({ eu: 3 });
+    lab.loses = (_message, _from, to) => to === 3;
+    for (let row = 0; row < 6; row++) lab.execute(1, put(`k${row}`, "v"), ONE);
+    lab.runFor(100);
+    const { replica, replicator } = lab.node(3);
+    replica.setDoubt(newDoubt("empty"));
+    lab.runFor(100);
+    lab.loses = () => false;
+    const isFull = vi.spyOn(replicator.catchUp, "isFullFor").mockReturnValue(true);
+    tellClock(lab, 1);
+    lab.execute(2, put("k0", "later"), ONE);
+    lab.runFor(100);
+    isFull.mockRestore();
+    tellClock(lab, 1);
+    lab.runFor(1_000);
+    expect(new Set(pagesOf(lab, 1))).toEqual(new Set(["copy"]));
+    expect(replica.clock.entries()).toEqual(lab.node(1).replica.clock.entries());
+  });
+
   it("that loses its source leaves nothing behind, and a catch-up page by page brings all", () => {
     const lab = withEmptyNode();
     withKnobs({ "copy-page-entries": 1 }, () => {

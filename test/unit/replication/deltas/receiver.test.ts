@@ -48,6 +48,7 @@ function makeReceiver(): {
   const gaps: number[] = [];
   const receiver = new DeltaReceiver(environment, new AckSender(environment), new DeltaSender(environment), {
     gap: ({ counter }) => gaps.push(counter),
+    awaitsCopy: () => false,
     landed: () => undefined,
   });
   return { lab, receiver, gaps, held: () => replica.clock.get(WRITER) };
@@ -59,7 +60,7 @@ function makeLearning() {
   let newest = 0;
   const liveness = { ...environment.liveness, incarnationOf: () => newest };
   const own = { ...environment, liveness };
-  const hooks = { gap: () => undefined, landed: () => undefined };
+  const hooks = { gap: () => undefined, awaitsCopy: () => false, landed: () => undefined };
   const receiver = new DeltaReceiver(own, new AckSender(own), new DeltaSender(own), hooks);
   const learn = (incarnation: number): void => {
     newest = incarnation;
