@@ -124,6 +124,7 @@ export class StartedNode {
     this.#stored = { catchUps, left, logAges, peers };
     this.operations = new OperationsInFlight(settings.maxOperationsInFlight);
     this.#hlc = new HybridClock(() => runtime.clock.wallMs(), lowestStamp(opened, runtime.clock.wallMs()));
+    this.#hello = helloOf(runtime, opened);
     this.#commit = new GroupCommit(
       opened.store,
       runtime.timers,
@@ -131,6 +132,7 @@ export class StartedNode {
         fsync: settings.fsync,
         fsyncIntervalMs: settings.fsyncIntervalMs,
         cacheBytes: settings.rowCacheBytes,
+        cacheSeed: Number.parseInt(this.#hello.instance.slice(0, 8), 16),
       },
       {
         beforeCommit: () => this.#beforeCommit(),
@@ -155,7 +157,6 @@ export class StartedNode {
     );
     this.links = new PeerLinks(runtime);
     this.#calls = new Calls(this.links);
-    this.#hello = helloOf(runtime, opened);
     this.membership = this.#buildMembership(settings, opened);
     this.#partitions = this.#openPartitions(opened);
     this.#shared = this.#environment();

@@ -24,6 +24,8 @@ interface GroupCommitSettings {
   readonly fsync: FsyncPolicy;
   readonly fsyncIntervalMs: number;
   readonly cacheBytes: number;
+  /** See `RowCache`. */
+  readonly cacheSeed?: number;
 }
 
 /** The calls come in order: `afterCommit` runs before the tasks that wait for the same batch. */
@@ -115,7 +117,7 @@ export class GroupCommit {
     this.#timers = timers;
     this.#settings = settings;
     this.#hooks = hooks;
-    this.#cache = new RowCache(settings.cacheBytes);
+    this.#cache = new RowCache(settings.cacheBytes, settings.cacheSeed);
     if (settings.fsync === "interval")
       this.#flushTimer = timers.every(settings.fsyncIntervalMs, () => this.#flush());
   }

@@ -2,56 +2,102 @@
  * A cache of durable records by key, bounded in bytes. The least recently used records are dropped first. It also
  * remembers that a key is absent, because the first write of a new key has to know that.
  *
- * Records lie one after the other in slabs, like a log. A record that is used again moves to the end, unless it is in
+ * Keys and records lie one after the other in slabs, like a log. A record that is used again moves to the end, unless it is in
  * the younger half. When there is no room, the oldest slab is dropped with all records that were not moved out of it. A
- * buffer and an object for each record would take three times the memory and cause most of a node's garbage collection.
+ * buffer, a string and an object for each record would take three times the memory and cause most of a node's garbage collection.
  *
  *     slabs  [oldest ····|········|········|···newest    ]
  *                     dropped next         moved to ──▶ end
+ *
+ *     entry  hash of the key (4 bytes) | its length (4) | length of the record (4) | key | record
  */
+import { PlaceIndex } from "./place-index.js";
 import { partitionOfKey, type StoreKey, type StoreKeyRange } from "./store-keys.js";
 
-/**
- * The measured memory of an entry besides its key and value: the slots in the map and in the slab, and the header of
- * the key.
- */
-const ENTRY_OVERHEAD_BYTES = 128;
-/** A slab takes at most this fraction of the cache for its records, and the same again for their overhead. */
+/** What an entry takes in the index: a slot of 16 bytes, in a table that is three eighths full after it has grown. */
+const INDEX_BYTES = 43;
+/** A slab takes at most this fraction of the cache, and its entries the same again in the index. */
 const PARTS = 32;
 const SLAB_BYTES_MAX = 1024 * 1024;
-const LENGTH_BYTES = 4;
+const KEY_LENGTH_AT = 4;
+const RECORD_LENGTH_AT = 8;
+const HEAD_BYTES = 12;
 /** A key begins with its kind and its partition. */
 const PREFIX_LENGTH = 3;
-const ABSENT = 0xffff_ffff;
+const ABSENT = -1;
 
-/** Some of its records may have been moved to another slab or deleted. */
+/** Some of its entries may have been moved to another slab or deleted. */
 class Slab {
-  readonly records: Buffer;
-  readonly keys: StoreKey[] = [];
+  readonly bytes: Buffer;
   usedBytes = 0;
-  overheadBytes = 0;
+  indexBytes = 0;
 
-  constructor(bytes: number) {
-    this.records = Buffer.allocUnsafeSlow(bytes);
+  constructor(size: number) {
+    this.bytes = Buffer.allocUnsafeSlow(size);
+  }
+
+  /** Returns where the entry begins. */
+  append(hash: number, key: StoreKey, record: Buffer | undefined): number {
+    const { bytes, usedBytes: start } = this;
+    bytes.writeInt32LE(hash, start);
+    bytes.writeInt32LE(key.length, start + KEY_LENGTH_AT);
+    bytes.writeInt32LE(record?.length ?? ABSENT, start + RECORD_LENGTH_AT);
+    for (let at = 0; at < key.length; at++) bytes[start + HEAD_BYTES + at] = key.charCodeAt(at);
+    if (record !== undefined) bytes.set(record, start + HEAD_BYTES + key.length);
+    this.usedBytes = this.endOf(start);
+    this.indexBytes += INDEX_BYTES;
+    return start;
+  }
+
+  hashAt(start: number): number {
+    return this.bytes.readInt32LE(start);
+  }
+
+  keyAt(start: number): StoreKey {
+    return this.bytes.toString("latin1", start + HEAD_BYTES, this.#recordStart(start)) as StoreKey;
+  }
+
+  hasKeyAt(start: number, key: StoreKey): boolean {
+    const { bytes } = this;
+    if (bytes.readInt32LE(start + KEY_LENGTH_AT) !== key.length) return false;
+    for (let at = 0; at < key.length; at++)
+      if (bytes[start + HEAD_BYTES + at] !== key.charCodeAt(at)) return false;
+    return true;
+  }
+
+  recordAt(start: number): Buffer | undefined {
+    const isAbsent = this.bytes.readInt32LE(start + RECORD_LENGTH_AT) === ABSENT;
+    return isAbsent ? undefined : this.bytes.subarray(this.#recordStart(start), this.endOf(start));
+  }
+
+  endOf(start: number): number {
+    return this.#recordStart(start) + Math.max(0, this.bytes.readInt32LE(start + RECORD_LENGTH_AT));
+  }
+
+  #recordStart(start: number): number {
+    return start + HEAD_BYTES + this.bytes.readInt32LE(start + KEY_LENGTH_AT);
   }
 }
 
 export class RowCache {
   readonly bytesMax: number;
   readonly #slabBytes: number;
+  readonly #seed: number;
   /**
-   * The position of each record, counted from the first byte of the first slab that ever existed, by partition. One map of all
+   * The place of each entry, counted from the first byte of the first slab that ever existed, by partition. One index of all
    * would hold up requests each time that it grows, and whenever a partition leaves.
    */
-  readonly #places = new Map<number, Map<StoreKey, number>>();
+  readonly #indexes = new Map<number, PlaceIndex>();
   readonly #slabs: Slab[] = [];
   /** How many slabs were dropped. */
   #gone = 0;
   #bytes = 0;
 
-  constructor(bytesMax: number) {
+  /** @param seed of the hashes. Clients must not know it, or they could choose keys that all have the same hash */
+  constructor(bytesMax: number, seed = 0) {
     this.bytesMax = bytesMax;
     this.#slabBytes = Math.min(SLAB_BYTES_MAX, Math.floor(bytesMax / PARTS));
+    this.#seed = seed;
   }
 
   get bytes(): number {
@@ -63,75 +109,91 @@ export class RowCache {
    * that is not written any more.
    */
   get(key: StoreKey): Buffer | undefined | "unknown" {
-    const place = this.#places.get(partitionOfKey(key))?.get(key);
-    if (place === undefined) return "unknown";
-    const index = Math.floor(place / this.#slabBytes) - this.#gone;
-    const records = this.#slabs[index]?.records;
-    if (records === undefined) return "unknown";
-    const offset = place % this.#slabBytes;
-    const length = records.readUInt32LE(offset);
-    const start = offset + LENGTH_BYTES;
-    const value = length === ABSENT ? undefined : records.subarray(start, start + length);
-    if (index < this.#slabs.length >> 1) this.set(key, value);
-    return value;
+    const index = this.#indexOf(key);
+    const slot = this.#slotOf(index, key);
+    if (slot < 0) return "unknown";
+    const place = index.placeAt(slot);
+    const age = this.#ageOf(place);
+    const record = this.#slabs[age]?.recordAt(this.#startOf(place));
+    if (age < this.#slabs.length >> 1) this.set(key, record);
+    return record;
   }
 
   /** Does not keep a record that is too large for a slab. */
-  set(key: StoreKey, value: Buffer | undefined): void {
-    const length = LENGTH_BYTES + (value?.length ?? 0);
-    const overhead = ENTRY_OVERHEAD_BYTES + key.length;
-    if (length > this.#slabBytes || overhead > this.#slabBytes) return this.delete(key);
-    const slab = this.#slabWith(length, overhead);
-    slab.records.writeUInt32LE(value?.length ?? ABSENT, slab.usedBytes);
-    if (value !== undefined) slab.records.set(value, slab.usedBytes + LENGTH_BYTES);
-    slab.keys.push(key);
-    this.#placesBeside(key).set(
-      key,
-      (this.#gone + this.#slabs.length - 1) * this.#slabBytes + slab.usedBytes,
-    );
-    slab.usedBytes += length;
-    slab.overheadBytes += overhead;
-    this.#bytes += overhead;
+  set(key: StoreKey, record: Buffer | undefined): void {
+    const length = HEAD_BYTES + key.length + (record?.length ?? 0);
+    if (Math.max(length, INDEX_BYTES) > this.#slabBytes) return this.delete(key);
+    const index = this.#indexOf(key);
+    const hash = hashOf(key, this.#seed);
+    const slot = this.#slotOf(index, key, hash);
+    const start = this.#slabWith(length).append(hash, key, record);
+    const place = (this.#gone + this.#slabs.length - 1) * this.#slabBytes + start;
+    if (slot < 0) index.add(hash, place);
+    else index.move(slot, place);
+    this.#bytes += INDEX_BYTES;
     while (this.#bytes > this.bytesMax) this.#dropOldest();
   }
 
   /** Corrects the record of a key if the cache has one. */
-  refresh(key: StoreKey, value: Buffer | undefined): void {
-    if (this.#places.get(partitionOfKey(key))?.has(key) === true) this.set(key, value);
+  refresh(key: StoreKey, record: Buffer | undefined): void {
+    if (this.#slotOf(this.#indexOf(key), key) >= 0) this.set(key, record);
   }
 
   /** Forgets all keys of a range. It is usually a whole partition. */
   forget({ from, to }: StoreKeyRange): void {
     const isWhole = from.length === PREFIX_LENGTH && partitionOfKey(to) === partitionOfKey(from) + 1;
-    if (isWhole) return void this.#places.delete(partitionOfKey(from));
-    for (const places of this.#places.values())
-      for (const key of places.keys()) if (key >= from && key < to) places.delete(key);
+    if (isWhole) return void this.#indexes.delete(partitionOfKey(from));
+    for (const index of this.#indexes.values())
+      for (const place of index.places()) {
+        const key = this.#slabs[this.#ageOf(place)]?.keyAt(this.#startOf(place));
+        if (key !== undefined && key >= from && key < to) this.delete(key);
+      }
   }
 
   /** The memory is freed with the slab. */
   delete(key: StoreKey): void {
-    this.#places.get(partitionOfKey(key))?.delete(key);
+    const index = this.#indexOf(key);
+    const slot = this.#slotOf(index, key);
+    if (slot >= 0) index.delete(slot);
   }
 
-  /** Those of the partition that the key is of. */
-  #placesBeside(key: StoreKey): Map<StoreKey, number> {
-    const known = this.#places.get(partitionOfKey(key));
+  /** That of the key's partition. */
+  #indexOf(key: StoreKey): PlaceIndex {
+    const known = this.#indexes.get(partitionOfKey(key));
     if (known !== undefined) return known;
-    const places = new Map<StoreKey, number>();
-    this.#places.set(partitionOfKey(key), places);
-    return places;
+    const index = new PlaceIndex();
+    this.#indexes.set(partitionOfKey(key), index);
+    return index;
+  }
+
+  /** It is -1 if the cache does not have the key. */
+  #slotOf(index: PlaceIndex, key: StoreKey, hash = hashOf(key, this.#seed)): number {
+    for (let slot = index.find(hash); slot >= 0; slot = index.find(hash, slot)) {
+      const place = index.placeAt(slot);
+      if (this.#slabs[this.#ageOf(place)]?.hasKeyAt(this.#startOf(place), key) === true) return slot;
+    }
+    return -1;
+  }
+
+  /** Which of the slabs has the place, counted from the oldest one. */
+  #ageOf(place: number): number {
+    return Math.floor(place / this.#slabBytes) - this.#gone;
+  }
+
+  #startOf(place: number): number {
+    return place - Math.floor(place / this.#slabBytes) * this.#slabBytes;
   }
 
   /**
-   * The last slab, or a new one if the record does not fit. Records and overhead are both limited, so a single slab
+   * The last slab, or a new one if the entry does not fit. Its bytes and its share of the index are both limited, so a single slab
    * never exceeds the bound of the cache.
    */
-  #slabWith(length: number, overhead: number): Slab {
+  #slabWith(length: number): Slab {
     const last = this.#slabs.at(-1);
     if (
       last !== undefined &&
       last.usedBytes + length <= this.#slabBytes &&
-      last.overheadBytes + overhead <= this.#slabBytes
+      last.indexBytes + INDEX_BYTES <= this.#slabBytes
     )
       return last;
     const slab = new Slab(this.#slabBytes);
@@ -143,12 +205,24 @@ export class RowCache {
   #dropOldest(): void {
     const slab = this.#slabs.shift();
     if (slab === undefined) return;
-    const end = (this.#gone + 1) * this.#slabBytes;
-    for (const key of slab.keys) {
-      const places = this.#places.get(partitionOfKey(key));
-      if (places !== undefined && (places.get(key) ?? end) < end) places.delete(key);
+    const firstPlace = this.#gone++ * this.#slabBytes;
+    for (let start = 0; start < slab.usedBytes; start = slab.endOf(start)) {
+      const index = this.#indexOf(slab.keyAt(start));
+      const hash = slab.hashAt(start);
+      let slot = index.find(hash);
+      while (slot >= 0 && index.placeAt(slot) !== firstPlace + start) slot = index.find(hash, slot);
+      if (slot >= 0) index.delete(slot);
     }
-    this.#bytes -= this.#slabBytes + slab.overheadBytes;
-    this.#gone++;
+    this.#bytes -= this.#slabBytes + slab.indexBytes;
   }
+}
+
+/** 30 bits, which V8 holds without allocating a number. Each step mixes the upper bits down, so that all of them depend on the seed. */
+function hashOf(key: string, seed: number): number {
+  let hash = seed;
+  for (let at = 0; at < key.length; at++) {
+    hash = Math.imul(hash ^ key.charCodeAt(at), 0x9e3779b1);
+    hash ^= hash >>> 15;
+  }
+  return hash >>> 2;
 }

@@ -77,9 +77,10 @@ describe("the row cache", () => {
 
   it("keeps no record that is larger than a slab, and does not take an older one for it", () => {
     const cache = new RowCache(32_000);
-    cache.set(key("ra"), Buffer.alloc(996));
-    expect(cache.get(key("ra"))).toEqual(Buffer.alloc(996));
-    cache.set(key("ra"), Buffer.alloc(997));
+    // A slab has 1,000 bytes, of which the head of the entry takes 12 and the key 2.
+    cache.set(key("ra"), Buffer.alloc(986));
+    expect(cache.get(key("ra"))).toEqual(Buffer.alloc(986));
+    cache.set(key("ra"), Buffer.alloc(987));
     expect(cache.get(key("ra"))).toBe("unknown");
   });
 
@@ -185,4 +186,12 @@ it("keeps a record that is in use when the memory that it first lay in is droppe
     if (cache.get(key("r00used")) === "unknown") misses++;
   }
   expect(misses).toBe(0);
+});
+
+it("tells keys apart that have the same hash", () => {
+  // Among 200,000 keys of one partition, about twenty pairs share their 30 bits.
+  const cache = new RowCache(64 * 1024 * 1024);
+  const names = Array.from({ length: 200_000 }, (_, i) => `r00${String(i).padStart(6, "0")}`);
+  for (const name of names) cache.set(key(name), Buffer.from(name));
+  expect(names.filter((name) => String(cache.get(key(name))) !== name)).toEqual([]);
 });
