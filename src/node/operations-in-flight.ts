@@ -12,6 +12,7 @@ import {
   type Operation,
   type Outcome,
 } from "../replication/index.js";
+import { LinkedList } from "../runtime/index.js";
 
 /**
  * While replicas do not answer, each write keeps its values in memory until its deadline. The write that reaches this sum is
@@ -28,7 +29,7 @@ interface Ticket {
 export class OperationsInFlight {
   readonly #max: number;
   readonly #writeBytesMax: number;
-  readonly #tickets = new Set<Ticket>();
+  readonly #tickets = new LinkedList<Ticket>();
   #writeBytes = 0;
 
   constructor(max: number, writeBytesMax = WRITE_BYTES_MAX) {
@@ -62,10 +63,10 @@ export class OperationsInFlight {
   /** The returned function answers, the first time that it is called. */
   begin(operation: Operation, done: (outcome: Outcome) => void): (outcome: Outcome) => void {
     const ticket: Ticket = { isWrite: isWrite(operation), writeBytes: bytesOfWrite(operation), done };
-    this.#tickets.add(ticket);
+    const link = this.#tickets.add(ticket);
     this.#writeBytes += ticket.writeBytes;
     return (outcome) => {
-      if (!this.#tickets.delete(ticket)) return;
+      if (!this.#tickets.delete(link)) return;
       this.#writeBytes -= ticket.writeBytes;
       done(outcome);
     };
@@ -73,10 +74,10 @@ export class OperationsInFlight {
 
   /** The node ends: nobody else will answer. */
   failAll(why: string, readReason: FailureReason): void {
-    const tickets = [...this.#tickets];
-    this.#tickets.clear();
+    const links = this.#tickets.links();
+    for (const link of links) this.#tickets.delete(link);
     this.#writeBytes = 0;
-    for (const ticket of tickets)
+    for (const { item: ticket } of links)
       ticket.done(
         ticket.isWrite
           ? failure(

@@ -4,11 +4,14 @@
  * there would be a third more for the garbage collector to keep while they are in flight.
  */
 import type { Clock } from "./clock.js";
+import { type Link, LinkedList } from "./in-flight.js";
 import type { Timer, Timers } from "./timers.js";
 
 export interface Waiting {
   /** On the monotonic clock. */
   readonly wakeAtMs: number;
+  /** Only the timer uses this. */
+  timerLink?: Link<Waiting> | undefined;
   /** It has waited until then. It may have ended in the same moment. */
   wake(): void;
 }
@@ -24,7 +27,7 @@ interface Driven {
 
 export class SharedTimer {
   readonly #environment: Driven;
-  readonly #waiting = new Set<Waiting>();
+  readonly #waiting = new LinkedList<Waiting>();
   #timer: Timer | undefined;
   /** Nobody has to be woken earlier than this. */
   #ringsAtMs = Number.POSITIVE_INFINITY;
@@ -34,13 +37,13 @@ export class SharedTimer {
   }
 
   add(waiting: Waiting): void {
-    this.#waiting.add(waiting);
+    if (waiting.timerLink?.isListed !== true) waiting.timerLink = this.#waiting.add(waiting);
     if (waiting.wakeAtMs < this.#ringsAtMs) this.#ringAt(waiting.wakeAtMs);
   }
 
   /** It has ended. Without anybody who waits, there is no timer. */
-  delete(waiting: Waiting): void {
-    if (!this.#waiting.delete(waiting) || this.#waiting.size > 0) return;
+  delete({ timerLink }: Waiting): void {
+    if (timerLink === undefined || !this.#waiting.delete(timerLink) || this.#waiting.size > 0) return;
     this.#timer?.cancel();
     this.#ringsAtMs = Number.POSITIVE_INFINITY;
   }
@@ -57,11 +60,11 @@ export class SharedTimer {
     const dueMs = this.#environment.clock.monotonicMs() + EARLY_MS;
     const due: Waiting[] = [];
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const waiting of this.#waiting)
-      if (waiting.wakeAtMs <= dueMs) due.push(waiting);
-      else nextMs = Math.min(nextMs, waiting.wakeAtMs);
+    for (const link of this.#waiting.links()) {
+      if (link.item.wakeAtMs > dueMs) nextMs = Math.min(nextMs, link.item.wakeAtMs);
+      else if (this.#waiting.delete(link)) due.push(link.item);
+    }
     if (nextMs < Number.POSITIVE_INFINITY) this.#ringAt(nextMs);
-    for (const waiting of due) this.#waiting.delete(waiting);
     for (const waiting of due) waiting.wake();
   }
 }

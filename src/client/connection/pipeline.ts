@@ -12,6 +12,7 @@ import {
   type ServerHello,
   writeRequest,
 } from "../../codec/index.js";
+import { NumberMap } from "../../runtime/index.js";
 import type { kv } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { onceUnanswered } from "./answer-timer.js";
@@ -45,7 +46,7 @@ const NOTHING = Buffer.alloc(0);
 export class Pipeline {
   readonly #stream: ClientDuplexStream<kv.PipelineRequest, kv.PipelineResponse__Output>;
   readonly #alone: NodeCalls;
-  readonly #sent = new Map<number, PipelinedOperation>();
+  readonly #sent = new NumberMap<PipelinedOperation>();
   /** The node has not answered everything in time. */
   #isOverdue = false;
   #waiting: PipelinedOperation[] = [];
@@ -188,7 +189,7 @@ export class Pipeline {
     let earliestMs = Number.POSITIVE_INFINITY;
     const overdue: PipelinedOperation[] = [];
     // Those that were given up as well: a node that is silent would leave them here.
-    for (const operation of [...this.#sent.values(), ...this.#waiting]) {
+    for (const operation of this.#all()) {
       if (operation.deadlineMs <= nowMs) overdue.push(operation);
       else earliestMs = Math.min(earliestMs, operation.deadlineMs);
     }
@@ -209,8 +210,12 @@ export class Pipeline {
     this.#endIfIdle();
   }
 
+  #all(): PipelinedOperation[] {
+    return [...this.#sent.entries().map(({ item }) => item), ...this.#waiting];
+  }
+
   #outstanding(): PipelinedOperation[] {
-    return [...this.#sent.values(), ...this.#waiting].filter(({ isCancelled }) => !isCancelled);
+    return this.#all().filter(({ isCancelled }) => !isCancelled);
   }
 
   #endIfUnused(): void {

@@ -1,5 +1,6 @@
 /** Requests to peers that wait for a reply. A call ends with its reply, or when the link to its peer goes down. */
 import type { CatchUpPage, Message } from "../../codec/index.js";
+import { NumberMap } from "../../runtime/index.js";
 import type { PeerLinks, Reply } from "./peer-links.js";
 
 /** The replies that end a call. Catch-up pages are not among them, because their sessions request them one by one. */
@@ -42,7 +43,7 @@ class Call<T extends CallReply["type"]> implements Waiting {
 
 export class Calls {
   readonly #links: PeerLinks;
-  readonly #calls = new Map<number, Waiting>();
+  readonly #calls = new NumberMap<Waiting>();
   #lastId = 0;
 
   constructor(links: PeerLinks) {
@@ -81,8 +82,8 @@ export class Calls {
   }
 
   peerDown(peer: number): void {
-    const lost = [...this.#calls].filter(([, call]) => call.peer === peer);
-    for (const [id] of lost) this.#end(id, undefined);
+    for (const { item, number } of this.#calls.entries())
+      if (item.peer === peer) this.#end(number, undefined);
   }
 
   #end(id: number, reply: CallReply | undefined): void {

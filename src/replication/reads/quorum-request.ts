@@ -95,6 +95,7 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
   #nextOffer: Timer | undefined;
   /** Then another replica is asked. */
   wakeAtMs = 0;
+  timerLink: Waiting["timerLink"];
 
   constructor(
     environment: Environment,

@@ -41,6 +41,7 @@ export class LevelWait implements PendingWrite, Waiting {
   tracker: QuorumTracker;
   readonly consistency: Consistency | undefined;
   readonly wakeAtMs: number;
+  timerLink: Waiting["timerLink"];
   readonly #environment: Environment;
   readonly #registers: Registers;
   readonly #awaited: Awaited;

@@ -1,4 +1,5 @@
 /** The writes that this node coordinates and that wait for acknowledgements, by partition and counter. */
+import { NumberMap } from "../../runtime/index.js";
 import type { Consistency } from "../operations/consistency.js";
 import type { QuorumPart, QuorumTracker } from "../operations/quorum.js";
 
@@ -17,7 +18,9 @@ interface Acknowledged {
 
 interface PartitionWrites {
   /** By counter. */
-  readonly waiting: Map<number, PendingWrite>;
+  readonly waiting: NumberMap<PendingWrite>;
+  /** No write with a higher counter has waited. */
+  highest: number;
   /** One for each member that has acknowledged anything. */
   readonly acknowledged: Acknowledged[];
 }
@@ -32,10 +35,12 @@ export class PendingWrites {
   }
 
   add(partition: number, counter: number, write: PendingWrite): void {
-    const { acknowledged, waiting } = this.#of(partition);
-    waiting.set(counter, write);
+    const writes = this.#of(partition);
+    writes.waiting.set(counter, write);
+    writes.highest = Math.max(writes.highest, counter);
     // A write may wait for a dot from before, which some have acknowledged with a later one.
-    for (const known of acknowledged) if (known.counter >= counter) write.tracker.succeed(known.member);
+    for (const known of writes.acknowledged)
+      if (known.counter >= counter) write.tracker.succeed(known.member);
   }
 
   remove(partition: number, counter: number): void {
@@ -51,7 +56,7 @@ export class PendingWrites {
     partsOf: (consistency: Consistency | undefined, partition: number) => readonly QuorumPart[] | undefined,
   ): void {
     for (const [partition, { waiting }] of this.#partitions)
-      for (const write of [...waiting.values()]) {
+      for (const { item: write } of waiting.entries()) {
         const parts = partsOf(write.consistency, partition);
         if (parts !== undefined) write.tracker = write.tracker.under(parts);
         write.changed();
@@ -60,7 +65,8 @@ export class PendingWrites {
 
   /** Acknowledgements are cumulative: this one counts for all writes up to its counter. */
   acknowledge(partition: number, member: number, counter: number): void {
-    const { acknowledged, waiting } = this.#of(partition);
+    const writes = this.#of(partition);
+    const { acknowledged, waiting } = writes;
     let known = acknowledged.find((each) => each.member === member);
     if (known === undefined) {
       known = { member, counter: 0 };
@@ -70,26 +76,20 @@ export class PendingWrites {
     if (counter <= before) return;
     known.counter = counter;
     if (waiting.size === 0) return;
-    if (counter - before > waiting.size) {
-      for (const [awaited, write] of waiting) if (awaited <= counter) succeed(write, member);
-      return;
-    }
-    for (let passed = before + 1; passed <= counter; passed++) {
+    // A peer that was away acknowledges far more dots than there are writes that wait.
+    const lowest = counter - before > waiting.size ? (waiting.entries()[0]?.number ?? 0) : 0;
+    for (let passed = Math.max(before + 1, lowest); passed <= Math.min(counter, writes.highest); passed++) {
       const write = waiting.get(passed);
-      if (write !== undefined) succeed(write, member);
+      write?.tracker.succeed(member);
+      write?.changed(member);
     }
   }
 
   #of(partition: number): PartitionWrites {
     const known = this.#partitions.get(partition);
     if (known !== undefined) return known;
-    const writes = { waiting: new Map<number, PendingWrite>(), acknowledged: [] };
+    const writes = { waiting: new NumberMap<PendingWrite>(), highest: 0, acknowledged: [] };
     this.#partitions.set(partition, writes);
     return writes;
   }
-}
-
-function succeed(write: PendingWrite, member: number): void {
-  write.tracker.succeed(member);
-  write.changed(member);
 }

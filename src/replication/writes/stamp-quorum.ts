@@ -87,6 +87,7 @@ export class StampQuorum {
       layoutVersion: view.layout.version,
       deadlineMs,
       wakeAtMs: deadlineMs,
+      timerLink: undefined,
       asked: NOBODY,
       open: 0,
       done,
