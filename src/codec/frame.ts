@@ -144,6 +144,11 @@ export function frameOfOne(message: Message): Buffer {
   });
 }
 
+/** The bytes of a message, as `appendMessage` adds them to a frame. */
+export function encodeMessage(message: Message): Buffer {
+  return written((writer) => appendMessage(writer, message));
+}
+
 /** The bytes that a message takes in a frame. */
 export function messageBytes(message: Message): number {
   const frame = new ByteWriter();

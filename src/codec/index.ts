@@ -32,6 +32,7 @@ export { readDelta, writeDelta } from "./delta-codec.js";
 export {
   appendMessage,
   beginFrame,
+  encodeMessage,
   FEATURE_LEVEL,
   FEATURES,
   frameOfOne,
@@ -99,6 +100,7 @@ export {
   type PipelinedGet,
   type PipelinedOptions,
   type PipelinedPut,
+  type PipelinedValue,
   type PipelineReply,
   type PipelineRequest,
   type ServerHello,

@@ -91,8 +91,8 @@ function writeRead(writer: ByteWriter, { context, sessionToken, values }: Pipeli
 
 function readRead(reader: ByteReader): PipelinedRead {
   const id = reader.varint();
-  const values: PipelinedValue[] = [];
-  for (let left = reader.count(VALUE_BYTES_MIN); left > 0; left--) values.push(readValue(reader));
+  const values = new Array<PipelinedValue>(reader.count(VALUE_BYTES_MIN));
+  for (let at = 0; at < values.length; at++) values[at] = readValue(reader);
   return { kind: "read", id, values, context: reader.bytes(), sessionToken: readSession(reader) };
 }
 

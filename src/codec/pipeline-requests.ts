@@ -111,8 +111,13 @@ function writeKey(writer: ByteWriter, { bucket, key, type }: PipelinedKey): void
   writer.bytes(key);
 }
 
+/** Requests in a row mostly name the same bucket. */
+let lastBucket = "";
+
 function readKey(reader: ByteReader): PipelinedKey {
-  return { type: reader.uint8(), bucket: reader.latin1(), key: reader.bytes() };
+  const type = reader.uint8();
+  lastBucket = reader.latin1(lastBucket);
+  return { type, bucket: lastBucket, key: reader.bytes() };
 }
 
 function writePut(

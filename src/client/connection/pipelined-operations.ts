@@ -7,13 +7,14 @@ import {
   CodecError,
   type PipelinedFailure,
   type PipelinedOptions,
+  type PipelinedValue,
   writeRequest,
 } from "../../codec/index.js";
 import { DataType, ValueEncoding } from "../../crdt/index.js";
 import type { kv } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { ENCODINGS, type Encoding } from "../values/value-codec.js";
-import type { ValueRead, ValueWritten } from "../values/values.js";
+import type { ShownValue, ValueRead, ValueWritten } from "../values/values.js";
 import type { CallTerms } from "./call-terms.js";
 import type { AttemptCall, AttemptCallback, NodeCall, NodeCalls, ValueGet, ValuePut } from "./node-calls.js";
 import { type PipelineAnswer, PipelinedOperation } from "./pipelined-operation.js";
@@ -70,8 +71,7 @@ export class GetOperation extends Operation<ValueRead> {
   protected override replyOf(answer: PipelineAnswer, header: kv.ReplyHeader__Output): ValueRead {
     if (answer.kind !== "read") throw unasked(answer);
     const { context, sessionToken } = answer;
-    const values = answer.values.map((value) => ({ ...value, encoding: ENCODING_NAMES[value.encoding] }));
-    return { header: withSession(header, sessionToken), values, context };
+    return { header: withSession(header, sessionToken), values: answer.values.map(shownValue), context };
   }
 }
 
@@ -180,6 +180,10 @@ const ENCODING_NAMES: Readonly<Record<ValueEncoding, Encoding>> = {
   [ValueEncoding.msgpack]: "msgpack",
   [ValueEncoding.json]: "json",
 };
+
+function shownValue({ data, encoding, expiresAtMs, hlc }: PipelinedValue): ShownValue {
+  return { data, encoding: ENCODING_NAMES[encoding], hlc, expiresAtMs };
+}
 
 /** Of registers and multis only: all else is read and written in parts. */
 function hotAddress({ bucket, key, type }: ValueGet["address"]) {

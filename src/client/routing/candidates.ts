@@ -4,7 +4,7 @@ import type { NodeHandle } from "./node-handle.js";
 import type { RegionNodes, Route } from "./routing-table.js";
 
 /** What decides the order beside the route. */
-export interface CandidateRules {
+interface CandidateRules {
   readonly policy: BalancingPolicy;
   /** True when the region has just shown that it lacks the replicas for this request. */
   isOut(region: string): boolean;
@@ -24,62 +24,39 @@ export interface PassedRegions {
 export const NONE_PASSED: PassedRegions = { refused: [], silent: [] };
 
 /**
+ * The node to try first while nothing has gone wrong: the policy's choice among the replicas at home. Undefined if that one has failed of late.
+ * Most requests need no other, and so never list their `candidates`.
+ */
+export function usualCandidate({ home }: Route, policy: BalancingPolicy): NodeHandle | undefined {
+  const [first] = currentFirst(policy, home.replicas);
+  return first?.isAvoided === false ? first : undefined;
+}
+
+/**
  * The nodes to try for one request, best first: replicas at home by the policy, those that catch up after the others, other
  * nodes at home (they forward), replicas elsewhere from the fastest region on, other nodes elsewhere. Nodes and regions that failed of late, or are
- * silent, come after all others, as a last resort. Lazy: a request that succeeds at once looks at its own replicas only, and makes
- * no more than this.
+ * silent, come after all others, as a last resort.
  */
-export class Candidates implements Iterator<NodeHandle, undefined> {
-  readonly #route: Route;
-  readonly #rules: CandidateRules;
-  /** By the policy, once it was asked; none where the region is out. */
-  #atHome: readonly NodeHandle[] | undefined;
-  #isHomeOut = false;
-  #taken = 0;
-  #others: Iterator<NodeHandle, undefined> | undefined;
-
-  constructor(route: Route, rules: CandidateRules) {
-    this.#route = route;
-    this.#rules = rules;
+export function* candidates(
+  { away: regions, home }: Route,
+  rules: CandidateRules,
+): Generator<NodeHandle, undefined> {
+  const lastResort: NodeHandle[] = [];
+  if (rules.isOut(home.region)) {
+    lastResort.push(...home.replicas, ...home.others);
+  } else {
+    yield* available(currentFirst(rules.policy, home.replicas), rules, lastResort);
+    yield* available(rules.policy.order(home.others), rules, lastResort);
   }
-
-  next(): IteratorResult<NodeHandle, undefined> {
-    if (this.#atHome === undefined) {
-      const { home } = this.#route;
-      this.#isHomeOut = this.#rules.isOut(home.region);
-      this.#atHome = this.#isHomeOut ? [] : currentFirst(this.#rules.policy, home.replicas);
-      const [first] = this.#atHome;
-      const { refused, silent } = this.#rules.passed;
-      const isPassed = refused.includes(home.region) || silent.includes(home.region);
-      if (first !== undefined && !first.isAvoided && !isPassed && !this.#rules.isLacking(first)) {
-        this.#taken = 1;
-        return { done: false, value: first };
-      }
-    }
-    this.#others ??= this.#beside(this.#atHome.slice(this.#taken));
-    return this.#others.next();
-  }
-
-  *#beside(atHome: readonly NodeHandle[]): Generator<NodeHandle, undefined> {
-    const { away: regions, home } = this.#route;
-    const rules = this.#rules;
-    const lastResort: NodeHandle[] = [];
-    if (this.#isHomeOut) {
-      lastResort.push(...home.replicas, ...home.others);
-    } else {
-      yield* available(atHome, rules, lastResort);
-      yield* available(rules.policy.order(home.others), rules, lastResort);
-    }
-    const away = fastestFirst(regions).filter(({ region, replicas, others }) => {
-      const isOut = rules.isOut(region);
-      if (isOut) lastResort.push(...replicas, ...others);
-      return !isOut;
-    });
-    for (const { replicas } of away) yield* available(rules.policy.order(replicas), rules, lastResort);
-    for (const { others } of away) yield* available(rules.policy.order(others), rules, lastResort);
-    for (const node of lastResort) {
-      if (!rules.passed.refused.includes(node.region)) yield node;
-    }
+  const away = fastestFirst(regions).filter(({ region, replicas, others }) => {
+    const isOut = rules.isOut(region);
+    if (isOut) lastResort.push(...replicas, ...others);
+    return !isOut;
+  });
+  for (const { replicas } of away) yield* available(rules.policy.order(replicas), rules, lastResort);
+  for (const { others } of away) yield* available(rules.policy.order(others), rules, lastResort);
+  for (const node of lastResort) {
+    if (!rules.passed.refused.includes(node.region)) yield node;
   }
 }
 

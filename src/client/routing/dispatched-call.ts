@@ -36,6 +36,8 @@ export interface Dispatch<Reply> {
 /** What the dispatcher does about each. */
 export interface DispatchEvents {
   readonly timeouts: SharedTimer;
+  /** Undefined if the first candidate is not obvious. */
+  usualNode(partition: number): NodeHandle | undefined;
   candidates(partition: number, terms: CallTerms, passed: PassedRegions): Iterator<NodeHandle, undefined>;
   answered(
     node: NodeHandle,
@@ -93,10 +95,13 @@ export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRe
     return this.#dispatch.terms.signal;
   }
 
+  first(isFirstRound: boolean): NodeHandle | undefined {
+    const { first, partition } = this.#dispatch;
+    return first ?? (isFirstRound ? this.#events.usualNode(partition) : undefined);
+  }
+
   candidates(passed: PassedRegions): Iterator<NodeHandle, undefined> {
-    const { first, partition, terms } = this.#dispatch;
-    const all = this.#events.candidates(partition, terms, passed);
-    return first === undefined ? all : firstOf(first, all);
+    return this.#events.candidates(this.#dispatch.partition, this.#dispatch.terms, passed);
   }
 
   onAnswer(node: NodeHandle, { header }: Reply): void {
@@ -115,15 +120,5 @@ export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRe
 
   onEnd(): void {
     this.#events.ended();
-  }
-}
-
-function* firstOf(
-  first: NodeHandle,
-  others: Iterator<NodeHandle, undefined>,
-): Generator<NodeHandle, undefined> {
-  yield first;
-  for (let next = others.next(); next.done !== true; next = others.next()) {
-    if (next.value !== first) yield next.value;
   }
 }

@@ -12,7 +12,7 @@ import { checkTimeoutMs, type UpdateOptions } from "../options/settings.js";
 import { checkIdempotencyKey } from "../values/request-id.js";
 import type { SessionState } from "../values/session-state.js";
 import type { BalancingPolicy } from "./balancing.js";
-import { type CandidateRules, Candidates, NONE_PASSED, type PassedRegions } from "./candidates.js";
+import { candidates, NONE_PASSED, type PassedRegions, usualCandidate } from "./candidates.js";
 import type { ClusterView } from "./cluster-view.js";
 import {
   type Dispatch,
@@ -55,6 +55,7 @@ export class Dispatcher {
   readonly #streams = new Set<OpenStream>();
   readonly #events: DispatchEvents = {
     timeouts: sharedTimeouts(),
+    usualNode: (partition) => this.#usualNode(partition),
     candidates: (partition, terms, passed) => this.#candidates(partition, terms, passed),
     answered: (node, header, partition, terms) => {
       this.#served(node, partition, terms);
@@ -110,7 +111,7 @@ export class Dispatcher {
 
   /** The node that a request for this partition would be sent to first. */
   firstNode(partition: number, terms: CallTerms): NodeHandle | undefined {
-    return this.#candidates(partition, terms, NONE_PASSED).next().value;
+    return this.#usualNode(partition) ?? this.#candidates(partition, terms, NONE_PASSED).next().value;
   }
 
   dispatch<Reply extends ReplyWithHeader>(dispatch: Dispatch<Reply>): Promise<Reply> {
@@ -249,48 +250,23 @@ export class Dispatcher {
     this.#outages.answered(nodeOutageKey(nodeId, partition, level));
   }
 
-  #candidates(partition: number, terms: CallTerms, passed: PassedRegions): Iterator<NodeHandle, undefined> {
-    const route = this.#view.routeTo(partition);
-    const reachable = this.#defaults.regionOnly ? { home: route.home, away: NO_REGIONS } : route;
-    return new Candidates(
-      reachable,
-      new DispatchRules(this.#policy, passed, this.#outages, partition, terms.level),
-    );
+  #usualNode(partition: number): NodeHandle | undefined {
+    return this.#outages.isEmpty ? usualCandidate(this.#view.routeTo(partition), this.#policy) : undefined;
   }
-}
 
-/** An object of a class, because every call makes one. */
-class DispatchRules implements CandidateRules {
-  readonly policy: BalancingPolicy;
-  readonly passed: PassedRegions;
-  readonly #outages: QuorumOutages;
-  readonly #partition: number;
-  readonly #level: CallTerms["level"];
-
-  constructor(
-    policy: BalancingPolicy,
-    passed: PassedRegions,
-    outages: QuorumOutages,
+  #candidates(
     partition: number,
-    level: CallTerms["level"],
-  ) {
-    this.policy = policy;
-    this.passed = passed;
-    this.#outages = outages;
-    this.#partition = partition;
-    this.#level = level;
-  }
-
-  isOut(region: string): boolean {
-    return !this.#outages.isEmpty && this.#isOut(outageKey(region, this.#partition, this.#level));
-  }
-
-  isLacking({ nodeId }: NodeHandle): boolean {
-    return !this.#outages.isEmpty && this.#isOut(nodeOutageKey(nodeId, this.#partition, this.#level));
-  }
-
-  #isOut(place: string): boolean {
-    return this.#outages.isOut(place, performance.now());
+    { level }: CallTerms,
+    passed: PassedRegions,
+  ): Iterator<NodeHandle, undefined> {
+    const route = this.#view.routeTo(partition);
+    const isOut = (place: string): boolean => this.#outages.isOut(place, performance.now());
+    return candidates(this.#defaults.regionOnly ? { home: route.home, away: NO_REGIONS } : route, {
+      policy: this.#policy,
+      passed,
+      isOut: (region) => isOut(outageKey(region, partition, level)),
+      isLacking: ({ nodeId }) => isOut(nodeOutageKey(nodeId, partition, level)),
+    });
   }
 }
 

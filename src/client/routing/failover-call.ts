@@ -33,6 +33,8 @@ export type Send<Reply> = (
 
 export interface FailoverRequest<Reply> {
   readonly send: Send<Reply>;
+  /** The node with which a round begins, if that is known without listing the candidates. */
+  first?(isFirstRound: boolean): NodeHandle | undefined;
   /** The nodes to try in one round, best first. Regions may be added to `passed` while they are taken. */
   candidates(passed: PassedRegions): Iterator<NodeHandle, undefined>;
   readonly isWrite: boolean;
@@ -74,7 +76,7 @@ const PATIENCE_MS_MIN = 50;
 /** No attempt starts in the last sixteenth of a call's time: its reply would come too late, and leave a write in doubt. */
 const PART_LEAST = 1 / 16;
 
-interface Attempt {
+interface Attempt extends AttemptOptions {
   readonly node: NodeHandle;
   readonly startedAtMs: number;
   /** The server looks for earlier attempts before it applies this one. */
@@ -103,6 +105,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
   refused = NOTHING;
   silent = NOTHING;
   wakeAtMs = 0;
+  timerLink: Waiting["timerLink"];
   readonly #timeouts: SharedTimer;
   readonly #request: FailoverRequest<Reply>;
   readonly #resolve: (reply: Reply) => void;
@@ -112,6 +115,10 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
   /** Regions in which one node was silent. A second one says that the region is, and not the node. */
   #silentOnce: Set<string> | undefined;
   #unheed: (() => void) | undefined;
+  /** The node with which this round begins, and whether it was taken. */
+  #first: NodeHandle | undefined;
+  #isFirstTaken = false;
+  /** The others. They are listed once the first one does not do. */
   #candidates: Iterator<NodeHandle, undefined> | undefined;
   /** Until when its node may be silent. Undefined while the call waits for its next round. */
   #awaited: Attempt | undefined;
@@ -171,7 +178,9 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     this.#hasOwnFailed = false;
     this.#mayPass = false;
     this.refused = NOTHING;
-    this.#candidates = this.#request.candidates(this);
+    this.#first = this.#request.first?.(this.#rounds === 1);
+    this.#isFirstTaken = false;
+    this.#candidates = undefined;
     this.#launch();
   }
 
@@ -186,15 +195,15 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     if (node === undefined) return this.#roundOver(remainingMs);
     this.#attempts += 1;
     const isRetry = this.#mayHaveArrived || this.#out.length > 0;
-    const attempt: Attempt = { node, startedAtMs: nowMs, isRetry, call: undefined };
+    const { deadlineMs, traced } = this.#request;
+    const attempt: Attempt = { node, startedAtMs: nowMs, isRetry, call: undefined, deadlineMs, traced };
     // An array that grows has room for many more, and nearly every call has one attempt.
     this.#out = this.#out.length === 0 ? [attempt] : [...this.#out, attempt];
     node.began();
     const patienceMs = limits.patienceMs(remainingMs);
     if (patienceMs < remainingMs) this.#wakeAt(nowMs + patienceMs, attempt);
-    const { deadlineMs, traced } = this.#request;
     try {
-      attempt.call = this.#request.send(node.calls, isRetry, { deadlineMs, traced }, (error, reply) => {
+      attempt.call = this.#request.send(node.calls, isRetry, attempt, (error, reply) => {
         this.#ended(attempt, error, reply);
       });
     } catch (thrown) {
@@ -220,9 +229,24 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
   /** The next candidate that has no attempt of this request. */
   #nextIdle(): NodeHandle | undefined {
     for (;;) {
-      const node = this.#candidates?.next().value;
-      if (node === undefined || !this.#out.some((attempt) => attempt.node === node)) return node;
+      const node = this.#nextCandidate();
+      if (node === undefined || !this.#isAsking(node)) return node;
     }
+  }
+
+  #nextCandidate(): NodeHandle | undefined {
+    if (this.#first !== undefined && !this.#isFirstTaken) {
+      this.#isFirstTaken = true;
+      return this.#first;
+    }
+    this.#candidates ??= this.#request.candidates(this);
+    const node = this.#candidates.next().value;
+    return node === this.#first ? this.#candidates.next().value : node;
+  }
+
+  #isAsking(node: NodeHandle): boolean {
+    for (const attempt of this.#out) if (attempt.node === node) return true;
+    return false;
   }
 
   #ended(attempt: Attempt, thrown: Error | null, reply: Reply | undefined): void {

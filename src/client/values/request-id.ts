@@ -26,13 +26,14 @@ interface WrittenKey {
 /** Asked of the system at once, for as many ids as fit: one by one they were most of what a put cost the client. */
 const CHANCE_BYTES = 256 * REQUEST_ID_BYTES;
 let chance = Buffer.alloc(0);
+let usedBytes = 0;
 
 /** Of a write that its caller has not named. */
 export function newRequestId(): Buffer {
-  if (chance.length === 0) chance = randomFillSync(Buffer.allocUnsafeSlow(CHANCE_BYTES));
-  const id = chance.subarray(0, REQUEST_ID_BYTES);
-  chance = chance.subarray(REQUEST_ID_BYTES);
-  return id;
+  if (usedBytes === chance.length)
+    [chance, usedBytes] = [randomFillSync(Buffer.allocUnsafeSlow(CHANCE_BYTES)), 0];
+  usedBytes += REQUEST_ID_BYTES;
+  return chance.subarray(usedBytes - REQUEST_ID_BYTES, usedBytes);
 }
 
 /**

@@ -3,7 +3,7 @@
  * region, where one replica relays the delta to the others. If a relay fails, the clocks show the gap and a catch-up
  * fills it.
  */
-import type { Delta } from "../../codec/index.js";
+import { type Delta, encodeMessage } from "../../codec/index.js";
 import type { Environment } from "../environment.js";
 import type { QuorumPart } from "../operations/quorum.js";
 
@@ -45,7 +45,10 @@ export class DeltaSender {
   #sendToAll(delta: Delta, members: readonly number[], isAwaited: boolean): void {
     const { self, links } = this.#environment;
     const message = { type: "delta", delta, isAwaited, isRelayed: false } as const;
-    for (const member of members) if (member !== self.number) this.#count(links.send(member, message));
+    // One of the members is this node.
+    const encoded = members.length > 2 ? encodeMessage(message) : undefined;
+    for (const member of members)
+      if (member !== self.number) this.#count(links.send(member, message, encoded));
   }
 
   /** The first replica that is alive, in the order of the layout: the same for all, so deltas keep one path. */

@@ -94,14 +94,19 @@ export class PeerLink {
     this.#bulkSinceLive = 0;
   }
 
-  /** Adds a message to the frame of this turn. False: the link is down or its queue is full, and it was dropped. */
-  send(message: Message): boolean {
+  /**
+   * Adds a message to the frame of this turn. False: the link is down or its queue is full, and it was dropped.
+   *
+   * @param encoded its bytes, if they were made for several peers
+   */
+  send(message: Message, encoded?: Buffer): boolean {
     if (!this.#isUp) return false;
     if (message.type === "catch-up-page") return this.#bulk.add(message);
     if (this.#queuedBytes + (this.#frame?.length ?? 0) > this.#queueBytesMax) return false;
     if (message.type !== "clock" && message.type !== "catch-up-request") this.#bulkSinceLive = 0;
     this.#frame ??= this.#beginFrame();
-    appendMessage(this.#frame, message);
+    if (encoded === undefined) appendMessage(this.#frame, message);
+    else this.#frame.raw(encoded);
     if (this.#frame.length >= FRAME_BYTES_MAX) this.endFrame();
     return true;
   }

@@ -120,9 +120,13 @@ export class PeerLinks {
     this.#transport.reset(peer, reason);
   }
 
-  /** False: the message was dropped, because the link is down or its queue is full. */
-  send(peer: number, message: Exclude<Message, Reply>): boolean {
-    return this.#send(peer, message);
+  /**
+   * False: the message was dropped, because the link is down or its queue is full.
+   *
+   * @param encoded its bytes, if they were made for several peers
+   */
+  send(peer: number, message: Exclude<Message, Reply>, encoded?: Buffer): boolean {
+    return this.#send(peer, message, encoded);
   }
 
   /** The generation of the present link, which a later answer must name. */
@@ -182,9 +186,9 @@ export class PeerLinks {
     if (!isUrgent) link.frameReceived(frame.length);
   }
 
-  #send(peer: number, message: Message): boolean {
+  #send(peer: number, message: Message, encoded?: Buffer): boolean {
     this.flushSoon();
-    return this.#link(peer).send(message);
+    return this.#link(peer).send(message, encoded);
   }
 
   #link(peer: number): PeerLink {

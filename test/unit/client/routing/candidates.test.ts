@@ -2,7 +2,7 @@ import { credentials } from "@grpc/grpc-js";
 import { describe, expect, it } from "vitest";
 import type { Balancing } from "../../../../src/client/options/settings.js";
 import { balancingPolicy } from "../../../../src/client/routing/balancing.js";
-import { Candidates, NONE_PASSED } from "../../../../src/client/routing/candidates.js";
+import { candidates, NONE_PASSED } from "../../../../src/client/routing/candidates.js";
 import { NodeHandle } from "../../../../src/client/routing/node-handle.js";
 
 const CHANNEL = { security: credentials.createInsecure(), pipelineTo: undefined };
@@ -16,13 +16,13 @@ function orderOf(names: readonly string[], balancing: Balancing): string[] {
   });
   const policy = balancingPolicy(balancing, () => 0.5);
   const route = { home: { region: "eu", replicas, others: [] }, away: [] };
-  const candidates = new Candidates(route, {
+  const listed = candidates(route, {
     policy,
     isOut: () => false,
     isLacking: () => false,
     passed: NONE_PASSED,
   });
-  return replicas.map(() => candidates.next().value?.nodeId ?? "");
+  return [...listed].map(({ nodeId }) => nodeId);
 }
 
 describe("replicas that catch up", () => {
