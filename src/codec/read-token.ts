@@ -25,8 +25,15 @@ export function encodeWriteToken(
   replaced: readonly Dot[],
   isLive: boolean,
 ): Buffer {
-  const seen = replaced.length === 0 ? [dot] : [dot, ...replaced].sort(compareDots);
-  return sealed(rowKey, dot.hlc, isLive ? [dot] : NO_DOTS, NO_VECTOR, seen);
+  return sealed(rowKey, dot.hlc, isLive ? [dot] : NO_DOTS, NO_VECTOR, inOrder(dot, replaced));
+}
+
+/** Most writes replace one dot, and `sort` allocates 700 bytes even for two. */
+function inOrder(dot: Dot, others: readonly Dot[]): readonly Dot[] {
+  const [other] = others;
+  if (other === undefined) return [dot];
+  if (others.length > 1) return [dot, ...others].sort(compareDots);
+  return compareDots(dot, other) <= 0 ? [dot, other] : [other, dot];
 }
 
 function sealed(

@@ -5,7 +5,7 @@
  */
 import { type Context, type Dot, type Hlc, ZERO_HLC } from "../causality/index.js";
 import { DataType, type ValueEncoding } from "./data-type.js";
-import { hasExpired } from "./expiry.js";
+import { hasExpired, thoseThere } from "./expiry.js";
 import type { LiveDot, Payload, Row, RowState } from "./row.js";
 
 /** What a client read: the dots of the values that it saw, and the whole context of the row. */
@@ -27,8 +27,7 @@ export interface ReadToken {
 export function readToken({ live, context }: RowState, nowMs: number): ReadToken {
   let hlc = ZERO_HLC;
   for (const { payload } of live) if (payload.hlc > hlc) hlc = payload.hlc;
-  const seen = live.filter((dot) => !dot.payload.isTombstone && !hasExpired(dot, nowMs));
-  return { live: seen, context, hlc };
+  return { live: thoseThere(live, nowMs), context, hlc };
 }
 
 /** The effect of a new write on a row, before the write has a dot and a stamp. */
@@ -66,8 +65,9 @@ export function compilePut(
   nowMs: number,
 ): Intent {
   const payload = { isTombstone: false, encoding, expiresAtMs, data };
-  const isReplaced = (dot: LiveDot): boolean =>
-    type === DataType.register ? token === undefined : hasExpired(dot, nowMs);
+  if (type === DataType.register)
+    return { payload, replaced: token === undefined ? row.live : observed(row, token) };
+  const isReplaced = (dot: LiveDot): boolean => hasExpired(dot, nowMs);
   if (token === undefined) return { payload, replaced: row.live.filter(isReplaced) };
   return { payload, replaced: observed(row, token, isReplaced) };
 }

@@ -14,12 +14,18 @@ import type { RowChange } from "./row-merge.js";
 export function shownDots(type: DataType, live: readonly LiveDot[], nowMs: number): readonly LiveDot[] {
   switch (type) {
     case DataType.register:
-      return winnerOf(live).filter((dot) => isThere(dot, nowMs));
+      return thoseThere(winnerOf(live), nowMs);
     case DataType.counter:
       return isExpired(live, nowMs) ? [] : live;
     default:
-      return live.filter((dot) => isThere(dot, nowMs));
+      return thoseThere(live, nowMs);
   }
+}
+
+/** Mostly all are, which needs no new list. */
+export function thoseThere(dots: readonly LiveDot[], nowMs: number): readonly LiveDot[] {
+  for (const dot of dots) if (!isThere(dot, nowMs)) return dots.filter((each) => isThere(each, nowMs));
+  return dots;
 }
 
 /** The time at which the last of the dots expires; 0 if one never does, or if there is none. */

@@ -93,11 +93,17 @@ export function applyNext(type: DataType, row: Row, clock: VersionVector, change
     return stripped(changed, clock);
   }
   clock.raise(actor, counter);
-  const kept = row.live.filter((dot) => !hasDot(replaced, dot));
+  const kept = without(row.live, replaced);
   if (payload === undefined) return { live: kept, ahead: NO_CONTEXT, damagedAt: undefined };
   const written = { actor, counter, payload };
   const live = kept.length === 0 ? [written] : [...kept, written].sort(compareDots);
   return { live: dropLosers(type, live), ahead: NO_CONTEXT, damagedAt: undefined };
+}
+
+/** Most changes replace all that is there, which needs no new list. */
+function without(live: readonly LiveDot[], replaced: readonly Dot[]): readonly LiveDot[] {
+  for (const dot of live) if (!hasDot(replaced, dot)) return live.filter((each) => !hasDot(replaced, each));
+  return ABSENT_ROW.live;
 }
 
 function coversAll(clock: VersionVector, dots: readonly Dot[]): boolean {

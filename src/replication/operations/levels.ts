@@ -25,8 +25,10 @@ export class Levels {
     const asked = consistency ?? DEFAULT_CONSISTENCY;
     if ("replicas" in asked) return this.#partsOf(asked, partition);
     const ofLevel = this.#known.get(asked.level) ?? [];
+    const known = ofLevel[partition];
+    if (known !== undefined) return known;
     this.#known.set(asked.level, ofLevel);
-    const parts = ofLevel[partition] ?? this.#partsOf(asked, partition);
+    const parts = this.#partsOf(asked, partition);
     if (!("kind" in parts)) ofLevel[partition] = parts;
     return parts;
   }

@@ -228,9 +228,11 @@ export class ReadCoordinator {
       this.#preferredAtMs = nowMs;
       this.#preferred.clear();
     }
-    const known = this.#preferred.get(partition) ?? this.#nearestFirst(partition);
-    this.#preferred.set(partition, known);
-    return known;
+    const known = this.#preferred.get(partition);
+    if (known !== undefined) return known;
+    const members = this.#nearestFirst(partition);
+    this.#preferred.set(partition, members);
+    return members;
   }
 
   #nearestFirst(partition: number): number[] {

@@ -77,8 +77,8 @@ export const EXPIRING: readonly Mutant[] = [
     edits: [
       {
         file: "src/crdt/compile.ts",
-        find: "type === DataType.register ? token === undefined :",
-        replace: "type === DataType.register ? token === undefined && expiresAtMs === 0 :",
+        find: "token === undefined ? row.live : observed(row, token) }",
+        replace: "token === undefined ? (expiresAtMs === 0 ? row.live : []) : observed(row, token) }",
       },
       {
         file: "src/crdt/row.ts",
@@ -88,7 +88,7 @@ export const EXPIRING: readonly Mutant[] = [
       },
       {
         file: "src/crdt/expiry.ts",
-        find: "return winnerOf(live).filter((dot) => isThere(dot, nowMs));",
+        find: "return thoseThere(winnerOf(live), nowMs);",
         replace: "return winnerOf(live.filter((dot) => isThere(dot, nowMs)));",
       },
     ],
