@@ -2,6 +2,7 @@
 import type { ClientUnaryCall, CallOptions as GrpcCallOptions, requestCallback } from "@grpc/grpc-js";
 import type { AdminServiceClient, admin } from "../../wire/index.js";
 import { checkOptions, optionNames } from "../options/option-names.js";
+import { checkBucket } from "../values/key.js";
 import type { AdminCallOptions } from "./call-options.js";
 
 /** Each includes those before it. */
@@ -176,10 +177,11 @@ const WIRE_VERBS = { read: "VERB_READ", write: "VERB_WRITE", admin: "VERB_ADMIN"
 
 const RIGHT_FIELDS = optionNames<Right>({ verb: true, bucket: true, prefix: true });
 
-/** @throws AtollError INVALID_ARGUMENT for an unknown field: without the bucket that it was to name, the right would hold for all */
+/** @throws AtollError INVALID_ARGUMENT for an unknown field, or a bucket that is undefined or empty: the right would hold for all buckets */
 function wireRight(right: Right): admin.Right {
   checkOptions(right, RIGHT_FIELDS);
-  const { bucket = "", prefix = new Uint8Array(), verb } = right;
+  const { prefix = new Uint8Array(), verb } = right;
+  const bucket = "bucket" in right ? checkBucket(right.bucket) : "";
   return { verb: WIRE_VERBS[verb], bucket, prefix: Buffer.from(prefix) };
 }
 

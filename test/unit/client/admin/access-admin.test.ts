@@ -11,3 +11,13 @@ it("a right whose bucket is misspelt or null is refused: it would hold for all b
         code: "INVALID_ARGUMENT",
       });
 });
+
+it.each([undefined, ""])(
+  "so is one for the bucket %j, which a variable that is not set gives",
+  async (bucket) => {
+    const cluster = await FakeCluster.start({ eu: 1 });
+    await using admin = connectAdmin(cluster.node("eu-1").address);
+    const right = { verb: "read", ...({ bucket } as object) } as const;
+    await expect(admin.access.grant("ann", right)).rejects.toThrow("is no name");
+  },
+);
