@@ -6,6 +6,7 @@ import type { AtollServer } from "../../server/index.js";
 import { type HostConfig, type ServerConfig, strayVariables } from "../../server/settings.js";
 import { EXIT, type ExitCode } from "../failure.js";
 import { stopOnSignals } from "../stop-on-signals.js";
+import { tuneCollector } from "./collector.js";
 import { explainStart, readConfig, type StartFlags, startFlags } from "./flags.js";
 import { onHangup } from "./hangup.js";
 import { printLasting } from "./lasting-output.js";
@@ -83,6 +84,7 @@ async function runNode(
       leaving.signal.aborted ? undefined : explainStart(error),
     );
     if (server === undefined) return EXIT.ok;
+    tuneCollector();
     printLasting(`${isJson ? documentOf(server) : lineOf(server)}\n`);
     if (!isJson && server.status().state !== "READY") void announceReadiness(server);
     const end = await server.ended;

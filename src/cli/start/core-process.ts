@@ -5,6 +5,7 @@
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import { AtollServer, ConfigError, parseConfig } from "../../server/index.js";
 import { EXIT } from "../failure.js";
+import { tuneCollector } from "./collector.js";
 import { CoreCommand, type CoreEvent } from "./core-messages.js";
 import { untilReady } from "./readiness.js";
 
@@ -42,6 +43,7 @@ async function run(settings: unknown): Promise<void> {
       AtollServer.start(parseConfig(settings), { signal: stopping.signal }),
     );
     const server = await running;
+    tuneCollector();
     const { client: endpoint, peer, admin } = server.addresses;
     await tell({ kind: "listens", endpoint, peer, admin });
     if (await untilReady(server, (reason) => void tell({ kind: "waits", reason })))
