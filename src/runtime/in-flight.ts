@@ -4,14 +4,22 @@
  * A `Set` or a `Map` must not be used for them. V8 replaces its table again and again while items come and go, and each old table points
  * to the next one and keeps its items. Once one of these tables has reached the old generation, every later operation survives the
  * collections of the young one, and the collector takes a quarter of the processor. Here, nothing refers to an item that was deleted.
+ *
+ * Links and entries are of classes for the same reason: if most objects of a literal survive one collection, as in a burst of calls, V8
+ * makes all later ones in the old generation.
  */
 
 /** The place of an item in a `LinkedList`. */
-export interface Link<T> {
+export class Link<T> {
   readonly item: T;
-  isListed: boolean;
+  isListed = true;
   before: Link<T> | undefined;
   after: Link<T> | undefined;
+
+  constructor(item: T, before: Link<T> | undefined) {
+    this.item = item;
+    this.before = before;
+  }
 }
 
 /** Items in the order in which they were added. */
@@ -25,7 +33,7 @@ export class LinkedList<T> {
   }
 
   add(item: T): Link<T> {
-    const link: Link<T> = { item, isListed: true, before: this.#last, after: undefined };
+    const link = new Link(item, this.#last);
     if (this.#last === undefined) this.#first = link;
     else this.#last.after = link;
     this.#last = link;
@@ -56,13 +64,15 @@ export class LinkedList<T> {
   }
 }
 
-interface Numbered<T> {
+class Entry<T> {
   readonly number: number;
   readonly item: T;
-}
-
-interface Entry<T> extends Numbered<T> {
   next: Entry<T> | undefined;
+
+  constructor(number: number, item: T) {
+    this.number = number;
+    this.item = item;
+  }
 }
 
 const BUCKETS_MIN = 4;
@@ -87,7 +97,7 @@ export class NumberMap<T> {
   set(number: number, item: T): void {
     this.delete(number);
     if (this.#size === this.#buckets.length) this.#grow();
-    this.#insert({ number, item, next: undefined });
+    this.#insert(new Entry(number, item));
     this.#size++;
   }
 
@@ -112,7 +122,7 @@ export class NumberMap<T> {
   }
 
   /** A copy, in the order of the numbers. */
-  entries(): Numbered<T>[] {
+  entries(): Pick<Entry<T>, "item" | "number">[] {
     return this.#all().sort((a, b) => a.number - b.number);
   }
 

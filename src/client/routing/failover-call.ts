@@ -76,12 +76,28 @@ const PATIENCE_MS_MIN = 50;
 /** No attempt starts in the last sixteenth of a call's time: its reply would come too late, and leave a write in doubt. */
 const PART_LEAST = 1 / 16;
 
-interface Attempt extends AttemptOptions {
+/** It is of a class, because a literal may be made in the old generation, and would keep its call. See `runtime/in-flight.ts`. */
+class Attempt implements AttemptOptions {
   readonly node: NodeHandle;
   readonly startedAtMs: number;
   /** The server looks for earlier attempts before it applies this one. */
   readonly isRetry: boolean;
+  readonly deadlineMs: number;
+  readonly traced: TraceContext | undefined;
   call: AttemptCall | undefined;
+
+  constructor(
+    node: NodeHandle,
+    startedAtMs: number,
+    isRetry: boolean,
+    { deadlineMs, traced }: AttemptOptions,
+  ) {
+    this.node = node;
+    this.startedAtMs = startedAtMs;
+    this.isRetry = isRetry;
+    this.deadlineMs = deadlineMs;
+    this.traced = traced;
+  }
 }
 
 /**
@@ -195,10 +211,8 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     if (node === undefined) return this.#roundOver(remainingMs);
     this.#attempts += 1;
     const isRetry = this.#mayHaveArrived || this.#out.length > 0;
-    const { deadlineMs, traced } = this.#request;
-    const attempt: Attempt = { node, startedAtMs: nowMs, isRetry, call: undefined, deadlineMs, traced };
-    // An array that grows has room for many more, and nearly every call has one attempt.
-    this.#out = this.#out.length === 0 ? [attempt] : [...this.#out, attempt];
+    const attempt = new Attempt(node, nowMs, isRetry, this.#request);
+    this.#out = this.#out.toSpliced(this.#out.length, 0, attempt);
     node.began();
     const patienceMs = limits.patienceMs(remainingMs);
     if (patienceMs < remainingMs) this.#wakeAt(nowMs + patienceMs, attempt);
