@@ -45,7 +45,7 @@ export class PlaceIndex {
       gap = next;
     }
     this.move(gap, -1);
-    if (8 * --this.#size < this.#mask && this.#mask >= SLOTS_MIN) this.#resize(1 / 2);
+    if (4 * --this.#size < this.#mask && this.#mask >= SLOTS_MIN) this.#resize(1 / 2);
   }
 
   /** A copy of all places. */

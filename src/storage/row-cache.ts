@@ -14,8 +14,8 @@
 import { PlaceIndex } from "./place-index.js";
 import { partitionOfKey, type StoreKey, type StoreKeyRange } from "./store-keys.js";
 
-/** What an entry takes in the index: a slot of 16 bytes, in a table that is three eighths full after it has grown. */
-const INDEX_BYTES = 43;
+/** What an entry takes in the index at most: a slot has 16 bytes, and a table is at least a quarter full. */
+const INDEX_BYTES = 64;
 /** A slab takes at most this fraction of the cache, and its entries the same again in the index. */
 const PARTS = 32;
 const SLAB_BYTES_MAX = 1024 * 1024;

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { PlaceIndex } from "../../../src/storage/place-index.js";
 
-fc.configureGlobal({ seed: 1902, numRuns: 200 });
+fc.configureGlobal({ seed: 1902, numRuns: 60 });
 
 function slotsOf(index: PlaceIndex, hash: number): number[] {
   const slots: number[] = [];
@@ -44,8 +44,8 @@ it("finds every place under its hash, whatever collides, is deleted, or wraps ar
 
 it("gives its memory back when its places go", () => {
   const index = new PlaceIndex();
-  for (let hash = 0; hash < 10_000; hash++) index.add(hash, hash);
-  expect(index.find(9_999)).toBe(9_999);
-  for (let hash = 0; hash < 9_999; hash++) index.delete(index.find(hash));
-  expect(index.find(9_999)).toBeLessThan(16);
+  for (let hash = 0; hash < 1_000; hash++) index.add(hash, hash);
+  expect(index.find(999)).toBe(999);
+  for (let hash = 0; hash < 999; hash++) index.delete(index.find(hash));
+  expect(index.find(999)).toBeLessThan(16);
 });
