@@ -21,7 +21,7 @@ const NONE: readonly Actor[] = [];
  */
 export class VersionVector implements Covers {
   /**
-   * An actor, its counter, the next actor and so on, by actor. They are a handful, and every operation looks at some vectors. As plain
+   * Actors and their counters in turns, sorted by actor. They are a handful, and every operation looks at some vectors. As plain
    * numbers, they lie in one piece of memory, and raising one allocates nothing.
    */
   #entries: number[] | undefined;
@@ -127,7 +127,7 @@ export class VersionVector implements Covers {
     else if (counter > this.counterAt(place)) this.#entries[2 * place + 1] = counter;
   }
 
-  /** Closes all actors of a member up to an incarnation. */
+  /** Closes all actors of a member up to an incarnation. Throws `RangeError` if there can be no such actor. */
   close(member: number, incarnation: number): void {
     if (incarnation > 0) this.#closeUpTo(actorOf(member, incarnation));
   }

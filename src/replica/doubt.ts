@@ -1,6 +1,6 @@
 /**
  * Doubt: a replica may lack what it once acknowledged, because it is new, was wiped, or its store went backwards. A
- * replica in doubt applies and acknowledges what arrives, but it serves no catch-up. It coordinates no write before it
+ * replica in doubt applies and acknowledges what arrives, unless a copy is to fill it. It serves no catch-up. It coordinates no write before it
  * has caught up from a member that is in no doubt (rule 2). It votes in no read before it has heard so many members that
  * every acknowledged write must have been among them (rule 13).
  */

@@ -212,6 +212,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     this.#attempts += 1;
     const isRetry = this.#mayHaveArrived || this.#out.length > 0;
     const attempt = new Attempt(node, nowMs, isRetry, this.#request);
+    // A spread would make room for sixteen more, and nearly every call has one attempt.
     this.#out = this.#out.toSpliced(this.#out.length, 0, attempt);
     node.began();
     const patienceMs = limits.patienceMs(remainingMs);

@@ -80,15 +80,15 @@ export class AntiEntropy {
     return this.#sources.get(peer)?.get(partition)?.isInDoubt === true;
   }
 
-  /** Whether the replica has nothing, knows a peer that has something, and has not begun to fetch that. */
+  /** Whether the replica knows a peer from which it may copy the partition, and has not begun to. */
   awaitsCopy(replica: PartitionReplica): boolean {
-    const { clock, partition } = replica;
-    if (clock.size > 0 || !this.#catchUp.awaitsFirstCatchUp(replica)) return false;
+    if (!this.#catchUp.awaitsFirstCatchUp(replica)) return false;
+    const { partition } = replica;
+    const hasData = (peer: number): boolean =>
+      this.#isSource(partition, peer) && this.#peerClocks.get(partition, peer).size > 0;
     return this.#environment
       .replicaPeers(partition)
-      .others.some(
-        (peer) => this.#isSource(partition, peer) && this.#peerClocks.get(partition, peer).size > 0,
-      );
+      .others.some((peer) => hasData(peer) && this.#catchUp.mayCopy(replica, peer));
   }
 
   #isSource(partition: number, peer: number): boolean {

@@ -183,13 +183,12 @@ export class CatchUp {
     };
     this.#sessions.set(replica.partition, session);
     this.#environment.counters.add("catch_up_sessions");
-    if (this.#mayCopy(session)) this.#beginCopy(session);
+    if (this.mayCopy(replica, source)) this.#beginCopy(session);
     else this.#requestOncePaid(session);
   }
 
   /** A replica that has nothing takes over all of another one. See `PartitionCopy`. */
-  #mayCopy({ replica, source }: Session): boolean {
-    const { doubt, clock, partition } = replica;
+  mayCopy({ doubt, clock, partition }: PartitionReplica, source: number): boolean {
     const { liveness, replicaPeers } = this.#environment;
     return (
       doubt?.cause === "empty" &&
@@ -211,7 +210,7 @@ export class CatchUp {
       }
       if (hasBegun) {
         this.#environment.commit.put(catchUpKey(replica.partition), sealCopy(replica.partition));
-        if (!this.#isCurrent(session) || !this.#mayCopy(session)) {
+        if (!this.#isCurrent(session) || !this.mayCopy(replica, session.source)) {
           // Pages that came while the store is cleared would be removed with the rest.
           this.#suspend(session);
           return this.#discardCopy(replica);

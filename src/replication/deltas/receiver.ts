@@ -81,7 +81,7 @@ export class DeltaReceiver {
     }
     if (replica.rows.isCopying || replica.rows.syncTarget?.covers(delta.actor, delta.counter) === true)
       return;
-    // The first dot of an actor could be applied. But a replica with a row takes no copy, and would have to merge all rows one by one.
+    // A replica with a row takes no copy, and has to merge all rows one by one. So even an actor's first dot is dropped.
     if (this.#hooks.awaitsCopy(replica)) return;
     const isNew = !replica.clock.covers(delta.actor, delta.counter);
     // Others may meet the level without this disk, and go on writing. A catch-up brings what is left out.

@@ -157,8 +157,16 @@ describe("a copy of a partition", () => {
     expect(shown[1]).toEqual(shown[0]);
   });
 
-  it("is still made if the first write of a node comes while the replica waits for its turn", () => {
+  it.each([
+    [
+      "is still made if the first write of a node comes while the replica waits for its turn",
+      FEATURE_LEVEL,
+      "copy",
+    ],
+    ["that no peer can serve keeps no such write from being applied", FEATURES.copies - 1, "log"],
+  ])("%s", (_name, features, kind) => {
     const lab = new Lab({ eu: 3 });
+    vi.spyOn(lab.node(3).environment.liveness, "featuresOf").mockReturnValue(features);
     lab.loses = (_message, _from, to) => to === 3;
     for (let row = 0; row < 6; row++) lab.execute(1, put(`k${row}`, "v"), ONE);
     lab.runFor(100);
@@ -170,10 +178,11 @@ describe("a copy of a partition", () => {
     tellClock(lab, 1);
     lab.execute(2, put("k0", "later"), ONE);
     lab.runFor(100);
+    expect(replica.clock.size).toBe(kind === "copy" ? 0 : 1);
     isFull.mockRestore();
     tellClock(lab, 1);
     lab.runFor(1_000);
-    expect(new Set(pagesOf(lab, 1))).toEqual(new Set(["copy"]));
+    expect(new Set(pagesOf(lab, 1))).toEqual(new Set([kind]));
     expect(replica.clock.entries()).toEqual(lab.node(1).replica.clock.entries());
   });
 
