@@ -1,8 +1,8 @@
 /** Users, their rights and their tokens, as administrators see and change them. Each change holds for the whole cluster. */
 import type { ClientUnaryCall, CallOptions as GrpcCallOptions, requestCallback } from "@grpc/grpc-js";
 import type { AdminServiceClient, admin } from "../../wire/index.js";
+import { AtollError } from "../errors/atoll-error.js";
 import { checkOptions, optionNames } from "../options/option-names.js";
-import { checkBucket } from "../values/key.js";
 import type { AdminCallOptions } from "./call-options.js";
 
 /** Each includes those before it. */
@@ -180,8 +180,12 @@ const RIGHT_FIELDS = optionNames<Right>({ verb: true, bucket: true, prefix: true
 /** @throws AtollError INVALID_ARGUMENT for an unknown field, or a bucket that is undefined or empty: the right would hold for all buckets */
 function wireRight(right: Right): admin.Right {
   checkOptions(right, RIGHT_FIELDS);
-  const { prefix = new Uint8Array(), verb } = right;
-  const bucket = "bucket" in right ? checkBucket(right.bucket) : "";
+  const { bucket = "", prefix = new Uint8Array(), verb } = right;
+  if ("bucket" in right && bucket === "")
+    throw AtollError.invalid(
+      "bucket",
+      "the bucket has no name: give one, or leave it out for a right to all buckets",
+    );
   return { verb: WIRE_VERBS[verb], bucket, prefix: Buffer.from(prefix) };
 }
 

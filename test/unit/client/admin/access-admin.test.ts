@@ -18,6 +18,6 @@ it.each([undefined, ""])(
     const cluster = await FakeCluster.start({ eu: 1 });
     await using admin = connectAdmin(cluster.node("eu-1").address);
     const right = { verb: "read", ...({ bucket } as object) } as const;
-    await expect(admin.access.grant("ann", right)).rejects.toThrow("is no name");
+    await expect(admin.access.grant("ann", right)).rejects.toThrow("the bucket has no name");
   },
 );
