@@ -167,8 +167,8 @@ export class FuzzedCluster {
   }
 
   /**
-   * Waits until all nodes are linked and hold equal data, and returns its digest. Data alone says nothing about links: a
-   * node that comes back has its data before its peers reach it.
+   * Waits until all nodes are linked, hold equal data and are ready, and returns the digest. Data alone says nothing about the rest: a
+   * node that comes back has its data before its peers reach it, and is in doubt if a hostile member has told of more batches.
    */
   async #converged(): Promise<string> {
     const admins = this.#members.map(({ client }) => connectAdmin(client, this.#tls.tls, { token: TOKEN }));
@@ -187,6 +187,11 @@ export class FuzzedCluster {
         return new Set(digests).size === 1 ? undefined : digests.join(", ");
       };
       await until("equal digests on all nodes", state, CONVERGED_MS);
+      const unready = async (): Promise<string | undefined> => {
+        const statuses = await Promise.all(admins.map((admin) => admin.status()));
+        return statuses.find(({ state }) => state !== "ready")?.reason;
+      };
+      await until("all nodes to vote in reads", unready, CONVERGED_MS);
       return digests[0] ?? "";
     } finally {
       await Promise.all(admins.map((admin) => admin.close()));
