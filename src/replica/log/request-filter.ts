@@ -3,7 +3,7 @@
  * look at the disk. The filter knows 32 bits of each id, so it hardly ever errs.
  */
 
-/** With so many ids, a generation is full. */
+/** A generation takes no chunk that would bring it above so many ids. With one more, its table would be twice as large. */
 const GENERATION_IDS = 8 * 1024;
 const SLOTS_MIN = 64;
 
@@ -56,7 +56,7 @@ export class RequestFilter {
   add(chunk: number, ids: readonly number[]): void {
     if (ids.length === 0) return;
     let latest = this.#generations.at(-1);
-    if (latest === undefined || latest.size >= GENERATION_IDS) {
+    if (latest === undefined || latest.size + ids.length > GENERATION_IDS) {
       latest = new Generation();
       this.#generations.push(latest);
     }

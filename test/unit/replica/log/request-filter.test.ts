@@ -40,6 +40,12 @@ it("forgets the oldest ids, a generation at a time, and none that are still need
   expect(known(filter, 0, IDS)).toBe(0);
 });
 
+it("begins a new generation before a chunk would double the table of the present one", () => {
+  const filter = new RequestFilter();
+  for (let from = 0; from < IDS; from += 130) filter.add(from, ids(from, from + 130));
+  expect(filter.chunksWith(idOf(1)).length).toBe(Math.floor(8_192 / 130));
+});
+
 it("a set of fingerprints counts each of them once, zero included", () => {
   const ids = new IdSet();
   for (const id of [7, 0, 7, 0]) ids.add(id);
