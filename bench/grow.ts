@@ -84,21 +84,19 @@ class Load {
   }
 }
 
-interface Growth {
-  readonly seconds: number;
-  /** That the new node has in the end. */
-  readonly rows: number;
-  readonly nodeId: string;
-}
-
-async function grow(cluster: LocalCluster): Promise<Growth> {
+/** Adds a node. Resolves to the seconds that this took. */
+async function grow(cluster: LocalCluster): Promise<number> {
   const startedAtMs = performance.now();
   await cluster.addNodes(REGION, 1);
-  const seconds = (performance.now() - startedAtMs) / 1_000;
+  return (performance.now() - startedAtMs) / 1_000;
+}
+
+/** The node that was added last, and how many rows it has. It reads all of them for that, so nothing may be measured meanwhile. */
+async function newest(cluster: LocalCluster): Promise<{ readonly nodeId: string; readonly rows: number }> {
   const node = cluster.nodes.at(-1);
   if (node === undefined) throw new Error("unreachable");
   await using admin = connectAdmin(node.client);
-  return { seconds, rows: (await admin.digest({ timeoutMs: CALL_TIMEOUT_MS })).rows, nodeId: node.id };
+  return { nodeId: node.id, rows: (await admin.digest({ timeoutMs: CALL_TIMEOUT_MS })).rows };
 }
 
 /** Returns rows per second that LevelDB alone takes, of those that a stopped node has. */
@@ -133,18 +131,19 @@ async function measure(cluster: LocalCluster): Promise<void> {
   line("rows of 20 + 100 bytes at each of three nodes", ROWS.toLocaleString("en-US"));
   const usage = await NodeUsage.of(cluster);
   const sentBefore = await usage.peerBytes();
-  const quiet = await grow(cluster);
+  const quietSeconds = await grow(cluster);
   const sent = (await usage.peerBytes()).map((bytes, at) => bytes - (sentBefore[at] ?? 0));
   const sentBytes = sent.reduce((sum, bytes) => sum + bytes, 0);
-  const perSecond = quiet.rows / quiet.seconds;
-  line("a fourth node, without load", `${quiet.seconds.toFixed(1)} s, with its start`);
+  const { nodeId, rows } = await newest(cluster);
+  const perSecond = rows / quietSeconds;
+  line("a fourth node, without load", `${quietSeconds.toFixed(1)} s, with its start`);
   line("rows that it got a second", Math.round(perSecond).toLocaleString("en-US"));
-  line("bytes sent, for each row", (sentBytes / quiet.rows).toFixed(0));
-  await cluster.stop(quiet.nodeId);
-  const alone = await putIntoLevel(cluster, quiet.nodeId);
-  await cluster.start(quiet.nodeId);
+  line("bytes sent, for each row", (sentBytes / rows).toFixed(0));
+  await cluster.stop(nodeId);
+  const alone = await putIntoLevel(cluster, nodeId);
+  await cluster.start(nodeId);
   line("rows a second ÷ those that LevelDB alone takes", (perSecond / alone).toFixed(2));
-  await cluster.remove(quiet.nodeId);
+  await cluster.remove(nodeId);
 
   const load = new Load(db);
   try {
@@ -152,12 +151,12 @@ async function measure(cluster: LocalCluster): Promise<void> {
     load.take();
     await pause(BEFORE_MS);
     const before = load.take();
-    const loaded = await grow(cluster);
+    const loadedSeconds = await grow(cluster);
     const during = load.take();
-    line(`a fourth node, with ${RATE} operations a second`, `${loaded.seconds.toFixed(1)} s, with its start`);
+    line(`a fourth node, with ${RATE} operations a second`, `${loadedSeconds.toFixed(1)} s, with its start`);
     line(
       "operations a second during ÷ before",
-      ratio(during.count / loaded.seconds, (before.count * 1_000) / BEFORE_MS),
+      ratio(during.count / loadedSeconds, (before.count * 1_000) / BEFORE_MS),
     );
     line("p99 before, and during", `${before.p99Ms.toFixed(1)} ms, ${during.p99Ms.toFixed(1)} ms`);
     line("p99 during ÷ before", ratio(during.p99Ms, before.p99Ms));
