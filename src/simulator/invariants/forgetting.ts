@@ -26,7 +26,7 @@ export function keptTooLong(
   for (const { actorsAhead, partition, rowsAhead, tombstones } of rows)
     if ([...actorsAhead].some(isOver))
       return `${nodeId} keeps ${rowsAhead} rows ahead of its clock of partition ${partition}`;
-    else if (tombstones > rowsAhead)
+    else if (tombstones > (actorsAhead.size > 0 ? rowsAhead : 0))
       return `${nodeId} keeps ${tombstones} tombstones in partition ${partition}`;
   for (const { partition, durableClock } of partitions)
     if (durableClock.length > incarnations.size)

@@ -36,4 +36,6 @@ it("is a row that is ahead of the clock, unless it waits for an incarnation that
 it("is a tombstone, unless its row waits for such an incarnation", () => {
   expect(keptWith(1, actorOf(2, 6))).toBeUndefined();
   expect(keptWith(2, actorOf(2, 6))).toContain("keeps 2 tombstones");
+  // A row may be ahead only in what it knows to be closed.
+  expect(keptWith(1)).toContain("keeps 1 tombstones");
 });
