@@ -24,6 +24,7 @@ import { checkNotForgottenEarly } from "./invariants/forgetting.js";
 import { checkFullSyncs, checkLogsKept } from "./invariants/full-syncs.js";
 import { CutHints, checkHintsAddUp, checkHintsCover } from "./invariants/hints.js";
 import { checkLifetimes } from "./invariants/lifetimes.js";
+import { MoveChecks } from "./invariants/moves.js";
 import { checkOwnWrites } from "./invariants/own-writes.js";
 import { checkQuarantineComplete } from "./invariants/quarantine.js";
 import { checkLaterWriteWins, checkRemovalTakes } from "./invariants/real-time.js";
@@ -39,6 +40,7 @@ import { CopyLedger } from "./ledgers/copy-ledger.js";
 import { type Damage, DamageBudget } from "./ledgers/damage-budget.js";
 import { DiskClocks } from "./ledgers/disk-clocks.js";
 import type { DiskFacts } from "./ledgers/disk-facts.js";
+import { DiskLayouts } from "./ledgers/disk-layouts.js";
 import { logEntriesOn, withLogEntries } from "./ledgers/disk-log.js";
 import { DiskRows } from "./ledgers/disk-rows.js";
 import { DotLedger } from "./ledgers/dot-ledger.js";
@@ -70,6 +72,11 @@ export class Simulation {
   readonly #stage: Stage;
   readonly #ledger = new DotLedger();
   readonly #clocks = new DiskClocks();
+  readonly #layouts = new DiskLayouts((previous, next) => {
+    this.#clocks.layoutChanged(next);
+    this.#moves.advanced(previous, next);
+  });
+  readonly #moves: MoveChecks;
   /** Undefined: no backup needs it. */
   readonly #rows: DiskRows | undefined;
   readonly #copies: CopyLedger;
@@ -93,6 +100,7 @@ export class Simulation {
     this.#updates = new UpdateLedger(plan.knobs["clear-page-rows"] !== undefined);
     const nodes = plan.nodesPerRegion * REGIONS.length;
     this.#budget = new DamageBudget((plan.victim % nodes) + 1);
+    this.#moves = new MoveChecks(this.#clocks, this.#budget, plan.swarm);
     this.#cutPeers = new CutPeers(plan.swarm);
     this.#cutHints = new CutHints(plan.settings.maxHintWindowMs, plan.swarm);
     this.#cluster = this.#build();
@@ -120,7 +128,14 @@ export class Simulation {
     this.#clients = new ClientPool(
       this.#cluster,
       this.history,
-      { clocks: this.#clocks, copies: this.#copies, dots: this.#ledger, told: this.#told },
+      {
+        clocks: this.#clocks,
+        copies: this.#copies,
+        dots: this.#ledger,
+        layouts: this.#layouts,
+        moves: this.#moves,
+        told: this.#told,
+      },
       new SeededRandom(plan.seed).split("clients"),
       plan.settings.requestIdWindowMs,
       tell,
@@ -217,6 +232,7 @@ export class Simulation {
     checkNotForgottenEarly(this.#clocks);
     checkLogsKept(this.#clocks, this.#plan);
     checkTold(this.#told);
+    this.#moves.check(this.#layouts);
     checkArrivals(this.#arrivals, this.#plan, { nowMs: this.nowMs, readyAtMs: this.#readyAtMs });
     checkDoubts(this.#clocks.doubts, this.#doubtWatch);
     checkBroughtHome(this.#copies);
@@ -355,6 +371,7 @@ export class Simulation {
             this.#clocks.clockOf(node, partition),
           );
           this.#clocks.batchWritten(node, batch, atMs);
+          this.#layouts.batchWritten(node, batch);
           this.#rows?.batchWritten(node, batch);
           this.#copies.batchWritten(node, batch);
           for (const partition of minted) {

@@ -1,6 +1,9 @@
 /** Thrown when a run has broken a promise. */
 
-/** A letter names an invariant. `users`: who may use the cluster. `conditions`: writes based on old reads. `liveness`: the cluster does not converge. `idle`: it does what is done again. `defect`: the code threw an error. */
+/**
+ * A letter names an invariant. `users`: who may use the cluster. `conditions`: writes based on old reads. `moves`: partitions on their way
+ * to other replicas. `liveness`: the cluster does not converge. `idle`: it does what is done again. `defect`: the code threw an error.
+ */
 export type InvariantName =
   | "a"
   | "b"
@@ -30,6 +33,7 @@ export type InvariantName =
   | "z"
   | "users"
   | "conditions"
+  | "moves"
   | "liveness"
   | "idle"
   | "defect";

@@ -32,6 +32,7 @@ const INVARIANTS = [
   "z",
   "users",
   "conditions",
+  "moves",
   "liveness",
   "idle",
   "defect",

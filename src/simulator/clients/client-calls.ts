@@ -4,6 +4,7 @@
  */
 import type { Operation, Outcome } from "../../replication/index.js";
 import type { ClusterProcesses, RunningNode } from "../cluster/cluster-processes.js";
+import type { LayoutVersions } from "../invariants/moves.js";
 import { type History, mayHaveApplied, type Write } from "../ledgers/history.js";
 import type { PlannedCall } from "../plan/plan.js";
 import type { CallSession } from "./client-sessions.js";
@@ -117,7 +118,11 @@ export class ClientCalls {
     const { api } = node;
     const execute = (): void => {
       if (!isRetry && call.told !== undefined)
-        call.first = this.#checks.attempted(node.member.number, restingLayout(this.#cluster));
+        call.first = this.#checks.attempted(
+          node.member.number,
+          restingLayout(this.#cluster),
+          layoutVersions(this.#cluster),
+        );
       api.execute(call.operation, options, (outcome) => {
         if (isAnswered) throw new Error(`an operation had two outcomes: ${call.name}`);
         isAnswered = true;
@@ -170,6 +175,10 @@ export class ClientCalls {
     }
     return undefined;
   }
+}
+
+function layoutVersions({ nodes }: ClusterProcesses): LayoutVersions {
+  return new Map(nodes.map(({ api, member }) => [member.number, api.layout.version]));
 }
 
 /** The layout by which all nodes go that are up. Undefined: they go by several, or partitions are moving. */

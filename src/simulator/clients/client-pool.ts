@@ -9,11 +9,7 @@ import type { SeededRandom } from "../../runtime/simulated/index.js";
 import type { ClusterProcesses } from "../cluster/cluster-processes.js";
 import { checkReadDurable } from "../invariants/durability.js";
 import { checkStampAboveRead } from "../invariants/stamps.js";
-import type { CopyLedger } from "../ledgers/copy-ledger.js";
-import type { DiskClocks } from "../ledgers/disk-clocks.js";
-import type { DotLedger } from "../ledgers/dot-ledger.js";
 import type { History, KeyUnderTest, Write } from "../ledgers/history.js";
-import type { ToldWatch } from "../ledgers/told-watch.js";
 import { BUCKET, deleteOf, getOf, putOf } from "../plan/operations.js";
 import type { Action, PlannedCall, PlannedFault, PlannedOperation } from "../plan/plan.js";
 import { BackupClients } from "./backup-clients.js";
@@ -27,19 +23,12 @@ import { RevisionClients } from "./revision-clients.js";
 import { ScanClients } from "./scan-clients.js";
 import { UserClients } from "./user-clients.js";
 import { WatchClients } from "./watch-clients.js";
-import { WriteChecks } from "./write-checks.js";
+import { type Disks, WriteChecks } from "./write-checks.js";
 
 interface Known {
   readonly context: Buffer;
   readonly values: readonly string[];
   readonly stamps: ReadonlySet<Hlc>;
-}
-
-interface Disks {
-  readonly clocks: DiskClocks;
-  readonly copies: CopyLedger;
-  readonly dots: DotLedger;
-  readonly told: ToldWatch;
 }
 
 export class ClientPool {

@@ -5,9 +5,11 @@ import type { LayoutView } from "../../topology/index.js";
 import { checkCopied } from "../invariants/copies.js";
 import { checkDurable } from "../invariants/durability.js";
 import { checkLevel } from "../invariants/levels.js";
+import type { LayoutVersions, MoveChecks } from "../invariants/moves.js";
 import { checkStampAboveHeard } from "../invariants/stamps.js";
 import type { CopyLedger } from "../ledgers/copy-ledger.js";
 import type { DiskClocks } from "../ledgers/disk-clocks.js";
+import type { DiskLayouts } from "../ledgers/disk-layouts.js";
 import type { DotLedger } from "../ledgers/dot-ledger.js";
 import type { ToldWatch } from "../ledgers/told-watch.js";
 import type { PlannedCall } from "../plan/plan.js";
@@ -17,30 +19,30 @@ export interface FirstAttempt {
   readonly member: number;
   /** The layout, if all nodes went by it, and no partition was moving. */
   readonly layout: number | undefined;
+  readonly versions: LayoutVersions;
   /** The highest stamp that other nodes had told it by then. */
   readonly heard: Hlc;
 }
 
-export class WriteChecks {
-  readonly #clocks: DiskClocks;
-  readonly #copies: CopyLedger;
-  readonly #dots: DotLedger;
-  readonly #told: ToldWatch;
+/** What is known of a run from its disks and links. */
+export interface Disks {
+  readonly clocks: DiskClocks;
+  readonly copies: CopyLedger;
+  readonly dots: DotLedger;
+  readonly layouts: DiskLayouts;
+  readonly moves: MoveChecks;
+  readonly told: ToldWatch;
+}
 
-  constructor(disks: {
-    readonly clocks: DiskClocks;
-    readonly copies: CopyLedger;
-    readonly dots: DotLedger;
-    readonly told: ToldWatch;
-  }) {
-    this.#clocks = disks.clocks;
-    this.#copies = disks.copies;
-    this.#dots = disks.dots;
-    this.#told = disks.told;
+export class WriteChecks {
+  readonly #disks: Disks;
+
+  constructor(disks: Disks) {
+    this.#disks = disks;
   }
 
-  attempted(member: number, layout: number | undefined): FirstAttempt {
-    return { member, layout, heard: this.#told.heardBy(member) };
+  attempted(member: number, layout: number | undefined, versions: LayoutVersions): FirstAttempt {
+    return { member, layout, versions, heard: this.#disks.told.heardBy(member) };
   }
 
   /** @param only the first attempt if there was no other; a retry may have been answered with a much older dot */
@@ -51,14 +53,15 @@ export class WriteChecks {
     only: FirstAttempt | undefined,
     view: LayoutView,
   ): void {
-    const [dot, other] = this.#dots.mintedBy(requestId);
+    const { clocks, copies, dots, layouts, moves } = this.#disks;
+    const [dot, other] = dots.mintedBy(requestId);
     // Either nothing had to be done, or a disk was lost and it is not known which dot the client was told, if any.
-    if (dot === undefined || other !== undefined || this.#clocks.isLost(dot.partition, dot)) return;
-    checkDurable(this.#clocks, dot.partition, dot, acksReceived);
-    checkCopied(this.#copies, dot.partition, dot, { isSloppy, fallbackAcks });
+    if (dot === undefined || other !== undefined || clocks.isLost(dot.partition, dot)) return;
+    checkDurable(clocks, dot.partition, dot, acksReceived);
+    checkCopied(copies, dot.partition, dot, { isSloppy, fallbackAcks });
     if (!isSloppy && only?.layout === view.layout.version) {
       const regions = [...view.replicaSetByRegion(dot.partition).values()];
-      const hasIt = (member: number): boolean => this.#clocks.hasHeld(member, dot.partition, dot);
+      const hasIt = (member: number): boolean => clocks.hasHeld(member, dot.partition, dot);
       checkLevel(
         dot.partition,
         dot,
@@ -66,6 +69,8 @@ export class WriteChecks {
         regions.map((members) => members.map(hasIt)),
       );
     }
+    if (!isSloppy && only !== undefined && layouts.latest !== undefined)
+      moves.acknowledged(dot.partition, dot, level, layouts.latest, only.versions);
     if (only?.member === actorMember(dot.actor)) checkStampAboveHeard(hlc, only.heard);
   }
 }

@@ -23,6 +23,8 @@ export interface MessageDisturbance {
   readonly sparesState?: boolean;
   /** The probability that a delta is dropped. Other messages arrive. */
   readonly dropDelta?: number;
+  /** The probability that a layout is dropped. Frames still name the version of their sender. */
+  readonly dropLayout?: number;
   /** The probability that a second copy of a delta arrives later. */
   readonly duplicate?: number;
   /** The probability that a delta is delayed, so that later ones overtake it. */
@@ -113,8 +115,16 @@ export class MessageFaults {
 
   #fateOf(message: Message, active: ReadonlySet<MessageDisturbance>): Fate | undefined {
     if (UNTOUCHED.has(message.type)) return undefined;
-    for (const { drop = 0, sparesState = false, dropDelta = 0, duplicate = 0, delay = 0 } of active) {
+    for (const {
+      drop = 0,
+      sparesState = false,
+      dropDelta = 0,
+      dropLayout = 0,
+      duplicate = 0,
+      delay = 0,
+    } of active) {
       if (!(sparesState && STATE.has(message.type)) && this.#random.chance(drop)) return "dropped";
+      if (message.type === "layout" && dropLayout > 0 && this.#random.chance(dropLayout)) return "dropped";
       if (message.type !== "delta") continue;
       if (this.#random.chance(dropDelta)) return "dropped";
       if (this.#random.chance(duplicate)) return "duplicated";

@@ -62,6 +62,7 @@ const CHANGES = 12;
 function movePartitions(stage: FaultStage, fault: PlannedFault): void {
   const { nodeId } = nodeOf(stage, fault.node).member;
   if (fault.peer % 4 !== 0) loseDeltas(stage, fault);
+  if (fault.peer % 3 === 0) delayLayouts(stage, fault);
   const other = fault.amount < EMPTIED_SHARE ? 0 : 2;
   const planned = Array.from({ length: CHANGES }, (_, turn) =>
     applied({ capacities: new Map([[nodeId, turn % 2 === 0 ? other : 1]]) }),
@@ -98,6 +99,8 @@ function changeCopies(stage: FaultStage, fault: PlannedFault): void {
 
 /** The share of these faults in which a member of the same region leaves for the new one. */
 const REPLACED_SHARE = 0.5;
+/** The share in which the new node leaves again, and another one comes. */
+const TRIAL_SHARE = 0.2;
 const JOIN_AGAIN_MS = 1_000;
 
 /**
@@ -106,8 +109,23 @@ const JOIN_AGAIN_MS = 1_000;
  */
 function joinNode(stage: FaultStage, fault: PlannedFault): void {
   const { nodeId, region } = nodeOf(stage, fault.node).member;
+  if (fault.amount >= 1 - TRIAL_SHARE) return joinOnTrial(stage, fault, region);
   const leaving = fault.amount < REPLACED_SHARE ? [nodeId] : [];
   takeIn(stage, fault, region, (name) => applied({ capacities: new Map([[name, 1]]), leaving }));
+}
+
+/** The member with the highest number leaves, and the next one must not get that number. */
+function joinOnTrial(stage: FaultStage, fault: PlannedFault, region: string): void {
+  const share = (name: string) => applied({ capacities: new Map([[name, 1]]) });
+  takeIn(stage, fault, region, (name) => {
+    const forget = stage.watchEnds(({ member }, end) => {
+      if (member.nodeId !== name || end instanceof Error || end.kind !== "removed") return;
+      forget();
+      // The time of the fault is a part of the node's name.
+      stage.later(0, () => takeIn(stage, { ...fault, atMs: fault.atMs + fault.forMs }, region, share));
+    });
+    return [...share(name), ...applied({ leaving: [name] })];
+  });
 }
 
 /** A region begins with one node that copies all data, and then another region leaves. */
@@ -199,12 +217,26 @@ function loseDeltas({ messageFaults, nodes }: FaultStage, { forMs }: PlannedFaul
         messageFaults.disturb(from.member.number, to.member.number, { dropDelta: LOST_DELTAS_SHARE }, forMs);
 }
 
+/** For so long, a node gets no layout. Then it gets them for a moment. */
+const NO_LAYOUT_MS = 1_500;
+const LAYOUT_GAP_MS = 600;
+
+/** One node learns each layout late, and goes on to coordinate by the one before. */
+function delayLayouts(stage: FaultStage, { forMs, node }: PlannedFault): void {
+  const late = nodeOf(stage, node + 1);
+  for (let afterMs = 0; afterMs < forMs; afterMs += NO_LAYOUT_MS + LAYOUT_GAP_MS)
+    stage.later(afterMs, () => {
+      for (const { member } of stage.nodes)
+        stage.messageFaults.disturb(member.number, late.member.number, { dropLayout: 1 }, NO_LAYOUT_MS);
+    });
+}
+
 export const MEMBER_FAULTS: readonly FaultKind[] = [
   {
     name: "partitions-moved",
     family: "process",
     summary:
-      "an operator moves the partitions of a node to others and back, or more to it, while live deltas are lost",
+      "an operator moves the partitions of a node to others and back, or more to it, while live deltas are lost and a node learns layouts late",
     forMs: [6_000, 20_000],
     aimsAt: "trail",
     isForSparse: true,
@@ -223,7 +255,8 @@ export const MEMBER_FAULTS: readonly FaultKind[] = [
   {
     name: "node-joined",
     family: "process",
-    summary: "a new node joins and gets its share of the data, often in the place of a member that leaves",
+    summary:
+      "a new node joins and gets its share of the data, often in the place of a member that leaves; or it leaves again, and another one joins",
     forMs: [6_000, 20_000],
     inject: joinNode,
   },

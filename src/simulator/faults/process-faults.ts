@@ -84,6 +84,24 @@ function outliveWriter(stage: FaultStage, fault: PlannedFault): void {
   stage.during(ARMED_MS, unwatch);
 }
 
+/** A replica is away. The next node that holds a copy for any replica dies before it could bring that home, and is back at once. */
+function dieAsFallback(stage: FaultStage, fault: PlannedFault): void {
+  stage.keeper.crash(nodeOf(stage, fault.node + 1), { loseUnsynced: false }, fault.forMs);
+  const unwatch = stage.watchFrames((from, _to, frame) => {
+    let isHeld = false;
+    readMessagesOf(["hold-reply"], frame, (reply) => {
+      isHeld ||= reply.isHeld;
+    });
+    if (!isHeld) return;
+    unwatch();
+    stage.later(0, () => {
+      if (stage.keeper.crash(nodeOf(stage, from - 1), { loseUnsynced: false }, BACK_AT_ONCE_MS))
+        stage.fired(fault);
+    });
+  });
+  stage.during(fault.forMs, unwatch);
+}
+
 /**
  * All nodes die at once, while a write has not been acknowledged to its client yet. They start again together, or one
  * after the other.
@@ -202,5 +220,13 @@ export const PROCESS_FAULTS: readonly FaultKind[] = [
     forMs: [200, 1_500],
     nodesPerRegionMin: 2,
     inject: outliveWriter,
+  },
+  {
+    name: "fallback-dies",
+    family: "process",
+    summary: "a replica is away, and a fallback dies while it holds a copy for it",
+    forMs: [2_000, 7_000],
+    nodesPerRegionMin: 2,
+    inject: dieAsFallback,
   },
 ];

@@ -24,7 +24,7 @@ import { isUnfilled } from "../../replica/index.js";
 import { catchUpKey, openCatchUp } from "../../replication/index.js";
 import type { WorldObserver } from "../../runtime/simulated/index.js";
 import { metaKey, partitionKey, rowRange, type StoreKey } from "../../storage/index.js";
-import { decodeLayout } from "../../topology/index.js";
+import type { Layout } from "../../topology/index.js";
 import type { Damage } from "./damage-budget.js";
 import { DiskDoubts } from "./disk-doubts.js";
 import { nameOfDot, partitionOf } from "./disk-record.js";
@@ -64,11 +64,8 @@ export class DiskClocks {
   readonly #aheadAt = new Map<string, Set<number>>();
   /** By node and member, the newest incarnation of the member that is on the node's disk. */
   readonly #learned = new Map<string, number>();
-  /** The members in the newest layout that any node has stored. Undefined until there is one. */
+  /** The members in the newest layout that any node has stored. Undefined until the first one has changed. */
   #members: ReadonlySet<number> | undefined;
-  #layoutVersion = 0;
-  /** The record of a layout that was written last. */
-  #layoutRecord: Buffer | undefined;
   /** The purged tombstones, by the store key of their row. */
   readonly #purged = new Map<string, { readonly hlc: Hlc; readonly atMs: number }[]>();
   readonly #early: string[] = [];
@@ -105,7 +102,6 @@ export class DiskClocks {
         changed.add(this.#rowDots.logWritten(partitionOf(key), key as StoreKey, value));
       const tombstone = key.startsWith("r") ? this.#addRow(node, key, value) : undefined;
       if (tombstone !== undefined) purged.push([key, tombstone]);
-      if (key === LAYOUT_KEY && value !== undefined) this.#addLayout(key, value);
     }
     // If the batch also changed the row, that change removed the tombstone, and nobody purged it.
     for (const [key, tombstone] of purged)
@@ -152,6 +148,11 @@ export class DiskClocks {
     }
   }
 
+  /** The first node has stored a later layout. */
+  layoutChanged({ members }: Layout): void {
+    this.#members = new Set(members.map(({ number }) => number));
+  }
+
   /** A peer has heard from a node how many of its batches are durable. */
   told(node: number, peer: number, batches: number): void {
     this.#witnessed.told(node, peer, batches);
@@ -174,6 +175,11 @@ export class DiskClocks {
   /** The present clock of a partition on a node's disk. */
   clockOf(node: number, partition: number): VersionVector | undefined {
     return this.#disk(node, partition)?.last?.clock;
+  }
+
+  /** All that a node's disk has had of a partition since the node last got it. */
+  heldBy(node: number, partition: number): VersionVector | undefined {
+    return this.#disk(node, partition)?.held;
   }
 
   /** Whether a tombstone of the row with this stamp or a higher one was purged from any disk by then. */
@@ -260,17 +266,6 @@ export class DiskClocks {
     const row = `${node}/${rowRange(partition).from}`;
     for (const place of [...this.#tombstones.keys()])
       if (place.startsWith(row)) this.#tombstones.delete(place);
-  }
-
-  #addLayout(key: string, bytes: Buffer): void {
-    // Every node stores each layout.
-    if (this.#layoutRecord?.equals(bytes)) return;
-    this.#layoutRecord = bytes;
-    const layout = openUnlessDamaged(key, bytes, (reader) => decodeLayout(reader.bytes()));
-    // A removed node may start again with the older layout that still includes it.
-    if (layout === undefined || layout.version < this.#layoutVersion) return;
-    this.#layoutVersion = layout.version;
-    this.#members = new Set(layout.members.map(({ number }) => number));
   }
 
   #disk(node: number, partition: number): Disk | undefined {
@@ -414,7 +409,6 @@ export class DiskClocks {
   }
 }
 
-const LAYOUT_KEY = metaKey("layout");
 const CATCH_UP_PREFIX = "mcatch-up/";
 const INCARNATION_PREFIX = "mincarnation/";
 const PROGRESS_KEY = metaKey("progress");

@@ -172,6 +172,39 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "report-of-an-earlier-step",
+    rule: "25",
+    why: "a member that has finished a partition has finished it, by whichever layout it went",
+    fault: FAULT,
+    edits: [{ file: MOVES, find: "report.version >= move.since && ", replace: "" }],
+  },
+  {
+    name: "who-stays-has-it-all",
+    rule: "25",
+    why: "a replica that is one of the present and of the next ones has nothing to catch up with",
+    fault: FAULT,
+    edits: [
+      {
+        file: MOVES,
+        find: '    if (step === "both" && !isNext) return true;\n',
+        replace: '    if (step === "both" && isPresent) return true;\n',
+      },
+    ],
+  },
+  {
+    name: "number-given-again",
+    rule: "layouts",
+    why: "a new member gets the number after the highest one of the members",
+    fault: "node-joined",
+    edits: [
+      {
+        file: "src/topology/build-layout.ts",
+        find: "Math.max(layout.numbersUsedUpTo ?? 0, highestNumber(layout.members)) + 1",
+        replace: "highestNumber(layout.members) + 1",
+      },
+    ],
+  },
+  {
     name: "copied-is-taken-over",
     rule: "25",
     why: "two steps are enough: copy the data, then take over",
@@ -214,7 +247,7 @@ export const MOVING: readonly Mutant[] = [
     name: "two-layouts-of-a-version",
     rule: "layouts",
     why: "whoever has a change and a few friends may make the next layout",
-    fault: FAULT,
+    fault: "copies-changed",
     edits: [
       {
         file: VOTES,
@@ -227,7 +260,7 @@ export const MOVING: readonly Mutant[] = [
     name: "own-change-first",
     rule: "layouts",
     why: "a vote that somebody has left behind is stale, so one's own change may take its place",
-    fault: FAULT,
+    fault: "copies-changed",
     edits: [
       {
         file: VOTES,

@@ -1,0 +1,145 @@
+/**
+ * (moves) A partition that moves keeps its writes where reads look for them (rule 25).
+ *
+ * - A write that a majority has acknowledged is on a majority of the replicas of the latest layout, at that time and after each later
+ *   layout. A stale read would show a mistake, too, but only if it came in the right moment and asked the right replicas.
+ * - If a majority of the present replicas knew of `both` before such a write began, it is on a majority of the next ones as well.
+ * - A replica that has counted for levels leaves the layout only when a majority of the others has what it had.
+ * - There is one layout of each version, and the number of a member is never given to another node.
+ *
+ * The checks read layouts as they are stored, and count by themselves: the node's own ways to do that are under test.
+ */
+import { actorMember, type Dot, formatDot, type VersionVector } from "../../causality/index.js";
+import type { Layout, Move } from "../../topology/index.js";
+import type { DamageBudget } from "../ledgers/damage-budget.js";
+import type { DiskClocks } from "../ledgers/disk-clocks.js";
+import type { DiskLayouts } from "../ledgers/disk-layouts.js";
+import type { Level } from "../plan/plan.js";
+import { Violation } from "../violation.js";
+
+/** A write that was acknowledged by a majority of all replicas, or of those in one region. */
+interface MajorityWrite {
+  readonly partition: number;
+  readonly dot: Dot;
+  readonly region: string | undefined;
+}
+
+/** By member, the version of the layout by which it went when a write began. */
+export type LayoutVersions = ReadonlyMap<number, number>;
+
+type Clocks = Pick<DiskClocks, "clockOf" | "heldBy">;
+type Budget = Pick<DamageBudget, "hasLostDisk" | "mayHaveForgotten" | "victim">;
+
+export class MoveChecks {
+  readonly #clocks: Clocks;
+  readonly #budget: Budget;
+  /** Whether the victim may be removed as dead. */
+  readonly #mayRemove: boolean;
+  /** Replicas apply the dots of an actor in order, so the last one stands for those before it. */
+  readonly #lastWrites = new Map<string, MajorityWrite>();
+  /** By partition and member, the clock of a former replica when its last step began. */
+  readonly #owed = new Map<string, VersionVector | undefined>();
+  readonly #wrong: string[] = [];
+
+  /** @param swarm the faults of the run */
+  constructor(clocks: Clocks, budget: Budget, swarm: readonly string[]) {
+    this.#mayRemove = swarm.includes("member-removed");
+    this.#clocks = clocks;
+    this.#budget = budget;
+  }
+
+  /**
+   * Notes a write that was acknowledged by replicas alone, at its first attempt.
+   *
+   * @param layout the latest one that any node has stored
+   */
+  acknowledged(partition: number, dot: Dot, level: Level, layout: Layout, began: LayoutVersions): void {
+    const region = level === "LOCAL_QUORUM" ? regionOf(layout, actorMember(dot.actor)) : undefined;
+    if (region === undefined && level !== "QUORUM" && level !== "ALL") return;
+    const write = { partition, dot, region };
+    const name = `${partition}/${dot.actor}/${region}`;
+    if (dot.counter > (this.#lastWrites.get(name)?.dot.counter ?? 0)) this.#lastWrites.set(name, write);
+    const present = layout.replicaSets[partition] ?? [];
+    this.#checkWrite(write, layout, present);
+    const move = moveOf(layout, partition);
+    if (move?.step !== "both") return;
+    const knew = (member: number): boolean => (began.get(member) ?? 0) >= move.since;
+    if (isMajority(within(layout, present, region), knew)) this.#checkWrite(write, layout, move.replicas);
+  }
+
+  /** The first node has stored a later layout. */
+  advanced(previous: Layout, next: Layout): void {
+    for (const write of this.#lastWrites.values())
+      this.#checkWrite(write, next, next.replicaSets[write.partition] ?? []);
+    for (const [partition, present] of next.replicaSets.entries()) {
+      const move = moveOf(next, partition);
+      for (const member of countedIn(previous, partition)) {
+        const name = `${partition}/${member}`;
+        if (present.includes(member) || (move?.step === "both" && move.replicas.includes(member))) continue;
+        if (!this.#owed.has(name)) this.#owed.set(name, this.#clocks.clockOf(member, partition));
+        if (move?.step === "leave" && move.replicas.includes(member)) continue;
+        this.#checkHandedOver(member, partition, this.#owed.get(name), next);
+        this.#owed.delete(name);
+      }
+    }
+  }
+
+  check(layouts: Pick<DiskLayouts, "wrong">): void {
+    const first = layouts.wrong[0] ?? this.#wrong[0];
+    if (first !== undefined) throw new Violation("moves", first);
+  }
+
+  /**
+   * A replica that takes the place of a dead one has nothing at first, and votes in no read. A disk that went back unnoticed tells the
+   * next replicas too little.
+   */
+  #isExcused(layout: Layout): boolean {
+    const isRemoved = this.#mayRemove && regionOf(layout, this.#budget.victim) === undefined;
+    return isRemoved || this.#budget.mayHaveForgotten(0, Number.POSITIVE_INFINITY);
+  }
+
+  #checkWrite({ dot, partition, region }: MajorityWrite, layout: Layout, set: readonly number[]): void {
+    const replicas = within(layout, set, region);
+    const hasIt = (member: number): boolean =>
+      this.#clocks.heldBy(member, partition)?.covers(dot.actor, dot.counter) === true;
+    // A region may have given up all of its replicas.
+    if (this.#isExcused(layout) || replicas.length === 0 || isMajority(replicas, hasIt)) return;
+    this.#wrong.push(
+      `a majority has acknowledged ${formatDot(dot)} of partition ${partition}, and of the replicas ${replicas.join(", ")} in layout ${layout.version} only [${replicas.filter(hasIt).join(", ")}] have it`,
+    );
+  }
+
+  #checkHandedOver(member: number, partition: number, owed: VersionVector | undefined, layout: Layout): void {
+    const mayBeLost = this.#budget.hasLostDisk && member === this.#budget.victim;
+    if (owed === undefined || this.#isExcused(layout) || mayBeLost) return;
+    const hasIt = (other: number): boolean => this.#clocks.heldBy(other, partition)?.includes(owed) === true;
+    if (!isMajority(layout.replicaSets[partition] ?? [], hasIt))
+      this.#wrong.push(
+        `layout ${layout.version} takes partition ${partition} from node ${member}, and no majority of its replicas has all that this node had`,
+      );
+  }
+}
+
+/** The members that count for levels of a partition, or have counted and still hold it. */
+function countedIn(layout: Layout, partition: number): readonly number[] {
+  const move = moveOf(layout, partition);
+  const others = move === undefined || move.step === "copy" ? [] : move.replicas;
+  return [...new Set([...(layout.replicaSets[partition] ?? []), ...others])];
+}
+
+function moveOf({ moves }: Layout, partition: number): Move | undefined {
+  return moves?.find((move) => move.partition === partition);
+}
+
+function regionOf({ members }: Layout, member: number): string | undefined {
+  return members.find(({ number }) => number === member)?.region;
+}
+
+/** @param region undefined stands for all regions */
+function within(layout: Layout, set: readonly number[], region: string | undefined): readonly number[] {
+  return set.filter((member) => region === undefined || regionOf(layout, member) === region);
+}
+
+function isMajority(members: readonly number[], holds: (member: number) => boolean): boolean {
+  return members.filter(holds).length * 2 > members.length;
+}

@@ -1,0 +1,70 @@
+/**
+ * Records the layouts that nodes store. A node goes by a layout only once it is on its disk, so each version appears here before it
+ * has any effect.
+ */
+import { openUnlessDamaged } from "../../codec/index.js";
+import type { WorldObserver } from "../../runtime/simulated/index.js";
+import { metaKey } from "../../storage/index.js";
+import { decodeLayout, type Layout, layoutDifferences } from "../../topology/index.js";
+
+type Batch = Parameters<WorldObserver["batchWritten"]>[1];
+
+const LAYOUT_KEY = metaKey("layout");
+
+export class DiskLayouts {
+  /** The first one that was stored of each version. */
+  readonly #byVersion = new Map<number, Layout>();
+  /** By member number, the id of the first node that had it. */
+  readonly #owners = new Map<number, string>();
+  readonly #wrong: string[] = [];
+  readonly #advanced: (previous: Layout, next: Layout) => void;
+  #latest: Layout | undefined;
+  #lastRecord: Buffer | undefined;
+
+  /** @param advanced called when the first node stores a later layout than all before */
+  constructor(advanced: (previous: Layout, next: Layout) => void) {
+    this.#advanced = advanced;
+  }
+
+  /** The latest layout that any node has stored. */
+  get latest(): Layout | undefined {
+    return this.#latest;
+  }
+
+  /** Layouts that differ from another one of their version, or that give the number of a member to another node. */
+  get wrong(): readonly string[] {
+    return this.#wrong;
+  }
+
+  batchWritten(node: number, batch: Batch): void {
+    const record = batch.findLast(({ key }) => key === LAYOUT_KEY)?.value;
+    // Every node stores each layout.
+    if (record === undefined || this.#lastRecord?.equals(record)) return;
+    this.#lastRecord = record;
+    const layout = openUnlessDamaged(LAYOUT_KEY, record, (reader) => decodeLayout(reader.bytes()));
+    if (layout !== undefined) this.#add(node, layout);
+  }
+
+  #add(node: number, layout: Layout): void {
+    const { members, version } = layout;
+    const first = this.#byVersion.get(version);
+    if (first !== undefined) {
+      const [difference] = layoutDifferences(first, layout);
+      if (difference !== undefined)
+        this.#wrong.push(`node ${node} stores a second layout of version ${version}: ${difference}`);
+      return;
+    }
+    this.#byVersion.set(version, layout);
+    for (const { nodeId, number } of members) {
+      const owner = this.#owners.get(number) ?? nodeId;
+      this.#owners.set(number, owner);
+      if (owner !== nodeId)
+        this.#wrong.push(`layout ${version} gives number ${number} of ${owner} to ${nodeId}`);
+    }
+    // A removed node may start again with an older layout, which still includes it.
+    const previous = this.#latest;
+    if (previous !== undefined && version < previous.version) return;
+    this.#latest = layout;
+    if (previous !== undefined) this.#advanced(previous, layout);
+  }
+}
