@@ -96,7 +96,7 @@ export function readChunkHead(reader: ByteReader): ChunkHead {
   }
   const ids: number[] = [];
   for (let left = reader.count(FINGERPRINT_BYTES); left > 0; left--) ids.push(reader.uint32());
-  return { runs, ids };
+  return exactHead(runs, ids);
 }
 
 /** @param dots by actor and counter */
@@ -109,7 +109,12 @@ export function headOf(dots: readonly LoggedDot[]): ChunkHead {
     else runs.push({ actor, first: counter, last: counter });
     if (entry.requestId !== undefined) ids.push(fingerprintOf(entry.requestId));
   }
-  return { runs, ids };
+  return exactHead(runs, ids);
+}
+
+/** The runs stay in memory as long as their chunk is kept. An array that has grown has room for 17 of them, and a copy has none to spare. */
+function exactHead(runs: readonly LogRun[], ids: readonly number[]): ChunkHead {
+  return { runs: runs.slice(), ids };
 }
 
 /** 32 bits that two request ids hardly ever share, whoever draws them. */

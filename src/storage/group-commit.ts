@@ -11,7 +11,6 @@
  * The object then refuses everything and calls `onFailed` once. Its owner opens the store again under a new incarnation
  * (rule 2).
  */
-import { copied } from "../codec/index.js";
 import { type Change, knob, type Store, StoreError, type Timer, type Timers } from "../runtime/index.js";
 import { bytesOf, DurableSnapshot } from "./durable-snapshot.js";
 import { KeyScan } from "./key-scan.js";
@@ -199,8 +198,7 @@ export class GroupCommit {
     else {
       const before = this.#lastKey === key ? this.#lastValue : this.#readBefore(key);
       this.#forgetLast();
-      // It may be a view of the cache, which would keep a whole slab until the batch is durable.
-      this.#filling.set(key, { before: before && copied(before), after: value });
+      this.#filling.set(key, { before, after: value });
     }
     this.#schedule();
   }

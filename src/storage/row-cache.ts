@@ -5,12 +5,15 @@
  * Keys and records lie one after the other in slabs, like a log. A record that is used again moves to the end, unless it is in
  * the younger half. When there is no room, the oldest slab is dropped with all records that were not moved out of it. A
  * buffer, a string and an object for each record would take three times the memory and cause most of a node's garbage collection.
+ * A dropped slab becomes the next new one, so records are handed out as copies. V8 would free dropped slabs only when they had piled
+ * up to 64 MiB.
  *
  *     slabs  [oldest ····|········|········|···newest    ]
  *                     dropped next         moved to ──▶ end
  *
  *     entry  hash of the key (4 bytes) | its length (4) | length of the record (4) | key | record
  */
+import { copied } from "../codec/index.js";
 import { PlaceIndex } from "./place-index.js";
 import { partitionOfKey, type StoreKey, type StoreKeyRange } from "./store-keys.js";
 
@@ -32,8 +35,8 @@ class Slab {
   usedBytes = 0;
   indexBytes = 0;
 
-  constructor(size: number) {
-    this.bytes = Buffer.allocUnsafeSlow(size);
+  constructor(bytes: Buffer) {
+    this.bytes = bytes;
   }
 
   /** Returns where the entry begins. */
@@ -67,7 +70,7 @@ class Slab {
 
   recordAt(start: number): Buffer | undefined {
     const isAbsent = this.bytes.readInt32LE(start + RECORD_LENGTH_AT) === ABSENT;
-    return isAbsent ? undefined : this.bytes.subarray(this.#recordStart(start), this.endOf(start));
+    return isAbsent ? undefined : copied(this.bytes.subarray(this.#recordStart(start), this.endOf(start)));
   }
 
   endOf(start: number): number {
@@ -89,6 +92,8 @@ export class RowCache {
    */
   readonly #indexes = new Map<number, PlaceIndex>();
   readonly #slabs: Slab[] = [];
+  /** The memory of the slab that was dropped last, until a new one takes it. */
+  #spare: Buffer | undefined;
   /** How many slabs were dropped. */
   #gone = 0;
   #bytes = 0;
@@ -104,10 +109,7 @@ export class RowCache {
     return this.#bytes;
   }
 
-  /**
-   * Returns the record, `undefined` if the key is known to be absent, or `"unknown"`. The record is a view of memory
-   * that is not written any more.
-   */
+  /** Returns a copy of the record, `undefined` if the key is known to be absent, or `"unknown"`. */
   get(key: StoreKey): Buffer | undefined | "unknown" {
     const index = this.#indexOf(key);
     const slot = this.#slotOf(index, key);
@@ -196,7 +198,8 @@ export class RowCache {
       last.indexBytes + INDEX_BYTES <= this.#slabBytes
     )
       return last;
-    const slab = new Slab(this.#slabBytes);
+    const slab = new Slab(this.#spare ?? Buffer.allocUnsafeSlow(this.#slabBytes));
+    this.#spare = undefined;
     this.#slabs.push(slab);
     this.#bytes += this.#slabBytes;
     return slab;
@@ -214,6 +217,7 @@ export class RowCache {
       if (slot >= 0) index.delete(slot);
     }
     this.#bytes -= this.#slabBytes + slab.indexBytes;
+    this.#spare = slab.bytes;
   }
 }
 

@@ -22,7 +22,7 @@ export interface LogChunk {
 }
 
 /** A run of one actor, and the chunk that has it. */
-interface Located extends LogRun {
+interface Located extends Omit<LogRun, "actor"> {
   readonly chunk: LogChunk;
 }
 
@@ -249,10 +249,10 @@ export class LogContents implements LogView {
   addChunk(chunk: LogChunk): void {
     this.#chunks.set(chunk.number, chunk);
     this.#lastChunk = Math.max(this.#lastChunk, chunk.number);
-    for (const run of chunk.runs) {
-      const located = this.#located.get(run.actor) ?? [];
-      this.#located.set(run.actor, located);
-      located.splice(placeIn(located, run.first), 0, { ...run, chunk });
+    for (const { actor, first, last } of chunk.runs) {
+      const located = this.#located.get(actor) ?? [];
+      this.#located.set(actor, located);
+      located.splice(placeIn(located, first), 0, { first, last, chunk });
     }
   }
 
@@ -302,7 +302,7 @@ function placeOf(dots: readonly Dot[], counter: number): number {
 }
 
 /** The first run that ends at the counter or later. */
-function placeIn(runs: readonly LogRun[], counter: number): number {
+function placeIn(runs: readonly Located[], counter: number): number {
   if ((runs.at(-1)?.last ?? 0) < counter) return runs.length;
   return firstWhere(runs.length, (at) => (runs[at]?.last ?? 0) >= counter);
 }

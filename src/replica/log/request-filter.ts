@@ -4,10 +4,10 @@
  */
 
 /** A generation takes no chunk that would bring it above so many ids. With one more, its table would be twice as large. */
-const GENERATION_IDS = 8 * 1024;
+const GENERATION_IDS = 12 * 1024;
 const SLOTS_MIN = 64;
 
-/** A set of fingerprints, as a hash table in which 0 marks a free slot. */
+/** A set of fingerprints, as a hash table in which 0 marks a free slot. It is at most three quarters full. */
 export class IdSet {
   #slots = new Uint32Array(SLOTS_MIN);
   size = 0;
@@ -19,7 +19,7 @@ export class IdSet {
 
   add(fingerprint: number): void {
     const id = nonZero(fingerprint);
-    if (this.size * 2 >= this.#slots.length) this.#grow();
+    if (this.size * 4 >= this.#slots.length * 3) this.#grow();
     const at = this.#slotOf(id);
     if (this.#slots[at] === id) return;
     this.#slots[at] = id;

@@ -63,11 +63,9 @@ describe("a group commit", () => {
     const f = new CommitFixture("always", 8 * 1024 * 1024);
     f.write("ra", "1");
     f.flush();
-    const cached = f.commit.readDurable(key("ra"));
     f.write("ra", "2");
     const kept = f.commit.readDurable(key("ra"));
     expect(kept?.toString()).toBe("1");
-    expect(cached?.buffer.byteLength).toBeGreaterThan(100_000);
     expect(kept?.buffer.byteLength).toBeLessThan(100_000);
   });
 

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { IdSet, RequestFilter } from "../../../../src/replica/log/request-filter.js";
 
 /** More than one generation has. */
-const IDS = 20_000;
+const IDS = 30_000;
 const CHUNK = 128;
 
 /** Numbers far apart, 0 among them. */
@@ -43,7 +43,7 @@ it("forgets the oldest ids, a generation at a time, and none that are still need
 it("begins a new generation before a chunk would double the table of the present one", () => {
   const filter = new RequestFilter();
   for (let from = 0; from < IDS; from += 130) filter.add(from, ids(from, from + 130));
-  expect(filter.chunksWith(idOf(1)).length).toBe(Math.floor(8_192 / 130));
+  expect(filter.chunksWith(idOf(1)).length).toBe(Math.floor(12_288 / 130));
 });
 
 it("a set of fingerprints counts each of them once, zero included", () => {
