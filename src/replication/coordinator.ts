@@ -297,7 +297,8 @@ function isRefusal(outcome: Outcome): outcome is Failure {
   return outcome.kind === "failed" && REFUSALS.has(outcome.reason);
 }
 
-const UNASKED: ReadonlySet<string> = new Set(["OVERLOADED", "SESSION_LOST"]);
+/** A level that the first replica could meet is a bad request at the next one if the partition has fewer replicas by then. */
+const UNASKED: ReadonlySet<string> = new Set(["BAD_REQUEST", "OVERLOADED", "SESSION_LOST"]);
 
 /** Whether a replica has refused a write before it looked whether an earlier attempt was applied. */
 function isUnasked(outcome: Outcome): boolean {

@@ -155,6 +155,7 @@ describe("a forwarded operation", () => {
     ["a read", "OVERLOADED", "OVERLOADED", getOf("k"), {}],
     ["a write", "OVERLOADED", "MAYBE_APPLIED", putOf("k", "v"), REQUEST],
     ["a write", "SESSION_LOST", "MAYBE_APPLIED", putOf("k", "v"), REQUEST],
+    ["a write", "BAD_REQUEST", "MAYBE_APPLIED", putOf("k", "v"), REQUEST],
     ["a write", "CONDITION_FAILED", "CONDITION_FAILED", putOf("k", "v"), REQUEST],
   ] as const)(
     "is retried after a lost replica, and %s that meets %s then ends with %s",
