@@ -5,7 +5,7 @@
  */
 import { type Context, type Dot, type Hlc, ZERO_HLC } from "../causality/index.js";
 import { DataType, type ValueEncoding } from "./data-type.js";
-import { hasExpired, thoseThere } from "./expiry.js";
+import { hasExpired, unexpired } from "./expiry.js";
 import type { LiveDot, Payload, Row, RowState } from "./row.js";
 
 /** What a client read: the dots of the values that it saw, and the whole context of the row. */
@@ -27,7 +27,7 @@ export interface ReadToken {
 export function readToken({ live, context }: RowState, nowMs: number): ReadToken {
   let hlc = ZERO_HLC;
   for (const { payload } of live) if (payload.hlc > hlc) hlc = payload.hlc;
-  return { live: thoseThere(live, nowMs), context, hlc };
+  return { live: unexpired(live, nowMs), context, hlc };
 }
 
 /** The effect of a new write on a row, before the write has a dot and a stamp. */

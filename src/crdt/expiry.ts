@@ -14,16 +14,16 @@ import type { RowChange } from "./row-merge.js";
 export function shownDots(type: DataType, live: readonly LiveDot[], nowMs: number): readonly LiveDot[] {
   switch (type) {
     case DataType.register:
-      return thoseThere(winnerOf(live), nowMs);
+      return unexpired(winnerOf(live), nowMs);
     case DataType.counter:
       return isExpired(live, nowMs) ? [] : live;
     default:
-      return thoseThere(live, nowMs);
+      return unexpired(live, nowMs);
   }
 }
 
-/** Mostly all are, which needs no new list. */
-export function thoseThere(dots: readonly LiveDot[], nowMs: number): readonly LiveDot[] {
+/** The dots that still show their values. Mostly all do, which needs no new list. */
+export function unexpired(dots: readonly LiveDot[], nowMs: number): readonly LiveDot[] {
   for (const dot of dots) if (!isThere(dot, nowMs)) return dots.filter((each) => isThere(each, nowMs));
   return dots;
 }

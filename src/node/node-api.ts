@@ -392,7 +392,7 @@ export interface NodeApi {
 }
 
 /** These calls need nothing of a node's life cycle, so they have an answer also where there is no node. */
-export type NodeCalls = Omit<
+export type FrontApi = Omit<
   NodeApi,
   | "start"
   | "drain"

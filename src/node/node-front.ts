@@ -24,18 +24,18 @@ import type {
   ConflictPage,
   ConflictQuery,
   DigestReport,
+  FrontApi,
   LagReport,
   LayoutOutcome,
   LayoutRequest,
   NodeApi,
-  NodeCalls,
   NodeCounters,
   RemovalOutcome,
 } from "./node-api.js";
 import { NO_COPIES } from "./replica-copies.js";
 import { lagOf } from "./report.js";
 
-export abstract class NodeFront implements NodeCalls {
+export abstract class NodeFront implements FrontApi {
   /** The parts are there from the moment that the store is open, also after a stop. */
   protected abstract readonly started: StartedNode | undefined;
   /** These are the same parts, but only while the node takes requests. */

@@ -13,8 +13,8 @@ import type { VersionVector } from "../../causality/index.js";
 import {
   AbsentNode,
   emptyStatus,
+  type FrontApi,
   type NodeApi,
-  type NodeCalls,
   type NodeCounters,
   type NodeEnd,
   type NodeStatus,
@@ -73,7 +73,7 @@ export type HostedNode = Pick<
   "execute" | "layout" | "status" | "counters" | "access" | "isCatchingUp" | "unstable" | "watch"
 > & {
   /** This is the node of this moment, or one that answers for the missing one. Nobody may keep it for a later call. */
-  readonly present: NodeCalls;
+  readonly present: FrontApi;
   /** Of all that clients have asked since the process started. */
   readonly operations: OperationTally;
   /** For what the server asks by itself: it counts for no client, and is in no log or trace. */
@@ -184,7 +184,7 @@ export class NodeHost implements HostedNode {
     await this.#keeping;
   }
 
-  get present(): NodeCalls {
+  get present(): FrontApi {
     if (this.#node !== undefined) return this.#node;
     const { reason, message } = this.#whyAbsent();
     return new AbsentNode(reason, message);

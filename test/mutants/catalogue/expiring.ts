@@ -88,7 +88,7 @@ export const EXPIRING: readonly Mutant[] = [
       },
       {
         file: "src/crdt/expiry.ts",
-        find: "return thoseThere(winnerOf(live), nowMs);",
+        find: "return unexpired(winnerOf(live), nowMs);",
         replace: "return winnerOf(live.filter((dot) => isThere(dot, nowMs)));",
       },
     ],
