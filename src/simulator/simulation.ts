@@ -243,7 +243,12 @@ export class Simulation {
   #checkHistory(): void {
     this.#sample();
     checkAppliedOnce(this.#ledger, this.#budget);
-    checkRefusedLeftNothing(this.history, this.#facts);
+    const { hasLostDisk, victim } = this.#budget;
+    checkRefusedLeftNothing(
+      this.history,
+      this.#facts,
+      (dot) => hasLostDisk && this.#ledger.soleHolderOf(dot) === victim,
+    );
     checkQuarantineComplete(this.#cluster.nodes, this.#clocks);
     checkStrictReads(this.history, this.#budget, this.#facts);
     checkRegionalReads(this.history, this.#budget, this.#facts);

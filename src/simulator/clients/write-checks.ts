@@ -70,7 +70,11 @@ export class WriteChecks {
       );
     }
     if (!isSloppy && only !== undefined && layouts.latest !== undefined)
-      moves.acknowledged(dot.partition, dot, level, layouts.latest, only.versions);
+      moves.acknowledged(
+        { partition: dot.partition, dot, level, acks: acksReceived },
+        layouts.latest,
+        only.versions,
+      );
     if (only?.member === actorMember(dot.actor)) checkStampAboveHeard(hlc, only.heard);
   }
 }

@@ -1,5 +1,6 @@
 /** Faults of members: they are removed from the cluster and come back, or give their partitions to others. */
 import type { LayoutOutcome, LayoutRequest } from "../../node/index.js";
+import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { cutOff, type FaultKind, type FaultStage, nodeOf } from "./fault.js";
 
@@ -62,7 +63,7 @@ const CHANGES = 12;
 function movePartitions(stage: FaultStage, fault: PlannedFault): void {
   const { nodeId } = nodeOf(stage, fault.node).member;
   if (fault.peer % 4 !== 0) loseDeltas(stage, fault);
-  if (fault.peer % 3 === 0) delayLayouts(stage, fault);
+  if (fault.peer % 2 === 0) delayLayouts(stage, fault, [nodeOf(stage, fault.node)]);
   const other = fault.amount < EMPTIED_SHARE ? 0 : 2;
   const planned = Array.from({ length: CHANGES }, (_, turn) =>
     applied({ capacities: new Map([[nodeId, turn % 2 === 0 ? other : 1]]) }),
@@ -78,7 +79,7 @@ const LEADER_AWAY_MS = 1_500;
 
 /**
  * Two operators change the cluster at once, and know nothing of each other: one how many copies there are, the other how much two nodes
- * take. In the middle, the member dies that brings the change forward.
+ * take. Deltas may be lost meanwhile, and layouts come late. In the middle, the member dies that brings the change forward.
  */
 function changeCopies(stage: FaultStage, fault: PlannedFault): void {
   const names = [fault.node, fault.node + 1].map((node) => nodeOf(stage, node).member.nodeId);
@@ -88,6 +89,8 @@ function changeCopies(stage: FaultStage, fault: PlannedFault): void {
   const capacities = Array.from({ length: CHANGES }, (_, turn) =>
     applied({ capacities: new Map(names.map((name, at) => [name, 1 + ((turn + at) % 2)])) }),
   );
+  if (fault.peer % 2 === 0) loseDeltas(stage, fault);
+  if (fault.node % 3 === 0) delayLayouts(stage, fault, stage.nodes);
   operate(stage, fault, copies.flat(), 0);
   operate(stage, fault, capacities.flat(), 1);
   if (fault.amount < LEADER_DIES_SHARE)
@@ -221,13 +224,13 @@ function loseDeltas({ messageFaults, nodes }: FaultStage, { forMs }: PlannedFaul
 const NO_LAYOUT_MS = 1_500;
 const LAYOUT_GAP_MS = 600;
 
-/** One node learns each layout late, and goes on to coordinate by the one before. */
-function delayLayouts(stage: FaultStage, { forMs, node }: PlannedFault): void {
-  const late = nodeOf(stage, node + 1);
+/** Some nodes learn each layout late. Meanwhile they coordinate by the one before, and make their own changes of it. */
+function delayLayouts(stage: FaultStage, { forMs }: PlannedFault, late: readonly RunningNode[]): void {
   for (let afterMs = 0; afterMs < forMs; afterMs += NO_LAYOUT_MS + LAYOUT_GAP_MS)
     stage.later(afterMs, () => {
-      for (const { member } of stage.nodes)
-        stage.messageFaults.disturb(member.number, late.member.number, { dropLayout: 1 }, NO_LAYOUT_MS);
+      for (const from of stage.nodes)
+        for (const to of late)
+          stage.messageFaults.disturb(from.member.number, to.member.number, { dropLayout: 1 }, NO_LAYOUT_MS);
     });
 }
 

@@ -4,6 +4,7 @@
  * - A write that a majority has acknowledged is on a majority of the replicas of the latest layout, at that time and after each later
  *   layout. A stale read would show a mistake, too, but only if it came in the right moment and asked the right replicas.
  * - If a majority of the present replicas knew of `both` before such a write began, it is on a majority of the next ones as well.
+ * - Each new replica has such writes from before `both` when it takes over.
  * - A replica that has counted for levels leaves the layout only when a majority of the others has what it had.
  * - There is one layout of each version, and the number of a member is never given to another node.
  *
@@ -17,11 +18,21 @@ import type { DiskLayouts } from "../ledgers/disk-layouts.js";
 import type { Level } from "../plan/plan.js";
 import { Violation } from "../violation.js";
 
+interface Acknowledged {
+  readonly partition: number;
+  readonly dot: Dot;
+  readonly level: Level;
+  /** How many replicas had it. */
+  readonly acks: number;
+}
+
 /** A write that was acknowledged by a majority of all replicas, or of those in one region. */
 interface MajorityWrite {
   readonly partition: number;
   readonly dot: Dot;
   readonly region: string | undefined;
+  /** That majority was the victim alone, so the write may go with its disk. */
+  readonly isVictims: boolean;
 }
 
 /** By member, the version of the layout by which it went when a write began. */
@@ -37,6 +48,8 @@ export class MoveChecks {
   readonly #mayRemove: boolean;
   /** Replicas apply the dots of an actor in order, so the last one stands for those before it. */
   readonly #lastWrites = new Map<string, MajorityWrite>();
+  /** By partition, those that there were when it last came to `both`. */
+  readonly #beforeBoth = new Map<number, readonly MajorityWrite[]>();
   /** By partition and member, the clock of a former replica when its last step began. */
   readonly #owed = new Map<string, VersionVector | undefined>();
   readonly #wrong: string[] = [];
@@ -53,13 +66,14 @@ export class MoveChecks {
    *
    * @param layout the latest one that any node has stored
    */
-  acknowledged(partition: number, dot: Dot, level: Level, layout: Layout, began: LayoutVersions): void {
+  acknowledged({ acks, dot, level, partition }: Acknowledged, layout: Layout, began: LayoutVersions): void {
     const region = level === "LOCAL_QUORUM" ? regionOf(layout, actorMember(dot.actor)) : undefined;
     if (region === undefined && level !== "QUORUM" && level !== "ALL") return;
-    const write = { partition, dot, region };
+    const present = layout.replicaSets[partition] ?? [];
+    const isVictims = acks === 1 && actorMember(dot.actor) === this.#budget.victim;
+    const write = { partition, dot, region, isVictims };
     const name = `${partition}/${dot.actor}/${region}`;
     if (dot.counter > (this.#lastWrites.get(name)?.dot.counter ?? 0)) this.#lastWrites.set(name, write);
-    const present = layout.replicaSets[partition] ?? [];
     this.#checkWrite(write, layout, present);
     const move = moveOf(layout, partition);
     if (move?.step !== "both") return;
@@ -73,6 +87,7 @@ export class MoveChecks {
       this.#checkWrite(write, next, next.replicaSets[write.partition] ?? []);
     for (const [partition, present] of next.replicaSets.entries()) {
       const move = moveOf(next, partition);
+      if (move?.since === next.version) this.#stepBegan(move, previous, next);
       for (const member of countedIn(previous, partition)) {
         const name = `${partition}/${member}`;
         if (present.includes(member) || (move?.step === "both" && move.replicas.includes(member))) continue;
@@ -98,7 +113,24 @@ export class MoveChecks {
     return isRemoved || this.#budget.mayHaveForgotten(0, Number.POSITIVE_INFINITY);
   }
 
-  #checkWrite({ dot, partition, region }: MajorityWrite, layout: Layout, set: readonly number[]): void {
+  #stepBegan({ partition, step }: Move, previous: Layout, next: Layout): void {
+    if (step === "both")
+      this.#beforeBoth.set(
+        partition,
+        [...this.#lastWrites.values()].filter((write) => write.partition === partition),
+      );
+    const former = previous.replicaSets[partition] ?? [];
+    for (const member of next.replicaSets[partition] ?? [])
+      for (const write of former.includes(member) ? [] : (this.#beforeBoth.get(partition) ?? []))
+        this.#checkWrite({ ...write, region: undefined }, next, [member]);
+  }
+
+  #checkWrite(
+    { dot, isVictims, partition, region }: MajorityWrite,
+    layout: Layout,
+    set: readonly number[],
+  ): void {
+    if (isVictims && this.#budget.hasLostDisk) return;
     const replicas = within(layout, set, region);
     const hasIt = (member: number): boolean =>
       this.#clocks.heldBy(member, partition)?.covers(dot.actor, dot.counter) === true;

@@ -2,7 +2,7 @@
 import { actorMember, formatDot } from "../../causality/index.js";
 import type { DamageBudget } from "../ledgers/damage-budget.js";
 import type { DiskFacts } from "../ledgers/disk-facts.js";
-import type { DotLedger } from "../ledgers/dot-ledger.js";
+import type { DotLedger, MintedDot } from "../ledgers/dot-ledger.js";
 import type { History } from "../ledgers/history.js";
 import { Violation } from "../violation.js";
 
@@ -19,9 +19,14 @@ export function checkAppliedOnce(ledger: DotLedger, budget: DamageBudget): void 
   }
 }
 
-export function checkRefusedLeftNothing(history: History, disks: Pick<DiskFacts, "mintedBy">): void {
+/** @param isLost whether the dot went with the only disk that had it. A retry finds nothing then, and may be refused */
+export function checkRefusedLeftNothing(
+  history: History,
+  disks: Pick<DiskFacts, "mintedBy">,
+  isLost: (dot: MintedDot) => boolean,
+): void {
   for (const { fate, requestId } of history.requests) {
-    const dot = fate === "refused" ? disks.mintedBy(requestId)[0] : undefined;
+    const dot = fate === "refused" ? disks.mintedBy(requestId).find((each) => !isLost(each)) : undefined;
     if (dot !== undefined)
       throw new Violation("j", `request ${requestId} was refused, and was applied as ${formatDot(dot)}`);
   }

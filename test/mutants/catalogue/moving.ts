@@ -109,7 +109,7 @@ export const MOVING: readonly Mutant[] = [
     name: "one-present-replica-is-heard",
     rule: "25",
     why: "any present replica has all that was acknowledged",
-    fault: FAULT,
+    fault: "copies-changed",
     edits: [
       {
         file: "src/topology/majorities.ts",
@@ -182,12 +182,33 @@ export const MOVING: readonly Mutant[] = [
     name: "who-stays-has-it-all",
     rule: "25",
     why: "a replica that is one of the present and of the next ones has nothing to catch up with",
-    fault: FAULT,
+    fault: "copies-changed",
     edits: [
       {
         file: MOVES,
         find: '    if (step === "both" && !isNext) return true;\n',
         replace: '    if (step === "both" && isPresent) return true;\n',
+      },
+    ],
+  },
+  {
+    name: "new-replica-is-in-no-doubt",
+    rule: "13, 25",
+    why: "a replica that is new has forgotten nothing, so nobody has to doubt it",
+    fault: FAULT,
+    edits: [{ file: HELD, find: 'doubt: newDoubt("empty") };', replace: "doubt: undefined };" }],
+  },
+  {
+    name: "former-replica-is-not-waited-for",
+    rule: "10, 25",
+    why: "a replica that counts for no level need not have seen a tombstone",
+    fault: FAULT,
+    edits: [
+      {
+        file: "src/replication/stability/stability.ts",
+        find: "      const statement = this.#statementOf(member, replica.partition);\n",
+        replace:
+          "      if (!this.#environment.view.isVoter(replica.partition, member)) continue;\n      const statement = this.#statementOf(member, replica.partition);\n",
       },
     ],
   },

@@ -7,6 +7,7 @@ import type { Layout, Move } from "../../../../src/topology/index.js";
 import { layoutOf } from "../ledgers/layouts.js";
 
 const DOT = { actor: actorOf(1, 1), counter: 3 };
+const WRITE = { partition: 0, dot: DOT, level: "QUORUM", acks: 2 } as const;
 const VICTIM = 3;
 const [FORMER, NEXT] = [
   [1, 2, 3],
@@ -40,25 +41,23 @@ describe("a write that a majority has acknowledged", () => {
     "is on a majority of the present replicas, at %s",
     (level) => {
       const { check, moves } = runWith([1, 4]);
-      moves.acknowledged(0, DOT, level, at("both"), NOBODY_KNEW);
+      moves.acknowledged({ ...WRITE, level }, at("both"), NOBODY_KNEW);
       expect(check).toThrow("of the replicas 1, 2, 3 in layout 3 only [1] have it");
     },
   );
 
   it("is the only kind that has to be", () => {
     const { check, moves } = runWith([1, 4]);
-    moves.acknowledged(0, DOT, "TWO", at("both"), NOBODY_KNEW);
+    moves.acknowledged({ ...WRITE, level: "TWO" }, at("both"), NOBODY_KNEW);
     expect(check).not.toThrow();
   });
 
   it("is on a majority of the next ones, too, if a majority knew of that step", () => {
     const { check, moves } = runWith([1, 3]);
-    moves.acknowledged(0, DOT, "QUORUM", at("both"), new Map([[2, 3]]));
+    moves.acknowledged(WRITE, at("both"), new Map([[2, 3]]));
     expect(check).not.toThrow();
     moves.acknowledged(
-      0,
-      DOT,
-      "QUORUM",
+      WRITE,
       at("both"),
       new Map([
         [2, 3],
@@ -70,18 +69,36 @@ describe("a write that a majority has acknowledged", () => {
 
   it.each([true, false])("is on a majority of the next ones when they take over: %s", (hasCome) => {
     const { check, holders, moves } = runWith([1, 3]);
-    moves.acknowledged(0, DOT, "QUORUM", at("before"), NOBODY_KNEW);
+    moves.acknowledged(WRITE, at("before"), NOBODY_KNEW);
     if (hasCome) holders.add(4);
     moves.advanced(at("both"), at("leave"));
     if (hasCome) expect(check).not.toThrow();
     else expect(check).toThrow("in layout 4 only [1] have it");
   });
 
+  it("is on each new replica when that takes over, if it is from before `both`", () => {
+    const { check, moves } = runWith([1, 2]);
+    moves.acknowledged(WRITE, at("copy"), NOBODY_KNEW);
+    moves.advanced(at("copy"), at("both"));
+    expect(check).not.toThrow();
+    moves.advanced(at("both"), at("leave"));
+    expect(check).toThrow("of the replicas 4 in layout 4 only [] have it");
+  });
+
+  it.each([1, 2])("may go with the disk of the victim only if that was the majority: %i had it", (acks) => {
+    const { budget, check, moves } = runWith([]);
+    budget.destroyed(VICTIM, 0, "seen");
+    const dot = { ...DOT, actor: actorOf(VICTIM, 1) };
+    moves.acknowledged({ ...WRITE, acks, dot, level: "LOCAL_QUORUM" }, at("before"), NOBODY_KNEW);
+    if (acks === 1) expect(check).not.toThrow();
+    else expect(check).toThrow("only [] have it");
+  });
+
   it("need not be on the replica that takes the place of a dead one", () => {
     const after = at("after");
     const removed = { ...after, members: after.members.filter(({ number }) => number !== VICTIM) };
     const { check, moves } = runWith([1, 3], ["member-removed"]);
-    moves.acknowledged(0, DOT, "QUORUM", at("before"), NOBODY_KNEW);
+    moves.acknowledged(WRITE, at("before"), NOBODY_KNEW);
     moves.advanced(at("before"), removed);
     expect(check).not.toThrow();
   });

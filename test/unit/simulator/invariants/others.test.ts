@@ -197,8 +197,11 @@ describe("(j) a request", () => {
     const story = new Story();
     story.write(story.register, "v1", 10);
     story.write(story.register, "v2", 12, { fate: "refused", hlc: 0n });
-    expect(() => checkRefusedLeftNothing(story.history, story)).not.toThrow();
+    expect(() => checkRefusedLeftNothing(story.history, story, () => false)).not.toThrow();
     story.write(story.register, "v3", 14, { fate: "refused" });
-    expect(() => checkRefusedLeftNothing(story.history, story)).toThrow("request v3 was refused");
+    expect(() => checkRefusedLeftNothing(story.history, story, () => false)).toThrow(
+      "request v3 was refused",
+    );
+    expect(() => checkRefusedLeftNothing(story.history, story, () => true)).not.toThrow();
   });
 });
