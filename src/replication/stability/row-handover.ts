@@ -82,8 +82,10 @@ class ReplicaHandover {
     this.#repaired = replica.rows.repaired;
   }
 
-  isFor(replica: PartitionReplica, { since, withLater }: Receivers): boolean {
+  isFor(replica: PartitionReplica, { members, since, withLater }: Receivers): boolean {
     if (replica !== this.#replica || since !== this.#receivers.since) return false;
+    // The last step goes on when a receiver is removed as dead. The one in its place needs all rows.
+    if (members.join() !== this.#receivers.members.join()) return false;
     return !withLater || replica.rows.repaired === this.#repaired;
   }
 

@@ -159,6 +159,19 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "handover-waits-for-the-dead",
+    rule: "25",
+    why: "the receivers of rows are the same throughout a step",
+    fault: FAULT,
+    edits: [
+      {
+        file: "src/replication/stability/row-handover.ts",
+        find: "    if (members.join() !== this.#receivers.members.join()) return false;\n",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "unreported-is-finished",
     rule: "25",
     why: "a member that reports nothing has nothing left to do",

@@ -9,7 +9,10 @@ import { Lab } from "../lab.js";
 import { write, writeAhead } from "../next-delta.js";
 import { ScriptedNode } from "../scripted-node.js";
 
-it("gives them to the next replicas of each step, though those of an earlier one have them", () => {
+it.each([
+  ["of each step, though those of an earlier one have them", 3],
+  ["that take the place of dead ones in the middle of a step", 2],
+])("gives them to the next replicas %s", (_, later) => {
   const lab = new Lab({ eu: 3 });
   const { environment, replica } = lab.node(1);
   // Of an author whose disk is gone, with all that it wrote before.
@@ -24,7 +27,7 @@ it("gives them to the next replicas of each step, though those of an earlier one
     return [2, 3].filter((number) => lab.node(number).replica.rows.readDurable(rowKey).live.length === 1);
   };
   expect(holdersAfter(2, 2)).toEqual([2]);
-  expect(holdersAfter(3, 3)).toEqual([2, 3]);
+  expect(holdersAfter(later, 3)).toEqual([2, 3]);
   handover.clear();
 });
 
