@@ -39,13 +39,12 @@ export async function writeDuringCut(session: ClusterSession, plan: ConflictPlan
   await writeFirstTips(session, plan);
   const startMs = performance.now();
   await session.cluster.partition(plan.cutOff);
+  const forCutOff = await countBehind(session, plan.others, plan.cutOff);
+  const forOthers = await countBehind(session, [plan.cutOff], plan.others[0] ?? "");
   const writers = session.regions.map((region) => new ConflictWriter(session, plan, region));
   await Promise.all(writers.map((writer) => writer.run()));
   const views = await Promise.all(session.regions.map((region) => viewOf(session, plan, region)));
-  const waiting = {
-    forCutOff: await dotsBehind(session, plan.others, plan.cutOff),
-    forOthers: await dotsBehind(session, [plan.cutOff], plan.others[0] ?? ""),
-  };
+  const waiting = { forCutOff: await forCutOff(), forOthers: await forOthers() };
   return {
     measures: {
       cutOff: plan.cutOff,
@@ -97,17 +96,22 @@ async function viewOf(session: ClusterSession, plan: ConflictPlan, region: strin
   return { region, keys: plan.registers.length, ownSide, otherSide };
 }
 
-/** The most that any node of some regions holds and a node of the other has not acknowledged. */
-async function dotsBehind(
+/**
+ * Begins to count the writes that nodes of some regions hold and nodes of another region lack. The result tells the most for any two nodes.
+ * Earlier writes are left out: the other region may have them, and could not say so before the cut.
+ */
+async function countBehind(
   session: ClusterSession,
   regions: readonly string[],
   behind: string,
-): Promise<number> {
-  const reports = await Promise.all(
-    session.nodes
-      .filter(({ region }) => regions.includes(region))
-      .map(({ admin }) => admin.lag({ signal: session.signal })),
-  );
-  const peers = reports.flatMap((report) => report.peers.filter(({ region }) => region === behind));
-  return Math.max(0, ...peers.map((peer) => peer.dotsBehind));
+): Promise<() => Promise<number>> {
+  const nodes = session.nodes.filter(({ region }) => regions.includes(region));
+  const counts = async (): Promise<number[]> => {
+    const reports = await Promise.all(nodes.map(({ admin }) => admin.lag({ signal: session.signal })));
+    return reports.flatMap(({ peers }) =>
+      peers.flatMap(({ dotsBehind, region }) => (region === behind ? [dotsBehind] : [])),
+    );
+  };
+  const before = await counts();
+  return async () => Math.max(0, ...(await counts()).map((count, at) => count - (before[at] ?? 0)));
 }
