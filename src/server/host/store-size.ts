@@ -1,17 +1,19 @@
 /**
  * Measures what the node's store takes on the disk. The store may have tens of thousands of files, and the threads that
- * look at them write its batches, too. So the size counts for a minute, and few files are looked at at a time.
+ * look at them write its batches, too. So the size of a large store counts for up to a minute, and few files are looked at at a time.
  */
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 
-const COUNTS_FOR_MS = 60_000;
+const COUNTS_FOR_MS_MAX = 60_000;
+/** A store of 1 GB has some 500 files, and its size counts for five seconds. */
+const COUNTS_FOR_MS_A_FILE = 10;
 const FILES_AT_ONCE = 2;
 
 export class StoreSize {
   readonly #folder: string;
   #bytes: number | undefined;
-  #measuredAtMs = Number.NEGATIVE_INFINITY;
+  #dueAtMs = Number.NEGATIVE_INFINITY;
   #measuring: Promise<void> | undefined;
   #isClosed = false;
 
@@ -21,7 +23,7 @@ export class StoreSize {
 
   /** As it was last measured. Only the first call waits for that. */
   async bytes(): Promise<number> {
-    if (performance.now() - this.#measuredAtMs >= COUNTS_FOR_MS) this.#measuring ??= this.#measure();
+    if (performance.now() >= this.#dueAtMs) this.#measuring ??= this.#measure();
     if (this.#bytes === undefined) await this.#measuring;
     return this.#bytes ?? 0;
   }
@@ -33,7 +35,8 @@ export class StoreSize {
 
   /** Files that vanish meanwhile do not count, nor does a folder that is not there yet. */
   async #measure(): Promise<void> {
-    const names = (await readdir(this.#folder).catch((): string[] => [])).values();
+    const files = await readdir(this.#folder).catch((): string[] => []);
+    const names = files.values();
     let sum = 0;
     const addSizes = async (): Promise<void> => {
       for (const name of names) {
@@ -47,8 +50,7 @@ export class StoreSize {
     };
     await Promise.all(Array.from({ length: FILES_AT_ONCE }, addSizes));
     this.#bytes = sum;
-    // The node may be about to make its store.
-    if (sum > 0) this.#measuredAtMs = performance.now();
+    this.#dueAtMs = performance.now() + Math.min(COUNTS_FOR_MS_MAX, files.length * COUNTS_FOR_MS_A_FILE);
     this.#measuring = undefined;
   }
 }

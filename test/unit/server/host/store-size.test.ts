@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { StoreSize } from "../../../../src/server/host/store-size.js";
 
-it("measures all files at first, and again once a minute has passed", async () => {
+it("measures all files at first, and again after a time that grows with their number", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });
   onTestFinished(() => void vi.useRealTimers());
   const folder = await mkdtemp(join(tmpdir(), "atoll-store-"));
@@ -15,7 +15,7 @@ it("measures all files at first, and again once a minute has passed", async () =
   onTestFinished(() => size.close());
   expect(await size.bytes()).toBe(200);
   await writeFile(join(folder, "new.ldb"), Buffer.alloc(5));
-  vi.advanceTimersByTime(59_000);
+  vi.advanceTimersByTime(100);
   expect([await size.bytes(), await size.bytes()]).toEqual([200, 200]);
   vi.advanceTimersByTime(1_000);
   await vi.waitFor(async () => expect(await size.bytes()).toBe(205), { timeout: 10_000 });
