@@ -134,7 +134,10 @@ describe("a copy of a partition", () => {
     expectSame(lab);
   });
 
-  it("is not written over by what comes live, nor writes over that", () => {
+  it.each([
+    ["first", "k0"],
+    ["last", "k5"],
+  ])("and a live write to its %s row do not write over each other", (_, key) => {
     const lab = new Lab({ eu: 3 });
     lab.loses = (_message, _from, to) => to === 3;
     for (let row = 0; row < 6; row++) lab.execute(1, put(`k${row}`, "v"), ONE);
@@ -147,12 +150,12 @@ describe("a copy of a partition", () => {
       lab.runFor(60);
       expect(lab.node(3).replica.rows.isCopying).toBe(true);
       // The first write of its actor has no predecessor that node 3 could wait for.
-      lab.execute(2, put("k0", "later"), ONE);
+      lab.execute(2, put(key, "later"), ONE);
       lab.runFor(2_000);
     });
     tellClock(lab, 2);
     lab.runFor(1_000);
-    const rowKey = encodeRowKey(DataType.register, "b", Buffer.from("k0"));
+    const rowKey = encodeRowKey(DataType.register, "b", Buffer.from(key));
     const shown = [2, 3].map((at) => lab.node(at).replica.rows.readDurable(rowKey).live);
     expect(shown[1]).toEqual(shown[0]);
   });
