@@ -6,7 +6,7 @@ import { printDocument } from "../failure.js";
 
 const HELP = `
 Until then, an upgraded cluster refuses commands that its earlier version does not know, such as those for users and for the layout,
-and its nodes can go back. Afterwards they cannot. The command is refused while a member is away or has an earlier version, and names
+and its nodes can go back. Afterwards they must not. The command is refused while a member is away or has an earlier version, and names
 it. It changes nothing in a cluster that is finalized or was never upgraded.
 With --json: {level}.`;
 
@@ -28,7 +28,7 @@ export function finalizeCommand(): Command {
       if (options.json === true) return printDocument({ level });
       process.stdout.write(
         wasOpen
-          ? `the cluster is finalized (level ${level}): no node can go back to an earlier version any more\n`
+          ? `the cluster is finalized (level ${level}): do not start an earlier version on its data any more\n`
           : `the cluster was finalized already (level ${level})\n`,
       );
     });

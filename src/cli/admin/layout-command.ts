@@ -127,7 +127,7 @@ export function layoutCommand(): Command {
       change(
         options,
         (admin) => admin.layout.abort({ timeoutMs: options.timeout }),
-        "the change is ended; `atoll admin layout` shows what is still handed over, and whom that waits for",
+        "the change is ended; `atoll admin layout` shows the capacities now, what is still handed over, and what is still planned",
       ),
   );
 

@@ -13,6 +13,8 @@ const COLUMNS: readonly Column[] = [
   { title: "DATA", align: "right" },
 ];
 
+const IF_DEAD = "start it again, or if it is gone for good: atoll admin remove-member NODE";
+
 export function layoutText(layout: LayoutReport): string {
   const { maxMbps, members, moving, partitionCount, plan, replicasPerRegion, version } = layout;
   const awaited = awaitedText(layout);
@@ -32,13 +34,19 @@ export function layoutText(layout: LayoutReport): string {
       dataText(member, after),
     ];
   });
+  const cannotLeave = members
+    .filter(({ isAlive, nodeId }) => !isAlive && planned.get(nodeId)?.isLeaving === true)
+    .map(({ nodeId }) => nodeId);
   const fields = fieldLines([
     ["layout", `${version}, with ${counted(partitionCount, "partition")}`],
-    ["copies", `${next(replicasPerRegion, plan?.replicasPerRegion)} in each region`],
+    ["copies", `${next(replicasPerRegion, plan?.replicasPerRegion)} in each region${fewerText(layout)}`],
     ["moving", movingText(moving)],
     ...(maxMbps === 0 ? [] : [["pace", `at most ${wholeNumber(maxMbps)} Mbit/s into each node`] as const]),
     ...(awaited === "" ? [] : [["waits for", awaited] as const]),
     ["planned", planText(layout)],
+    ...(cannotLeave.length === 0
+      ? []
+      : [["cannot leave", `${cannotLeave.join(", ")}: away (${IF_DEAD})`] as const]),
   ]);
   return [...fields, "", ...tableLines(COLUMNS, rows)].join("\n");
 }
@@ -50,9 +58,22 @@ export function awaitedText({ members, waitsFor }: LayoutReport): string {
   );
   const full = waitsFor.filter((awaited) => !away.includes(awaited));
   return [
-    ...(away.length === 0 ? [] : [`${away.join(", ")}: away`]),
+    ...(away.length === 0 ? [] : [`${away.join(", ")}: away (${IF_DEAD})`]),
     ...(full.length === 0 ? [] : [`${full.join(", ")}: the disk is nearly full`]),
   ].join("; ");
+}
+
+/** Names the regions that have too few nodes for the copies, or will have once the plan is applied. */
+function fewerText({ members, partitionCount, plan, replicasPerRegion }: LayoutReport): string {
+  const planned = new Map(plan?.members.map(({ nodeId, partitions }) => [nodeId, partitions]));
+  const held = new Map<string, number>();
+  for (const { nodeId, partitions, region } of members)
+    held.set(region, (held.get(region) ?? 0) + (planned.get(nodeId) ?? partitions));
+  const wanted = (plan?.replicasPerRegion ?? replicasPerRegion) * partitionCount;
+  // A count that is no multiple of the partitions is of a move, during which they are at their former and at their next nodes.
+  const fewer = [...held].filter(([, count]) => count > 0 && count < wanted && count % partitionCount === 0);
+  const names = fewer.map(([region, count]) => `${count / partitionCount} in ${region}`);
+  return names.length === 0 ? "" : `, but only ${names.join(" and ")}: each copy needs a node of its own`;
 }
 
 function movingText({ both, copy, leave }: LayoutReport["moving"]): string {

@@ -82,7 +82,9 @@ function votersOn(
     if (member.number === self.number)
       return refused(`node ${nodeId} cannot remove itself; ask another node`);
     if (liveness.isAlive(member.number))
-      return refused(`node ${nodeId} is alive; stop it for good before you remove it`);
+      return refused(
+        `node ${nodeId} is alive; stop it for good before you remove it, or let it hand its data over: atoll admin layout remove ${nodeId}`,
+      );
   }
   if (liveness.isDiscovering)
     return {

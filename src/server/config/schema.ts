@@ -218,7 +218,7 @@ export const settingsSchema = z.strictObject({
   host: host
     .optional()
     .describe(
-      "The machine of such a node. Give all nodes of one machine the same. Default: `localhost` for the first node, and the machine's name for one that joins.",
+      "The machine of such a node. Give all nodes of one machine the same. Default: `localhost` for the first node, and the machine's name for one that joins, unless its peer port is on the loopback interface.",
     ),
   join: z
     .union([dialled, z.array(dialled).min(1)])

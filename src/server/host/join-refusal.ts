@@ -6,6 +6,8 @@ import { greetTls } from "../../wire/index.js";
 const HANDSHAKE = /Last error: Error: (.*?(?:certificate|SSL routines).*?)\s*(?:\.\s*Resolution note|$)/s;
 /** What it says of a server that ended the connection before it had sent anything. */
 const HUNG_UP = /Last error: Failed to connect/;
+/** What it puts around the cause of a connection that failed. */
+const WRAPPING = /^No connection established\. Last error: (?:Error: )?|\.?\s*Resolution note:\s*$/g;
 const PEER_PORT = "give --join the peer port of a member, which is 7401 by default";
 
 /**
@@ -34,4 +36,10 @@ export async function joinRefusal(
     `${address} does not trust this node's certificate: ${PEER_PORT}, because client ports may have an authority of their own; ` +
     "the certificate has to be of an authority that the members have in tls.ca"
   );
+}
+
+/** @param details what gRPC has said of the last attempt */
+export function unreachable(addresses: readonly string[], details: string): string {
+  const cause = details.replace(WRAPPING, "");
+  return `no member could be reached at ${addresses.join(", ")} (${cause}): check that it runs, and ${PEER_PORT}`;
 }

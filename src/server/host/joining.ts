@@ -14,7 +14,7 @@ import { KvServiceClient, type kv, PeerServiceClient, type peer } from "../../wi
 import { createFolder, drawnClusterId, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
-import { joinRefusal } from "./join-refusal.js";
+import { joinRefusal, unreachable } from "./join-refusal.js";
 
 const ANSWER_MS = 12_000;
 const RETRY_MS = 1_000;
@@ -134,10 +134,7 @@ async function untilTaken(
         asking.usesTls,
       );
       if (refusal !== undefined) throw new Error(refusal, { cause: error });
-      if (performance.now() >= giveUpAtMs)
-        throw new Error(`no member could be reached at ${addresses.join(", ")}: ${details}`, {
-          cause: error,
-        });
+      if (performance.now() >= giveUpAtMs) throw new Error(unreachable(addresses, details), { cause: error });
       log.warn({ address, reason: details }, "no member has answered yet; asking again to join the cluster");
       await pause(RETRY_MS, undefined, signal === undefined ? {} : { signal });
     }

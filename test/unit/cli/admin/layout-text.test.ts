@@ -92,6 +92,47 @@ it("says for whom a move waits, and why", () => {
   const lineFor = (waitsFor: readonly string[]): string | undefined =>
     linesOf({ members, waitsFor }).find((line) => line.startsWith("waits for"));
   expect(lineFor([])).toBeUndefined();
-  expect(lineFor(["eu-3", "eu-4"])).toBe("waits for eu-3, eu-4: away");
-  expect(lineFor(["eu-2", "eu-3"])).toBe("waits for eu-3: away; eu-2: the disk is nearly full");
+  expect(lineFor(["eu-3", "eu-4"])).toMatch(
+    /^waits for eu-3, eu-4: away \(.*atoll admin remove-member NODE\)$/,
+  );
+  expect(lineFor(["eu-2", "eu-3"])).toMatch(/^waits for eu-3: away \(.*\); eu-2: the disk is nearly full$/);
+});
+
+/** Three nodes with all data each, of which the last one is to leave. */
+function oneOfThreeLeaves(isAlive: boolean): Partial<typeof LAYOUT> {
+  const members = [1, 2, 3].map((number) => ({
+    ...{ ...MEMBER, isAlive: isAlive || number < 3 },
+    ...{ nodeId: `eu-${number}`, host: `h${number}`, capacity: 1, partitions: 256, dataBytes: 0 },
+  }));
+  const leaving = {
+    nodeId: "eu-3",
+    capacity: 0,
+    isLeaving: true,
+    partitions: 0,
+    partitionsReceived: 0,
+    bytesReceived: 0,
+  };
+  const plan = {
+    replicasPerRegion: 3,
+    members: [leaving],
+    partitionsMoved: 256,
+    problem: "",
+    estimatedMs: 0,
+  };
+  return { members, plan, replicasPerRegion: 3 };
+}
+
+it("names the regions that have too few nodes for the copies, now or by the plan", () => {
+  const copiesOf = (layout: Partial<typeof LAYOUT>): string | undefined => linesOf(layout)[1];
+  const why = "each copy needs a node of its own";
+  expect(copiesOf({ replicasPerRegion: 3 })).toBe(`copies 3 in each region, but only 1 in eu: ${why}`);
+  expect(copiesOf(oneOfThreeLeaves(true))).toBe(`copies 3 in each region, but only 2 in eu: ${why}`);
+  expect(copiesOf({ ...oneOfThreeLeaves(true), plan: undefined })).toBe("copies 3 in each region");
+});
+
+it("says before a plan is applied that a node which is away cannot leave", () => {
+  const lineFor = (isAlive: boolean): string | undefined =>
+    linesOf(oneOfThreeLeaves(isAlive)).find((line) => line.startsWith("cannot leave"));
+  expect(lineFor(true)).toBeUndefined();
+  expect(lineFor(false)).toMatch(/eu-3: away .*remove-member/);
 });

@@ -93,7 +93,9 @@ describe("the removal of a member", () => {
     member.view = new LayoutView(removeMember(member.layout, "eu-4"));
     expect(["eu-1", "eu-2", "eu-4"].map((nodeId) => without(member, nodeId))).toEqual([
       refusal("node eu-1 cannot remove itself; ask another node"),
-      refusal("node eu-2 is alive; stop it for good before you remove it"),
+      refusal(
+        "node eu-2 is alive; stop it for good before you remove it, or let it hand its data over: atoll admin layout remove eu-2",
+      ),
       refusal("eu-4 was removed by layout 2"),
     ]);
   });

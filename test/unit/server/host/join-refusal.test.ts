@@ -1,0 +1,16 @@
+/** What a node says when no member answers its request to join. */
+import { expect, it } from "vitest";
+import { unreachable } from "../../../../src/server/host/join-refusal.js";
+
+it.each([
+  [
+    "No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:1. Resolution note: ",
+    "connect ECONNREFUSED 127.0.0.1:1",
+  ],
+  ["No connection established. Last error: Protocol error. Resolution note: ", "Protocol error"],
+  ["Deadline exceeded", "Deadline exceeded"],
+])("names the cause in %j, and the port to ask at", (details, cause) => {
+  expect(unreachable(["a:1", "b:1"], details)).toBe(
+    `no member could be reached at a:1, b:1 (${cause}): check that it runs, and give --join the peer port of a member, which is 7401 by default`,
+  );
+});
