@@ -68,6 +68,8 @@ interface Model {
   readonly disks: DiskFacts;
   /** Whether no clock was set or ran fast. */
   readonly isTimeKept: boolean;
+  /** Whether a member may have copied a log of which its source could not read a part. */
+  readonly mayLackLog: (member: number) => boolean;
 }
 
 export class Judgement {
@@ -106,7 +108,7 @@ export class Judgement {
     this.#checkRevisions();
     for (const node of this.#members) {
       const rows = this.#inspectRows(node);
-      checkContiguousLog(node.member.nodeId, rows);
+      if (!this.#model.mayLackLog(node.member.number)) checkContiguousLog(node.member.nodeId, rows);
       const held = new Set(rows.map(({ partition }) => partition));
       checkDigestCovers(node.member.nodeId, held, rowsOn(node.host, held), this.#digest(node));
       checkNoCopies(node.member.nodeId, [...recordsOn(node.host, copyRange())].length);

@@ -171,6 +171,10 @@ export class Simulation {
       budget: this.#budget,
       disks: this.#facts,
       isTimeKept,
+      mayLackLog: (member: number): boolean =>
+        this.#plan.swarm.includes("bit-flip-log") &&
+        member !== this.#budget.victim &&
+        this.#budget.mayLackRows(member),
     };
     // Whether that was right is checked after the judgement.
     for (const { requestId } of this.#ledger.appliedTwice()) this.history.noteAppliedAgain(requestId);
