@@ -19,6 +19,8 @@ export function checkLaterWriteWins(history: History, budget: DamageBudget): voi
         if (
           (key.isStrict ? isAboveAcknowledged(later) : haveOneQuorum(earlier, later)) &&
           isOrdered(earlier, later, budget) &&
+          // The only replica of a region cannot stamp above what its disk has lost.
+          !budget.mayBeLost(earlier, later.endedAtMs) &&
           isBelow(later, earlier)
         )
           throw new Violation(
