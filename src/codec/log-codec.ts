@@ -112,7 +112,7 @@ export function headOf(dots: readonly LoggedDot[]): ChunkHead {
   return exactHead(runs, ids);
 }
 
-/** The runs stay in memory as long as their chunk is kept. An array that has grown has room for 17 of them, and a copy has none to spare. */
+/** Copies the runs, which stay in memory as long as their chunk. `push` leaves room for 17 items in an array, and a copy leaves none. */
 function exactHead(runs: readonly LogRun[], ids: readonly number[]): ChunkHead {
   return { runs: runs.slice(), ids };
 }

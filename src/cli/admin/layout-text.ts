@@ -70,7 +70,7 @@ function fewerText({ members, partitionCount, plan, replicasPerRegion }: LayoutR
   for (const { nodeId, partitions, region } of members)
     held.set(region, (held.get(region) ?? 0) + (planned.get(nodeId) ?? partitions));
   const wanted = (plan?.replicasPerRegion ?? replicasPerRegion) * partitionCount;
-  // A count that is no multiple of the partitions is of a move, during which they are at their former and at their next nodes.
+  // A moving partition is counted at its former and its next nodes, so only whole multiples of the partitions are copies.
   const fewer = [...held].filter(([, count]) => count > 0 && count < wanted && count % partitionCount === 0);
   const names = fewer.map(([region, count]) => `${count / partitionCount} in ${region}`);
   return names.length === 0 ? "" : `, but only ${names.join(" and ")}: each copy needs a node of its own`;

@@ -252,6 +252,7 @@ export class LogContents implements LogView {
     for (const { actor, first, last } of chunk.runs) {
       const located = this.#located.get(actor) ?? [];
       this.#located.set(actor, located);
+      // An object made by spreading the run would get a hidden class of its own from V8.
       located.splice(placeIn(located, first), 0, { first, last, chunk });
     }
   }

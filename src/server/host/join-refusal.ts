@@ -1,4 +1,4 @@
-/** Why asking a member again to take this node in would be in vain, and what to do instead. */
+/** Says why a node could not join a cluster, and what to do about it. */
 import { type ServiceError, status } from "@grpc/grpc-js";
 import { greetTls } from "../../wire/index.js";
 
@@ -6,7 +6,7 @@ import { greetTls } from "../../wire/index.js";
 const HANDSHAKE = /Last error: Error: (.*?(?:certificate|SSL routines).*?)\s*(?:\.\s*Resolution note|$)/s;
 /** What it says of a server that ended the connection before it had sent anything. */
 const HUNG_UP = /Last error: Failed to connect/;
-/** What it puts around the cause of a connection that failed. */
+/** The text that gRPC puts around the cause of a failed connection. */
 const WRAPPING = /^No connection established\. Last error: (?:Error: )?|\.?\s*Resolution note:\s*$/g;
 const PEER_PORT = "give --join the peer port of a member, which is 7401 by default";
 

@@ -32,7 +32,7 @@ interface MajorityWrite {
   readonly dot: Dot;
   readonly region: string | undefined;
   /** That majority was the victim alone, so the write may go with its disk. */
-  readonly isVictims: boolean;
+  readonly isVictimAlone: boolean;
 }
 
 /** By member, the version of the layout by which it went when a write began. */
@@ -70,8 +70,8 @@ export class MoveChecks {
     const region = level === "LOCAL_QUORUM" ? regionOf(layout, actorMember(dot.actor)) : undefined;
     if (region === undefined && level !== "QUORUM" && level !== "ALL") return;
     const present = layout.replicaSets[partition] ?? [];
-    const isVictims = acks === 1 && actorMember(dot.actor) === this.#budget.victim;
-    const write = { partition, dot, region, isVictims };
+    const isVictimAlone = acks === 1 && actorMember(dot.actor) === this.#budget.victim;
+    const write = { partition, dot, region, isVictimAlone };
     const name = `${partition}/${dot.actor}/${region}`;
     if (dot.counter > (this.#lastWrites.get(name)?.dot.counter ?? 0)) this.#lastWrites.set(name, write);
     this.#checkWrite(write, layout, present);
@@ -126,11 +126,11 @@ export class MoveChecks {
   }
 
   #checkWrite(
-    { dot, isVictims, partition, region }: MajorityWrite,
+    { dot, isVictimAlone, partition, region }: MajorityWrite,
     layout: Layout,
     set: readonly number[],
   ): void {
-    if (isVictims && this.#budget.hasLostDisk) return;
+    if (isVictimAlone && this.#budget.hasLostDisk) return;
     const replicas = within(layout, set, region);
     const hasIt = (member: number): boolean =>
       this.#clocks.heldBy(member, partition)?.covers(dot.actor, dot.counter) === true;
