@@ -1,19 +1,24 @@
 /**
- * `npm run bench:grow`: adds a fourth node to three, first while nobody else uses them and then under load. It compares how fast rows
- * arrive with how fast LevelDB alone takes the same rows, and the latencies of clients with those before.
+ * `npm run bench:grow`: refills one of three nodes whose data is gone, and adds a fourth one; first while nobody else uses them and
+ * then under load. It compares how fast rows arrive with how fast LevelDB alone takes the same rows, and the latencies of clients with
+ * those before.
  */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { Level } from "level";
 import { type LocalCluster, startCluster } from "../cluster/index.js";
 import { type AtollClient, connect, connectAdmin } from "../src/client/index.js";
 import { VALUE_BYTES } from "./ceilings/index.js";
 import { benchmark, calledWith, parseWords, wholeNumber } from "./command-line.js";
 import { fillRows, keyOf } from "./fill-rows.js";
+import { peerBytes } from "./geo/index.js";
 import { runBenchmark, unlessAborted } from "./interruption.js";
-import { NodeUsage } from "./node-usage.js";
 
-const COMMAND = benchmark("bench:grow", "Adds a node to a cluster of three, without and with load.")
+const COMMAND = benchmark(
+  "bench:grow",
+  "Refills a node of three and adds a fourth one, without and with load.",
+)
   .argument("[rows]", "rows of the cluster", wholeNumber(1_000, 100_000_000), 1_000_000)
   .argument("[rate]", "operations a second under load", wholeNumber(1, 100_000), 500);
 const [ROWS = 0, RATE = 0] = calledWith((words) => parseWords(COMMAND, words).processedArgs.map(Number));
@@ -26,6 +31,9 @@ const WARM_UP_MS = 10_000;
 /** Rows of the store have keys that begin with this letter. */
 const ROW_KEYS = { gte: Buffer.from("r"), lt: Buffer.from("s") };
 const LEVEL_BATCH = 1_000;
+const POLL_MS = 250;
+/** A node whose data is gone is ready only when it has been refilled. */
+const FILLED_WITHIN_MS = 3_600_000;
 
 function line(what: string, figure: string): void {
   process.stdout.write(`${what.padEnd(44)} ${figure}\n`);
@@ -84,19 +92,68 @@ class Load {
   }
 }
 
-/** Adds a node. Resolves to the seconds that this took. */
-async function grow(cluster: LocalCluster): Promise<number> {
-  const startedAtMs = performance.now();
-  await cluster.addNodes(REGION, 1);
-  return (performance.now() - startedAtMs) / 1_000;
+/** Gives a node its data. It calls `onStarted` when the process of that node runs, because its start takes the cores that all share. */
+type Filling = (cluster: LocalCluster, onStarted: () => void) => Promise<void>;
+
+const grow: Filling = (cluster, onStarted) => cluster.addNodes(REGION, 1, { onStarted });
+
+const refill: Filling = async (cluster, onStarted) => {
+  const node = lastOf(cluster);
+  await using admin = connectAdmin(node.client);
+  let isOver = false;
+  const filled = async (): Promise<void> => {
+    const status = () => admin.status().catch(() => undefined);
+    while (!isOver && !(await status())?.partitionsHeld) await delay(POLL_MS / 10);
+    onStarted();
+    while (!isOver && (await status())?.partitionsCatchingUp !== 0) await delay(POLL_MS);
+  };
+  try {
+    await Promise.all([cluster.start(node.id), filled()]);
+  } finally {
+    isOver = true;
+  }
+};
+
+async function bytesSentBy(nodes: LocalCluster["nodes"]): Promise<number> {
+  const sent = await peerBytes(nodes.map(({ admin }) => admin));
+  return sent.reduce((sum: number, bytes) => sum + (bytes ?? Number.NaN), 0);
 }
 
-/** The node that was added last, and how many rows it has. It reads all of them for that, so nothing may be measured meanwhile. */
-async function newest(cluster: LocalCluster): Promise<{ readonly nodeId: string; readonly rows: number }> {
-  const node = cluster.nodes.at(-1);
+function lastOf({ nodes }: LocalCluster): LocalCluster["nodes"][number] {
+  const node = nodes.at(-1);
   if (node === undefined) throw new Error("unreachable");
-  await using admin = connectAdmin(node.client);
-  return { nodeId: node.id, rows: (await admin.digest({ timeoutMs: CALL_TIMEOUT_MS })).rows };
+  return node;
+}
+
+async function emptyLast(cluster: LocalCluster): Promise<void> {
+  const { id } = lastOf(cluster);
+  await cluster.stop(id);
+  await rm(join(cluster.dataDir, id, "data"), { recursive: true });
+}
+
+/** Resolves to the seconds from when the node ran, and to a text that also has those of its start. */
+async function timed(
+  cluster: LocalCluster,
+  filling: Filling,
+  onStarted = (): void => {},
+): Promise<{ readonly seconds: number; readonly text: string }> {
+  const begunAtMs = performance.now();
+  let startedAtMs = begunAtMs;
+  await filling(cluster, () => {
+    startedAtMs = performance.now();
+    onStarted();
+  });
+  const seconds = (performance.now() - startedAtMs) / 1_000;
+  return {
+    seconds,
+    text: `${seconds.toFixed(1)} s, after a start of ${((startedAtMs - begunAtMs) / 1_000).toFixed(1)} s`,
+  };
+}
+
+/** How many rows the last node has. It reads all of them for that, so nothing may be measured meanwhile. */
+async function rowsOfLast(cluster: LocalCluster): Promise<number> {
+  await using admin = connectAdmin(lastOf(cluster).client);
+  return (await admin.digest({ timeoutMs: CALL_TIMEOUT_MS })).rows;
 }
 
 /** Returns rows per second that LevelDB alone takes, of those that a stopped node has. */
@@ -121,49 +178,63 @@ async function putIntoLevel(cluster: LocalCluster, nodeId: string): Promise<numb
   return (rows * 1_000) / putMs;
 }
 
-function pause(ms: number): Promise<void> {
-  return new Promise((done) => setTimeout(done, ms));
+async function measureQuiet(cluster: LocalCluster, what: string, filling: Filling): Promise<void> {
+  const sources = cluster.nodes.slice(0, filling === grow ? undefined : -1);
+  const sentBefore = await bytesSentBy(sources);
+  const { seconds, text } = await timed(cluster, filling);
+  const sentBytes = (await bytesSentBy(sources)) - sentBefore;
+  const rows = await rowsOfLast(cluster);
+  line(`${what}, without load`, text);
+  line("  rows that it got a second", Math.round(rows / seconds).toLocaleString("en-US"));
+  line("  bytes sent, for each row", (sentBytes / rows).toFixed(0));
+  const { id } = lastOf(cluster);
+  await cluster.stop(id);
+  const alone = await putIntoLevel(cluster, id);
+  await cluster.start(id);
+  line("  rows a second ÷ LevelDB alone", ratio(rows / seconds, alone));
+}
+
+async function measureLoaded(
+  cluster: LocalCluster,
+  db: AtollClient,
+  what: string,
+  filling: Filling,
+): Promise<void> {
+  const load = new Load(db);
+  try {
+    await delay(WARM_UP_MS);
+    load.take();
+    await delay(BEFORE_MS);
+    const before = load.take();
+    let failures = before.failures;
+    const { seconds, text } = await timed(cluster, filling, () => {
+      failures += load.take().failures;
+    });
+    const during = load.take();
+    line(`${what}, with ${RATE} operations a second`, text);
+    line(
+      "  operations a second during ÷ before",
+      ratio(during.count / seconds, (before.count * 1_000) / BEFORE_MS),
+    );
+    line("  p99 before, and during", `${before.p99Ms.toFixed(1)} ms, ${during.p99Ms.toFixed(1)} ms`);
+    line("  p99 during ÷ before", ratio(during.p99Ms, before.p99Ms));
+    line("  failed operations", String(failures + during.failures));
+  } finally {
+    await load.stop();
+  }
 }
 
 async function measure(cluster: LocalCluster): Promise<void> {
   await using db = await connect({ endpoints: cluster.endpoints(), timeoutMs: CALL_TIMEOUT_MS });
   await fillRows(db, BUCKET, ROWS);
   line("rows of 20 + 100 bytes at each of three nodes", ROWS.toLocaleString("en-US"));
-  const usage = await NodeUsage.of(cluster);
-  const sentBefore = await usage.peerBytes();
-  const quietSeconds = await grow(cluster);
-  const sent = (await usage.peerBytes()).map((bytes, at) => bytes - (sentBefore[at] ?? 0));
-  const sentBytes = sent.reduce((sum, bytes) => sum + bytes, 0);
-  const { nodeId, rows } = await newest(cluster);
-  const perSecond = rows / quietSeconds;
-  line("a fourth node, without load", `${quietSeconds.toFixed(1)} s, with its start`);
-  line("rows that it got a second", Math.round(perSecond).toLocaleString("en-US"));
-  line("bytes sent, for each row", (sentBytes / rows).toFixed(0));
-  await cluster.stop(nodeId);
-  const alone = await putIntoLevel(cluster, nodeId);
-  await cluster.start(nodeId);
-  line("rows a second ÷ those that LevelDB alone takes", (perSecond / alone).toFixed(2));
-  await cluster.remove(nodeId);
-
-  const load = new Load(db);
-  try {
-    await pause(WARM_UP_MS);
-    load.take();
-    await pause(BEFORE_MS);
-    const before = load.take();
-    const loadedSeconds = await grow(cluster);
-    const during = load.take();
-    line(`a fourth node, with ${RATE} operations a second`, `${loadedSeconds.toFixed(1)} s, with its start`);
-    line(
-      "operations a second during ÷ before",
-      ratio(during.count / loadedSeconds, (before.count * 1_000) / BEFORE_MS),
-    );
-    line("p99 before, and during", `${before.p99Ms.toFixed(1)} ms, ${during.p99Ms.toFixed(1)} ms`);
-    line("p99 during ÷ before", ratio(during.p99Ms, before.p99Ms));
-    line("failed operations", String(before.failures + during.failures));
-  } finally {
-    await load.stop();
-  }
+  await emptyLast(cluster);
+  await measureQuiet(cluster, "a refill", refill);
+  await measureQuiet(cluster, "a fourth node", grow);
+  await cluster.remove(lastOf(cluster).id);
+  await emptyLast(cluster);
+  await measureLoaded(cluster, db, "a refill", refill);
+  await measureLoaded(cluster, db, "a fourth node", grow);
 }
 
 function ratio(one: number, other: number): string {
@@ -171,9 +242,13 @@ function ratio(one: number, other: number): string {
 }
 
 await runBenchmark(async (signal) => {
-  if (process.platform !== "linux")
-    throw new Error("what processes use is read from /proc: run this on Linux");
-  const cluster = await startCluster({ regions: [REGION], nodesPerRegion: 3, direct: true, signal });
+  const cluster = await startCluster({
+    regions: [REGION],
+    nodesPerRegion: 3,
+    direct: true,
+    readyWithinMs: FILLED_WITHIN_MS,
+    signal,
+  });
   try {
     await unlessAborted(signal, measure(cluster));
   } finally {

@@ -27,6 +27,8 @@ const LEAVE_TIMEOUT_MS = 30_000;
 export interface MemberChange {
   /** Hears that nothing speaks against the change, before it takes its time. */
   readonly onBegun?: (() => void) | undefined;
+  /** Hears that the new nodes run, before they get their data. */
+  readonly onStarted?: (() => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -35,7 +37,7 @@ export async function addNodes(
   folder: ClusterFolder,
   programs: Programs,
   growth: Growth,
-  { onBegun, signal }: MemberChange = {},
+  { onBegun, onStarted, signal }: MemberChange = {},
 ): Promise<ClusterFile> {
   const present = readPresentCluster(folder.clusterFile);
   const { staying } = await runningApart(folder, present, []);
@@ -55,6 +57,7 @@ export async function addNodes(
   const started = await startProcesses(folder, cluster, { nodes: added, programs, otherPorts, signal });
   const failure = startFailure(started, folder, cluster);
   if (failure !== undefined) throw failure;
+  onStarted?.();
   const capacities = Object.fromEntries(added.map(({ id }) => [id, 1]));
   await moveData(staying.client, { capacities }, signal);
   return cluster;

@@ -9,7 +9,6 @@
  */
 import {
   CodecError,
-  checkedRowKey,
   openRecord,
   openUnlessDamaged,
   readLogEntry,
@@ -56,14 +55,16 @@ export class PartitionCopy {
    * this partition; the copy then has to be discarded.
    */
   take(entries: readonly StoredEntry[]): number {
-    const ranges = copiedRanges(this.#partition);
+    const prefixes = copiedRanges(this.#partition).map(({ from }) => from);
+    let prefix: StoreKey | undefined;
     let rows = 0;
     for (const [bytes, record] of entries) {
       const key = bytes.toString("latin1") as StoreKey;
-      const range = ranges.find(({ from, to }) => key >= from && key < to);
-      if (range === undefined) throw new CodecError("a copied entry is of another partition");
+      if (prefix === undefined || !key.startsWith(prefix))
+        prefix = prefixes.find((each) => key.startsWith(each));
+      if (prefix === undefined) throw new CodecError("a copied entry is of another partition");
       if (key.startsWith("r")) {
-        this.#rows.addCopied(checkedRowKey(key.slice(PREFIX_LENGTH)), record);
+        this.#rows.addCopied(key, record);
         rows++;
       } else if (key.startsWith("k")) {
         const { number } = addressOfChunk(key);
@@ -94,6 +95,3 @@ export class PartitionCopy {
 
 /** Numbers of later records are above it, and a number close to the last safe integer would leave no room for them. */
 const CHUNK_NUMBER_MAX = 2 ** 48;
-
-/** The kind and the partition come before the row key. */
-const PREFIX_LENGTH = 3;

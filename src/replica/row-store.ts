@@ -5,6 +5,7 @@
 import type { Actor, VersionVector } from "../causality/index.js";
 import {
   bytesDigest,
+  checkedRowKey,
   openRecord,
   RecordDamagedError,
   type RowKey,
@@ -178,11 +179,11 @@ export class RowStore {
   }
 
   /**
-   * Stores the record of another replica for a row that is absent here. Throws `RecordDamagedError` if it is damaged, or
+   * Stores the record of another replica for a row that is absent here. Throws `CodecError` if key or record is damaged, or
    * if that replica had marked the row as damaged.
    */
-  addCopied(rowKey: RowKey, record: Buffer): void {
-    const key = rowStoreKey(this.#partition, rowKey);
+  addCopied(key: StoreKey, record: Buffer): void {
+    const rowKey = checkedRowKey(rowKeyOf(key));
     const row = openRecord(key, record, readRow);
     if (row.damagedAt !== undefined) throw new RecordDamagedError("the source has marked the row as damaged");
     this.#commit.put(key, record);

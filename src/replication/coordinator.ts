@@ -66,7 +66,7 @@ export class Coordinator {
   }
 
   execute(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
-    this.#execute(operation, bounded(options), true, done);
+    this.#execute(operation, bounded(options), true, this.#environment.live.timed(done));
   }
 
   /**
@@ -74,7 +74,7 @@ export class Coordinator {
    * again.
    */
   executeForwarded(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
-    this.#execute(operation, bounded(options), false, done);
+    this.#execute(operation, bounded(options), false, this.#environment.live.timed(done));
   }
 
   #execute(

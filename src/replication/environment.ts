@@ -9,6 +9,7 @@ import type { Calls } from "./links/calls.js";
 import type { LayoutFence } from "./links/layout-fence.js";
 import type { PeerLinks } from "./links/peer-links.js";
 import type { BucketPolicies } from "./operations/bucket-policies.js";
+import type { LiveLoad } from "./operations/live-load.js";
 
 /** What the node knows about which members are alive, and about time. */
 interface Liveness {
@@ -50,6 +51,7 @@ export interface Environment {
   readonly liveness: Liveness;
   readonly counters: Counters;
   readonly buckets: BucketPolicies;
+  readonly live: LiveLoad;
   /** The disk has lost writes that no other replica has. The node ends, and restarts under a new incarnation. */
   failStorage(message: string): void;
   /** Adopts a later layout. The node calls `durable` once it is stored and the node goes by it. */

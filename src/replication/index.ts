@@ -37,6 +37,7 @@ export { PeerLinks } from "./links/peer-links.js";
 export { BucketPolicies } from "./operations/bucket-policies.js";
 export { CONSISTENCY_LEVELS, type Consistency } from "./operations/consistency.js";
 export { failure } from "./operations/failures.js";
+export { LiveLoad } from "./operations/live-load.js";
 export {
   type Action,
   type Change,

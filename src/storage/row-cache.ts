@@ -138,7 +138,8 @@ export class RowCache {
 
   /** Corrects the record of a key if the cache has one. */
   refresh(key: StoreKey, record: Buffer | undefined): void {
-    if (this.#slotOf(this.#indexOf(key), key) >= 0) this.set(key, record);
+    const index = this.#indexes.get(partitionOfKey(key));
+    if (index !== undefined && this.#slotOf(index, key) >= 0) this.set(key, record);
   }
 
   /** Forgets all keys of a range. It is usually a whole partition. */

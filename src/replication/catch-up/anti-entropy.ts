@@ -307,8 +307,8 @@ export class AntiEntropy {
   }
 
   /**
-   * From the best source: one of the region before others, then the one that is furthest ahead. A replica that has nothing may
-   * have to wait for one of its region.
+   * From the best source: one of the region before others, then the one that is furthest ahead. Replicas that have nothing
+   * spread over their sources, and may have to wait for one of their region.
    *
    * @param minted dots that others have minted. Whoever minted them probably has them, and those before them, although it has not
    *   told so yet
@@ -326,11 +326,13 @@ export class AntiEntropy {
       return raised;
     };
     const gain = (member: number): number => clockOf(member).countBeyond(replica.clock);
+    const worth = (member: number): number =>
+      isUnfilled(replica.doubt) ? gain(member) / (1 + this.#catchUp.sessionsFrom(member)) : gain(member);
     const sources = others
       .filter((member) => this.#isSource(partition, member))
       .filter((member) => gain(member) > 0 || this.#doubts.needsToHear(replica, member))
       .filter((member) => this.#refusers.get(partition)?.has(member) !== true)
-      .sort((a, b) => Number(local.includes(b)) - Number(local.includes(a)) || gain(b) - gain(a));
+      .sort((a, b) => Number(local.includes(b)) - Number(local.includes(a)) || worth(b) - worth(a));
     const best = sources[0];
     if (best !== undefined) {
       if (local.includes(best) || !this.turns.isWaiting(replica))

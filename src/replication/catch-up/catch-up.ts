@@ -160,6 +160,11 @@ export class CatchUp {
     return inDoubt.length >= most - Math.floor(most * SERVING_PART);
   }
 
+  /** How many sessions this peer is the source of. */
+  sessionsFrom(peer: number): number {
+    return [...this.#sessions.values()].filter(({ source }) => source === peer).length;
+  }
+
   /** Whether a session of this partition runs, or a copy that did not end is being discarded. */
   isRunning(partition: number): boolean {
     return this.#sessions.has(partition) || this.#environment.replica(partition)?.rows.isCopying === true;

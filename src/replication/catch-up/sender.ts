@@ -1,7 +1,7 @@
 /**
  * The sending side of catch-up. It builds one page in a turn of the event loop, whichever peer asks, so that a live
  * request waits for one page at most. The request says which page is next; the sender keeps no state but who has asked,
- * and the snapshots of copies.
+ * and the snapshots of copies. While clients use this node, it rests between two pages of copies, as long as `LiveLoad` says.
  */
 import type { CatchUpPage, CatchUpRequest } from "../../codec/index.js";
 import { buildPage } from "../../replica/index.js";
@@ -15,12 +15,18 @@ const ASKED_MAX = 4_096;
 const CATCHING_UP_FOR_MS = 1_000;
 /** A page for which the link has no room is built again after this time. */
 const AGAIN_MS = 100;
+/** However slow clients are, copies go on at this pace. */
+const REST_MS_MAX = 100;
+/** Rests keep no request waiting for longer. A peer that hears nothing for twice as long gives its copies up. */
+const QUEUE_MS_MAX = 2_500;
 
 interface Asked {
   readonly from: number;
   /** The link over which the request arrived. */
   readonly generation: number;
   readonly request: CatchUpRequest;
+  /** When it arrived, on the monotonic clock. */
+  readonly atMs: number;
 }
 
 export class CatchUpSender {
@@ -33,6 +39,10 @@ export class CatchUpSender {
   #again: Timer | undefined;
   readonly #askedAtMs = new Map<number, number>();
   readonly #copies: ServedCopies;
+  /** Runs while no page of a copy may be built. */
+  #rest: Timer | undefined;
+  /** How long the last page of a copy took, from the disk to the link. */
+  #pageMs = 0;
   #isDue = false;
 
   /** @param isInDoubt what a peer last told of its replica */
@@ -54,6 +64,7 @@ export class CatchUpSender {
 
   close(): void {
     this.#again?.cancel();
+    this.#rest?.cancel();
     this.#copies.close();
   }
 
@@ -65,24 +76,48 @@ export class CatchUpSender {
 
   /** Queues a page request of a peer. A later request for the same partition replaces it. */
   serve(from: number, request: CatchUpRequest): void {
-    this.#askedAtMs.set(from, this.#environment.clock.monotonicMs());
+    const atMs = this.#environment.clock.monotonicMs();
+    this.#askedAtMs.set(from, atMs);
     const isOlder = (asked: Asked): boolean =>
       asked.from === from && asked.request.partition === request.partition;
     this.#asked = this.#asked.filter((asked) => !isOlder(asked));
     this.#dropped = this.#dropped.filter((asked) => !isOlder(asked));
     if (this.#asked.length + this.#dropped.length >= ASKED_MAX) return;
-    this.#asked.push({ from, generation: this.#environment.links.generationOf(from), request });
+    this.#asked.push({ from, generation: this.#environment.links.generationOf(from), request, atMs });
     this.#serveSoon();
   }
 
   #serveSoon(): void {
-    if (this.#isDue || this.#asked.length === 0) return;
+    if (this.#isDue || this.#next < 0) return;
     this.#isDue = true;
     this.#environment.timers.endOfTurn(() => {
       this.#isDue = false;
-      const next = this.#asked.shift();
+      const at = this.#next;
+      const [next] = at < 0 ? [] : this.#asked.splice(at, 1);
+      if (next?.request.copy !== undefined) this.#restAfterCopy();
       this.#serveSoon();
       if (next !== undefined) this.#serve(next);
+    });
+  }
+
+  /** The place of the first request that may be served now, or -1. Replicas that lack a few writes do not wait for copies. */
+  get #next(): number {
+    return this.#asked.findIndex(({ request }) => this.#rest === undefined || request.copy === undefined);
+  }
+
+  /** The rest begins with the page, because a page whose snapshot is closed meanwhile never ends. */
+  #restAfterCopy(): void {
+    const { clock, live, timers } = this.#environment;
+    const restMs = this.#pageMs * (1 + live.restAfterPage());
+    if (!live.isPresent) return;
+    const nowMs = clock.monotonicMs();
+    const mostMs = this.#asked.reduce(
+      (most, { atMs }, before) => Math.min(most, (atMs + QUEUE_MS_MAX - nowMs) / (before + 1)),
+      REST_MS_MAX,
+    );
+    this.#rest = timers.after(Math.max(0, Math.min(restMs, mostMs)), () => {
+      this.#rest = undefined;
+      this.#serveSoon();
     });
   }
 
@@ -97,13 +132,15 @@ export class CatchUpSender {
 
   #serve(asked: Asked): void {
     const { from, generation, request } = asked;
-    const { hlc, links, view } = this.#environment;
+    const { clock, hlc, links, view } = this.#environment;
+    const startedAtMs = clock.monotonicMs();
     const { partition, session } = request;
     const replica = this.#environment.replica(partition);
     const answer = (body: CatchUpPage["body"]): boolean => {
       const page = { type: "catch-up-page", partition, session, hlc: hlc.last, body } as const;
       const isTaken = links.answer(from, generation, page);
       if (!isTaken) this.#serveAgain(asked);
+      if (body.kind === "copy") this.#pageMs = clock.monotonicMs() - startedAtMs;
       return isTaken;
     };
     if (replica === undefined)

@@ -11,8 +11,9 @@ import type { Environment } from "../environment.js";
 const SNAPSHOTS_MAX = 128;
 /** With the lowest budget of bytes, a receiver of many partitions takes half a minute for the next page of each. */
 const UNUSED_MS = 120_000;
-/** Building or taking a page blocks live requests for some milliseconds. */
-const PAGE_ENTRIES = 512;
+/** Building or taking a page blocks the node for some milliseconds. Beside clients, a page has only a part of that size. */
+const PAGE_ENTRIES = 1_024;
+const PART_BESIDE_LIVE = 1 / 4;
 
 interface Served {
   readonly session: number;
@@ -89,7 +90,8 @@ export class ServedCopies {
       this.#end(name);
       return void answer(refused("the source has nothing, or was in doubt"));
     }
-    const most = { entries: knob("copy-page-entries", PAGE_ENTRIES), bytes: this.#pageBytes };
+    const part = this.#environment.live.isPresent ? PART_BESIDE_LIVE : 1;
+    const most = { entries: knob("copy-page-entries", PAGE_ENTRIES * part), bytes: this.#pageBytes * part };
     const features = this.#environment.liveness.featuresOf(from);
     const logAs =
       features >= FEATURES.chunks

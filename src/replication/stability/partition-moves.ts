@@ -40,10 +40,12 @@ import type { Views } from "./views.js";
 /** A move of little data takes four steps, and each waits for two rounds at most. */
 const ROUND_MS = 200;
 /**
- * Every layout costs each member some work. So the first partition that is ready waits this long for others, unless all that move are
- * ready before.
+ * Every layout costs each member some work. So the first partition that is ready waits for others, unless all that move are
+ * ready before. It waits for a part of the time that the move has taken so far, within these bounds.
  */
-const GATHER_MS = 3_000;
+const GATHER_PART = 1 / 3;
+const GATHER_MS_LEAST = 3_000;
+const GATHER_MS_MOST = 20_000;
 /**
  * The others step in for a leader that makes no next layout for so long. It may lack a link to a member that they reach, and then takes
  * that one for away.
@@ -83,6 +85,8 @@ export class PartitionMoves {
   #told = "";
   #rounds = 0;
   #isChanging = false;
+  /** When this node first saw that something moves, on the monotonic clock. Undefined: nothing does. */
+  #begunAtMs: number | undefined;
   /** When a partition was ready for its next step, on the monotonic clock. Undefined: none is. */
   #readyAtMs: number | undefined;
   /** The version of the layout then. */
@@ -127,8 +131,10 @@ export class PartitionMoves {
       this.#progress.clear();
       this.#reports.clear();
       this.#rowHandover.clear();
+      this.#begunAtMs = undefined;
       return;
     }
+    this.#begunAtMs ??= this.#environment.clock.monotonicMs();
     const { unfinished } = this;
     this.#reports.set(this.#environment.self.number, {
       version: layout.version,
@@ -167,7 +173,7 @@ export class PartitionMoves {
     if (!isLeader && this.#readyVersion !== layout.version) this.#readyAtMs = undefined;
     this.#readyVersion = layout.version;
     this.#readyAtMs ??= nowMs;
-    const waitMs = isLeader ? (ready < moves.length ? GATHER_MS : 0) : STEP_IN_MS;
+    const waitMs = isLeader ? (ready < moves.length ? this.#gatherMs(this.#readyAtMs) : 0) : STEP_IN_MS;
     if (nowMs - this.#readyAtMs < waitMs) return;
     this.#isChanging = true;
     const propose: Propose = (present) => {
@@ -179,6 +185,11 @@ export class PartitionMoves {
       this.#isChanging = false;
       this.#readyAtMs = undefined;
     });
+  }
+
+  #gatherMs(readyAtMs: number): number {
+    const partMs = (readyAtMs - (this.#begunAtMs ?? readyAtMs)) * GATHER_PART;
+    return Math.min(GATHER_MS_MOST, Math.max(GATHER_MS_LEAST, partMs));
   }
 
   /**

@@ -22,6 +22,7 @@ import {
   DamageVotes,
   type Environment,
   LayoutFence,
+  LiveLoad,
   PeerLinks,
   RowRepair,
   Scrubber,
@@ -234,6 +235,7 @@ export class ReplicaPair {
       },
       counters,
       buckets: new BucketPolicies({ defaultTtlsMs: new Map(), maxSiblings: 100 }, new AccessList()),
+      live: new LiveLoad(runtime.clock),
       adoptLayout: () => undefined,
       failStorage: (message) => {
         throw new Error(message);

@@ -24,6 +24,7 @@ import {
   Counters,
   type Environment,
   LayoutFence,
+  LiveLoad,
   type Operation,
   type OperationOptions,
   type Outcome,
@@ -250,6 +251,7 @@ export class Lab {
       },
       counters,
       buckets: new BucketPolicies({ defaultTtlsMs: this.defaultTtlsMs, maxSiblings: 100 }, this.access),
+      live: new LiveLoad(runtime.clock),
       adoptLayout: () => undefined,
       failStorage: (message) => {
         throw new Error(message);

@@ -20,6 +20,7 @@ import {
   Counters,
   type Environment,
   LayoutFence,
+  LiveLoad,
   PeerLinks,
 } from "../../../src/replication/index.js";
 import type { Log, Store } from "../../../src/runtime/index.js";
@@ -302,6 +303,7 @@ export class ScriptedNode {
       },
       counters: new Counters(),
       buckets: new BucketPolicies({ defaultTtlsMs: new Map(), maxSiblings: 100 }, new AccessList()),
+      live: new LiveLoad(clock),
       adoptLayout: (layout) => this.adopts(layout),
       failStorage: (message) => void this.failures.push(message),
       replica: (partition) => this.replicas.get(partition),

@@ -190,8 +190,10 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
   const started: [partition: number, source: number, counter: number][] = [];
   const [missing, advanced, blockers]: [number[], number[], number[]] = [[], [], []];
   const told: string[] = [];
+  const sessions = new Map<number, number>();
   const catchUp: Partial<CatchUp> = {
     isFullFor: () => state.isFull,
+    sessionsFrom: (peer) => sessions.get(peer) ?? 0,
     get isFilling() {
       return state.isFilling;
     },
@@ -220,7 +222,7 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
     views: views as Views,
   });
   return {
-    ...{ advanced, antiEntropy, blockers, missing, node, state, told },
+    ...{ advanced, antiEntropy, blockers, missing, node, sessions, state, told },
     /** The catch-ups that were begun since the last call. */
     started: () => started.splice(0),
     tell: (from: number, counter: number, { partition = 0, isInDoubt = false, hlc = 1n } = {}): void =>
@@ -252,6 +254,20 @@ describe("the clock of a peer", () => {
     }
     node.runFor(ROUND_MS);
     expect(started()).toEqual([[0, 2, 3]]);
+  });
+
+  it.each([
+    [2, 3],
+    [3, 2],
+  ])("lets a replica that has nothing pass over member %i, which fills others, for %i", (busy, free) => {
+    const { antiEntropy, node, sessions, started, tell } = deciding();
+    node.replica().setDoubt(newDoubt("empty"));
+    tell(busy, 101);
+    tell(free, 100);
+    started();
+    sessions.set(busy, 1);
+    antiEntropy.fetch(0);
+    expect(started()).toEqual([[0, free, 100]]);
   });
 
   it("begins none if it has nothing new, is in doubt, or is of a partition that the two do not share", () => {

@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
 import { CatchUpSender } from "../../../../src/replication/catch-up/sender.js";
 import { Lab } from "../lab.js";
-import { clockAt, ScriptedNode } from "../scripted-node.js";
+import { alike, clockAt, keysUpTo, ScriptedNode } from "../scripted-node.js";
 
 const ASKED_MAX = 4_096;
 
@@ -186,6 +186,72 @@ describe("a source", () => {
     expect(node.host.armedTimers).toBe(0);
     node.unlinked.add(3);
     ask(3, 0, { after: undefined });
+    sender.close();
+    expect(node.host.armedTimers).toBe(0);
+  });
+});
+
+describe("a source of copies", () => {
+  /** Member 2 asks for the first page of so many partitions. Their pages take a millisecond or more. */
+  function asked(partitions: number, rest: number | undefined, rows = 1) {
+    const node = new ScriptedNode(alike(partitions + 1, [1, 2]));
+    for (let partition = 0; partition <= partitions; partition++) node.write(partition, keysUpTo(rows));
+    node.host.disk.slowFactor = 20;
+    vi.spyOn(node.environment.live, "isPresent", "get").mockReturnValue(rest !== undefined);
+    vi.spyOn(node.environment.live, "restAfterPage").mockReturnValue(rest ?? 1_000);
+    const sender = new CatchUpSender(node.environment, () => false, 1_000_000);
+    const ask = (partition: number, copy?: { readonly after: Buffer | undefined }): void => {
+      const from = { target: undefined, position: clockAt(0), rows: undefined, copy };
+      sender.serve(2, { type: "catch-up-request", partition, session: 1, ...from });
+    };
+    const pages = () =>
+      node.sent.flatMap(({ message }) => (message.type === "catch-up-page" ? [message] : []));
+    // The first page tells how long one takes.
+    ask(partitions, { after: undefined });
+    node.runFor(200);
+    const [first] = pages();
+    if (first?.body.kind === "copy") ask(partitions, { after: first.body.entries.at(-1)?.[0] });
+    node.runFor(200);
+    const before = pages();
+    node.sent.length = 0;
+    for (let partition = 0; partition < partitions; partition++) ask(partition, { after: undefined });
+    const tookMs = (): number => node.timeUntil(() => pages().length === partitions, 60_000);
+    return { ask, before, node, pages, sender, tookMs };
+  }
+
+  it("rests between pages as long as the load of its clients asks, and not without clients", () => {
+    const [alone, short, long] = [undefined, 2, 20].map((rest) => asked(10, rest).tookMs());
+    expect(short).toBeGreaterThan(alone ?? 0);
+    expect(long).toBeGreaterThan(3 * (short ?? 0));
+  });
+
+  it("sends smaller pages beside clients", () => {
+    const [alone = 0, beside = 0] = [undefined, 1].map((rest) => {
+      const body = asked(0, rest, 2_000).before.at(-1)?.body;
+      return body?.kind === "copy" ? body.entries.length : 0;
+    });
+    expect(beside).toBeGreaterThan(0);
+    expect(alone).toBeGreaterThan(2 * beside);
+  });
+
+  it("answers a replica that lacks a few writes while copies wait", () => {
+    const { ask, node, pages } = asked(10, 1_000);
+    ask(10);
+    node.runFor(50);
+    expect(
+      pages()
+        .map(({ body }) => body.kind)
+        .sort(),
+    ).toEqual(["copy", "log"]);
+  });
+
+  it("answers every request before its peer gives up, however slow clients are", () => {
+    expect(asked(120, 1_000).tookMs()).toBeLessThan(5_000);
+  });
+
+  it("leaves no rest behind when the node ends", () => {
+    const { node, sender } = asked(10, 1_000);
+    node.runFor(50);
     sender.close();
     expect(node.host.armedTimers).toBe(0);
   });

@@ -121,7 +121,7 @@ it("waits three seconds for other partitions once the first one is ready, and no
     moves.receive(newcomer, { type: "moves", version: 2, unfinished });
   moves.start();
   report([0, 1]);
-  lab.runFor(10_000);
+  lab.runFor(5_000);
   expect(changes).toBe(0);
   report([0]);
   lab.runFor(2_500);
@@ -403,6 +403,19 @@ describe("the next step of a partition", () => {
     member.runFor(20_000);
     expect(changes).toEqual([]);
     member.runFor(15_000);
+    expect(changes).toHaveLength(1);
+  });
+
+  it.each([
+    { movingMs: 30_000, gatherMs: 10_000 },
+    { movingMs: 3_600_000, gatherMs: 20_000 },
+  ])("waits longer for other partitions in a long move: %j", ({ gatherMs, movingMs }) => {
+    const { changes, member, report } = moving(1, "copy", 2);
+    member.runFor(movingMs);
+    report([4], 5, [0]);
+    member.runFor(gatherMs - 1_000);
+    expect(changes).toEqual([]);
+    member.runFor(2_000);
     expect(changes).toHaveLength(1);
   });
 
