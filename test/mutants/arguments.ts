@@ -1,5 +1,6 @@
 /** The command line of `npm run sim:mutants`: what is asked for, or the text that says what can be. */
 import { parseArgs } from "node:util";
+import { CATCHING_TESTS } from "./catalogue/catching-tests.js";
 import { MUTANTS } from "./catalogue/index.js";
 import type { Mutant } from "./mutant.js";
 
@@ -9,6 +10,7 @@ const JOBS_MAX = 64;
 export const USAGE = `npm run sim:mutants -- [OPTION …]
 
   --only NAME,…   these mutants; without it all
+  --tested        only those that a test has to catch, because seeds seldom do
   --seeds N       seeds to try on each, 1 to ${SEEDS_MAX} (default 1000)
   --jobs N        mutants at the same time, 1 to ${JOBS_MAX} (default 1)
   --markdown      write the table of docs/mutants.md
@@ -30,6 +32,7 @@ export function readArguments(argv: readonly string[]): Arguments | "help" {
     args: [...argv],
     options: {
       only: { type: "string" },
+      tested: { type: "boolean", default: false },
       seeds: { type: "string", default: "1000" },
       jobs: { type: "string", default: "1" },
       markdown: { type: "boolean", default: false },
@@ -42,7 +45,9 @@ export function readArguments(argv: readonly string[]): Arguments | "help" {
   if (unknown.length > 0)
     throw new Error(`--only: there is no mutant ${unknown.map((name) => JSON.stringify(name)).join(", ")}`);
   return {
-    mutants: MUTANTS.filter(({ name }) => names === undefined || names.includes(name)),
+    mutants: MUTANTS.filter(({ name }) => names === undefined || names.includes(name)).filter(
+      ({ name }) => !values.tested || name in CATCHING_TESTS,
+    ),
     seeds: whole("seeds", values.seeds, SEEDS_MAX),
     jobs: whole("jobs", values.jobs, JOBS_MAX),
     isForDocs: values.markdown,

@@ -1,17 +1,25 @@
 /**
  * Looks for the first seed that a mutant breaks and the unmodified sources do not: a seed that breaks both says nothing
- * about the mutant.
+ * about the mutant. A mutant that a test has to catch gets this test instead, on the same condition.
  */
+import { CATCHING_TESTS, type CatchingTest } from "./catalogue/catching-tests.js";
 import { type Mutant, mutate } from "./mutant.js";
+import { failingTest } from "./random/test-runs.js";
 import type { SourceCopy } from "./source-copy.js";
 import { type Breach, sweep } from "./sweep.js";
 
-export interface Catch {
-  readonly mutant: Mutant;
-  /** Undefined: it survived. */
-  readonly breach: Breach | undefined;
-  readonly seeds: number;
-  readonly seconds: number;
+const TEST_MS_MAX = 10 * 60_000;
+
+export type Catch = { readonly mutant: Mutant; readonly seconds: number } & Outcome;
+
+type Outcome =
+  /** Without a breach, it survived so many seeds. */
+  | { readonly breach: Breach | undefined; readonly seeds: number }
+  /** Without the name of a test that failed, it survived. */
+  | { readonly test: CatchingTest; readonly failed: string | undefined };
+
+export function isCaught(found: Catch): boolean {
+  return ("test" in found ? found.failed : found.breach) !== undefined;
 }
 
 export class Hunt {
@@ -20,6 +28,7 @@ export class Hunt {
   readonly #signal: AbortSignal;
   /** By seed, what the unmodified sources make of it. */
   readonly #own = new Map<number, Promise<Breach | undefined>>();
+  readonly #ownFailures = new Map<string, Promise<string | undefined>>();
 
   constructor(pristine: SourceCopy, seeds: number, signal: AbortSignal) {
     this.#pristine = pristine;
@@ -37,12 +46,33 @@ export class Hunt {
     await copy.write(changed);
     const startedAtMs = performance.now();
     try {
-      const breach = await this.#firstBreach(copy, mutant.fault);
-      const seconds = (performance.now() - startedAtMs) / 1_000;
-      return { mutant, breach, seeds: breach?.seed ?? this.#seeds, seconds };
+      const outcome = await this.#outcome(mutant, copy);
+      return { mutant, seconds: (performance.now() - startedAtMs) / 1_000, ...outcome };
     } finally {
       await copy.write(new Map([...changed.keys()].map((file) => [file, this.#pristine.read(file)])));
     }
+  }
+
+  async #outcome({ fault, name }: Mutant, copy: SourceCopy): Promise<Outcome> {
+    const test = CATCHING_TESTS[name];
+    if (test === undefined) {
+      const breach = await this.#firstBreach(copy, fault);
+      return { breach, seeds: breach?.seed ?? this.#seeds };
+    }
+    const own = await this.#ownFailure(test);
+    if (own !== undefined) throw new Error(`the test of ${name} fails with the unmodified sources: ${own}`);
+    return { test, failed: await this.#failure(copy, test) };
+  }
+
+  #failure(copy: SourceCopy, { file, fixture }: CatchingTest): Promise<string | undefined> {
+    return failingTest(copy, [file], TEST_MS_MAX, this.#signal, fixture);
+  }
+
+  #ownFailure(test: CatchingTest): Promise<string | undefined> {
+    const name = test.fixture ?? test.file;
+    const failure = this.#ownFailures.get(name) ?? this.#failure(this.#pristine, test);
+    this.#ownFailures.set(name, failure);
+    return failure;
   }
 
   async #firstBreach(copy: SourceCopy, fault: string | undefined): Promise<Breach | undefined> {

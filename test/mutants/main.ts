@@ -1,12 +1,13 @@
 /**
- * `npm run sim:mutants -- [--only NAME,…] [--seeds N] [--jobs N] [--markdown]`: plants one bug after the other into a
+ * `npm run sim:mutants -- [--only NAME,…] [--tested] [--seeds N] [--jobs N] [--markdown]`: plants one bug after the other into a
  * copy of the sources, and runs the simulator's default mix of seeds until a promise breaks. Exits with 0 if every one
  * was caught, 1 if one survived, 2 for options that make no sense, 130 if it was interrupted. `--help` names the mutants.
  */
 import { stopOnSignals } from "../../src/cli/stop-on-signals.js";
 import { helpText, readArguments, USAGE } from "./arguments.js";
-import { type Catch, Hunt } from "./hunt.js";
+import { type Catch, Hunt, isCaught } from "./hunt.js";
 import type { Mutant } from "./mutant.js";
+import { TESTED_WITH } from "./random/test-runs.js";
 import { SourceCopy } from "./source-copy.js";
 import { sweep } from "./sweep.js";
 import { presentCommit, writeTable } from "./table.js";
@@ -30,7 +31,7 @@ async function main(): Promise<number> {
   const copies: SourceCopy[] = [];
   const commit = given.isForDocs ? presentCommit() : undefined;
   try {
-    for (let i = 0; i <= given.jobs; i++) copies.push(await SourceCopy.make());
+    for (let i = 0; i <= given.jobs; i++) copies.push(await SourceCopy.make(TESTED_WITH));
     return await huntAll(given, copies, interrupted.signal, commit);
   } catch (error) {
     if (!interrupted.signal.aborted) throw error;
@@ -77,7 +78,7 @@ async function huntAll(
   await Promise.all(working).finally(() => signal.aborted && Promise.allSettled(working));
   for (const { seed, invariant, message } of await hunt.ownBreaches())
     say(`seed ${seed} breaks the unmodified sources, too: (${invariant}) ${message}`);
-  const survivors = catches.filter(({ breach }) => breach === undefined);
+  const survivors = catches.filter((found) => !isCaught(found));
   say(`${catches.length - survivors.length} of ${catches.length} mutants caught`);
   if (commit !== undefined) writeTable(catches, commit);
   return survivors.length === 0 ? EXIT_CAUGHT : EXIT_SURVIVED;
@@ -87,8 +88,14 @@ function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-function lineOf({ mutant, breach, seeds, seconds }: Catch): string {
+function lineOf(found: Catch): string {
+  const { mutant, seconds } = found;
   const time = `${seconds.toFixed(0)} s`;
+  if ("test" in found)
+    return found.failed === undefined
+      ? `SURVIVED ${mutant.name}: ${found.test.fixture ?? found.test.file} passes, ${time}`
+      : `caught   ${mutant.name} by a test, ${time}: ${found.failed}`;
+  const { breach, seeds } = found;
   if (breach === undefined) return `SURVIVED ${mutant.name}: ${seeds} seeds, ${time}`;
   return `caught   ${mutant.name} by (${breach.invariant}) with seed ${seeds}, ${time}: ${breach.message.split("\n")[0] ?? ""}`;
 }

@@ -34,9 +34,18 @@ function rowNamed(line: string): [string, string][] {
   return name === undefined || name === "mutant" ? [] : [[name, line]];
 }
 
-function rowOf({ mutant, breach, seeds }: Catch, commit: string): string {
-  const { name, rule, why } = mutant;
-  const outcome =
-    breach === undefined ? `**survived** ${seeds} seeds | ` : `(${breach.invariant}) | ${breach.seed}`;
-  return `| ${name} | ${rule} | ${why} | ${outcome} | ${commit} |`;
+function rowOf(found: Catch, commit: string): string {
+  const { name, rule, why } = found.mutant;
+  return `| ${name} | ${rule} | ${why} | ${outcomeOf(found)} | ${commit} |`;
+}
+
+/** Two cells: what caught it, and with which seed. */
+function outcomeOf(found: Catch): string {
+  if ("test" in found) {
+    const { file, fixture } = found.test;
+    const test = fixture === undefined ? `\`${file}\`` : `the fixture \`${fixture}\``;
+    return `${found.failed === undefined ? "**survived** " : ""}${test} | `;
+  }
+  const { breach, seeds } = found;
+  return breach === undefined ? `**survived** ${seeds} seeds | ` : `(${breach.invariant}) | ${breach.seed}`;
 }

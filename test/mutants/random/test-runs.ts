@@ -33,16 +33,20 @@ export async function surveyTests(switched: SourceCopy, signal: AbortSignal): Pr
   return lines.map((line) => TestFile.parse(JSON.parse(line))).filter(({ file }) => !failed.has(file));
 }
 
-/** The name of the first test that fails; undefined when all pass. */
+/**
+ * The name of the first test that fails; undefined when all pass.
+ * @param named what the names of the tests that run contain
+ */
 export async function failingTest(
   copy: SourceCopy,
   files: readonly string[],
   limitMs: number,
   signal: AbortSignal,
+  named = "",
 ): Promise<string | undefined> {
   const { code, output } = await vitest(
     copy,
-    ["--bail", "1"],
+    ["--bail", "1", ...(named === "" ? [] : ["--testNamePattern", named])],
     { MUTATE_FILES: files.join(" ") },
     limitMs,
     signal,

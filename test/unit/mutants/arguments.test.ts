@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { helpText, readArguments } from "../../mutants/arguments.js";
+import { CATCHING_TESTS } from "../../mutants/catalogue/catching-tests.js";
 import { MUTANTS } from "../../mutants/catalogue/index.js";
 
 describe("the options of a hunt", () => {
@@ -8,6 +9,11 @@ describe("the options of a hunt", () => {
     const two = MUTANTS.slice(2, 4);
     const only = two.map(({ name }) => name).join(", ");
     expect(readArguments(["--only", only, "--jobs", "2"])).toMatchObject({ mutants: two, jobs: 2 });
+  });
+
+  it("mean those that a test has to catch with --tested", () => {
+    const mutants = MUTANTS.filter(({ name }) => name in CATCHING_TESTS);
+    expect(readArguments(["--tested"])).toMatchObject({ mutants });
   });
 
   it("are explained, with the name of every mutant", () => {

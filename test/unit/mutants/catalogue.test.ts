@@ -1,8 +1,9 @@
 /** Planted bugs go stale when the sources change: each must still apply, to code that still compiles. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { extname, join } from "node:path";
 import { transform } from "esbuild";
 import { describe, expect, it } from "vitest";
+import { CATCHING_TESTS } from "../../mutants/catalogue/catching-tests.js";
 import { MUTANTS } from "../../mutants/catalogue/index.js";
 import { type Mutant, mutate } from "../../mutants/mutant.js";
 import { ROOT } from "../../mutants/source-copy.js";
@@ -28,6 +29,15 @@ describe("the catalogue of mutants", () => {
     const known = new Set(MUTANTS.map(({ name }) => name));
     expect(named.filter((name) => name === undefined || !known.has(name))).toEqual([]);
   });
+
+  it.each(Object.entries(CATCHING_TESTS))(
+    "has %s, and the test that is to catch it",
+    (name, { file, fixture }) => {
+      expect(MUTANTS.map((mutant) => mutant.name)).toContain(name);
+      const path = fixture === undefined ? file : `test/simulation/fixtures/${fixture}.json`;
+      expect(existsSync(join(ROOT, path))).toBe(true);
+    },
+  );
 
   it.each(MUTANTS)("$name applies, and compiles", async (mutant) => {
     for (const [file, text] of mutate(mutant, read)) {

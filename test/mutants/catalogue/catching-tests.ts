@@ -1,0 +1,43 @@
+/** Planted bugs that need a history which the simulator seldom draws, each with the test that has this history. */
+
+export interface CatchingTest {
+  /** From the root of the repository. */
+  readonly file: string;
+  /** The name of a fixture of the simulator, which is then the only test that runs. */
+  readonly fixture?: string;
+}
+
+function fixture(name: string): CatchingTest {
+  return { file: "test/simulation/runs.test.ts", fixture: name };
+}
+
+/** By the name of the mutant. */
+export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
+  "full-sync-without-absence": { file: "test/simulation/catch-up.test.ts" },
+  "clock-told-once": fixture("clock-told-once-and-lost"),
+  "doubt-told-with-clock": fixture("clock-told-once-and-lost"),
+  "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },
+  "one-fallback-for-all": { file: "test/unit/replication/hints/write-fallbacks.test.ts" },
+  "copies-not-reported": { file: "test/simulation/sloppy.test.ts" },
+  "early-delta-of-closed-actor": { file: "test/unit/replication/deltas/receiver.test.ts" },
+  "copy-beside-live-writes": { file: "test/unit/replication/catch-up/copy.test.ts" },
+  "first-delta-before-the-copy": { file: "test/unit/replication/catch-up/copy.test.ts" },
+  "session-skips-the-removal-before": { file: "test/unit/replication/writes/removals.test.ts" },
+  "damaged-row-acknowledges": { file: "test/unit/replica/partition-replica.test.ts" },
+  "condition-checked-while-filled": { file: "test/unit/replication/reads/level-pull.test.ts" },
+  "no-layout-fence": { file: "test/unit/replication/links/layout-fence.test.ts" },
+  "copy-begins-beside-writes": { file: "test/unit/replica/partition-copy.test.ts" },
+  "damaged-row-waits-for-its-copy": { file: "test/unit/replication/stability/disk-room.test.ts" },
+  "handover-waits-for-the-dead": { file: "test/unit/replication/stability/row-handover.test.ts" },
+  "reads-keep-their-layout": { file: "test/unit/replication/reads/quorum-request.test.ts" },
+  "one-present-replica-is-heard": { file: "test/unit/replication/stability/partition-moves.test.ts" },
+  "who-stays-has-it-all": { file: "test/unit/replication/stability/partition-moves.test.ts" },
+  "rows-ahead-left-behind": { file: "test/unit/replication/stability/partition-moves.test.ts" },
+  "count-of-a-lonely-life": fixture("loss-hidden-by-a-life-without-peers"),
+  "counters-begin-anew": { file: "test/unit/node/held-partitions.test.ts" },
+  "half-of-a-region": { file: "test/unit/replication/operations/quorum.test.ts" },
+  "journal-numbered-anew": { file: "test/unit/replica/log/dot-log.test.ts" },
+  "write-forgets-the-level-of-its-bucket": { file: "test/simulation/bucket-levels.test.ts" },
+  "each-copies-from-afar": { file: "test/simulation/new-region.test.ts" },
+  "turn-never-passes-on": { file: "test/simulation/new-region.test.ts" },
+};
