@@ -164,7 +164,8 @@ class Node extends NodeFront implements NodeApi {
   #finishWhenIdle(giveUpAtMs: number): void {
     const started = this.#started;
     if (started === undefined) return this.#stopped();
-    if (started.operations.size === 0 || this.#runtime.clock.monotonicMs() >= giveUpAtMs) {
+    const isIdle = started.operations.size === 0 && !started.replicator.deltaSender.isGathering;
+    if (isIdle || this.#runtime.clock.monotonicMs() >= giveUpAtMs) {
       started.halt("this node was stopped before the operation was answered", "DRAINING");
       return started.close(() => this.#stopped());
     }

@@ -73,6 +73,7 @@ interface StoredState extends StoredEntries, StoredWitness {
 
 export class Replicator {
   readonly coordinator: Coordinator;
+  readonly deltaSender: DeltaSender;
   readonly sessions: Sessions;
   readonly lag = new LagTracker();
   readonly peerClocks = new PeerClocks();
@@ -119,6 +120,7 @@ export class Replicator {
   ) {
     this.#environment = environment;
     const deltaSender = new DeltaSender(environment);
+    this.deltaSender = deltaSender;
     this.#acks = new AckSender(environment);
     this.catchUp = new CatchUp(environment, settings, {
       isInDoubt: (partition, peer) => this.#antiEntropy.isInDoubt(partition, peer),

@@ -3,7 +3,7 @@
  *
  * `AckSender` tells the node that minted a dot that this node holds it durably, with all dots before it. It merges what
  * one turn acknowledges, and sends it at the end of the turn if a write waits for it; otherwise with the next frame to
- * that node, or after a short delay.
+ * that node, or after a short delay. Nodes of other regions get them after a longer delay only.
  *
  * `PeerClocks` keeps what each peer is known to hold, by its acknowledgements and its clocks.
  */
@@ -13,16 +13,21 @@ import type { Environment } from "../environment.js";
 
 /** So long a node may take what others hold for missing. A message by itself costs both sides as much as a small write. */
 const UNAWAITED_FOR_MS = 20;
+/** Each replica of a region acknowledges, so that most frames between regions would be acknowledgements. */
+const UNAWAITED_FAR_FOR_MS = 250;
 
 interface DueAcks {
   readonly byPartition: Map<number, AckEntry>;
+  /** Whether they go to another region. */
+  readonly isFar: boolean;
   isAwaited: boolean;
 }
 
 export class AckSender {
   readonly #environment: Environment;
   readonly #due = new Map<Actor, DueAcks>();
-  #isTimed = false;
+  /** Whether a timer runs for those of this region, and for the others. */
+  readonly #isTimed = { near: false, far: false };
 
   constructor(environment: Environment) {
     this.#environment = environment;
@@ -30,35 +35,38 @@ export class AckSender {
 
   /** Acknowledges a dot. It must be durable here. */
   add(entry: AckEntry, isAwaited: boolean): void {
-    if (actorMember(entry.actor) === this.#environment.self.number) return;
+    const { self, view } = this.#environment;
+    const member = actorMember(entry.actor);
+    if (member === self.number) return;
     let due = this.#due.get(entry.actor);
     if (due === undefined) {
-      due = { byPartition: new Map(), isAwaited };
+      due = { byPartition: new Map(), isFar: view.memberByNumber(member)?.region !== self.region, isAwaited };
       this.#due.set(entry.actor, due);
     }
     const known = due.byPartition.get(entry.partition);
     if (known === undefined || known.counter < entry.counter) due.byPartition.set(entry.partition, entry);
     due.isAwaited ||= isAwaited;
     if (isAwaited) this.#environment.links.flushSoon();
-    else this.#sendLater();
+    else this.#sendLater(due.isFar);
   }
 
   flush(): void {
     const { hlc, links } = this.#environment;
-    for (const [actor, { byPartition, isAwaited }] of this.#due) {
+    for (const [actor, { byPartition, isAwaited, isFar }] of this.#due) {
       const member = actorMember(actor);
-      if (!isAwaited && !links.hasMessages(member)) continue;
+      if (!isAwaited && (isFar || !links.hasMessages(member))) continue;
       links.send(member, { type: "ack", hlc: hlc.last, entries: [...byPartition.values()] });
       this.#due.delete(actor);
     }
   }
 
-  #sendLater(): void {
-    if (this.#isTimed) return;
-    this.#isTimed = true;
-    this.#environment.timers.after(UNAWAITED_FOR_MS, () => {
-      this.#isTimed = false;
-      for (const due of this.#due.values()) due.isAwaited = true;
+  #sendLater(isFar: boolean): void {
+    const distance = isFar ? "far" : "near";
+    if (this.#isTimed[distance]) return;
+    this.#isTimed[distance] = true;
+    this.#environment.timers.after(isFar ? UNAWAITED_FAR_FOR_MS : UNAWAITED_FOR_MS, () => {
+      this.#isTimed[distance] = false;
+      for (const due of this.#due.values()) due.isAwaited ||= due.isFar === isFar;
       if (this.#due.size > 0) this.#environment.links.flushSoon();
     });
   }

@@ -6,9 +6,12 @@
 import { type Delta, encodeMessage } from "../../codec/index.js";
 import type { Environment } from "../environment.js";
 import type { QuorumPart } from "../operations/quorum.js";
+import { DeltaGathering } from "./gathering.js";
 
 export class DeltaSender {
   readonly #environment: Environment;
+  /** By region. */
+  readonly #gatherings = new Map<string, DeltaGathering>();
 
   constructor(environment: Environment) {
     this.#environment = environment;
@@ -23,8 +26,21 @@ export class DeltaSender {
     view.replicaSetByRegion(delta.partition).forEach((members, region) => {
       const isAwaited = parts.some((part) => this.#waitsFor(part, members));
       if (region === self.region) this.#sendToAll(delta, members, isAwaited);
-      else this.#sendToRelay(delta, members, isAwaited);
+      else this.#gatheringFor(region).add(delta, members, isAwaited);
     });
+  }
+
+  /** Whether deltas wait for others that go to the same region. They leave within milliseconds. */
+  get isGathering(): boolean {
+    return [...this.#gatherings.values()].some(({ isEmpty }) => !isEmpty);
+  }
+
+  #gatheringFor(region: string): DeltaGathering {
+    const known = this.#gatherings.get(region);
+    if (known !== undefined) return known;
+    const gathering = new DeltaGathering(this.#environment, this.#sendToRelay.bind(this));
+    this.#gatherings.set(region, gathering);
+    return gathering;
   }
 
   /**

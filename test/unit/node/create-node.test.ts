@@ -190,6 +190,19 @@ describe("the stop of a node", () => {
     expect(node.api.status().state).toBe("READY");
   });
 
+  it("waits until the deltas that were gathered for other regions have left", () => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 1 });
+    cluster.runFor(2_000);
+    const puts = ["first", "second"].map((key) => cluster.begin("eu-1", putOf(key, "v")));
+    const { api } = cluster.node("eu-1");
+    const sent = (): number | undefined => api.counters().deltas_sent;
+    while (puts.some(({ outcome }) => outcome === undefined)) cluster.runFor(0.1);
+    expect(sent()).toBe(1);
+    api.stop(() => undefined);
+    cluster.runFor(15);
+    expect(sent()).toBe(2);
+  });
+
   it("is told once to everybody who asks, also afterwards and in spite of a drain", () => {
     const cluster = SimulatedCluster.ready(ALONE);
     const { api } = cluster.node("eu-1");

@@ -10,6 +10,7 @@ import { ScriptedNode } from "../scripted-node.js";
 
 const A = actorOf(1, 7);
 const B = actorOf(2, 7);
+const ONE = { consistency: { level: "ONE" } } as const;
 
 describe("acknowledgements to the node that minted the dots", () => {
   it("are merged: one message a turn, one entry a writer, the highest counter", () => {
@@ -35,20 +36,32 @@ describe("acknowledgements to the node that minted the dots", () => {
   });
 
   it("that no write waits for come together after a moment, or with what goes there anyway", () => {
-    const lab = new Lab({ eu: 1, us: 1 });
+    const lab = new Lab({ eu: 2 });
     const acksOf = (number: number) =>
       lab.node(number).sent.flatMap(({ message }) => (message.type === "ack" ? [message.entries] : []));
     for (let i = 0; i < 10; i++) {
-      lab.begin(1, putOf(`k${i}`, "v"));
+      lab.begin(1, putOf(`k${i}`, "v"), ONE);
       lab.runFor(1);
     }
     lab.runFor(100);
     expect(acksOf(2)).toEqual([[{ partition: 0, actor: A, counter: 10 }]]);
-    lab.begin(1, putOf("k", "v"));
+    lab.begin(1, putOf("k", "v"), ONE);
     lab.runFor(8);
-    lab.begin(2, putOf("other", "v"));
+    lab.begin(2, putOf("other", "v"), ONE);
     lab.runFor(5);
     expect(acksOf(2).slice(1)).toEqual([[{ partition: 0, actor: A, counter: 11 }]]);
+  });
+
+  it("that no write waits for go to another region a few times a second, however many frames go there", () => {
+    const lab = new Lab({ eu: 1, us: 1 });
+    for (let i = 0; i < 100; i++) {
+      for (const number of [1, 2]) lab.begin(number, putOf(`k${i}`, "v"));
+      lab.runFor(10);
+    }
+    lab.runFor(500);
+    const acks = lab.node(2).sent.flatMap(({ message }) => (message.type === "ack" ? [message.entries] : []));
+    expect(acks.length).toBeLessThan(10);
+    expect(acks.at(-1)).toEqual([{ partition: 0, actor: A, counter: 100 }]);
   });
 
   it("do not name what a node has given up before the disk had it: that is no copy of a write", () => {
