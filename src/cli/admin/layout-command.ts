@@ -10,7 +10,10 @@ import { ProgressBar } from "../progress-bar.js";
 import { differencesFrom } from "./layout-outcome.js";
 import { awaitedText, layoutText } from "./layout-text.js";
 
+/** Each look costs all members some work, so a long move is looked at less often. */
 const LOOK_MS = 500;
+const LOOK_MS_MAX = 2_000;
+const LOOK_PART = 1 / 20;
 /** A busy node may miss one. */
 const FAILURES_MAX = 4;
 
@@ -27,7 +30,7 @@ partitions, partitionsReceived, bytesReceived}]}, moving: {copy, both, leave}, w
 planned, and maxMbps is 0 if only the configuration of each node bounds the pace.`;
 
 interface AddOptions extends EndpointOptions {
-  readonly capacity: number;
+  readonly capacity?: number;
 }
 
 interface LostOptions extends EndpointOptions {
@@ -57,11 +60,13 @@ export function layoutCommand(): Command {
 
   verb(command, "add", "plan data for nodes that hold none")
     .argument("<NODE...>", "their ids")
-    .option("--capacity <N>", "how much they take, compared with the others", capacity, 1)
+    .option(
+      "--capacity <N>",
+      "how much they take, compared with the others (default: 1, or what they have already)",
+      capacity,
+    )
     .action((nodes: string[], options: AddOptions) =>
-      plan(options, () => ({
-        capacities: Object.fromEntries(nodes.map((node) => [node, options.capacity])),
-      })),
+      plan(options, (layout) => adding(layout, nodes, options.capacity)),
     );
 
   verb(command, "remove", "plan to empty nodes, which then leave the cluster")
@@ -81,9 +86,7 @@ export function layoutCommand(): Command {
   verb(command, "add-region", "plan data for all nodes of a region")
     .argument("<REGION>", "its name")
     .action((region: string, options: EndpointOptions) =>
-      plan(options, (layout) => ({
-        capacities: Object.fromEntries(nodesIn(layout, region).map((nodeId) => [nodeId, 1])),
-      })),
+      plan(options, (layout) => adding(layout, nodesIn(layout, region))),
     );
 
   verb(command, "remove-region", "plan to give regions up: their nodes are emptied and leave")
@@ -157,6 +160,14 @@ function nodesIn({ members }: LayoutReport, region: string): string[] {
   if (nodes.length > 0) return nodes;
   const known = [...new Set(members.map((member) => member.region))].join(", ");
   throw usageError(`no member is in region ${region}; the regions are ${known}`);
+}
+
+/** A script that runs again must not move data away from a node that somebody has given a larger capacity. */
+function adding(layout: LayoutReport, nodes: readonly string[], given?: number): LayoutEdit {
+  const known = [...(layout.plan?.members ?? []), ...layout.members].filter((member) => member.capacity > 0);
+  const capacityOf = (node: string): number =>
+    given ?? known.find(({ nodeId }) => nodeId === node)?.capacity ?? 1;
+  return { capacities: Object.fromEntries(nodes.map((node) => [node, capacityOf(node)])) };
 }
 
 async function show(options: EndpointOptions): Promise<void> {
@@ -244,7 +255,9 @@ async function moved(
   let total = 0;
   let last: LayoutReport | undefined;
   let toldOf = "";
-  for (let failures = 0; ; await pause(LOOK_MS)) {
+  const begunAtMs = performance.now();
+  const lookMs = (): number => Math.min(LOOK_MS_MAX, LOOK_MS + (performance.now() - begunAtMs) * LOOK_PART);
+  for (let failures = 0; ; await pause(lookMs())) {
     try {
       last = await describe(admin, options);
       const awaited = awaitedText(last);

@@ -25,6 +25,20 @@ export function nodeThatAppliesNothing(asked: unknown[]): Promise<string> {
   );
 }
 
+/** Of a cluster in which n1 has capacity 3, n2 waits, and capacity 2 is planned for n3. @param asked gets the changes */
+export function nodeThatTakesPlans(asked: admin.ChangeLayoutRequest__Output[]): Promise<string> {
+  const members = [member("n1", 3), member("n2", 0), member("n3", 0)];
+  const plan = { replicasPerRegion: 1, members: [member("n1", 3), member("n2", 0), member("n3", 2)] };
+  return nodeWithLayout(
+    "n1",
+    () => ({ ...planned(), members, plan }),
+    (change) => {
+      asked.push(change);
+      return null;
+    },
+  );
+}
+
 function planned(): admin.DescribeLayoutResponse {
   return {
     version: 4,

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { layoutCommand } from "../../../../src/cli/admin/layout-command.js";
 import { removeMemberCommand } from "../../../../src/cli/admin/remove-member-command.js";
-import { nodeOfEndedChange, nodeThatFallsSilent } from "../../cluster/ended-change.js";
+import { nodeOfEndedChange, nodeThatFallsSilent, nodeThatTakesPlans } from "../../cluster/ended-change.js";
 
 it.each(["0", "1.5", "-3", "1000001", "fast"])(
   "a pace of %s is refused before anything is asked",
@@ -14,6 +14,19 @@ it.each(["0", "1.5", "-3", "1000001", "fast"])(
     );
   },
 );
+
+it.each([
+  { words: ["add", "n1", "n2", "n3"], capacities: { n1: 3, n2: 1, n3: 2 } },
+  { words: ["add-region", "eu"], capacities: { n1: 3, n2: 1, n3: 2 } },
+  { words: ["add", "n1", "n2", "--capacity", "5"], capacities: { n1: 5, n2: 5 } },
+])("a node that is added again keeps its capacity, unless another one is given: $words", async (row) => {
+  const asked: Parameters<typeof nodeThatTakesPlans>[0] = [];
+  const endpoint = await nodeThatTakesPlans(asked);
+  vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  onTestFinished(() => void vi.restoreAllMocks());
+  await layoutCommand().parseAsync([...row.words, "--endpoint", endpoint], { from: "user" });
+  expect(asked.map(({ capacities }) => capacities)).toEqual([row.capacities]);
+});
 
 it("a change that somebody ends is no success of the command that waits for it", async () => {
   const apply = ["apply", "--endpoint", await nodeOfEndedChange()];
