@@ -7,6 +7,7 @@ import { withAnyAdmin } from "../client-session.js";
 import { confirmRemoval } from "../confirm-removal.js";
 import { CommandFailure, failed, printDocument, usageError } from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
+import { adding, replacing } from "./layout-edits.js";
 import { differencesFrom } from "./layout-outcome.js";
 import { awaitedText, layoutText } from "./layout-text.js";
 
@@ -75,12 +76,9 @@ export function layoutCommand(): Command {
 
   verb(command, "replace", "plan to put a node in the place of another one, which leaves")
     .argument("<OLD>", "the node that leaves")
-    .argument("<NEW>", "a node that waits")
+    .argument("<NEW>", "a node of the same region that waits")
     .action((old: string, next: string, options: EndpointOptions) =>
-      plan(options, ({ members }) => {
-        const taken = members.find(({ nodeId }) => nodeId === old)?.capacity ?? 1;
-        return { leaving: [old], capacities: { [next]: Math.max(1, taken) } };
-      }),
+      plan(options, (layout) => replacing(layout, old, next)),
     );
 
   verb(command, "add-region", "plan data for all nodes of a region")
@@ -145,7 +143,7 @@ function verb(command: Command, name: string, description: string): Command {
 }
 
 function capacity(text: string): number {
-  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError("It has to be a whole number.");
+  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError("It has to be a whole number, 0 or more.");
   return Number(text);
 }
 
@@ -160,14 +158,6 @@ function nodesIn({ members }: LayoutReport, region: string): string[] {
   if (nodes.length > 0) return nodes;
   const known = [...new Set(members.map((member) => member.region))].join(", ");
   throw usageError(`no member is in region ${region}; the regions are ${known}`);
-}
-
-/** A script that runs again must not move data away from a node that somebody has given a larger capacity. */
-function adding(layout: LayoutReport, nodes: readonly string[], given?: number): LayoutEdit {
-  const known = [...(layout.plan?.members ?? []), ...layout.members].filter((member) => member.capacity > 0);
-  const capacityOf = (node: string): number =>
-    given ?? known.find(({ nodeId }) => nodeId === node)?.capacity ?? 1;
-  return { capacities: Object.fromEntries(nodes.map((node) => [node, capacityOf(node)])) };
 }
 
 async function show(options: EndpointOptions): Promise<void> {

@@ -13,8 +13,6 @@ const COLUMNS: readonly Column[] = [
   { title: "DATA", align: "right" },
 ];
 
-const IF_DEAD = "start it again, or if it is gone for good: atoll admin remove-member NODE";
-
 export function layoutText(layout: LayoutReport): string {
   const { maxMbps, members, moving, partitionCount, plan, replicasPerRegion, version } = layout;
   const awaited = awaitedText(layout);
@@ -46,7 +44,7 @@ export function layoutText(layout: LayoutReport): string {
     ["planned", planText(layout)],
     ...(cannotLeave.length === 0
       ? []
-      : [["cannot leave", `${cannotLeave.join(", ")}: away (${IF_DEAD})`] as const]),
+      : [["cannot leave", `${cannotLeave.join(", ")}: away (${ifDead(members, cannotLeave)})`] as const]),
   ]);
   return [...fields, "", ...tableLines(COLUMNS, rows)].join("\n");
 }
@@ -58,7 +56,7 @@ export function awaitedText({ members, waitsFor }: LayoutReport): string {
   );
   const full = waitsFor.filter((awaited) => !away.includes(awaited));
   return [
-    ...(away.length === 0 ? [] : [`${away.join(", ")}: away (${IF_DEAD})`]),
+    ...(away.length === 0 ? [] : [`${away.join(", ")}: away (${ifDead(members, away)})`]),
     ...(full.length === 0 ? [] : [`${full.join(", ")}: the disk is nearly full`]),
   ].join("; ");
 }
@@ -99,4 +97,12 @@ function planText({ plan, version }: LayoutReport): string {
   const bytes = plan.members.reduce((sum, { bytesReceived }) => sum + bytesReceived, 0);
   const size = bytes === 0 ? "" : `, ${sizeText(bytes)} in about ${duration(plan.estimatedMs)}`;
   return `${counted(plan.partitionsMoved, "partition")} ${plan.partitionsMoved === 1 ? "gets" : "get"} other replicas${size}; begin with: atoll admin layout apply --only ${version}`;
+}
+
+/** `remove-member` refuses the last member of a region. */
+function ifDead(members: LayoutReport["members"], away: readonly string[]): string {
+  const alive = new Set(members.filter(({ isAlive }) => isAlive).map(({ region }) => region));
+  const lost = members.find(({ nodeId, region }) => away.includes(nodeId) && !alive.has(region));
+  const command = lost === undefined ? "remove-member NODE" : `layout remove-region ${lost.region} --lost`;
+  return `start it again, or if it is gone for good: atoll admin ${command}`;
 }

@@ -136,3 +136,10 @@ it("says before a plan is applied that a node which is away cannot leave", () =>
   expect(lineFor(true)).toBeUndefined();
   expect(lineFor(false)).toMatch(/eu-3: away .*remove-member/);
 });
+
+it("says how to give a region up if none of its nodes is there", () => {
+  const { members = [], ...rest } = oneOfThreeLeaves(false);
+  const alone = members.map((member) => (member.nodeId === "eu-3" ? { ...member, region: "us" } : member));
+  const line = linesOf({ ...rest, members: alone }).find((each) => each.startsWith("cannot leave"));
+  expect(line).toContain("atoll admin layout remove-region us --lost");
+});

@@ -1,0 +1,37 @@
+/** Turns the words of an operator into an edit of the layout, where that depends on what the layout has already. */
+import type { LayoutEdit, LayoutReport } from "../../client/index.js";
+import { usageError } from "../failure.js";
+
+/** A script that runs again must not move data away from a node that somebody has given a larger capacity. */
+export function adding(layout: LayoutReport, nodes: readonly string[], given?: number): LayoutEdit {
+  const capacities = nodes.map((node) => [node, given ?? capacityOf(layout, node) ?? 1]);
+  return { capacities: Object.fromEntries(capacities) };
+}
+
+/**
+ * Throws a usage error unless `next` can take the place of `old`. With any other node, the edit would only remove `old`, and leave its
+ * region with fewer copies. The cluster itself refuses names that it does not know.
+ */
+export function replacing(layout: LayoutReport, old: string, next: string): LayoutEdit {
+  const [leaving, coming] = [old, next].map((node) => layout.members.find(({ nodeId }) => nodeId === node));
+  const refusal = (why: string): Error =>
+    usageError(`${next} cannot take the place of ${old}: ${why}. Nothing was planned`);
+  if (old === next) throw refusal("it is the same node");
+  if (leaving !== undefined && coming !== undefined) {
+    if (leaving.region !== coming.region)
+      throw refusal(`it is in ${coming.region}, and not in ${leaving.region}`);
+    if (coming.capacity > 0)
+      throw refusal("it holds data already, and the new node has to be one that waits");
+    const isRepeated = layout.plan?.members.some(({ isLeaving, nodeId }) => nodeId === old && isLeaving);
+    if (capacityOf(layout, next) !== undefined && isRepeated !== true)
+      throw refusal("data is planned for it already; `atoll admin layout revert` forgets the plan");
+  }
+  return { leaving: [old], capacities: { [next]: Math.max(1, leaving?.capacity ?? 1) } };
+}
+
+/** That of the plan, or else the present one. Undefined if the node has none in either. */
+function capacityOf({ members, plan }: LayoutReport, node: string): number | undefined {
+  return [...(plan?.members ?? []), ...members].find(
+    ({ capacity, nodeId }) => nodeId === node && capacity > 0,
+  )?.capacity;
+}
