@@ -12,8 +12,9 @@ import type { ClockMessage, ViewMessage } from "./messages.js";
 
 const IN_DOUBT = 0x01;
 const HAS_ORPHANS = 0x02;
-/** Earlier versions pass over it. */
+/** Earlier versions pass over these two. */
 const AWAITS_FIRST_CATCH_UP = 0x04;
+const OWES_ROWS = 0x08;
 
 export function writeClock(writer: ByteWriter, message: ClockMessage): void {
   writer.varint(message.partition);
@@ -22,7 +23,8 @@ export function writeClock(writer: ByteWriter, message: ClockMessage): void {
   writer.uint8(
     (message.isInDoubt ? IN_DOUBT : 0) |
       (message.orphans === undefined ? 0 : HAS_ORPHANS) |
-      (message.awaitsFirstCatchUp === true ? AWAITS_FIRST_CATCH_UP : 0),
+      (message.awaitsFirstCatchUp === true ? AWAITS_FIRST_CATCH_UP : 0) |
+      (message.owesRows === true ? OWES_ROWS : 0),
   );
   writer.varint(message.view);
   if (message.orphans !== undefined) writeVector(writer, message.orphans);
@@ -36,7 +38,8 @@ export function readClock(reader: ByteReader): ClockMessage {
   const view = reader.varint();
   const orphans = (flags & HAS_ORPHANS) === 0 ? undefined : readVector(reader);
   const [isInDoubt, awaitsFirstCatchUp] = [(flags & IN_DOUBT) !== 0, (flags & AWAITS_FIRST_CATCH_UP) !== 0];
-  return { type: "clock", partition, hlc, clock, isInDoubt, awaitsFirstCatchUp, view, orphans };
+  const owesRows = (flags & OWES_ROWS) !== 0;
+  return { type: "clock", partition, hlc, clock, isInDoubt, awaitsFirstCatchUp, owesRows, view, orphans };
 }
 
 /** member, incarnation, counter: 1 or more each */

@@ -93,6 +93,11 @@ export interface ClockMessage {
    * keep log entries for it. Earlier versions never say so.
    */
   readonly awaitsFirstCatchUp?: boolean;
+  /**
+   * The sender may have rows with writes that no clock tells of, and gives them to the receiver if that is in doubt. Earlier versions never
+   * say so.
+   */
+  readonly owesRows?: boolean;
   /** The version of the view that the sender had when it sent this. */
   readonly view: number;
   /**

@@ -42,6 +42,7 @@ import { FeatureLevel } from "./stability/feature-level.js";
 import { LayoutGossip } from "./stability/layout-gossip.js";
 import { LayoutVotes, type VoteRecord } from "./stability/layout-votes.js";
 import { layoutWithout, layoutWithoutLost } from "./stability/member-removal.js";
+import { OwedRows } from "./stability/owed-rows.js";
 import { PartitionMoves } from "./stability/partition-moves.js";
 import { closesSelf } from "./stability/self-closed.js";
 import { Stability } from "./stability/stability.js";
@@ -96,6 +97,7 @@ export class Replicator {
   readonly #views: Views;
   readonly #statements = new Statements();
   readonly #clockGossip: ClockGossip;
+  readonly #owedRows: OwedRows;
   readonly #writes: WriteCoordinator;
   readonly #service: ReplicaService;
   readonly #fences: RequestFences;
@@ -151,6 +153,10 @@ export class Replicator {
       this.#views,
       (number) => this.stability.orphans(number),
       (replica) => this.catchUp.awaitsFirstCatchUp(replica),
+      (peer, replica) => this.#owedRows.owes(peer, replica),
+    );
+    this.#owedRows = new OwedRows(environment, (peer, partition) =>
+      this.#clockGossip.tellPaid(peer, partition),
     );
     this.#copies = new FallbackCopies(environment.commit, settings.fallbackBytesMax, stored.copies);
     this.#fences = new RequestFences(environment.commit, stored.doneRequests);
@@ -269,6 +275,7 @@ export class Replicator {
     this.room.close();
     this.votes.close();
     this.moves.close();
+    this.#owedRows.close();
     this.witness.close();
     this.#repair?.close();
     this.catchUp.close();
@@ -377,6 +384,7 @@ export class Replicator {
     this.#views.peerDown(peer);
     this.layouts.peerDown(peer);
     this.moves.peerDown(peer);
+    this.#owedRows.peerDown(peer);
     this.access.peerDown(peer);
     this.featureLevel.peerDown(peer);
     this.#statements.peerDown(peer);
@@ -432,6 +440,7 @@ export class Replicator {
         for (const [actor, counter] of message.clock.entries())
           this.#writes.acknowledge(from, message.partition, actor, counter);
         this.#statements.set(from, message.partition, message);
+        this.#owedRows.receive(from, message);
         return this.#antiEntropy.receive(from, message);
       case "view":
         return this.#takeView(from, message);

@@ -226,6 +226,8 @@ export class AntiEntropy {
     this.#environment.hlc.observe(message.hlc);
     if (replica === undefined || !this.#environment.view.isReplica(message.partition, from)) return;
     const isNew = this.#remember(from, message);
+    const isOwing = message.owesRows === true && !message.isInDoubt;
+    this.#doubts.noteOwing(replica, from, isOwing, () => this.#clockGossip.sendToAllPeers(replica.partition));
     if (message.isInDoubt) {
       if (message.clock.size === 0) this.#markEmpty(replica, from);
       else if (replica.doubt !== undefined) this.fetch(message.partition);
@@ -277,6 +279,9 @@ export class AntiEntropy {
     how: "caught-up" | "holds-nothing" | "is-in-doubt",
   ): void {
     this.#doubts.markHeard(replica, member, how, () => this.#clockGossip.sendToAllPeers(replica.partition));
+    // The member gives its rows once it hears that this replica takes some.
+    if (replica.doubt !== undefined && this.#doubts.isOwing(replica.partition, member))
+      this.#clockGossip.tell([replica.partition]);
   }
 
   #fetchFrom(

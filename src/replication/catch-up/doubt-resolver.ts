@@ -4,7 +4,13 @@
  * that could know more. Otherwise replicas that fell into doubt together, as after a power cut of the whole cluster,
  * would wait for each other for ever.
  */
-import { afterHearing, isResolved, newDoubt, type PartitionReplica } from "../../replica/index.js";
+import {
+  afterHearing,
+  isResolved,
+  isUnfilled,
+  newDoubt,
+  type PartitionReplica,
+} from "../../replica/index.js";
 import type { Environment } from "../environment.js";
 
 const NOBODY: ReadonlySet<number> = new Set();
@@ -16,6 +22,8 @@ export class DoubtResolver {
    * clocks.
    */
   readonly #heardInDoubt = new Map<number, Set<number>>();
+  /** By partition, the members that last said that they owe rows; see `OwedRows`. One that goes away stays among them. */
+  readonly #owing = new Map<number, Set<number>>();
 
   constructor(environment: Environment) {
     this.#environment = environment;
@@ -24,6 +32,22 @@ export class DoubtResolver {
   /** The partition is new to this node. */
   opened(partition: number): void {
     this.#heardInDoubt.delete(partition);
+    this.#owing.delete(partition);
+  }
+
+  isOwing(partition: number, member: number): boolean {
+    return this.#owing.get(partition)?.has(member) === true;
+  }
+
+  /** A member has said whether it owes rows. Calls `over` as `markHeard` does. */
+  noteOwing(replica: PartitionReplica, member: number, isOwing: boolean, over: () => void): void {
+    const { partition } = replica;
+    if (isOwing === this.isOwing(partition, member)) return;
+    const owing = this.#owing.get(partition) ?? new Set();
+    if (isOwing) return void this.#owing.set(partition, owing.add(member));
+    owing.delete(member);
+    if (owing.size === 0) this.#owing.delete(partition);
+    if (!replica.rows.isCopying) this.#endIfSettled(replica, over);
   }
 
   /** Whether a catch-up from this member, which is in no doubt, would help to end the replica's doubt. */
@@ -53,6 +77,11 @@ export class DoubtResolver {
       const isNew = next.settled.length !== doubt.settled.length || next.hasCaughtUp !== doubt.hasCaughtUp;
       if (isNew) replica.setDoubt(next);
     }
+    this.#endIfSettled(replica, over);
+  }
+
+  #endIfSettled(replica: PartitionReplica, over: () => void): void {
+    const { partition } = replica;
     if (!this.#isSettled(replica)) return;
     // Whoever reads sees what is durable: until then this replica must not vote.
     this.#environment.commit.whenDurable(() => {
@@ -72,7 +101,9 @@ export class DoubtResolver {
   #isSettled({ doubt, partition }: PartitionReplica): boolean {
     if (doubt === undefined) return false;
     const heardInDoubt = this.#heardInDoubt.get(partition) ?? NOBODY;
-    return isResolved(doubt, this.#environment.replicaPeers(partition), heardInDoubt);
+    // A replica that has nothing yet is given no rows.
+    const settled = doubt.settled.filter((member) => isUnfilled(doubt) || !this.isOwing(partition, member));
+    return isResolved({ ...doubt, settled }, this.#environment.replicaPeers(partition), heardInDoubt);
   }
 
   #rememberInDoubt(partition: number, member: number): void {

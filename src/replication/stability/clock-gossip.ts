@@ -25,6 +25,7 @@ export class ClockGossip {
   readonly #views: Views;
   readonly #orphansOf: (partition: number) => VersionVector | undefined;
   readonly #awaitsFirstCatchUp: (replica: PartitionReplica) => boolean;
+  readonly #owesRows: (peer: number, replica: PartitionReplica) => boolean;
   /** What each peer was last told, by partition. */
   readonly #told = new Map<number, Map<number, Statement>>();
   /** The version of our view that each peer was told. */
@@ -40,7 +41,9 @@ export class ClockGossip {
     views: Views,
     orphansOf: (partition: number) => VersionVector | undefined,
     awaitsFirstCatchUp: (replica: PartitionReplica) => boolean,
+    owesRows: (peer: number, replica: PartitionReplica) => boolean = () => false,
   ) {
+    this.#owesRows = owesRows;
     this.#environment = environment;
     this.#views = views;
     this.#orphansOf = orphansOf;
@@ -72,6 +75,11 @@ export class ClockGossip {
     for (const { number } of this.#environment.view.layout.members)
       for (const partition of this.#tellView(number) ? partitions : [])
         if (this.#isSharedWith(number, partition)) this.#tell(number, partition);
+  }
+
+  /** A peer has got the rows that it was owed. If it waits for that, it hears of it at once. */
+  tellPaid(peer: number, partition: number): void {
+    if (this.#told.get(peer)?.get(partition)?.owesRows === true) this.#tell(peer, partition);
   }
 
   /** The clocks follow in the next round. */
@@ -161,11 +169,15 @@ export class ClockGossip {
     this.#told.set(peer, told);
     const last = told.get(partition);
     const isPatient = when === "unless only the clock moved";
-    if (when !== "in any case" && last !== undefined && this.#isCurrent(replica, last, isPatient)) return;
+    const owesRows = this.#owesRows(peer, replica);
+    const isPaid = last?.owesRows === true && !owesRows;
+    if (when !== "in any case" && !isPaid && last !== undefined && this.#isCurrent(replica, last, isPatient))
+      return;
     const statement: Statement = {
       clock: replica.durableClock.copy(),
       isInDoubt: replica.doubt !== undefined,
       awaitsFirstCatchUp: this.#awaitsFirstCatchUp(replica),
+      owesRows,
       view: this.#views.version,
       orphans: this.#orphansOf(partition),
     };

@@ -50,6 +50,12 @@ export class RowHandover {
     return handover.goOn();
   }
 
+  /** Ends the handover of one partition. */
+  forget(partition: number): void {
+    this.#handovers.get(partition)?.cancel();
+    this.#handovers.delete(partition);
+  }
+
   /** Nothing moves any more. */
   clear(): void {
     for (const handover of this.#handovers.values()) handover.cancel();

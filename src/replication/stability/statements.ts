@@ -8,8 +8,9 @@ import type { VersionVector } from "../../causality/index.js";
 export interface Statement {
   readonly clock: VersionVector;
   readonly isInDoubt: boolean;
-  /** See `ClockMessage`. */
+  /** See `ClockMessage` for these two. */
   readonly awaitsFirstCatchUp?: boolean;
+  readonly owesRows?: boolean;
   readonly view: number;
   readonly orphans: VersionVector | undefined;
 }

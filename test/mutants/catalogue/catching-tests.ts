@@ -33,6 +33,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "one-present-replica-is-heard": { file: "test/unit/replication/stability/partition-moves.test.ts" },
   "who-stays-has-it-all": { file: "test/unit/replication/stability/partition-moves.test.ts" },
   "rows-ahead-left-behind": { file: "test/unit/replication/stability/partition-moves.test.ts" },
+  "doubt-ends-without-rows-ahead": { file: "test/unit/replication/stability/owed-rows.test.ts" },
+  "rows-ahead-not-given": fixture("shown-and-lost-with-its-only-disk"),
   "count-of-a-lonely-life": fixture("loss-hidden-by-a-life-without-peers"),
   "counters-begin-anew": { file: "test/unit/node/held-partitions.test.ts" },
   "half-of-a-region": { file: "test/unit/replication/operations/quorum.test.ts" },

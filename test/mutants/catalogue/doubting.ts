@@ -161,6 +161,31 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "rows-ahead-not-given",
+    rule: "13",
+    why: "a replica whose clock covers that of another one has all that the other one has",
+    edits: [
+      {
+        file: "src/replication/stability/owed-rows.ts",
+        find: "    debts.due.add(partition);\n",
+        replace:
+          "    debts.paid.add(partition);\n    if (debts.paid.size > 0) return this.#onPaid(from, partition);\n",
+      },
+    ],
+  },
+  {
+    name: "doubt-ends-without-rows-ahead",
+    rule: "13",
+    why: "rows that are on their way to a replica in doubt come soon enough",
+    edits: [
+      {
+        file: "src/replication/catch-up/doubt-resolver.ts",
+        find: "isUnfilled(doubt) || !this.isOwing(partition, member)",
+        replace: "isUnfilled(doubt) || member >= 0",
+      },
+    ],
+  },
+  {
     name: "doubt-ends-with-one",
     rule: "13",
     why: "one catch-up settles every doubt",

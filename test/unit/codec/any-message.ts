@@ -250,6 +250,7 @@ export const MESSAGES: { readonly [T in Message["type"]]: fc.Arbitrary<Extract<M
     clock: anyVector,
     isInDoubt: fc.boolean(),
     awaitsFirstCatchUp: fc.boolean(),
+    owesRows: fc.boolean(),
     view: anyVarint,
     orphans: fc.option(anyVector, { nil: undefined }),
   }),

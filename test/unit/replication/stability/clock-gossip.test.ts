@@ -174,7 +174,7 @@ describe("a clock", () => {
       {
         ...{ to: 2, type: "clock", partition: 0, hlc: member.environment.hlc.last, view: views.version },
         ...{ clock: VersionVector.from([[WRITER, 1]]), isInDoubt: false },
-        ...{ awaitsFirstCatchUp: true, orphans: state.orphans },
+        ...{ awaitsFirstCatchUp: true, owesRows: false, orphans: state.orphans },
       },
     ]);
   });
