@@ -118,18 +118,20 @@ export class Judgement {
     this.#checkServes();
   }
 
-  #checkIdle(): void {
+  /** @param isAgain whether a watch was still being read the first time */
+  #checkIdle(isAgain = false): void {
     this.#cluster.runFor(STEP_MS);
     const before = new Map(this.#members.map((node) => [node, node.api.counters()]));
     const { version } = this.#cluster.layout;
     this.#cluster.runFor(IDLE_MS);
     // A change that an operator had asked for may come about only now. Then data moves.
     if (this.#cluster.layout.version !== version) return;
+    const hasGrown = (name: string): boolean =>
+      [...before].some(([{ api }, counters]) => (api.counters()[name] ?? 0) > (counters[name] ?? 0));
     // What rotted before may be found only now. Then there is something to do.
-    const hasFoundRot = [...before].some(
-      ([{ api }, counters]) => (api.counters().rows_damaged ?? 0) > (counters.rows_damaged ?? 0),
-    );
-    if (hasFoundRot) return;
+    if (hasGrown("rows_damaged")) return;
+    // A slow client may have seen the last state of each key, and not yet all changes.
+    if (!isAgain && hasGrown("watch_changes")) return this.#checkIdle(true);
     const audits = Math.ceil(IDLE_MS / this.#settings.auditIntervalMs) + 1;
     for (const [{ api, member }, counters] of before)
       checkIdle(member.nodeId, counters, api.counters(), audits);

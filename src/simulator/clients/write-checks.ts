@@ -69,12 +69,15 @@ export class WriteChecks {
         regions.map((members) => members.map(hasIt)),
       );
     }
-    if (!isSloppy && only !== undefined && layouts.latest !== undefined)
+    // If the author of a forwarded write ends before its flush, another replica answers, perhaps by the quorum of another region.
+    const author = actorMember(dot.actor);
+    const isTakenOver = only?.member !== author && !clocks.hasHeld(author, dot.partition, dot);
+    if (!isSloppy && only !== undefined && !isTakenOver && layouts.latest !== undefined)
       moves.acknowledged(
         { partition: dot.partition, dot, level, acks: acksReceived },
         layouts.latest,
         only.versions,
       );
-    if (only?.member === actorMember(dot.actor)) checkStampAboveHeard(hlc, only.heard);
+    if (only?.member === author) checkStampAboveHeard(hlc, only.heard);
   }
 }
