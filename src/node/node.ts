@@ -160,7 +160,7 @@ export class StartedNode {
     this.#calls = new Calls(this.links);
     this.membership = this.#buildMembership(settings, opened);
     this.#partitions = this.#openPartitions(opened);
-    this.#shared = this.#environment();
+    this.#shared = this.#environment(settings);
     this.replicator = new Replicator(this.#shared, settings, opened, this.#count);
     this.reports = new MemberReports(this.#shared, settings.describeSelf ?? (() => Buffer.alloc(0)));
     this.layoutChange = new LayoutChange({
@@ -375,7 +375,7 @@ export class StartedNode {
     );
   }
 
-  #environment(): Environment {
+  #environment({ copiesGiveWay }: NodeSettings): Environment {
     const actor: Actor = actorOf(this.self.number, this.incarnation);
     return {
       self: this.self,
@@ -393,7 +393,7 @@ export class StartedNode {
       liveness: this.membership,
       counters: this.counters,
       buckets: this.#buckets,
-      live: new LiveLoad(this.#runtime.clock),
+      live: new LiveLoad(this.#runtime.clock, copiesGiveWay),
       adoptLayout: (layout, durable) => this.layoutChange.adopt(layout, durable),
       failStorage: (message) => this.#storageFailed(new StoreError("CORRUPT", message)),
       replica: (partition) => this.replicas.get(partition),

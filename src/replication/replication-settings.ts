@@ -16,6 +16,8 @@ export interface ReplicationSettings {
   readonly logWindowMs?: number;
   /** The most that this node takes of catch-ups; a part of it while live writes come. */
   readonly catchUpBytesPerSecond: number;
+  /** Whether the copies that this node serves give way to its clients; see `LiveLoad`. Default: true. */
+  readonly copiesGiveWay?: boolean;
   /** About the most rows and pointers that a page of a catch-up takes, and the rows of one of a watch. */
   readonly catchUpPageBytes: number;
   /** The most that this node holds for replicas of other nodes that are away. */

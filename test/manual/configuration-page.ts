@@ -45,7 +45,10 @@ const SECTIONS: readonly (readonly [title: string, paths: RegExp])[] = [
   ["Members", /^cluster\.members\[\]\./],
   ["Certificates and users", /^(?:tls\..*|auth|admin_token_file|jwt\..*)$/],
   ["Durability, clocks and retries", /^(?:fsync.*|max_clock_drift_ms|request_id_window_ms|log_window_ms)$/],
-  ["Peers that are away", /^(?:max_hint_window_ms|hint_budget_mb|fallback_max_mb|catch_up_mb_per_second)$/],
+  [
+    "Peers that are away",
+    /^(?:max_hint_window_ms|hint_budget_mb|fallback_max_mb|catch_up_mb_per_second|copies_give_way)$/,
+  ],
   ["Links between regions", /^compress_between_regions$/],
   ["Memory, disk and requests", /^(?:row_cache_mb|disk_reserve_mb|limits\..*|reflection)$/],
   ["Buckets", /^(?:buckets\..*|conflict_log_.*)$/],

@@ -1,7 +1,8 @@
 /**
  * How the operations of clients fare at this node, so that copies of partitions can give way to them. It keeps the latencies of
  * operations that ran while no copy did. Beside a copy, each operation that takes much longer than those doubles the rest between two
- * pages, and the other operations shorten it slowly. So the rest settles where about one more operation in two hundred is slow than without a copy.
+ * pages, and the other operations shorten it slowly. So the rest settles where the copy makes about one operation in two
+ * hundred slow.
  */
 import type { Clock } from "../../runtime/index.js";
 
@@ -37,6 +38,7 @@ interface Slowness {
 
 export class LiveLoad {
   readonly #clock: Clock;
+  readonly #isHeeded: boolean;
   readonly #usualMs: number[] = [];
   #usualCount = 0;
   /** Undefined if it has to be computed anew. */
@@ -48,8 +50,10 @@ export class LiveLoad {
   #easedAtMs = Number.POSITIVE_INFINITY;
   #pageAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(clock: Clock) {
+  /** @param isHeeded false: copies go as if there were no clients */
+  constructor(clock: Clock, isHeeded = true) {
     this.#clock = clock;
+    this.#isHeeded = isHeeded;
   }
 
   /** Whether clients have asked this node of late. */
@@ -59,6 +63,7 @@ export class LiveLoad {
 
   /** An operation begins. Returns what is to get its outcome in the place of `done`. */
   timed<Outcome>(done: (outcome: Outcome) => void): (outcome: Outcome) => void {
+    if (!this.#isHeeded) return done;
     const startedAtMs = this.#clock.monotonicMs();
     if (startedAtMs - this.#sampledAtMs < SAMPLE_EVERY_MS) return done;
     this.#sampledAtMs = startedAtMs;

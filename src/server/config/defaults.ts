@@ -14,6 +14,7 @@ export const DEFAULTS = {
   hint_budget_mb: 1_024,
   fallback_max_mb: 64,
   catch_up_mb_per_second: 64,
+  copies_give_way: true,
   compress_between_regions: true,
   disk_reserve_mb: 256,
   row_cache_mb: 64,

@@ -42,6 +42,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     maxHintWindowMs: settings.max_hint_window_ms ?? DEFAULTS.max_hint_window_ms,
     hintBudgetBytes: (settings.hint_budget_mb ?? DEFAULTS.hint_budget_mb) * 2 ** 20,
     fallbackBytesMax: (settings.fallback_max_mb ?? DEFAULTS.fallback_max_mb) * 2 ** 20,
+    copiesGiveWay: settings.copies_give_way ?? DEFAULTS.copies_give_way,
     compressesBetweenRegions: settings.compress_between_regions ?? DEFAULTS.compress_between_regions,
     catchUpBytesPerSecond: (settings.catch_up_mb_per_second ?? DEFAULTS.catch_up_mb_per_second) * 2 ** 20,
     diskReserveBytes: (settings.disk_reserve_mb ?? DEFAULTS.disk_reserve_mb) * 2 ** 20,

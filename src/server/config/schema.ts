@@ -309,6 +309,12 @@ export const settingsSchema = z.strictObject({
     .describe(
       "Most that this node fetches from its peers in a second while it catches up on writes that it missed.",
     ),
+  copies_give_way: z
+    .boolean()
+    .optional()
+    .describe(
+      "Whether this node sends its data more slowly to a new or emptied node while its own clients get slow answers. Without that, such a node is filled several times as fast under load, and clients notice it more.",
+    ),
   compress_between_regions: z
     .boolean()
     .optional()

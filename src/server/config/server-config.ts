@@ -93,6 +93,7 @@ export interface ServerConfig {
   readonly hintBudgetBytes: number;
   readonly fallbackBytesMax: number;
   readonly catchUpBytesPerSecond: number;
+  readonly copiesGiveWay: boolean;
   /** Whether frames to nodes of other regions are compressed. */
   readonly compressesBetweenRegions: boolean;
   /** With less free space on its disk, the node takes no values. */

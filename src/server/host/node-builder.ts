@@ -118,6 +118,7 @@ function nodeSettings(
     hintBudgetBytes: config.hintBudgetBytes,
     fallbackBytesMax: config.fallbackBytesMax,
     catchUpBytesPerSecond: config.catchUpBytesPerSecond,
+    copiesGiveWay: config.copiesGiveWay,
     catchUpPageBytes: CATCH_UP_PAGE_BYTES,
     rowCacheBytes: config.rowCacheBytes,
     conflictLog: config.conflictLog,

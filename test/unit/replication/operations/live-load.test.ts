@@ -49,6 +49,12 @@ describe("the load of clients", () => {
     expect(node.load.isPresent).toBe(false);
   });
 
+  it("is never present if the operator does not want copies to give way", () => {
+    const load = new LiveLoad({ wallMs: () => 0, monotonicMs: () => 0 }, false);
+    load.timed(() => undefined)(undefined);
+    expect(load.isPresent).toBe(false);
+  });
+
   it("passes every outcome on, and times only some of the operations that begin together", () => {
     const { load } = new Busy();
     const outcomes: number[] = [];

@@ -105,6 +105,7 @@ describe("settings", () => {
       diskReserveBytes: 256 * 2 ** 20,
       fallbackBytesMax: 2 ** 26,
       catchUpBytesPerSecond: 2 ** 26,
+      copiesGiveWay: true,
       compressesBetweenRegions: true,
       rowCacheBytes: 64 * 2 ** 20,
       conflictLog: { buckets: new Set(), recordsMax: 10_000, bytesMax: 16 * 2 ** 20 },
