@@ -41,7 +41,7 @@ export class ClockGossip {
     views: Views,
     orphansOf: (partition: number) => VersionVector | undefined,
     awaitsFirstCatchUp: (replica: PartitionReplica) => boolean,
-    owesRows: (peer: number, replica: PartitionReplica) => boolean = () => false,
+    owesRows: (peer: number, replica: PartitionReplica) => boolean,
   ) {
     this.#owesRows = owesRows;
     this.#environment = environment;

@@ -1,8 +1,8 @@
 /**
- * Gives the next replicas of a partition each row that is ahead of the clock of a present one, whole (rule 25). Such a row has a write that
- * no clock tells of. Its author lost its disk, or is away, before the write had spread, and a fallback or a read repair brought it here.
- * Whoever catches up by clocks does not get it. It would go with the last copy of a former replica, and a quorum of the next ones could
- * show less than one of the present ones did.
+ * Gives other replicas each row that is ahead of the clock of this one, whole: the next replicas of a moving partition (rule 25), or a
+ * replica in doubt (rule 13). Such a row has a write that no clock tells of. Its author lost its disk, or is away, before the write had
+ * spread, and a fallback or a read repair brought it here. Whoever catches up by clocks does not get it, so a later quorum could show
+ * less than an earlier one did.
  *
  * The others join these rows like read repairs, and announce them in time (rule 8).
  */
@@ -21,7 +21,7 @@ const ANSWER_MS_MAX = 600_000;
 const PAUSE_MS = 1_000;
 
 interface Receivers {
-  /** The version with which the present step of the partition began. */
+  /** The version with which the present step of a move began. Another one begins the handover anew. */
   readonly since: number;
   readonly members: readonly number[];
   /** Whether so many of them have a row that it is safe. */
@@ -56,7 +56,7 @@ export class RowHandover {
     this.#handovers.delete(partition);
   }
 
-  /** Nothing moves any more. */
+  /** Ends all handovers. */
   clear(): void {
     for (const handover of this.#handovers.values()) handover.cancel();
     this.#handovers.clear();

@@ -90,6 +90,7 @@ function gossipOf(member: ScriptedNode) {
     views,
     () => state.orphans,
     () => state.awaits,
+    () => false,
   );
   const told = (): string[] =>
     member
