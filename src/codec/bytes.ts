@@ -25,9 +25,13 @@ const VARINT_BYTES_MAX = 8;
 const EIGHT_BYTES = new DataView(new ArrayBuffer(8));
 /** Up to this length, writing a string here is faster than a call of native code. */
 const LOOPED_CHARACTERS_MAX = 32;
+/** The same for a part of a buffer, for which native code needs a view. */
+const LOOPED_BYTES_MAX = 80;
 
 export class ByteWriter {
   #buffer: Buffer;
+  /** That of the buffer, once a view was made. `subarray` asks native code for it each time, which takes longer than the rest. */
+  #memory: ArrayBufferLike | undefined;
   #length = 0;
 
   constructor(initialBytes = 256) {
@@ -52,12 +56,18 @@ export class ByteWriter {
 
   /** What was written from `start` on, without a copy. It is valid until the writer is truncated and used again. */
   view(start = 0): Buffer {
-    return this.#buffer.subarray(start, this.#length);
+    this.#memory ??= this.#buffer.buffer;
+    return Buffer.from(this.#memory, this.#buffer.byteOffset + start, this.#length - start);
   }
 
   /** What was written, without a copy. The writer must not be used afterwards. */
   take(): Buffer {
     return this.#buffer.subarray(0, this.#length);
+  }
+
+  /** Reads the bytes `[from, to)` of what was written. */
+  reader(from: number, to: number): ByteReader {
+    return new ByteReader(this.#buffer, from, to);
   }
 
   /** Removes everything after the first `length` bytes. */
@@ -162,6 +172,21 @@ export class ByteWriter {
     this.#length += value.length;
   }
 
+  /** Writes the bytes `[from, to)` of a buffer. */
+  rawPart(source: Buffer, from: number, to: number): void {
+    this.#reserve(to - from);
+    const buffer = this.#buffer;
+    const shift = this.#length - from;
+    if (to - from > LOOPED_BYTES_MAX) source.copy(buffer, this.#length, from, to);
+    else for (let at = from; at < to; at++) buffer[at + shift] = source[at] ?? 0;
+    this.#length += to - from;
+  }
+
+  /** Writes the bytes `[from, to)` of what another writer has written. */
+  rawPartOf(source: ByteWriter, from: number, to: number): void {
+    this.rawPart(source.#buffer, from, to);
+  }
+
   /** Writes the bytes that hexadecimal digits stand for, without their length. */
   hex(digits: string): void {
     this.#reserve(digits.length / 2);
@@ -200,6 +225,7 @@ export class ByteWriter {
     const larger = Buffer.allocUnsafe(Math.max(this.#buffer.length * 2, this.#length + bytes));
     larger.set(this.#buffer.subarray(0, this.#length));
     this.#buffer = larger;
+    this.#memory = undefined;
   }
 }
 
@@ -243,11 +269,6 @@ export function written(write: (writer: ByteWriter) => void): Buffer {
   write(writer);
   if (writer.length <= SLAB_BYTES - SLAB_ROOM_MIN) slab = writer;
   return writer.view(start);
-}
-
-/** A copy that shares its memory with other small buffers. */
-export function copied(bytes: Uint8Array): Buffer {
-  return written((writer) => writer.raw(bytes));
 }
 
 export class ByteReader {

@@ -17,7 +17,7 @@ export type {
   CodedCells,
 } from "./audit-messages.js";
 export { CELL_WORDS } from "./audit-messages.js";
-export { ByteReader, ByteWriter, CodecError, copied, written } from "./bytes.js";
+export { ByteReader, ByteWriter, CodecError, written } from "./bytes.js";
 export {
   readContext,
   readLive,
@@ -46,9 +46,11 @@ export { latin1OfHex } from "./hex.js";
 export {
   type ChunkHead,
   fingerprintOf,
+  fingerprintOfDot,
   headOf,
   type LoggedDot,
   type LogRun,
+  PackedDot,
   readChunkHead,
   readLoggedDots,
   writeChunkHead,

@@ -3,7 +3,7 @@
  * entries of each partition are written again as a chunk. A head beside it says what is in there.
  */
 import type { Actor, Dot } from "../causality/index.js";
-import type { ByteReader, ByteWriter } from "./bytes.js";
+import { type ByteReader, ByteWriter } from "./bytes.js";
 import type { LogEntry } from "./record.js";
 import { checkedRowKey } from "./row-key.js";
 
@@ -37,24 +37,72 @@ const ENTRY_BYTES_MIN = 13;
 const RUN_BYTES_MIN = 10;
 const FINGERPRINT_BYTES = 4;
 
+/** Entries lie one after the other in pages of this size. A page is freed with the last of them. */
+const PAGE_BYTES = 16 * 1024;
+/** Room for the entry of a usual key. A longer one makes its page grow. */
+const PAGE_ROOM_MIN = 256;
+let openPage = new ByteWriter(PAGE_BYTES);
+
+/**
+ * An entry that waits in memory for its chunk. It is encoded once, and copied from there to the journal and to the chunk. As
+ * objects and strings, the entries in memory would be most of what the garbage collector has to keep.
+ */
+export class PackedDot implements LoggedDot {
+  readonly partition: number;
+  readonly actor: Actor;
+  readonly counter: number;
+  /** The number of the journal record that has it. */
+  readonly record: number;
+  readonly flags: number;
+  /** With a sign, because V8 allocates memory for larger numbers. */
+  readonly #fingerprint: number;
+  readonly #page: ByteWriter;
+  readonly #start: number;
+  readonly #end: number;
+
+  /** @param entry may be a whole delta. Nothing of it is kept */
+  constructor(partition: number, actor: Actor, counter: number, entry: LogEntry, record: number) {
+    this.partition = partition;
+    this.actor = actor;
+    this.counter = counter;
+    this.record = record;
+    this.flags = flagsOf(entry);
+    this.#fingerprint = entry.requestId === undefined ? 0 : fingerprintOf(entry.requestId) | 0;
+    if (openPage.length > PAGE_BYTES - PAGE_ROOM_MIN) openPage = new ByteWriter(PAGE_BYTES);
+    this.#page = openPage;
+    this.#start = openPage.length;
+    writeEntry(openPage, entry);
+    this.#end = openPage.length;
+  }
+
+  /** It is decoded each time. */
+  get entry(): LogEntry {
+    return readEntry(this.#page.reader(this.#start, this.#end), this.flags);
+  }
+
+  /** That of the request id. Undefined if there is none. */
+  get fingerprint(): number | undefined {
+    return (this.flags & REQUEST_ID) === 0 ? undefined : this.#fingerprint >>> 0;
+  }
+
+  copyEntryTo(writer: ByteWriter): void {
+    writer.rawPartOf(this.#page, this.#start, this.#end);
+  }
+}
+
 export function writeLoggedDots(writer: ByteWriter, dots: readonly LoggedDot[]): void {
   writer.varint(dots.length);
   let before: Actor | undefined;
-  for (const { actor, counter, entry, partition } of dots) {
-    const { requestId } = entry;
-    writer.uint8(
-      (requestId === undefined ? 0 : REQUEST_ID) |
-        (actor === before ? SAME_ACTOR : 0) |
-        (entry.isLostInPart === true ? IN_PART : 0),
-    );
-    writer.varint(partition);
+  for (const dot of dots) {
+    const { actor } = dot;
+    const isPacked = dot instanceof PackedDot;
+    writer.uint8((isPacked ? dot.flags : flagsOf(dot.entry)) | (actor === before ? SAME_ACTOR : 0));
+    writer.varint(dot.partition);
     if (actor !== before) writer.actor(actor);
     before = actor;
-    writer.varint(counter);
-    writer.hlc(entry.hlc);
-    if (requestId !== undefined) writer.hex(requestId);
-    writer.varint(entry.following);
-    writer.latin1(entry.rowKey);
+    writer.varint(dot.counter);
+    if (isPacked) dot.copyEntryTo(writer);
+    else writeEntry(writer, dot.entry);
   }
 }
 
@@ -65,15 +113,28 @@ export function readLoggedDots(reader: ByteReader): LoggedDot[] {
     const flags = reader.uint8();
     const partition = reader.varint();
     if ((flags & SAME_ACTOR) === 0) actor = reader.actor();
-    const counter = reader.varint();
-    const hlc = reader.hlc();
-    const requestId = (flags & REQUEST_ID) === 0 ? undefined : reader.hex(REQUEST_ID_BYTES);
-    const following = reader.varint();
-    const rowKey = checkedRowKey(reader.latin1());
-    const isLostInPart = (flags & IN_PART) !== 0;
-    dots.push({ partition, actor, counter, entry: { rowKey, requestId, following, hlc, isLostInPart } });
+    dots.push({ partition, actor, counter: reader.varint(), entry: readEntry(reader, flags) });
   }
   return dots;
+}
+
+function flagsOf({ isLostInPart, requestId }: LogEntry): number {
+  return (requestId === undefined ? 0 : REQUEST_ID) | (isLostInPart === true ? IN_PART : 0);
+}
+
+function writeEntry(writer: ByteWriter, { following, hlc, requestId, rowKey }: LogEntry): void {
+  writer.hlc(hlc);
+  if (requestId !== undefined) writer.hex(requestId);
+  writer.varint(following);
+  writer.latin1(rowKey);
+}
+
+function readEntry(reader: ByteReader, flags: number): LogEntry {
+  const hlc = reader.hlc();
+  const requestId = (flags & REQUEST_ID) === 0 ? undefined : reader.hex(REQUEST_ID_BYTES);
+  const following = reader.varint();
+  const rowKey = checkedRowKey(reader.latin1());
+  return { rowKey, requestId, following, hlc, isLostInPart: (flags & IN_PART) !== 0 };
 }
 
 export function writeChunkHead(writer: ByteWriter, { ids, runs }: ChunkHead): void {
@@ -103,11 +164,13 @@ export function readChunkHead(reader: ByteReader): ChunkHead {
 export function headOf(dots: readonly LoggedDot[]): ChunkHead {
   const runs: { readonly actor: Actor; readonly first: number; last: number }[] = [];
   const ids: number[] = [];
-  for (const { actor, counter, entry } of dots) {
+  for (const dot of dots) {
+    const { actor, counter } = dot;
     const run = runs.at(-1);
     if (run?.actor === actor && run.last === counter - 1) run.last = counter;
     else runs.push({ actor, first: counter, last: counter });
-    if (entry.requestId !== undefined) ids.push(fingerprintOf(entry.requestId));
+    const id = fingerprintOfDot(dot);
+    if (id !== undefined) ids.push(id);
   }
   return exactHead(runs, ids);
 }
@@ -115,6 +178,13 @@ export function headOf(dots: readonly LoggedDot[]): ChunkHead {
 /** Copies the runs, which stay in memory as long as their chunk. `push` leaves room for 17 items in an array, and a copy leaves none. */
 function exactHead(runs: readonly LogRun[], ids: readonly number[]): ChunkHead {
   return { runs: runs.slice(), ids };
+}
+
+/** That of its request id. Undefined if it has none. */
+export function fingerprintOfDot(dot: LoggedDot): number | undefined {
+  if (dot instanceof PackedDot) return dot.fingerprint;
+  const { requestId } = dot.entry;
+  return requestId === undefined ? undefined : fingerprintOf(requestId);
 }
 
 /** 32 bits that two request ids hardly ever share, whoever draws them. */

@@ -100,7 +100,8 @@ export class StartedNode {
   readonly #dirty = new Set<PartitionReplica>();
   /** Peers that have just refused this node as no member. */
   readonly #unknownTo = new Set<number>();
-  readonly #neighbourhoods = new Map<number, ReplicaPeers>();
+  /** By the sets in which the levels of a partition are met. */
+  readonly #neighbourhoods = new Map<object, ReplicaPeers>();
   readonly #count: BatchCount;
   #view: LayoutView;
   /** Once this node was removed: those known to be members still. */
@@ -307,21 +308,20 @@ export class StartedNode {
   }
 
   replicaPeers(partition: number): ReplicaPeers {
-    const known = this.#neighbourhoods.get(partition);
+    const sets = this.view.levelSets(partition);
+    const known = this.#neighbourhoods.get(sets);
     if (known !== undefined) return known;
     const isOther = (member: number): boolean => member !== this.self.number;
-    const groups = this.view
-      .levelSets(partition)
-      .flatMap((set) => [
-        [...set.values()].flat(),
-        ...(set.has(this.self.region) ? [set.get(this.self.region) ?? []] : []),
-      ]);
+    const groups = sets.flatMap((set) => [
+      [...set.values()].flat(),
+      ...(set.has(this.self.region) ? [set.get(this.self.region) ?? []] : []),
+    ]);
     const neighbourhood = {
       others: this.view.replicaSet(partition).filter(isOther),
       local: this.view.replicasIn(partition, this.self.region).filter(isOther),
       groups: groups.map((members) => ({ size: members.length, others: members.filter(isOther) })),
     };
-    this.#neighbourhoods.set(partition, neighbourhood);
+    this.#neighbourhoods.set(sets, neighbourhood);
     return neighbourhood;
   }
 

@@ -28,7 +28,7 @@ import {
   stamped,
   stripped,
 } from "../crdt/index.js";
-import { type GroupCommit, partitionKey } from "../storage/index.js";
+import { type GroupCommit, partitionKey, type StoreKey } from "../storage/index.js";
 import { AheadRows } from "./ahead-rows.js";
 import type { ConflictLog } from "./conflict-log.js";
 import { reclaimOfRow, rowExpiryMs } from "./expirations.js";
@@ -91,6 +91,7 @@ export class PartitionReplica {
   readonly sketch: PartitionSketch;
   readonly forgotten: ForgottenActors;
   readonly #environment: ReplicaEnvironment;
+  readonly #key: StoreKey;
   readonly #clock: VersionVector;
   readonly #durableClock: VersionVector;
   readonly #floor: VersionVector;
@@ -116,6 +117,7 @@ export class PartitionReplica {
     this.partition = partition;
     this.sketch = sketch;
     this.#environment = environment;
+    this.#key = partitionKey(partition);
     this.#clock = record.clock;
     this.#durableClock = record.clock.copy();
     this.#floor = record.floor;
@@ -368,7 +370,7 @@ export class PartitionReplica {
     this.#isSaveDue = false;
     this.#saved = this.#clock.copy();
     if (!isHeld) return;
-    const key = partitionKey(this.partition);
+    const key = this.#key;
     const record = { clock: this.#clock, floor: this.#floor, doubt: this.#doubt };
     this.#environment.commit.put(
       key,
@@ -384,13 +386,15 @@ export class PartitionReplica {
     if (this.#isSaveDue) return;
     this.#isSaveDue = true;
     this.#environment.markDirty(this);
-    this.#environment.commit.whenDurable(() => {
-      if (this.#saved === undefined) return;
-      this.#durableClock.become(this.#saved);
-      this.#saved = undefined;
-      this.#whenAdvanced?.();
-    });
+    this.#environment.commit.firstWhenDurable(this.#noteDurable);
   }
+
+  readonly #noteDurable = (): void => {
+    if (this.#saved === undefined) return;
+    this.#durableClock.become(this.#saved);
+    this.#saved = undefined;
+    this.#whenAdvanced?.();
+  };
 
   /** A part of the log was damaged, and is gone. Whoever needs it gets a full sync. */
   #raiseFloorAboveGaps(): void {

@@ -51,11 +51,21 @@ export interface SketchKey {
   readonly high: number;
 }
 
+/**
+ * The cells of a partition are seldom in the processor's cache when a write comes, and an item is in eleven of them. So this many updates are
+ * noted in a row, and then applied together.
+ */
+const UPDATES_MAX = 64;
+const UPDATE_WORDS = 5;
+
 export class Sketch {
   readonly #key: SketchKey;
   readonly #words: Int32Array;
   /** Modulo 256. Only a difference of one matters, and its sign is still visible. */
   readonly #counts: Uint8Array;
+  /** Updates that are not in the cells yet: the words of each item, and its sign. */
+  readonly #updates = new Int32Array(UPDATES_MAX * UPDATE_WORDS);
+  #updateWords = 0;
 
   /** @param cells the cells to start with; they are used directly and not copied */
   constructor(key: SketchKey, cells: CodedCells = emptyCells(SKETCH_CELLS)) {
@@ -64,18 +74,28 @@ export class Sketch {
     this.#counts = cells.counts;
   }
 
-  /** Adds an item, with 1, or removes it, with -1. About 0.2 µs. */
-  update(item: SketchItem, by: 1 | -1): void {
-    applyItem(this.#key, this.#words, this.#counts, item, by);
+  /** Adds an item, with 1, or removes it, with -1. */
+  update({ k0, k1, v0, v1 }: SketchItem, by: 1 | -1): void {
+    const updates = this.#updates;
+    const at = this.#updateWords;
+    updates[at] = k0;
+    updates[at + 1] = k1;
+    updates[at + 2] = v0;
+    updates[at + 3] = v1;
+    updates[at + 4] = by;
+    this.#updateWords += UPDATE_WORDS;
+    if (this.#updateWords === updates.length) this.#applyUpdates();
   }
 
   /** The sum of the checksums of all items. Two sketches with the same sum hold the same set. */
   get check(): bigint {
+    this.#applyUpdates();
     return joinHalves(this.#words[4] ?? 0, this.#words[5] ?? 0);
   }
 
   /** A copy of the cells `[from, to)`. */
   cells(from = 0, to = SKETCH_CELLS): CodedCells {
+    this.#applyUpdates();
     return {
       words: this.#words.slice(from * CELL_WORDS, to * CELL_WORDS),
       counts: this.#counts.slice(from, to),
@@ -83,10 +103,26 @@ export class Sketch {
   }
 
   equals(other: Sketch): boolean {
+    this.#applyUpdates();
+    other.#applyUpdates();
     return (
       this.#counts.every((count, at) => count === other.#counts[at]) &&
       this.#words.every((word, at) => word === other.#words[at])
     );
+  }
+
+  #applyUpdates(): void {
+    const updates = this.#updates;
+    for (let at = 0; at < this.#updateWords; at += UPDATE_WORDS) {
+      const item = sketchItem(
+        updates[at] ?? 0,
+        updates[at + 1] ?? 0,
+        updates[at + 2] ?? 0,
+        updates[at + 3] ?? 0,
+      );
+      applyItem(this.#key, this.#words, this.#counts, item, updates[at + 4] === 1 ? 1 : -1);
+    }
+    this.#updateWords = 0;
   }
 }
 

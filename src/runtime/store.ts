@@ -7,7 +7,7 @@
  */
 export interface Store {
   /** The value of `key` as last written, or undefined. Throws `StoreError` when the disk fails. */
-  get(key: Uint8Array): Buffer | undefined;
+  get(key: Key): Buffer | undefined;
   /** At most `limit` entries of `range`, in order, to `done`. Never calls back before it returns. */
   scan(range: KeyRange, limit: number, done: (error: StoreError | undefined, entries: Entry[]) => void): void;
   /**
@@ -66,9 +66,12 @@ export interface KeyRange {
 
 export type Entry = readonly [key: Buffer, value: Buffer];
 
+/** Bytes, or a string with one code unit below 256 for each. Who has such a string need not make a buffer of it. */
+export type Key = Uint8Array | string;
+
 /** A put, or with `value` undefined a removal. */
 export interface Change {
-  readonly key: Uint8Array;
+  readonly key: Key;
   readonly value: Uint8Array | undefined;
 }
 

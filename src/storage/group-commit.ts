@@ -14,7 +14,7 @@
 import { type Change, knob, type Store, StoreError, type Timer, type Timers } from "../runtime/index.js";
 import { bytesOf, DurableSnapshot } from "./durable-snapshot.js";
 import { KeyScan } from "./key-scan.js";
-import { RowCache } from "./row-cache.js";
+import { NOWHERE, RowCache } from "./row-cache.js";
 import type { StoreKey, StoreKeyRange } from "./store-keys.js";
 
 export type FsyncPolicy = "always" | "interval" | "never";
@@ -37,11 +37,12 @@ interface CommitHooks {
   onFailed(error: StoreError): void;
 }
 
-interface Write {
+interface Write extends Change {
+  readonly key: StoreKey;
+  value: Buffer | undefined;
   readonly before: Buffer | undefined;
-  after: Buffer | undefined;
-  /** Nobody has read the key, so it need not be in the cache. */
-  readonly isUnread?: boolean;
+  /** Where the cache had the value from before. Undefined if nobody has read the key, which then need not be in the cache. */
+  readonly place: number | undefined;
 }
 
 interface Clear {
@@ -51,21 +52,25 @@ interface Clear {
 
 class Batch {
   readonly writes = new Map<StoreKey, Write>();
-  /** Tasks for when it is on its way to the disk, and for when it is durable. */
+  /** The same, as the store takes them. */
+  readonly changes: Write[] = [];
+  /** Tasks for when it is on its way to the disk, and for when it is durable: the first ones, and the others. */
   readonly sending: (() => void)[] = [];
+  readonly first: (() => void)[] = [];
   readonly waiting: (() => void)[] = [];
   /** Of keys and values, with those from before. */
   bytes = 0;
 
-  set(key: StoreKey, write: Write): void {
-    this.writes.set(key, write);
-    this.bytes += key.length + sizeOf(write.before) + sizeOf(write.after);
+  add(write: Write): void {
+    this.writes.set(write.key, write);
+    this.changes.push(write);
+    this.bytes += write.key.length + sizeOf(write.before) + sizeOf(write.value);
   }
 
   /** Another value takes the place of one that was to be written. */
   replace(write: Write, value: Buffer | undefined): void {
-    this.bytes += sizeOf(value) - sizeOf(write.after);
-    write.after = value;
+    this.bytes += sizeOf(value) - sizeOf(write.value);
+    write.value = value;
   }
 }
 
@@ -93,6 +98,7 @@ export class GroupCommit {
   /** What `readPending` found last, as long as nobody has changed it. Whoever writes a row has just read it. */
   #lastKey: StoreKey | undefined;
   #lastValue: Buffer | undefined;
+  #lastPlace = NOWHERE;
   #durableBatches = 0;
   #isScheduled = false;
   #isTouched = false;
@@ -147,9 +153,8 @@ export class GroupCommit {
   /** The value after the last write of this node, durable or not. Throws `StoreError`. */
   readPending(key: StoreKey): Buffer | undefined {
     const write = this.#filling.writes.get(key);
-    if (write !== undefined) return write.after;
-    this.#lastValue = this.#readBefore(key);
-    this.#lastKey = key;
+    if (write !== undefined) return write.value;
+    this.#readBefore(key);
     return this.#lastValue;
   }
 
@@ -165,8 +170,8 @@ export class GroupCommit {
    */
   readStored(key: StoreKey): Buffer | undefined {
     const write = this.#filling.writes.get(key) ?? this.#inFlight?.writes.get(key);
-    if (write !== undefined) return write.after;
-    const value = this.#store.get(Buffer.from(key, "latin1"));
+    if (write !== undefined) return write.value;
+    const value = this.#store.get(key);
     this.#cache.refresh(key, value);
     this.#forgetLast();
     return value;
@@ -196,9 +201,9 @@ export class GroupCommit {
     const write = this.#filling.writes.get(key);
     if (write !== undefined) this.#filling.replace(write, value);
     else {
-      const before = this.#lastKey === key ? this.#lastValue : this.#readBefore(key);
+      if (this.#lastKey !== key) this.#readBefore(key);
+      this.#filling.add({ key, value, before: this.#lastValue, place: this.#lastPlace });
       this.#forgetLast();
-      this.#filling.set(key, { before, after: value });
     }
     this.#schedule();
   }
@@ -210,7 +215,7 @@ export class GroupCommit {
   put(key: StoreKey, value: Buffer | undefined): void {
     const write = this.#filling.writes.get(key);
     if (write !== undefined) this.#filling.replace(write, value);
-    else this.#filling.set(key, { before: undefined, after: value, isUnread: true });
+    else this.#filling.add({ key, value, before: undefined, place: undefined });
     if (this.#lastKey === key) this.#forgetLast();
     this.#schedule();
   }
@@ -252,6 +257,12 @@ export class GroupCommit {
     if (this.#filling.writes.size > 0 || this.#isTouched) this.#filling.waiting.push(task);
     else if (this.#inFlight !== undefined) this.#inFlight.waiting.push(task);
     else this.#timers.endOfTurn(() => this.#guarded(task));
+  }
+
+  /** Runs `task` once the batch of this turn is durable, before all tasks of `whenDurable`. They may rely on what it changes. */
+  firstWhenDurable(task: () => void): void {
+    this.#filling.first.push(task);
+    this.touch();
   }
 
   /** Like `whenDurable`, but also calls back when the disk fails first, or has failed. */
@@ -373,24 +384,26 @@ export class GroupCommit {
     );
   }
 
-  /** The value before the batch of this turn. */
-  #readBefore(key: StoreKey): Buffer | undefined {
+  /** Finds the value before the batch of this turn, and keeps it as the last one. */
+  #readBefore(key: StoreKey): void {
     const write = this.#inFlight?.writes.get(key);
-    return write === undefined ? this.#readStore(key) : write.after;
+    this.#lastValue = write === undefined ? this.#readStore(key) : write.value;
+    this.#lastPlace = write === undefined && isRow(key) ? this.#cache.lastPlace : NOWHERE;
+    this.#lastKey = key;
   }
 
   #readStore(key: StoreKey): Buffer | undefined {
     if (!isRow(key)) return this.#readUncached(key);
     const cached = this.#cache.get(key);
     if (cached !== "unknown") return cached;
-    const value = this.#store.get(Buffer.from(key, "latin1"));
+    const value = this.#store.get(key);
     this.#cache.set(key, value);
     return value;
   }
 
   #readUncached(key: StoreKey): Buffer | undefined {
     if (this.#absent.has(key)) return undefined;
-    const value = this.#store.get(Buffer.from(key, "latin1"));
+    const value = this.#store.get(key);
     if (value !== undefined) return value;
     if (this.#absent.size >= ABSENT_KEYS_MAX) this.#absent.clear();
     this.#absent.add(key);
@@ -430,23 +443,24 @@ export class GroupCommit {
     this.#inFlight = batch;
     const sync = this.#settings.fsync === "always" || isFlush;
     this.#isUnsynced = !sync;
-    this.#store.write(changesOf(batch), sync, (error) => this.#committed(batch, error));
+    this.#store.write(batch.changes, sync, (error) => this.#committed(batch, error));
     for (const task of batch.sending) this.#guarded(task);
   }
 
   #committed(batch: Batch, error: StoreError | undefined): void {
     if (this.#state === "closed") return;
     if (error !== undefined) return this.#fail(error);
-    batch.writes.forEach(({ after, isUnread }, key) => {
-      if (isRow(key) && isUnread === true) this.#cache.refresh(key, after);
-      else if (isRow(key)) this.#cache.set(key, after);
+    for (const { key, place, value } of batch.changes) {
+      if (isRow(key) && place === undefined) this.#cache.refresh(key, value);
+      else if (isRow(key)) this.#cache.set(key, value, place);
       else if (this.#absent.size > 0) this.#absent.delete(key);
-    });
+    }
     for (const scan of this.#scans) for (const key of batch.writes.keys()) scan.change(key);
     this.#inFlight = undefined;
     this.#isStanding = false;
     this.#durableBatches++;
     this.#hooks.afterCommit();
+    for (const task of batch.first) this.#guarded(task);
     for (const task of batch.waiting) this.#guarded(task);
     const hasMore = this.#filling.writes.size > 0 || this.#isTouched || this.#isFlushDue;
     if (hasMore || this.#state === "closing") this.#schedule();
@@ -509,11 +523,3 @@ const ABSENT_KEYS_MAX = 10_000;
 
 /** No record has this key. */
 const PROBED = Buffer.from("-");
-
-function changesOf(batch: Batch): Change[] {
-  const changes: Change[] = [];
-  batch.writes.forEach(({ after }, key) => {
-    changes.push({ key: Buffer.from(key, "latin1"), value: after });
-  });
-  return changes;
-}

@@ -20,6 +20,13 @@ export class PlaceIndex {
     return -1;
   }
 
+  /** The slot that has this place, of an entry with this hash. It is -1 if there is none. */
+  slotWith(hash: number, place: number): number {
+    let slot = this.find(hash);
+    while (slot >= 0 && this.placeAt(slot) !== place) slot = this.find(hash, slot);
+    return slot;
+  }
+
   /** It is -1 for a free slot. */
   placeAt(slot: number): number {
     return (this.#slots[slot * SLOT_NUMBERS + 1] ?? 0) - 1;

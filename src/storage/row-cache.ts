@@ -13,7 +13,7 @@
  *
  *     entry  hash of the key (4 bytes) | its length (4) | length of the record (4) | key | record
  */
-import { copied } from "../codec/index.js";
+import { written } from "../codec/index.js";
 import { PlaceIndex } from "./place-index.js";
 import { partitionOfKey, type StoreKey, type StoreKeyRange } from "./store-keys.js";
 
@@ -28,6 +28,8 @@ const HEAD_BYTES = 12;
 /** A key begins with its kind and its partition. */
 const PREFIX_LENGTH = 3;
 const ABSENT = -1;
+/** The place of no entry. */
+export const NOWHERE = -1;
 
 /** Some of its entries may have been moved to another slab or deleted. */
 class Slab {
@@ -70,7 +72,15 @@ class Slab {
 
   recordAt(start: number): Buffer | undefined {
     const isAbsent = this.bytes.readInt32LE(start + RECORD_LENGTH_AT) === ABSENT;
-    return isAbsent ? undefined : copied(this.bytes.subarray(this.#recordStart(start), this.endOf(start)));
+    if (isAbsent) return undefined;
+    return written((writer) => writer.rawPart(this.bytes, this.#recordStart(start), this.endOf(start)));
+  }
+
+  /** Replaces the record of an entry by one of the same length. Returns false if it has another length. */
+  overwrite(start: number, record: Buffer): boolean {
+    if (this.bytes.readInt32LE(start + RECORD_LENGTH_AT) !== record.length) return false;
+    this.bytes.set(record, this.#recordStart(start));
+    return true;
   }
 
   endOf(start: number): number {
@@ -97,6 +107,8 @@ export class RowCache {
   /** How many slabs were dropped. */
   #gone = 0;
   #bytes = 0;
+  /** Where the entry is that was found or set last. No place is ever given to another key. */
+  lastPlace = NOWHERE;
 
   /** @param seed of the hashes. Clients must not know it, or they could choose keys that all have the same hash */
   constructor(bytesMax: number, seed = 0) {
@@ -115,14 +127,22 @@ export class RowCache {
     const slot = this.#slotOf(index, key);
     if (slot < 0) return "unknown";
     const place = index.placeAt(slot);
+    this.lastPlace = place;
     const age = this.#ageOf(place);
     const record = this.#slabs[age]?.recordAt(this.#startOf(place));
     if (age < this.#slabs.length >> 1) this.set(key, record);
     return record;
   }
 
-  /** Does not keep a record that is too large for a slab. */
-  set(key: StoreKey, record: Buffer | undefined): void {
+  /**
+   * Does not keep a record that is too large for a slab.
+   *
+   * @param known where the key's entry was when it was read. Most records are replaced by ones of the same length, which takes no search
+   *   and no room
+   */
+  set(key: StoreKey, record: Buffer | undefined, known = NOWHERE): void {
+    this.lastPlace = NOWHERE;
+    if (known !== NOWHERE && record !== undefined && this.#overwrite(key, record, known)) return;
     const length = HEAD_BYTES + key.length + (record?.length ?? 0);
     if (Math.max(length, INDEX_BYTES) > this.#slabBytes) return this.delete(key);
     const index = this.#indexOf(key);
@@ -132,6 +152,7 @@ export class RowCache {
     const place = (this.#gone + this.#slabs.length - 1) * this.#slabBytes + start;
     if (slot < 0) index.add(hash, place);
     else index.move(slot, place);
+    this.lastPlace = place;
     this.#bytes += INDEX_BYTES;
     while (this.#bytes > this.bytesMax) this.#dropOldest();
   }
@@ -158,6 +179,14 @@ export class RowCache {
     const index = this.#indexOf(key);
     const slot = this.#slotOf(index, key);
     if (slot >= 0) index.delete(slot);
+  }
+
+  /** Returns false if the entry has moved or is gone, or if the record does not fit. */
+  #overwrite(key: StoreKey, record: Buffer, place: number): boolean {
+    const slab = this.#slabs[this.#ageOf(place)];
+    if (slab === undefined) return false;
+    const start = this.#startOf(place);
+    return this.#indexOf(key).slotWith(slab.hashAt(start), place) >= 0 && slab.overwrite(start, record);
   }
 
   /** That of the key's partition. */
@@ -212,9 +241,7 @@ export class RowCache {
     const firstPlace = this.#gone++ * this.#slabBytes;
     for (let start = 0; start < slab.usedBytes; start = slab.endOf(start)) {
       const index = this.#indexOf(slab.keyAt(start));
-      const hash = slab.hashAt(start);
-      let slot = index.find(hash);
-      while (slot >= 0 && index.placeAt(slot) !== firstPlace + start) slot = index.find(hash, slot);
+      const slot = index.slotWith(slab.hashAt(start), firstPlace + start);
       if (slot >= 0) index.delete(slot);
     }
     this.#bytes -= this.#slabBytes + slab.indexBytes;
@@ -225,8 +252,9 @@ export class RowCache {
 /** 30 bits, which V8 holds without allocating a number. Each step mixes the upper bits down, so that all of them depend on the seed. */
 function hashOf(key: string, seed: number): number {
   let hash = seed;
-  for (let at = 0; at < key.length; at++) {
-    hash = Math.imul(hash ^ key.charCodeAt(at), 0x9e3779b1);
+  for (let at = key.length - 1; at >= 0; at -= 2) {
+    const pair = (key.charCodeAt(at) << 8) | (at === 0 ? 0 : key.charCodeAt(at - 1));
+    hash = Math.imul(hash ^ pair, 0x9e3779b1);
     hash ^= hash >>> 15;
   }
   return hash >>> 2;

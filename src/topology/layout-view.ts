@@ -5,7 +5,7 @@
  */
 import { nextMemberNumber } from "./build-layout.js";
 import { groupBy } from "./group-by.js";
-import type { Layout, Member, RemovedMember } from "./layout.js";
+import type { Layout, Member, Move, RemovedMember } from "./layout.js";
 import { LayoutError } from "./layout-error.js";
 import { partitionOf } from "./partition.js";
 import { tieBreak } from "./tie-break.js";
@@ -13,11 +13,18 @@ import { tieBreak } from "./tie-break.js";
 /** The members of a replica set, by region. */
 type RegionMembers = ReadonlyMap<string, readonly number[]>;
 
-interface Moving {
-  readonly sets: readonly RegionMembers[];
-  readonly voters: ReadonlySet<number>;
+/**
+ * Who holds a partition, and who of them counts. Partitions with the same replicas in the same step share one of these. A small cluster has
+ * only a few, so they are quickly made for a new layout, and requests find them in the processor's cache.
+ */
+interface Holding {
+  /** All that hold it. */
+  readonly holders: readonly number[];
+  readonly byRegion: RegionMembers;
+  readonly levelSets: readonly RegionMembers[];
+  readonly voters: readonly number[];
   /** Next replicas that still copy the partition. */
-  readonly newcomers: ReadonlySet<number>;
+  readonly newcomers: readonly number[];
 }
 
 const NO_NUMBERS: readonly number[] = [];
@@ -32,11 +39,8 @@ export class LayoutView {
   readonly #membersById: ReadonlyMap<string, Member>;
   readonly #membersByRegion: ReadonlyMap<string, readonly Member[]>;
   readonly #otherRegions: ReadonlyMap<string, readonly string[]>;
-  /** By partition, all that hold it. */
-  readonly #holders: readonly (readonly number[])[];
-  readonly #replicasByRegion: readonly RegionMembers[];
-  /** Of partitions that move. */
-  readonly #moving: ReadonlyMap<number, Moving>;
+  /** By partition. */
+  readonly #holdings: readonly Holding[];
   readonly #partitionsByMember: ReadonlyMap<number, readonly number[]>;
   /** By both members, for those that were asked for. */
   readonly #sharedPartitions = new Map<number, Map<number, readonly number[]>>();
@@ -52,27 +56,20 @@ export class LayoutView {
     this.#otherRegions = new Map(
       this.regions.map((region) => [region, this.regions.filter((other) => other !== region)]),
     );
-    const byRegion = (set: readonly number[]): RegionMembers =>
-      groupBy(set, (number) => this.#regionOf(number));
     const moves = new Map(moved.map((move) => [move.partition, move]));
-    this.#holders = replicaSets.map((set, partition) => this.#joined(set, moves.get(partition)?.replicas));
-    this.#replicasByRegion = this.#holders.map(byRegion);
-    this.#moving = new Map(
-      moved.map(({ partition, replicas, step }) => {
-        const present = replicaSets[partition] ?? [];
-        const sets = step === "both" ? [byRegion(present), byRegion(replicas)] : [byRegion(present)];
-        const newcomers = step === "copy" ? replicas.filter((number) => !present.includes(number)) : [];
-        const voters = sets.flatMap((set) => [...set.values()].flat());
-        return [partition, { sets, voters: new Set(voters), newcomers: new Set(newcomers) }];
-      }),
-    );
-    const slots = this.#holders.flatMap((set, partition) => set.map((number) => ({ number, partition })));
-    this.#partitionsByMember = new Map(
-      [...groupBy(slots, (slot) => slot.number)].map(([number, held]) => [
-        number,
-        held.map((slot) => slot.partition),
-      ]),
-    );
+    const known = new Map<string, Holding>();
+    this.#holdings = replicaSets.map((set, partition) => {
+      const move = moves.get(partition);
+      const name = `${set} ${move?.step} ${move?.replicas}`;
+      const holding = known.get(name) ?? this.#holdingOf(set, move);
+      known.set(name, holding);
+      return holding;
+    });
+    const held = new Map(members.map(({ number }): [number, number[]] => [number, []]));
+    this.#holdings.forEach(({ holders }, partition) => {
+      for (const number of holders) held.get(number)?.push(partition);
+    });
+    this.#partitionsByMember = held;
   }
 
   /** The partition of a key under this layout's partition count; see `partitionOf` on tags. */
@@ -118,15 +115,15 @@ export class LayoutView {
    * exist.
    */
   replicaSet(partition: number): readonly number[] {
-    return this.#holders[partition] ?? this.#refuse(partition);
+    return this.#of(partition).holders;
   }
 
   /**
-   * The sets in which a level must be met, each by region. While a partition moves, there are two of them for a time. Throws
-   * `LayoutError` as `replicaSet` does.
+   * The sets in which a level must be met, each by region. While a partition moves, there are two of them for a time. Partitions that
+   * are held alike get the same list, so it can be the key for what follows from their replicas. Throws `LayoutError` as `replicaSet` does.
    */
   levelSets(partition: number): readonly RegionMembers[] {
-    return this.#moving.get(partition)?.sets ?? [this.replicaSetByRegion(partition)];
+    return this.#of(partition).levelSets;
   }
 
   /**
@@ -144,18 +141,17 @@ export class LayoutView {
 
   /** Whether the member counts for levels of this partition, and may coordinate its operations. */
   isVoter(partition: number, memberNumber: number): boolean {
-    const moving = this.#moving.get(partition);
-    return moving === undefined ? this.isReplica(partition, memberNumber) : moving.voters.has(memberNumber);
+    return this.#of(partition).voters.includes(memberNumber);
   }
 
   /** Whether the member still copies the partition. It has nothing that the others lack. */
   isNewcomer(partition: number, memberNumber: number): boolean {
-    return this.#moving.get(partition)?.newcomers.has(memberNumber) === true;
+    return this.#holdings[partition]?.newcomers.includes(memberNumber) === true;
   }
 
   /** By region, in the order of `regions`. Throws `LayoutError` on a partition that does not exist. */
   replicaSetByRegion(partition: number): ReadonlyMap<string, readonly number[]> {
-    return this.#replicasByRegion[partition] ?? this.#refuse(partition);
+    return this.#of(partition).byRegion;
   }
 
   /** By preference; none when the layout has no such region. Throws `LayoutError` as `replicaSet` does. */
@@ -192,6 +188,24 @@ export class LayoutView {
     return shared;
   }
 
+  #of(partition: number): Holding {
+    return this.#holdings[partition] ?? this.#refuse(partition);
+  }
+
+  #holdingOf(present: readonly number[], move: Move | undefined): Holding {
+    const inRegions = (set: readonly number[]): RegionMembers =>
+      groupBy(set, (number) => this.#regionOf(number));
+    const holders = this.#joined(present, move?.replicas);
+    const counted = move?.step === "both" ? [present, move.replicas] : [present];
+    return {
+      holders,
+      byRegion: inRegions(holders),
+      levelSets: counted.map(inRegions),
+      voters: [...new Set(counted.flat())],
+      newcomers: move?.step === "copy" ? holders.filter((number) => !present.includes(number)) : NO_NUMBERS,
+    };
+  }
+
   /** Both sets, each member once, region after region. */
   #joined(present: readonly number[], other: readonly number[] = NO_NUMBERS): readonly number[] {
     const more = other.filter((number) => !present.includes(number));
@@ -214,7 +228,7 @@ export class LayoutView {
   }
 }
 
-/** Of layouts that are still in use. For 65,536 partitions, one takes half a second. */
+/** Of layouts that are still in use. */
 const views = new WeakMap<Layout, LayoutView>();
 
 /** The view of a layout, which is made once. */

@@ -9,9 +9,11 @@ import type { Actor, VersionVector } from "../../causality/index.js";
 import {
   type ChunkHead,
   fingerprintOf,
+  fingerprintOfDot,
   headOf,
   type LogEntry,
   type LoggedDot,
+  PackedDot,
   type RequestRecord,
   type RowKey,
   sealRecord,
@@ -114,7 +116,9 @@ export class DotLog implements PartitionLog {
 
   add(actor: Actor, counter: number, entry: LogEntry): void {
     const dot = this.#journaled(actor, counter, entry);
-    if (this.#contents.addNew(dot)) this.#write(dot);
+    if (!this.#contents.addNew(dot)) return;
+    this.#write(dot);
+    this.#rowKeyBytes += (entry.rowKey.length - this.#rowKeyBytes) / 64;
   }
 
   addChunk(number: number, record: Buffer, dots: readonly LoggedDot[]): void {
@@ -214,24 +218,21 @@ export class DotLog implements PartitionLog {
     this.#journal.emptied(this);
   }
 
-  /** What is given may be a whole delta, and its value must not stay in memory. */
   #journaled(actor: Actor, counter: number, entry: LogEntry): JournaledDot {
-    const { following, hlc, isLostInPart, requestId, rowKey } = entry;
-    const kept = { rowKey, requestId, following, hlc, isLostInPart };
-    return { partition: this.#partition, actor, counter, entry: kept, record: this.#journal.next };
+    return new PackedDot(this.#partition, actor, counter, entry, this.#journal.next);
   }
 
   /** Writes an entry of the tail to the journal. */
   #write(dot: JournaledDot): void {
     this.#noteRequest(dot);
     this.#journal.add(this, dot);
-    this.#rowKeyBytes += (dot.entry.rowKey.length - this.#rowKeyBytes) / 64;
   }
 
-  #noteRequest({ entry: { requestId } }: LoggedDot): void {
-    if (requestId === undefined) return;
+  #noteRequest(dot: LoggedDot): void {
+    const id = fingerprintOfDot(dot);
+    if (id === undefined) return;
     this.#recentIds ??= new IdSet();
-    this.#recentIds.add(fingerprintOf(requestId));
+    this.#recentIds.add(id);
   }
 
   /** Replaces an entry where it is. */

@@ -4,6 +4,8 @@
  */
 import type { Actor, Dot } from "../../causality/index.js";
 import {
+  fingerprintOf,
+  fingerprintOfDot,
   type LogEntry,
   type LoggedDot,
   type LogRun,
@@ -128,8 +130,9 @@ export class LogContents implements LogView {
 
   /** The last dot in the tail that the request made. */
   findInTail(requestId: string): LoggedDot | undefined {
+    const id = fingerprintOf(requestId);
     for (const { dots } of this.#tail.values()) {
-      const found = dots.findLast(({ entry }) => entry.requestId === requestId);
+      const found = dots.findLast((dot) => fingerprintOfDot(dot) === id && dot.entry.requestId === requestId);
       if (found !== undefined) return found;
     }
     return undefined;

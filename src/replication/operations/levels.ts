@@ -8,11 +8,13 @@ import { badRequest } from "./failures.js";
 import type { Failure } from "./operation.js";
 import { ConsistencyError, DEFAULT_CONSISTENCY, type QuorumPart, quorumParts } from "./quorum.js";
 
+type LevelSets = ReturnType<LayoutView["levelSets"]>;
+
 export class Levels {
   readonly #region: string;
   readonly #present: () => LayoutView;
-  /** By level, then by partition. Every operation asks for its parts. */
-  readonly #known = new Map<ConsistencyLevel, (readonly QuorumPart[])[]>();
+  /** By level, then by the sets in which it must be met. Every operation asks for its parts, and those with the same parts share work. */
+  readonly #known = new Map<ConsistencyLevel, Map<LevelSets, readonly QuorumPart[]>>();
 
   /** @param region that of this node */
   constructor(region: string, present: () => LayoutView) {
@@ -23,13 +25,14 @@ export class Levels {
   /** The parts of the level for a partition, or why it cannot be met. */
   of(consistency: Consistency | undefined, partition: number): readonly QuorumPart[] | Failure {
     const asked = consistency ?? DEFAULT_CONSISTENCY;
-    if ("replicas" in asked) return this.#partsOf(asked, partition);
-    const ofLevel = this.#known.get(asked.level) ?? [];
-    const known = ofLevel[partition];
+    const sets = this.#present().levelSets(partition);
+    if ("replicas" in asked) return this.#partsOf(asked, sets);
+    const ofLevel = this.#known.get(asked.level) ?? new Map<LevelSets, readonly QuorumPart[]>();
+    const known = ofLevel.get(sets);
     if (known !== undefined) return known;
     this.#known.set(asked.level, ofLevel);
-    const parts = this.#partsOf(asked, partition);
-    if (!("kind" in parts)) ofLevel[partition] = parts;
+    const parts = this.#partsOf(asked, sets);
+    if (!("kind" in parts)) ofLevel.set(sets, parts);
     return parts;
   }
 
@@ -38,8 +41,7 @@ export class Levels {
     this.#known.clear();
   }
 
-  #partsOf(consistency: Consistency, partition: number): readonly QuorumPart[] | Failure {
-    const sets = this.#present().levelSets(partition);
+  #partsOf(consistency: Consistency, sets: LevelSets): readonly QuorumPart[] | Failure {
     const isLocal = "level" in consistency && consistency.level.startsWith("LOCAL_");
     // A region that is new to the partition, or leaves it, is in one of two sets. The other set has no local part.
     const asked = isLocal && sets.length > 1 ? sets.filter((set) => set.has(this.#region)) : sets;

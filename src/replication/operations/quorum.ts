@@ -113,12 +113,14 @@ export function extended<T>(list: readonly T[], item: T): readonly T[] {
   return longer;
 }
 
+const NOBODY: readonly number[] = [];
+
 /** Collects the answers of replicas towards a level. */
 export class QuorumTracker {
   readonly #parts: readonly QuorumPart[];
   /** These are arrays, because they have at most one entry for each replica of a row. */
-  #succeeded: readonly number[] = [];
-  #stoodIn: readonly number[] = [];
+  #succeeded = NOBODY;
+  #stoodIn = NOBODY;
 
   constructor(parts: readonly QuorumPart[]) {
     this.#parts = parts;

@@ -8,14 +8,15 @@
  *
  * All writes of one turn of the event loop share one request to each peer. It is sent at the end of the turn, and so
  * after all of these writes arrived. No more peers are asked than have to answer, because a message costs both sides as much
- * as a small write. If they are slow or cannot tell, the others are asked, too.
+ * as a small write. If they are slow or cannot tell, the others are asked, too. Writes of a turn that need the same replicas are
+ * one round: their answers are counted once, and they go on together.
  */
 import { FEATURES } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { SharedTimer, Waiting } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 import { LAYOUT_CHANGED, quorumUnavailable } from "../operations/failures.js";
-import type { Failure } from "../operations/operation.js";
+import type { Failure, OperationOptions } from "../operations/operation.js";
 import { extended, type QuorumPart, QuorumTracker } from "../operations/quorum.js";
 
 /** Beyond two round trips, after which the others are asked. */
@@ -25,34 +26,64 @@ const SLOW_PART_OF_TIME_LEFT = 1 / 4;
 /** So long a peer that was slow or in doubt is asked last. */
 const AVOIDED_MS = 1_000;
 
-interface WaitingWrite extends Waiting {
-  readonly partition: number;
+/** A write that waits for its stamp. */
+interface OrderedWrite {
+  readonly replica: Pick<PartitionReplica, "doubt" | "partition">;
   readonly parts: readonly QuorumPart[];
-  readonly tracker: QuorumTracker;
-  readonly layoutVersion: number;
+  readonly options: Pick<OperationOptions, "waits">;
   /** On the monotonic clock. */
   readonly deadlineMs: number;
-  /** When others are asked; once all have been, the deadline. */
-  wakeAtMs: number;
+}
+
+/** What all writes of a round have in common. */
+interface Terms {
+  readonly parts: readonly QuorumPart[];
+  /** A replica in doubt may have forgotten the stamps that it acknowledged. */
+  readonly isSelfCounted: boolean;
+  readonly layoutVersion: number;
+  /** On the monotonic clock. */
+  readonly begunAtMs: number;
+}
+
+interface Round<Write> extends Waiting {
+  readonly terms: Terms;
+  readonly tracker: QuorumTracker;
+  /** Empty once the round is over. */
+  writes: Write[];
   /** The peers that were asked. */
   asked: readonly number[];
   /** The number of peers that have not answered yet. */
   open: number;
-  /** Undefined after it was called. */
-  done: ((refusal: Failure | undefined) => void) | undefined;
+  /** When the last of them was asked, and how long after that the others are. Undefined if there are no others. */
+  askedAtMs: number;
+  slowMs: number | undefined;
+  /** When others are asked; once all have been, the first deadline. */
+  wakeAtMs: number;
 }
 
-export class StampQuorum {
+export class StampQuorum<Write extends OrderedWrite> {
   readonly #environment: Environment;
   readonly #deadlines: SharedTimer;
-  /** The requests of this turn and the writes that wait for them, by peer. */
-  #asked = new Map<number, WaitingWrite[]>();
+  readonly #done: (write: Write, refusal: Failure | undefined) => void;
+  /** The rounds of this turn, by the parts of their level. */
+  #joinable = new Map<readonly QuorumPart[], Round<Write>>();
+  /** The requests of this turn and the rounds that wait for them, by peer. */
+  #asked = new Map<number, Round<Write>[]>();
   /** By peer, until when it is asked last, on the monotonic clock. */
   readonly #avoided = new Map<number, number>();
 
-  constructor(environment: Environment, deadlines: SharedTimer) {
+  /**
+   * @param done is called for a write once this node's hybrid clock is above the clocks of as many replicas as its level needs. If that
+   *   is impossible, it gets the reason; nothing was written then
+   */
+  constructor(
+    environment: Environment,
+    deadlines: SharedTimer,
+    done: (write: Write, refusal: Failure | undefined) => void,
+  ) {
     this.#environment = environment;
     this.#deadlines = deadlines;
+    this.#done = done;
   }
 
   /**
@@ -61,43 +92,49 @@ export class StampQuorum {
    */
   beforeFlush(): void {
     if (this.#asked.size > 0) this.#asked = new Map();
+    if (this.#joinable.size > 0) this.#joinable = new Map();
   }
 
-  /**
-   * Calls back once this node's hybrid clock is above the clocks of as many replicas as the level needs. If that is
-   * impossible, it calls back with the reason; nothing was written then. It may call back before it returns.
-   *
-   * @param deadlineMs on the monotonic clock
-   */
-  ask(
-    { doubt, partition }: PartitionReplica,
-    parts: readonly QuorumPart[],
-    deadlineMs: number,
-    done: (refusal: Failure | undefined) => void,
-  ): void {
-    const { self, view } = this.#environment;
-    const tracker = new QuorumTracker(parts);
-    // A replica in doubt may have forgotten the stamps that it acknowledged.
-    if (doubt === undefined) tracker.succeed(self.number);
-    if (tracker.isSatisfied) return done(undefined);
-    const waiting: WaitingWrite = {
-      partition,
-      parts,
+  /** Returns false if this node's own clock is enough. Otherwise `done` is called for the write, maybe before this returns. */
+  ask(write: Write): boolean {
+    const { clock, view } = this.#environment;
+    const { parts } = write;
+    const isSelfCounted = write.replica.doubt === undefined;
+    const layoutVersion = view.layout.version;
+    const known = this.#joinable.get(parts);
+    if (known?.terms.isSelfCounted === isSelfCounted && known.terms.layoutVersion === layoutVersion) {
+      known.writes.push(write);
+      known.wakeAtMs = Math.min(known.wakeAtMs, wakeOf(known, write));
+      this.#deadlines.add(known);
+      return true;
+    }
+    const round = this.#roundOf({ parts, isSelfCounted, layoutVersion, begunAtMs: clock.monotonicMs() }, [
+      write,
+    ]);
+    const { tracker } = round;
+    if (tracker.isSatisfied) return false;
+    this.#joinable.set(parts, round);
+    // Where several groups have to answer, the nearest peers may all be of one.
+    this.#askNext(round, parts.length === 1 ? tracker.required - tracker.received : Number.POSITIVE_INFINITY);
+    return true;
+  }
+
+  #roundOf(terms: Terms, writes: Write[]): Round<Write> {
+    const tracker = new QuorumTracker(terms.parts);
+    if (terms.isSelfCounted) tracker.succeed(this.#environment.self.number);
+    const round: Round<Write> = {
+      terms,
       tracker,
-      layoutVersion: view.layout.version,
-      deadlineMs,
-      wakeAtMs: deadlineMs,
-      timerLink: undefined,
+      writes,
       asked: NOBODY,
       open: 0,
-      done,
-      wake: () => this.#wake(waiting),
+      askedAtMs: terms.begunAtMs,
+      slowMs: undefined,
+      wakeAtMs: Number.POSITIVE_INFINITY,
+      timerLink: undefined,
+      wake: () => this.#wake(round),
     };
-    // Where several groups have to answer, the nearest peers may all be of one.
-    this.#askNext(
-      waiting,
-      parts.length === 1 ? tracker.required - tracker.received : Number.POSITIVE_INFINITY,
-    );
+    return round;
   }
 
   /** Those who are asked in this turn anyway come first, then the nearest. Those who have just been slow or in doubt come last. */
@@ -111,7 +148,7 @@ export class StampQuorum {
   }
 
   /** The nearest peer that was not asked yet. Undefined if all were that are alive. */
-  #nextPeer({ asked, parts }: WaitingWrite, nowMs: number): number | undefined {
+  #nextPeer({ asked, terms: { parts } }: Round<Write>, nowMs: number): number | undefined {
     const { liveness, self } = this.#environment;
     let next: number | undefined;
     let least = Number.POSITIVE_INFINITY;
@@ -127,80 +164,122 @@ export class StampQuorum {
   }
 
   /** Asks so many more peers, or as many as there are. If all were asked, waits for those that have not answered. */
-  #askNext(waiting: WaitingWrite, count: number): void {
+  #askNext(round: Round<Write>, count: number): void {
     const { clock, liveness } = this.#environment;
     const nowMs = clock.monotonicMs();
-    const before = waiting.asked.length;
+    const before = round.asked.length;
     let roundTripMs = 0;
-    let next = this.#nextPeer(waiting, nowMs);
+    let next = this.#nextPeer(round, nowMs);
     for (let left = count; next !== undefined && left > 0; left--) {
       roundTripMs = Math.max(roundTripMs, liveness.roundTripMs(next));
-      waiting.asked = extended(waiting.asked, next);
-      next = this.#nextPeer(waiting, nowMs);
+      round.asked = extended(round.asked, next);
+      next = this.#nextPeer(round, nowMs);
     }
-    const { asked } = waiting;
-    waiting.open += asked.length - before;
-    if (waiting.open === 0) return this.#end(waiting);
-    const slowMs = Math.min(2 * roundTripMs + SLOW_MS, (waiting.deadlineMs - nowMs) * SLOW_PART_OF_TIME_LEFT);
-    waiting.wakeAtMs = next === undefined ? waiting.deadlineMs : nowMs + slowMs;
-    this.#deadlines.add(waiting);
-    for (const peer of asked.slice(before)) this.#askPeer(peer, waiting);
+    const { asked } = round;
+    round.open += asked.length - before;
+    if (round.open === 0) return this.#end(round);
+    round.askedAtMs = nowMs;
+    round.slowMs = next === undefined ? undefined : 2 * roundTripMs + SLOW_MS;
+    round.wakeAtMs = Number.POSITIVE_INFINITY;
+    for (const write of round.writes) round.wakeAtMs = Math.min(round.wakeAtMs, wakeOf(round, write));
+    this.#deadlines.add(round);
+    for (const peer of asked.slice(before)) this.#askPeer(peer, round);
   }
 
-  #wake(waiting: WaitingWrite): void {
-    for (const peer of waiting.asked) if (!waiting.tracker.hasSucceeded(peer)) this.#avoid(peer);
-    if (waiting.wakeAtMs < waiting.deadlineMs) this.#askNext(waiting, Number.POSITIVE_INFINITY);
-    else this.#end(waiting);
+  #wake(round: Round<Write>): void {
+    for (const peer of round.asked) if (!round.tracker.hasSucceeded(peer)) this.#avoid(peer);
+    const late = takeOut(round, ({ deadlineMs }) => deadlineMs <= round.wakeAtMs);
+    if (round.writes.length > 0) this.#askNext(round, Number.POSITIVE_INFINITY);
+    else this.#close(round);
+    this.#release(round, late);
   }
 
-  #askPeer(peer: number, waiting: WaitingWrite): void {
+  #askPeer(peer: number, round: Round<Write>): void {
     const { calls, hlc, liveness } = this.#environment;
     // Peers of an older build do not know the request. During an upgrade, they count without an answer.
-    if (liveness.featuresOf(peer) < FEATURES.stamps) return this.#answered(peer, waiting, true);
+    if (liveness.featuresOf(peer) < FEATURES.stamps) return this.#answered(peer, round, NO_PARTITIONS);
     const asked = this.#asked;
     const known = asked.get(peer);
     if (known !== undefined) {
-      known.push(waiting);
+      known.push(round);
       return;
     }
-    const sharing = [waiting];
+    const sharing = [round];
     asked.set(peer, sharing);
     calls.call(
       peer,
       "stamp-reply",
       (id) => ({ type: "stamp-request", id }),
       (reply) => {
-        // A request that could not be sent fails at once. The next write then sends a new one.
+        // A request that could not be sent fails at once. The next round then sends a new one.
         if (asked.get(peer) === sharing) asked.delete(peer);
         if (reply !== undefined) hlc.observe(reply.hlc);
-        for (const each of sharing)
-          this.#answered(peer, each, reply !== undefined && !reply.inDoubt.includes(each.partition));
+        for (const each of sharing) this.#answered(peer, each, reply?.inDoubt);
       },
     );
   }
 
-  #answered(peer: number, waiting: WaitingWrite, isCounted: boolean): void {
-    waiting.open--;
-    if (isCounted) waiting.tracker.succeed(peer);
-    else this.#avoid(peer);
-    this.#settle(waiting);
+  /** @param inDoubt the partitions for which the peer's answer does not count. Undefined if there is no answer */
+  #answered(peer: number, round: Round<Write>, inDoubt: readonly number[] | undefined): void {
+    if (round.writes.length === 0) return;
+    round.open--;
+    const isDoubted = ({ replica }: Write): boolean => inDoubt?.includes(replica.partition) !== false;
+    const isCounted = inDoubt?.length === 0 || !round.writes.every(isDoubted);
+    const doubted = isCounted && inDoubt?.length !== 0 ? takeOut(round, isDoubted) : [];
+    if (isCounted) round.tracker.succeed(peer);
+    if (!isCounted || doubted.length > 0) this.#avoid(peer);
+    if (doubted.length > 0) this.#askWithout(peer, round.terms, doubted);
+    if (round.tracker.isSatisfied) this.#end(round);
+    else if (round.open === 0) this.#askNext(round, Number.POSITIVE_INFINITY);
   }
 
-  #settle(waiting: WaitingWrite): void {
-    if (waiting.done === undefined) return;
-    if (waiting.tracker.isSatisfied) this.#end(waiting);
-    else if (waiting.open === 0) this.#askNext(waiting, Number.POSITIVE_INFINITY);
+  /** The peer's answer counts for a part of a round only. The other writes go on as a round of their own. */
+  #askWithout(peer: number, terms: Terms, writes: Write[]): void {
+    const round = this.#roundOf(terms, writes);
+    round.asked = [peer];
+    this.#askNext(round, Number.POSITIVE_INFINITY);
   }
 
-  #end(waiting: WaitingWrite): void {
-    const { done, layoutVersion, tracker } = waiting;
-    waiting.done = undefined;
-    this.#deadlines.delete(waiting);
-    const { fence, liveness, view } = this.#environment;
-    if (!tracker.isSatisfied)
-      return done?.(quorumUnavailable(tracker.required, tracker.received, liveness.isDiscovering));
-    done?.(fence.isBehind || view.layout.version !== layoutVersion ? LAYOUT_CHANGED : undefined);
+  #end(round: Round<Write>): void {
+    const { writes } = round;
+    round.writes = [];
+    this.#close(round);
+    this.#release(round, writes);
+  }
+
+  #close(round: Round<Write>): void {
+    this.#deadlines.delete(round);
+    if (this.#joinable.get(round.terms.parts) === round) this.#joinable.delete(round.terms.parts);
+  }
+
+  /** Lets writes go on, or refuses them, by what the round has heard. */
+  #release({ terms, tracker }: Round<Write>, writes: readonly Write[]): void {
+    const { clock, fence, liveness, view } = this.#environment;
+    const nowMs = clock.monotonicMs();
+    const changed =
+      fence.isBehind || view.layout.version !== terms.layoutVersion ? LAYOUT_CHANGED : undefined;
+    const refusal = tracker.isSatisfied
+      ? changed
+      : quorumUnavailable(tracker.required, tracker.received, liveness.isDiscovering);
+    for (const write of writes) {
+      write.options.waits?.add("stamps", undefined, terms.begunAtMs, nowMs);
+      this.#done(write, refusal);
+    }
   }
 }
 
+/** When the round has to be looked at again for this write. */
+function wakeOf({ askedAtMs, slowMs }: Round<OrderedWrite>, { deadlineMs }: OrderedWrite): number {
+  if (slowMs === undefined) return deadlineMs;
+  return askedAtMs + Math.min(slowMs, (deadlineMs - askedAtMs) * SLOW_PART_OF_TIME_LEFT);
+}
+
+/** Removes some writes from a round, and returns them. */
+function takeOut<Write>(round: Round<Write>, isTaken: (write: Write) => boolean): Write[] {
+  const taken = round.writes.filter(isTaken);
+  round.writes = round.writes.filter((write) => !isTaken(write));
+  return taken;
+}
+
+const NO_PARTITIONS: readonly number[] = [];
 const NOBODY: readonly number[] = [];

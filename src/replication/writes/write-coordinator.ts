@@ -43,7 +43,7 @@ import type { ReadCoordinator } from "../reads/read-coordinator.js";
 import { dotsSeen } from "../reads/sessions.js";
 import type { RowRepair } from "../repair/row-repair.js";
 import { addressOf, writesOf } from "./atomic-batch.js";
-import { LevelWait, type Registers } from "./level-wait.js";
+import { type BatchParts, MintedBatch } from "./minted-batch.js";
 import { PendingWrites } from "./pending-writes.js";
 import type { RequestFences } from "./request-fences.js";
 import { RequestLookup } from "./request-lookup.js";
@@ -102,10 +102,11 @@ export class WriteCoordinator {
   readonly #reads: ReadCoordinator;
   readonly #fences: RequestFences;
   readonly #compiler: WriteCompiler;
-  readonly #stamps: StampQuorum;
+  readonly #stamps: StampQuorum<Write>;
   readonly #pending = new PendingWrites();
-  /** What the writes that wait for their level share. */
-  readonly #registers: Registers;
+  readonly #batchParts: BatchParts<Write>;
+  /** The last one that a write was minted into. */
+  #batch: MintedBatch<Write> | undefined;
   readonly #levels: Levels;
 
   constructor(
@@ -122,9 +123,19 @@ export class WriteCoordinator {
     this.#reads = reads;
     this.#fences = fences;
     this.#compiler = new WriteCompiler(environment, rowRepair);
-    this.#registers = { pending: this.#pending, deadlines: new SharedTimer(environment) };
+    this.#batchParts = {
+      deltaSender,
+      pending: this.#pending,
+      deadlines: new SharedTimer(environment),
+      done: ({ last, write }, end) =>
+        write.done(end.kind === "failed" ? end : this.#written(write, last, last.replaced, end)),
+    };
     // Its waits are short, and a timer looks at all of its waits each time that it rings.
-    this.#stamps = new StampQuorum(environment, new SharedTimer(environment));
+    this.#stamps = new StampQuorum(environment, new SharedTimer(environment), (write, refusal) => {
+      if (refusal !== undefined) write.done(refusal);
+      // A write that is ordered is not sloppy, and has no fallbacks.
+      else this.#unlessOvertaken(write, () => this.#carryOut(write, undefined));
+    });
   }
 
   get inFlight(): number {
@@ -246,15 +257,18 @@ export class WriteCoordinator {
     const fallbacks = alive < required && write.options.isSloppy ? this.#chooseFallbacks(write) : undefined;
     if (alive < required && fallbacks === undefined)
       return write.done(quorumUnavailable(required, alive, liveness.isDiscovering));
-    if (isPlain(write.operation))
-      return this.#inOrder(write, () =>
-        this.#mintTogether(write, { cleared: NOTHING, answers: 0, wasThere: false }, fallbacks),
-      );
     const { operation } = write;
     const refusal =
       operation.kind === "update" ? tooManyRows(operation.address, operation.changes) : undefined;
     if (refusal !== undefined) return this.#refuse(write, refusal);
-    this.#inOrder(write, () => this.#readFirst(write, fallbacks));
+    // An ordered write waits until this node's stamps are above those of all writes acknowledged before (rule 24).
+    const waitsForStamps = this.#isOrdered(write) && this.#stamps.ask(write);
+    if (!waitsForStamps) this.#carryOut(write, fallbacks);
+  }
+
+  #carryOut(write: Write, fallbacks: WriteFallbacks | undefined): void {
+    if (isPlain(write.operation)) this.#mintTogether(write, NOTHING_GATHERED, fallbacks);
+    else this.#readFirst(write, fallbacks);
   }
 
   /**
@@ -286,25 +300,6 @@ export class WriteCoordinator {
         this.#gatherCleared({ ...write, seenAtLevel }, found, part, fallbacks),
       );
     });
-  }
-
-  /**
-   * If the write is to be ordered, waits until this node's stamps are above those of all writes acknowledged before
-   * (rule 24).
-   */
-  #inOrder(write: Write, go: () => void): void {
-    if (!this.#isOrdered(write)) return go();
-    const { deadlineMs, options, parts, replica } = write;
-    const { clock } = this.#environment;
-    const askedAtMs = clock.monotonicMs();
-    let isImmediate = true;
-    this.#stamps.ask(replica, parts, deadlineMs, (refusal) => {
-      if (!isImmediate) options.waits?.add("stamps", undefined, askedAtMs, clock.monotonicMs());
-      if (refusal !== undefined) return write.done(refusal);
-      if (isImmediate) go();
-      else this.#unlessOvertaken(write, go);
-    });
-    isImmediate = false;
   }
 
   /** A client can ask for it, and an operator can set it for a bucket. By default, levels inside a region are ordered. */
@@ -484,20 +479,11 @@ export class WriteCoordinator {
 
   /** Sends the deltas, and answers once the level is met. */
   #await(write: Write, deltas: readonly Delta[], fallbacks: WriteFallbacks | undefined): void {
-    const { commit } = this.#environment;
-    const { deadlineMs, options } = write;
     const last = deltas.at(-1);
     if (last === undefined) return;
-    const parts = this.#presentParts(write);
-    const awaited = { deltas, parts, options, deadlineMs, fallbacks };
-    const wait = new LevelWait(this.#environment, this.#registers, awaited, last, (end) =>
-      write.done(end.kind === "failed" ? end : this.#written(write, last, last.replaced, end)),
-    );
-    commit.whenUnderWay(() => {
-      wait.noteSent();
-      for (const delta of deltas) this.#deltaSender.send(delta, parts);
-    });
-    commit.whenDurable(() => wait.noteDurable());
+    if (this.#batch?.number !== this.#environment.commit.fillingBatch)
+      this.#batch = new MintedBatch(this.#environment, this.#batchParts);
+    this.#batch.add({ write, deltas, last, parts: this.#presentParts(write), fallbacks });
   }
 
   /** Whom the write waits for. Since it began, the partition may have moved. */
@@ -513,14 +499,14 @@ export class WriteCoordinator {
     replaced: Delta["replaced"],
     acks: { readonly replicas: number; readonly fallbacks: number },
   ): Outcome {
-    return {
+    const outcome = {
       kind: "written",
       hlc: minted.hlc,
       context: contextOf(write.operation, minted, replaced),
       acksReceived: acks.replicas,
       fallbackAcks: acks.fallbacks,
-      ...seenBy(write, minted),
-    };
+    } as const;
+    return write.options.session === undefined ? outcome : { ...outcome, seen: seenBy(write, minted) };
   }
 
   /**
@@ -569,6 +555,7 @@ export class WriteCoordinator {
 }
 
 const NOTHING: readonly RowKey[] = [];
+const NOTHING_GATHERED: Gathered = { cleared: NOTHING, answers: 0, wasThere: false };
 const HALF_CLEARED =
   "a part of the elements is cleared, and the others are not: clear them again, or at another node. What went wrong: ";
 /** Why a write that takes one step has changed nothing. */
@@ -634,11 +621,10 @@ function reachable(parts: readonly QuorumPart[], isAlive: (member: number) => bo
 /**
  * What the session has seen after its write. This node's clock covered everything earlier when the write was minted.
  */
-function seenBy({ options, seenAtLevel }: Write, { actor, counter }: Minted): { seen?: VersionVector } {
-  if (options.session === undefined) return {};
+function seenBy({ seenAtLevel }: Write, { actor, counter }: Minted): VersionVector {
   const seen = VersionVector.from([[actor, counter]]);
   if (seenAtLevel !== undefined) seen.join(seenAtLevel);
-  return { seen };
+  return seen;
 }
 
 /** The context for the client's next put. Only whole values have one, because only they can be replaced. */

@@ -8,12 +8,13 @@
 import {
   type Change,
   type Entry,
+  type Key,
   type KeyRange,
   type Store,
   StoreError,
   type StoreSnapshot,
 } from "../store.js";
-import { asBuffer, type LevelDatabase } from "./level-database.js";
+import { asBuffer, type LevelDatabase, lentBytesOf } from "./level-database.js";
 import { toStoreError } from "./level-error.js";
 import { LevelSnapshot } from "./level-snapshot.js";
 
@@ -80,12 +81,12 @@ export class LevelStore implements Store {
     );
   }
 
-  get(key: Uint8Array): Buffer | undefined {
+  get(key: Key): Buffer | undefined {
     if (this.#refusal !== undefined) {
       throw this.#refusal;
     }
     try {
-      return this.#database.getSync(asBuffer(key));
+      return this.#database.getSync(lentBytesOf(key));
     } catch (error) {
       throw this.#notedRead(toStoreError(error, "cannot read from the store"));
     }
@@ -222,9 +223,9 @@ export class LevelStore implements Store {
       const batch = this.#database.batch();
       for (const { key, value } of changes) {
         if (value === undefined) {
-          batch.del(asBuffer(key));
+          batch.del(lentBytesOf(key));
         } else {
-          batch.put(asBuffer(key), asBuffer(value));
+          batch.put(lentBytesOf(key), asBuffer(value));
         }
       }
       if (changes.length === 0 && sync) {

@@ -2,6 +2,7 @@
  * An ordered map of byte keys: a hash map for reads, and sorted keys for scans. Keys are kept as latin1 text, one
  * character a byte, which JavaScript compares as LevelDB compares bytes.
  */
+import type { Key } from "../store.js";
 import { SortedKeys } from "./sorted-keys.js";
 
 export class OrderedBytes {
@@ -46,7 +47,8 @@ export class OrderedBytes {
 }
 
 /** The bytes as a key of this map. */
-export function toKey(bytes: Uint8Array): string {
+export function toKey(bytes: Key): string {
+  if (typeof bytes === "string") return bytes;
   const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   return buffer.toString("latin1");
 }

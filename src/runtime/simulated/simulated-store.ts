@@ -6,6 +6,7 @@
 import {
   type Change,
   type Entry,
+  type Key,
   type KeyRange,
   type Store,
   StoreError,
@@ -60,7 +61,7 @@ export class SimulatedStore implements Store {
     this.#hooks = hooks;
   }
 
-  get(key: Uint8Array): Buffer | undefined {
+  get(key: Key): Buffer | undefined {
     const refusal = this.#refusal;
     if (refusal !== undefined) {
       throw refusal;

@@ -212,8 +212,8 @@ export const ANSWERING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/stamp-quorum.ts",
-        find: "if (tracker.isSatisfied) return done(undefined);",
-        replace: "if (tracker.required > 0) return done(undefined);",
+        find: "if (tracker.isSatisfied) return false;",
+        replace: "if (tracker.required > 0) return false;",
       },
     ],
   },

@@ -10,6 +10,8 @@ const HELD = "src/node/held-partitions.ts";
 
 /** Whatever does not move runs as before. */
 const FAULT = "partitions-moved";
+/** The sets in which a level has to be met. */
+const COUNTED = 'move?.step === "both" ? [present, move.replicas] : [present]';
 
 export const MOVING: readonly Mutant[] = [
   {
@@ -20,8 +22,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: VIEW,
-        find: 'step === "both" ? [byRegion(present), byRegion(replicas)] : [byRegion(present)]',
-        replace: "step === undefined ? [] : [byRegion(present)]",
+        find: COUNTED,
+        replace: "[present]",
       },
     ],
   },
@@ -33,8 +35,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: VIEW,
-        find: 'step === "both" ? [byRegion(present), byRegion(replicas)] : [byRegion(present)]',
-        replace: 'step === "both" ? [byRegion(replicas)] : [byRegion(present)]',
+        find: COUNTED,
+        replace: 'move?.step === "both" ? [move.replicas] : [present]',
       },
     ],
   },
@@ -46,8 +48,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: VIEW,
-        find: 'step === "both" ? [byRegion(present), byRegion(replicas)] : [byRegion(present)]',
-        replace: "step === undefined ? [] : [byRegion([...new Set([...present, ...replicas])])]",
+        find: COUNTED,
+        replace: "[holders]",
       },
     ],
   },
@@ -59,8 +61,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: VIEW,
-        find: 'step === "both" ? [byRegion(present), byRegion(replicas)] : [byRegion(present)]',
-        replace: 'step === "leave" ? [byRegion(present)] : [byRegion(replicas)]',
+        find: COUNTED,
+        replace: 'move === undefined || move.step === "leave" ? [present] : [move.replicas]',
       },
     ],
   },
@@ -349,8 +351,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/topology/layout-view.ts",
-        find: "    return this.#moving.get(partition)?.newcomers.has(memberNumber) === true;\n",
-        replace: "    return this.#moving.get(partition)?.newcomers.has(memberNumber) === undefined;\n",
+        find: "    return this.#holdings[partition]?.newcomers.includes(memberNumber) === true;\n",
+        replace: "    return this.#holdings[partition]?.newcomers.includes(memberNumber) === undefined;\n",
       },
     ],
   },

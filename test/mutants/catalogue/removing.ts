@@ -72,22 +72,24 @@ export const REMOVING: readonly Mutant[] = [
     why: "a write that was sent is one that others have",
     edits: [
       {
-        file: "src/replication/writes/write-coordinator.ts",
-        find: "      for (const delta of deltas) this.#deltaSender.send(delta, parts);\n",
-        replace:
-          "      for (const delta of deltas) this.#deltaSender.send(delta, parts);\n      for (const delta of deltas) this.sent(delta);\n",
+        file: "src/replication/writes/minted-batch.ts",
+        find: "for (const delta of minted.deltas) deltaSender.send(delta, minted.parts);\n",
+        replace: `for (const delta of minted.deltas) {
+        deltaSender.send(delta, minted.parts);
+        deltaSender.sent(delta);
+      }
+`,
       },
       {
-        file: "src/replication/writes/write-coordinator.ts",
-        find: "  readonly #pending = new PendingWrites();\n",
-        replace:
-          "  readonly #pending = new PendingWrites();\n  sent: (delta: Delta) => void = () => undefined;\n",
+        file: "src/replication/deltas/sender.ts",
+        find: "  readonly #environment: Environment;\n",
+        replace: "  readonly #environment: Environment;\n  sent: (delta: Delta) => void = () => undefined;\n",
       },
       {
         file: "src/replication/replicator.ts",
         find: "    this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);\n",
         replace: `    this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);
-    this.#writes.sent = ({ partition, actor, counter }) => {
+    deltaSender.sent = ({ partition, actor, counter }) => {
       for (const member of environment.replicaPeers(partition).others)
         this.peerClocks.raise(partition, member, actor, counter);
     };

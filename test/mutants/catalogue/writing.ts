@@ -21,9 +21,9 @@ export const WRITING: readonly Mutant[] = [
     why: "a coordinator counts itself when it sends, because its batch is going to be written anyway",
     edits: [
       {
-        file: "src/replication/writes/write-coordinator.ts",
-        find: "commit.whenDurable(() => wait.noteDurable());",
-        replace: "commit.whenUnderWay(() => wait.noteDurable());",
+        file: "src/replication/writes/minted-batch.ts",
+        find: "    commit.whenDurable(() => this.#noteDurable());",
+        replace: "    commit.whenUnderWay(() => this.#noteDurable());",
       },
     ],
   },
@@ -58,8 +58,8 @@ export const WRITING: readonly Mutant[] = [
     edits: [
       {
         file: "src/storage/group-commit.ts",
-        find: "if (error !== undefined) return this.#fail(error);\n    batch",
-        replace: "batch",
+        find: "if (error !== undefined) return this.#fail(error);\n    for (",
+        replace: "for (",
       },
     ],
   },

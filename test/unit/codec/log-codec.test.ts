@@ -7,6 +7,7 @@ import {
   headOf,
   type LoggedDot,
   openRecord,
+  PackedDot,
   readChunkHead,
   readLoggedDots,
   sealRecord,
@@ -44,6 +45,25 @@ it("gives the entries of a journal record back", () => {
     fc.property(fc.array(anyDot, { maxLength: 30 }), (dots) => {
       const record = sealRecord(KEY, (writer) => writeLoggedDots(writer, dots));
       expect(openRecord(KEY, record, readLoggedDots)).toEqual(dots);
+    }),
+  );
+});
+
+it("makes the same bytes and the same head of packed entries, also across pages and with keys longer than a page", () => {
+  const long = encodeRowKey(DataType.register, "b", Buffer.alloc(20_000, "k"));
+  fc.assert(
+    fc.property(fc.array(anyDot, { maxLength: 30 }), fc.nat({ max: 60 }), (any, longAt) => {
+      const dots = any.map((dot, at) =>
+        at === longAt ? { ...dot, entry: { ...dot.entry, rowKey: long } } : dot,
+      );
+      const packed = dots.map(
+        ({ actor, counter, entry, partition }) => new PackedDot(partition, actor, counter, entry, 1),
+      );
+      const sealed = (some: readonly LoggedDot[]): Buffer =>
+        sealRecord(KEY, (writer) => writeLoggedDots(writer, some));
+      expect(sealed(packed).equals(sealed(dots))).toBe(true);
+      expect(headOf(packed)).toEqual(headOf(dots));
+      expect(packed.map(({ entry }) => entry)).toEqual(dots.map(({ entry }) => entry));
     }),
   );
 });

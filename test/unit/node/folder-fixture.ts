@@ -153,6 +153,6 @@ export class FolderFixture {
   }
 }
 
-function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString("latin1");
+function textOf(bytes: Uint8Array | string): string {
+  return typeof bytes === "string" ? bytes : Buffer.from(bytes).toString("latin1");
 }

@@ -16,6 +16,18 @@ describe("a group commit", () => {
     expect(f.store.syncs).toHaveLength(1);
   });
 
+  it("runs the first tasks of a batch before those that have waited for longer", () => {
+    const f = new CommitFixture();
+    const order: string[] = [];
+    f.write("ra", "1");
+    f.commit.whenDurable(() => order.push("reply"));
+    f.commit.firstWhenDurable(() => order.push("clock"));
+    f.timers.turn();
+    expect(order).toEqual([]);
+    f.store.complete();
+    expect(order).toEqual(["clock", "reply"]);
+  });
+
   it("fills the next batch while one is in flight, and writes it once that one is durable", () => {
     const f = new CommitFixture();
     f.write("ra", "1");

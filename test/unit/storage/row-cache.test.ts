@@ -195,3 +195,47 @@ it("tells keys apart that have the same hash", () => {
   for (const name of names) cache.set(key(name), Buffer.from(name));
   expect(names.filter((name) => String(cache.get(key(name))) !== name)).toEqual([]);
 });
+
+describe("a record that is replaced where it was read", () => {
+  const [one, other] = [Buffer.alloc(100, 1), Buffer.alloc(100, 2)];
+
+  function cacheWithOne(): { readonly cache: RowCache; readonly place: number } {
+    const cache = new RowCache(32_000);
+    cache.set(key("ra"), one);
+    cache.get(key("ra"));
+    return { cache, place: cache.lastPlace };
+  }
+
+  it("takes no more room, and leaves the copy that was handed out as it is", () => {
+    const { cache, place } = cacheWithOne();
+    const [bytes, before] = [cache.bytes, cache.get(key("ra"))];
+    cache.set(key("ra"), other, place);
+    expect([cache.get(key("ra")), cache.bytes, before]).toEqual([other, bytes, one]);
+  });
+
+  it.each([
+    ["has moved", (cache: RowCache) => cache.set(key("ra"), one)],
+    ["was deleted", (cache: RowCache) => cache.delete(key("ra"))],
+    [
+      "was dropped",
+      (cache: RowCache) => {
+        for (let at = 0; at < 1_000; at++) cache.set(key(`rb${at}`), one);
+      },
+    ],
+  ])("is kept all the same if its entry %s", (_what, change) => {
+    const { cache, place } = cacheWithOne();
+    change(cache);
+    cache.set(key("ra"), other, place);
+    expect(cache.get(key("ra"))).toEqual(other);
+  });
+
+  it.each([[Buffer.alloc(99, 3)], [Buffer.alloc(101, 3)], [undefined]])(
+    "may have another length, or be gone",
+    (record) => {
+      const { cache, place } = cacheWithOne();
+      cache.set(key("rb"), one);
+      cache.set(key("ra"), record, place);
+      expect([cache.get(key("ra")), cache.get(key("rb"))]).toEqual([record, one]);
+    },
+  );
+});

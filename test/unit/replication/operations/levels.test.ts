@@ -56,12 +56,12 @@ it("waits for the level among the present replicas and among the next ones, once
   expect(partsOf(after, "LOCAL_QUORUM")).toEqual([[2, next]]);
 });
 
-it("forgets the parts that it knows when the layout changes", () => {
-  let present = FIVE;
-  const levels = new Levels("eu", () => new LayoutView(present));
+it("gives the same parts for the same replicas, and those of the present layout", () => {
+  let present = new LayoutView(FIVE);
+  const levels = new Levels("eu", () => present);
   const before = levels.of({ level: "ALL" }, 0);
-  present = advanceMoves(moving(), () => true) ?? present;
   expect(levels.of({ level: "ALL" }, 0)).toBe(before);
+  present = new LayoutView(advanceMoves(moving(), () => true) ?? FIVE);
   levels.layoutChanged();
   expect(levels.of({ level: "ALL" }, 0)).toHaveLength(2);
 });

@@ -4,6 +4,8 @@ import { FEATURES } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import type { Operation, OperationOptions, Outcome } from "../../../../src/replication/index.js";
+import { StampQuorum } from "../../../../src/replication/writes/stamp-quorum.js";
+import { SharedTimer } from "../../../../src/runtime/index.js";
 import { deleteOf, getOf, putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
 
@@ -185,5 +187,52 @@ it("asks the next replica as soon as one cannot tell, and gives up as soon as no
   expect(write.outcome).toMatchObject({
     reason: "QUORUM_UNAVAILABLE",
     metadata: { required: "2", alive: "1" },
+  });
+});
+
+describe("the writes of one round", () => {
+  it("give up one by one, each at its own deadline", () => {
+    const lab = new Lab({ eu: 3 });
+    lab.holds = ({ type }) => type === "stamp-reply";
+    const patient = lab.begin(1, putOf("a", "v"), { timeoutMs: 900 });
+    const hasty = lab.begin(1, putOf("b", "v"), { timeoutMs: 100 });
+    lab.runFor(105);
+    expect([patient.outcome, hasty.outcome]).toMatchObject([undefined, { reason: "QUORUM_UNAVAILABLE" }]);
+    lab.release();
+    lab.runFor(100);
+    expect(patient.outcome?.kind).toBe("written");
+  });
+
+  /** Begins a write of each partition in one turn, where the peers are in doubt for some of them. */
+  function endsOf(
+    doubts: Readonly<Record<number, readonly number[]>>,
+    ownDoubts: readonly number[] = [],
+  ): string[] {
+    const lab = new Lab({ eu: 3 });
+    for (const peer of [2, 3])
+      Object.assign(lab.node(peer).environment, { partitionsInDoubt: () => doubts[peer] ?? [] });
+    const { environment } = lab.node(1);
+    const ends: string[] = [];
+    const stamps = new StampQuorum(environment, new SharedTimer(environment), ({ replica }, refusal) => {
+      ends.push(`${replica.partition} ${refusal?.reason ?? "goes on"}`);
+    });
+    const parts = [{ members: [1, 2, 3], count: 2 }];
+    const deadlineMs = environment.clock.monotonicMs() + 1_000;
+    for (const partition of [10, 11, 12]) {
+      const doubt = ownDoubts.includes(partition) ? newDoubt("regressed") : undefined;
+      stamps.ask({ replica: { partition, doubt }, parts, options: {}, deadlineMs });
+    }
+    lab.runFor(1);
+    stamps.beforeFlush();
+    lab.runFor(100);
+    return ends.sort();
+  }
+
+  it("count a peer's answer only for the partitions of which it is sure", () => {
+    expect(endsOf({ 2: [11, 12], 3: [12] })).toEqual(["10 goes on", "11 goes on", "12 QUORUM_UNAVAILABLE"]);
+  });
+
+  it("count this node only for the partitions of which it is sure", () => {
+    expect(endsOf({ 3: [10, 11, 12] }, [11])).toEqual(["10 goes on", "11 QUORUM_UNAVAILABLE", "12 goes on"]);
   });
 });
