@@ -133,6 +133,10 @@ function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
     if (left === 1) one++;
     if (left === 1 && replicas.length > 1) isMeantSo = false;
   }
+  const advice =
+    here.size === members.length
+      ? "wait until the nodes that are being filled have their data"
+      : "bring back or replace nodes that are away, and let new ones be filled";
   const risks: Risk[] = [];
   if (none > 0)
     risks.push({
@@ -144,7 +148,7 @@ function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
       kind: "RISK_KIND_ONE_COPY",
       message: isMeantSo
         ? "all data has a single copy: a lost disk loses it. Add nodes, or keep backups"
-        : `${one} of ${partitionCount} partitions have one copy left: bring back or replace nodes that are away, and let new ones be filled`,
+        : `${one} of ${partitionCount} partitions have one copy left: ${advice}`,
     });
   return risks;
 }
@@ -155,14 +159,14 @@ function quorumRisks(
   { alive, reports }: Pick<ClusterParts, "alive" | "reports">,
 ): Risk[] {
   const { partitions, partitionsWithoutQuorum, partitionsWithoutSpare, region } = copies;
-  const here = members.filter((member) => member.region === region);
+  const here = members.filter((member) => member.region === region).map(({ nodeId }) => nodeId);
   const isFilling = (nodeId: string): boolean => (reports.get(nodeId)?.partitionsEmpty.length ?? 0) > 0;
-  const names = here
-    .flatMap(({ nodeId }) => {
-      if (!alive.has(nodeId)) return nodeId;
-      return isFilling(nodeId) ? `${nodeId} (is being filled)` : [];
-    })
-    .join(", ");
+  const away = here.filter((nodeId) => !alive.has(nodeId));
+  const filling = here.filter(isFilling);
+  const names = [
+    ...(away.length === 0 ? [] : [`away: ${away.join(", ")}`]),
+    ...(filling.length === 0 ? [] : [`being filled: ${filling.join(", ")}`]),
+  ].join("; ");
   if (partitions === 0) return [];
   if (copies.nodesAlive === 0)
     return [
@@ -177,7 +181,7 @@ function quorumRisks(
       {
         kind: "RISK_KIND_NO_QUORUM",
         region,
-        message: `${region}: ${partitionsWithoutQuorum} of ${partitions} partitions take no writes at LOCAL_QUORUM, because these nodes are away: ${names}`,
+        message: `${region}: ${partitionsWithoutQuorum} of ${partitions} partitions take no writes at LOCAL_QUORUM; ${names}`,
       },
     ];
   if (partitionsWithoutSpare > 0)
@@ -185,7 +189,7 @@ function quorumRisks(
       {
         kind: "RISK_KIND_NO_SPARE",
         region,
-        message: `${region}: the loss of one more node stops writes at LOCAL_QUORUM; away: ${names}`,
+        message: `${region}: the loss of one more node stops writes at LOCAL_QUORUM; ${names}`,
       },
     ];
   return [];
@@ -266,11 +270,13 @@ interface Delay {
   readonly silentMs: number;
 }
 
-/** The worst of what the nodes of a region tell, by the region of the writers. */
+/** The worst of what the nodes of a region tell, by the region of the writers. Nodes also tell of regions that are gone, which do not count. */
 function delaysInto(region: string, { layout, reports }: ClusterParts): Delay[] {
   const worst = new Map<string, Delay>();
+  const regions = new Set(layout.members.map((member) => member.region));
   for (const { nodeId } of layout.members.filter((member) => member.region === region))
     for (const delay of reports.get(nodeId)?.delays ?? []) {
+      if (!regions.has(delay.region)) continue;
       const known = worst.get(delay.region) ?? delay;
       worst.set(delay.region, {
         region: delay.region,

@@ -131,8 +131,8 @@ describe("the state of a cluster", () => {
     const filling = { partitionsEmpty: [3] };
     const { risks } = statusOf(layoutOf({ eu: 2 }), [], { "eu-2": filling });
     expect(risks).toMatchObject([
-      { kind: "RISK_KIND_ONE_COPY", message: expect.stringMatching(/^1 of 8 partitions/) },
-      { kind: "RISK_KIND_NO_QUORUM", message: expect.stringContaining("eu-2 (is being filled)") },
+      { kind: "RISK_KIND_ONE_COPY", message: expect.stringMatching(/^1 of 8 partitions.*: wait until/) },
+      { kind: "RISK_KIND_NO_QUORUM", message: expect.stringMatching(/LOCAL_QUORUM; being filled: eu-2$/) },
     ]);
   });
 
@@ -140,8 +140,23 @@ describe("the state of a cluster", () => {
     const filling = { partitionsEmpty: [3] };
     const { risks } = statusOf(layoutOf({ eu: 3 }), [], { "eu-2": filling });
     expect(risks).toMatchObject([
-      { kind: "RISK_KIND_NO_SPARE", message: expect.stringContaining("eu-2 (is being filled)") },
+      { kind: "RISK_KIND_NO_SPARE", message: expect.stringMatching(/LOCAL_QUORUM; being filled: eu-2$/) },
     ]);
+  });
+
+  it("tells nodes that are away from those that are being filled", () => {
+    const { risks } = statusOf(layoutOf({ eu: 3, us: 3 }), ["eu-3"], { "eu-2": { partitionsEmpty: [3] } });
+    expect(risks[0]?.message).toMatch(/LOCAL_QUORUM; away: eu-3; being filled: eu-2$/);
+  });
+
+  it("shows no delay from a region that was given up", () => {
+    const delays = ["eu", "us"].map((region) => ({
+      region,
+      delayMs: region === "us" ? 90_000 : 5,
+      silentMs: 0,
+    }));
+    const { regions, risks } = statusOf(layoutOf({ eu: 3 }), [], { "eu-1": { delays } });
+    expect([risks, regions[0]?.delays]).toEqual([[], [{ region: "eu", delayMs: 5, silentMs: 0 }]]);
   });
 
   it("says that a single node keeps a single copy", () => {
