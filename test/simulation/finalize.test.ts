@@ -7,7 +7,7 @@ import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js
 import { metaKey } from "../../src/storage/index.js";
 
 const PLAN = { kind: "stage", edit: { capacities: new Map([["eu-1", 2]]) } } as const;
-const FINAL = { kind: "finalized", level: FEATURE_LEVEL };
+const FINAL = { kind: "finalized", level: FEATURE_LEVEL, isRepeated: false };
 const NOT_FINAL = { kind: "failed", reason: "NOT_FINALIZED" };
 
 function answerOf<Outcome>(cluster: SimulatedCluster, ask: (done: (outcome: Outcome) => void) => void) {
@@ -100,7 +100,7 @@ it("an upgraded one refuses what its former version does not know, until it is f
   restartedBy(cluster, () => undefined);
   expect(addUser(cluster, "eu-2", "ann")).toMatchObject({ kind: "changed" });
   cluster.kill(cluster.node("eu-3"));
-  expect(finalize(cluster, "eu-2")).toEqual(FINAL);
+  expect(finalize(cluster, "eu-2")).toEqual({ ...FINAL, isRepeated: true });
   cluster.stopAll();
 });
 

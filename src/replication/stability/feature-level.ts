@@ -43,7 +43,10 @@ export function openFeatureLevel(record: Buffer): number {
   return openRecord(FEATURE_LEVEL_KEY, record, (reader) => reader.varint());
 }
 
-export type FinalizeOutcome = { readonly kind: "finalized"; readonly level: number } | Failure;
+/** It is repeated if the cluster had that level already, so that nothing was changed. */
+export type FinalizeOutcome =
+  | { readonly kind: "finalized"; readonly level: number; readonly isRepeated: boolean }
+  | Failure;
 
 export class FeatureLevel {
   readonly #environment: Environment;
@@ -61,7 +64,7 @@ export class FeatureLevel {
     this.#spreading = new Spreading<FinalizeOutcome>(environment, {
       isKnown: () =>
         this.#peers().every((peer) => !environment.liveness.isAlive(peer) || this.#hasOurs(peer)),
-      outcome: () => ({ kind: "finalized", level: this.#level }),
+      outcome: () => ({ kind: "finalized", level: this.#level, isRepeated: false }),
     });
   }
 
@@ -142,7 +145,8 @@ export class FeatureLevel {
   /** Ends the way back. Refused if a member may still be of an earlier version. */
   finalize(done: (outcome: FinalizeOutcome) => void): void {
     const { liveness, view } = this.#environment;
-    if (this.#level >= FEATURE_LEVEL) return done({ kind: "finalized", level: this.#level });
+    if (this.#level >= FEATURE_LEVEL)
+      return done({ kind: "finalized", level: this.#level, isRepeated: true });
     const others = this.#others();
     const nameOf = (member: number): string => view.memberByNumber(member)?.nodeId ?? "";
     const away = others.filter((member) => !liveness.isAlive(member)).map(nameOf);

@@ -138,8 +138,8 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
       (_request, _remainingMs, answer, caller) => {
         node.present.finalize((outcome) => {
           if (outcome.kind === "failed") return answer(outcome);
-          const { level } = outcome;
-          parts.audit.changed(caller.user, "finalize", { featureLevel: level });
+          const { isRepeated, level } = outcome;
+          if (!isRepeated) parts.audit.changed(caller.user, "finalize", { featureLevel: level });
           answer({ level });
         });
       },

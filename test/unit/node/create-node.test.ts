@@ -367,7 +367,7 @@ describe("a node that runs", () => {
     expect(node.api.status().isUpgradeOpen).toBe(true);
     expect(alter()).toMatchObject([{ reason: "NOT_FINALIZED" }]);
     expect(answerOf(cluster, (api, tell) => api.finalize(tell))).toEqual([
-      { kind: "finalized", level: FEATURE_LEVEL },
+      { kind: "finalized", level: FEATURE_LEVEL, isRepeated: false },
     ]);
     expect(alter()).toEqual([{ kind: "changed", lacking: [] }]);
   });

@@ -100,8 +100,9 @@ export class FakeNode implements NodeApi {
   isUpgradeOpen = false;
 
   finalize(...[done]: Parameters<NodeApi["finalize"]>): void {
+    const isRepeated = !this.isUpgradeOpen;
     this.isUpgradeOpen = false;
-    done(this.failure ?? { kind: "finalized", level: 6 });
+    done(this.failure ?? { kind: "finalized", level: 6, isRepeated });
   }
 
   release(): void {

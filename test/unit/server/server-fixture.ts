@@ -5,6 +5,7 @@ import { connect as connectHttp2, type IncomingHttpHeaders } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
+import type { Log } from "../../../src/runtime/index.js";
 import { parseConfig } from "../../../src/server/config/config.js";
 import { AtollServer } from "../../../src/server/server.js";
 import {
@@ -42,12 +43,16 @@ export class ServerFixture {
     this.admin = new AdminServiceClient(server.addresses.client, credentials.createInsecure());
   }
 
-  static async start(settings: object = {}, nodes = new FakeNodes()): Promise<ServerFixture> {
+  static async start(
+    settings: object = {},
+    nodes = new FakeNodes(),
+    log: Log = SILENT,
+  ): Promise<ServerFixture> {
     const folder = await mkdtemp(join(tmpdir(), "atoll-server-"));
     try {
       const listen = { client: "127.0.0.1:0", peer: "127.0.0.1:0", admin: "127.0.0.1:0" };
       const config = parseConfig({ node: "eu-west-1", region: "eu-west", data: folder, listen, ...settings });
-      const server = await AtollServer.start(config, { log: SILENT, buildNode: nodes.build });
+      const server = await AtollServer.start(config, { log, buildNode: nodes.build });
       return new ServerFixture(server, nodes, folder);
     } catch (error) {
       await rm(folder, { recursive: true });

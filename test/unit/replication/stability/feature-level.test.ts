@@ -122,7 +122,7 @@ describe("finalizing", () => {
     expect(outcomes).toEqual([]);
     level.receive(3, telling(FEATURE_LEVEL, false));
     member.runFor(100);
-    expect(outcomes).toEqual([{ kind: "finalized", level: FEATURE_LEVEL }]);
+    expect(outcomes).toEqual([{ kind: "finalized", level: FEATURE_LEVEL, isRepeated: false }]);
     expect(member.takeAll()).toEqual([]);
   });
 
@@ -140,7 +140,7 @@ describe("finalizing", () => {
     const { finalize, member, outcomes } = levelOf(2, FEATURE_LEVEL);
     member.dead.add(2);
     finalize();
-    expect(outcomes).toEqual([{ kind: "finalized", level: FEATURE_LEVEL }]);
+    expect(outcomes).toEqual([{ kind: "finalized", level: FEATURE_LEVEL, isRepeated: true }]);
   });
 
   it("has an unknown outcome if the node ends before the level is on the disk", () => {
