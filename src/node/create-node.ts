@@ -16,7 +16,7 @@ import { NodeFront } from "./node-front.js";
 import { NodeStartError } from "./node-start-error.js";
 import { openNodeStore } from "./open-store.js";
 import { emptyStatus, statusOf } from "./report.js";
-import { collectUnreplicated } from "./unreplicated.js";
+import { collectUnreplicated, countUnconfirmed } from "./unreplicated.js";
 
 /** How long `stop` lets operations in flight finish. */
 const DRAIN_MS_MAX = 2_000;
@@ -166,10 +166,21 @@ class Node extends NodeFront implements NodeApi {
     if (started === undefined) return this.#stopped();
     const isIdle = started.operations.size === 0 && !started.replicator.deltaSender.isGathering;
     if (isIdle || this.#runtime.clock.monotonicMs() >= giveUpAtMs) {
+      if (!started.isOver) this.#warnOfUnconfirmed(started);
       started.halt("this node was stopped before the operation was answered", "DRAINING");
       return started.close(() => this.#stopped());
     }
     this.#drainTimer = this.#runtime.timers.after(DRAIN_POLL_MS, () => this.#finishWhenIdle(giveUpAtMs));
+  }
+
+  /** Whoever stops a node may be about to discard its disk. */
+  #warnOfUnconfirmed(started: StartedNode): void {
+    const writes = countUnconfirmed(started);
+    if (writes === 0) return;
+    this.#runtime.log.warn(
+      { writes },
+      `no other replica has confirmed ${writes} of this node's writes, so they may be in its data folder alone: keep the folder, and start the node again to pass them on`,
+    );
   }
 
   #stopped(): void {

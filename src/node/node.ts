@@ -220,6 +220,11 @@ export class StartedNode {
     return this.#commit.isBehind;
   }
 
+  /** Whether the node has halted, or has ended by itself. */
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
   /** By partition. */
   get replicas(): ReadonlyMap<number, PartitionReplica> {
     return this.#partitions.replicas;

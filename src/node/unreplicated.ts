@@ -33,6 +33,24 @@ export function collectUnreplicated(node: StartedNode, take: TakePage, done: Don
   next(undefined);
 }
 
+/**
+ * Counts the writes that this node has made and no other replica has confirmed. It compares clocks in memory, and reads nothing from the
+ * disk. Partitions that have no other replica do not count, because nobody could confirm their writes.
+ */
+export function countUnconfirmed(node: StartedNode): number {
+  let count = 0;
+  for (const { durableClock, partition } of node.replicas.values()) {
+    const { others } = node.replicaPeers(partition);
+    if (others.length === 0) continue;
+    for (const [actor, counter] of durableClock.entries()) {
+      if (actorMember(actor) !== node.self.number || durableClock.isClosed(actor)) continue;
+      const held = others.map((peer) => node.replicator.peerClocks.get(partition, peer).get(actor));
+      count += Math.max(0, counter - Math.max(...held));
+    }
+  }
+  return count;
+}
+
 class ReplicaCollection {
   readonly #self: number;
   readonly #replica: PartitionReplica;

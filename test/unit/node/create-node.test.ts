@@ -274,6 +274,37 @@ describe("a node that drains", () => {
   });
 });
 
+describe("a node that is stopped", () => {
+  const ONE = { consistency: { level: "ONE" } } as const;
+
+  function warningsAtStop(cluster: SimulatedCluster): string[] {
+    cluster.stop(cluster.node("eu-1"));
+    return cluster.log.filter((line) => line.includes("no other replica has confirmed"));
+  }
+
+  it("warns of its writes that no peer has confirmed, also of those of an earlier start", () => {
+    const cluster = SimulatedCluster.ready({ ...PAIR, partitions: 4 });
+    cluster.put("eu-1", "shared", "v");
+    cluster.isolate("eu-1");
+    for (const key of ["a", "b", "c"]) cluster.put("eu-1", key, "v", ONE);
+    const warning = expect.stringContaining("no other replica has confirmed 3 of this node's writes");
+    expect(warningsAtStop(cluster)).toEqual([warning]);
+    cluster.start(cluster.node("eu-1"));
+    cluster.runFor(1_000);
+    expect(warningsAtStop(cluster)).toEqual([warning, warning]);
+  });
+
+  it.each([
+    ["one peer has them, while another one is away", { ...PAIR, nodesPerRegion: 3 }],
+    ["its data has no other replica", ALONE],
+  ])("does not warn of its writes if %s", (_why, options) => {
+    const cluster = SimulatedCluster.ready(options);
+    for (const node of cluster.nodes.slice(2)) cluster.kill(node);
+    expect(cluster.put("eu-1", "k", "v")).toMatchObject({ kind: "written" });
+    expect(warningsAtStop(cluster)).toEqual([]);
+  });
+});
+
 describe("a node that runs", () => {
   it.each([0, -1])("refuses an operation that has %i ms left", (timeoutMs) => {
     const cluster = SimulatedCluster.ready(ALONE);
