@@ -222,8 +222,13 @@ export interface PeerLag {
   readonly region: string;
   /** For how long nothing was heard of it, and so nothing of what it wrote; 0 while it is alive. */
   readonly silentMs: number;
+  /** These two are 0 once the clocks are equal. A member that only one side has closed (rule 8) counts for one dot. */
   readonly dotsBehind: number;
   readonly dotsMissing: number;
+  /** These two are for operators. They leave out closed members, unless the replica that has not closed them may lack their writes. */
+  readonly writesBehind: number;
+  readonly writesMissing: number;
+  /** The partitions in which the peer lacks writes. */
   readonly partitionsBehind: number;
 }
 

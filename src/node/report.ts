@@ -1,4 +1,5 @@
 /** What a node tells about itself. */
+import type { VersionVector } from "../causality/index.js";
 import { mayCoordinate } from "../replica/index.js";
 import type { StartedNode } from "./node.js";
 import {
@@ -168,21 +169,31 @@ function reasonFor(node: StartedNode, state: NodeState, waiting: number, doubtfu
 
 export function lagOf(node: StartedNode): LagReport {
   const peers = others(node).map(({ number, nodeId, region }): PeerLag => {
-    let dotsBehind = 0;
-    let dotsMissing = 0;
-    let partitionsBehind = 0;
-    for (const replica of node.replicas.values()) {
-      if (!node.view.isReplica(replica.partition, number)) continue;
-      const theirs = node.replicator.peerClocks.get(replica.partition, number);
-      const behind = replica.durableClock.countBeyond(theirs);
-      dotsBehind += behind;
-      dotsMissing += theirs.countBeyond(replica.durableClock);
-      if (behind > 0) partitionsBehind++;
+    const counts = { dotsBehind: 0, dotsMissing: 0, writesBehind: 0, writesMissing: 0, partitionsBehind: 0 };
+    for (const { doubt, durableClock: ours, partition } of node.replicas.values()) {
+      if (!node.view.isReplica(partition, number)) continue;
+      const theirs = node.replicator.peerClocks.get(partition, number);
+      const [behind, missing] = [ours.countBeyond(theirs), theirs.countBeyond(ours)];
+      const writesBehind =
+        behind - (node.replicator.isSound(partition, number) ? closedBeyond(ours, theirs) : 0);
+      counts.dotsBehind += behind;
+      counts.dotsMissing += missing;
+      counts.writesBehind += writesBehind;
+      counts.writesMissing += missing - (doubt === undefined ? closedBeyond(theirs, ours) : 0);
+      if (writesBehind > 0) counts.partitionsBehind++;
     }
     const silentMs = node.membership.silentMs(number);
-    return { nodeId, region, silentMs, dotsBehind, dotsMissing, partitionsBehind };
+    return { nodeId, region, silentMs, ...counts };
   });
   return { peers, regions: node.replicator.lag.report(node.wallMs) };
+}
+
+/**
+ * Counts the members that one clock has closed further than the other. Replicas close a member only when all of them have its writes, and
+ * each does so in its own time. So the later one lacks no write, unless it has lost data since.
+ */
+function closedBeyond(one: VersionVector, other: VersionVector): number {
+  return one.lastClosed.reduce((count, actor) => (other.isClosed(actor) ? count : count + 1), 0);
 }
 
 function others(node: StartedNode): { number: number; nodeId: string; region: string }[] {

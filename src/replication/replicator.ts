@@ -311,6 +311,11 @@ export class Replicator {
     return layoutWithoutLost(this.#environment, this.#views, nodeIds);
   }
 
+  /** Whether a peer has said on the present link that its replica is in no doubt. */
+  isSound(partition: number, peer: number): boolean {
+    return this.#statements.get(peer, partition)?.isInDoubt === false;
+  }
+
   /** Whether a member is heard, or is this node. */
   isHere(member: number): boolean {
     const { liveness, self } = this.#environment;

@@ -92,7 +92,12 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
         const { peers, regions } = node.present.lag();
         answer({
           nodeId: identity.nodeId,
-          peers: peers.map((peer) => ({ ...peer, silentMs: Math.round(peer.silentMs) })),
+          peers: peers.map(({ silentMs, writesBehind, writesMissing, ...peer }) => ({
+            ...peer,
+            silentMs: Math.round(silentMs),
+            dotsBehind: writesBehind,
+            dotsMissing: writesMissing,
+          })),
           regions: [...regions],
         });
       },

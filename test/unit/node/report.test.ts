@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { Doubt } from "../../../src/codec/index.js";
 import { NO_CATCH_UP } from "../../../src/node/index.js";
 import type { StartedNode } from "../../../src/node/node.js";
+import type { PeerLag } from "../../../src/node/node-api.js";
 import { lagOf, statusOf } from "../../../src/node/report.js";
 import { newDoubt } from "../../../src/replica/index.js";
 import { SimulatedCluster } from "../../../src/simulator/index.js";
@@ -115,6 +116,7 @@ function nodeIn(condition: Condition): StartedNode {
     },
     replicator: {
       auditAgeMs,
+      isSound: () => true,
       catchUp: { report: () => NO_CATCH_UP },
       stability: { purgeBlockers: [{ member: 2, blockingMs: 5, partitions: 1 }] },
       reclaimer: { backlog: { rows: 8, blockers: [{ member: 99, blockingMs: 6, partitions: 2 }] } },
@@ -249,10 +251,11 @@ describe("the status of a node", () => {
 });
 
 it("the lag of a peer is counted in both directions, over the partitions that it holds", () => {
-  const even = { dotsBehind: 0, dotsMissing: 0, partitionsBehind: 0 };
+  const even = { dotsBehind: 0, dotsMissing: 0, writesBehind: 0, writesMissing: 0, partitionsBehind: 0 };
+  const uneven = { dotsBehind: 4, dotsMissing: 6, writesBehind: 4, writesMissing: 6, partitionsBehind: 2 };
   expect(lagOf(nodeIn({}))).toEqual({
     peers: [
-      { nodeId: "n2", region: "eu", silentMs: 22, dotsBehind: 4, dotsMissing: 6, partitionsBehind: 2 },
+      { nodeId: "n2", region: "eu", silentMs: 22, ...uneven },
       { nodeId: "n3", region: "eu", silentMs: 23, ...even },
       { nodeId: "n4", region: "us", silentMs: 24, ...even },
       { nodeId: "n5", region: "us", silentMs: 25, ...even },
@@ -260,3 +263,48 @@ it("the lag of a peer is counted in both directions, over the partitions that it
     regions: [{ region: "us", maxMs: 1_234 }],
   });
 });
+
+it("no writes are lacking while replicas close the past incarnations of a node that was restarted", () => {
+  const cluster = SimulatedCluster.ready(REGION);
+  for (const key of ["a", "b", "c", "d"]) cluster.put("eu-1", key, "v");
+  cluster.converge();
+  cluster.runFor(20_000);
+  cluster.stop(cluster.node("eu-1"));
+  cluster.start(cluster.node("eu-1"));
+  const seen: PeerLag[] = [];
+  for (let looks = 0; looks < 200; looks++) {
+    cluster.runFor(100);
+    seen.push(...cluster.nodes.slice(1).flatMap(({ api }) => api.lag().peers));
+  }
+  expect(seen.some(({ dotsBehind }) => dotsBehind > 0)).toBe(true);
+  expect(seen.filter((peer) => peer.writesBehind + peer.writesMissing + peer.partitionsBehind > 0)).toEqual(
+    [],
+  );
+  cluster.stopAll();
+});
+
+it.each([
+  ["a peer that is in no doubt", "ours", false, [0, 0]],
+  ["a peer that may have lost data", "ours", true, [1, 0]],
+  ["this node, while it is in no doubt", "theirs", false, [0, 0]],
+  ["this node, after it has lost data", "theirs", true, [0, 1]],
+] as const)(
+  "a closed member stands for lacking writes only after a loss: %s",
+  (_who, closer, hasLost, counts) => {
+    const closed = clockOf();
+    closed.close(1, 3);
+    const [durableClock, theirs] = closer === "ours" ? [closed, clockOf()] : [clockOf(), closed];
+    const doubt = hasLost && closer === "theirs" ? newDoubt("empty") : undefined;
+    const node = {
+      ...nodeIn({}),
+      replicas: new Map([[0, { partition: 0, durableClock, doubt }]]),
+      replicator: {
+        isSound: () => !hasLost || closer === "theirs",
+        peerClocks: { get: () => theirs },
+        lag: { report: () => [] },
+      },
+    } as unknown as StartedNode;
+    const [peer] = lagOf(node).peers;
+    expect([peer?.writesBehind, peer?.writesMissing]).toEqual(counts);
+  },
+);

@@ -14,3 +14,10 @@ it("logs a finalization once, however often it is asked for", async () => {
   expect([await admin.finalize(), await admin.finalize()]).toEqual([{ level: 6 }, { level: 6 }]);
   expect(lines.filter((line) => line.includes("finalize"))).toHaveLength(1);
 });
+
+it("counts writes alone as lag", async () => {
+  const fixture = await ServerFixture.start();
+  onTestFinished(() => fixture.close());
+  await using admin = connectAdmin(fixture.server.addresses.client);
+  expect((await admin.lag()).peers).toMatchObject([{ dotsBehind: 3, dotsMissing: 1 }]);
+});
