@@ -69,7 +69,7 @@ export interface LayoutReport {
 export interface LayoutEdit {
   /** By node id. 0: the node is to be emptied. */
   readonly capacities?: Readonly<Record<string, number>>;
-  /** Ids of nodes that are to leave the cluster. They are emptied first. */
+  /** Ids of nodes that are to leave the cluster. They are emptied first, whether or not others take their place. None may get a capacity above 0 in the same edit. */
   readonly leaving?: readonly string[];
   /** Copies of each partition in each region. */
   readonly replicasPerRegion?: number;

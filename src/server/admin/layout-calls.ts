@@ -112,15 +112,21 @@ function describePlan(layout: Layout, partitionBytes: number): admin.LayoutPlan 
 export function layoutRequestOf(request: admin.ChangeLayoutRequest__Output): LayoutRequest | Failure {
   const { capacities, leaving, maxMbps, replicasPerRegion, version } = request;
   switch (request.action) {
-    case "LAYOUT_ACTION_PLAN":
+    case "LAYOUT_ACTION_PLAN": {
+      const given = new Map(Object.entries(capacities));
+      // A node that was to replace itself would only be removed.
+      const both = leaving.find((nodeId) => (given.get(nodeId) ?? 0) > 0);
+      if (both !== undefined)
+        return failure(
+          "BAD_REQUEST",
+          `leaving: ${both} cannot both leave and have capacity ${given.get(both)}`,
+          { field: "leaving" },
+        );
       return {
         kind: "stage",
-        edit: {
-          capacities: new Map(Object.entries(capacities)),
-          leaving,
-          ...(replicasPerRegion === 0 ? {} : { replicasPerRegion }),
-        },
+        edit: { capacities: given, leaving, ...(replicasPerRegion === 0 ? {} : { replicasPerRegion }) },
       };
+    }
     case "LAYOUT_ACTION_REVERT":
       return { kind: "unstage" };
     case "LAYOUT_ACTION_APPLY":

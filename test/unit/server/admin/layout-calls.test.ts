@@ -31,6 +31,15 @@ it("a plan is applied at the pace that the request names, or at none", () => {
   expect(layoutRequestOf({ ...APPLY, maxMbps: 100 })).toEqual({ kind: "apply", version: 7, maxMbps: 100 });
 });
 
+it("a node is not planned to take data and to leave at once", () => {
+  const plan = { ...APPLY, action: "LAYOUT_ACTION_PLAN", leaving: ["n1"] } satisfies typeof APPLY;
+  expect(layoutRequestOf({ ...plan, capacities: { n1: 1 } })).toMatchObject({
+    reason: "BAD_REQUEST",
+    message: expect.stringContaining("n1 cannot both leave and have capacity 1"),
+  });
+  expect(layoutRequestOf({ ...plan, capacities: { n1: 0, n2: 1 } })).toMatchObject({ kind: "stage" });
+});
+
 it("shows the pace while data moves", () => {
   const layout = createLayout({
     clusterId: "test",
