@@ -1,5 +1,5 @@
 /** The layout as people read it. */
-import type { LayoutMember, LayoutReport, PlannedMember } from "../../client/index.js";
+import type { LayoutMember, LayoutPlan, LayoutReport, PlannedMember } from "../../client/index.js";
 import { type Column, counted, duration, fieldLines, sizeText, tableLines, wholeNumber } from "../table.js";
 
 const COLUMNS: readonly Column[] = [
@@ -42,6 +42,7 @@ export function layoutText(layout: LayoutReport): string {
     ...(maxMbps === 0 ? [] : [["pace", `at most ${wholeNumber(maxMbps)} Mbit/s into each node`] as const]),
     ...(awaited === "" ? [] : [["waits for", awaited] as const]),
     ["planned", planText(layout)],
+    ...(plan === undefined || plan.estimatedMs === 0 ? [] : [["takes", timeText(plan)] as const]),
     ...(cannotLeave.length === 0
       ? []
       : [["cannot leave", `${cannotLeave.join(", ")}: away (${ifDead(members, cannotLeave)})`] as const]),
@@ -95,8 +96,14 @@ function planText({ plan, version }: LayoutReport): string {
   if (plan === undefined) return "nothing";
   if (plan.problem !== "") return `it cannot be applied: ${plan.problem}`;
   const bytes = plan.members.reduce((sum, { bytesReceived }) => sum + bytesReceived, 0);
-  const size = bytes === 0 ? "" : `, ${sizeText(bytes)} in about ${duration(plan.estimatedMs)}`;
+  const size = bytes === 0 ? "" : `, ${sizeText(bytes)}`;
   return `${counted(plan.partitionsMoved, "partition")} ${plan.partitionsMoved === 1 ? "gets" : "get"} other replicas${size}; begin with: atoll admin layout apply --only ${version}`;
+}
+
+function timeText({ estimatedMs, members }: LayoutPlan): string {
+  const idle = `about ${duration(estimatedMs)} if the cluster is idle`;
+  if (members.every(({ partitionsReceived }) => partitionsReceived === 0)) return idle;
+  return `${idle}; under load, copies give way to clients and can take ten times as long or more`;
 }
 
 /** `remove-member` refuses the last member of a region. */

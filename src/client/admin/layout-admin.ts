@@ -42,7 +42,10 @@ export interface LayoutPlan {
   readonly partitionsMoved: number;
   /** Why it cannot be applied. Empty if it can. */
   readonly problem: string;
-  /** About how long it takes, if nothing else slows it down; 0 if nobody knows how much data there is. */
+  /**
+   * About how long it takes in an idle cluster. Under load, copies give way to clients and can take ten times as long or more. It is 0 if
+   * nothing moves, or if nobody knows how much data there is.
+   */
   readonly estimatedMs: number;
 }
 

@@ -15,10 +15,12 @@ import type { MemberReport } from "./member-report.js";
 const STEPS = { copy: "MOVE_STEP_COPY", both: "MOVE_STEP_BOTH", leave: "MOVE_STEP_LEAVE" } as const;
 
 /**
- * What a new replica takes in a second, by `npm run bench:grow`: much less than a disk or a link could, since it checks each row
- * and gives way to requests.
+ * What a new replica takes in a second in an idle cluster, by `npm run bench:grow`. It is much less than a disk or a link could
+ * carry, since the replica checks each row.
  */
 const COPIED_BYTES_PER_SECOND = 5 * 2 ** 20;
+/** However little data there is, each step of a move waits for the clocks of the replicas and for a vote on the next layout. */
+const STEPS_MS = 5_000;
 
 /** @param reports what members tell of themselves, by node id */
 export function describeLayout(
@@ -96,11 +98,12 @@ function describePlan(layout: Layout, partitionBytes: number): admin.LayoutPlan 
       };
     });
     const most = Math.max(0, ...planned.map(({ bytesReceived }) => bytesReceived));
+    const copyingMs = Math.round((most * 1_000) / COPIED_BYTES_PER_SECOND);
     return {
       replicasPerRegion,
       members: planned,
       partitionsMoved: moves.length,
-      estimatedMs: Math.round((most * 1_000) / COPIED_BYTES_PER_SECOND),
+      estimatedMs: moves.length === 0 || partitionBytes === 0 ? 0 : STEPS_MS + copyingMs,
     };
   } catch (error) {
     if (!(error instanceof LayoutError)) throw error;

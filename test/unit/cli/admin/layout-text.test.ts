@@ -64,7 +64,10 @@ it("shows a plan beside what is there, with the command that begins it", () => {
     },
   });
   expect(lines).toContain(
-    "planned 256 partitions get other replicas, 3.0 GiB in about 10 min; begin with: atoll admin layout apply --only 4",
+    "planned 256 partitions get other replicas, 3.0 GiB; begin with: atoll admin layout apply --only 4",
+  );
+  expect(lines).toContain(
+    "takes about 10 min if the cluster is idle; under load, copies give way to clients and can take ten times as long or more",
   );
   expect(lines).toContain("eu-1 eu a h1 alive, leaves 1 -> 0 256 -> 0 3.0 GiB");
   expect(lines).toContain("eu-2 eu a h2 alive 0 -> 1 0 -> 256 - + 3.0 GiB");

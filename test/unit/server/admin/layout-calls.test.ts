@@ -53,6 +53,19 @@ it("shows the pace while data moves", () => {
   ).toEqual([0, 0, 100]);
 });
 
+it.each([
+  ["nobody knows the size", 0, 0],
+  ["there is hardly any data", 100, 5_000],
+  ["there is much", 500 * 2 ** 20, 105_000],
+])("estimates the time of the steps and of the copying: %s", (_when, dataBytes, estimatedMs) => {
+  const all = members(2).map((member) => ({ ...member, capacity: member.number === 1 ? 1 : 0 }));
+  const first = createLayout({ clusterId: "test", partitionCount: 4, members: all });
+  const layout = stageChange(first, { capacities: new Map([["n2", 1]]) });
+  const reports = new Map([["n1", { dataBytes, partitionsHeld: 4 } as MemberReport]]);
+  const { plan } = describeLayout({ layout, status: () => ({ peers: [] }) as never }, "n1", reports);
+  expect(plan?.estimatedMs).toBe(estimatedMs);
+});
+
 it("names a node that has no room for the data that it copies, and no other one with a full disk", () => {
   const first = createLayout({
     clusterId: "test",
