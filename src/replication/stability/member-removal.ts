@@ -115,12 +115,19 @@ function votersOn(
 
 function proposal(members: readonly Member[], make: () => Layout): ReturnType<Propose> {
   try {
-    const layout = make();
+    const layout = withoutEmptyPlan(make());
     return { kind: "next", layout, voters: members.map(({ number }) => number) };
   } catch (error) {
     if (error instanceof LayoutError) return refused(error.message);
     throw error;
   }
+}
+
+/** A plan may have named nobody but the members that are gone. */
+function withoutEmptyPlan(layout: Layout): Layout {
+  const { staged, ...rest } = layout;
+  const isEmpty = staged?.replicasPerRegion === undefined && staged?.capacities.length === 0;
+  return isEmpty ? rest : layout;
 }
 
 function refused(why: string): Failure {

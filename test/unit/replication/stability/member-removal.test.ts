@@ -8,6 +8,7 @@ import {
   LayoutView,
   type Move,
   removeMember,
+  stageChange,
 } from "../../../../src/topology/index.js";
 import { Lab } from "../lab.js";
 import { ScriptedNode } from "../scripted-node.js";
@@ -48,6 +49,26 @@ it("is possible while all partitions wait for what only the member has", () => {
     expect(next.layout.moves).toHaveLength(PARTITIONS);
     expect(encodeLayout(next.layout).length).toBeGreaterThan(4 * 2 ** 20);
   }
+});
+
+it.each([
+  ["only its leaving", {}, undefined],
+  [
+    "a capacity of another member",
+    { capacities: new Map([["eu-1", 2]]) },
+    { capacities: [[1, 2]], leaving: [] },
+  ],
+  ["other copies", { replicasPerRegion: 2 }, { replicasPerRegion: 2, capacities: [], leaving: [] }],
+])("keeps a plan only if it has more than the member that is gone: %s", (_what, more, staged) => {
+  const lab = new Lab({ eu: 4 }, 1, 3);
+  lab.dead.add(4);
+  const view = new LayoutView(stageChange(lab.view.layout, { leaving: ["eu-4"], ...more }));
+  const present = { ...lab.node(1).environment, view };
+  const next = [
+    layoutWithout(present, { views: KNOWN, featureLevel: { refusalOf: () => undefined } }, "eu-4"),
+    layoutWithoutLost(present, KNOWN, ["eu-4"]),
+  ];
+  expect(next.map((each) => (each.kind === "next" ? each.layout.staged : each))).toEqual([staged, staged]);
 });
 
 it("makes no layout that is too long for nodes of the first release, as long as there may be some", () => {
