@@ -7,7 +7,7 @@ import { withAnyAdmin } from "../client-session.js";
 import { confirmRemoval } from "../confirm-removal.js";
 import { CommandFailure, failed, printDocument, usageError } from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
-import { adding, replacing } from "./layout-edits.js";
+import { adding, checkNames, replacing } from "./layout-edits.js";
 import { differencesFrom } from "./layout-outcome.js";
 import { awaitedText, layoutText } from "./layout-text.js";
 
@@ -173,7 +173,9 @@ function describe(admin: AdminClient, { timeout }: EndpointOptions): Promise<Lay
 /** Adds to the plan, and shows it. */
 async function plan(options: EndpointOptions, editOf: (layout: LayoutReport) => LayoutEdit): Promise<void> {
   const layout = await withAnyAdmin(options, async (admin) => {
-    const edit = editOf(await describe(admin, options));
+    const before = await describe(admin, options);
+    const edit = editOf(before);
+    checkNames(before, edit);
     await admin.layout.plan(edit, { timeoutMs: options.timeout });
     return await describe(admin, options);
   });

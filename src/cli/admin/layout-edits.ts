@@ -10,7 +10,7 @@ export function adding(layout: LayoutReport, nodes: readonly string[], given?: n
 
 /**
  * Throws a usage error unless `next` can take the place of `old`. With any other node, the edit would only remove `old`, and leave its
- * region with fewer copies. The cluster itself refuses names that it does not know.
+ * region with fewer copies. Unknown names are left to `checkNames`.
  */
 export function replacing(layout: LayoutReport, old: string, next: string): LayoutEdit {
   const [leaving, coming] = [old, next].map((node) => layout.members.find(({ nodeId }) => nodeId === node));
@@ -27,6 +27,14 @@ export function replacing(layout: LayoutReport, old: string, next: string): Layo
       throw refusal("data is planned for it already; `atoll admin layout revert` forgets the plan");
   }
   return { leaving: [old], capacities: { [next]: Math.max(1, leaving?.capacity ?? 1) } };
+}
+
+/** Throws a usage error if the edit names a node that is no member. */
+export function checkNames({ members }: LayoutReport, { capacities = {}, leaving = [] }: LayoutEdit): void {
+  const known = members.map(({ nodeId }) => nodeId);
+  const unknown = [...leaving, ...Object.keys(capacities)].find((node) => !known.includes(node));
+  if (unknown !== undefined)
+    throw usageError(`${unknown} is not a member; the members are ${known.join(", ")}`);
 }
 
 /** That of the plan, or else the present one. Undefined if the node has none in either. */

@@ -1,6 +1,8 @@
-/** Nodes that answer about the layout of their cluster, and do nothing. */
+/** Nodes that answer about the layout of their cluster, and move no data. */
 import { Server, ServerCredentials, type ServiceError, type sendUnaryData, status } from "@grpc/grpc-js";
 import { onTestFinished } from "vitest";
+import { describeLayout, layoutRequestOf } from "../../../src/server/admin/layout-calls.js";
+import { type Layout, LayoutError, stageChange, unstageChange } from "../../../src/topology/index.js";
 import { type admin, adminService } from "../../../src/wire/index.js";
 
 const member = (nodeId: string, capacity: number) => ({ nodeId, region: "eu", capacity, isAlive: true });
@@ -39,6 +41,26 @@ export function nodeThatTakesPlans(asked: admin.ChangeLayoutRequest__Output[]): 
   );
 }
 
+/** Of a cluster that adds to its plan and forgets it as a real one does. @param kept has its layout at any time */
+export function nodeThatKeepsPlans(kept: { layout: Layout }): Promise<string> {
+  return nodeWithLayout(
+    "n1",
+    () => describeLayout({ layout: kept.layout, status: () => ({ peers: [] }) as never }, "n1", new Map()),
+    (change) => {
+      const asked = layoutRequestOf(change);
+      try {
+        kept.layout =
+          asked.kind === "stage" ? stageChange(kept.layout, asked.edit) : unstageChange(kept.layout);
+        return null;
+      } catch (error) {
+        if (!(error instanceof LayoutError)) throw error;
+        return { code: status.FAILED_PRECONDITION, details: error.message };
+      }
+    },
+    () => kept.layout.version,
+  );
+}
+
 function planned(): admin.DescribeLayoutResponse {
   return {
     version: 4,
@@ -71,6 +93,7 @@ async function nodeWithLayout(
   nodeId: string,
   describe: () => admin.DescribeLayoutResponse | undefined,
   refusalOf: (change: admin.ChangeLayoutRequest__Output) => Partial<ServiceError> | null = () => null,
+  versionAfter = (): number => 5,
 ): Promise<string> {
   const server = new Server();
   server.addService(adminService, {
@@ -83,7 +106,7 @@ async function nodeWithLayout(
     ChangeLayout: (
       { request }: { readonly request: admin.ChangeLayoutRequest__Output },
       done: sendUnaryData<admin.ChangeLayoutResponse>,
-    ) => done(refusalOf(request), { layoutVersion: 5 }),
+    ) => done(refusalOf(request), { layoutVersion: versionAfter() }),
   });
   const port = await new Promise<number>((resolve, reject) => {
     server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>

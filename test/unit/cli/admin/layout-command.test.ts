@@ -1,7 +1,51 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { layoutCommand } from "../../../../src/cli/admin/layout-command.js";
 import { removeMemberCommand } from "../../../../src/cli/admin/remove-member-command.js";
-import { nodeOfEndedChange, nodeThatFallsSilent, nodeThatTakesPlans } from "../../cluster/ended-change.js";
+import { createLayout, type Layout } from "../../../../src/topology/index.js";
+import {
+  nodeOfEndedChange,
+  nodeThatFallsSilent,
+  nodeThatKeepsPlans,
+  nodeThatTakesPlans,
+} from "../../cluster/ended-change.js";
+import { members } from "../../topology/clusters.js";
+
+const FOUR = createLayout({
+  clusterId: "test",
+  partitionCount: 8,
+  replicasPerRegion: 3,
+  members: members(4),
+});
+
+/** Runs a command at a cluster with this layout. Resolves with what it has printed, and with the layout afterwards. */
+async function run(layout: Layout, ...words: string[]) {
+  const kept = { layout };
+  const endpoint = await nodeThatKeepsPlans(kept);
+  const [stdout, stderr] = [process.stdout, process.stderr].map((to) =>
+    vi.spyOn(to, "write").mockReturnValue(true),
+  );
+  try {
+    await layoutCommand().parseAsync([...words, "--endpoint", endpoint], { from: "user" });
+    return { ...kept, stdout: stdout?.mock.calls.join(""), stderr: stderr?.mock.calls.join("") };
+  } finally {
+    vi.restoreAllMocks();
+  }
+}
+
+it.each([
+  "add n9",
+  "remove n1 n9",
+  "capacity n9 2",
+  "replace n1 n9",
+  "replace n9 n1",
+  "add-region n9",
+  "remove-region n9",
+])("an unknown name is a mistake of usage: %s", async (line) => {
+  await expect(run(FOUR, ...line.split(" "))).rejects.toMatchObject({
+    exitCode: 2,
+    message: expect.stringMatching(/n9.*; the (members|regions) are /),
+  });
+});
 
 it.each(["0", "1.5", "-3", "1000001", "fast"])(
   "a pace of %s is refused before anything is asked",
