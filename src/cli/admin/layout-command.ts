@@ -8,7 +8,7 @@ import { confirmRemoval } from "../confirm-removal.js";
 import { CommandFailure, failed, printDocument, usageError } from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
 import { adding, checkNames, replacing } from "./layout-edits.js";
-import { differencesFrom } from "./layout-outcome.js";
+import { differencesFrom, hasEmptyPlan, isUnderWay } from "./layout-outcome.js";
 import { awaitedText, layoutText } from "./layout-text.js";
 
 /** Each look costs all members some work, so a long move is looked at less often. */
@@ -170,13 +170,18 @@ function describe(admin: AdminClient, { timeout }: EndpointOptions): Promise<Lay
   return admin.layout.describe({ timeoutMs: timeout });
 }
 
-/** Adds to the plan, and shows it. */
+/** Adds to the plan, and shows it. Only the cluster can tell whether a plan moves anything, so an empty one is taken back afterwards. */
 async function plan(options: EndpointOptions, editOf: (layout: LayoutReport) => LayoutEdit): Promise<void> {
   const layout = await withAnyAdmin(options, async (admin) => {
     const before = await describe(admin, options);
     const edit = editOf(before);
     checkNames(before, edit);
-    await admin.layout.plan(edit, { timeoutMs: options.timeout });
+    const { layoutVersion } = await admin.layout.plan(edit, { timeoutMs: options.timeout });
+    const after = await describe(admin, options);
+    // In a later layout, the plan may be somebody else's.
+    if (after.version !== layoutVersion || !hasEmptyPlan(after)) return after;
+    await admin.layout.revert({ timeoutMs: options.timeout });
+    process.stderr.write("nothing changes: the cluster is like that already, so there is nothing to apply\n");
     return await describe(admin, options);
   });
   if (options.json === true) printDocument(layout);
@@ -263,7 +268,7 @@ async function moved(
       // A partition has taken over two of its three steps when its next replicas serve alone.
       const done = total - copy - both - leave + both / 3 + (2 * leave) / 3;
       bar.update(Math.floor(done), total === 0 ? 1 : done / total);
-      if (both + copy + leave === 0 && !last.members.some(({ isLeaving }) => isLeaving)) {
+      if (!isUnderWay(last)) {
         const differences = planned === undefined ? [] : differencesFrom(planned, last);
         if (differences.length > 0) throw notAsPlanned(differences);
         return last;

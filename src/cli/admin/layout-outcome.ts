@@ -1,4 +1,4 @@
-/** Tells whether a change of the layout has come about, for it can also be ended before its time. */
+/** Tells what a change of the layout comes to, and whether it has come about, for it can also be ended before its time. */
 import type { LayoutPlan, LayoutReport } from "../../client/index.js";
 
 /** What is not as it was planned, once nothing moves any more; none if the change is complete. */
@@ -13,4 +13,19 @@ export function differencesFrom(plan: LayoutPlan, { members, replicasPerRegion }
   if (replicasPerRegion !== plan.replicasPerRegion)
     differences.push(`a region has ${replicasPerRegion} copies, not ${plan.replicasPerRegion}`);
   return differences;
+}
+
+/** Whether partitions move, or members wait to leave. */
+export function isUnderWay({ members, moving }: LayoutReport): boolean {
+  return moving.copy + moving.both + moving.leave > 0 || members.some(({ isLeaving }) => isLeaving);
+}
+
+/**
+ * Whether the plan would leave everything as it is. One that repeats the present settings may still move partitions, as after an abort.
+ * During a change nobody can tell, because an abort restores the former settings.
+ */
+export function hasEmptyPlan(layout: LayoutReport): boolean {
+  const { plan } = layout;
+  if (plan === undefined || plan.problem !== "" || isUnderWay(layout)) return false;
+  return plan.partitionsMoved === 0 && differencesFrom(plan, layout).length === 0;
 }

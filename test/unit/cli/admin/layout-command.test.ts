@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { layoutCommand } from "../../../../src/cli/admin/layout-command.js";
 import { removeMemberCommand } from "../../../../src/cli/admin/remove-member-command.js";
-import { createLayout, type Layout } from "../../../../src/topology/index.js";
+import { applyChange, createLayout, type Layout, stageChange } from "../../../../src/topology/index.js";
 import {
   nodeOfEndedChange,
   nodeThatFallsSilent,
@@ -102,4 +102,32 @@ it("waits for changes until the members have agreed, or have said who is missing
   expect(look).toBe(5_000);
   // They give up after eight seconds, and their last ballot may take two more.
   expect(Math.min(removal, ...changes)).toBeGreaterThan(10_000);
+});
+
+const MOVING = applyChange(stageChange(FOUR, { capacities: new Map([["n4", 0]]) }));
+const TWO = createLayout({ clusterId: "test", partitionCount: 8, replicasPerRegion: 3, members: members(2) });
+
+it.each([
+  ["replicas 3", FOUR],
+  ["add n1", FOUR],
+  ["capacity n1 1", stageChange(FOUR, { capacities: new Map([["n1", 2]]) })],
+])("a plan that changes nothing is not kept: %s", async (line, before) => {
+  const { layout, stderr, stdout } = await run(before, ...line.split(" "), "--json");
+  expect([layout.staged, JSON.parse(stdout ?? "").plan]).toEqual([undefined, undefined]);
+  expect(stderr).toContain("nothing changes");
+});
+
+it.each([
+  ["more copies than there are nodes", "replicas 4", TWO],
+  ["a capacity that moves nothing", "capacity n1 2", TWO],
+  [
+    "the copies that an abort has left out",
+    "replicas 3",
+    { ...FOUR, replicaSets: FOUR.replicaSets.map((set) => set.slice(1)) },
+  ],
+  ["what was planned before", "add n1", stageChange(FOUR, { leaving: ["n4"] })],
+  ["what is to hold after an abort", "replicas 3", MOVING],
+])("a plan is kept for %s", async (_what, line, before) => {
+  const { layout, stderr } = await run(before, ...line.split(" "));
+  expect([layout.staged, stderr]).toEqual([expect.anything(), ""]);
 });
