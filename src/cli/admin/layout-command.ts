@@ -1,9 +1,15 @@
 /** `atoll admin layout`: shows who holds the data, and moves it to other nodes while they serve. */
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
-import type { AdminClient, LayoutEdit, LayoutPlan, LayoutReport } from "../../client/index.js";
+import {
+  type AdminClient,
+  AtollError,
+  type LayoutEdit,
+  type LayoutPlan,
+  type LayoutReport,
+} from "../../client/index.js";
 import { ANY_NODE, addEndpointOptions, type EndpointOptions, LAYOUT_TIMEOUT_MS } from "../client-options.js";
-import { withAnyAdmin } from "../client-session.js";
+import { failureOf, withAnyAdmin } from "../client-session.js";
 import { confirmRemoval } from "../confirm-removal.js";
 import { CommandFailure, failed, printDocument, usageError } from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
@@ -29,6 +35,8 @@ With --json: {version, partitionCount, replicasPerRegion, members: [{nodeId, reg
 partitions, dataBytes}], plan: {replicasPerRegion, partitionsMoved, estimatedMs, problem, members: [{nodeId, capacity, isLeaving,
 partitions, partitionsReceived, bytesReceived}]}, moving: {copy, both, leave}, waitsFor: [nodeId], maxMbps}. plan is left out if nothing is
 planned, and maxMbps is 0 if only the configuration of each node bounds the pace.`;
+
+const GOES_ON = "The change that was applied goes on. To end it, run `atoll admin layout abort`.";
 
 interface AddOptions extends EndpointOptions {
   readonly capacity?: number;
@@ -133,7 +141,7 @@ export function layoutCommand(): Command {
   );
 
   verb(command, "revert", "forget what is planned").action((options: EndpointOptions) =>
-    change(options, (admin) => admin.layout.revert({ timeoutMs: options.timeout }), "the plan is forgotten"),
+    change(options, (admin) => revert(admin, options), "the plan is forgotten"),
   );
   return command;
 }
@@ -201,6 +209,22 @@ async function giveUp(regions: readonly string[], options: LostOptions): Promise
     },
     `given up: ${names}`,
   );
+}
+
+/** Whoever reverts during a move may mean to end that. */
+async function revert(
+  admin: AdminClient,
+  options: EndpointOptions,
+): Promise<{ readonly layoutVersion: number }> {
+  const isMoving = isUnderWay(await describe(admin, options));
+  try {
+    const changed = await admin.layout.revert({ timeoutMs: options.timeout });
+    if (isMoving) process.stderr.write(`${GOES_ON}\n`);
+    return changed;
+  } catch (error) {
+    const isRefused = error instanceof AtollError && error.code === "FAILED_PRECONDITION";
+    throw isMoving && isRefused ? failureOf(error, GOES_ON) : error;
+  }
 }
 
 async function change(

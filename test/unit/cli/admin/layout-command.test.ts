@@ -131,3 +131,12 @@ it.each([
   const { layout, stderr } = await run(before, ...line.split(" "));
   expect([layout.staged, stderr]).toEqual([expect.anything(), ""]);
 });
+
+it("a revert during a move names the command that ends the move", async () => {
+  const abort = expect.stringContaining("atoll admin layout abort");
+  await expect(run(MOVING, "revert")).rejects.toMatchObject({ exitCode: 1, text: abort });
+  const { layout, stderr } = await run(stageChange(MOVING, { replicasPerRegion: 2 }), "revert");
+  expect([layout.staged, stderr]).toEqual([undefined, abort]);
+  await expect(run(FOUR, "revert")).rejects.toMatchObject({ text: expect.not.stringContaining("abort") });
+  expect(await run(stageChange(FOUR, { replicasPerRegion: 2 }), "revert")).toMatchObject({ stderr: "" });
+});
