@@ -2,11 +2,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { AtollError, connectAdmin, type LayoutEdit, type LayoutReport } from "../src/client/index.js";
 import { ClusterError } from "./cluster-error.js";
+import { movePollMs } from "./polling.js";
 
-/** Each question costs all members some work, so a long move is asked for less often. */
-const POLL_MS = 100;
-const POLL_MS_MAX = 2_000;
-const POLL_PART = 1 / 20;
 /** Since something moved last. */
 const STILL_MS = 120_000;
 
@@ -34,8 +31,7 @@ export async function moveData(
     let left = Number.POSITIVE_INFINITY;
     const begunAtMs = performance.now();
     for (let changedAtMs = begunAtMs; left > 0; ) {
-      const pollMs = Math.min(POLL_MS_MAX, POLL_MS + (performance.now() - begunAtMs) * POLL_PART);
-      await delay(pollMs, undefined, { signal });
+      await delay(movePollMs(performance.now() - begunAtMs), undefined, { signal });
       const layout = await admin.layout.describe({ signal });
       const { both, copy, leave } = layout.moving;
       // Each partition has three steps before it, and each member that leaves has one.

@@ -17,11 +17,7 @@ import { adding, checkNames, replacing } from "./layout-edits.js";
 import { differencesFrom, hasEmptyPlan, isUnderWay } from "./layout-outcome.js";
 import { awaitedText, layoutText } from "./layout-text.js";
 
-/** Each look costs all members some work, so a long move is looked at less often. */
-const LOOK_MS = 500;
-const LOOK_MS_MAX = 2_000;
-const LOOK_PART = 1 / 20;
-/** A busy node may miss one. */
+/** A busy node may miss a look at the move. */
 const FAILURES_MAX = 4;
 
 const HELP = `
@@ -273,12 +269,13 @@ async function moved(
   bar: ProgressBar,
   { nodeId, planned }: { readonly nodeId: string; readonly planned: LayoutPlan | undefined },
 ): Promise<LayoutReport> {
+  // The other commands of an operator start sooner without the code of local clusters.
+  const { movePollMs } = await import("../../../cluster/index.js");
   let total = 0;
   let last: LayoutReport | undefined;
   let toldOf = "";
   const begunAtMs = performance.now();
-  const lookMs = (): number => Math.min(LOOK_MS_MAX, LOOK_MS + (performance.now() - begunAtMs) * LOOK_PART);
-  for (let failures = 0; ; await pause(lookMs())) {
+  for (let failures = 0; ; await pause(movePollMs(performance.now() - begunAtMs))) {
     try {
       last = await describe(admin, options);
       const awaited = awaitedText(last);

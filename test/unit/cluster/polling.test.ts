@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { pollUntil } from "../../../cluster/polling.js";
+import { movePollMs, pollUntil } from "../../../cluster/polling.js";
 
 describe("polling", () => {
   const never = new AbortController().signal;
@@ -22,4 +22,8 @@ describe("polling", () => {
     stop.abort();
     await expect(polling).rejects.toThrow(/abort/);
   });
+});
+
+it("a move is asked for less often the longer it takes, and at least every two seconds", () => {
+  expect([0, 10_000, 30_000, 3_600_000].map(movePollMs)).toEqual([500, 1_000, 2_000, 2_000]);
 });
