@@ -59,7 +59,7 @@ export async function addNodes(
   if (failure !== undefined) throw failure;
   onStarted?.();
   const capacities = Object.fromEntries(added.map(({ id }) => [id, 1]));
-  await moveData(staying.client, { capacities }, signal);
+  await moveData(staying.client, clientsOf(cluster), { capacities }, signal);
   return cluster;
 }
 
@@ -83,7 +83,8 @@ export async function removeNodes(
         `Or give it up with what only it has: atoll admin remove-member ${absent.id} --endpoint ${staying.client}`,
     );
   onBegun?.();
-  if (members.length > 0) await moveData(staying.client, { leaving: members.map(({ id }) => id) });
+  if (members.length > 0)
+    await moveData(staying.client, clientsOf(present), { leaving: members.map(({ id }) => id) });
   const ends = leaving.map(({ id }) =>
     waitForProcess(folder.node(id), (running) => running === undefined, LEAVE_TIMEOUT_MS),
   );
@@ -126,4 +127,8 @@ async function runningApart(
         : "no node runs that stays in the cluster",
     );
   return { staying, stopped: leaving.filter((node) => !isRunning(node)) };
+}
+
+function clientsOf({ nodes }: ClusterFile): string[] {
+  return nodes.map(({ client }) => client);
 }

@@ -4,16 +4,20 @@ import { AtollError, connectAdmin, type LayoutEdit, type LayoutReport } from "..
 import { ClusterError } from "./cluster-error.js";
 import { movePollMs } from "./polling.js";
 
-/** Since something moved last. */
+/** A move is given up when no step has ended and no row has arrived for so long. */
 const STILL_MS = 120_000;
+/** The nodes are asked what they fetch only when nothing was seen to move for so long. */
+const ASK_NODES_AFTER_MS = 10_000;
 
 /**
  * Rejects with `FAILED` if the cluster refuses the change, if somebody else ends it, or if nothing moves any more, and when `signal`
  * aborts. What has begun to move goes on.
  * @param endpoint of a node that stays
+ * @param nodes the endpoints of all that may get data
  */
 export async function moveData(
   endpoint: string,
+  nodes: readonly string[],
   edit: LayoutEdit,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<void> {
@@ -29,6 +33,7 @@ export async function moveData(
       throw error;
     }
     let left = Number.POSITIVE_INFINITY;
+    const fetched = new Map<string, number>();
     const begunAtMs = performance.now();
     for (let changedAtMs = begunAtMs; left > 0; ) {
       await delay(movePollMs(performance.now() - begunAtMs), undefined, { signal });
@@ -44,6 +49,8 @@ export async function moveData(
           "FAILED",
           `somebody ended the change before all data had moved; see: atoll admin layout --endpoint ${endpoint}`,
         );
+      if (performance.now() - changedAtMs > ASK_NODES_AFTER_MS && (await haveFetched(nodes, fetched, signal)))
+        changedAtMs = performance.now();
       if (performance.now() - changedAtMs > STILL_MS)
         throw new ClusterError(
           "FAILED",
@@ -60,6 +67,30 @@ export async function moveData(
   } finally {
     await admin.close();
   }
+}
+
+/**
+ * Whether a node that is being filled has come further since it was last asked. The size of its store would not tell, because the writes of
+ * clients change it, too. A node that does not answer shows no progress.
+ * @param fetched how far each one was, by endpoint. It is brought up to date.
+ */
+async function haveFetched(
+  nodes: readonly string[],
+  fetched: Map<string, number>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const answers = await Promise.allSettled(
+    nodes.map(async (endpoint) => {
+      await using admin = connectAdmin(endpoint);
+      const { catchUp, partitionsCatchingUp } = await admin.status({ signal });
+      // The sum also falls, when a partition is complete.
+      const sum = partitionsCatchingUp === 0 ? 0 : catchUp.rowsReceived + catchUp.dotsDone;
+      const before = fetched.get(endpoint) ?? 0;
+      fetched.set(endpoint, sum);
+      return sum !== before;
+    }),
+  );
+  return answers.some((answer) => answer.status === "fulfilled" && answer.value);
 }
 
 /** Of the cluster, as a running node knows it. */

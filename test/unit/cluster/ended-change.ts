@@ -78,6 +78,24 @@ function planned(): admin.DescribeLayoutResponse {
   };
 }
 
+/**
+ * Of a cluster in which n2 gets its capacity, and copies one partition until the layout was asked for so many times.
+ * @param onLook hears of each of these questions
+ * @param fetching what the node says that it fetches
+ */
+export function nodeThatCopies(
+  looks: number,
+  onLook: () => void,
+  fetching: () => admin.GetStatusResponse,
+): Promise<string> {
+  let left = looks;
+  return nodeWithLayout(fetching, () => {
+    onLook();
+    const moving = --left > 0 ? [{ partition: 0, step: "MOVE_STEP_COPY" } as const] : [];
+    return { ...planned(), plan: null, members: [member("n1", 1), member("n2", 1)], moving };
+  });
+}
+
 /** Of a cluster that n1 leaves, where everything has moved. It answers three times. */
 export function nodeThatFallsSilent(nodeId: string): Promise<string> {
   let answers = 3;
@@ -88,16 +106,20 @@ export function nodeThatFallsSilent(nodeId: string): Promise<string> {
   });
 }
 
-/** @returns where it listens, until the test has ended. Undefined: it breaks the connection. */
+/**
+ * @param self its id, or what makes its whole status
+ * @returns where it listens, until the test has ended. Undefined: it breaks the connection.
+ */
 async function nodeWithLayout(
-  nodeId: string,
+  self: string | (() => admin.GetStatusResponse),
   describe: () => admin.DescribeLayoutResponse | undefined,
   refusalOf: (change: admin.ChangeLayoutRequest__Output) => Partial<ServiceError> | null = () => null,
   versionAfter = (): number => 5,
 ): Promise<string> {
   const server = new Server();
   server.addService(adminService, {
-    GetStatus: (_call: unknown, done: sendUnaryData<admin.GetStatusResponse>) => done(null, { nodeId }),
+    GetStatus: (_call: unknown, done: sendUnaryData<admin.GetStatusResponse>) =>
+      done(null, typeof self === "string" ? { nodeId: self } : self()),
     DescribeLayout: (_call: unknown, done: sendUnaryData<admin.DescribeLayoutResponse>) => {
       const layout = describe();
       if (layout === undefined) server.forceShutdown();
