@@ -276,6 +276,8 @@ export class ByteReader {
   #offset: number;
   readonly #end: number;
   readonly #latestHlc: Hlc | undefined;
+  /** As in `ByteWriter`. The readers of its parts share it. */
+  #memory: ArrayBufferLike | undefined;
 
   /** @param latestHlc stamps after this one are refused; by default, none is */
   constructor(buffer: Buffer, offset = 0, end: number = buffer.length, latestHlc?: Hlc) {
@@ -375,14 +377,18 @@ export class ByteReader {
   raw(length: number): Buffer {
     this.#need(length);
     this.#offset += length;
-    return this.#buffer.subarray(this.#offset - length, this.#offset);
+    this.#memory ??= this.#buffer.buffer;
+    return Buffer.from(this.#memory, this.#buffer.byteOffset + this.#offset - length, length);
   }
 
   /** A reader of the next part, whose length stands before it. It needs no view, which a reader of `bytes` would. */
   part(): ByteReader {
     const length = this.count(1);
     this.#offset += length;
-    return new ByteReader(this.#buffer, this.#offset - length, this.#offset, this.#latestHlc);
+    const part = new ByteReader(this.#buffer, this.#offset - length, this.#offset, this.#latestHlc);
+    this.#memory ??= this.#buffer.buffer;
+    part.#memory = this.#memory;
+    return part;
   }
 
   /** Reads so many bytes as hexadecimal digits. */

@@ -34,9 +34,12 @@ export function rowDigest(rowKey: string, live: readonly LiveDot[]): bigint {
   });
 }
 
-/** A digest of bytes, such as a record. */
-export function bytesDigest(bytes: Uint8Array): bigint {
-  return h64Raw(bytes);
+/**
+ * A digest of a row's record, and 0 if there is none. Two replicas with equal records show the same. The record need not be checked:
+ * whoever has an undamaged one with this digest knows that this one is undamaged, too.
+ */
+export function recordDigest(record: Uint8Array | undefined): bigint {
+  return record === undefined ? 0n : h64Raw(record);
 }
 
 /** A digest of several clocks. It is equal if the clocks are equal and in the same order. */

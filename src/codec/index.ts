@@ -41,7 +41,7 @@ export {
   readFrame,
   readMessagesOf,
 } from "./frame.js";
-export { bytesDigest, clocksDigest, clusterFingerprint, hash64, KeyedHash, rowDigest } from "./hash.js";
+export { clocksDigest, clusterFingerprint, hash64, KeyedHash, recordDigest, rowDigest } from "./hash.js";
 export { latin1OfHex } from "./hex.js";
 export {
   type ChunkHead,

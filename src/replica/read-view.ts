@@ -22,7 +22,6 @@ export function readForCoordinator(
   if (row.damagedAt !== undefined) return { kind: "refused", reason: "damaged" };
   const clock = replica.durableClock;
   const { ahead, live } = row;
-  // Every read of a row comes here. To spread an object would take longer than the rest.
   if (against === undefined) return { kind: "row", live, ahead, clock, isTouchedBeyond: false };
   const isEqual = against.digest === rowDigest(rowKey, row.live);
   if (isEqual && !contextMatters(rowKeyType(rowKey))) return { kind: "same", clock };

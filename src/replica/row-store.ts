@@ -4,7 +4,6 @@
  */
 import type { Actor, VersionVector } from "../causality/index.js";
 import {
-  bytesDigest,
   checkedRowKey,
   openRecord,
   RecordDamagedError,
@@ -119,19 +118,19 @@ export class RowStore {
 
   /** The durable row, which may be sent to other nodes. Its context is the durable clock. */
   readDurable(rowKey: RowKey): Row {
-    const key = rowStoreKey(this.#partition, rowKey);
-    const row = this.#open(rowKey, key, this.#commit.readDurable(key));
-    if (row.damagedAt !== undefined) this.#reportDamage(rowKey, "met");
-    return stripped(row, this.#clocks.durableClock);
+    return this.openDurable(rowKey, this.durableRecord(rowKey));
   }
 
-  /**
-   * A digest of the durable record, and 0 if there is none. Two replicas with equal records show the same. The record is not checked:
-   * whoever has an undamaged one with this digest knows that this one is undamaged, too.
-   */
-  recordDigest(rowKey: RowKey): bigint {
-    const record = this.#commit.readDurable(rowStoreKey(this.#partition, rowKey));
-    return record === undefined ? 0n : bytesDigest(record);
+  /** The record of the durable row, unchecked. Undefined if there is none. */
+  durableRecord(rowKey: RowKey): Buffer | undefined {
+    return this.#commit.readDurable(rowStoreKey(this.#partition, rowKey));
+  }
+
+  /** Like `readDurable`, for a record that was read in this moment. */
+  openDurable(rowKey: RowKey, record: Buffer | undefined): Row {
+    const row = this.#open(rowKey, rowStoreKey(this.#partition, rowKey), record);
+    if (row.damagedAt !== undefined) this.#reportDamage(rowKey, "met");
+    return stripped(row, this.#clocks.durableClock);
   }
 
   /** The size of the record with all writes so far: what a batch keeps of the row when it is written again. */

@@ -12,6 +12,7 @@ import {
   type ReadRequest,
   type RepairOutcome,
   type RepairRequest,
+  recordDigest,
 } from "../codec/index.js";
 import { readForCoordinator } from "../replica/index.js";
 import type { Coordinator } from "./coordinator.js";
@@ -64,7 +65,7 @@ export class ReplicaService {
     for (const [at, { digest, partition, rowKey }] of rows.entries()) {
       const replica = this.#environment.replica(partition);
       if (replica === undefined || replica.doubt !== undefined) continue;
-      const isSame = replica.rows.recordDigest(rowKey) === digest;
+      const isSame = recordDigest(replica.rows.durableRecord(rowKey)) === digest;
       compared[at] = isSame ? COMPARED.same : COMPARED.different;
     }
     links.answer(from, links.generationOf(from), { type: "compare-reply", id, compared });

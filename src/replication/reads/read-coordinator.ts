@@ -1,8 +1,8 @@
 /** Coordinates reads: it chooses the replicas to ask, and turns the rows into what the client asked for. */
 import { Context, VersionVector } from "../../causality/index.js";
-import { encodeRowKey, FEATURES, type RowKeyRange } from "../../codec/index.js";
+import { encodeRowKey, FEATURES, type RowKeyRange, recordDigest } from "../../codec/index.js";
 import { contextMatters, type DataType, type RowState, rowState } from "../../crdt/index.js";
-import { type PartitionReplica, readForCoordinator } from "../../replica/index.js";
+import type { PartitionReplica } from "../../replica/index.js";
 import { SharedTimer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 import type { Failure, Operation, OperationOptions, Outcome } from "../operations/operation.js";
@@ -36,8 +36,8 @@ export class ReadCoordinator {
    * late.
    */
   readonly #nameLatency = new LatencyWindow();
-  /** The replicas of each partition in order of preference, as of `#preferredAtMs`. */
-  readonly #preferred = new Map<number, readonly number[]>();
+  /** For each replica set, its members in order of preference, as of `#preferredAtMs`. */
+  readonly #preferred = new Map<readonly number[], readonly number[]>();
   #preferredAtMs = 0;
 
   /** @param isCatchingUp whether a peer is busy with fetching writes that it missed */
@@ -92,14 +92,16 @@ export class ReadCoordinator {
     if (typeof readType === "object") return done(readType);
     const rowKey = encodeRowKey(type, bucket, key, element);
     const showing = { type, readType, rowKey, session: options.session };
-    const own = this.#isOursAlone(replica, parts) ? this.#ownOutcome(showing, replica) : undefined;
+    const own = this.#isOursAlone(replica, parts)
+      ? this.#ownOutcome(showing, replica, replica.rows.durableRecord(rowKey))
+      : undefined;
     if (own !== undefined) return done(own);
     this.#askForRow(showing, options, replica, parts, done);
   }
 
   /** What this node's row shows. Undefined if it is damaged. */
-  #ownOutcome(showing: RowQuery, replica: PartitionReplica): Outcome | undefined {
-    const state = ownRow(showing, replica);
+  #ownOutcome(showing: RowQuery, replica: PartitionReplica, record: Buffer | undefined): Outcome | undefined {
+    const state = ownRow(showing, replica, record);
     return state && outcomeOfRow(showing, state, this.#environment.liveness);
   }
 
@@ -113,7 +115,8 @@ export class ReadCoordinator {
     const { clock, view } = this.#environment;
     const { rowKey, type } = showing;
     const peer = this.#onlyOther(type, options, replica, parts);
-    const own = peer === undefined ? undefined : this.#ownOutcome(showing, replica);
+    const record = peer === undefined ? undefined : replica.rows.durableRecord(rowKey);
+    const own = peer === undefined ? undefined : this.#ownOutcome(showing, replica, record);
     const deadlineMs = clock.monotonicMs() + options.timeoutMs;
     const layoutVersion = view.layout.version;
     const readAtLevel = (last: number | undefined, end: (outcome: Outcome) => void): QuorumRead => {
@@ -126,7 +129,7 @@ export class ReadCoordinator {
     };
     if (own === undefined || peer === undefined) return void readAtLevel(undefined, done);
     const { partition } = replica;
-    const digest = replica.rows.recordDigest(rowKey);
+    const digest = recordDigest(record);
     const { waits } = options;
     const asked = { partition, rowKey, digest, peer, layoutVersion, waits, own, readAtLevel, done };
     this.#comparisons.ask(peer, new RegisterRead(this.#environment, asked));
@@ -228,10 +231,11 @@ export class ReadCoordinator {
       this.#preferredAtMs = nowMs;
       this.#preferred.clear();
     }
-    const known = this.#preferred.get(partition);
+    const replicas = this.#environment.view.replicaSet(partition);
+    const known = this.#preferred.get(replicas);
     if (known !== undefined) return known;
     const members = this.#nearestFirst(partition);
-    this.#preferred.set(partition, members);
+    this.#preferred.set(replicas, members);
     return members;
   }
 
@@ -249,12 +253,16 @@ export class ReadCoordinator {
 }
 
 /** This node's row, for an outcome that is made at once. Undefined if the row is damaged. */
-function ownRow({ rowKey, session }: RowQuery, replica: PartitionReplica): RowState | undefined {
-  const body = readForCoordinator(replica, rowKey, undefined);
-  if (body.kind !== "row") return undefined;
+function ownRow(
+  { rowKey, session }: RowQuery,
+  { durableClock, rows }: PartitionReplica,
+  record: Buffer | undefined,
+): RowState | undefined {
+  const row = rows.openDurable(rowKey, record);
+  if (row.damagedAt !== undefined) return undefined;
   // The clock need not be copied, because the outcome is made at once. A session keeps what it saw, and needs a copy.
-  const isKept = session !== undefined || !body.ahead.isEmpty;
-  return isKept ? rowState(body, body.clock) : { live: body.live, context: new Context(body.clock) };
+  const isKept = session !== undefined || !row.ahead.isEmpty;
+  return isKept ? rowState(row, durableClock) : { live: row.live, context: new Context(durableClock) };
 }
 
 /** Distances change slowly, and every read needs the order, so it is kept for this long. */

@@ -42,11 +42,11 @@ export class RegisterRead implements ComparedRead {
     this.#parts = parts;
   }
 
-  compared(isSame: boolean | undefined, askedAtMs: number): void {
+  compared(isSame: boolean | undefined, askedAtMs: number, nowMs: number): void {
     if (this.#isOver) return;
-    const { clock, fence, view } = this.#environment;
+    const { fence, view } = this.#environment;
     const { layoutVersion, own, peer, waits } = this.#parts;
-    waits?.add("replica", peer, askedAtMs, clock.monotonicMs(), isSame !== undefined);
+    waits?.add("replica", peer, askedAtMs, nowMs, isSame !== undefined);
     if (isSame !== true) return this.#readAtLevel(isSame === undefined ? peer : undefined);
     this.#quorumRead?.close();
     // Other replicas may count by now (rule 25).

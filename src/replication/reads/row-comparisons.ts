@@ -16,7 +16,7 @@ export interface ComparedRead extends ComparedRow {
    * Called once, also after `late`, unless the read has ended by then.
    * @param isSame undefined if the peer cannot tell, or will not answer
    */
-  compared(isSame: boolean | undefined, askedAtMs: number): void;
+  compared(isSame: boolean | undefined, askedAtMs: number, nowMs: number): void;
   /**
    * The peer takes longer than usual. It may still answer.
    * @param ended to be called once the read has ended without the peer
@@ -82,10 +82,15 @@ export class RowComparisons {
       (id) => ({ type: "compare-request", id, rows: reads }),
       (reply) => {
         this.#hedges.delete(slow);
-        if (reply !== undefined) this.#latency.add(peer, clock.monotonicMs() - askedAtMs);
+        const nowMs = clock.monotonicMs();
+        if (reply !== undefined) this.#latency.add(peer, nowMs - askedAtMs);
         for (const [at, read] of reads.entries()) {
           const compared = reply?.compared[at] ?? COMPARED.unknown;
-          read.compared(compared === COMPARED.unknown ? undefined : compared === COMPARED.same, askedAtMs);
+          read.compared(
+            compared === COMPARED.unknown ? undefined : compared === COMPARED.same,
+            askedAtMs,
+            nowMs,
+          );
         }
       },
     );

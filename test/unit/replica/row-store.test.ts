@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { actorOf, Context, VersionVector } from "../../../src/causality/index.js";
-import type { RowKey } from "../../../src/codec/index.js";
+import { type RowKey, recordDigest } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
 import { PartitionSketch } from "../../../src/replica/index.js";
 import {
@@ -154,7 +154,7 @@ describe("the record of a row", () => {
     const { rows } = f.replica;
     const told = () => ({
       bytes: rows.pendingBytes(K),
-      digest: rows.recordDigest(K),
+      digest: recordDigest(rows.durableRecord(K)),
       isDurable: rows.isDurable,
     });
     expect(told()).toEqual({ bytes: 0, digest: 0n, isDurable: true });
