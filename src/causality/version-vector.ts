@@ -8,7 +8,11 @@ export interface Covers {
 /** A member, and the incarnation up to which all its actors are closed. */
 type Closed = readonly [number, number];
 
-const NONE: readonly Actor[] = [];
+/**
+ * V8 keeps actors as floating-point numbers, and `[]` would be a list of small integers. A loop that meets both kinds of list allocates an
+ * iterator each time, and every operation has a dozen such loops.
+ */
+const NONE: readonly Actor[] = [0.5 as Actor].slice(1);
 
 /**
  * Actor to highest contiguous counter (Parker et al., 1983). As a partition's clock it says which dots were applied:

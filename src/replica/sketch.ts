@@ -113,13 +113,12 @@ export class Sketch {
 
   #applyUpdates(): void {
     const updates = this.#updates;
+    const item = sketchItem(0, 0, 0, 0);
     for (let at = 0; at < this.#updateWords; at += UPDATE_WORDS) {
-      const item = sketchItem(
-        updates[at] ?? 0,
-        updates[at + 1] ?? 0,
-        updates[at + 2] ?? 0,
-        updates[at + 3] ?? 0,
-      );
+      item.k0 = updates[at] ?? 0;
+      item.k1 = updates[at + 1] ?? 0;
+      item.v0 = updates[at + 2] ?? 0;
+      item.v1 = updates[at + 3] ?? 0;
       applyItem(this.#key, this.#words, this.#counts, item, updates[at + 4] === 1 ? 1 : -1);
     }
     this.#updateWords = 0;

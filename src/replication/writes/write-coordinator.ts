@@ -94,6 +94,8 @@ interface Minted {
   readonly actor: Actor;
   readonly counter: number;
   readonly hlc: Hlc;
+  /** Unknown if an earlier attempt has minted it. */
+  readonly rowKey?: RowKey;
 }
 
 export class WriteCoordinator {
@@ -632,5 +634,10 @@ function contextOf(operation: WriteOperation, minted: Minted, replaced: Delta["r
   if (operation.kind === "batch") return Buffer.alloc(0);
   const { type, bucket, key } = operation.address;
   if (type !== DataType.register && type !== DataType.multi) return Buffer.alloc(0);
-  return encodeWriteToken(encodeRowKey(type, bucket, key), minted, replaced, operation.kind === "put");
+  return encodeWriteToken(
+    minted.rowKey ?? encodeRowKey(type, bucket, key),
+    minted,
+    replaced,
+    operation.kind === "put",
+  );
 }
