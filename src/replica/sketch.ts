@@ -14,7 +14,7 @@ import { CELL_WORDS, type CodedCells } from "../codec/index.js";
 
 /**
  * The number of cells for each partition. They can decode about 270 differences. With 25 bytes a cell, 256 partitions
- * take 2.5 MB.
+ * take 2.5 MB, and 0.3 MB more for updates that wait.
  */
 export const SKETCH_CELLS = 384;
 
@@ -67,7 +67,7 @@ export class Sketch {
   readonly #updates = new Int32Array(UPDATES_MAX * UPDATE_WORDS);
   #updateWords = 0;
 
-  /** @param cells the cells to start with; they are used directly and not copied */
+  /** @param cells the cells to start with; the sketch takes them over, and the caller must not use them any more */
   constructor(key: SketchKey, cells: CodedCells = emptyCells(SKETCH_CELLS)) {
     this.#key = key;
     this.#words = cells.words;

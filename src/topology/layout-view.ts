@@ -14,7 +14,7 @@ import { tieBreak } from "./tie-break.js";
 type RegionMembers = ReadonlyMap<string, readonly number[]>;
 
 /**
- * Who holds a partition, and who of them counts. Partitions with the same replicas in the same step share one of these. A small cluster has
+ * Who holds a partition, and who of them counts. Partitions with the same replicas in the same step share one of these. One region has
  * only a few, so they are quickly made for a new layout, and requests find them in the processor's cache.
  */
 interface Holding {

@@ -8,19 +8,43 @@ import type { Environment } from "../environment.js";
 import type { QuorumPart } from "../operations/quorum.js";
 import { DeltaGathering } from "./gathering.js";
 
+/** The deltas of one batch of the store, in the order in which they were minted. */
+interface Due {
+  readonly batch: number;
+  readonly deltas: { readonly delta: Delta; readonly parts: readonly QuorumPart[] }[];
+}
+
 export class DeltaSender {
   readonly #environment: Environment;
   /** By region. */
   readonly #gatherings = new Map<string, DeltaGathering>();
+  #due: Due | undefined;
 
   constructor(environment: Environment) {
     this.#environment = environment;
   }
 
   /**
-   * The batch of the delta has to be on its way to the disk by now (rule 1).
+   * Sends a delta once the batch of this turn is on its way to the disk (rule 1), with all others of that batch.
    * @param parts whom its write waits for
    */
+  sendWithBatch(delta: Delta, parts: readonly QuorumPart[] = []): void {
+    if (this.#due?.batch !== this.#environment.commit.fillingBatch) this.#due = this.#beginBatch();
+    this.#due.deltas.push({ delta, parts });
+  }
+
+  #beginBatch(): Due {
+    const { commit } = this.#environment;
+    const due: Due = { batch: commit.fillingBatch, deltas: [] };
+    // A clear in steps sends its last delta again, and may write nothing more.
+    commit.touch();
+    commit.whenUnderWay(() => {
+      for (const { delta, parts } of due.deltas.splice(0)) this.send(delta, parts);
+    });
+    return due;
+  }
+
+  /** The batch of the delta has to be on its way to the disk by now, and the earlier deltas of its partition have to be sent. */
   send(delta: Delta, parts: readonly QuorumPart[] = []): void {
     const { self, view } = this.#environment;
     view.replicaSetByRegion(delta.partition).forEach((members, region) => {

@@ -13,8 +13,10 @@ type LevelSets = ReturnType<LayoutView["levelSets"]>;
 export class Levels {
   readonly #region: string;
   readonly #present: () => LayoutView;
-  /** By level, then by the sets in which it must be met. Every operation asks for its parts, and those with the same parts share work. */
+  /** By level, then by the sets in which it must be met. Every operation asks for its parts. */
   readonly #known = new Map<ConsistencyLevel, Map<LevelSets, readonly QuorumPart[]>>();
+  /** Parts that need as many of the same members are one object, because writes with the same parts share a round for their stamps. */
+  readonly #alike = new Map<string, readonly QuorumPart[]>();
 
   /** @param region that of this node */
   constructor(region: string, present: () => LayoutView) {
@@ -32,13 +34,18 @@ export class Levels {
     if (known !== undefined) return known;
     this.#known.set(asked.level, ofLevel);
     const parts = this.#partsOf(asked, sets);
-    if (!("kind" in parts)) ofLevel.set(sets, parts);
-    return parts;
+    if ("kind" in parts) return parts;
+    const name = parts.map(({ count, members }) => `${count} of ${members.toSorted()}`).join(" and ");
+    const shared = this.#alike.get(name) ?? parts;
+    this.#alike.set(name, shared);
+    ofLevel.set(sets, shared);
+    return shared;
   }
 
   /** Partitions may have other replicas from now on. */
   layoutChanged(): void {
     this.#known.clear();
+    this.#alike.clear();
   }
 
   #partsOf(consistency: Consistency, sets: LevelSets): readonly QuorumPart[] | Failure {

@@ -164,11 +164,11 @@ export class ExpiryReclaimer {
   }
 
   #reclaim(replica: PartitionReplica, rowKey: RowKey, expiresAtMs: number, nowMs: number): void {
-    const { actor, commit, counters } = this.#environment;
+    const { actor, counters } = this.#environment;
     this.#bytesLeft -= rowBytes(replica.rows.readPending(rowKey));
     const delta = replica.reclaim(actor, rowKey, expiresAtMs, nowMs);
     if (delta === undefined) return;
     counters.add("rows_reclaimed");
-    commit.whenUnderWay(() => this.#deltaSender.send(delta));
+    this.#deltaSender.sendWithBatch(delta);
   }
 }

@@ -208,7 +208,7 @@ export class Stability {
 
   /** @param rowKeys of which it takes those that it announces, or all if it may announce none */
   #announce(replica: PartitionReplica, rowKeys: RowKey[]): void {
-    const { actor, commit, counters, liveness, replicaPeers, self, view } = this.#environment;
+    const { actor, counters, liveness, replicaPeers, self, view } = this.#environment;
     const mayAnnounce =
       view.isVoter(replica.partition, self.number) &&
       mayCoordinate(replica.doubt, replicaPeers(replica.partition)) &&
@@ -221,7 +221,7 @@ export class Stability {
       const delta = replica.announce(actor, rowKey, (other) => this.#views.isPast(other));
       if (delta === undefined) continue;
       counters.add("rows_announced");
-      commit.whenUnderWay(() => this.#deltaSender.send(delta));
+      this.#deltaSender.sendWithBatch(delta);
     }
     replica.rows.mayBeAhead = true;
   }

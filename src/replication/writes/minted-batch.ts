@@ -1,7 +1,7 @@
 /**
  * The writes that this node has minted into one batch of its store. They take each step together:
  *
- *     batch on its way to the disk ──▶ all deltas leave
+ *     batch on its way to the disk ──▶ all deltas leave (`DeltaSender`)
  *     batch durable                ──▶ this node counts for all of them
  *     first deadline               ──▶ those that are late give up
  *
@@ -32,7 +32,7 @@ export class MintedBatch<Write extends AwaitedWrite> implements Waiting {
   wakeAtMs = Number.POSITIVE_INFINITY;
   timerLink: Waiting["timerLink"];
   readonly #parts: BatchParts<Write>;
-  /** Until the batch is durable, also those that have given up. Their dots exist, and peers must get them. */
+  /** All writes, until the batch is durable. */
   #unsettled: LevelWait<Write>[] = [];
   /** By place. A write that has ended is removed, so that a slow one does not keep the values of all others. */
   readonly #waiting: (LevelWait<Write> | undefined)[] = [];
@@ -44,14 +44,17 @@ export class MintedBatch<Write extends AwaitedWrite> implements Waiting {
     this.environment = environment;
     this.number = commit.fillingBatch;
     this.#parts = parts;
-    // The first write may wait for a dot from before. Without a write, the tasks would not wait for this batch.
+    // A clear in steps may only wait for its last step, which is durable already. The tasks have to wait for this batch all the same.
     commit.touch();
-    commit.whenUnderWay(() => this.#send());
+    commit.whenUnderWay(() => {
+      this.sentAtMs = environment.clock.monotonicMs();
+    });
     commit.whenDurable(() => this.#noteDurable());
   }
 
   add(minted: MintedWrite<Write>): void {
-    const { deadlines, pending } = this.#parts;
+    const { deadlines, deltaSender, pending } = this.#parts;
+    for (const delta of minted.deltas) deltaSender.sendWithBatch(delta, minted.parts);
     const wait = new LevelWait(this, this.#waiting.length, minted);
     this.#unsettled.push(wait);
     this.#waiting.push(wait);
@@ -80,13 +83,6 @@ export class MintedBatch<Write extends AwaitedWrite> implements Waiting {
       if (minted.write.deadlineMs > dueMs) this.wakeAtMs = Math.min(this.wakeAtMs, minted.write.deadlineMs);
     if (this.wakeAtMs < Number.POSITIVE_INFINITY) this.#parts.deadlines.add(this);
     for (const wait of waiting) if (wait.minted.write.deadlineMs <= dueMs) wait.giveUp();
-  }
-
-  #send(): void {
-    const { deltaSender } = this.#parts;
-    this.sentAtMs = this.environment.clock.monotonicMs();
-    for (const { minted } of this.#unsettled)
-      for (const delta of minted.deltas) deltaSender.send(delta, minted.parts);
   }
 
   #noteDurable(): void {

@@ -188,7 +188,8 @@ export class StampQuorum<Write extends OrderedWrite> {
 
   #wake(round: Round<Write>): void {
     for (const peer of round.asked) if (!round.tracker.hasSucceeded(peer)) this.#avoid(peer);
-    const late = takeOut(round, ({ deadlineMs }) => deadlineMs <= round.wakeAtMs);
+    const dueMs = Math.max(round.wakeAtMs, this.#environment.clock.monotonicMs());
+    const late = takeOut(round, ({ deadlineMs }) => deadlineMs <= dueMs);
     if (round.writes.length > 0) this.#askNext(round, Number.POSITIVE_INFINITY);
     else this.#close(round);
     this.#release(round, late);
@@ -226,17 +227,19 @@ export class StampQuorum<Write extends OrderedWrite> {
     const isDoubted = ({ replica }: Write): boolean => inDoubt?.includes(replica.partition) !== false;
     const isCounted = inDoubt?.length === 0 || !round.writes.every(isDoubted);
     const doubted = isCounted && inDoubt?.length !== 0 ? takeOut(round, isDoubted) : [];
-    if (isCounted) round.tracker.succeed(peer);
     if (!isCounted || doubted.length > 0) this.#avoid(peer);
-    if (doubted.length > 0) this.#askWithout(peer, round.terms, doubted);
+    if (doubted.length > 0) this.#askWithout(peer, round, doubted);
+    if (isCounted) round.tracker.succeed(peer);
     if (round.tracker.isSatisfied) this.#end(round);
     else if (round.open === 0) this.#askNext(round, Number.POSITIVE_INFINITY);
   }
 
-  /** The peer's answer counts for a part of a round only. The other writes go on as a round of their own. */
-  #askWithout(peer: number, terms: Terms, writes: Write[]): void {
+  /** The peer's answer counts for a part of a round only. The other writes go on as a round of their own, with the answers so far. */
+  #askWithout(peer: number, { asked, terms, tracker }: Round<Write>, writes: Write[]): void {
     const round = this.#roundOf(terms, writes);
-    round.asked = [peer];
+    const counted = asked.filter((member) => tracker.hasSucceeded(member));
+    for (const member of counted) round.tracker.succeed(member);
+    round.asked = [...counted, peer];
     this.#askNext(round, Number.POSITIVE_INFINITY);
   }
 

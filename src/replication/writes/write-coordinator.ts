@@ -430,7 +430,7 @@ export class WriteCoordinator {
     let last: Delta | undefined;
     for (const { intent, row, rowKey } of removals) {
       const delta = write.replica.mint(actor, rowKey, row, intent, NO_REQUEST);
-      commit.whenUnderWay(() => this.#deltaSender.send(delta));
+      this.#deltaSender.sendWithBatch(delta);
       last = delta;
     }
     commit.whenDurable(() => next(last));

@@ -14,7 +14,7 @@ import {
   StoreError,
   type StoreSnapshot,
 } from "../store.js";
-import { asBuffer, type LevelDatabase, lentBytesOf } from "./level-database.js";
+import { asBuffer, bytesOfKey, type LevelDatabase } from "./level-database.js";
 import { toStoreError } from "./level-error.js";
 import { LevelSnapshot } from "./level-snapshot.js";
 
@@ -86,7 +86,7 @@ export class LevelStore implements Store {
       throw this.#refusal;
     }
     try {
-      return this.#database.getSync(lentBytesOf(key));
+      return this.#database.getSync(bytesOfKey(key));
     } catch (error) {
       throw this.#notedRead(toStoreError(error, "cannot read from the store"));
     }
@@ -223,9 +223,9 @@ export class LevelStore implements Store {
       const batch = this.#database.batch();
       for (const { key, value } of changes) {
         if (value === undefined) {
-          batch.del(lentBytesOf(key));
+          batch.del(bytesOfKey(key));
         } else {
-          batch.put(lentBytesOf(key), asBuffer(value));
+          batch.put(bytesOfKey(key), asBuffer(value));
         }
       }
       if (changes.length === 0 && sync) {

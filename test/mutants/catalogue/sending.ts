@@ -83,13 +83,9 @@ export const SENDING: readonly Mutant[] = [
     why: "a delta that was handed to a link arrives",
     edits: [
       {
-        file: "src/replication/writes/minted-batch.ts",
-        find: "for (const delta of minted.deltas) deltaSender.send(delta, minted.parts);\n",
-        replace: `for (const delta of minted.deltas) {
-        deltaSender.send(delta, minted.parts);
-        deltaSender.sent(delta);
-      }
-`,
+        file: "src/replication/deltas/sender.ts",
+        find: "  send(delta: Delta, parts: readonly QuorumPart[] = []): void {\n",
+        replace: "  send(delta: Delta, parts: readonly QuorumPart[] = []): void {\n    this.sent(delta);\n",
       },
       {
         file: "src/replication/deltas/sender.ts",

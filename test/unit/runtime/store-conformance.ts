@@ -91,6 +91,15 @@ export function describeStore(name: string, makeFixture: () => Promise<StoreFixt
       );
     }
 
+    test("takes a string for the bytes of its code units", async () => {
+      const [one, other] = [Buffer.from("1"), Buffer.from("2")];
+      await write([
+        { key: "a\xff", value: one },
+        { key: "b\x00", value: other },
+      ]);
+      expect([store.get(Buffer.from([0x61, 0xff])), store.get("b\x00")]).toEqual([one, other]);
+    });
+
     test("gets what was put, and nothing for other keys", async () => {
       await write([put("a", "1"), put("b", "2")]);
       expect(store.get(bytes("a"))).toEqual(bytes("1"));

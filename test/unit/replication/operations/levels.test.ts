@@ -79,3 +79,19 @@ it("waits for each number of replicas that it is asked for", () => {
     [{ count: 3 }],
   ]);
 });
+
+it("gives the same parts to all partitions that need the same replicas, in whatever order and beside whatever other regions", () => {
+  const layout = {
+    ...FIVE,
+    partitionCount: 2,
+    replicaSets: [
+      [1, 2, 3],
+      [3, 1, 2, 5],
+    ],
+  };
+  const members = FIVE.members.map((member) => (member.number === 5 ? { ...member, region: "us" } : member));
+  const view = new LayoutView({ ...layout, members });
+  const levels = new Levels("eu", () => view);
+  expect(levels.of({ level: "LOCAL_QUORUM" }, 1)).toBe(levels.of({ level: "LOCAL_QUORUM" }, 0));
+  expect(levels.of({ level: "ALL" }, 1)).not.toEqual(levels.of({ level: "ALL" }, 0));
+});

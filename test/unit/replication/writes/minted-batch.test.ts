@@ -1,5 +1,7 @@
 /** Writes that share a batch of the store take their steps together, and end one by one. */
 import { expect, it } from "vitest";
+import { DataType } from "../../../../src/crdt/index.js";
+import { withKnobs } from "../../../../src/runtime/index.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
 import { AT_ALL, leftAt } from "../lab-steps.js";
@@ -36,3 +38,31 @@ it("sends the delta of a write that gave up before its batch left, because later
   expect(next.outcome?.kind).toBe("written");
   expect(lab.node(2).replica.clock.get(lab.node(1).environment.actor)).toBe(3);
 });
+
+it("sends its deltas in the order of their counters, also with the steps of a clear between them", () =>
+  withKnobs({ "clear-page-rows": 2 }, () => {
+    const lab = new Lab({ eu: 3 });
+    const address = { type: DataType.set, bucket: "b", key: Buffer.from("s") };
+    const members = [..."abcdefghijkl"].map((member) => Buffer.from(member));
+    lab.execute(1, {
+      kind: "update",
+      address,
+      changes: [{ path: [], action: { kind: "add-members", members } }],
+    });
+    const clear = lab.begin(1, {
+      kind: "update",
+      address,
+      changes: [{ path: [], action: { kind: "clear" } }],
+    });
+    for (let at = 0; at < 2_000 && clear.outcome === undefined; at++) {
+      lab.begin(1, put(`k${at}`));
+      lab.runFor(0.1);
+    }
+    const counters = lab
+      .node(1)
+      .sent.flatMap(({ message, to }) =>
+        to === 2 && message.type === "delta" ? [message.delta.counter] : [],
+      );
+    expect(clear.outcome?.kind).toBe("written");
+    expect(counters).toEqual(counters.toSorted((a, b) => a - b));
+  }));

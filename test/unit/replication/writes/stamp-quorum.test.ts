@@ -236,3 +236,20 @@ describe("the writes of one round", () => {
     expect(endsOf({ 3: [10, 11, 12] }, [11])).toEqual(["10 goes on", "11 QUORUM_UNAVAILABLE", "12 goes on"]);
   });
 });
+
+it("refuses all writes of a round that are late at once, also if no two have the same deadline", () => {
+  const lab = new Lab({ eu: 3 });
+  const { actor, timers } = lab.node(1).environment;
+  // As in Node.js, no timer rings in less than a millisecond.
+  const after = timers.after.bind(timers);
+  timers.after = (delayMs, task) => after(Math.max(1, delayMs), task);
+  lab.holds = ({ type }) => type === "stamp-reply";
+  const puts = Array.from({ length: 100 }, (_, at) =>
+    lab.begin(1, putOf(`k${at}`, "v"), { timeoutMs: 100 + at / 1_000 }),
+  );
+  lab.runFor(105);
+  expect(puts.filter(({ outcome }) => outcome === undefined)).toHaveLength(0);
+  lab.release();
+  lab.runFor(50);
+  expect(lab.node(1).replica.clock.get(actor)).toBe(0);
+});
