@@ -1,5 +1,6 @@
 /** Rule 11, and the removal of members: who is removed stays out, and what only it had is kept. */
 import type { Mutant } from "../mutant.js";
+import { sentCountsAsHeld } from "./sent-counts-as-held.js";
 
 export const REMOVING: readonly Mutant[] = [
   {
@@ -70,28 +71,7 @@ export const REMOVING: readonly Mutant[] = [
     name: "sent-is-shared",
     rule: "11",
     why: "a write that was sent is one that others have",
-    edits: [
-      {
-        file: "src/replication/deltas/sender.ts",
-        find: "  send(delta: Delta, parts: readonly QuorumPart[] = []): void {\n",
-        replace: "  send(delta: Delta, parts: readonly QuorumPart[] = []): void {\n    this.sent(delta);\n",
-      },
-      {
-        file: "src/replication/deltas/sender.ts",
-        find: "  readonly #environment: Environment;\n",
-        replace: "  readonly #environment: Environment;\n  sent: (delta: Delta) => void = () => undefined;\n",
-      },
-      {
-        file: "src/replication/replicator.ts",
-        find: "    this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);\n",
-        replace: `    this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);
-    deltaSender.sent = ({ partition, actor, counter }) => {
-      for (const member of environment.replicaPeers(partition).others)
-        this.peerClocks.raise(partition, member, actor, counter);
-    };
-`,
-      },
-    ],
+    edits: sentCountsAsHeld("true"),
   },
   {
     name: "quorums-count-the-removed",

@@ -1,5 +1,6 @@
 /** What travels: relays, clocks, and what is kept for those who are away. */
 import type { Mutant } from "../mutant.js";
+import { sentCountsAsHeld } from "./sent-counts-as-held.js";
 
 export const SENDING: readonly Mutant[] = [
   {
@@ -81,28 +82,7 @@ export const SENDING: readonly Mutant[] = [
     name: "hint-forgotten-when-sent-live",
     rule: "hints",
     why: "a delta that was handed to a link arrives",
-    edits: [
-      {
-        file: "src/replication/deltas/sender.ts",
-        find: "  send(delta: Delta, parts: readonly QuorumPart[] = []): void {\n",
-        replace: "  send(delta: Delta, parts: readonly QuorumPart[] = []): void {\n    this.sent(delta);\n",
-      },
-      {
-        file: "src/replication/deltas/sender.ts",
-        find: "  readonly #environment: Environment;\n",
-        replace: "  readonly #environment: Environment;\n  sent: (delta: Delta) => void = () => undefined;\n",
-      },
-      {
-        file: "src/replication/replicator.ts",
-        find: "    this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);\n",
-        replace: `    this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);
-    deltaSender.sent = ({ partition, actor, counter }) => {
-      for (const member of environment.replicaPeers(partition).others)
-        if (environment.liveness.isAlive(member)) this.peerClocks.raise(partition, member, actor, counter);
-    };
-`,
-      },
-    ],
+    edits: sentCountsAsHeld("environment.liveness.isAlive(member)"),
   },
   {
     name: "clock-told-once",
