@@ -33,7 +33,7 @@ export class BatchCount {
   }
 
   /**
-   * The store has lost batches up to this number. The next ones are counted from there on, so that the count never falls, and nobody
+   * The store may have lost batches up to this number. The next ones are counted from there on, so that the count never falls, and nobody
    * takes the same loss for another one.
    */
   continueAfter(lost: number): void {

@@ -17,6 +17,11 @@ import type { Environment } from "../environment.js";
 
 /** Peers hear at least so often how many batches are durable. Nobody notices the loss of later ones. */
 const TELL_MS = 500;
+/**
+ * A store that went back may have had batches of which it told nobody, and a backup of that state may be restored later. So the count
+ * goes on this far above what peers know, and such a backup is behind it, too. A node that is cut off needs days for so many batches.
+ */
+const UNTOLD_BATCHES_MAX = 2 ** 30;
 
 export const WITNESS_KEY: StoreKey = metaKey("witness");
 export const UNHEARD_KEY: StoreKey = metaKey("unheard");
@@ -43,7 +48,7 @@ export interface StoredWitness {
 export interface BatchNumbers {
   /** The number of the last durable one. */
   readonly durable: number;
-  /** The store has lost batches up to this number. */
+  /** The store may have lost batches up to this number. */
   continueAfter(lost: number): void;
 }
 
@@ -128,7 +133,7 @@ export class StoreWitness {
     const openedWith = this.#unheard.get(from) ?? this.#openedWith;
     this.#noteHeard(from);
     if (known <= openedWith) return;
-    this.#batches.continueAfter(known);
+    this.#batches.continueAfter(known + UNTOLD_BATCHES_MAX);
     this.#wentBack?.();
     this.#wentBack = undefined;
     // All replicas are in doubt now, and others can say nothing more.

@@ -122,6 +122,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "counts-on-from-what-was-told",
+    rule: "13",
+    why: "a store that went back has lost no later batches than its peers know of",
+    edits: [
+      {
+        file: "src/replication/stability/store-witness.ts",
+        find: "continueAfter(known + UNTOLD_BATCHES_MAX);",
+        replace: "continueAfter(known + 0 * UNTOLD_BATCHES_MAX);",
+      },
+    ],
+  },
+  {
     name: "count-of-a-lonely-life",
     rule: "13",
     why: "a store that has more batches than a peer knows of has lost none of them",

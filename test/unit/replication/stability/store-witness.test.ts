@@ -107,14 +107,14 @@ it("says once that the store went back, if a peer was told of more batches than 
   witness.receive(2, { own: 1, known: 41 });
   witness.receive(3, { own: 1, known: 55 });
   expect(timesBack()).toBe(1);
-  // Counted on from there, the same loss is no news to anybody later.
-  expect(batches.durable).toBe(55);
+  // Counted on from there, the same loss is no news to anybody later. Nor do batches that nobody was told of come so far.
+  expect(batches.durable).toBeGreaterThan(55 + 1_000_000);
 });
 
 it("notices a loss also after a life in which it heard nobody, and counted beyond what peers know", () => {
   const lonely = witnessOf(39);
   lonely.batches.durable = 60;
-  const { hear, timesBack, told, unheard, witness } = witnessOf(60, new Map(), lonely.unheard());
+  const { batches, hear, timesBack, told, unheard, witness } = witnessOf(60, new Map(), lonely.unheard());
   // The peer would take a higher number for the news that nothing was lost, and remind it no more.
   witness.peerUp(2);
   expect(told).toEqual([{ to: 2, own: 39, known: 0 }]);
@@ -124,7 +124,7 @@ it("notices a loss also after a life in which it heard nobody, and counted beyon
   expect(timesBack()).toBe(1);
   hear();
   witness.beforeFlush();
-  expect(told.at(-1)).toEqual({ to: 2, own: 60, known: 0 });
+  expect(told.at(-1)).toEqual({ to: 2, own: batches.durable, known: 0 });
   expect(unheard().size).toBe(0);
 });
 
