@@ -7,10 +7,13 @@ export class DamageReports {
   readonly #counters: Environment["counters"];
   readonly #log: RowLog;
   readonly #heal: (partition: number, rowKey: RowKey) => void;
+  readonly #distrust: (partition: number) => void;
 
+  /** @param distrust puts a replica in doubt, in the batch that stores the damage */
   constructor(
     tools: Pick<Environment, "counters" | "log" | "timers">,
     heal: (partition: number, rowKey: RowKey) => void,
+    distrust: (partition: number) => void,
   ) {
     this.#counters = tools.counters;
     this.#log = new RowLog(
@@ -19,11 +22,14 @@ export class DamageReports {
       "a row fails its checksum; it is not served until it is repaired from other replicas",
     );
     this.#heal = heal;
+    this.#distrust = distrust;
   }
 
   report(partition: number, rowKey: RowKey, news: DamageEvent): void {
     if (news === "whole") return this.#counters.add("rows_healed");
-    if (news === "found") {
+    // Any one replica may heal the row up to the clock. A write beyond that, which a quorum read has shown, may be at another one.
+    if (news === "found-ahead") this.#distrust(partition);
+    if (news !== "met") {
       this.#counters.add("rows_damaged");
       this.#log.add(partition, rowKey);
     }

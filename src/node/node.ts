@@ -443,6 +443,7 @@ export class StartedNode {
     const damage = new DamageReports(
       { counters: this.counters, log: this.#runtime.log, timers: this.#timers },
       (partition, rowKey) => this.replicator.rowDamaged(partition, rowKey),
+      (partition) => this.replicator.distrust(partition),
     );
     const environment = {
       commit: this.#commit,

@@ -45,9 +45,9 @@ interface ReplicaClocks {
 
 /**
  * What happened to a row whose record fails its checksum: the damage was found, met again by a read or write, or
- * repaired.
+ * repaired. `found-ahead`: it was found in a row that may have had writes beyond the clock, so that nobody can tell what it lacks.
  */
-export type DamageEvent = "found" | "met" | "whole";
+export type DamageEvent = "found" | "found-ahead" | "met" | "whole";
 
 export class RowStore {
   readonly #partition: number;
@@ -276,7 +276,8 @@ export class RowStore {
   #markDamaged(rowKey: RowKey, key: StoreKey, record: Buffer): Row {
     const damaged = damagedRow(this.#clocks.clock);
     if (this.#commit.readPending(key)?.equals(record) === true) {
-      this.#reportDamage(rowKey, "found");
+      const wasAhead = this.#commit.readPending(aheadKey(this.#partition, rowKey)) !== undefined;
+      this.#reportDamage(rowKey, wasAhead ? "found-ahead" : "found");
       this.write(rowKey, ABSENT_ROW, damaged);
       this.#sketch.markUnreadable(rowKey);
     }

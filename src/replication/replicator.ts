@@ -290,6 +290,11 @@ export class Replicator {
     });
   }
 
+  /** A replica may have lost writes that it has vouched for. It votes again once it has heard the others, if there are any. */
+  distrust(partition: number): void {
+    if (this.#environment.replicaPeers(partition).others.length > 0) this.#antiEntropy.distrust(partition);
+  }
+
   /** Audits with every peer until nothing is found any more. What is returned cancels. */
   repair(isFull: boolean, step: (step: RepairStep) => void): () => void {
     if (this.#repair?.isOver === false) {

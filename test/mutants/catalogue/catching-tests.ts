@@ -35,6 +35,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "rows-ahead-left-behind": { file: "test/unit/replication/stability/partition-moves.test.ts" },
   "doubt-ends-without-rows-ahead": { file: "test/unit/replication/stability/owed-rows.test.ts" },
   "rows-ahead-not-given": fixture("shown-and-lost-with-its-only-disk"),
+  "damage-ahead-of-the-clock-forgotten": fixture("read-repair-that-rots"),
   "counts-on-from-what-was-told": fixture("backup-from-before-a-lost-disk"),
   "count-of-a-lonely-life": fixture("loss-hidden-by-a-life-without-peers"),
   "counters-begin-anew": { file: "test/unit/node/held-partitions.test.ts" },

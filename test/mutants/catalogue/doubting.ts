@@ -122,6 +122,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "damage-ahead-of-the-clock-forgotten",
+    rule: "12, 13",
+    why: "a damaged row has lost no more than the clock covers",
+    edits: [
+      {
+        file: "src/node/damage-reports.ts",
+        find: 'if (news === "found-ahead") this.#distrust(partition);',
+        replace: "void this.#distrust;",
+      },
+    ],
+  },
+  {
     name: "counts-on-from-what-was-told",
     rule: "13",
     why: "a store that went back has lost no later batches than its peers know of",

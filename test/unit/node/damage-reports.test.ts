@@ -15,6 +15,16 @@ const LINE = {
 
 it.each([
   ["found is counted, logged and repaired", "found", { rows_damaged: 1 }, [LINE], [[3, ROW]]],
+  [
+    "found ahead of the clock also puts the replica in doubt",
+    "found-ahead",
+    { rows_damaged: 1 },
+    [LINE],
+    [
+      ["doubt", 3],
+      [3, ROW],
+    ],
+  ],
   ["met again is only repaired", "met", {}, [], [[3, ROW]]],
   ["over is only counted", "whole", { rows_healed: 1 }, [], []],
 ] as const)("damage that is %s", (_what, news, counts, lines, repairs) => {
@@ -24,7 +34,11 @@ it.each([
   });
   const { log, timers } = world.addNode(1, { region: "eu" }).runtime;
   const counters = new Counters();
-  new DamageReports({ counters, log, timers }, (...row) => healed.push(row)).report(3, ROW, news);
+  new DamageReports(
+    { counters, log, timers },
+    (...row) => healed.push(row),
+    (partition) => healed.push(["doubt", partition]),
+  ).report(3, ROW, news);
   expect(counters.snapshot()).toEqual({ ...new Counters().snapshot(), ...counts });
   expect({ logged, healed }).toEqual({ logged: lines, healed: repairs });
 });

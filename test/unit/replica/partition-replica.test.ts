@@ -337,6 +337,18 @@ describe("a record that fails its checksum", () => {
     expect(f.damageNews).toEqual(["found", "met", "whole"]);
   });
 
+  it("is reported as such if the row had a write that the clock does not cover", () => {
+    const f = new ReplicaFixture();
+    const { actor, payload } = f.put(K);
+    if (payload === undefined) throw new Error("a put has a payload");
+    const live = [{ actor, counter: 9, payload }];
+    f.replica.join(K, { live, context: Context.ofDots(live) });
+    f.settle();
+    f.rot(rowStoreKey(PARTITION, K));
+    f.durable(K);
+    expect(f.damageNews[0]).toBe("found-ahead");
+  });
+
   it("in the log is a dot that does not resolve", () => {
     const f = new ReplicaFixture();
     f.put(K);

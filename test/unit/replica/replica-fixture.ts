@@ -234,7 +234,7 @@ export class ReplicaFixture {
           commit.touch();
         },
         reportDamage: (_partition, rowKey, news) => {
-          if (news === "found") this.damaged.push(rowKey);
+          if (news.startsWith("found")) this.damaged.push(rowKey);
           this.damageNews.push(news);
         },
       },

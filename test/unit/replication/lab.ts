@@ -221,7 +221,8 @@ export class Lab {
           isDirty = true;
           commit.touch();
         },
-        reportDamage: (_partition, _rowKey, news) => counters.add("rows_damaged", news === "found" ? 1 : 0),
+        reportDamage: (_partition, _rowKey, news) =>
+          counters.add("rows_damaged", news.startsWith("found") ? 1 : 0),
       },
     );
     const neighbourhood = this.#neighbourhood(self);
