@@ -1,4 +1,4 @@
-/** Handles records that fail their checksums: it counts them, logs them, and starts the repair of their rows. */
+/** Handles records that fail their checksums: it counts and logs them, and starts the repair of their rows or of the whole replica. */
 import type { RowKey } from "../codec/index.js";
 import type { DamageEvent } from "../replica/index.js";
 import { type Environment, RowLog } from "../replication/index.js";
@@ -27,7 +27,7 @@ export class DamageReports {
 
   report(partition: number, rowKey: RowKey, news: DamageEvent): void {
     if (news === "whole") return this.#counters.add("rows_healed");
-    // Any one replica may heal the row up to the clock. A write beyond that, which a quorum read has shown, may be at another one.
+    // One replica is enough to heal the row up to the clock, and that replica may lack a later write which a quorum read has shown.
     if (news === "found-ahead") this.#distrust(partition);
     if (news !== "met") {
       this.#counters.add("rows_damaged");

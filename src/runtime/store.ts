@@ -66,7 +66,7 @@ export interface KeyRange {
 
 export type Entry = readonly [key: Buffer, value: Buffer];
 
-/** Bytes, or a string with one code unit below 256 for each. Who has such a string need not make a buffer of it. */
+/** Bytes, or a string with one code unit below 256 for each. A caller that has such a string need not make a buffer of it. */
 export type Key = Uint8Array | string;
 
 /** A put, or with `value` undefined a removal. */

@@ -54,7 +54,7 @@ class Batch {
   readonly writes = new Map<StoreKey, Write>();
   /** The same, as the store takes them. */
   readonly changes: Write[] = [];
-  /** Tasks for when it is on its way to the disk, and for when it is durable: the first ones, and the others. */
+  /** The tasks of `whenUnderWay`, `firstWhenDurable` and `whenDurable`. */
   readonly sending: (() => void)[] = [];
   readonly first: (() => void)[] = [];
   readonly waiting: (() => void)[] = [];
