@@ -3,6 +3,7 @@
  * id, at the same or another node, as the SDK does.
  */
 import type { Operation, Outcome } from "../../replication/index.js";
+import type { Layout } from "../../topology/index.js";
 import type { ClusterProcesses, RunningNode } from "../cluster/cluster-processes.js";
 import type { LayoutVersions } from "../invariants/moves.js";
 import { type History, mayHaveApplied, type Write } from "../ledgers/history.js";
@@ -31,8 +32,11 @@ interface Call {
   isDone: boolean;
 }
 
-/** Receives an answer, and the member that was asked if there was one. */
-type Answered = (outcome: Outcome, askedOf: number | undefined) => void;
+/**
+ * Receives an answer. If a member was asked, it also receives that member, and the layouts by which the member went when
+ * it took the call and when it answered.
+ */
+type Answered = (outcome: Outcome, askedOf: number | undefined, layouts: readonly Layout[]) => void;
 
 export class ClientCalls {
   readonly #cluster: ClusterProcesses;
@@ -123,6 +127,7 @@ export class ClientCalls {
           restingLayout(this.#cluster),
           layoutVersions(this.#cluster),
         );
+      const takenBy = api.layout;
       api.execute(call.operation, options, (outcome) => {
         if (isAnswered) throw new Error(`an operation had two outcomes: ${call.name}`);
         isAnswered = true;
@@ -132,7 +137,7 @@ export class ClientCalls {
         session?.saw(outcome);
         this.#history.count(outcome);
         this.#tell(`  ${call.name}: ${inWords(outcome)}`);
-        answered(outcome, node.member.number);
+        answered(outcome, node.member.number, [takenBy, api.layout]);
       });
     };
     // The call arrives as if over the network: a paused process takes it later, and a dead one never does.
@@ -162,7 +167,7 @@ export class ClientCalls {
     this.#tell(`${call.name}: no node is up`);
     const next = call.planned.retries[call.attempts] ?? call.planned.retries.at(-1);
     if (next === undefined || this.nowMs + next.afterMs > call.lateFromMs)
-      return answered(UNREACHABLE, undefined);
+      return answered(UNREACHABLE, undefined, []);
     this.#planRetry(call, next, answered);
   }
 

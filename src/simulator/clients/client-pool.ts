@@ -6,6 +6,7 @@ import { actorMember, Context, type Hlc, ZERO_HLC } from "../../causality/index.
 import { decodeToken, encodeRowKey } from "../../codec/index.js";
 import { DataType, type ReadToken } from "../../crdt/index.js";
 import type { SeededRandom } from "../../runtime/simulated/index.js";
+import type { Layout } from "../../topology/index.js";
 import type { ClusterProcesses } from "../cluster/cluster-processes.js";
 import { checkReadDurable } from "../invariants/durability.js";
 import { checkStampAboveRead } from "../invariants/stamps.js";
@@ -123,7 +124,7 @@ export class ClientPool {
     const name = `c${planned.client} get ${key.name} ${planned.level}`;
     const session = this.#sessionOf(planned, key.name);
     const call = { planned, operation: getOf(key.name, key.type), name, session };
-    this.#calls.read(call, planned.node, (outcome, askedOf) => {
+    this.#calls.read(call, planned.node, (outcome, askedOf, layouts) => {
       if (outcome.kind !== "read" || askedOf === undefined) return;
       const token = tokenOf(key, outcome.context);
       checkReadDurable(this.#disks.clocks, this.#partitionOf(key.name), token.live);
@@ -133,7 +134,7 @@ export class ClientPool {
       this.#history.reads.push({
         key,
         isStrict: planned.level === "QUORUM",
-        quorumOf: planned.level === "LOCAL_QUORUM" ? this.#regionThatReads(key, askedOf) : undefined,
+        quorumOf: planned.level === "LOCAL_QUORUM" ? this.#regionThatReads(key, askedOf, layouts) : undefined,
         session: session?.name,
         askedOf,
         startedAtMs,
@@ -220,10 +221,14 @@ export class ClientPool {
     this.#remember(planned, write.key, { context: outcome.context, values, stamps: new Set([outcome.hlc]) });
   }
 
-  /** A node without a replica of the key may pass a read on to another region. */
-  #regionThatReads({ name }: KeyUnderTest, askedOf: number): string | undefined {
-    const { view } = this.#cluster;
-    return view.isVoter(this.#partitionOf(name), askedOf) ? view.memberByNumber(askedOf)?.region : undefined;
+  /**
+   * A node that is no voter of the key may pass a read on to another region. Its own layouts decide that, because it may
+   * not have heard of the latest one.
+   */
+  #regionThatReads({ name }: KeyUnderTest, askedOf: number, layouts: readonly Layout[]): string | undefined {
+    const partition = this.#partitionOf(name);
+    const isVoter = layouts.every((layout) => this.#cluster.viewOf(layout).isVoter(partition, askedOf));
+    return isVoter ? this.#cluster.view.memberByNumber(askedOf)?.region : undefined;
   }
 
   #sessionOf({ client, isOfSession }: PlannedCall, name: string): CallSession | undefined {

@@ -126,6 +126,10 @@ export class ClusterProcesses {
     return this.#view;
   }
 
+  viewOf(layout: Layout): LayoutView {
+    return layout.version === this.view.layout.version ? this.#view : new LayoutView(layout);
+  }
+
   node(nodeId: string): RunningNode {
     const node = this.nodes.find((candidate) => candidate.member.nodeId === nodeId);
     if (node === undefined) throw new Error(`no node ${nodeId}`);
