@@ -29,9 +29,11 @@ import type { Dispatcher } from "../routing/dispatcher.js";
 import { type AddressedKey, checkBucket, type Key, type KeyType, keyBytes } from "../values/key.js";
 import { derivedRequestId, newRequestId } from "../values/request-id.js";
 import { SessionState } from "../values/session-state.js";
-import type { EncodedValue } from "../values/value-codec.js";
-import { checkContext, checkPutTerms, type ValueRead, type ValueWritten, wireTtl } from "../values/values.js";
+import { type Codec, encodeValue } from "../values/value-codec.js";
+import { checkContext, checkPutTerms, wireTtl } from "../values/values.js";
 import { LimitWaits } from "./limit-waits.js";
+import type { PutResult } from "./results.js";
+import { type ResultOfRead, ValueGetCall, ValuePutCall } from "./value-calls.js";
 
 /** The part of a key to read, if not all of it. */
 type Part = Pick<kv.GetRequest, "member" | "path" | "leafType" | "pageSize" | "pageToken" | "isCountOnly">;
@@ -150,45 +152,32 @@ export class BucketCalls {
     });
   }
 
-  /**
-   * @throws AtollError INVALID_ARGUMENT at once if the key or an option is not valid; all other errors reject the
-   * promise
-   */
-  getValue(key: Key, options: CallOptions): Promise<ValueRead> {
-    checkOptions(options, CALL_OPTIONS);
-    const address = this.address(keyBytes(key));
-    const terms = this.terms(options);
-    return this.dispatcher.dispatch({
-      partition: this.dispatcher.partitionOf(this.bucket, address.key),
-      terms,
-      isWrite: false,
-      send: (calls, _isRetry, callOptions, done) => calls.getValue({ address, terms }, callOptions, done),
+  getValue<Result>(key: Key, options: CallOptions, resultOf: ResultOfRead<Result>): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      checkOptions(options, CALL_OPTIONS);
+      const address = this.address(keyBytes(key));
+      const terms = this.terms(options);
+      const partition = this.dispatcher.partitionOf(this.bucket, address.key);
+      const call = new ValueGetCall({ address, partition, terms }, key, resultOf, { resolve, reject });
+      this.dispatcher.begin(call, call);
     });
   }
 
-  /** Throws and rejects as `getValue` does. */
-  putValue(key: Key, value: EncodedValue, options: PutOptions): Promise<ValueWritten> {
-    checkOptions(options, PUT_OPTIONS);
-    const { condition, context, ttlMs } = checkPutTerms(options);
-    // The fields are listed one by one, because spreading objects takes ten times as long and more memory than the rest
-    // of the call.
-    return this.#write<ValueWritten>(
-      key,
-      options,
-      (node, { address, isRetry, requestId, terms }, callOptions, done) =>
-        node.putValue(
-          { address, terms, value, context, condition, ttlMs, requestId, isRetry },
-          callOptions,
-          done,
-        ),
-    );
+  putValue<T>(key: Key, value: T, codec: Codec<T>, options: PutOptions): Promise<PutResult> {
+    return new Promise((resolve, reject) => {
+      const encoded = encodeValue(codec, value, this.bucket);
+      checkOptions(options, PUT_OPTIONS);
+      const putTerms = checkPutTerms(options);
+      const call = new ValuePutCall(this.#writeOf(key, options), encoded, putTerms, { resolve, reject });
+      this.dispatcher.begin(call, call);
+    });
   }
 
   async delete(key: Key, options: WriteOptions): Promise<kv.DeleteResponse__Output> {
     checkOptions(options, WRITE_OPTIONS);
     const context = options.context === undefined ? EMPTY : checkContext("context", options.context);
     return this.#write<kv.DeleteResponse__Output>(key, options, (node, written, callOptions, done) =>
-      node.delete({ context, ...wireWrite(written) }, callOptions, done),
+      node.delete({ context, ...written }, callOptions, done),
     );
   }
 
@@ -201,7 +190,7 @@ export class BucketCalls {
     checkOptions(options, LASTING_OPTIONS);
     const operations = lasting(actions, options);
     return this.#write<kv.UpdateResponse__Output>(key, options, (node, written, callOptions, done) =>
-      node.update({ operations, ...wireWrite(written) }, callOptions, done),
+      node.update({ operations, ...written }, callOptions, done),
     );
   }
 
@@ -209,50 +198,42 @@ export class BucketCalls {
     return { type: this.type, bucket: this.bucket, key };
   }
 
+  /** What every write request has. */
+  #writeOf(
+    key: Key,
+    options: UpdateOptions,
+  ): Pick<ValuePutCall, "address" | "partition" | "requestId" | "terms"> {
+    const address = this.address(keyBytes(key));
+    const terms = this.terms(options);
+    const requestId =
+      terms.request === undefined ? newRequestId() : derivedRequestId(terms.request, address, "alone");
+    return { address, partition: this.dispatcher.partitionOf(this.bucket, address.key), requestId, terms };
+  }
+
   #write<Reply extends ReplyWithHeader>(
     key: Key,
     options: UpdateOptions,
     send: SendWrite<Reply>,
   ): Promise<Reply> {
-    const address = this.address(keyBytes(key));
-    const terms = this.terms(options);
-    const requestId =
-      terms.request === undefined ? newRequestId() : derivedRequestId(terms.request, address, "alone");
+    const { address, partition, requestId, terms } = this.#writeOf(key, options);
     return this.dispatcher.dispatch<Reply>({
-      partition: this.dispatcher.partitionOf(this.bucket, address.key),
+      partition,
       terms,
       isWrite: true,
       send: (node, isRetry, callOptions, done) =>
-        send(node, { address, terms, requestId, isRetry }, callOptions, done),
+        send(node, { address, options: writeOptions(terms, requestId, isRetry) }, callOptions, done),
     });
   }
 }
 
-/** What every write request has. */
-interface Written {
-  readonly address: AddressedKey;
-  readonly terms: CallTerms;
-  readonly requestId: Buffer;
-  readonly isRetry: boolean;
-}
-
 type SendWrite<Reply> = (
   node: NodeCalls,
-  written: Written,
+  written: Pick<kv.DeleteRequest, "address" | "options">,
   options: AttemptOptions,
   done: AttemptCallback<Reply>,
 ) => AttemptCall;
 
 const EMPTY = Buffer.alloc(0);
-
-function wireWrite({
-  address,
-  isRetry,
-  requestId,
-  terms,
-}: Written): Pick<kv.DeleteRequest, "address" | "options"> {
-  return { address, options: writeOptions(terms, requestId, isRetry) };
-}
 
 /** Adds the time to live to operations that write something. */
 export function lasting(actions: readonly kv.Operation[], lifetime: Lifetime): kv.Operation[] {

@@ -1,10 +1,8 @@
-/**
- * Connects one call to the failover loop: gives it the candidates, and reports each outcome to the dispatcher. It is
- * a class, not a set of closures, because every call creates one.
- */
+/** Connects one call to the failover loop: gives it the candidates, and reports each outcome to the dispatcher. */
 import type { SharedTimer } from "../../runtime/index.js";
 import type { kv, TraceContext } from "../../wire/index.js";
 import type { CallTerms } from "../connection/call-terms.js";
+import type { AttemptCall } from "../connection/node-calls.js";
 import type { PassedRegions } from "./candidates.js";
 import type { FailoverLimits, FailoverRequest, Send } from "./failover-call.js";
 import type { NodeHandle } from "./node-handle.js";
@@ -51,6 +49,17 @@ export interface DispatchEvents {
   ended(): void;
 }
 
+/** Tells the dispatcher and the session of the call what a reply says of them. */
+export function noteAnswer<Reply extends ReplyWithHeader>(
+  { isWrite, partition, terms }: Dispatch<Reply>,
+  events: DispatchEvents,
+  node: NodeHandle,
+  { header }: Reply,
+): void {
+  events.answered(node, header, partition, terms);
+  terms.session?.saw(header, isWrite);
+}
+
 export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRequest<Reply> {
   readonly #dispatch: Dispatch<Reply>;
   readonly #events: DispatchEvents;
@@ -67,8 +76,8 @@ export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRe
     return this.#events.timeouts;
   }
 
-  get send(): Send<Reply> {
-    return this.#dispatch.send;
+  send(...attempt: Parameters<Send<Reply>>): AttemptCall {
+    return this.#dispatch.send(...attempt);
   }
 
   get isWrite(): boolean {
@@ -104,10 +113,8 @@ export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRe
     return this.#events.candidates(this.#dispatch.partition, this.#dispatch.terms, passed);
   }
 
-  onAnswer(node: NodeHandle, { header }: Reply): void {
-    const { isWrite, partition, terms } = this.#dispatch;
-    this.#events.answered(node, header, partition, terms);
-    terms.session?.saw(header, isWrite);
+  onAnswer(node: NodeHandle, reply: Reply): void {
+    noteAnswer(this.#dispatch, this.#events, node, reply);
   }
 
   onLacking(node: NodeHandle): boolean {

@@ -21,7 +21,8 @@ import {
   FAILOVER_LIMITS,
   type ReplyWithHeader,
 } from "./dispatched-call.js";
-import { FailoverCall } from "./failover-call.js";
+import { type Caller, FailoverCall } from "./failover-call.js";
+import { FirstAttempt } from "./first-attempt.js";
 import type { NodeHandle } from "./node-handle.js";
 import { nodeOutageKey, outageKey, QuorumOutages } from "./quorum-outages.js";
 import type { RetryBudgets } from "./retry-budget.js";
@@ -115,12 +116,21 @@ export class Dispatcher {
   }
 
   dispatch<Reply extends ReplyWithHeader>(dispatch: Dispatch<Reply>): Promise<Reply> {
-    if (!this.#serves(dispatch.terms)) return Promise.reject(unsent(dispatch, clientClosed()));
-    if (this.#calls + this.#streams.size >= CALLS_MAX)
-      return Promise.reject(unsent(dispatch, tooManyCalls()));
+    return new Promise<Reply>((resolve, reject) => this.begin<Reply>(dispatch, { resolve, reject }));
+  }
+
+  /** Like `dispatch`, for a caller that has a promise already. */
+  begin<Reply extends ReplyWithHeader>(dispatch: Dispatch<Reply>, caller: Caller<Reply>): void {
+    if (!this.#serves(dispatch.terms)) return caller.reject(unsent(dispatch, clientClosed()));
+    if (this.#calls + this.#streams.size >= CALLS_MAX) return caller.reject(unsent(dispatch, tooManyCalls()));
     this.#calls += 1;
-    const budget = this.#budgets.of(dispatch.terms.level, performance.now());
-    return FailoverCall.run(new DispatchedCall(dispatch, budget, this.#events));
+    const nowMs = performance.now();
+    const budget = this.#budgets.of(dispatch.terms.level, nowMs);
+    const node = FirstAttempt.suits(dispatch, nowMs)
+      ? (dispatch.first ?? this.#usualNode(dispatch.partition))
+      : undefined;
+    if (node === undefined) FailoverCall.begin(new DispatchedCall(dispatch, budget, this.#events), caller);
+    else new FirstAttempt(dispatch, caller, budget, this.#events, node, nowMs).send();
   }
 
   /**

@@ -76,11 +76,26 @@ const PATIENCE_MS_MIN = 50;
 /** No attempt starts in the last sixteenth of a call's time: its reply would come too late, and leave a write in doubt. */
 const PART_LEAST = 1 / 16;
 
-/** It is of a class, because a literal may be made in the old generation, and would keep its call. See `runtime/in-flight.ts`. */
-class Attempt implements AttemptOptions {
+/** Who waits for a call. */
+export interface Caller<Reply> {
+  /** @throws AtollError if the reply is of no use. Then `reject` is called */
+  resolve(reply: Reply): void;
+  reject(error: AtollError): void;
+}
+
+/** A request to one node. */
+export interface Attempt extends AttemptOptions {
   readonly node: NodeHandle;
   readonly startedAtMs: number;
   /** The server looks for earlier attempts before it applies this one. */
+  readonly isRetry: boolean;
+  readonly call: AttemptCall | undefined;
+}
+
+/** It is of a class, because a literal may be made in the old generation, and would keep its call. See `runtime/in-flight.ts`. */
+class OwnAttempt implements Attempt {
+  readonly node: NodeHandle;
+  readonly startedAtMs: number;
   readonly isRetry: boolean;
   readonly deadlineMs: number;
   readonly traced: TraceContext | undefined;
@@ -124,8 +139,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
   timerLink: Waiting["timerLink"];
   readonly #timeouts: SharedTimer;
   readonly #request: FailoverRequest<Reply>;
-  readonly #resolve: (reply: Reply) => void;
-  readonly #reject: (error: AtollError) => void;
+  readonly #caller: Caller<Reply>;
   /** Few: most calls have one. */
   #out: readonly Attempt[] = NOBODY;
   /** Regions in which one node was silent. A second one says that the region is, and not the node. */
@@ -157,26 +171,39 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
   #mayPass = false;
   #isSettled = false;
 
-  private constructor(
-    request: FailoverRequest<Reply>,
-    resolve: (reply: Reply) => void,
-    reject: (error: AtollError) => void,
-  ) {
+  private constructor(request: FailoverRequest<Reply>, caller: Caller<Reply>) {
     this.#request = request;
     this.#timeouts = request.timeouts ?? sharedTimeouts();
     this.#mayHaveArrived = request.isRepeated ?? false;
-    this.#resolve = resolve;
-    this.#reject = reject;
+    this.#caller = caller;
   }
 
   /** @throws AtollError the best account of why no node answered, or the answer that refused the request. */
   static run<Reply>(request: FailoverRequest<Reply>): Promise<Reply> {
-    return new Promise((resolve, reject) => {
-      const call = new FailoverCall<Reply>(request, resolve, reject);
-      if (!call.#heeds(request.signal)) return;
-      request.budget.deposit();
-      call.#nextRound();
-    });
+    return new Promise((resolve, reject) => FailoverCall.begin(request, { resolve, reject }));
+  }
+
+  static begin<Reply>(request: FailoverRequest<Reply>, caller: Caller<Reply>): void {
+    const call = new FailoverCall(request, caller);
+    if (!call.#heeds(request.signal)) return;
+    request.budget.deposit();
+    call.#nextRound();
+  }
+
+  /** Continues a call whose first attempt is out. Call `ended` with its outcome, and `wake` if its node is silent. */
+  static takeOver<Reply>(
+    request: FailoverRequest<Reply>,
+    caller: Caller<Reply>,
+    first: Attempt,
+  ): FailoverCall<Reply> {
+    const call = new FailoverCall(request, caller);
+    call.#rounds = 1;
+    call.#attempts = 1;
+    call.#first = first.node;
+    call.#isFirstTaken = true;
+    call.#out = [first];
+    call.#awaited = first;
+    return call;
   }
 
   /** False when it is aborted already. */
@@ -211,18 +238,17 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     if (node === undefined) return this.#roundOver(remainingMs);
     this.#attempts += 1;
     const isRetry = this.#mayHaveArrived || this.#out.length > 0;
-    const attempt = new Attempt(node, nowMs, isRetry, this.#request);
-    // A spread would make room for sixteen more, and nearly every call has one attempt.
-    this.#out = this.#out.toSpliced(this.#out.length, 0, attempt);
+    const attempt = new OwnAttempt(node, nowMs, isRetry, this.#request);
+    this.#out = [...this.#out, attempt];
     node.began();
     const patienceMs = limits.patienceMs(remainingMs);
     if (patienceMs < remainingMs) this.#wakeAt(nowMs + patienceMs, attempt);
     try {
       attempt.call = this.#request.send(node.calls, isRetry, attempt, (error, reply) => {
-        this.#ended(attempt, error, reply);
+        this.ended(attempt, error, reply);
       });
     } catch (thrown) {
-      this.#ended(attempt, AtollError.from(thrown), undefined);
+      this.ended(attempt, AtollError.from(thrown), undefined);
     }
   }
 
@@ -264,13 +290,13 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     return false;
   }
 
-  #ended(attempt: Attempt, thrown: Error | null, reply: Reply | undefined): void {
+  ended(attempt: Attempt, thrown: Error | null, reply: Reply | undefined): void {
     if (!this.#out.includes(attempt)) return;
-    this.#out = this.#out.length === 1 ? NOBODY : this.#out.filter((other) => other !== attempt);
+    this.#out = this.#out.filter((other) => other !== attempt);
     const { node, startedAtMs } = attempt;
     node.ended();
     if (thrown === null && reply !== undefined) {
-      node.answered(performance.now() - startedAtMs);
+      node.answered(startedAtMs, performance.now());
       this.#answered(node, reply);
       return;
     }
@@ -281,9 +307,9 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     this.#settle();
     try {
       this.#request.onAnswer?.(node, reply);
-      this.#resolve(reply);
+      this.#caller.resolve(reply);
     } catch (thrown) {
-      this.#reject(AtollError.from(thrown));
+      this.#caller.reject(AtollError.from(thrown));
     }
   }
 
@@ -340,7 +366,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     }
     if (call?.hasLeft === false) {
       call.cancel();
-      return this.#ended(attempt, notGreeted(), undefined);
+      return this.ended(attempt, notGreeted(), undefined);
     }
     node.failed("silence", startedAtMs);
     this.#keepTime(startedAtMs);
@@ -403,7 +429,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     const mayBeApplied = isWrite && isInDoubt && !isRefuted;
     this.#settle();
     const told = isWrite ? withState(error, mayBeApplied, isByOthers) : error;
-    this.#reject(mayBeApplied ? told.asMaybeApplied() : told);
+    this.#caller.reject(mayBeApplied ? told.asMaybeApplied() : told);
   }
 
   /** Ends what is still out and leaves nothing behind. */

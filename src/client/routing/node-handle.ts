@@ -129,11 +129,12 @@ export class NodeHandle implements Candidate {
     this.#breaker.answered(performance.now());
   }
 
-  /** The node served a request. */
-  answered(tookMs: number): void {
+  /** The node served a request. Both times are of `performance.now()`. */
+  answered(startedAtMs: number, nowMs: number): void {
+    const tookMs = nowMs - startedAtMs;
     this.#latencyMs =
       this.#latencyMs === undefined ? tookMs : this.#latencyMs + LATENCY_WEIGHT * (tookMs - this.#latencyMs);
-    this.#breaker.answered(performance.now());
+    this.#breaker.answered(nowMs);
   }
 
   /** A request that began at `startedAtMs` (of `performance.now()`) failed, or has no answer yet. */

@@ -6,7 +6,6 @@ import {
   type BatchResult,
   type PutResult,
   pairResults,
-  putResult,
   regionOf,
   type Served,
   type WriteResult,
@@ -26,7 +25,7 @@ import {
 import type { CallOptions, Lifetime, PutOptions, RequestOptions, WriteOptions } from "../options/settings.js";
 import { type Key, type KeyLocation, listOf } from "../values/key.js";
 import { decodedEntry, type MayBeUndecoded } from "../values/undecoded.js";
-import { type Codec, decodeValue, encodeValue, keptContext } from "../values/value-codec.js";
+import { type Codec, decodeValue, keptContext } from "../values/value-codec.js";
 import {
   lastExpiryOf,
   type ShownValue,
@@ -79,6 +78,7 @@ export interface MultiShown<T> {
 export class Multi<T> extends Keyed<MultiShown<T>> {
   readonly #calls: BucketCalls;
   readonly #codec: Codec<T>;
+  readonly #resultOf = (key: Key, reply: ValueRead): MultiRead<T> => this.#read(key, reply);
 
   /** @internal Use `client.multi(bucket)`. */
   constructor(calls: BucketCalls, codec: Codec<T>) {
@@ -88,8 +88,8 @@ export class Multi<T> extends Keyed<MultiShown<T>> {
   }
 
   /** Reads all values of one key. */
-  async get(key: Key, options: CallOptions = {}): Promise<MultiRead<T>> {
-    return this.#read(key, await this.#calls.getValue(key, options));
+  get(key: Key, options: CallOptions = {}): Promise<MultiRead<T>> {
+    return this.#calls.getValue(key, options, this.#resultOf);
   }
 
   /**
@@ -126,9 +126,8 @@ export class Multi<T> extends Keyed<MultiShown<T>> {
    * Writes one key. The value replaces what `context` covers, and is kept beside all values written since.
    * @throws AtollError CONDITION_FAILED (a `reason`) if `ifAbsent` or `ifUnchanged` is not met
    */
-  async put(key: Key, value: T, options: PutOptions = {}): Promise<PutResult> {
-    const encoded = encodeValue(this.#codec, value, this.bucket);
-    return putResult(await this.#calls.putValue(key, encoded, options));
+  put(key: Key, value: T, options: PutOptions = {}): Promise<PutResult> {
+    return this.#calls.putValue(key, value, this.#codec, options);
   }
 
   /** Deletes the values that `context` covers. Without a context, it deletes all values that the coordinator knows. */

@@ -6,7 +6,6 @@ import {
   type BatchResult,
   type PutResult,
   pairResults,
-  putResult,
   regionOf,
   type Served,
   type WriteResult,
@@ -27,7 +26,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import type { CallOptions, Lifetime, PutOptions, RequestOptions, WriteOptions } from "../options/settings.js";
 import { type Key, type KeyLocation, listOf } from "../values/key.js";
 import { decodedEntry, type MayBeUndecoded } from "../values/undecoded.js";
-import { type Codec, decodeValue, encodeValue, keptContext } from "../values/value-codec.js";
+import { type Codec, decodeValue, keptContext } from "../values/value-codec.js";
 import { expiryOf, shownValue, storedIn, type ValueRead, valueRead } from "../values/values.js";
 import { Keyed } from "./keyed.js";
 
@@ -70,6 +69,7 @@ export type RegisterShown<T> = {
 export class Register<T> extends Keyed<RegisterShown<T>> {
   readonly #calls: BucketCalls;
   readonly #codec: Codec<T>;
+  readonly #resultOf = (key: Key, reply: ValueRead): RegisterRead<T> => this.#read(key, reply);
 
   /** @internal Use `client.register(bucket)`. */
   constructor(calls: BucketCalls, codec: Codec<T>) {
@@ -79,17 +79,16 @@ export class Register<T> extends Keyed<RegisterShown<T>> {
   }
 
   /** Reads one key. */
-  async get(key: Key, options: CallOptions = {}): Promise<RegisterRead<T>> {
-    return this.#read(key, await this.#calls.getValue(key, options));
+  get(key: Key, options: CallOptions = {}): Promise<RegisterRead<T>> {
+    return this.#calls.getValue(key, options, this.#resultOf);
   }
 
   /**
    * Writes one key and replaces its present value.
    * @throws AtollError CONDITION_FAILED (a `reason`) if `ifAbsent` or `ifUnchanged` is not met
    */
-  async put(key: Key, value: T, options: PutOptions = {}): Promise<PutResult> {
-    const encoded = encodeValue(this.#codec, value, this.bucket);
-    return putResult(await this.#calls.putValue(key, encoded, options));
+  put(key: Key, value: T, options: PutOptions = {}): Promise<PutResult> {
+    return this.#calls.putValue(key, value, this.#codec, options);
   }
 
   /** Deletes one key. */

@@ -1,4 +1,5 @@
 /** Keys and buckets: their encoding, their checks, and how error messages name them. */
+import { Buffer } from "node:buffer";
 import type { kv } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { given, givenText } from "../options/given.js";

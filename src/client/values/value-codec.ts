@@ -1,4 +1,5 @@
 /** Codecs turn application values into stored bytes and back. `autoCodec` is the default. */
+import { Buffer } from "node:buffer";
 import { Packr } from "msgpackr";
 import { AtollError } from "../errors/atoll-error.js";
 import { type KeyLocation, locationMetadata, locationText } from "./key.js";

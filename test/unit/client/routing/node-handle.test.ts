@@ -37,8 +37,8 @@ describe("a node, as a client knows it", () => {
   it("averages the times in which it served, the newest weighing a fifth", async () => {
     const { node } = await handleOfFake();
     expect(node.latencyMs).toBeUndefined();
-    node.answered(10);
-    node.answered(20);
+    node.answered(100, 110);
+    node.answered(100, 120);
     node.refused();
     expect(node.latencyMs).toBe(12);
   });
