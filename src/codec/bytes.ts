@@ -3,6 +3,7 @@
  * take 8 bytes, big-endian. A reader trusts nothing: it checks every length against the remaining bytes and throws
  * `CodecError`, so hostile input costs no more than its own size.
  */
+import { Buffer } from "node:buffer";
 import {
   type Actor,
   actorFromInteger,
@@ -21,17 +22,32 @@ const SPAN_28 = 2 ** 28;
 const SPAN_31 = 2 ** 31;
 const SPAN_32 = 2 ** 32;
 const VARINT_BYTES_MAX = 8;
-/** For numbers of 64 bits. A `DataView` converts them several times as fast as a `Buffer`. */
-const EIGHT_BYTES = new DataView(new ArrayBuffer(8));
+/** Numbers of 64 bits pass through these eight bytes. V8 compiles that inline, and calls a function for a `DataView` or a `Buffer`. */
+const WHOLE = new BigUint64Array(1);
+const DOUBLE = new Float64Array(WHOLE.buffer);
+const HALVES = new Int32Array(WHOLE.buffer);
+/** The order of the two halves of a 64-bit number in memory depends on the processor. */
+export const LOW_HALF = new Uint8Array(new Uint16Array([1]).buffer)[0] === 1 ? 0 : 1;
+const HIGH_HALF = 1 - LOW_HALF;
 /** Up to this length, writing a string here is faster than a call of native code. */
 const LOOPED_CHARACTERS_MAX = 32;
 /** The same for a part of a buffer, for which native code needs a view. */
 const LOOPED_BYTES_MAX = 80;
 
+/**
+ * The class of the buffers that `subarray` makes. It takes half the time of `Buffer.from`, which first finds out what it was given.
+ * Hot code imports `Buffer` for a like reason: the global is a getter.
+ */
+const BufferView: new (memory: ArrayBufferLike, offset: number, length: number) => Buffer = Reflect.get(
+  Buffer,
+  Symbol.species,
+);
+
 export class ByteWriter {
   #buffer: Buffer;
   /** That of the buffer, once a view was made. `subarray` asks native code for it each time, which takes longer than the rest. */
   #memory: ArrayBufferLike | undefined;
+  #memoryOffset = 0;
   #length = 0;
 
   constructor(initialBytes = 256) {
@@ -56,13 +72,21 @@ export class ByteWriter {
 
   /** What was written from `start` on, without a copy. It is valid until the writer is truncated and used again. */
   view(start = 0): Buffer {
-    this.#memory ??= this.#buffer.buffer;
-    return Buffer.from(this.#memory, this.#buffer.byteOffset + start, this.#length - start);
+    if (this.#memory === undefined) {
+      this.#memory = this.#buffer.buffer;
+      this.#memoryOffset = this.#buffer.byteOffset;
+    }
+    return new BufferView(this.#memory, this.#memoryOffset + start, this.#length - start);
   }
 
   /** What was written, without a copy. The writer must not be used afterwards. */
   take(): Buffer {
     return this.#buffer.subarray(0, this.#length);
+  }
+
+  /** What was written, as a string of code units below 256. */
+  text(): string {
+    return this.#buffer.toString("latin1", 0, this.#length);
   }
 
   /** Reads the bytes `[from, to)` of what was written. */
@@ -88,13 +112,13 @@ export class ByteWriter {
 
   double(value: number): void {
     this.#reserve(8);
-    EIGHT_BYTES.setFloat64(0, value);
+    DOUBLE[0] = value;
     this.#eightBytes();
   }
 
   uint64(value: bigint): void {
     this.#reserve(8);
-    EIGHT_BYTES.setBigUint64(0, value);
+    WHOLE[0] = value;
     this.#eightBytes();
   }
 
@@ -128,8 +152,8 @@ export class ByteWriter {
     let rest = value;
     if (rest >= SPAN_31) {
       // Operators on bits take 32 of them, and are faster than a division for each byte: so the lowest 28 go first.
-      const lowest = rest % SPAN_28;
-      rest = (rest - lowest) / SPAN_28;
+      const lowest = rest & (SPAN_28 - 1);
+      rest = Math.floor(rest / SPAN_28);
       for (let shift = 0; shift < 28; shift += 7)
         this.#buffer[this.#length++] = ((lowest >>> shift) & 0x7f) | 0x80;
     }
@@ -208,8 +232,8 @@ export class ByteWriter {
   }
 
   #eightBytes(): void {
-    this.#uint32(EIGHT_BYTES.getInt32(0));
-    this.#uint32(EIGHT_BYTES.getInt32(4));
+    this.#uint32(HALVES[HIGH_HALF] ?? 0);
+    this.#uint32(HALVES[LOW_HALF] ?? 0);
   }
 
   /** The lower 32 bits of a number. There is room for them. */
@@ -302,11 +326,13 @@ export class ByteReader {
   }
 
   double(): number {
-    return this.#eightBytes().getFloat64(0);
+    this.#eightBytes();
+    return DOUBLE[0] ?? 0;
   }
 
   uint64(): bigint {
-    return this.#eightBytes().getBigUint64(0);
+    this.#eightBytes();
+    return WHOLE[0] ?? 0n;
   }
 
   hlc(): Hlc {
@@ -378,7 +404,7 @@ export class ByteReader {
     this.#need(length);
     this.#offset += length;
     this.#memory ??= this.#buffer.buffer;
-    return Buffer.from(this.#memory, this.#buffer.byteOffset + this.#offset - length, length);
+    return new BufferView(this.#memory, this.#buffer.byteOffset + this.#offset - length, length);
   }
 
   /** A reader of the next part, whose length stands before it. It needs no view, which a reader of `bytes` would. */
@@ -432,11 +458,10 @@ export class ByteReader {
     return true;
   }
 
-  #eightBytes(): DataView {
+  #eightBytes(): void {
     this.#need(8);
-    EIGHT_BYTES.setUint32(0, this.#uint32());
-    EIGHT_BYTES.setUint32(4, this.#uint32());
-    return EIGHT_BYTES;
+    HALVES[HIGH_HALF] = this.#uint32();
+    HALVES[LOW_HALF] = this.#uint32();
   }
 
   /** The caller has checked that four bytes are left. */

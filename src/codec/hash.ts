@@ -2,16 +2,13 @@
 import xxhash from "xxhash-wasm";
 import type { VersionVector } from "../causality/index.js";
 import type { LiveDot } from "../crdt/index.js";
-import { ByteWriter, withScratch } from "./bytes.js";
+import { ByteWriter, LOW_HALF, withScratch } from "./bytes.js";
 import { writeLive, writeVector } from "./causal.js";
 
 const { h64Raw } = await xxhash();
 
 export function hash64(text: string): bigint {
-  return withScratch((writer) => {
-    writer.rawLatin1(text);
-    return h64Raw(writer.view());
-  });
+  return UNKEYED.ofKey(text);
 }
 
 /**
@@ -84,12 +81,12 @@ export class KeyedHash {
     return this.#halves[1 - LOW_HALF] ?? 0;
   }
 
-  /** Hashes a string of code units below 256. */
-  ofKey(text: string): void {
+  /** Hashes a string of code units below 256, and returns the whole hash, too. */
+  ofKey(text: string): bigint {
     this.#reserve(text.length);
     const bytes = this.#bytes;
     for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
-    this.#finish(text.length);
+    return this.#finish(text.length);
   }
 
   /** Hashes live dots and their values. Like `rowDigest`, it is equal on replicas that would answer alike. */
@@ -118,13 +115,15 @@ export class KeyedHash {
     this.#finish(length);
   }
 
-  #finish(length: number): void {
+  #finish(length: number): bigint {
     let beginning = this.#beginnings[length];
     if (beginning === undefined) {
       beginning = this.#bytes.subarray(0, length);
       if (length < KEPT_VIEWS) this.#beginnings[length] = beginning;
     }
-    this.#whole[0] = h64Raw(beginning, this.#seed);
+    const hash = h64Raw(beginning, this.#seed);
+    this.#whole[0] = hash;
+    return hash;
   }
 
   #reserve(bytes: number): void {
@@ -137,5 +136,4 @@ export class KeyedHash {
   }
 }
 
-/** The order of the two halves of a 64-bit number in memory depends on the processor. */
-const LOW_HALF = new Uint8Array(new Uint16Array([1]).buffer)[0] === 1 ? 0 : 1;
+const UNKEYED = new KeyedHash(0n);

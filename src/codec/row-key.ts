@@ -4,7 +4,7 @@
  * a string of code units below 256, because maps compare strings fast. The order of these strings is that of the bytes.
  */
 import { DataType } from "../crdt/index.js";
-import { CodecError } from "./bytes.js";
+import { type ByteWriter, CodecError, withScratch } from "./bytes.js";
 import { leafOf } from "./map-path.js";
 
 export type RowKey = string & { readonly __rowKey: unique symbol };
@@ -23,11 +23,29 @@ export function encodeRowKey(
   type: DataType,
   bucket: string,
   key: Buffer,
-  element: readonly Buffer[] = [],
+  element: readonly Buffer[] = NO_ELEMENT,
 ): RowKey {
-  let text = `${String.fromCharCode(type)}${escaped(bucket)}${END}${escaped(key.toString("latin1"))}${END}`;
-  for (const part of element) text += `${escaped(part.toString("latin1"))}${END}`;
-  return text as RowKey;
+  return withScratch((writer) => {
+    writer.uint8(type);
+    writer.rawLatin1(escaped(bucket));
+    writer.rawLatin1(END);
+    writePart(writer, key);
+    for (const part of element) writePart(writer, part);
+    // Joined from its parts, the text would be a tree of strings, which its first reader has to copy.
+    return writer.text() as RowKey;
+  });
+}
+
+function writePart(writer: ByteWriter, part: Buffer): void {
+  if (hasZero(part)) writer.rawLatin1(escaped(part.toString("latin1")));
+  else writer.raw(part);
+  writer.rawLatin1(END);
+}
+
+/** For a key of usual length, `includes` takes longer to call native code. */
+function hasZero(bytes: Buffer): boolean {
+  for (let at = 0; at < bytes.length; at++) if (bytes[at] === 0) return true;
+  return false;
 }
 
 /** The row keys in `[from, to)`, ordered by their bytes. */

@@ -61,6 +61,11 @@ class Batch {
   /** Of keys and values, with those from before. */
   bytes = 0;
 
+  /** A map hashes the key even if it is empty, as it is on a node that only reads. */
+  writeOf(key: StoreKey): Write | undefined {
+    return this.changes.length === 0 ? undefined : this.writes.get(key);
+  }
+
   add(write: Write): void {
     this.writes.set(write.key, write);
     this.changes.push(write);
@@ -160,7 +165,7 @@ export class GroupCommit {
 
   /** The value as it is on disk. Throws `StoreError`. */
   readDurable(key: StoreKey): Buffer | undefined {
-    const write = this.#inFlight?.writes.get(key) ?? this.#filling.writes.get(key);
+    const write = this.#inFlight?.writeOf(key) ?? this.#filling.writeOf(key);
     return write === undefined ? this.#readStore(key) : write.before;
   }
 

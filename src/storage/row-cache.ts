@@ -34,19 +34,25 @@ export const NOWHERE = -1;
 /** Some of its entries may have been moved to another slab or deleted. */
 class Slab {
   readonly bytes: Buffer;
+  /** The same bytes. Through a `DataView`, V8 reads a number with one instruction. */
+  readonly #numbers: DataView;
+  readonly #memory: ArrayBufferLike;
   usedBytes = 0;
   indexBytes = 0;
 
+  /** @param bytes with memory of their own */
   constructor(bytes: Buffer) {
     this.bytes = bytes;
+    this.#memory = bytes.buffer;
+    this.#numbers = new DataView(this.#memory);
   }
 
   /** Returns where the entry begins. */
   append(hash: number, key: StoreKey, record: Buffer | undefined): number {
     const { bytes, usedBytes: start } = this;
-    bytes.writeInt32LE(hash, start);
-    bytes.writeInt32LE(key.length, start + KEY_LENGTH_AT);
-    bytes.writeInt32LE(record?.length ?? ABSENT, start + RECORD_LENGTH_AT);
+    this.#numbers.setInt32(start, hash, true);
+    this.#numbers.setInt32(start + KEY_LENGTH_AT, key.length, true);
+    this.#numbers.setInt32(start + RECORD_LENGTH_AT, record?.length ?? ABSENT, true);
     for (let at = 0; at < key.length; at++) bytes[start + HEAD_BYTES + at] = key.charCodeAt(at);
     if (record !== undefined) bytes.set(record, start + HEAD_BYTES + key.length);
     this.usedBytes = this.endOf(start);
@@ -55,7 +61,7 @@ class Slab {
   }
 
   hashAt(start: number): number {
-    return this.bytes.readInt32LE(start);
+    return this.#numbers.getInt32(start, true);
   }
 
   keyAt(start: number): StoreKey {
@@ -64,31 +70,32 @@ class Slab {
 
   hasKeyAt(start: number, key: StoreKey): boolean {
     const { bytes } = this;
-    if (bytes.readInt32LE(start + KEY_LENGTH_AT) !== key.length) return false;
+    if (this.#numbers.getInt32(start + KEY_LENGTH_AT, true) !== key.length) return false;
     for (let at = 0; at < key.length; at++)
       if (bytes[start + HEAD_BYTES + at] !== key.charCodeAt(at)) return false;
     return true;
   }
 
   recordAt(start: number): Buffer | undefined {
-    const isAbsent = this.bytes.readInt32LE(start + RECORD_LENGTH_AT) === ABSENT;
-    if (isAbsent) return undefined;
-    return written((writer) => writer.rawPart(this.bytes, this.#recordStart(start), this.endOf(start)));
+    const length = this.#numbers.getInt32(start + RECORD_LENGTH_AT, true);
+    if (length === ABSENT) return undefined;
+    const record = new Uint8Array(this.#memory, this.#recordStart(start), length);
+    return written((writer) => writer.raw(record));
   }
 
   /** Replaces the record of an entry by one of the same length. Returns false if it has another length. */
   overwrite(start: number, record: Buffer): boolean {
-    if (this.bytes.readInt32LE(start + RECORD_LENGTH_AT) !== record.length) return false;
+    if (this.#numbers.getInt32(start + RECORD_LENGTH_AT, true) !== record.length) return false;
     this.bytes.set(record, this.#recordStart(start));
     return true;
   }
 
   endOf(start: number): number {
-    return this.#recordStart(start) + Math.max(0, this.bytes.readInt32LE(start + RECORD_LENGTH_AT));
+    return this.#recordStart(start) + Math.max(0, this.#numbers.getInt32(start + RECORD_LENGTH_AT, true));
   }
 
   #recordStart(start: number): number {
-    return start + HEAD_BYTES + this.bytes.readInt32LE(start + KEY_LENGTH_AT);
+    return start + HEAD_BYTES + this.#numbers.getInt32(start + KEY_LENGTH_AT, true);
   }
 }
 

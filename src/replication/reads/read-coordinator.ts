@@ -1,7 +1,7 @@
 /** Coordinates reads: it chooses the replicas to ask, and turns the rows into what the client asked for. */
 import { Context, VersionVector } from "../../causality/index.js";
 import { encodeRowKey, FEATURES, type RowKeyRange, recordDigest } from "../../codec/index.js";
-import { contextMatters, type DataType, type RowState, rowState } from "../../crdt/index.js";
+import { contextMatters, type RowState, rowState } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import { SharedTimer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
@@ -14,10 +14,10 @@ import { elementRange, pageOf, readTypeOf } from "./paging.js";
 import { QuorumRead } from "./quorum-read.js";
 import { HEDGE_PART_OF_TIME_LEFT, type QuorumPlan } from "./quorum-request.js";
 import { type RangePlan, RangeRead } from "./range-read.js";
-import { RegisterRead } from "./register-read.js";
+import { RegisterRead, type RegisterReads, type RowRead } from "./register-read.js";
 import type { ReplicaRanges } from "./replica-ranges.js";
 import { RowComparisons } from "./row-comparisons.js";
-import { outcomeOfRow, type RowQuery } from "./row-outcome.js";
+import { outcomeOfRow } from "./row-outcome.js";
 
 type ReadOperation = Extract<Operation, { kind: "get" | "list" | "range" }>;
 type GetOperation = Extract<Operation, { kind: "get" }>;
@@ -29,6 +29,7 @@ export class ReadCoordinator {
   readonly #isCatchingUp: (peer: number) => boolean;
   readonly #hedges: SharedTimer;
   readonly #comparisons: RowComparisons;
+  readonly #registerReads: RegisterReads;
   readonly #rowLatency = new LatencyWindow();
   readonly #rangeLatency = new LatencyWindow();
   /**
@@ -53,6 +54,7 @@ export class ReadCoordinator {
     this.#isCatchingUp = isCatchingUp;
     this.#hedges = new SharedTimer(environment);
     this.#comparisons = new RowComparisons(environment, this.#rowLatency, this.#hedges);
+    this.#registerReads = { environment, readAtLevel: this.#readAtLevel.bind(this) };
   }
 
   /** Partitions may have other replicas from now on. */
@@ -91,71 +93,65 @@ export class ReadCoordinator {
     const readType = readTypeOf(address, element);
     if (typeof readType === "object") return done(readType);
     const rowKey = encodeRowKey(type, bucket, key, element);
-    const showing = { type, readType, rowKey, session: options.session };
-    const own = this.#isOursAlone(replica, parts)
-      ? this.#ownOutcome(showing, replica, replica.rows.durableRecord(rowKey))
-      : undefined;
-    if (own !== undefined) return done(own);
-    this.#askForRow(showing, options, replica, parts, done);
+    const { clock, view } = this.#environment;
+    const { session, timeoutMs } = options;
+    const read = {
+      type,
+      readType,
+      rowKey,
+      session,
+      options,
+      replica,
+      parts,
+      layoutVersion: view.layout.version,
+      done,
+    };
+    const isAlone = this.#isOursAlone(replica, parts);
+    const peer = isAlone ? undefined : this.#onlyOther(read);
+    if (isAlone || peer !== undefined) {
+      const record = replica.rows.durableRecord(rowKey);
+      const own = this.#ownOutcome(read, record);
+      if (own !== undefined && peer !== undefined)
+        return this.#comparisons.ask(
+          peer,
+          new RegisterRead(this.#registerReads, read, peer, recordDigest(record), own),
+        );
+      if (own !== undefined) return done(own);
+    }
+    this.#readAtLevel(read, clock.monotonicMs() + timeoutMs, undefined, done);
   }
 
   /** What this node's row shows. Undefined if it is damaged. */
-  #ownOutcome(showing: RowQuery, replica: PartitionReplica, record: Buffer | undefined): Outcome | undefined {
-    const state = ownRow(showing, replica, record);
-    return state && outcomeOfRow(showing, state, this.#environment.liveness);
+  #ownOutcome(read: RowRead, record: Buffer | undefined): Outcome | undefined {
+    const state = ownRow(read, record);
+    return state && outcomeOfRow(read, state, this.#environment.liveness);
   }
 
-  #askForRow(
-    showing: RowQuery,
-    options: OperationOptions,
-    replica: PartitionReplica,
-    parts: readonly QuorumPart[],
-    done: (outcome: Outcome) => void,
-  ): void {
-    const { clock, view } = this.#environment;
-    const { rowKey, type } = showing;
-    const peer = this.#onlyOther(type, options, replica, parts);
-    const record = peer === undefined ? undefined : replica.rows.durableRecord(rowKey);
-    const own = peer === undefined ? undefined : this.#ownOutcome(showing, replica, record);
-    const deadlineMs = clock.monotonicMs() + options.timeoutMs;
-    const layoutVersion = view.layout.version;
-    const readAtLevel = (last: number | undefined, end: (outcome: Outcome) => void): QuorumRead => {
-      const timeoutMs = deadlineMs - clock.monotonicMs();
-      const plan = this.#planOf({ ...options, timeoutMs }, replica, parts);
-      const candidates =
-        last === undefined ? plan.candidates : [...plan.candidates.filter((member) => member !== last), last];
-      // The parts are of the layout by which the read began.
-      return this.#readAtLevel(showing, { ...plan, candidates, layoutVersion }, end);
-    };
-    if (own === undefined || peer === undefined) return void readAtLevel(undefined, done);
-    const { partition } = replica;
-    const digest = recordDigest(record);
-    const { waits } = options;
-    const asked = { partition, rowKey, digest, peer, layoutVersion, waits, own, readAtLevel, done };
-    this.#comparisons.ask(peer, new RegisterRead(this.#environment, asked));
-  }
-
-  #readAtLevel(showing: RowQuery, plan: QuorumPlan, done: (outcome: Outcome) => void): QuorumRead {
+  /** See `RegisterReads`. */
+  #readAtLevel(...[read, deadlineMs, last, done]: Parameters<RegisterReads["readAtLevel"]>): QuorumRead {
+    const { layoutVersion, options, parts, replica } = read;
+    const usual = this.#planOf(options, replica, parts);
+    const candidates =
+      last === undefined ? usual.candidates : [...usual.candidates.filter((member) => member !== last), last];
+    const plan = { ...usual, candidates, deadlineMs, layoutVersion };
     const shared = { latency: this.#rowLatency, votes: this.#votes };
-    const read = new QuorumRead(this.#environment, shared, plan, showing, (result) =>
-      done(
-        result.kind === "failed" ? result : outcomeOfRow(showing, result.state, this.#environment.liveness),
-      ),
+    const quorumRead = new QuorumRead(this.#environment, shared, plan, read, (result) =>
+      done(result.kind === "failed" ? result : outcomeOfRow(read, result.state, this.#environment.liveness)),
     );
-    read.run();
-    return read;
+    quorumRead.run();
+    return quorumRead;
   }
 
   /**
    * The replica whose answer is enough beside this node's own, if it says that it has the same record. Undefined if more is needed.
    * In a register, equal records say all; the other types have to compare what the replicas know of removals, too (rule 16).
    */
-  #onlyOther(
-    type: DataType,
-    { timeoutMs }: OperationOptions,
-    { doubt, partition }: PartitionReplica,
-    parts: readonly QuorumPart[],
-  ): number | undefined {
+  #onlyOther({
+    options: { timeoutMs },
+    parts,
+    replica: { doubt, partition },
+    type,
+  }: RowRead): number | undefined {
     const { liveness, self } = this.#environment;
     const [part] = parts;
     if (contextMatters(type) || doubt !== undefined || parts.length !== 1) return undefined;
@@ -253,11 +249,8 @@ export class ReadCoordinator {
 }
 
 /** This node's row, for an outcome that is made at once. Undefined if the row is damaged. */
-function ownRow(
-  { rowKey, session }: RowQuery,
-  { durableClock, rows }: PartitionReplica,
-  record: Buffer | undefined,
-): RowState | undefined {
+function ownRow({ replica, rowKey, session }: RowRead, record: Buffer | undefined): RowState | undefined {
+  const { durableClock, rows } = replica;
   const row = rows.openDurable(rowKey, record);
   if (row.damagedAt !== undefined) return undefined;
   // The clock need not be copied, because the outcome is made at once. A session keeps what it saw, and needs a copy.

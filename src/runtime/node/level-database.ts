@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import type { AbstractLevel } from "abstract-level";
 import type { Key } from "../store.js";
 

@@ -8,6 +8,7 @@
  *        │            └─ identity refused, or removed from the cluster: reported, never built again
  *        └─ the disk is full: recovering, until there is room
  */
+import { performance } from "node:perf_hooks";
 import type { AccessList } from "../../access/index.js";
 import type { VersionVector } from "../../causality/index.js";
 import {

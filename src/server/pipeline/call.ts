@@ -7,6 +7,7 @@
  *       └─ paused ─┘
  */
 
+import { performance } from "node:perf_hooks";
 import type { handleBidiStreamingCall } from "@grpc/grpc-js";
 import {
   CodecError,
@@ -92,6 +93,8 @@ class Pipeline {
   #items: PipelineItems<PipelineRequest> | undefined;
   /** When it came: the times of its operations count from then. */
   #cameAtMs = 0;
+  /** When the item began that is being taken. */
+  #takenAtMs = 0;
   #isWorking = false;
   #underWay = 0;
   /** The client sends nothing more, or this server takes nothing more: it ends once it is idle. */
@@ -170,6 +173,7 @@ class Pipeline {
   #do(item: PipelineRequest): void {
     if (item.kind === "hello") return this.#greet(item.clusterId);
     if (!this.#answers.hasGreeted) return this.#fail(badRequest("frame", "a pipeline begins with a hello"));
+    this.#takenAtMs = performance.now();
     const end = this.#begin(item);
     try {
       switch (item.kind) {
@@ -237,7 +241,7 @@ class Pipeline {
 
   /** Until the client gives up, of what it allowed when it sent the frame; 0: it does not. */
   #remainingMs(timeoutMs: number): number {
-    return timeoutMs === 0 ? Number.POSITIVE_INFINITY : timeoutMs - (performance.now() - this.#cameAtMs);
+    return timeoutMs === 0 ? Number.POSITIVE_INFINITY : timeoutMs - (this.#takenAtMs - this.#cameAtMs);
   }
 
   /** One operation is under way until what is returned is called; further calls do nothing. */
@@ -245,7 +249,7 @@ class Pipeline {
     const { calls, observe } = this.#parts;
     const { id } = item;
     const method = this.#methodOf(item);
-    const startedAt = performance.now();
+    const startedAt = this.#takenAtMs;
     let isAnswered = false;
     calls.begin();
     this.#underWay++;

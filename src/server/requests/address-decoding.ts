@@ -36,13 +36,17 @@ export function decodeAddress(
   return addressProblem(bucket, key, field, limits) ?? { type, bucket, key };
 }
 
+/** The last name that passed. Requests in a row mostly name the same bucket. */
+let goodBucket: string | undefined;
+
 export function addressProblem(
   bucket: string,
   key: Buffer,
   field: string,
   limits: Limits,
 ): Failure | undefined {
-  if (!BUCKET.test(bucket)) return bucketProblem(bucket, `${field}.bucket`);
+  if (bucket !== goodBucket && !BUCKET.test(bucket)) return bucketProblem(bucket, `${field}.bucket`);
+  goodBucket = bucket;
   if (key.length > 0 && key.length <= limits.keyBytes) return undefined;
   if (key.length === 0) return badRequest(`${field}.key`, "must not be empty");
   return badRequest(`${field}.key`, `${key.length} bytes; the limit is ${limits.keyBytes}`);

@@ -39,7 +39,7 @@ const CODES: Readonly<Record<FailureReason, status>> = {
 
 /** No message of the wire has a field `kind`, so it tells a failure from a reply. */
 export function isFailure(answer: object): answer is Failure {
-  return "kind" in answer && answer.kind === "failed";
+  return (answer as Partial<Failure>).kind === "failed";
 }
 
 /** The failure of a whole call. */
