@@ -34,6 +34,7 @@ export type {
   LayoutPlan,
   LayoutReport,
   PlannedMember,
+  RevertOptions,
 } from "./admin/layout-admin.js";
 export type {
   Blocker,

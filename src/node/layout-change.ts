@@ -176,10 +176,11 @@ function proposalOf(
   const [first = 0] = numbers;
   const isLeftOut = numbers.length === 2 || (returning !== first && isHere(first));
   const voters = isLeftOut ? numbers.filter((number) => number !== returning) : numbers;
-  if (request.kind === "apply" && request.version !== undefined && request.version !== present.version)
+  const seen = request.kind === "apply" || request.kind === "unstage" ? request.version : undefined;
+  if (seen !== undefined && seen !== present.version)
     return failure(
       "LAYOUT_REFUSED",
-      `the layout has version ${present.version} by now, and not ${request.version}; nothing was done: look at the plan again`,
+      `the layout has version ${present.version} by now, and not ${seen}; nothing was done: look at the plan again`,
     );
   try {
     return { kind: "next", layout: changed(present, request), voters };

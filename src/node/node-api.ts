@@ -77,8 +77,8 @@ export type LayoutRequest =
   | { readonly kind: "join"; readonly newcomer: Newcomer; readonly number: number | undefined }
   /** Adds to the plan. */
   | { readonly kind: "stage"; readonly edit: LayoutEdit }
-  /** Forgets the plan. */
-  | { readonly kind: "unstage" }
+  /** Forgets the plan. Refused if a version is given, and the layout has another one. */
+  | { readonly kind: "unstage"; readonly version?: number }
   /** Begins what is planned. Refused if the layout is not the one that the operator has seen. */
   | {
       readonly kind: "apply";

@@ -184,12 +184,21 @@ async function plan(options: EndpointOptions, editOf: (layout: LayoutReport) => 
     const after = await describe(admin, options);
     // In a later layout, the plan may be somebody else's.
     if (after.version !== layoutVersion || !hasEmptyPlan(after)) return after;
-    await admin.layout.revert({ timeoutMs: options.timeout });
-    process.stderr.write("nothing changes: the cluster is like that already, so there is nothing to apply\n");
+    await dropEmptyPlan(admin, layoutVersion, options);
     return await describe(admin, options);
   });
   if (options.json === true) printDocument(layout);
   else process.stdout.write(`${layoutText(layout)}\n`);
+}
+
+/** Somebody may have added to the plan since it was empty. Then the cluster refuses, and the plan stays. */
+async function dropEmptyPlan(admin: AdminClient, version: number, options: EndpointOptions): Promise<void> {
+  try {
+    await admin.layout.revert({ timeoutMs: options.timeout, version });
+    process.stderr.write("nothing changes: the cluster is like that already, so there is nothing to apply\n");
+  } catch (error) {
+    if (!(error instanceof AtollError) || error.code !== "FAILED_PRECONDITION") throw error;
+  }
 }
 
 /** Removes all nodes of regions that are lost, in one step: none of them counts among those that have to agree. */

@@ -78,6 +78,12 @@ export interface LayoutEdit {
   readonly replicasPerRegion?: number;
 }
 
+/** What forgetting a plan may set. */
+export interface RevertOptions extends AdminCallOptions {
+  /** Forget only what the layout of this version plans. Default: whatever is planned. */
+  readonly version?: number;
+}
+
 /** What applying a plan may set. */
 export interface ApplyOptions extends AdminCallOptions {
   /** Apply only what the layout of this version plans. Default: whatever is planned. */
@@ -149,8 +155,8 @@ export class LayoutAdmin {
   }
 
   /** Forgets the plan. */
-  revert(options: AdminCallOptions = {}): Promise<LayoutChanged> {
-    return this.#change({ action: "LAYOUT_ACTION_REVERT" }, options);
+  revert({ version = 0, ...options }: RevertOptions = {}): Promise<LayoutChanged> {
+    return this.#change({ action: "LAYOUT_ACTION_REVERT", version }, options);
   }
 
   /** Begins what is planned. Resolves when the move has begun; `describe` shows how far it is. */

@@ -131,7 +131,7 @@ export function layoutRequestOf(request: admin.ChangeLayoutRequest__Output): Lay
       };
     }
     case "LAYOUT_ACTION_REVERT":
-      return { kind: "unstage" };
+      return version === "0" ? { kind: "unstage" } : { kind: "unstage", version: Number(version) };
     case "LAYOUT_ACTION_APPLY":
       return {
         kind: "apply",

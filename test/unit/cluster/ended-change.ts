@@ -2,7 +2,13 @@
 import { Server, ServerCredentials, type ServiceError, type sendUnaryData, status } from "@grpc/grpc-js";
 import { onTestFinished } from "vitest";
 import { describeLayout, layoutRequestOf } from "../../../src/server/admin/layout-calls.js";
-import { type Layout, LayoutError, stageChange, unstageChange } from "../../../src/topology/index.js";
+import {
+  type Layout,
+  type LayoutEdit,
+  LayoutError,
+  stageChange,
+  unstageChange,
+} from "../../../src/topology/index.js";
 import { type admin, adminService } from "../../../src/wire/index.js";
 
 const member = (nodeId: string, capacity: number) => ({ nodeId, region: "eu", capacity, isAlive: true });
@@ -41,14 +47,22 @@ export function nodeThatTakesPlans(asked: admin.ChangeLayoutRequest__Output[]): 
   );
 }
 
-/** Of a cluster that adds to its plan and forgets it as a real one does. @param kept has its layout at any time */
-export function nodeThatKeepsPlans(kept: { layout: Layout }): Promise<string> {
+/**
+ * Of a cluster that adds to its plan and forgets it as a real one does.
+ * @param kept has its layout at any time
+ * @param meanwhile what another operator plans just before each revert
+ */
+export function nodeThatKeepsPlans(kept: { layout: Layout }, meanwhile?: LayoutEdit): Promise<string> {
   return nodeWithLayout(
     "n1",
     () => describeLayout({ layout: kept.layout, status: () => ({ peers: [] }) as never }, "n1", new Map()),
     (change) => {
       const asked = layoutRequestOf(change);
       try {
+        if (asked.kind === "unstage" && meanwhile !== undefined)
+          kept.layout = stageChange(kept.layout, meanwhile);
+        if (asked.kind === "unstage" && (asked.version ?? kept.layout.version) !== kept.layout.version)
+          throw new LayoutError("the layout has another version by now");
         kept.layout =
           asked.kind === "stage" ? stageChange(kept.layout, asked.edit) : unstageChange(kept.layout);
         return null;

@@ -302,6 +302,13 @@ describe("a request of an operator", () => {
     expect(node.ask(APPLY)).toMatchObject([{ kind: "changed" }]);
   });
 
+  it("forgets a plan by its version only if that is the present one", () => {
+    const node = new Proposer(3);
+    node.ask(STAGE);
+    expect(node.ask({ kind: "unstage", version: 1 })).toMatchObject([{ reason: "LAYOUT_REFUSED" }]);
+    expect(node.ask({ kind: "unstage", version: 2 })).toMatchObject([{ kind: "changed" }]);
+  });
+
   it("is refused while some members cannot vote", () => {
     const node = new Proposer(3);
     node.canVote = false;

@@ -117,6 +117,15 @@ it.each([
   expect(stderr).toContain("nothing changes");
 });
 
+it("an empty plan is not taken back once another operator has added to it", async () => {
+  const kept = { layout: FOUR };
+  const endpoint = await nodeThatKeepsPlans(kept, { leaving: ["n4"] });
+  vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  onTestFinished(() => void vi.restoreAllMocks());
+  await layoutCommand().parseAsync(["add", "n1", "--endpoint", endpoint], { from: "user" });
+  expect(kept.layout.staged?.leaving).toEqual([4]);
+});
+
 it.each([
   ["more copies than there are nodes", "replicas 4", TWO],
   ["a capacity that moves nothing", "capacity n1 2", TWO],

@@ -18,7 +18,7 @@ export interface ChangeLayoutRequest {
    */
   'replicasPerRegion'?: (number);
   /**
-   * To apply only what the layout of this version plans. 0: whatever is planned.
+   * To apply or revert only what the layout of this version plans. 0: whatever is planned.
    */
   'version'?: (number | string | Long);
   /**
@@ -43,7 +43,7 @@ export interface ChangeLayoutRequest__Output {
    */
   'replicasPerRegion': (number);
   /**
-   * To apply only what the layout of this version plans. 0: whatever is planned.
+   * To apply or revert only what the layout of this version plans. 0: whatever is planned.
    */
   'version': (string);
   /**
