@@ -2,16 +2,32 @@
  * A data folder of each format, as the first build with that format wrote it. It is of node eu-1 of a cluster of two, while eu-2 was away
  * for the last writes: rows of all types, tombstones, a row with an end, and the log that eu-2 lacks.
  */
-import { cpSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { findFreeRange } from "../../cluster/index.js";
-import { type AtollClient, connect, connectAdmin } from "../../src/client/index.js";
-import { configFile, NodeProcess, temporaryFolder } from "./support/node-process.js";
-import { until } from "./support/polling.js";
+import type { AtollClient } from "../../src/client/index.js";
+import { FORMAT_VERSION } from "../../src/node/node-record.js";
+import { FolderCluster } from "./support/folder-cluster.js";
+import { formatsOf, recordsIn } from "./support/store-records.js";
 
 const FOLDERS = join(import.meta.dirname, "fixtures");
+const FORMATS = [
+  { format: 1, commit: "b139094", clusterId: "local-8eb5f65539ed" },
+  { format: 2, commit: "b1f7f20", clusterId: "local-25ace156f040" },
+];
+/** The number in a data folder is one more than that of its format. */
+const PRESENT = FORMAT_VERSION - 1;
 const TIMEOUT_MS = 120_000;
+
+const WRITTEN = {
+  before: Array.from({ length: 30 }, (_, i) => (i < 10 || i === 29 ? undefined : { i })),
+  alone: Array.from({ length: 40 }, (_, i) => `v${i}`),
+  expired: undefined,
+  visits: 12,
+  isOn: true,
+  fruit: [true, false],
+  siblings: ["one"],
+};
 
 async function held(db: AtollClient): Promise<unknown> {
   const register = db.register("b");
@@ -29,52 +45,33 @@ async function held(db: AtollClient): Promise<unknown> {
   };
 }
 
-it.each([
-  { format: 1, clusterId: "local-9ba20e20aafa" },
-  { format: 2, clusterId: "local-25ace156f040" },
-])(
-  "of format $format is opened whole, serves what it holds, and brings the other replica up to date",
-  async ({ clusterId, format }) => {
-    const first = await findFreeRange(6);
-    const at = (port: number): string => `127.0.0.1:${first + port}`;
-    const members = [1, 2].map((number) => {
-      const port = 3 * (number - 1);
-      const place = { region: "eu", zone: number === 1 ? "eua" : "eub", host: `eu-${number}` };
-      return {
-        number,
-        id: `eu-${number}`,
-        ...place,
-        client: at(port),
-        peer: at(port + 1),
-        admin: at(port + 2),
-      };
-    });
-    const start = async (number: number, data: string): Promise<string> => {
-      const [member] = members.slice(number - 1);
-      const listen = { client: member?.client, peer: member?.peer, admin: member?.admin };
-      const cluster = { id: clusterId, partitions: 4, replicas: 3, members };
-      const config = configFile({ node: member?.id, data, listen, cluster });
-      return (await new NodeProcess(["--config", config]).started()).endpoint;
-    };
-    const data = join(temporaryFolder(), "data");
-    cpSync(join(FOLDERS, `format-${format}`), data, { recursive: true });
-    const endpoint = await start(1, data);
+it("has a folder of each format, and the manual names the commit of each", () => {
+  expect(FORMATS.map(({ format }) => format)).toEqual(Array.from({ length: PRESENT }, (_, at) => at + 1));
+  const page = readFileSync(join(import.meta.dirname, "..", "..", "docs", "formats.md"), "utf8");
+  for (const { commit, format } of FORMATS)
+    expect(page).toContain(`| ${format} | ${commit} | ${format + 1} |`);
+});
 
-    await using admin = connectAdmin(await start(2, join(temporaryFolder(), "data")));
-    await until("eu-2 to have caught up", async () => {
-      const { state } = await admin.status();
-      return state === "ready" ? undefined : state;
-    });
-    await using db = await connect({ endpoints: [endpoint], consistency: "ALL" });
-    expect(await held(db)).toEqual({
-      before: Array.from({ length: 30 }, (_, i) => (i < 10 || i === 29 ? undefined : { i })),
-      alone: Array.from({ length: 40 }, (_, i) => `v${i}`),
-      expired: undefined,
-      visits: 12,
-      isOn: true,
-      fruit: [true, false],
-      siblings: ["one"],
-    });
+it.each(FORMATS)(
+  "of format $format is opened whole, fills the other replica, and has the present format after a finalized upgrade",
+  async ({ clusterId, format }) => {
+    const folders = [join(FOLDERS, `format-${format}`), undefined];
+    const cluster = await FolderCluster.copyOf({ clusterId, partitions: 4, folders });
+    const formats = async (): Promise<unknown> => formatsOf(await recordsIn(cluster.folderOf("eu-1")));
+    const expectServed = async (): Promise<void> => {
+      await cluster.start(...cluster.nodeIds);
+      await cluster.converge();
+      await using db = await cluster.client("ALL");
+      expect(await held(db)).toEqual(WRITTEN);
+    };
+    await expectServed();
+    await cluster.ask("eu-1", (admin) => admin.finalize());
+    await cluster.stop(...cluster.nodeIds);
+    expect(await formats()).toEqual({ claimed: format, logs: [format] });
+
+    await expectServed();
+    await cluster.stop(...cluster.nodeIds);
+    expect(await formats()).toEqual({ claimed: PRESENT, logs: [PRESENT] });
   },
   TIMEOUT_MS,
 );
