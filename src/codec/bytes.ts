@@ -22,7 +22,7 @@ const SPAN_28 = 2 ** 28;
 const SPAN_31 = 2 ** 31;
 const SPAN_32 = 2 ** 32;
 const VARINT_BYTES_MAX = 8;
-/** Numbers of 64 bits pass through these eight bytes. V8 compiles that inline, and calls a function for a `DataView` or a `Buffer`. */
+/** Numbers of 64 bits pass through these eight bytes. V8 compiles that inline, and calls a function for `setBigUint64`. */
 const WHOLE = new BigUint64Array(1);
 const DOUBLE = new Float64Array(WHOLE.buffer);
 const HALVES = new Int32Array(WHOLE.buffer);

@@ -8,7 +8,8 @@ import { writeLive, writeVector } from "./causal.js";
 const { h64Raw } = await xxhash();
 
 export function hash64(text: string): bigint {
-  return UNKEYED.ofKey(text);
+  // The memory of a keyed hash never shrinks.
+  return text.length < KEPT_VIEWS ? UNKEYED.ofKey(text) : h64Raw(Buffer.from(text, "latin1"));
 }
 
 /**
@@ -57,7 +58,7 @@ const DOT_HEAD_BYTES = 38;
 
 /**
  * Computes keyed 64-bit hashes. The result is in `low` and `high`, as signed 32-bit halves. Every write needs such
- * hashes, and creating a bigint or a buffer for each would take longer than hashing.
+ * hashes, and to create a buffer for each, or to split a bigint, would take longer than hashing.
  */
 export class KeyedHash {
   readonly #seed: bigint;

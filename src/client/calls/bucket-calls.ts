@@ -29,7 +29,7 @@ import type { Dispatcher } from "../routing/dispatcher.js";
 import { type AddressedKey, checkBucket, type Key, type KeyType, keyBytes } from "../values/key.js";
 import { derivedRequestId, newRequestId } from "../values/request-id.js";
 import { SessionState } from "../values/session-state.js";
-import { type Codec, encodeValue } from "../values/value-codec.js";
+import { type Codec, encodeValue, isAutoCodec } from "../values/value-codec.js";
 import { checkContext, checkPutTerms, wireTtl } from "../values/values.js";
 import { LimitWaits } from "./limit-waits.js";
 import type { PutResult } from "./results.js";
@@ -38,7 +38,7 @@ import { type ResultOfRead, ValueGetCall, ValuePutCall } from "./value-calls.js"
 /** The part of a key to read, if not all of it. */
 type Part = Pick<kv.GetRequest, "member" | "path" | "leafType" | "pageSize" | "pageToken" | "isCountOnly">;
 
-/** The single-key calls on one bucket of one type, in the messages of the wire. */
+/** The single-key calls on one bucket of one type. */
 export class BucketCalls {
   readonly type: KeyType;
   readonly bucket: string;
@@ -152,7 +152,19 @@ export class BucketCalls {
     });
   }
 
-  getValue<Result>(key: Key, options: CallOptions, resultOf: ResultOfRead<Result>): Promise<Result> {
+  /** Every error rejects the promise. @param resultOf decodes with the codec */
+  getValue<T, Result>(
+    key: Key,
+    codec: Codec<T>,
+    options: CallOptions,
+    resultOf: ResultOfRead<Result>,
+  ): Promise<Result> {
+    if (isAutoCodec(codec)) return this.#getValue(key, options, resultOf);
+    // A program's own codec may read what the caller keeps in an `AsyncLocalStorage`. Only a promise leads back there.
+    return this.#getValue(key, options, (_key, reply) => reply).then((reply) => resultOf(key, reply));
+  }
+
+  #getValue<Result>(key: Key, options: CallOptions, resultOf: ResultOfRead<Result>): Promise<Result> {
     return new Promise((resolve, reject) => {
       checkOptions(options, CALL_OPTIONS);
       const address = this.address(keyBytes(key));
@@ -163,6 +175,7 @@ export class BucketCalls {
     });
   }
 
+  /** Every error rejects the promise. */
   putValue<T>(key: Key, value: T, codec: Codec<T>, options: PutOptions): Promise<PutResult> {
     return new Promise((resolve, reject) => {
       const encoded = encodeValue(codec, value, this.bucket);

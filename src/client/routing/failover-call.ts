@@ -140,7 +140,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
   readonly #timeouts: SharedTimer;
   readonly #request: FailoverRequest<Reply>;
   readonly #caller: Caller<Reply>;
-  /** Few: most calls have one. */
+  /** The attempts that have no answer yet. They are few. */
   #out: readonly Attempt[] = NOBODY;
   /** Regions in which one node was silent. A second one says that the region is, and not the node. */
   #silentOnce: Set<string> | undefined;

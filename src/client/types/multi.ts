@@ -89,7 +89,7 @@ export class Multi<T> extends Keyed<MultiShown<T>> {
 
   /** Reads all values of one key. */
   get(key: Key, options: CallOptions = {}): Promise<MultiRead<T>> {
-    return this.#calls.getValue(key, options, this.#resultOf);
+    return this.#calls.getValue(key, this.#codec, options, this.#resultOf);
   }
 
   /**

@@ -80,7 +80,7 @@ export class Register<T> extends Keyed<RegisterShown<T>> {
 
   /** Reads one key. */
   get(key: Key, options: CallOptions = {}): Promise<RegisterRead<T>> {
-    return this.#calls.getValue(key, options, this.#resultOf);
+    return this.#calls.getValue(key, this.#codec, options, this.#resultOf);
   }
 
   /**

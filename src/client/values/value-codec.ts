@@ -48,6 +48,10 @@ export function autoCodec<T>(): Codec<T> {
   return { encode: encodeAuto, decode: decodeAuto };
 }
 
+export function isAutoCodec<T>(codec: Codec<T>): boolean {
+  return codec.decode === decodeAuto;
+}
+
 function encodeAuto(value: unknown): EncodedValue {
   if (value instanceof Uint8Array) return copied({ data: value, encoding: "bytes" });
   if (typeof value === "string") {
@@ -124,7 +128,7 @@ function copied({ data, encoding }: EncodedValue): EncodedValue {
 /** Decodes what was read; a codec that throws becomes DATA_LOSS, which names the bucket and the key. */
 export function decodeValue<T>(codec: Codec<T>, stored: EncodedValue, location: KeyLocation): T {
   try {
-    return codec.decode(codec.decode === decodeAuto ? stored : apart(stored));
+    return codec.decode(isAutoCodec(codec) ? stored : apart(stored));
   } catch (cause) {
     throw new AtollError({
       code: "DATA_LOSS",

@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { FailoverCall } from "../../../../src/client/routing/failover-call.js";
 import { FakeCluster } from "../fake-cluster.js";
@@ -30,6 +31,19 @@ describe("the first attempt of a call", () => {
     await bucket.put(key, 1);
     expect(failovers()).toEqual({ begun: 0, takenOver: 1 });
     expect(["eu-1", "eu-2", "eu-3"].map((id) => cluster.node(id).requests("put").length)).toEqual([1, 1, 0]);
+  });
+
+  it("lets a program's codec decode in the context of its caller", async () => {
+    const tenant = new AsyncLocalStorage<string>();
+    const codec = {
+      encode: () => ({ data: Buffer.alloc(1), encoding: "bytes" as const }),
+      decode: () => tenant.getStore(),
+    };
+    const cluster = await FakeCluster.start({ eu: 1 });
+    const bucket = (await cluster.connect()).register("b", { codec });
+    await bucket.put("k", "any");
+    const reads = await Promise.all(["A", "B"].map((name) => tenant.run(name, () => bucket.get("k"))));
+    expect(reads.map(({ value }) => value)).toEqual(["A", "B"]);
   });
 
   it("is part of failover from its start if the call can be aborted", async () => {
