@@ -4,7 +4,7 @@
  * page (rule 6), after the sender's stamp was merged (rule 9).
  *
  * A session that loses its source keeps its position and continues with the next source that covers its target. One that
- * the end of the node interrupts continues after the next start.
+ * the end of the node interrupts continues after the next start. A copy can only continue with its own source; see `CopyResumption`.
  */
 import { Context, VersionVector } from "../../causality/index.js";
 import {
@@ -22,6 +22,7 @@ import { knob, type Timer } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
 import type { ReplicationSettings } from "../replication-settings.js";
+import { CopyResumption } from "./copy-resumption.js";
 import { CatchUpIntake } from "./intake.js";
 import { PageRows } from "./page-rows.js";
 import {
@@ -48,6 +49,8 @@ const BOUNDED_MAX = 4;
 const BUSY_SESSIONS = 4;
 const BUSY_FOR_MS = 1_000;
 const PAGE_TIMEOUT_MS = 5_000;
+/** An interrupted copy asks again after this time. */
+const REPEAT_MS = 500;
 /** A replica counts as being filled for so long after a page. It is longer than a round of anti-entropy, which asks. */
 const FILLING_FOR_MS = 3_000;
 /**
@@ -77,6 +80,8 @@ interface Session {
   readonly sourceClock: VersionVector;
   /** Fires when the requested page is overdue, or when the next page is to be requested. */
   timeout: Timer | undefined;
+  /** Only a copy has it, if its source sends keys in order. */
+  resumption?: CopyResumption;
 }
 
 export class CatchUp {
@@ -220,7 +225,10 @@ export class CatchUp {
           this.#suspend(session);
           return this.#discardCopy(replica);
         }
+        const { clock, liveness } = this.#environment;
         progress.copy = { after: undefined };
+        if (liveness.featuresOf(session.source) >= FEATURES.chunks)
+          session.resumption = new CopyResumption(clock.monotonicMs());
         this.#environment.counters.add("full_syncs");
       }
       if (this.#isCurrent(session)) this.#requestOncePaid(session);
@@ -261,6 +269,7 @@ export class CatchUp {
     this.#heardAtMs.set(from, nowMs);
     if (this.#sessions.size >= BUSY_SESSIONS || hasMore(page)) this.#busyAtMs = nowMs;
     const session = this.#sessionOf(from, page);
+    if (session?.resumption?.takes(page, session.progress.copy?.after) === false) return;
     // However long it waits here: its source was not silent.
     session?.timeout?.cancel();
     if (session !== undefined && page.body.kind !== "refused") this.#noteFilling(session, nowMs);
@@ -293,7 +302,8 @@ export class CatchUp {
 
   peerDown(peer: number): void {
     this.#sender.peerDown(peer);
-    for (const session of [...this.#sessions.values()]) if (session.source === peer) this.#suspend(session);
+    for (const session of [...this.#sessions.values()])
+      if (session.source === peer) this.#interrupted(session);
   }
 
   close(): void {
@@ -307,6 +317,7 @@ export class CatchUp {
     const { progress, replica } = session;
     skipHeld(progress, replica);
     this.#awaitPage(session);
+    session.resumption?.asked();
     const isSent = this.#environment.links.send(session.source, {
       type: "catch-up-request",
       partition: replica.partition,
@@ -316,7 +327,7 @@ export class CatchUp {
       rows: progress.rows,
       copy: progress.copy,
     });
-    if (!isSent) this.#suspend(session);
+    if (!isSent) this.#interrupted(session);
   }
 
   /**
@@ -329,7 +340,20 @@ export class CatchUp {
     session.timeout = timers.after(PAGE_TIMEOUT_MS, () => {
       const hasSentPages = (this.#heardAtMs.get(session.source) ?? 0) > askedAtMs;
       if (hasSentPages || links.isReceiving(session.source)) this.#awaitPage(session);
-      else this.#suspend(session);
+      else this.#interrupted(session);
+    });
+  }
+
+  /** The source cannot be asked, or does not answer. A first request of a copy is not repeated, because it makes another snapshot. */
+  #interrupted(session: Session): void {
+    const { clock, timers } = this.#environment;
+    const { progress, resumption } = session;
+    if (resumption === undefined || progress.copy?.after === undefined) return this.#suspend(session);
+    if (!resumption.isAwaiting) return;
+    if (!resumption.mayRepeat(clock.monotonicMs())) return this.#suspend(session);
+    session.timeout?.cancel();
+    session.timeout = timers.after(REPEAT_MS, () => {
+      if (this.#isCurrent(session)) this.#request(session);
     });
   }
 
@@ -506,7 +530,7 @@ export class CatchUp {
     session.timeout?.cancel();
     if (!this.#isCurrent(session)) return;
     this.#sessions.delete(session.replica.partition);
-    // Nothing can go on with a copy, because its source keeps the snapshot for this session only.
+    // No other session can go on with a copy, because its source keeps the snapshot for this session only.
     if (session.progress.copy !== undefined) return this.#discardCopy(session.replica);
     if (session.progress.target !== undefined) this.#kept.set(session.replica.partition, session.progress);
   }

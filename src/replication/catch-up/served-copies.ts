@@ -19,6 +19,8 @@ interface Served {
   readonly session: number;
   readonly snapshot: PartitionSnapshot;
   timer: Timer;
+  /** The link to the peer has broken since its last request. */
+  isInterrupted: boolean;
 }
 
 export class ServedCopies {
@@ -49,9 +51,9 @@ export class ServedCopies {
     this.#read(from, name, served, copy.after, answer);
   }
 
-  /** A peer that comes back begins anew. */
+  /** The peer may come back and go on, so its snapshots stay, unless others need the room. */
   peerDown(peer: number): void {
-    for (const name of [...this.#served.keys()]) if (name.startsWith(`${peer}/`)) this.#end(name);
+    for (const [name, served] of this.#served) if (name.startsWith(`${peer}/`)) served.isInterrupted = true;
   }
 
   close(): void {
@@ -67,10 +69,11 @@ export class ServedCopies {
   ): void {
     this.#end(name);
     if (replica.doubt !== undefined) return void answer(refused("the source is itself in doubt"));
+    if (this.#served.size >= SNAPSHOTS_MAX) this.#endOneInterrupted();
     if (this.#served.size >= SNAPSHOTS_MAX) return void answer(refused("the source serves too many copies"));
     replica.snapshot((snapshot) => {
       this.#end(name);
-      const served = { session, snapshot, timer: this.#endLater(name) };
+      const served = { session, snapshot, timer: this.#endLater(name), isInterrupted: false };
       this.#served.set(name, served);
       this.#read(from, name, served, undefined, answer);
     });
@@ -86,6 +89,7 @@ export class ServedCopies {
     const { record } = served.snapshot;
     served.timer.cancel();
     served.timer = this.#endLater(name);
+    served.isInterrupted = false;
     if (record === undefined || record.doubt !== undefined) {
       this.#end(name);
       return void answer(refused("the source has nothing, or was in doubt"));
@@ -103,6 +107,10 @@ export class ServedCopies {
       const page = { kind: "copy", target: record.clock, floor: record.floor, entries, isLast } as const;
       if (answer(page) && isLast && this.#served.get(name) === served) this.#end(name);
     });
+  }
+
+  #endOneInterrupted(): void {
+    for (const [name, { isInterrupted }] of this.#served) if (isInterrupted) return this.#end(name);
   }
 
   #endLater(name: string): Timer {

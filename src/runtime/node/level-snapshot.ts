@@ -91,7 +91,9 @@ export class LevelSnapshot implements StoreSnapshot {
       if (!page.isLast && page.entries.length === entries.length) last = entries.at(-1)?.[0];
       return page;
     } finally {
-      if (last === undefined || range.reverse === true || !this.#isOpen) await iterator.close();
+      // A scan that ran at the same time may have paused by now.
+      const mayPause = range.reverse !== true && this.#isOpen && this.#paused === undefined;
+      if (last === undefined || !mayPause) await iterator.close();
       else this.#paused = { iterator, last, to: range.to, bytes: most.bytes };
     }
   }

@@ -1,6 +1,7 @@
 /** A replica that has nothing takes over the stored records of another one. */
 import { describe, expect, it, vi } from "vitest";
-import { encodeRowKey, FEATURE_LEVEL, FEATURES } from "../../../../src/codec/index.js";
+import { VersionVector } from "../../../../src/causality/index.js";
+import { encodeRowKey, FEATURE_LEVEL, FEATURES, type Message } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import type { Operation } from "../../../../src/replication/index.js";
@@ -83,6 +84,19 @@ function expirationsOf(lab: Lab, at: number): number {
   });
   lab.runFor(100);
   return found;
+}
+
+/** Node 3 copies from node 1, and has its first row. The rows come last. */
+function beginRows(lab: Lab): void {
+  tellClock(lab, 1);
+  lab.world.time.runUntil(() => lab.node(3).environment.counters.get("catch_up_rows") > 0, 5_000);
+}
+
+/** Node 3 has got each of the seven rows once, by the copy that it began first. */
+function expectOneCopy(lab: Lab): void {
+  const { counters } = lab.node(3).environment;
+  expect([counters.get("catch_up_sessions"), counters.get("catch_up_rows")]).toEqual([1, 7]);
+  expectSame(lab);
 }
 
 describe("a copy of a partition", () => {
@@ -189,6 +203,68 @@ describe("a copy of a partition", () => {
     expect(replica.clock.entries()).toEqual(lab.node(1).replica.clock.entries());
   });
 
+  it.each([0, 1, 2, 3, 4, 5, 7, 10])(
+    "goes on where it was if its link breaks, %i ms after the first row",
+    (afterMs) => {
+      const lab = withEmptyNode();
+      withKnobs({ "copy-page-entries": 1 }, () => {
+        beginRows(lab);
+        lab.runFor(afterMs);
+        lab.loses = (_message, from, to) => from === 3 || to === 3;
+        lab.breakLink(3, 1);
+        lab.runFor(400);
+        expect(lab.node(3).replica.rows.isCopying).toBe(true);
+        lab.loses = () => false;
+        lab.runFor(7_000);
+      });
+      expectOneCopy(lab);
+    },
+  );
+
+  it("takes a page once that comes late, and again for the repeated request", () => {
+    const lab = withEmptyNode();
+    withKnobs({ "copy-page-entries": 1 }, () => {
+      beginRows(lab);
+      const late: Message[] = [];
+      lab.loses = (message) =>
+        message.type === "catch-up-page" && late.length === 0 && late.push(message) > 0;
+      const { environment, replicator } = lab.node(3);
+      const rows = environment.counters.get("catch_up_rows");
+      lab.world.time.runUntil(() => environment.counters.get("catch_up_rows") > rows + 1, 10_000);
+      expect(late).toHaveLength(1);
+      // It arrives while the next page is stored, and while the one after that is awaited.
+      for (let ms = 0; ms < 20; ms++) {
+        for (const message of late) replicator.receive(1, message);
+        lab.runFor(1);
+      }
+      lab.runFor(1_000);
+    });
+    expectOneCopy(lab);
+  });
+
+  it("is given up at once if its source has no snapshot any more", () => {
+    const lab = withEmptyNode();
+    withKnobs({ "copy-page-entries": 1 }, () => {
+      beginRows(lab);
+      // A source keeps one snapshot for each peer and partition.
+      const another = {
+        partition: 0,
+        session: 99,
+        target: undefined,
+        position: new VersionVector(),
+        rows: undefined,
+      };
+      lab
+        .node(1)
+        .replicator.catchUp.serve(3, { type: "catch-up-request", ...another, copy: { after: undefined } });
+      lab.runFor(1);
+      lab.breakLink(3, 1);
+      lab.runFor(1_000);
+    });
+    const { replica } = lab.node(3);
+    expect([replica.rows.isCopying, replica.clock.size]).toEqual([false, 0]);
+  });
+
   it("that loses its source leaves nothing behind, and a catch-up page by page brings all", () => {
     const lab = withEmptyNode();
     withKnobs({ "copy-page-entries": 1 }, () => {
@@ -202,8 +278,9 @@ describe("a copy of a partition", () => {
       });
       lab.runFor(1);
       expect(left).toBeGreaterThan(0);
+      lab.loses = (_message, from, to) => from === 1 || to === 1;
       lab.breakLink(3, 1);
-      lab.runFor(1_000);
+      lab.runFor(12_000);
       expect(replica.rows.isCopying).toBe(false);
       expect(replica.clock.size).toBe(0);
       expect(replica.sketch.check).toBe(0n);
