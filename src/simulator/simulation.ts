@@ -72,9 +72,10 @@ export class Simulation {
   readonly #stage: Stage;
   readonly #ledger = new DotLedger();
   readonly #clocks = new DiskClocks();
-  readonly #layouts = new DiskLayouts((previous, next) => {
+  readonly #layouts = new DiskLayouts((previous, next, maker) => {
     this.#clocks.layoutChanged(next);
     this.#moves.advanced(previous, next);
+    this.#stage.noteLayout(maker, next);
   });
   readonly #moves: MoveChecks;
   /** Undefined: no backup needs it. */

@@ -5,7 +5,7 @@ import type { Layout, Member } from "../topology/index.js";
 import type { ClusterProcesses, RunningNode } from "./cluster/cluster-processes.js";
 import type { MessageFaults } from "./cluster/message-faults.js";
 import type { NodeKeeper } from "./cluster/node-keeper.js";
-import type { FaultStage, FrameWatch, StillBroken } from "./faults/fault.js";
+import type { FaultStage, FrameWatch, LayoutWatch, StillBroken } from "./faults/fault.js";
 import type { Damage } from "./ledgers/damage-budget.js";
 import type { PlannedFault } from "./plan/plan.js";
 
@@ -24,6 +24,7 @@ export class Stage implements FaultStage {
   readonly #undos = new Set<() => void>();
   readonly #frameWatches = new Set<FrameWatch>();
   readonly #mintWatches = new Set<MintWatch>();
+  readonly #layoutWatches = new Set<LayoutWatch>();
   readonly #endWatches = new Set<EndWatch>();
   readonly #fired = new Set<string>();
   readonly #batches = new Map<number, number>();
@@ -75,6 +76,10 @@ export class Stage implements FaultStage {
     return added(this.#mintWatches, watch);
   }
 
+  watchLayouts(watch: LayoutWatch): () => void {
+    return added(this.#layoutWatches, watch);
+  }
+
   watchEnds(watch: EndWatch): () => void {
     return added(this.#endWatches, watch);
   }
@@ -116,6 +121,10 @@ export class Stage implements FaultStage {
 
   noteMint(node: number): void {
     for (const watch of this.#mintWatches) watch(node);
+  }
+
+  noteLayout(maker: number, layout: Layout): void {
+    for (const watch of this.#layoutWatches) watch(maker, layout);
   }
 
   noteEnd(node: RunningNode, end: NodeEnd | Error): void {

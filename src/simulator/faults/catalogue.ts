@@ -6,6 +6,7 @@ import { MEMBER_FAULTS } from "./member-faults.js";
 import { NETWORK_FAULTS } from "./network-faults.js";
 import { PROCESS_FAULTS } from "./process-faults.js";
 import { REST_FAULTS } from "./rest-faults.js";
+import { STEP_FAULTS } from "./step-faults.js";
 
 export const FAULTS: readonly FaultKind[] = [
   ...NETWORK_FAULTS,
@@ -14,6 +15,7 @@ export const FAULTS: readonly FaultKind[] = [
   ...CLOCK_FAULTS,
   ...PROCESS_FAULTS,
   ...MEMBER_FAULTS,
+  ...STEP_FAULTS,
 ];
 
 const BY_NAME = new Map(FAULTS.map((kind) => [kind.name, kind]));

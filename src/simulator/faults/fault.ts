@@ -35,6 +35,9 @@ export interface FaultKind {
 /** Called with a frame just before a process takes it. */
 export type FrameWatch = (from: number, to: number, frame: Buffer) => void;
 
+/** Called with a layout that is later than all before, and with the member that has stored it first. */
+export type LayoutWatch = (maker: number, layout: Layout) => void;
+
 /** Damage that was done when the cluster had come to rest, and that it has to repair. */
 export interface StillBroken {
   /** Says what is not repaired yet. Undefined if everything is. */
@@ -62,6 +65,7 @@ export interface FaultStage {
   watchFrames(watch: FrameWatch): () => void;
   /** Calls `watch` when a node has minted dots. Their batch is durable then, and nothing was sent yet. */
   watchMints(watch: (node: number) => void): () => void;
+  watchLayouts(watch: LayoutWatch): () => void;
   /** Calls `watch` when a node has ended by itself or failed to start. */
   watchEnds(watch: (node: RunningNode, end: NodeEnd | Error) => void): () => void;
   /** The number of batches that a node has written. */

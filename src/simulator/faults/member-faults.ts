@@ -1,14 +1,8 @@
 /** Faults of members: they are removed from the cluster and come back, or give their partitions to others. */
-import type { LayoutOutcome, LayoutRequest } from "../../node/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { cutOff, type FaultKind, type FaultStage, nodeOf } from "./fault.js";
-
-/**
- * How often the operator asks the next node for the removal. Nodes refuse if they still hear the member, or if they
- * reach too few others.
- */
-const ASK_EVERY_MS = 400;
+import { ASK_EVERY_MS, applied, operate, takeIn } from "./operator.js";
 
 /** The share of these faults in which the member keeps running, but nobody reaches it. */
 const CUT_OFF_SHARE = 0.7;
@@ -16,7 +10,8 @@ const CUT_OFF_SHARE = 0.7;
 const RESTARTED_SHARE = 0.35;
 const RESTART_MS = 200;
 
-function removeAndReturn(stage: FaultStage, fault: PlannedFault): void {
+/** @param isGivenUp as a lost region is, which begins a new epoch */
+function removeAndReturn(stage: FaultStage, fault: PlannedFault, isGivenUp: boolean): void {
   const gone = nodeOf(stage, fault.node);
   const { nodeId } = gone.member;
   const others = stage.nodes.filter((node) => node !== gone);
@@ -38,11 +33,13 @@ function removeAndReturn(stage: FaultStage, fault: PlannedFault): void {
       if (gone.isRemoved || stage.time.nowMs > endMs) return;
       const asked = others[(fault.peer + attempt) % others.length];
       if (asked?.isUp !== true) return ask(attempt + 1);
-      asked.api.removeMember(nodeId, ({ kind }) => {
+      const done = ({ kind }: { readonly kind: string }): void => {
         if (kind === "failed") ask(attempt + 1);
         // From now on, partitions may have new replicas, which will never get what only this member has.
         else stage.destroyed(gone, "removed");
-      });
+      };
+      if (isGivenUp) asked.api.changeLayout({ kind: "give-up", nodeIds: [nodeId] }, done);
+      else asked.api.removeMember(nodeId, done);
     });
   ask(0);
 }
@@ -104,7 +101,6 @@ function changeCopies(stage: FaultStage, fault: PlannedFault): void {
 const REPLACED_SHARE = 0.5;
 /** The share in which the new node leaves again, and another one comes. */
 const TRIAL_SHARE = 0.2;
-const JOIN_AGAIN_MS = 1_000;
 
 /**
  * A new node becomes a member and gets its share of the data. Often it takes the place of another one, which hands over what it
@@ -139,77 +135,6 @@ function changeRegions(stage: FaultStage, fault: PlannedFault): void {
     ...applied({ capacities: new Map([[name, 1]]) }),
     ...applied({ leaving: leaving.map(({ member }) => member.nodeId) }),
   ]);
-}
-
-/** Makes a new node a member, and then what the operator plans for it. */
-function takeIn(
-  stage: FaultStage,
-  fault: PlannedFault,
-  region: string,
-  planned: (nodeId: string) => readonly LayoutRequest[],
-): void {
-  const name = `${region}-at-${fault.atMs}`;
-  const newcomer = {
-    nodeId: name,
-    region,
-    zone: "a",
-    host: name,
-    clientAddress: `${name}:1000`,
-    peerAddress: `${name}:2000`,
-    adminAddress: `${name}:3000`,
-  };
-  let isMember = false;
-  const take = (outcome: LayoutOutcome): void => {
-    if (isMember || outcome.kind === "failed") return;
-    const joined = outcome.layout.members.find(({ nodeId }) => nodeId === name);
-    if (joined === undefined) return;
-    isMember = true;
-    // Two faults of one moment ask for the same node.
-    if (stage.nodes.some(({ member }) => member.number === joined.number)) return;
-    stage.join(joined, outcome.layout);
-    stage.fired(fault);
-    operate(stage, fault, planned(name), 0);
-  };
-  const ask = (attempt: number): void => {
-    if (isMember) return;
-    const asked = stage.nodes[(fault.peer + attempt) % stage.nodes.length];
-    if (asked?.isUp === true) asked.api.changeLayout({ kind: "join", newcomer, number: undefined }, take);
-    // It goes on also when faults stop: whoever was asked may have made it a member, and died before the answer.
-    stage.time.schedule(JOIN_AGAIN_MS, () => ask(attempt + 1));
-  };
-  ask(0);
-}
-
-/** Plans a change, and begins it. That is refused until the change before is over. */
-function applied(edit: Extract<LayoutRequest, { kind: "stage" }>["edit"]): readonly LayoutRequest[] {
-  return [
-    { kind: "stage", edit },
-    { kind: "apply", version: undefined },
-  ];
-}
-
-/** Makes one request after the other, and asks the next node until one has done it. */
-function operate(
-  stage: FaultStage,
-  fault: PlannedFault,
-  requests: readonly LayoutRequest[],
-  first: number,
-): void {
-  const endMs = stage.time.nowMs + fault.forMs;
-  const ask = ([request, ...rest]: readonly LayoutRequest[], attempt: number): void => {
-    if (request === undefined) return;
-    const asked = stage.nodes[(fault.peer + attempt) % stage.nodes.length];
-    const askNext = (): void => {
-      if (stage.time.nowMs < endMs) stage.later(ASK_EVERY_MS, () => ask([request, ...rest], attempt + 1));
-    };
-    if (asked?.isUp !== true) return askNext();
-    asked.api.changeLayout(request, ({ kind }) => {
-      if (kind === "failed") return askNext();
-      stage.fired(fault);
-      ask(rest, attempt);
-    });
-  };
-  ask(requests, first);
 }
 
 /** What is lost comes later, by the clocks. Nobody must count on it before. */
@@ -278,6 +203,15 @@ export const MEMBER_FAULTS: readonly FaultKind[] = [
     isDestructive: true,
     // The last member of a region cannot be removed.
     nodesPerRegionMin: 2,
-    inject: removeAndReturn,
+    inject: (stage, fault) => removeAndReturn(stage, fault, false),
+  },
+  {
+    name: "member-given-up",
+    family: "process",
+    summary:
+      "a member dies or is cut off, is given up as lost, with its region if it was the only node there, and comes back",
+    forMs: [5_000, 12_000],
+    isDestructive: true,
+    inject: (stage, fault) => removeAndReturn(stage, fault, true),
   },
 ];

@@ -45,4 +45,7 @@ const PLACES_CHANGE = [
   "copies-changed",
   "node-joined",
   "regions-changed",
+  "member-given-up",
+  "leaders-die",
+  "newcomer-fails",
 ];

@@ -56,7 +56,7 @@ export class MoveChecks {
 
   /** @param swarm the faults of the run */
   constructor(clocks: Clocks, budget: Budget, swarm: readonly string[]) {
-    this.#mayRemove = swarm.includes("member-removed");
+    this.#mayRemove = swarm.includes("member-removed") || swarm.includes("member-given-up");
     this.#clocks = clocks;
     this.#budget = budget;
   }

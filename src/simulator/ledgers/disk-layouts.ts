@@ -8,6 +8,7 @@ import { metaKey } from "../../storage/index.js";
 import { decodeLayout, type Layout, layoutDifferences } from "../../topology/index.js";
 
 type Batch = Parameters<WorldObserver["batchWritten"]>[1];
+type Advanced = (previous: Layout, next: Layout, node: number) => void;
 
 const LAYOUT_KEY = metaKey("layout");
 
@@ -17,12 +18,12 @@ export class DiskLayouts {
   /** By member number, the id of the first node that had it. */
   readonly #owners = new Map<number, string>();
   readonly #wrong: string[] = [];
-  readonly #advanced: (previous: Layout, next: Layout) => void;
+  readonly #advanced: Advanced;
   #latest: Layout | undefined;
   #lastRecord: Buffer | undefined;
 
   /** @param advanced called when the first node stores a later layout than all before */
-  constructor(advanced: (previous: Layout, next: Layout) => void) {
+  constructor(advanced: Advanced) {
     this.#advanced = advanced;
   }
 
@@ -65,6 +66,6 @@ export class DiskLayouts {
     const previous = this.#latest;
     if (previous !== undefined && version < previous.version) return;
     this.#latest = layout;
-    if (previous !== undefined) this.#advanced(previous, layout);
+    if (previous !== undefined) this.#advanced(previous, layout, node);
   }
 }

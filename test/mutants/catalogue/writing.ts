@@ -71,7 +71,7 @@ export const WRITING: readonly Mutant[] = [
       {
         file: "src/storage/group-commit.ts",
         find: "return write === undefined ? this.#readStore(key) : write.before;",
-        replace: "return write === undefined ? this.#readStore(key) : write.after;",
+        replace: "return write === undefined ? this.#readStore(key) : write.value;",
       },
     ],
   },

@@ -1,0 +1,79 @@
+/** What an operator does in a run: it takes nodes in and changes the layout, and asks one node after the other until one has done it. */
+import type { LayoutOutcome, LayoutRequest } from "../../node/index.js";
+import type { PlannedFault } from "../plan/plan.js";
+import type { FaultStage } from "./fault.js";
+
+/** How often the operator asks the next node. Nodes refuse while another change is under way, or if they reach too few others. */
+export const ASK_EVERY_MS = 400;
+const JOIN_AGAIN_MS = 1_000;
+
+/** Makes a new node a member, and then what the operator plans for it. */
+export function takeIn(
+  stage: FaultStage,
+  fault: PlannedFault,
+  region: string,
+  planned: (nodeId: string) => readonly LayoutRequest[],
+): void {
+  const name = `${region}-at-${fault.atMs}`;
+  const newcomer = {
+    nodeId: name,
+    region,
+    zone: "a",
+    host: name,
+    clientAddress: `${name}:1000`,
+    peerAddress: `${name}:2000`,
+    adminAddress: `${name}:3000`,
+  };
+  let isMember = false;
+  const take = (outcome: LayoutOutcome): void => {
+    if (isMember || outcome.kind === "failed") return;
+    const joined = outcome.layout.members.find(({ nodeId }) => nodeId === name);
+    if (joined === undefined) return;
+    isMember = true;
+    // Two faults of one moment ask for the same node.
+    if (stage.nodes.some(({ member }) => member.number === joined.number)) return;
+    stage.join(joined, outcome.layout);
+    stage.fired(fault);
+    operate(stage, fault, planned(name), 0);
+  };
+  const ask = (attempt: number): void => {
+    if (isMember) return;
+    const asked = stage.nodes[(fault.peer + attempt) % stage.nodes.length];
+    if (asked?.isUp === true) asked.api.changeLayout({ kind: "join", newcomer, number: undefined }, take);
+    // It goes on also when faults stop: whoever was asked may have made it a member, and died before the answer.
+    stage.time.schedule(JOIN_AGAIN_MS, () => ask(attempt + 1));
+  };
+  ask(0);
+}
+
+/** Plans a change, and begins it. That is refused until the change before is over. */
+export function applied(edit: Extract<LayoutRequest, { kind: "stage" }>["edit"]): readonly LayoutRequest[] {
+  return [
+    { kind: "stage", edit },
+    { kind: "apply", version: undefined },
+  ];
+}
+
+/** Makes one request after the other, and asks the next node until one has done it. */
+export function operate(
+  stage: FaultStage,
+  fault: PlannedFault,
+  requests: readonly LayoutRequest[],
+  first: number,
+): void {
+  const endMs = stage.time.nowMs + fault.forMs;
+  const ask = ([request, ...rest]: readonly LayoutRequest[], attempt: number): void => {
+    if (request === undefined) return;
+    const asked = stage.nodes[(fault.peer + attempt) % stage.nodes.length];
+    const askNext = (): void => {
+      if (stage.time.nowMs < endMs) stage.later(ASK_EVERY_MS, () => ask([request, ...rest], attempt + 1));
+    };
+    if (asked?.isUp !== true) return askNext();
+    asked.api.changeLayout(request, ({ kind }) => {
+      if (kind === "failed") return askNext();
+      stage.fired(fault);
+      ask(rest, attempt);
+    });
+  };
+  ask(requests, first);
+}
