@@ -1,5 +1,6 @@
 /** What an operator does in a run: it takes nodes in and changes the layout, and asks one node after the other until one has done it. */
 import type { LayoutOutcome, LayoutRequest } from "../../node/index.js";
+import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import type { FaultStage } from "./fault.js";
 
@@ -69,11 +70,33 @@ export function operate(
       if (stage.time.nowMs < endMs) stage.later(ASK_EVERY_MS, () => ask([request, ...rest], attempt + 1));
     };
     if (asked?.isUp !== true) return askNext();
-    asked.api.changeLayout(request, ({ kind }) => {
-      if (kind === "failed") return askNext();
+    askOne(stage, asked, request, (isDone) => {
+      if (!isDone) return askNext();
       stage.fired(fault);
       ask(rest, attempt);
     });
   };
   ask(requests, first);
+}
+
+/** Calls back once. A process that dies gives no answer, and the operator notices that its connection has ended. */
+function askOne(
+  stage: FaultStage,
+  node: RunningNode,
+  request: LayoutRequest,
+  done: (isDone: boolean) => void,
+): void {
+  const { api } = node;
+  let isOver = false;
+  const end = (isDone: boolean): void => {
+    if (isOver) return;
+    isOver = true;
+    done(isDone);
+  };
+  const watch = (): void => {
+    if (!node.isUp || node.api !== api) end(false);
+    else if (!isOver) stage.later(ASK_EVERY_MS, watch);
+  };
+  api.changeLayout(request, ({ kind }) => end(kind !== "failed"));
+  watch();
 }
