@@ -1,8 +1,8 @@
 /** An earlier build of AtollDB, made from the history of this repository. */
 import { execFile } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
-import { mkdir, rm, symlink } from "node:fs/promises";
-import { join } from "node:path";
+import { mkdir, mkdtemp, rename, rm, symlink } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { build } from "esbuild";
 
@@ -25,8 +25,20 @@ export async function releasedCommand(): Promise<string> {
   const folder = join(ROOT, "node_modules", ".cache", `atoll-${RELEASED}`);
   const main = join(folder, "dist", "src", "cli", "main.js");
   if (existsSync(join(folder, "built"))) return main;
-  await rm(folder, { recursive: true, force: true });
-  await mkdir(folder, { recursive: true });
+  // Several test files may build it at the same time. Each builds apart, and the first one that is done gives the folder its name.
+  await mkdir(dirname(folder), { recursive: true });
+  const own = await mkdtemp(`${folder}-`);
+  try {
+    await buildIn(own);
+    await rename(own, folder);
+  } catch (error) {
+    await rm(own, { recursive: true, force: true });
+    if (!existsSync(join(folder, "built"))) throw error;
+  }
+  return main;
+}
+
+async function buildIn(folder: string): Promise<void> {
   const archive = join(folder, "source.tar");
   const parts = ["src", "cluster", "bench", "proto", "package.json"];
   await run("git", ["archive", "--output", archive, RELEASED, ...parts], { cwd: ROOT });
@@ -34,7 +46,6 @@ export async function releasedCommand(): Promise<string> {
   await symlink(join(ROOT, "node_modules"), join(folder, "node_modules"));
   await strip(folder, ["src", "cluster", "bench"]);
   await mkdir(join(folder, "built"));
-  return main;
 }
 
 /** Takes the types out of the sources. They were checked when that build was made. */
