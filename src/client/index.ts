@@ -33,6 +33,9 @@ export type {
   LayoutMember,
   LayoutPlan,
   LayoutReport,
+  MoveProgress,
+  PartitionMove,
+  PlannedFlow,
   PlannedMember,
   RevertOptions,
 } from "./admin/layout-admin.js";

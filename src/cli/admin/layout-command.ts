@@ -29,10 +29,17 @@ A change is planned first. Nothing moves before it is applied:
 
 With --json: {version, partitionCount, replicasPerRegion, members: [{nodeId, region, zone, host, capacity, isAlive, isLeaving,
 partitions, dataBytes}], plan: {replicasPerRegion, partitionsMoved, estimatedMs, problem, members: [{nodeId, capacity, isLeaving,
-partitions, partitionsReceived, bytesReceived}]}, moving: {copy, both, leave}, waitsFor: [nodeId], maxMbps}. plan is left out if nothing is
-planned, and maxMbps is 0 if only the configuration of each node bounds the pace.`;
+partitions, partitionsReceived, bytesReceived}], flows: [{from, to, partitions, bytes}]}, moving: {copy, both, leave},
+progress: {partitions, partitionsDone, partitionsPerSecond, leftMs, sinceStepMs}, moves: [{partition, step, from: [nodeId],
+to: [nodeId]}], waitsFor: [nodeId], maxMbps}. plan is left out if nothing is planned, progress if nothing moves, and a figure of
+progress if it is unknown. A flow has an empty from for new copies, and an empty to for dropped ones. maxMbps is 0 if only the
+configuration of each node bounds the pace.`;
 
 const GOES_ON = "The change that was applied goes on. To end it, run `atoll admin layout abort`.";
+
+interface ShowOptions extends EndpointOptions {
+  readonly all?: boolean;
+}
 
 interface AddOptions extends EndpointOptions {
   readonly capacity?: number;
@@ -58,10 +65,11 @@ export function layoutCommand(): Command {
   addEndpointOptions(
     command
       .command("plan", { isDefault: true })
-      .description("show who holds the data, and what is planned (default)"),
+      .description("show who holds the data, what is planned, and how far a move is (default)")
+      .option("--all", "list every partition that moves, and every flow of the plan"),
     undefined,
     ANY_NODE,
-  ).action((options: EndpointOptions) => show(options));
+  ).action((options: ShowOptions) => show(options));
 
   verb(command, "add", "plan data for nodes that hold none")
     .argument("<NODE...>", "their ids")
@@ -164,10 +172,10 @@ function nodesIn({ members }: LayoutReport, region: string): string[] {
   throw usageError(`no member is in region ${region}; the regions are ${known}`);
 }
 
-async function show(options: EndpointOptions): Promise<void> {
+async function show(options: ShowOptions): Promise<void> {
   const layout = await withAnyAdmin(options, (admin) => describe(admin, options));
   if (options.json === true) printDocument(layout);
-  else process.stdout.write(`${layoutText(layout)}\n`);
+  else process.stdout.write(`${layoutText(layout, options.all)}\n`);
 }
 
 function describe(admin: AdminClient, { timeout }: EndpointOptions): Promise<LayoutReport> {

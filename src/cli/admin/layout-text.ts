@@ -1,5 +1,13 @@
 /** The layout as people read it. */
-import type { LayoutMember, LayoutPlan, LayoutReport, PlannedMember } from "../../client/index.js";
+import type {
+  LayoutMember,
+  LayoutPlan,
+  LayoutReport,
+  MoveProgress,
+  PartitionMove,
+  PlannedFlow,
+  PlannedMember,
+} from "../../client/index.js";
 import { type Column, counted, duration, fieldLines, sizeText, tableLines, wholeNumber } from "../table.js";
 
 const COLUMNS: readonly Column[] = [
@@ -13,8 +21,29 @@ const COLUMNS: readonly Column[] = [
   { title: "DATA", align: "right" },
 ];
 
-export function layoutText(layout: LayoutReport): string {
-  const { maxMbps, members, moving, partitionCount, plan, replicasPerRegion, version } = layout;
+const FLOW_COLUMNS: readonly Column[] = [
+  { title: "FROM" },
+  { title: "TO" },
+  { title: "PARTITIONS", align: "right" },
+  { title: "DATA", align: "right" },
+];
+
+const MOVE_COLUMNS: readonly Column[] = [
+  { title: "PARTITION", align: "right" },
+  { title: "STEP" },
+  { title: "FROM" },
+  { title: "TO" },
+];
+
+/** There may be a flow for each pair of nodes. */
+const FLOWS_SHOWN = 12;
+const NEW_COPY = "(new copy)";
+const DROPPED = "(dropped)";
+
+/** @param isAll whether to list every flow of the plan, and every partition that moves */
+export function layoutText(layout: LayoutReport, isAll = false): string {
+  const { maxMbps, members, moves, moving, partitionCount, plan, progress, replicasPerRegion, version } =
+    layout;
   const awaited = awaitedText(layout);
   const planned = new Map(plan?.members.map((member) => [member.nodeId, member]));
   const next = (before: number, after: number | undefined): string =>
@@ -39,6 +68,7 @@ export function layoutText(layout: LayoutReport): string {
     ["layout", `${version}, with ${counted(partitionCount, "partition")}`],
     ["copies", `${next(replicasPerRegion, plan?.replicasPerRegion)} in each region${fewerText(layout)}`],
     ["moving", movingText(moving)],
+    ...(progress === undefined ? [] : progressFields(progress)),
     ...(maxMbps === 0 ? [] : [["pace", `at most ${wholeNumber(maxMbps)} Mbit/s into each node`] as const]),
     ...(awaited === "" ? [] : [["waits for", awaited] as const]),
     ["planned", planText(layout)],
@@ -47,7 +77,13 @@ export function layoutText(layout: LayoutReport): string {
       ? []
       : [["cannot leave", `${cannotLeave.join(", ")}: away (${ifDead(members, cannotLeave)})`] as const]),
   ]);
-  return [...fields, "", ...tableLines(COLUMNS, rows)].join("\n");
+  const blocks = [
+    fields,
+    tableLines(COLUMNS, rows),
+    flowLines(plan?.flows ?? [], isAll),
+    isAll ? moveLines(moves) : [],
+  ];
+  return blocks.flatMap((lines) => (lines.length === 0 ? [] : [lines.join("\n")])).join("\n\n");
 }
 
 /** Without whom the moves do not go on, and why. Empty if they do. */
@@ -82,8 +118,55 @@ function movingText({ both, copy, leave }: LayoutReport["moving"]): string {
     [both, "are served by old and new nodes"],
     [leave, "are served by the new nodes"],
   ] as const;
-  const parts = steps.filter(([count]) => count > 0).map(([count, what]) => `${count} ${what}`);
+  const parts = steps.filter(([count]) => count > 0).map(([count, what]) => `${wholeNumber(count)} ${what}`);
   return `${counted(copy + both + leave, "partition")}: ${parts.join(", ")}`;
+}
+
+function progressFields(progress: MoveProgress): [name: string, value: string][] {
+  const { leftMs, partitions, partitionsDone } = progress;
+  const done =
+    partitions === undefined || partitionsDone === undefined
+      ? "unknown: this node has not seen the change begin, so ask another one"
+      : `${wholeNumber(partitionsDone)} of ${counted(partitions, "partition")}`;
+  return [
+    ["done", done],
+    ["rate", rateText(progress)],
+    ["time left", leftMs === undefined ? "unknown" : `about ${duration(Math.max(1_000, leftMs))}`],
+  ];
+}
+
+function rateText({ partitionsPerSecond: rate, sinceStepMs }: MoveProgress): string {
+  if (rate === undefined) return "not measured yet";
+  if (rate === 0) return `0: no partition has ended a step for ${duration(sinceStepMs)}`;
+  const per = (count: number, time: string): string =>
+    `${count < 10 ? count.toFixed(1) : wholeNumber(count)} partitions ${time}`;
+  if (rate >= 1) return per(rate, "a second");
+  return rate * 60 >= 1 ? per(rate * 60, "a minute") : per(rate * 3_600, "an hour");
+}
+
+function flowLines(flows: readonly PlannedFlow[], isAll: boolean): string[] {
+  if (flows.length === 0) return [];
+  const shown = isAll ? flows : flows.slice(0, FLOWS_SHOWN);
+  const rows = shown.map(({ bytes, from, partitions, to }) => [
+    from || NEW_COPY,
+    to || DROPPED,
+    wholeNumber(partitions),
+    bytes === 0 ? "-" : sizeText(bytes),
+  ]);
+  const more = flows.length - shown.length;
+  const rest = more === 0 ? [] : [`and ${wholeNumber(more)} more: atoll admin layout --all`];
+  return [...tableLines(FLOW_COLUMNS, rows), ...rest];
+}
+
+function moveLines(moves: readonly PartitionMove[]): string[] {
+  if (moves.length === 0) return [];
+  const rows = moves.map(({ from, partition, step, to }) => [
+    String(partition),
+    step,
+    from.join(", ") || NEW_COPY,
+    to.join(", ") || DROPPED,
+  ]);
+  return tableLines(MOVE_COLUMNS, rows);
 }
 
 /** What a node has, and what it is to get. */

@@ -7,6 +7,12 @@ import { type AdminCallOptions, LAYOUT_TIMEOUT_MS } from "./call-options.js";
 
 const MAX_MBPS = 1_000_000;
 
+const STEPS: Partial<Record<admin.MoveStep__Output, PartitionMove["step"]>> = {
+  MOVE_STEP_COPY: "copy",
+  MOVE_STEP_BOTH: "both",
+  MOVE_STEP_LEAVE: "leave",
+};
+
 /** A node of the cluster, and what it holds. */
 export interface LayoutMember {
   readonly nodeId: string;
@@ -34,6 +40,17 @@ export interface PlannedMember
   readonly bytesReceived: number;
 }
 
+/** The partitions in which one node is to take the place of another one of its region. It may fetch their data from any replica. */
+export interface PlannedFlow {
+  /** The id of the node that gives its copies up. Empty: the region gets more copies. */
+  readonly from: string;
+  /** The id of the node that gets copies. Empty: the region keeps fewer. */
+  readonly to: string;
+  readonly partitions: number;
+  /** About how much data they have; 0 if nobody knows. */
+  readonly bytes: number;
+}
+
 /** What is planned, and not applied yet. */
 export interface LayoutPlan {
   readonly replicasPerRegion: number;
@@ -47,6 +64,33 @@ export interface LayoutPlan {
    * nothing moves, or if nobody knows how much data there is.
    */
   readonly estimatedMs: number;
+  /** What would move from where to where, the largest flow first. */
+  readonly flows: readonly PlannedFlow[];
+}
+
+/** A partition that gets other replicas. */
+export interface PartitionMove {
+  readonly partition: number;
+  /** `copy`: the new nodes fetch the data. `both`: old and new nodes serve. `leave`: the new ones serve, and the old ones hand over the rest. */
+  readonly step: "copy" | "both" | "leave";
+  /** The ids of the nodes that give their copy up. */
+  readonly from: readonly string[];
+  /** The ids of the nodes that get one. */
+  readonly to: readonly string[];
+}
+
+/** How far a change is, as the node asked has seen it. What an abort leaves to hand over counts as a change of its own. */
+export interface MoveProgress {
+  /** All that the change moves. Undefined: the node has not seen it begin, as after a restart. */
+  readonly partitions: number | undefined;
+  /** Those that have moved. Undefined if `partitions` is. */
+  readonly partitionsDone: number | undefined;
+  /** In about the last two minutes. A partition counts in part for each step. 0: the move stands still. Undefined: not measured yet. */
+  readonly partitionsPerSecond: number | undefined;
+  /** About how long it still takes. Undefined: there is no rate above 0, or the move waits for a member. */
+  readonly leftMs: number | undefined;
+  /** Since the node last saw a partition end a step, or first saw the change. */
+  readonly sinceStepMs: number;
 }
 
 /** Who holds the data, what is planned, and what is moving. */
@@ -59,6 +103,10 @@ export interface LayoutReport {
   readonly plan: LayoutPlan | undefined;
   /** How many partitions are in each step of their move. */
   readonly moving: { readonly copy: number; readonly both: number; readonly leave: number };
+  /** Each of these partitions, in ascending order. */
+  readonly moves: readonly PartitionMove[];
+  /** Undefined: no partition moves. */
+  readonly progress: MoveProgress | undefined;
   /** Members without which the moves do not go on: they are away, or the disk to which they copy data is nearly full. */
   readonly waitsFor: readonly string[];
   /**
@@ -118,12 +166,18 @@ export class LayoutAdmin {
 
   /** The members, the plan, and the partitions that are moving. */
   async describe(options: AdminCallOptions = {}): Promise<LayoutReport> {
-    const { members, moving, plan, ...layout } = await this.#send<admin.DescribeLayoutResponse__Output>(
-      options,
-      (callOptions, done) => this.#stub.describeLayout({}, callOptions, done),
-    );
-    const countOf = (step: admin.MoveStep__Output): number =>
-      moving.filter((move) => move.step === step).length;
+    const { members, moving, plan, progress, ...layout } =
+      await this.#send<admin.DescribeLayoutResponse__Output>(options, (callOptions, done) =>
+        this.#stub.describeLayout({}, callOptions, done),
+      );
+    const idsAt = (positions: readonly number[]): string[] =>
+      positions.flatMap((position) => members[position]?.nodeId ?? []);
+    const moves = moving.flatMap(({ fromMembers, partition, step: name, toMembers }) => {
+      const step = STEPS[name];
+      return step === undefined ? [] : [{ partition, step, from: idsAt(fromMembers), to: idsAt(toMembers) }];
+    });
+    const countOf = (step: PartitionMove["step"]): number =>
+      moves.filter((move) => move.step === step).length;
     return {
       ...layout,
       version: Number(layout.version),
@@ -138,12 +192,11 @@ export class LayoutAdmin {
                 ...member,
                 bytesReceived: Number(member.bytesReceived),
               })),
+              flows: plan.flows.map((flow) => ({ ...flow, bytes: Number(flow.bytes) })),
             },
-      moving: {
-        copy: countOf("MOVE_STEP_COPY"),
-        both: countOf("MOVE_STEP_BOTH"),
-        leave: countOf("MOVE_STEP_LEAVE"),
-      },
+      moving: { copy: countOf("copy"), both: countOf("both"), leave: countOf("leave") },
+      progress: progress === null ? undefined : progressOf(progress),
+      moves,
     };
   }
 
@@ -191,4 +244,15 @@ export class LayoutAdmin {
     );
     return { layoutVersion: Number(layoutVersion) };
   }
+}
+
+function progressOf(progress: admin.MoveProgress__Output): MoveProgress {
+  const { leftMs, partitions, partitionsDone, partitionsPerSecond, sinceStepMs } = progress;
+  return {
+    partitions,
+    partitionsDone,
+    partitionsPerSecond,
+    leftMs: leftMs === undefined ? undefined : Number(leftMs),
+    sinceStepMs: Number(sinceStepMs),
+  };
 }

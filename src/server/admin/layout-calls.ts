@@ -11,6 +11,8 @@ import {
 } from "../../topology/index.js";
 import type { admin } from "../../wire/index.js";
 import type { MemberReport } from "./member-report.js";
+import type { MoveProgress } from "./move-meter.js";
+import { changeOf, flowsOf } from "./replica-changes.js";
 
 const STEPS = { copy: "MOVE_STEP_COPY", both: "MOVE_STEP_BOTH", leave: "MOVE_STEP_LEAVE" } as const;
 
@@ -22,11 +24,15 @@ const COPIED_BYTES_PER_SECOND = 5 * 2 ** 20;
 /** However little data there is, each step of a move waits for the clocks of the replicas and for a vote on the next layout. */
 const STEPS_MS = 5_000;
 
-/** @param reports what members tell of themselves, by node id */
+/**
+ * @param reports what members tell of themselves, by node id
+ * @param progress left out while nothing moves
+ */
 export function describeLayout(
   node: Pick<NodeApi, "layout" | "status">,
   self: string,
   reports: ReadonlyMap<string, MemberReport>,
+  progress?: MoveProgress,
 ): admin.DescribeLayoutResponse {
   const { layout } = node;
   const {
@@ -46,6 +52,9 @@ export function describeLayout(
     reports.get(nodeId)?.diskState === "low" &&
     moves.some(({ partition }) => view.isNewcomer(partition, number));
   const awaited = awaitedMembers(view, (member) => alive.has(view.memberByNumber(member)?.nodeId ?? ""));
+  const waitsFor = members
+    .filter((member) => awaited.has(member.number) || isFull(member))
+    .map(({ nodeId }) => nodeId);
   return {
     version,
     partitionCount,
@@ -58,11 +67,36 @@ export function describeLayout(
       dataBytes: reports.get(nodeId)?.dataBytes ?? 0,
     })),
     ...(layout.staged === undefined ? {} : { plan: describePlan(layout, partitionBytesOf(reports)) }),
-    moving: moves.map(({ partition, step }) => ({ partition, step: STEPS[step] })),
-    waitsFor: members
-      .filter((member) => awaited.has(member.number) || isFull(member))
-      .map(({ nodeId }) => nodeId),
+    moving: describeMoves(layout),
+    waitsFor,
     maxMbps,
+    ...(progress === undefined ? {} : { progress: describeProgress(progress, waitsFor.length > 0) }),
+  };
+}
+
+function describeMoves(layout: Layout): admin.MovingPartition[] {
+  const positions = new Map(layout.members.map(({ number }, position) => [number, position]));
+  const positionsOf = (numbers: readonly number[]): number[] =>
+    numbers.flatMap((number) => positions.get(number) ?? []);
+  return (layout.moves ?? []).map((move) => {
+    const { from, to } = changeOf(layout, move);
+    return {
+      partition: move.partition,
+      step: STEPS[move.step],
+      fromMembers: positionsOf(from),
+      toMembers: positionsOf(to),
+    };
+  });
+}
+
+/** @param isWaiting whether the move waits for a member. Nobody can tell how long that takes. */
+function describeProgress(progress: MoveProgress, isWaiting: boolean): admin.MoveProgress {
+  const { leftMs, partitions, partitionsDone, partitionsPerSecond, sinceStepMs } = progress;
+  return {
+    ...(partitions === undefined || partitionsDone === undefined ? {} : { partitions, partitionsDone }),
+    ...(partitionsPerSecond === undefined ? {} : { partitionsPerSecond }),
+    ...(leftMs === undefined || isWaiting ? {} : { leftMs }),
+    sinceStepMs,
   };
 }
 
@@ -104,6 +138,10 @@ function describePlan(layout: Layout, partitionBytes: number): admin.LayoutPlan 
       members: planned,
       partitionsMoved: moves.length,
       estimatedMs: moves.length === 0 || partitionBytes === 0 ? 0 : STEPS_MS + copyingMs,
+      flows: flowsOf(layout, moves).map((flow) => ({
+        ...flow,
+        bytes: Math.round(flow.partitions * partitionBytes),
+      })),
     };
   } catch (error) {
     if (!(error instanceof LayoutError)) throw error;

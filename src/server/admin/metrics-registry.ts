@@ -10,6 +10,7 @@ import type { Certificates } from "../config/certificates.js";
 import type { DiskWatch } from "../host/disk-watch.js";
 import type { HostedNode } from "../host/node-host.js";
 import { isServing } from "./health.js";
+import { defineMoveGauges } from "./move-gauges.js";
 import type { RequestDurations } from "./request-durations.js";
 import { SubscriptionGauges } from "./subscription-gauges.js";
 
@@ -104,6 +105,7 @@ export class MetricsRegistry {
       "Partitions of the cluster that get other replicas.",
       () => node.layout.moves?.length ?? 0,
     );
+    defineMoveGauges(node, this.#registry);
     this.#gauge(
       "atoll_partitions_catching_up",
       "Partitions that may not vote yet.",

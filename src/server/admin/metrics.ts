@@ -9,11 +9,14 @@ import type { DiskWatch } from "../host/disk-watch.js";
 import type { HostedNode } from "../host/node-host.js";
 import type { ItemCounter } from "../requests/unary-call.js";
 import type { MetricsRegistry } from "./metrics-registry.js";
+import { moveMeterOf } from "./move-meter.js";
 import { RequestDurations } from "./request-durations.js";
 import { type Traffic, TrafficMeter } from "./traffic-meter.js";
 
 /** How often the event loop's delay is sampled, milliseconds. Sampling wakes the process, so not too often. */
 const EVENT_LOOP_SAMPLE_MS = 20;
+/** How often the layout is looked at, so that a move is measured whether or not somebody asks. */
+const LAYOUT_SAMPLE_MS = 250;
 
 /** What surrounds the node. */
 interface Surroundings {
@@ -32,12 +35,15 @@ export class ServerMetrics {
   readonly #traffic = new TrafficMeter(this.#durations);
   readonly #eventLoop: IntervalHistogram = monitorEventLoopDelay({ resolution: EVENT_LOOP_SAMPLE_MS });
   readonly #items: Record<string, number> = { scan_rows: 0, batch_get_items: 0, batch_write_items: 0 };
+  readonly #layoutTimer: NodeJS.Timeout;
   #registry: Promise<MetricsRegistry> | undefined;
 
   constructor(node: HostedNode, surroundings: Surroundings) {
     this.#node = node;
     this.#surroundings = surroundings;
     this.#eventLoop.enable();
+    this.#layoutTimer = setInterval(() => moveMeterOf(node).look(performance.now()), LAYOUT_SAMPLE_MS);
+    this.#layoutTimer.unref();
   }
 
   /** One request that ended; see `RequestObserver`. */
@@ -64,6 +70,7 @@ export class ServerMetrics {
   close(): void {
     this.#eventLoop.disable();
     this.#traffic.close();
+    clearInterval(this.#layoutTimer);
   }
 
   async #load(): Promise<MetricsRegistry> {

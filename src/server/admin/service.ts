@@ -20,6 +20,7 @@ import { askCluster, askReports } from "./cluster-reports.js";
 import { encodeClusterState } from "./cluster-status.js";
 import { listConflicts } from "./conflict-listing.js";
 import { describeLayout, layoutRequestOf } from "./layout-calls.js";
+import { moveMeterOf } from "./move-meter.js";
 import { readPartition } from "./partition-reading.js";
 import { repairCall } from "./repair-call.js";
 
@@ -152,7 +153,10 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
     DescribeLayout: unary<admin.DescribeLayoutRequest__Output, admin.DescribeLayoutResponse>(
       "DescribeLayout",
       (_request, _remainingMs, answer) =>
-        askReports(node, (reports) => answer(describeLayout(node, identity.nodeId, reports))),
+        askReports(node, (reports) => {
+          const progress = moveMeterOf(node).progress(performance.now());
+          answer(describeLayout(node, identity.nodeId, reports, progress));
+        }),
     ),
     ChangeLayout: unary<admin.ChangeLayoutRequest__Output, admin.ChangeLayoutResponse>(
       "ChangeLayout",

@@ -861,6 +861,68 @@ export const descriptor = `{
           "maxMbps": {
            "type": "uint32",
            "id": 8
+          },
+          "progress": {
+           "type": "MoveProgress",
+           "id": 9
+          }
+         }
+        },
+        "MoveProgress": {
+         "oneofs": {
+          "_partitions": {
+           "oneof": [
+            "partitions"
+           ]
+          },
+          "_partitionsDone": {
+           "oneof": [
+            "partitionsDone"
+           ]
+          },
+          "_partitionsPerSecond": {
+           "oneof": [
+            "partitionsPerSecond"
+           ]
+          },
+          "_leftMs": {
+           "oneof": [
+            "leftMs"
+           ]
+          }
+         },
+         "fields": {
+          "partitions": {
+           "type": "uint32",
+           "id": 1,
+           "options": {
+            "proto3_optional": true
+           }
+          },
+          "partitionsDone": {
+           "type": "uint32",
+           "id": 2,
+           "options": {
+            "proto3_optional": true
+           }
+          },
+          "partitionsPerSecond": {
+           "type": "double",
+           "id": 3,
+           "options": {
+            "proto3_optional": true
+           }
+          },
+          "leftMs": {
+           "type": "uint64",
+           "id": 4,
+           "options": {
+            "proto3_optional": true
+           }
+          },
+          "sinceStepMs": {
+           "type": "uint64",
+           "id": 5
           }
          }
         },
@@ -926,6 +988,31 @@ export const descriptor = `{
           "estimatedMs": {
            "type": "uint64",
            "id": 5
+          },
+          "flows": {
+           "rule": "repeated",
+           "type": "PlannedFlow",
+           "id": 6
+          }
+         }
+        },
+        "PlannedFlow": {
+         "fields": {
+          "from": {
+           "type": "string",
+           "id": 1
+          },
+          "to": {
+           "type": "string",
+           "id": 2
+          },
+          "partitions": {
+           "type": "uint32",
+           "id": 3
+          },
+          "bytes": {
+           "type": "uint64",
+           "id": 4
           }
          }
         },
@@ -974,6 +1061,16 @@ export const descriptor = `{
           "step": {
            "type": "MoveStep",
            "id": 2
+          },
+          "fromMembers": {
+           "rule": "repeated",
+           "type": "uint32",
+           "id": 3
+          },
+          "toMembers": {
+           "rule": "repeated",
+           "type": "uint32",
+           "id": 4
           }
          }
         },

@@ -44,11 +44,13 @@ import type { ListHintsResponse as _atoll_admin_v1_ListHintsResponse, ListHintsR
 import type { ListUsersRequest as _atoll_admin_v1_ListUsersRequest, ListUsersRequest__Output as _atoll_admin_v1_ListUsersRequest__Output } from './atoll/admin/v1/ListUsersRequest.js';
 import type { ListUsersResponse as _atoll_admin_v1_ListUsersResponse, ListUsersResponse__Output as _atoll_admin_v1_ListUsersResponse__Output } from './atoll/admin/v1/ListUsersResponse.js';
 import type { MemberStatus as _atoll_admin_v1_MemberStatus, MemberStatus__Output as _atoll_admin_v1_MemberStatus__Output } from './atoll/admin/v1/MemberStatus.js';
+import type { MoveProgress as _atoll_admin_v1_MoveProgress, MoveProgress__Output as _atoll_admin_v1_MoveProgress__Output } from './atoll/admin/v1/MoveProgress.js';
 import type { MovingPartition as _atoll_admin_v1_MovingPartition, MovingPartition__Output as _atoll_admin_v1_MovingPartition__Output } from './atoll/admin/v1/MovingPartition.js';
 import type { PartitionRow as _atoll_admin_v1_PartitionRow, PartitionRow__Output as _atoll_admin_v1_PartitionRow__Output } from './atoll/admin/v1/PartitionRow.js';
 import type { PeerHints as _atoll_admin_v1_PeerHints, PeerHints__Output as _atoll_admin_v1_PeerHints__Output } from './atoll/admin/v1/PeerHints.js';
 import type { PeerLag as _atoll_admin_v1_PeerLag, PeerLag__Output as _atoll_admin_v1_PeerLag__Output } from './atoll/admin/v1/PeerLag.js';
 import type { PeerStatus as _atoll_admin_v1_PeerStatus, PeerStatus__Output as _atoll_admin_v1_PeerStatus__Output } from './atoll/admin/v1/PeerStatus.js';
+import type { PlannedFlow as _atoll_admin_v1_PlannedFlow, PlannedFlow__Output as _atoll_admin_v1_PlannedFlow__Output } from './atoll/admin/v1/PlannedFlow.js';
 import type { PlannedMember as _atoll_admin_v1_PlannedMember, PlannedMember__Output as _atoll_admin_v1_PlannedMember__Output } from './atoll/admin/v1/PlannedMember.js';
 import type { ReadPartitionRequest as _atoll_admin_v1_ReadPartitionRequest, ReadPartitionRequest__Output as _atoll_admin_v1_ReadPartitionRequest__Output } from './atoll/admin/v1/ReadPartitionRequest.js';
 import type { ReadPartitionResponse as _atoll_admin_v1_ReadPartitionResponse, ReadPartitionResponse__Output as _atoll_admin_v1_ReadPartitionResponse__Output } from './atoll/admin/v1/ReadPartitionResponse.js';
@@ -168,6 +170,7 @@ export interface ProtoGrpcType {
         ListUsersRequest: MessageTypeDefinition<_atoll_admin_v1_ListUsersRequest, _atoll_admin_v1_ListUsersRequest__Output>
         ListUsersResponse: MessageTypeDefinition<_atoll_admin_v1_ListUsersResponse, _atoll_admin_v1_ListUsersResponse__Output>
         MemberStatus: MessageTypeDefinition<_atoll_admin_v1_MemberStatus, _atoll_admin_v1_MemberStatus__Output>
+        MoveProgress: MessageTypeDefinition<_atoll_admin_v1_MoveProgress, _atoll_admin_v1_MoveProgress__Output>
         MoveStep: EnumTypeDefinition
         MovingPartition: MessageTypeDefinition<_atoll_admin_v1_MovingPartition, _atoll_admin_v1_MovingPartition__Output>
         NodeState: EnumTypeDefinition
@@ -175,6 +178,7 @@ export interface ProtoGrpcType {
         PeerHints: MessageTypeDefinition<_atoll_admin_v1_PeerHints, _atoll_admin_v1_PeerHints__Output>
         PeerLag: MessageTypeDefinition<_atoll_admin_v1_PeerLag, _atoll_admin_v1_PeerLag__Output>
         PeerStatus: MessageTypeDefinition<_atoll_admin_v1_PeerStatus, _atoll_admin_v1_PeerStatus__Output>
+        PlannedFlow: MessageTypeDefinition<_atoll_admin_v1_PlannedFlow, _atoll_admin_v1_PlannedFlow__Output>
         PlannedMember: MessageTypeDefinition<_atoll_admin_v1_PlannedMember, _atoll_admin_v1_PlannedMember__Output>
         ReadPartitionRequest: MessageTypeDefinition<_atoll_admin_v1_ReadPartitionRequest, _atoll_admin_v1_ReadPartitionRequest__Output>
         ReadPartitionResponse: MessageTypeDefinition<_atoll_admin_v1_ReadPartitionResponse, _atoll_admin_v1_ReadPartitionResponse__Output>

@@ -1,7 +1,13 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { layoutCommand } from "../../../../src/cli/admin/layout-command.js";
 import { removeMemberCommand } from "../../../../src/cli/admin/remove-member-command.js";
-import { applyChange, createLayout, type Layout, stageChange } from "../../../../src/topology/index.js";
+import {
+  advanceMoves,
+  applyChange,
+  createLayout,
+  type Layout,
+  stageChange,
+} from "../../../../src/topology/index.js";
 import {
   nodeOfEndedChange,
   nodeThatFallsSilent,
@@ -139,6 +145,18 @@ it.each([
 ])("a plan is kept for %s", async (_what, line, before) => {
   const { layout, stderr } = await run(before, ...line.split(" "));
   expect([layout.staged, stderr]).toEqual([expect.anything(), ""]);
+});
+
+it("names the nodes between which each partition moves, in every step", async () => {
+  let layout = MOVING;
+  for (const step of ["copy", "both", "leave"]) {
+    const expected = MOVING.moves?.map(({ partition, replicas }) => {
+      const next = replicas.filter((number) => !FOUR.replicaSets[partition]?.includes(number));
+      return { partition, step, from: ["n4"], to: next.map((number) => `n${number}`) };
+    });
+    expect(JSON.parse((await run(layout, "--json")).stdout ?? "").moves).toEqual(expected);
+    layout = advanceMoves(layout, () => true) ?? layout;
+  }
 });
 
 it("a revert during a move names the command that ends the move", async () => {

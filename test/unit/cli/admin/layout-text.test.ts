@@ -13,12 +13,14 @@ const LAYOUT: Parameters<typeof layoutText>[0] = {
   ],
   plan: undefined,
   moving: { copy: 0, both: 0, leave: 0 },
+  moves: [],
+  progress: undefined,
   waitsFor: [],
   maxMbps: 0,
 };
 
-function linesOf(layout: Partial<typeof LAYOUT>): string[] {
-  return layoutText({ ...LAYOUT, ...layout })
+function linesOf(layout: Partial<typeof LAYOUT>, isAll = false): string[] {
+  return layoutText({ ...LAYOUT, ...layout }, isAll)
     .split("\n")
     .map((line) => line.trim().replace(/ +/g, " "));
 }
@@ -61,6 +63,7 @@ it("shows a plan beside what is there, with the command that begins it", () => {
       partitionsMoved: 256,
       problem: "",
       estimatedMs: 600_000,
+      flows: [{ from: "eu-1", to: "eu-2", partitions: 256, bytes: 3 * 2 ** 30 }],
     },
   });
   expect(lines).toContain(
@@ -71,6 +74,43 @@ it("shows a plan beside what is there, with the command that begins it", () => {
   );
   expect(lines).toContain("eu-1 eu a h1 alive, leaves 1 -> 0 256 -> 0 3.0 GiB");
   expect(lines).toContain("eu-2 eu a h2 alive 0 -> 1 0 -> 256 - + 3.0 GiB");
+  expect(lines.slice(-3)).toEqual(["", "FROM TO PARTITIONS DATA", "eu-1 eu-2 256 3.0 GiB"]);
+});
+
+it("lists all flows and all moving partitions only on request", () => {
+  const flows = Array.from({ length: 100 }, () => ({ from: "", to: "eu-2", partitions: 1, bytes: 0 }));
+  const plan = {
+    replicasPerRegion: 1,
+    members: [],
+    partitionsMoved: 100,
+    problem: "",
+    estimatedMs: 0,
+    flows,
+  };
+  const move = { step: "both", from: ["eu-1", "eu-3"], to: [] } as const;
+  const moves = Array.from({ length: 65_536 }, (_, partition) => ({ ...move, partition }));
+  const short = linesOf({ moves, plan });
+  expect(short).toHaveLength(23);
+  expect(short.slice(-2)).toEqual(["(new copy) eu-2 1 -", "and 88 more: atoll admin layout --all"]);
+  const all = linesOf({ moves, plan }, true);
+  expect(all).toHaveLength(10 + 100 + 2 + 65_536);
+  expect(all.at(-1)).toBe("65535 both eu-1, eu-3 (dropped)");
+});
+
+it.each([
+  [{}, "done 1,200 of 4,096 partitions"],
+  [{}, "rate 2.5 partitions a second"],
+  [{}, "time left about 20 min"],
+  [{ partitionsPerSecond: 0.5 }, "rate 30 partitions a minute"],
+  [{ partitionsPerSecond: 0.001 }, "rate 3.6 partitions an hour"],
+  [{ partitionsPerSecond: 0 }, "rate 0: no partition has ended a step for 3 min"],
+  [{ partitionsPerSecond: undefined }, "rate not measured yet"],
+  [{ leftMs: undefined }, "time left unknown"],
+  [{ partitions: undefined }, "done unknown: this node has not seen the change begin, so ask another one"],
+])("words the progress of a move: %j, %s", (figures, line) => {
+  const counts = { partitions: 4_096, partitionsDone: 1_200 };
+  const progress = { ...counts, partitionsPerSecond: 2.5, leftMs: 1_200_000, sinceStepMs: 180_000 };
+  expect(linesOf({ progress: { ...progress, ...figures } })).toContain(line);
 });
 
 it("says why a plan cannot be applied, and how far a move is", () => {
@@ -80,6 +120,7 @@ it("says why a plan cannot be applied, and how far a move is", () => {
     partitionsMoved: 0,
     problem: "nobody is left",
     estimatedMs: 0,
+    flows: [],
   };
   expect(linesOf({ plan })).toContain("planned it cannot be applied: nobody is left");
   const lines = linesOf({ moving: { copy: 3, both: 0, leave: 1 }, maxMbps: 2_000 });
@@ -121,6 +162,7 @@ function oneOfThreeLeaves(isAlive: boolean): Partial<typeof LAYOUT> {
     partitionsMoved: 256,
     problem: "",
     estimatedMs: 0,
+    flows: [],
   };
   return { members, plan, replicasPerRegion: 3 };
 }

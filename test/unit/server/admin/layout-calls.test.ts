@@ -66,6 +66,31 @@ it.each([
   expect(plan?.estimatedMs).toBe(estimatedMs);
 });
 
+it("gives the flows of a plan with their sizes", () => {
+  const all = members(2).map((member) => ({ ...member, capacity: member.number === 1 ? 1 : 0 }));
+  const first = createLayout({ clusterId: "test", partitionCount: 4, replicasPerRegion: 1, members: all });
+  const layout = stageChange(first, { capacities: new Map([["n2", 1]]) });
+  const reports = new Map([["n1", { dataBytes: 4_000, partitionsHeld: 4 } as MemberReport]]);
+  const { plan } = describeLayout({ layout, status: () => ({ peers: [] }) as never }, "n1", reports);
+  expect(plan?.flows).toEqual([{ from: "n1", to: "n2", partitions: 2, bytes: 2_000 }]);
+});
+
+it("tells the time left only while the move waits for nobody", () => {
+  const first = createLayout({
+    clusterId: "test",
+    partitionCount: 4,
+    replicasPerRegion: 1,
+    members: members(2),
+  });
+  const layout = applyChange(stageChange(first, { capacities: new Map([["n1", 0]]) }));
+  const known = { partitions: 2, partitionsDone: 0, partitionsPerSecond: 1, sinceStepMs: 5 };
+  const told = [true, false].map((isAlive) => {
+    const status = () => ({ peers: [{ nodeId: "n2", isAlive }] }) as never;
+    return describeLayout({ layout, status }, "n1", new Map(), { ...known, leftMs: 2_000 }).progress;
+  });
+  expect(told).toEqual([{ ...known, leftMs: 2_000 }, known]);
+});
+
 it("names a node that has no room for the data that it copies, and no other one with a full disk", () => {
   const first = createLayout({
     clusterId: "test",

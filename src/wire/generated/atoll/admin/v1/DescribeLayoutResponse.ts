@@ -3,6 +3,7 @@
 import type { LayoutMember as _atoll_admin_v1_LayoutMember, LayoutMember__Output as _atoll_admin_v1_LayoutMember__Output } from '../../../atoll/admin/v1/LayoutMember.js';
 import type { LayoutPlan as _atoll_admin_v1_LayoutPlan, LayoutPlan__Output as _atoll_admin_v1_LayoutPlan__Output } from '../../../atoll/admin/v1/LayoutPlan.js';
 import type { MovingPartition as _atoll_admin_v1_MovingPartition, MovingPartition__Output as _atoll_admin_v1_MovingPartition__Output } from '../../../atoll/admin/v1/MovingPartition.js';
+import type { MoveProgress as _atoll_admin_v1_MoveProgress, MoveProgress__Output as _atoll_admin_v1_MoveProgress__Output } from '../../../atoll/admin/v1/MoveProgress.js';
 import type { Long } from '@grpc/proto-loader';
 
 export interface DescribeLayoutResponse {
@@ -26,6 +27,10 @@ export interface DescribeLayoutResponse {
    * While data moves: the megabits that each node may take in during a second for that. 0: no more than its configuration allows.
    */
   'maxMbps'?: (number);
+  /**
+   * Absent: no partition moves.
+   */
+  'progress'?: (_atoll_admin_v1_MoveProgress | null);
 }
 
 export interface DescribeLayoutResponse__Output {
@@ -49,4 +54,8 @@ export interface DescribeLayoutResponse__Output {
    * While data moves: the megabits that each node may take in during a second for that. 0: no more than its configuration allows.
    */
   'maxMbps': (number);
+  /**
+   * Absent: no partition moves.
+   */
+  'progress': (_atoll_admin_v1_MoveProgress__Output | null);
 }

@@ -5,9 +5,19 @@ import type { MoveStep as _atoll_admin_v1_MoveStep, MoveStep__Output as _atoll_a
 export interface MovingPartition {
   'partition'?: (number);
   'step'?: (_atoll_admin_v1_MoveStep);
+  /**
+   * The nodes that give their copy up, and those that get one, as positions in `members`, from 0. Ids would make the answer too long.
+   */
+  'fromMembers'?: (number)[];
+  'toMembers'?: (number)[];
 }
 
 export interface MovingPartition__Output {
   'partition': (number);
   'step': (_atoll_admin_v1_MoveStep__Output);
+  /**
+   * The nodes that give their copy up, and those that get one, as positions in `members`, from 0. Ids would make the answer too long.
+   */
+  'fromMembers': (number)[];
+  'toMembers': (number)[];
 }
