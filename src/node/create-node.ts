@@ -1,5 +1,5 @@
 /** Creates a node object; see `NodeApi`. */
-import { failure, type Operation, type OperationOptions, type Outcome } from "../replication/index.js";
+import { type Failure, failure } from "../replication/index.js";
 import type { Runtime, Timer } from "../runtime/index.js";
 import type { Layout } from "../topology/index.js";
 import { inspect, inspectRows } from "./inspection.js";
@@ -66,6 +66,12 @@ class Node extends NodeFront implements NodeApi {
     return new NodeStartError(OPENING);
   }
 
+  protected override get operationRefusal(): Failure {
+    return this.#state === "new" || this.#state === "opening"
+      ? failure("NOT_READY", "this node is starting; nothing was done, try again or use another node")
+      : failure("DRAINING", "this node is shutting down; nothing was done, use another node");
+  }
+
   start(done: (error: Error | undefined) => void): void {
     const { layout, minimumIncarnation, nodeId } = this.#settings;
     const self = layout.members.find((member) => member.nodeId === nodeId);
@@ -89,21 +95,6 @@ class Node extends NodeFront implements NodeApi {
       this.#state = "running";
       done(undefined);
     });
-  }
-
-  execute(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
-    const started = this.#started;
-    if (started === undefined || this.#state !== "running")
-      return done(
-        this.#state === "draining" || this.#state === "stopping" || this.#state === "stopped"
-          ? failure("DRAINING", "this node is shutting down; nothing was done, use another node")
-          : failure("NOT_READY", "this node is starting; nothing was done, try again or use another node"),
-      );
-    if (options.timeoutMs <= 0)
-      return done(failure("DEADLINE_PASSED", "the deadline had passed before any work began"));
-    const refusal = started.operations.refusalOf(operation);
-    if (refusal !== undefined) return done(refusal);
-    started.execute(operation, options, done);
   }
 
   reachPeersAt(addresses: Readonly<Record<string, string>>): void {

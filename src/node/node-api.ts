@@ -402,7 +402,6 @@ export type FrontApi = Omit<
   | "start"
   | "drain"
   | "stop"
-  | "execute"
   | "layout"
   | "status"
   | "reachPeersAt"

@@ -11,6 +11,9 @@ import {
   type FailureReason,
   type FinalizeOutcome,
   failure,
+  type Operation,
+  type OperationOptions,
+  type Outcome,
   type PartitionReadHandle,
   type PartitionReadPlan,
   type PeerHints,
@@ -44,6 +47,11 @@ export abstract class NodeFront implements FrontApi {
   protected abstract readonly refusal: Failure;
   /** A read of the whole store fails with this error while no store is open. */
   protected abstract readonly noStore: Error;
+
+  /** An operation gets this answer while the node does not run. */
+  protected get operationRefusal(): Failure {
+    return this.refusal;
+  }
 
   get isCatchingUp(): boolean {
     const { started } = this;
@@ -86,6 +94,12 @@ export abstract class NodeFront implements FrontApi {
   bucketContents(...[done]: Parameters<NodeApi["bucketContents"]>): void {
     if (this.started === undefined) return done(this.noStore, []);
     this.started.contents.ask((error, contents = []) => done(error, contents));
+  }
+
+  execute(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
+    const { running } = this;
+    if (running === undefined) return done(this.operationRefusal);
+    running.execute(operation, options, done);
   }
 
   watch(plan: WatchPlan, listener: WatchListener): WatchHandle | Failure {

@@ -60,6 +60,12 @@ const MARK_SYNC_MS = 2_000;
 /** Twice the clock drift at which nodes refuse to coordinate writes by default. */
 const LOST_STAMPS_MS = 1_000;
 
+const TOO_LATE = failure("DEADLINE_PASSED", "the deadline had passed before any work began");
+const RESTARTING = failure(
+  "NOT_READY",
+  "this node is restarting; nothing was done, use another node meanwhile",
+);
+
 /** What a running node is made of. `StartedNode` exists only while the store is open. */
 export class StartedNode {
   readonly self: Member;
@@ -236,10 +242,11 @@ export class StartedNode {
   }
 
   execute(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
-    if (this.#isOver)
-      return done(
-        failure("NOT_READY", "this node is restarting; nothing was done, use another node meanwhile"),
-      );
+    const refusal =
+      options.timeoutMs <= 0
+        ? TOO_LATE
+        : (this.operations.refusalOf(operation) ?? (this.#isOver ? RESTARTING : undefined));
+    if (refusal !== undefined) return done(refusal);
     const answer = this.operations.begin(operation, done);
     try {
       this.replicator.coordinator.execute(operation, options, answer);

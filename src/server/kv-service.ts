@@ -4,6 +4,7 @@ import type { ServerWritableStream } from "@grpc/grpc-js";
 import type { NodeApi } from "../node/index.js";
 import type { Failure } from "../replication/index.js";
 import type { kv } from "../wire/index.js";
+import type { Present } from "./host/node-host.js";
 import type { Limits } from "./limits.js";
 import { pipelineCall } from "./pipeline/call.js";
 import { type Call, decodeCall } from "./requests/call.js";
@@ -25,7 +26,7 @@ import {
 import { watch } from "./requests/watching.js";
 
 /** What the service needs of a node. */
-type KvNode = Pick<NodeApi, "execute" | "isCatchingUp" | "watch"> & SessionNode;
+type KvNode = Pick<NodeApi, "execute"> & Present<"isCatchingUp" | "watch"> & SessionNode;
 
 export interface KvServiceParts {
   readonly node: KvNode;

@@ -3,9 +3,9 @@
  * sign in, a client without any of them may do everything, as before there were users.
  */
 import { type AccessList, endOfToken, type User } from "../../access/index.js";
-import type { NodeApi } from "../../node/index.js";
 import { type Failure, failure } from "../../replication/index.js";
 import type { AuthConfig } from "../config/server-config.js";
+import type { Present } from "../host/node-host.js";
 import { type Caller, trustedCaller } from "../requests/caller.js";
 import { AdminToken, SECRETS_UNREADABLE } from "./admin-token.js";
 import { AttemptTurns } from "./attempt-turns.js";
@@ -29,7 +29,7 @@ export interface Credentials {
 
 interface SignInParts {
   readonly config: AuthConfig;
-  readonly node: Pick<NodeApi, "access">;
+  readonly node: Present<"access">;
   readonly audit: AuditLog;
   readonly limits: RateLimits;
 }
@@ -65,7 +65,7 @@ export class SignIn {
   /** Where nothing has to be computed or read, the answer comes at once. Never rejects. */
   callerOf(credentials: Credentials): Caller | Failure | Promise<Caller | Failure> {
     const { certificateName } = credentials;
-    const list = this.#parts.node.access;
+    const list = this.#parts.node.present.access;
     // Proxies pass on headers that were meant for them.
     const authorization = this.#isForAnybody(list) ? undefined : credentials.authorization;
     if (authorization === undefined) {
@@ -169,7 +169,7 @@ export class SignIn {
 
   #maybeUser(name: string): Caller {
     return new CertificateCaller(this.#anybody, () => {
-      const user = this.#parts.node.access?.user(name);
+      const user = this.#parts.node.present.access?.user(name);
       return user && this.#signedIn(user, { kind: "certificate" });
     });
   }

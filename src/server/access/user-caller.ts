@@ -9,8 +9,8 @@ import {
   type Verb,
 } from "../../access/index.js";
 import { SUBSCRIPTION_BUCKET, SUBSCRIPTION_TAG } from "../../codec/index.js";
-import type { NodeApi } from "../../node/index.js";
 import { type Failure, failure } from "../../replication/index.js";
+import type { Present } from "../host/node-host.js";
 import type { Caller, Meter } from "../requests/caller.js";
 import type { AuditLog } from "./audit-log.js";
 
@@ -23,7 +23,7 @@ export type Proof =
   | { readonly kind: "jwt"; readonly endsAtMs: number };
 
 interface UserCallerParts {
-  readonly node: Pick<NodeApi, "access">;
+  readonly node: Present<"access">;
   readonly audit: Pick<AuditLog, "refused">;
   readonly meter: Meter | undefined;
 }
@@ -33,7 +33,7 @@ export class UserCaller implements Caller {
   readonly meter: Meter | undefined;
   readonly #id: string;
   readonly #proof: Proof;
-  readonly #node: Pick<NodeApi, "access">;
+  readonly #node: Present<"access">;
   readonly #audit: Pick<AuditLog, "refused">;
   /** What the rights were looked up in. */
   #list: AccessList | undefined;
@@ -57,7 +57,7 @@ export class UserCaller implements Caller {
   }
 
   refusal(verb: Verb, scope: Scope): Failure | undefined {
-    const list = this.#node.access;
+    const list = this.#node.present.access;
     if (list === undefined) return USERS_UNKNOWN;
     if (list !== this.#list || list.version !== this.#version) this.#look(list);
     if (this.#rights === undefined || this.#endsAtMs <= Date.now()) return SIGNED_OUT;

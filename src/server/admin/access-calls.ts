@@ -42,7 +42,7 @@ const VERB_OF: Readonly<Record<admin.Verb__Output, Verb | undefined>> = {
 const VERB_NAMES = { read: "VERB_READ", write: "VERB_WRITE", admin: "VERB_ADMIN" } as const;
 
 interface AccessCallParts {
-  readonly node: Pick<HostedNode, "access" | "present">;
+  readonly node: Pick<HostedNode, "present">;
   readonly audit: Pick<AuditLog, "changed">;
   readonly isSignInRequired: boolean;
 }
@@ -87,12 +87,12 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
     };
   return {
     GetCaller: (_request, _remainingMs, answer, caller) => {
-      const user = caller.user === undefined ? undefined : node.access?.user(caller.user);
-      const rights = user === undefined ? [] : (node.access?.rightsOf(user) ?? []);
+      const user = caller.user === undefined ? undefined : node.present.access?.user(caller.user);
+      const rights = user === undefined ? [] : (node.present.access?.rightsOf(user) ?? []);
       answer({ user: caller.user ?? "", rights: rights.map(encodeRight), isRequired: isSignInRequired });
     },
     ListUsers: (_request, _remainingMs, answer, caller) => {
-      const { access } = node;
+      const { access } = node.present;
       if (access === undefined) return answer(USERS_UNKNOWN);
       const seesAll = caller.refusal("admin", EVERYTHING) === undefined;
       const users = access.users().filter(({ name }) => seesAll || name === caller.user);
@@ -143,7 +143,9 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
       );
     },
     RemoveToken: ({ id }, _remainingMs, answer, caller) => {
-      const refusal = isOwnToken(node.access, id, caller) ? undefined : caller.refusal("admin", EVERYTHING);
+      const refusal = isOwnToken(node.present.access, id, caller)
+        ? undefined
+        : caller.refusal("admin", EVERYTHING);
       if (refusal !== undefined) return answer(refusal);
       change(caller, { kind: "remove-token", id }, { token: id }, answer);
     },

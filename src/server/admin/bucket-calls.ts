@@ -8,7 +8,7 @@ import { internalFailure } from "../requests/failure.js";
 import type { UnaryWork } from "../requests/unary-call.js";
 
 interface BucketCallParts {
-  readonly node: Pick<HostedNode, "access" | "present">;
+  readonly node: Pick<HostedNode, "present">;
   readonly audit: Pick<AuditLog, "changed">;
 }
 
@@ -22,7 +22,7 @@ export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
     ListBuckets: (_request, _remainingMs, answer) =>
       node.present.bucketContents((error, found) => {
         if (error !== undefined) return answer(internalFailure(error));
-        const settings = node.access?.bucketSettings() ?? new Map();
+        const settings = node.present.access?.bucketSettings() ?? new Map();
         const names = new Set([...found.map(({ bucket }) => bucket), ...settings.keys()]);
         answer({
           buckets: [...names].sort().map((name) => ({

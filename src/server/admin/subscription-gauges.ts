@@ -27,12 +27,12 @@ const ROWS_MAX = 10_000;
 const NOTHING = Buffer.alloc(0);
 
 export class SubscriptionGauges {
-  readonly #node: Pick<HostedNode, "executeUncounted" | "layout">;
+  readonly #node: Pick<HostedNode, "layout" | "present">;
   readonly #lag: Gauge;
   readonly #consumers: Gauge;
   readonly #resyncs: Gauge;
 
-  constructor(node: Pick<HostedNode, "executeUncounted" | "layout">, registry: Registry) {
+  constructor(node: Pick<HostedNode, "layout" | "present">, registry: Registry) {
     const labelled = { labelNames: ["subscription"], registers: [registry] };
     this.#node = node;
     this.#lag = new Gauge({
@@ -96,7 +96,7 @@ export class SubscriptionGauges {
       session: undefined,
     };
     return new Promise((done) => {
-      this.#node.executeUncounted(
+      this.#node.present.execute(
         { kind: "range", partition, range, limit: PAGE_ROWS, isKeysOnly: false },
         options,
         done,

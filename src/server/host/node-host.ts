@@ -9,8 +9,6 @@
  *        └─ the disk is full: recovering, until there is room
  */
 import { performance } from "node:perf_hooks";
-import type { AccessList } from "../../access/index.js";
-import type { VersionVector } from "../../causality/index.js";
 import {
   AbsentNode,
   emptyStatus,
@@ -21,16 +19,11 @@ import {
   type NodeStatus,
 } from "../../node/index.js";
 import {
-  type Failure,
   type FailureReason,
-  failure,
   type Operation,
   type OperationOptions,
   type Outcome,
   Waits,
-  type WatchHandle,
-  type WatchListener,
-  type WatchPlan,
 } from "../../replication/index.js";
 import { type Log, StoreError } from "../../runtime/index.js";
 import type { Layout } from "../../topology/index.js";
@@ -68,18 +61,22 @@ interface NodeHostParts {
  */
 export type FinalEnd = Extract<NodeEnd, { readonly kind: "identity-refused" | "removed" }>;
 
-/** What the services see of a node; always there, whatever becomes of the node behind it. */
-export type HostedNode = Pick<
-  NodeApi,
-  "execute" | "layout" | "status" | "counters" | "access" | "isCatchingUp" | "unstable" | "watch"
-> & {
+/** A part of the server takes this if it needs only some calls of the present node. */
+export interface Present<Call extends keyof FrontApi> {
   /** This is the node of this moment, or one that answers for the missing one. Nobody may keep it for a later call. */
-  readonly present: FrontApi;
+  readonly present: Pick<FrontApi, Call>;
+}
+
+/**
+ * What the services see of a node; always there, whatever becomes of the node behind it. Its `execute` counts, logs and traces the
+ * operations of clients. What the server asks by itself goes to `present`.
+ */
+export interface HostedNode
+  extends Pick<NodeApi, "execute" | "layout" | "status" | "counters">,
+    Present<keyof FrontApi> {
   /** Of all that clients have asked since the process started. */
   readonly operations: OperationTally;
-  /** For what the server asks by itself: it counts for no client, and is in no log or trace. */
-  readonly executeUncounted: NodeApi["execute"];
-};
+}
 
 /** Pauses before a node is built again, milliseconds. */
 const FIRST_PAUSE_MS = 500;
@@ -196,14 +193,6 @@ export class NodeHost implements HostedNode {
     return this.#node?.layout ?? this.#lastLayout;
   }
 
-  get isCatchingUp(): boolean {
-    return this.present.isCatchingUp;
-  }
-
-  get access(): AccessList | undefined {
-    return this.present.access;
-  }
-
   execute(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
     const startedAtMs = performance.now();
     const traced = presentTrace();
@@ -218,27 +207,13 @@ export class NodeHost implements HostedNode {
     // Each field is named, because spreading an object takes longer than the rest of this function.
     const { consistency, isOrdered, isRetry, isSloppy, requestId, session, timeoutMs } = options;
     const noted = { consistency, timeoutMs, requestId, isRetry, isSloppy, isOrdered, session, waits };
-    this.executeUncounted(operation, noted satisfies Required<OperationOptions>, answer);
-  }
-
-  executeUncounted(...[operation, options, done]: Parameters<NodeApi["execute"]>): void {
-    if (this.#node !== undefined) return this.#node.execute(operation, options, done);
-    const { reason, message } = this.#whyAbsent();
-    done(failure(reason, `${message}; nothing was done`));
+    this.present.execute(operation, noted satisfies Required<OperationOptions>, answer);
   }
 
   /** See `NodeApi`. The next node is told as well. */
   setDiskLow(isLow: boolean): void {
     this.#isDiskLow = isLow;
     this.#node?.setDiskLow(isLow);
-  }
-
-  unstable(partition: number, dots: VersionVector): VersionVector {
-    return this.present.unstable(partition, dots);
-  }
-
-  watch(plan: WatchPlan, listener: WatchListener): WatchHandle | Failure {
-    return this.present.watch(plan, listener);
   }
 
   status(): NodeStatus {

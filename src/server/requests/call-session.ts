@@ -19,6 +19,7 @@ import {
   type Outcome,
 } from "../../replication/index.js";
 import { type Layout, partitionOf } from "../../topology/index.js";
+import type { Present } from "../host/node-host.js";
 import { badRequest, tokenProblem } from "./failure.js";
 
 /**
@@ -33,7 +34,7 @@ const TOKEN_BYTES_MAX = 512 * 1024;
 const LOOKED_AT = 8;
 
 /** What a session needs of the node that serves it. */
-export type SessionNode = Pick<NodeApi, "layout" | "unstable">;
+export type SessionNode = Pick<NodeApi, "layout"> & Present<"unstable">;
 
 export class CallSession {
   readonly #node: SessionNode;
@@ -104,7 +105,7 @@ export class CallSession {
     const others = [...this.#dots].filter(([partition]) => !this.#seen.has(partition));
     const start = Math.floor(Math.random() * others.length);
     for (const [partition, dots] of [...others.slice(start), ...others.slice(0, start)].slice(0, LOOKED_AT))
-      this.#dots.set(partition, this.#node.unstable(partition, dots));
+      this.#dots.set(partition, this.#node.present.unstable(partition, dots));
   }
 
   #partitionOf(operation: Operation): number {

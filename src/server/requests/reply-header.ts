@@ -1,6 +1,7 @@
 /** The header of every reply: the node that answered, its layout version, and whether it is still catching up. */
 import type { NodeApi } from "../../node/index.js";
 import type { kv } from "../../wire/index.js";
+import type { Present } from "../host/node-host.js";
 import type { CallSession } from "./call-session.js";
 
 /** The node that answers. */
@@ -12,10 +13,10 @@ export interface Identity {
 /** One header object for as long as it says the same: it is on the path of every request. */
 export class ReplyHeaders {
   readonly #identity: Identity;
-  readonly #node: Pick<NodeApi, "layout" | "isCatchingUp">;
+  readonly #node: Pick<NodeApi, "layout"> & Present<"isCatchingUp">;
   #header: kv.ReplyHeader | undefined;
 
-  constructor(identity: Identity, node: Pick<NodeApi, "layout" | "isCatchingUp">) {
+  constructor(identity: Identity, node: Pick<NodeApi, "layout"> & Present<"isCatchingUp">) {
     this.#identity = identity;
     this.#node = node;
   }
@@ -27,7 +28,8 @@ export class ReplyHeaders {
   }
 
   current(): kv.ReplyHeader {
-    const { isCatchingUp, layout } = this.#node;
+    const { layout } = this.#node;
+    const { isCatchingUp } = this.#node.present;
     if (this.#header?.layoutVersion !== layout.version || this.#header.catchingUp !== isCatchingUp)
       this.#header = {
         ...this.#identity,

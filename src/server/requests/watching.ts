@@ -6,6 +6,7 @@ import type { NodeApi } from "../../node/index.js";
 import type { Failure, WatchChange, WatchHandle, WatchListener, WatchPlan } from "../../replication/index.js";
 import { type Layout, partitionOf } from "../../topology/index.js";
 import type { kv } from "../../wire/index.js";
+import type { Present } from "../host/node-host.js";
 import type { Limits } from "../limits.js";
 import { bucketProblem, TYPES } from "./address-decoding.js";
 import type { Call } from "./call.js";
@@ -28,7 +29,7 @@ type WatchStream = ServerWritableStream<kv.WatchRequest__Output, kv.WatchRespons
 
 /** Until the client has gone, or the watch fails. */
 export function watch(
-  node: Pick<NodeApi, "watch" | "layout">,
+  node: Pick<NodeApi, "layout"> & Present<"watch">,
   headers: ReplyHeaders,
   limits: Limits,
   stream: WatchStream,
@@ -55,7 +56,7 @@ export function watch(
       },
       done,
     );
-    const handle = node.watch(plan, writer);
+    const handle = node.present.watch(plan, writer);
     if (isFailure(handle)) writer.failed(handle);
     else writer.start(handle);
   });

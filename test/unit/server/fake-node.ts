@@ -354,11 +354,10 @@ export class FakeNode implements NodeApi {
 }
 
 /** As the services of a server see it. */
-export function hosted(node: FakeNode): HostedNode {
+export function hosted(node: FakeNode): FakeNode & HostedNode {
   return Object.assign(node, {
     present: node,
     operations: new OperationTally(),
-    executeUncounted: node.execute.bind(node),
   });
 }
 

@@ -12,7 +12,12 @@ import { SILENT } from "./server-fixture.js";
 export function openGate(operations?: number): ServerInterceptor {
   const config = { isRequired: false, adminTokenFile: undefined, jwt: undefined };
   const limits = new RateLimits({ operations, bytes: undefined });
-  const signIn = new SignIn({ config, node: { access: undefined }, audit: new AuditLog(SILENT), limits });
+  const signIn = new SignIn({
+    config,
+    node: { present: { access: undefined } },
+    audit: new AuditLog(SILENT),
+    limits,
+  });
   const openCalls = new OpenCalls({ userStreams: undefined, userConnections: undefined });
   return gate(signIn, openCalls, new CallsInFlight());
 }

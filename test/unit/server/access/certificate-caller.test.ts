@@ -14,7 +14,7 @@ it("have the rights of their user alone as soon as it is known, and all rights i
   const node: { access: AccessList | undefined } = { access: undefined };
   const config = { isRequired: false, adminTokenFile: undefined, jwt: undefined };
   const limits = new RateLimits({ operations: 10, bytes: undefined });
-  const signIn = new SignIn({ config, node, audit: new AuditLog(SILENT), limits });
+  const signIn = new SignIn({ config, node: { present: node }, audit: new AuditLog(SILENT), limits });
   const callerOf = async (certificateName: string): Promise<Caller> => {
     const caller = await signIn.callerOf({ authorization: undefined, certificateName, address: "10.0.0.1" });
     if (isFailure(caller)) throw new Error(caller.message);
@@ -39,7 +39,7 @@ it("are not refused for a header that was meant for a proxy, as long as nobody c
   const access = new AccessList();
   const config = { isRequired: false, adminTokenFile: undefined, jwt: undefined };
   const limits = new RateLimits({ operations: undefined, bytes: undefined });
-  const signIn = new SignIn({ config, node: { access }, audit: new AuditLog(SILENT), limits });
+  const signIn = new SignIn({ config, node: { present: { access } }, audit: new AuditLog(SILENT), limits });
   const caller = (authorization: string) =>
     signIn.callerOf({ authorization, certificateName: undefined, address: "10.0.0.1" });
   const headers = ["Bearer of-the-monitoring", `Basic ${Buffer.from("proxy:secret").toString("base64")}`];

@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { clusterFingerprint, decodeSession, encodeSession } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
-import { CallSession } from "../../../../src/server/requests/call-session.js";
+import { CallSession, type SessionNode } from "../../../../src/server/requests/call-session.js";
 import { partitionOf } from "../../../../src/topology/index.js";
-import { FakeNode, fakeLayout } from "../fake-node.js";
+import { FakeNode, fakeLayout, hosted } from "../fake-node.js";
 
 const layout = fakeLayout();
 const key = Buffer.from("k");
@@ -21,7 +21,7 @@ function tokenOf(partitions: number, nodes: number): Buffer {
   return encodeSession(seen, clusterFingerprint(layout.clusterId));
 }
 
-function session(node: FakeNode): CallSession {
+function session(node: SessionNode): CallSession {
   const seen = new Map(Array.from({ length: layout.partitionCount }, (_, partition) => [partition, at(1)]));
   const begun = CallSession.of(encodeSession(seen, clusterFingerprint(layout.clusterId)), "options", node);
   if (begun instanceof CallSession) return begun;
@@ -29,7 +29,7 @@ function session(node: FakeNode): CallSession {
 }
 
 describe("the token of a call", () => {
-  const node = new FakeNode(layout, 0, () => undefined);
+  const node = hosted(new FakeNode(layout, 0, () => undefined));
 
   it("is taken back as it was given out, of thousands of partitions on which several nodes write", () => {
     const token = tokenOf(8_192, 9);
@@ -50,7 +50,7 @@ describe("the token of a call", () => {
 
 describe("the token after a call", () => {
   it("leaves out what all replicas hold by now, also of partitions that the call did not touch", () => {
-    const node = new FakeNode(layout, 0, () => undefined);
+    const node = hosted(new FakeNode(layout, 0, () => undefined));
     for (const partition of layout.replicaSets.keys()) node.stablePartitions.add(partition);
     const away = (touched + 1) % layout.partitionCount;
     node.stablePartitions.delete(away);

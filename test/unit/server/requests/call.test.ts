@@ -4,7 +4,7 @@ import { decodeCall } from "../../../../src/server/requests/call.js";
 import { trustedCaller } from "../../../../src/server/requests/caller.js";
 import type { Layout } from "../../../../src/topology/index.js";
 import type { kv } from "../../../../src/wire/index.js";
-import { FakeNode, fakeLayout } from "../fake-node.js";
+import { FakeNode, fakeLayout, hosted } from "../fake-node.js";
 
 const ANYBODY = trustedCaller(undefined);
 const NOTHING = Buffer.alloc(0);
@@ -14,7 +14,7 @@ const OPTIONS: kv.RequestOptions__Output = {
   ...{ isRetry: false, isSloppy: false, order: "WRITE_ORDER_UNSPECIFIED" },
 };
 
-const nodeOf = (layout: Layout) => new FakeNode(layout, 0, () => undefined);
+const nodeOf = (layout: Layout) => hosted(new FakeNode(layout, 0, () => undefined));
 
 /** What a node of this layout makes of a request for that cluster. */
 function asked(clusterId: string, layout: Layout = fakeLayout(), sessionToken = NOTHING) {

@@ -7,7 +7,7 @@ import { DEFAULT_LIMITS } from "../../../../src/server/limits.js";
 import { CallsInFlight } from "../../../../src/server/requests/unary-call.js";
 import { partitionOf } from "../../../../src/topology/index.js";
 import { KvServiceClient, kvService } from "../../../../src/wire/index.js";
-import { FakeNode, fakeLayout } from "../fake-node.js";
+import { FakeNode, fakeLayout, hosted } from "../fake-node.js";
 import { openGate } from "../open-gate.js";
 
 const BUCKET = "orders";
@@ -17,7 +17,7 @@ const DELETED = "deleted";
 async function serve(node: FakeNode, operations?: number): Promise<InstanceType<typeof KvServiceClient>> {
   const server = new Server({ interceptors: [openGate(operations)] });
   const parts = {
-    node,
+    node: hosted(node),
     identity: { nodeId: "eu-west-1", region: "eu-west" },
     limits: DEFAULT_LIMITS,
     calls: new CallsInFlight(),
