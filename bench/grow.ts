@@ -30,6 +30,9 @@ const BEFORE_MS = 20_000;
 const WARM_UP_MS = 10_000;
 /** Rows of the store have keys that begin with this letter. */
 const ROW_KEYS = { gte: Buffer.from("r"), lt: Buffer.from("s") };
+/** The chunks of the logs have keys that begin with this one. */
+const LOG_KEYS = { gte: Buffer.from("k"), lt: Buffer.from("l") };
+const AS_BYTES = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
 const LEVEL_BATCH = 1_000;
 const POLL_MS = 250;
 /** A node whose data is gone is ready only when it has been refilled. */
@@ -114,6 +117,7 @@ const refill: Filling = async (cluster, onStarted) => {
   }
 };
 
+/** All that these nodes have sent to any peer: pages of copies, but also heartbeats, clocks and votes. */
 async function bytesSentBy(nodes: LocalCluster["nodes"]): Promise<number> {
   const sent = await peerBytes(nodes.map(({ admin }) => admin));
   return sent.reduce((sum: number, bytes) => sum + (bytes ?? Number.NaN), 0);
@@ -156,12 +160,32 @@ async function rowsOfLast(cluster: LocalCluster): Promise<number> {
   return (await admin.digest({ timeoutMs: CALL_TIMEOUT_MS })).rows;
 }
 
+function storeOf(cluster: LocalCluster, nodeId: string): Level<Buffer, Buffer> {
+  return new Level<Buffer, Buffer>(join(cluster.dataDir, nodeId, "data", "store"), AS_BYTES);
+}
+
+/**
+ * The bytes that were moved to a node, which is stopped: the keys and records of all rows and log chunks in its store, before LevelDB
+ * compresses them. The node began empty and no client has written since, so it has all of them from the copy. What it derives from
+ * them does not count (marks of rows, heads of chunks, sketches, clocks), and neither does a chunk that it has trimmed meanwhile.
+ */
+async function bytesMovedTo(cluster: LocalCluster, nodeId: string): Promise<number> {
+  const store = storeOf(cluster, nodeId);
+  let bytes = 0;
+  try {
+    for (const range of [ROW_KEYS, LOG_KEYS])
+      for await (const [key, record] of store.iterator(range)) bytes += key.length + record.length;
+  } finally {
+    await store.close();
+  }
+  return bytes;
+}
+
 /** Returns rows per second that LevelDB alone takes, of those that a stopped node has. */
 async function putIntoLevel(cluster: LocalCluster, nodeId: string): Promise<number> {
-  const options = { keyEncoding: "buffer", valueEncoding: "buffer" } as const;
   const folder = join(cluster.dataDir, "level-alone");
-  const from = new Level<Buffer, Buffer>(join(cluster.dataDir, nodeId, "data", "store"), options);
-  const to = new Level<Buffer, Buffer>(folder, options);
+  const from = storeOf(cluster, nodeId);
+  const to = new Level<Buffer, Buffer>(folder, AS_BYTES);
   await Promise.all([from.open(), to.open()]);
   let [rows, putMs] = [0, 0];
   const iterator = from.iterator(ROW_KEYS);
@@ -190,7 +214,9 @@ async function measureQuiet(cluster: LocalCluster, what: string, filling: Fillin
   const { id } = lastOf(cluster);
   await cluster.stop(id);
   const alone = await putIntoLevel(cluster, id);
+  const movedBytes = await bytesMovedTo(cluster, id);
   await cluster.start(id);
+  line("  bytes sent ÷ bytes moved", ratio(sentBytes, movedBytes));
   line("  rows a second ÷ LevelDB alone", ratio(rows / seconds, alone));
 }
 
