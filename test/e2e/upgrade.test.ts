@@ -53,7 +53,10 @@ it.skipIf(!(await hasReleasedBuild()))(
       await allLinked(cluster);
       await load.goesOn(`with ${nodeId} of ${isReleased ? "the released" : "this"} build`);
     };
+    const putInOrder = () => db.register<string>("ordered").put("k", "v", { order: true });
+    await expect(putInOrder()).rejects.toMatchObject({ code: "UNIMPLEMENTED", maybeApplied: false });
     await change(first, false);
+    await putInOrder();
     await expect(atFirst(addUser)).rejects.toMatchObject({
       reason: "NOT_FINALIZED",
       message: expect.stringContaining("`atoll admin finalize`"),
@@ -62,6 +65,7 @@ it.skipIf(!(await hasReleasedBuild()))(
       `an earlier version than this one: ${others.join(", ")}; nothing was done: upgrade them first`,
     );
     await change(first, true);
+    await expect(putInOrder()).rejects.toMatchObject({ code: "UNIMPLEMENTED" });
     for (const nodeId of [first, ...others]) await change(nodeId, false);
     await expect(atFirst(addUser)).rejects.toMatchObject({ reason: "NOT_FINALIZED" });
     expect(await atFirst((admin) => admin.status())).toMatchObject({ isUpgradeOpen: true });

@@ -593,6 +593,10 @@ describe("GetLayout", () => {
     expect(layout?.replicaSets[255]).toEqual({ members: [1] });
   });
 
+  it("tells the node's level of features, also without a layout", async () => {
+    expect(await getLayout(1)).toMatchObject({ layout: null, featureLevel: 1 });
+  });
+
   it("sends nothing to who has it", async () => {
     expect((await getLayout(1)).layout).toBeNull();
     expect((await getLayout(2 ** 53)).layout).toBeNull();

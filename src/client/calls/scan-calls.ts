@@ -47,7 +47,7 @@ export async function* scanPages(
   let opened: Opened | undefined;
   try {
     for (;;) {
-      const terms = scanTerms(calls, options);
+      const terms = scanTerms(calls, query, options);
       let page = opened && (await nextPage(calls, partition, terms, opened));
       if (page === undefined) {
         end(calls, opened);
@@ -83,9 +83,9 @@ function end({ dispatcher }: BucketCalls, opened: Opened | undefined, isWhole = 
  * A scan needs replicas of all partitions. If it finds too few, this says nothing about calls for a single key with the
  * same partition. So scans count as a level of their own.
  */
-function scanTerms(calls: BucketCalls, options: CallOptions): CallTerms {
+function scanTerms(calls: BucketCalls, { share }: ScanQuery, options: CallOptions): CallTerms {
   const terms = calls.terms(options);
-  return { ...terms, level: `${terms.level} scan` };
+  return { ...terms, level: `${terms.level} scan`, needs: share ? "share" : undefined };
 }
 
 /** Returns undefined if the stream has ended, so that another node can continue. */

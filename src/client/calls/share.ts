@@ -23,8 +23,8 @@ export function checkShare({ count, index }: WatchShare): WatchShare {
 }
 
 /**
- * Checks the first token of a watch. A node of an earlier version does not know shares: it follows the whole bucket, and its
- * token is of no use to others.
+ * Checks the first token of a watch. A node that tells no level of features may know the order of writes, and still no shares: it
+ * follows the whole bucket, and its token is of no use to others.
  * @throws AtollError UNIMPLEMENTED
  */
 export function checkFollowed(token: Buffer, { count, index }: WatchShare): void {

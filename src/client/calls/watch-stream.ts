@@ -42,8 +42,8 @@ const BACKOFF_MS_MAX = 5_000;
  *
  * @param token the position to continue from; empty begins now
  * @param connection is kept up to date
- * @throws AtollError for errors that no other node can solve: a token that is too old (RESYNC), a bad request, or
- *   addresses that all belong to another cluster by now (WRONG_CLUSTER)
+ * @throws AtollError for errors that no other node can solve: a token that is too old (RESYNC), a bad request,
+ *   addresses that all belong to another cluster by now (WRONG_CLUSTER), or nodes that know no shares (UNIMPLEMENTED)
  */
 export async function* watchReplies(
   calls: BucketCalls,
@@ -60,7 +60,7 @@ export async function* watchReplies(
   for (;;) {
     let opened: OpenedStream<WatchReply> | undefined;
     try {
-      const terms = watchTerms(calls, options);
+      const terms = watchTerms(calls, query, options);
       opened = await openWatch(calls, partition, terms, { ...query, resumeToken: from });
       hasBegun = true;
       connection.cutSinceMs = undefined;
@@ -99,9 +99,9 @@ function partitionOf({ bucket, dispatcher }: BucketCalls, { key, prefix, share }
  * A watch needs replicas of all partitions. If it finds too few, this says nothing about calls for a single key with
  * the same partition. So watches count as a level of their own.
  */
-function watchTerms(calls: BucketCalls, options: CallOptions): CallTerms {
+function watchTerms(calls: BucketCalls, { share }: WatchQuery, options: CallOptions): CallTerms {
   const terms = calls.terms(options);
-  return { ...terms, level: `${terms.level} watch` };
+  return { ...terms, level: `${terms.level} watch`, needs: share ? "share" : undefined };
 }
 
 /** Whether the error may be temporary: the cluster is out of reach, the node has ended, or there is no room for a watch. */

@@ -1,5 +1,5 @@
 /** The checked options of a call, and their encoding in a request: cluster, consistency, session, request id. */
-import type { kv, TraceContext } from "../../wire/index.js";
+import type { ClientFeature, kv, TraceContext } from "../../wire/index.js";
 import type { WireConsistency } from "../options/consistency.js";
 import type { IdempotencyKey } from "../values/request-id.js";
 import type { SessionCall } from "../values/session-state.js";
@@ -15,6 +15,8 @@ export interface CallTerms {
   readonly isSloppy: boolean;
   /** Of a write: whether it wins over what was acknowledged before. Undefined: the node decides. */
   readonly order: boolean | undefined;
+  /** A node that does not know this feature would ignore a part of the request, and must not get it. */
+  readonly needs?: ClientFeature | undefined;
   /** Of a write, by its caller. */
   readonly request: IdempotencyKey | undefined;
   /** Of `performance.now()`. */

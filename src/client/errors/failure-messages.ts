@@ -72,6 +72,20 @@ export function budgetSpent(failure: AtollError): AtollError {
   return new AtollError({ code, reason, message, metadata, cause: failure });
 }
 
+/** The SDK has kept a call from a node that would ignore this option. */
+export function lacksFeature(option: string, node: string): AtollError {
+  return new AtollError({
+    code: "UNIMPLEMENTED",
+    reason: "UNIMPLEMENTED",
+    message: `${node} is of an earlier version, which would ignore \`${option}\`; the call was not sent to it: upgrade all nodes first`,
+    metadata: { feature: option },
+  });
+}
+
+export function isLackOfFeature({ metadata, reason }: AtollError): boolean {
+  return reason === "UNIMPLEMENTED" && metadata.feature !== undefined;
+}
+
 export function noCandidates(): AtollError {
   return new AtollError({
     code: "UNAVAILABLE",

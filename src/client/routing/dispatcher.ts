@@ -23,6 +23,7 @@ import {
 } from "./dispatched-call.js";
 import { type Caller, FailoverCall } from "./failover-call.js";
 import { FirstAttempt } from "./first-attempt.js";
+import { needing, standIns } from "./needed-feature.js";
 import type { NodeHandle } from "./node-handle.js";
 import { nodeOutageKey, outageKey, QuorumOutages } from "./quorum-outages.js";
 import type { RetryBudgets } from "./retry-budget.js";
@@ -92,6 +93,8 @@ export class Dispatcher {
       level: options.sloppy === true ? `${consistency ?? ""} sloppy` : (consistency ?? ""),
       isSloppy: options.sloppy ?? false,
       order: options.order,
+      // A node that knows no order goes by the stamps, as `false` asks.
+      needs: options.order === true ? "order" : undefined,
       request: checkIdempotencyKey(options),
       deadlineMs: performance.now() + timeoutMs,
       signal: options.signal,
@@ -120,7 +123,9 @@ export class Dispatcher {
   }
 
   /** Like `dispatch`, for a caller that has a promise already. */
-  begin<Reply extends ReplyWithHeader>(dispatch: Dispatch<Reply>, caller: Caller<Reply>): void {
+  begin<Reply extends ReplyWithHeader>(call: Dispatch<Reply>, caller: Caller<Reply>): void {
+    const { needs } = call.terms;
+    const dispatch = needs === undefined ? call : needing(needs, call);
     if (!this.#serves(dispatch.terms)) return caller.reject(unsent(dispatch, clientClosed()));
     if (this.#calls + this.#streams.size >= CALLS_MAX) return caller.reject(unsent(dispatch, tooManyCalls()));
     this.#calls += 1;
@@ -266,17 +271,18 @@ export class Dispatcher {
 
   #candidates(
     partition: number,
-    { level }: CallTerms,
+    { level, needs }: CallTerms,
     passed: PassedRegions,
   ): Iterator<NodeHandle, undefined> {
     const route = this.#view.routeTo(partition);
     const isOut = (place: string): boolean => this.#outages.isOut(place, performance.now());
-    return candidates(this.#defaults.regionOnly ? { home: route.home, away: NO_REGIONS } : route, {
+    const all = candidates(this.#defaults.regionOnly ? { home: route.home, away: NO_REGIONS } : route, {
       policy: this.#policy,
       passed,
       isOut: (region) => isOut(outageKey(region, partition, level)),
       isLacking: ({ nodeId }) => isOut(nodeOutageKey(nodeId, partition, level)),
     });
+    return needs === undefined ? all : standIns(needs, route.home.replicas, all);
   }
 }
 

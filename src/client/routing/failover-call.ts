@@ -11,6 +11,7 @@ import { attemptFailure, concernsOneNode, settlesFirstAttempt } from "../errors/
 import {
   budgetSpent,
   deadlineExceeded,
+  isLackOfFeature,
   isOutOfTime,
   moreInformative,
   noCandidates,
@@ -27,7 +28,7 @@ import { sharedTimeouts } from "./shared-timeouts.js";
 export type Send<Reply> = (
   node: NodeCalls,
   isRetry: boolean,
-  options: AttemptOptions,
+  options: AttemptOptions & Pick<Attempt, "node">,
   done: AttemptCallback<Reply>,
 ) => AttemptCall;
 
@@ -122,7 +123,7 @@ class OwnAttempt implements Attempt {
  * (a paused process, a dead link) gets company: the next candidate is asked too, and the first answer wins. The
  * silent one is not given up, because what is slow may be the quorum and not the node. When no candidate is left and some
  * have failed, the next round begins after a jittered pause, with those that are not still out. It does not begin if
- * waiting mends nothing: all of them have become nodes of another cluster, or are no nodes at all.
+ * waiting mends nothing: all of them have become nodes of another cluster, lack a feature that the call needs, or are no nodes at all.
  *
  * All attempts carry one request id, in `send`. They say `isRetry` while an earlier one may have arrived, and the
  * server then applies the write at most once or answers MAYBE_APPLIED, which ends the call unless an attempt is still
@@ -164,7 +165,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
   #leastMs: number | undefined;
   /** What to report when no attempt does better. */
   #failure: AtollError | undefined;
-  /** The refusal of a node of another cluster, in this round. It is reported only if no node of this cluster failed. */
+  /** A node of this round was of another cluster, or lacked a feature. That is reported only if no other node failed. */
   #stray: AtollError | undefined;
   #hasOwnFailed = false;
   /** A node of this round has failed in a way that may pass soon. */
@@ -322,7 +323,8 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
       this.#mayRetryHaveArrived ||= isRetry;
     }
     this.#keepTime(startedAtMs);
-    const isStray = error.reason === "WRONG_CLUSTER";
+    const isTooOld = isLackOfFeature(error);
+    const isStray = isTooOld || error.reason === "WRONG_CLUSTER";
     if (isStray) this.#stray = error;
     else {
       this.#hasOwnFailed = true;
@@ -330,7 +332,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
       this.#failure = moreInformative(this.#failure, error);
     }
     const failure = this.#failure ?? error;
-    if (scope === "answer" && !this.#goesOnAfter(error)) {
+    if (scope === "answer" && !isTooOld && !this.#goesOnAfter(error)) {
       if (error.reason !== undefined) node.refused();
       else if (error.code === "DEADLINE_EXCEEDED") node.failed("silence", startedAtMs);
       if (error.reason === undefined && isOutOfTime(error)) this.#request.onRoundFailed?.();
@@ -340,7 +342,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
       return;
     }
     if (scope === "node") node.failed("failure", startedAtMs);
-    else node.refused();
+    else if (!isTooOld) node.refused();
     if (scope === "region" && this.#request.onLacking?.(node) !== false)
       this.refused = [...this.refused, node.region];
     // An attempt that was never sent, or went to another cluster, put no load on this one: the next attempt is free.

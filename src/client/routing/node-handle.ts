@@ -1,6 +1,7 @@
 /** One node as the client sees it: its connection, load, latency and health. */
 import { type ChannelTerms, checkHealth, closeStub, type KvStub, openKvStub } from "../connection/channel.js";
 import type { NodeCalls } from "../connection/node-calls.js";
+import { NodeLevel } from "../connection/node-level.js";
 import { PipelinedCalls } from "../connection/pipelined-calls.js";
 import { unaryCalls } from "../connection/unary-calls.js";
 import { WatchConnections } from "../connection/watch-connections.js";
@@ -29,6 +30,7 @@ export class NodeHandle implements Candidate {
   #calls: NodeCalls | undefined;
   #pipelined: PipelinedCalls | undefined;
   #watches: WatchConnections | undefined;
+  #level: NodeLevel | undefined;
   #probe: NodeJS.Timeout | undefined;
   #isClosed = false;
   #inFlight = 0;
@@ -90,6 +92,17 @@ export class NodeHandle implements Candidate {
     const stub = this.#openStub();
     this.#calls ??= this.#callsOver(stub);
     return this.#calls;
+  }
+
+  /** Its level of features. @throws AtollError as `calls` does */
+  get level(): NodeLevel {
+    this.#level ??= new NodeLevel(this.#openStub().getChannel(), this.calls);
+    return this.#level;
+  }
+
+  /** Undefined if the node has not told its level of late. This opens no connection. */
+  get knownLevel(): number | undefined {
+    return this.#level?.known;
   }
 
   #callsOver(stub: KvStub): NodeCalls {

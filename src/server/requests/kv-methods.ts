@@ -5,7 +5,7 @@
 
 import type { NodeApi } from "../../node/index.js";
 import { type Failure, failure, type Operation } from "../../replication/index.js";
-import type { kv } from "../../wire/index.js";
+import { CLIENT_FEATURE_LEVEL, type kv } from "../../wire/index.js";
 import type { Limits } from "../limits.js";
 import { batchGet } from "./batch-get.js";
 import { batchWrite } from "./batch-write.js";
@@ -95,7 +95,11 @@ export function kvMethods({ countItems, headers, limits, node }: KvMethodParts):
       if (layout.version === 0)
         return answer(failure("NOT_READY", "this node is starting; nothing was done"));
       const isCurrent = BigInt(request.knownVersion) >= BigInt(layout.version);
-      answer({ header: headers.current(), layout: isCurrent ? null : encodeLayout(layout) });
+      answer({
+        header: headers.current(),
+        layout: isCurrent ? null : encodeLayout(layout),
+        featureLevel: CLIENT_FEATURE_LEVEL,
+      });
     },
   };
 }

@@ -968,6 +968,10 @@ export const descriptor = `{
           "layout": {
            "type": "Layout",
            "id": 2
+          },
+          "featureLevel": {
+           "type": "uint32",
+           "id": 3
           }
          }
         },

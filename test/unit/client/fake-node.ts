@@ -9,7 +9,13 @@ import {
 } from "@grpc/grpc-js";
 import { service as healthService } from "grpc-health-check";
 import type { ErrorCode, ErrorReason } from "../../../src/client/index.js";
-import { encodeStatusDetails, type kv, kvService, STATUS_DETAILS_KEY } from "../../../src/wire/index.js";
+import {
+  CLIENT_FEATURE_LEVEL,
+  encodeStatusDetails,
+  type kv,
+  kvService,
+  STATUS_DETAILS_KEY,
+} from "../../../src/wire/index.js";
 import { isOfElements } from "./fake-elements.js";
 import { type CarriedMethod, carried, FakePipeline, type PipelineStream } from "./fake-pipeline.js";
 import { type ScanStream, scannedPages, scannedRows } from "./fake-scan.js";
@@ -91,6 +97,8 @@ export class FakeNode {
   greets = true;
   /** Like a node of another version. */
   refusesPipelines = false;
+  /** An `untold` node knows the first level of features, and does not say so. */
+  version: "present" | "untold" | "first release" = "present";
   /** What it says of itself with each answer. */
   isCatchingUp = false;
   /** Pages of a scan that went out. */
@@ -151,7 +159,11 @@ export class FakeNode {
       Watch: (stream: WatchStream) => this.#watch(stream),
       GetLayout: this.#method("getLayout", ({ knownVersion }: kv.GetLayoutRequest__Output & Request) => {
         const layout = this.#layout();
-        return { layout: BigInt(String(layout.version)) > BigInt(knownVersion) ? layout : null };
+        const featureLevel = this.version === "present" ? CLIENT_FEATURE_LEVEL : 0;
+        return {
+          layout: BigInt(String(layout.version)) > BigInt(knownVersion) ? layout : null,
+          featureLevel,
+        };
       }),
       Pipeline: (stream: PipelineStream) =>
         this.#pipeline(stream, {
@@ -207,6 +219,10 @@ export class FakeNode {
     ): void => {
       this.received.push(receivedOf(method, request));
       const { behaviour } = this;
+      if (typeof request.options?.order === "number" && behaviour.does === "answer") {
+        const field = this.version === "first release" ? "address" : "options.order";
+        return done(refusal("INVALID_ARGUMENT", "BAD_REQUEST", { field }));
+      }
       const reply = (): void => done(null, { header: this.#header(request), ...answer(request) });
       // Clients ask for the layout whenever they like, and the tests are about what comes of a certain request.
       if (behaviour.does === "break" && method === "getLayout") return reply();
@@ -336,11 +352,15 @@ const SESSION_BEHIND = refusal("UNAVAILABLE", "SESSION_BEHIND");
 const ITEM_BEHIND = { code: status.UNAVAILABLE, reason: "ERROR_REASON_SESSION_BEHIND" };
 
 /** An error as the server sends it. */
-export function refusal(code: ErrorCode, reason: ErrorReason | undefined) {
+export function refusal(
+  code: ErrorCode,
+  reason: ErrorReason | undefined,
+  figures: Record<string, string> = { required: "2", alive: "1" },
+) {
   const metadata = new Metadata();
   const details = `refused: ${reason ?? code}`;
   if (reason !== undefined) {
-    const info = { code: status[code], message: details, reason, metadata: { required: "2", alive: "1" } };
+    const info = { code: status[code], message: details, reason, metadata: figures };
     metadata.set(STATUS_DETAILS_KEY, encodeStatusDetails(info));
   }
   return { code: status[code], details, metadata };

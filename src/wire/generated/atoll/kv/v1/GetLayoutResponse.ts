@@ -9,6 +9,11 @@ export interface GetLayoutResponse {
    * Absent when the client's layout is current.
    */
   'layout'?: (_atoll_kv_v1_Layout | null);
+  /**
+   * Which fields of requests the node that answers knows; it ignores others. Each level includes those below it. 0: the node
+   * is of an earlier version that does not tell. docs/wire.md, "Versions of nodes", lists the levels.
+   */
+  'featureLevel'?: (number);
 }
 
 export interface GetLayoutResponse__Output {
@@ -17,4 +22,9 @@ export interface GetLayoutResponse__Output {
    * Absent when the client's layout is current.
    */
   'layout': (_atoll_kv_v1_Layout__Output | null);
+  /**
+   * Which fields of requests the node that answers knows; it ignores others. Each level includes those below it. 0: the node
+   * is of an earlier version that does not tell. docs/wire.md, "Versions of nodes", lists the levels.
+   */
+  'featureLevel': (number);
 }

@@ -35,7 +35,8 @@ export interface RequestOptions {
    */
   'clusterId'?: (string);
   /**
-   * Of a write of a register, also of one in a map. docs/consistency.md, "The order of two writes".
+   * Of a write of a register, also of one in a map. docs/consistency.md, "The order of two writes". Needs feature
+   * level 1 (GetLayoutResponse).
    */
   'order'?: (_atoll_kv_v1_WriteOrder);
 }
@@ -72,7 +73,8 @@ export interface RequestOptions__Output {
    */
   'clusterId': (string);
   /**
-   * Of a write of a register, also of one in a map. docs/consistency.md, "The order of two writes".
+   * Of a write of a register, also of one in a map. docs/consistency.md, "The order of two writes". Needs feature
+   * level 1 (GetLayoutResponse).
    */
   'order': (_atoll_kv_v1_WriteOrder__Output);
 }

@@ -39,7 +39,7 @@ export interface ScanRequest {
    */
   'limit'?: (number);
   /**
-   * Only keys of these partitions. Not beside a prefix with a whole {tag}. Nodes of earlier versions read all.
+   * Only keys of these partitions. Not beside a prefix with a whole {tag}. Nodes below feature level 1 read all.
    */
   'share'?: (_atoll_kv_v1_Share | null);
 }
@@ -79,7 +79,7 @@ export interface ScanRequest__Output {
    */
   'limit': (number);
   /**
-   * Only keys of these partitions. Not beside a prefix with a whole {tag}. Nodes of earlier versions read all.
+   * Only keys of these partitions. Not beside a prefix with a whole {tag}. Nodes below feature level 1 read all.
    */
   'share': (_atoll_kv_v1_Share__Output | null);
 }

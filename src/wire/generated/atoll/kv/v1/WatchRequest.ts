@@ -33,7 +33,7 @@ export interface WatchRequest {
   'options'?: (_atoll_kv_v1_RequestOptions | null);
   /**
    * Only keys of these partitions. Not beside a key or a prefix with a whole {tag}. Every reply has a token then, if there is
-   * a new one. Nodes of earlier versions follow all partitions, and their tokens name all.
+   * a new one. Nodes below feature level 1 follow all partitions, and their tokens name all.
    */
   'share'?: (_atoll_kv_v1_Share | null);
 }
@@ -67,7 +67,7 @@ export interface WatchRequest__Output {
   'options': (_atoll_kv_v1_RequestOptions__Output | null);
   /**
    * Only keys of these partitions. Not beside a key or a prefix with a whole {tag}. Every reply has a token then, if there is
-   * a new one. Nodes of earlier versions follow all partitions, and their tokens name all.
+   * a new one. Nodes below feature level 1 follow all partitions, and their tokens name all.
    */
   'share': (_atoll_kv_v1_Share__Output | null);
 }
