@@ -1,31 +1,9 @@
 /** Partitions move to other nodes while clients read and write. */
 import { expect, it } from "vitest";
-import type { LayoutOutcome, LayoutRequest } from "../../src/node/index.js";
 import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { change, isMoved, move } from "./moving.js";
 
 const QUORUM = { consistency: { level: "LOCAL_QUORUM" } } as const;
-
-function change(cluster: SimulatedCluster, at: string, request: LayoutRequest): LayoutOutcome {
-  let outcome: LayoutOutcome | undefined;
-  cluster.node(at).api.changeLayout(request, (answer) => {
-    outcome = answer;
-  });
-  cluster.waitUntil("an answer", () => outcome !== undefined);
-  if (outcome === undefined) throw new Error("unreachable");
-  return outcome;
-}
-
-/** Plans capacities by node id, and begins the change. */
-function move(cluster: SimulatedCluster, at: string, capacities: Readonly<Record<string, number>>): void {
-  const edit = { capacities: new Map(Object.entries(capacities)) };
-  expect(change(cluster, at, { kind: "stage", edit })).toMatchObject({ kind: "changed" });
-  expect(change(cluster, at, { kind: "apply", version: undefined })).toMatchObject({ kind: "changed" });
-}
-
-function isMoved(cluster: SimulatedCluster): boolean {
-  const layouts = cluster.nodes.map(({ api }) => api.layout);
-  return layouts.every(({ moves, version }) => moves === undefined && version === layouts[0]?.version);
-}
 
 it("a node that never heard that it was taken in is the same member when it asks again", () => {
   const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3 });

@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import type { LayoutOutcome, LayoutRequest } from "../../src/node/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import { layoutHash } from "../../src/topology/index.js";
+import { change } from "./moving.js";
 
 const SHAPE = { regions: ["eu"], nodesPerRegion: 5, partitions: 2 } as const;
 
@@ -115,5 +116,79 @@ it("who is left after half of the cluster was lost gives it up, and it does not 
   cluster.waitUntil("the others hear of it, and end", () =>
     lost.every(({ ends }) => ends.some(({ kind }) => kind === "removed")),
   );
+  cluster.stopAll();
+});
+
+it("two halves that have given each other up never link again, whichever has the later layout", () => {
+  const crossed: string[] = [];
+  // The cluster names a receiver by the layout of one half, in which those of the other half have only a number.
+  const isInEu = (name: string): boolean => /^(eu-|no member [12]$)/.test(name);
+  const cluster = SimulatedCluster.ready({
+    regions: ["eu", "us"],
+    nodesPerRegion: 2,
+    partitions: 2,
+    onMessage: (from, to, { type }) => {
+      if (isInEu(from) !== isInEu(to)) crossed.push(`${type} from ${from} to ${to}`);
+    },
+  });
+  const all = { consistency: { level: "ALL" } } as const;
+  expect(cluster.put("eu-1", "shared", "v", all).kind).toBe("written");
+  expect(crossed).not.toEqual([]);
+  cluster.cutRegions("eu", "us");
+  cluster.runFor(10_000);
+  for (const [side, other] of [
+    ["eu", "us"],
+    ["us", "eu"],
+  ]) {
+    const givenUp = change(cluster, `${side}-1`, { kind: "give-up", nodeIds: [`${other}-1`, `${other}-2`] });
+    expect(givenUp).toMatchObject({ kind: "changed", layout: { version: 1_000_001 } });
+  }
+  cluster.waitUntil("all have theirs", () => cluster.nodes.every(({ api }) => api.layout.version > 1));
+  crossed.length = 0;
+  const expectApart = (key: string): void => {
+    for (const side of ["eu", "us"]) expect(cluster.put(`${side}-1`, key, side, all).kind).toBe("written");
+    cluster.runFor(60_000);
+    expect(crossed).toEqual([]);
+    for (const { api, ends, member } of cluster.nodes) {
+      const { nodeId, region } = member;
+      expect(ends).toEqual([]);
+      expect(api.layout.members.map((each) => each.nodeId)).toEqual([`${region}-1`, `${region}-2`]);
+      expect([cluster.held(nodeId, "shared"), cluster.held(nodeId, key)]).toEqual([["v"], [region]]);
+    }
+  };
+  cluster.healAll();
+  expectApart("with equal versions");
+  expect(change(cluster, "us-1", planning("us-2", 2))).toMatchObject({ layout: { version: 1_000_002 } });
+  expectApart("with a later version on one side");
+  // Their configurations still name all four members.
+  for (const node of cluster.nodes) cluster.kill(node);
+  for (const node of cluster.nodes) cluster.start(node);
+  cluster.waitUntil("all are ready", () => cluster.nodes.every(({ api }) => api.status().state === "READY"));
+  expectApart("after a restart");
+  cluster.stopAll();
+});
+
+it("a node that has missed how its half gave up the other one is not taken in by that one", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 3, partitions: 2 });
+  const late = cluster.node("us-3");
+  const idsIn = (region: string): string[] => cluster.inRegion(region).map(({ member }) => member.nodeId);
+  cluster.cutRegions("eu", "us");
+  cluster.kill(late);
+  cluster.runFor(10_000);
+  expect(change(cluster, "eu-1", { kind: "give-up", nodeIds: idsIn("us") }).kind).toBe("changed");
+  expect(change(cluster, "us-1", { kind: "give-up", nodeIds: idsIn("eu") }).kind).toBe("changed");
+  cluster.healAll();
+  for (const nodeId of ["us-1", "us-2"]) cluster.cut("us-3", nodeId);
+  cluster.start(late);
+  cluster.runFor(30_000);
+  expect(late.ends).toMatchObject([{ kind: "removed" }]);
+  expect(late.api.layout.version).toBe(1);
+  for (const { api, ends, member } of cluster.nodes.filter((node) => node !== late))
+    expect([ends, api.layout.members.map(({ nodeId }) => nodeId)]).toEqual([[], idsIn(member.region)]);
+  cluster.healAll();
+  cluster.cutRegions("eu", "us");
+  cluster.replace(late);
+  cluster.waitUntil("it has the layout of its half", () => late.api.layout.version > 1);
+  expect(late.api.layout.members.map(({ nodeId }) => nodeId)).toEqual(idsIn("us"));
   cluster.stopAll();
 });

@@ -1,0 +1,30 @@
+/** An operator who moves the partitions of a simulated cluster. */
+import { expect } from "vitest";
+import type { LayoutOutcome, LayoutRequest } from "../../src/node/index.js";
+import type { SimulatedCluster } from "../../src/simulator/index.js";
+
+export function change(cluster: SimulatedCluster, at: string, request: LayoutRequest): LayoutOutcome {
+  let outcome: LayoutOutcome | undefined;
+  cluster.node(at).api.changeLayout(request, (answer) => {
+    outcome = answer;
+  });
+  cluster.waitUntil("an answer", () => outcome !== undefined);
+  if (outcome === undefined) throw new Error("unreachable");
+  return outcome;
+}
+
+/** Plans capacities by node id, and begins the change. */
+export function move(
+  cluster: SimulatedCluster,
+  at: string,
+  capacities: Readonly<Record<string, number>>,
+): void {
+  const edit = { capacities: new Map(Object.entries(capacities)) };
+  expect(change(cluster, at, { kind: "stage", edit })).toMatchObject({ kind: "changed" });
+  expect(change(cluster, at, { kind: "apply", version: undefined })).toMatchObject({ kind: "changed" });
+}
+
+export function isMoved(cluster: SimulatedCluster): boolean {
+  const layouts = cluster.nodes.map(({ api }) => api.layout);
+  return layouts.every(({ moves, version }) => moves === undefined && version === layouts[0]?.version);
+}
