@@ -11,6 +11,8 @@ function fixture(name: string): CatchingTest {
   return { file: "test/simulation/runs.test.ts", fixture: name };
 }
 
+const REGISTER_READ: CatchingTest = { file: "test/unit/replication/reads/register-read.test.ts" };
+
 /** By the name of the mutant. */
 export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "full-sync-without-absence": { file: "test/simulation/catch-up.test.ts" },
@@ -44,4 +46,17 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "write-forgets-the-level-of-its-bucket": { file: "test/simulation/bucket-levels.test.ts" },
   "each-copies-from-afar": { file: "test/simulation/new-region.test.ts" },
   "turn-never-passes-on": { file: "test/simulation/new-region.test.ts" },
+  "journal-below-a-copied-chunk": { file: "test/unit/replica/log/dot-log.test.ts" },
+  "copy-with-the-live-clock": { file: "test/unit/replication/catch-up/copy.test.ts" },
+  "copy-over-rows": { file: "test/unit/replica/partition-copy.test.ts" },
+  "copy-takes-a-damaged-row": { file: "test/unit/replica/partition-copy.test.ts" },
+  "starts-at-its-stored-stamp": { file: "test/unit/node/node.test.ts" },
+  "layout-counts-before-durable": { file: "test/unit/node/layout-change.test.ts" },
+  "unknown-is-the-same": REGISTER_READ,
+  "lost-comparison-is-the-same": REGISTER_READ,
+  "different-is-an-answer": REGISTER_READ,
+  "comparison-under-way-is-shared": REGISTER_READ,
+  "doubtful-replica-compares": REGISTER_READ,
+  "pending-record-is-compared": REGISTER_READ,
+  "comparison-keeps-its-layout": REGISTER_READ,
 };

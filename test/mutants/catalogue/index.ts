@@ -3,6 +3,7 @@ import type { Mutant } from "../mutant.js";
 import { ADMITTING } from "./admitting.js";
 import { ANSWERING } from "./answering.js";
 import { AUDITING } from "./auditing.js";
+import { COMPARING } from "./comparing.js";
 import { DELETING } from "./deleting.js";
 import { DOUBTING } from "./doubting.js";
 import { EXPIRING } from "./expiring.js";
@@ -25,6 +26,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...AUDITING,
   ...STANDING_IN,
   ...ANSWERING,
+  ...COMPARING,
   ...TYPING,
   ...EXPIRING,
   ...READING,

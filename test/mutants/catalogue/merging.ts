@@ -346,6 +346,18 @@ export const MERGING: readonly Mutant[] = [
     ],
   },
   {
+    name: "starts-at-its-stored-stamp",
+    rule: "9",
+    why: "the store has the highest stamp that this node gave, also of deltas that left before their flush",
+    edits: [
+      {
+        file: "src/node/node.ts",
+        find: "  return hlc > aboveLost ? hlc : aboveLost;\n",
+        replace: "  return hlc;\n",
+      },
+    ],
+  },
+  {
     name: "token-stamp-ignored",
     rule: "9",
     why: "a coordinator stamps by what it has seen, not by what its client has",
@@ -395,6 +407,43 @@ export const MERGING: readonly Mutant[] = [
       {
         file: "src/replica/log/dot-log.ts",
         find: "    this.#journal.tookOver(number);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "copy-with-the-live-clock",
+    rule: "6, copies",
+    why: "a page of a copy names the clock of its source, which goes on while the snapshot is read",
+    edits: [
+      {
+        file: "src/replication/catch-up/served-copies.ts",
+        find: "target: record.clock,",
+        replace:
+          "target: this.#environment.replica(served.snapshot.partition)?.durableClock.copy() ?? record.clock,",
+      },
+    ],
+  },
+  {
+    name: "copy-over-rows",
+    rule: "7, copies",
+    why: "a replica with an empty clock has no rows, so a copy may begin there",
+    edits: [
+      {
+        file: "src/replica/partition-copy.ts",
+        find: "error === undefined && rowKeys.length === 0;",
+        replace: "error === undefined && rowKeys.length >= 0;",
+      },
+    ],
+  },
+  {
+    name: "copy-takes-a-damaged-row",
+    rule: "12, copies",
+    why: "a record with the right checksum is a good row, also one that its source has marked as damaged",
+    edits: [
+      {
+        file: "src/replica/row-store.ts",
+        find: '    if (row.damagedAt !== undefined) throw new RecordDamagedError("the source has marked the row as damaged");\n',
         replace: "",
       },
     ],

@@ -80,6 +80,19 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "layout-counts-before-durable",
+    rule: "1, 25",
+    why: "a node may go by a layout at once, because the batch with it is going to be written anyway",
+    fault: FAULT,
+    edits: [
+      {
+        file: "src/node/layout-change.ts",
+        find: "    commit.whenDurable(() => {\n      this.#isUnderWay = false;\n      adopted(next);\n",
+        replace: "    adopted(next);\n    commit.whenDurable(() => {\n      this.#isUnderWay = false;\n",
+      },
+    ],
+  },
+  {
     name: "reads-keep-their-layout",
     rule: "25",
     why: "a read that has its answers may give them, whatever became of the layout meanwhile",

@@ -126,6 +126,19 @@ describe("a log", () => {
     );
   });
 
+  it("keeps over a restart what is written right after it was taken over", () => {
+    withKnobs({ "log-chunk-entries": 4 }, () => {
+      const source = new ReplicaFixture(new SimulatedWorld(1), 1);
+      const written = writeTo(source, 12);
+      const target = new ReplicaFixture(new SimulatedWorld(2), 2);
+      copyAll(source, target, 512);
+      const { actor, counter } = target.put(rowKeyOf("later"), "v", idOf(13));
+      target.settle();
+      target.crash();
+      expectAll(target, [...written, { actor, counter, name: "later", requestId: idOf(13) }]);
+    });
+  });
+
   it("is taken over as a whole, too, where chunks with the same numbers were lost", () => {
     withKnobs({ "log-chunk-entries": 4 }, () => {
       const source = new ReplicaFixture(new SimulatedWorld(1), 1);

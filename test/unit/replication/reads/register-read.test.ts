@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Message } from "../../../../src/codec/index.js";
-import { FEATURES } from "../../../../src/codec/index.js";
+import { encodeRowKey, FEATURES } from "../../../../src/codec/index.js";
+import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import type { Outcome } from "../../../../src/replication/index.js";
 import { Waits } from "../../../../src/replication/index.js";
@@ -108,6 +109,49 @@ describe("the read of a register at a quorum of three", () => {
     lab.breakLink(1, 2);
     lab.runFor(20);
     expect(shownBy(read.outcome)).toBe("of a");
+  });
+
+  it("does not take the answer that a broken link has lost for agreement", () => {
+    const lab = filled("a");
+    lab.loses = ({ type }, _from, to) => type === "compare-request" || (type === "delta" && to === 1);
+    lab.execute(2, putOf("a", "new"));
+    const read = lab.begin(1, getOf("a"));
+    lab.runFor(1);
+    lab.breakLink(1, 2);
+    lab.runFor(100);
+    expect(shownBy(read.outcome)).toBe("new");
+  });
+
+  it("does not go by the answer to a question that left before the read began", () => {
+    const lab = filled("a");
+    lab.loses = ({ type }, _from, to) => type === "delta" && to === 1;
+    lab.holds = ({ type }) => type === "compare-reply";
+    const earlier = lab.begin(1, getOf("a"));
+    lab.runFor(8);
+    expect(lab.execute(2, putOf("a", "new")).kind).toBe("written");
+    expect(earlier.outcome).toBeUndefined();
+    const later = lab.begin(1, getOf("a"));
+    lab.release();
+    lab.runFor(100);
+    expect([earlier, later].map(({ outcome }) => shownBy(outcome))).toEqual(["of a", "new"]);
+  });
+
+  it("shows a value only once a second disk has it, though another replica has it in memory", () => {
+    const lab = filled("a");
+    lab.loses = ({ type }, _from, to) => type === "delta" && to === 3;
+    lab.node(2).host.disk.slowFactor = 150;
+    lab.execute(1, putOf("a", "new"), ONE);
+    lab.runFor(6);
+    const disksWithIt = (): number => {
+      const rowKey = encodeRowKey(DataType.register, "b", Buffer.from("a"));
+      return lab.nodes.filter(({ replica }) => replica.rows.durableRecord(rowKey)?.includes("new")).length;
+    };
+    expect([disksWithIt(), lab.node(2).replica.clock.entries()]).toEqual([
+      1,
+      lab.node(1).replica.clock.entries(),
+    ]);
+    expect(shownBy(lab.execute(1, getOf("a")))).toBe("new");
+    expect(disksWithIt()).toBeGreaterThanOrEqual(2);
   });
 
   it("does not count a replica in doubt, which may have lost the same write as the coordinator", () => {
