@@ -59,6 +59,16 @@ describe("the snapshot of a copy", () => {
     expect([page?.kind, open.size, node.host.armedTimers]).toEqual(["copy", 0, 0]);
   });
 
+  it("gives each page the clock of its moment, whatever the source has written since", () => {
+    const { ask, node, replica } = source();
+    const clock = replica.durableClock.entries();
+    const first = ask(2, 1);
+    node.write(0, ["later"]);
+    expect(replica.durableClock.entries()).not.toEqual(clock);
+    const pages = [first, ask(2, 1, first)];
+    expect(pages.map((page) => page?.kind === "copy" && page.target.entries())).toEqual([clock, clock]);
+  });
+
   it("is closed when nobody has asked for it for long", () => {
     const { ask, node, open } = source();
     const first = ask(2, 1);
