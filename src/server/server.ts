@@ -240,6 +240,7 @@ export class AtollServer {
         limits: config.limits,
         calls: this.#calls,
         observe,
+        moves: this.#metrics.moves,
         countItems,
         health: this.#health,
         credentials: clientCredentials,

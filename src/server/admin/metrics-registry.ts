@@ -11,6 +11,7 @@ import type { DiskWatch } from "../host/disk-watch.js";
 import type { HostedNode } from "../host/node-host.js";
 import { isServing } from "./health.js";
 import { defineMoveGauges } from "./move-gauges.js";
+import type { MoveMeter } from "./move-meter.js";
 import type { RequestDurations } from "./request-durations.js";
 import { SubscriptionGauges } from "./subscription-gauges.js";
 
@@ -22,6 +23,7 @@ type Peer = NodeStatus["peers"][number];
 interface RequestCounts {
   readonly durations: RequestDurations;
   readonly items: Readonly<Record<string, number>>;
+  readonly moves: MoveMeter;
   /** Undefined without TLS. */
   readonly certificates: Pick<Certificates, "expiresAtMs"> | undefined;
   readonly region: string;
@@ -105,7 +107,7 @@ export class MetricsRegistry {
       "Partitions of the cluster that get other replicas.",
       () => node.layout.moves?.length ?? 0,
     );
-    defineMoveGauges(node, this.#registry);
+    defineMoveGauges(node, counts.moves, this.#registry);
     this.#gauge(
       "atoll_partitions_catching_up",
       "Partitions that may not vote yet.",

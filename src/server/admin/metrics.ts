@@ -9,7 +9,7 @@ import type { DiskWatch } from "../host/disk-watch.js";
 import type { HostedNode } from "../host/node-host.js";
 import type { ItemCounter } from "../requests/unary-call.js";
 import type { MetricsRegistry } from "./metrics-registry.js";
-import { moveMeterOf } from "./move-meter.js";
+import { MoveMeter } from "./move-meter.js";
 import { RequestDurations } from "./request-durations.js";
 import { type Traffic, TrafficMeter } from "./traffic-meter.js";
 
@@ -27,6 +27,7 @@ interface Surroundings {
 }
 
 export class ServerMetrics {
+  readonly moves: MoveMeter;
   /** Of `text`: Prometheus' text format. */
   readonly contentType = "text/plain; version=0.0.4; charset=utf-8";
   readonly #node: HostedNode;
@@ -42,7 +43,8 @@ export class ServerMetrics {
     this.#node = node;
     this.#surroundings = surroundings;
     this.#eventLoop.enable();
-    this.#layoutTimer = setInterval(() => moveMeterOf(node).look(performance.now()), LAYOUT_SAMPLE_MS);
+    this.moves = new MoveMeter(node);
+    this.#layoutTimer = setInterval(() => this.moves.look(performance.now()), LAYOUT_SAMPLE_MS);
     this.#layoutTimer.unref();
   }
 
@@ -78,6 +80,7 @@ export class ServerMetrics {
     const counts = {
       durations: this.#durations,
       items: this.#items,
+      moves: this.moves,
       ...this.#surroundings,
     };
     return new MetricsRegistry(this.#node, counts, this.#eventLoop, EVENT_LOOP_SAMPLE_MS);

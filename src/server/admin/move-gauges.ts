@@ -2,18 +2,18 @@
 import { Gauge, type Registry } from "prom-client";
 import { awaitedMembers, viewOf } from "../../topology/index.js";
 import type { HostedNode } from "../host/node-host.js";
-import { type MoveProgress, moveMeterOf } from "./move-meter.js";
+import type { MoveMeter, MoveProgress } from "./move-meter.js";
 
 type Node = Pick<HostedNode, "layout" | "status">;
 
-export function defineMoveGauges(node: Node, registry: Registry): void {
+export function defineMoveGauges(node: Node, moves: MoveMeter, registry: Registry): void {
   const gauge = (name: string, help: string, read: (progress: MoveProgress) => number | undefined): void => {
     new Gauge({
       name,
       help,
       registers: [registry],
       collect() {
-        const progress = moveMeterOf(node).progress(performance.now());
+        const progress = moves.progress(performance.now());
         const value = progress === undefined ? 0 : read(progress);
         if (value === undefined) this.remove();
         else this.set(value);

@@ -43,15 +43,6 @@ interface Change {
 
 type LayoutSource = { readonly layout: Layout };
 
-const meters = new WeakMap<LayoutSource, MoveMeter>();
-
-/** The admin service and the metrics of a server share one meter. */
-export function moveMeterOf(node: LayoutSource): MoveMeter {
-  const meter = meters.get(node) ?? new MoveMeter(node);
-  meters.set(node, meter);
-  return meter;
-}
-
 /** Times are those of one monotonic clock. */
 export class MoveMeter {
   readonly #node: LayoutSource;

@@ -20,7 +20,7 @@ import { askCluster, askReports } from "./cluster-reports.js";
 import { encodeClusterState } from "./cluster-status.js";
 import { listConflicts } from "./conflict-listing.js";
 import { describeLayout, layoutRequestOf } from "./layout-calls.js";
-import { moveMeterOf } from "./move-meter.js";
+import type { MoveMeter } from "./move-meter.js";
 import { readPartition } from "./partition-reading.js";
 import { repairCall } from "./repair-call.js";
 
@@ -32,6 +32,7 @@ export interface AdminServiceParts {
   readonly version: string;
   readonly calls: CallsInFlight;
   readonly observe: RequestObserver;
+  readonly moves: MoveMeter;
   readonly audit: Pick<AuditLog, "begun" | "changed">;
   readonly isSignInRequired: boolean;
   /** Undefined without TLS. */
@@ -154,7 +155,7 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
       "DescribeLayout",
       (_request, _remainingMs, answer) =>
         askReports(node, (reports) => {
-          const progress = moveMeterOf(node).progress(performance.now());
+          const progress = parts.moves.progress(performance.now());
           answer(describeLayout(node, identity.nodeId, reports, progress));
         }),
     ),

@@ -48,6 +48,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "turn-never-passes-on": { file: "test/simulation/new-region.test.ts" },
   "journal-below-a-copied-chunk": { file: "test/unit/replica/log/dot-log.test.ts" },
   "copy-with-the-live-clock": { file: "test/unit/replication/catch-up/served-copies.test.ts" },
+  "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
+  "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "copy-over-rows": { file: "test/unit/replica/partition-copy.test.ts" },
   "copy-takes-a-damaged-row": { file: "test/unit/replica/partition-copy.test.ts" },
   "starts-at-its-stored-stamp": { file: "test/unit/node/node.test.ts" },

@@ -437,6 +437,30 @@ export const MERGING: readonly Mutant[] = [
     ],
   },
   {
+    name: "repeated-page-taken-twice",
+    rule: "7, copies",
+    why: "each request of a copy has one answer, also one that was repeated",
+    edits: [
+      {
+        file: "src/replication/catch-up/copy-resumption.ts",
+        find: "if (this.#hasRepeated && (isOld || !this.#isAwaiting)) return false;",
+        replace: "if (this.#hasRepeated && !this.#isAwaiting) return false;",
+      },
+    ],
+  },
+  {
+    name: "snapshot-ends-with-its-link",
+    rule: "copies",
+    why: "a peer whose link has broken begins its copies anew, so its snapshots can be closed",
+    edits: [
+      {
+        file: "src/replication/catch-up/served-copies.ts",
+        find: "served.isInterrupted = true;",
+        replace: "this.#end(name);",
+      },
+    ],
+  },
+  {
     name: "copy-takes-a-damaged-row",
     rule: "12, copies",
     why: "a record with the right checksum is a good row, also one that its source has marked as damaged",
