@@ -155,7 +155,7 @@ function silentRegions(peers: NodeLag["peers"]): string[] {
     return silentMs === 0
       ? []
       : [
-          `nothing was heard of ${region} for ${duration(silentMs)}: what it has written since is not counted`,
+          `nothing was heard of its peers in ${region} for ${duration(silentMs)}: what they have written since is not counted`,
         ];
   });
   return lines.length === 0 ? [] : ["", ...lines];
@@ -222,13 +222,18 @@ export function digestText({ nodeId, partitions, all, rows }: NodeDigest): strin
   ]).join("\n");
 }
 
+const SHARED_ONLY =
+  "a digest covers all partitions of its node; only partitions that several of these nodes hold are compared";
+
 export function comparisonText({ equal, nodes, differing }: DigestComparison): string {
   const columns = [{ title: "NODE" }, { title: "ENDPOINT" }, { title: "DIGEST" }];
   const table = tableLines(
     columns,
     nodes.map(({ nodeId, endpoint, all }) => [nodeId, endpoint, all]),
   );
-  return [...table, "", equal ? "equal" : `different in ${partitionList(differing)}`].join("\n");
+  const areDigestsApart = new Set(nodes.map(({ all }) => all)).size > 1;
+  const scope = areDigestsApart ? [SHARED_ONLY] : [];
+  return [...table, "", ...scope, equal ? "equal" : `different in ${partitionList(differing)}`].join("\n");
 }
 
 function peerState({ isAlive, isConnected }: NodeStatus["peers"][number]): string {

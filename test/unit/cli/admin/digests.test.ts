@@ -33,6 +33,13 @@ describe("digests of several nodes", () => {
     );
   });
 
+  it("say that only shared partitions count, where nodes hold different ones", () => {
+    const nodes = [digest("a", { 0: "aa", 1: "bb" }), digest("b", { 1: "bb", 2: "cc" })];
+    expect(comparisonText(compareDigests(["1", "2"], nodes))).toMatch(
+      /only partitions that several of these nodes hold are compared\nequal$/,
+    );
+  });
+
   it("name the partitions that differ, by number", () => {
     const nodes = [
       digest("a", { 0: "aa", 2: "cc", 10: "dd" }),
@@ -144,7 +151,7 @@ describe("what people read", () => {
       "WRITTEN IN  ARRIVED    P50    P99    MAX",
       "us-east       5,000  41 ms  1.3 s  2.0 s",
       "",
-      "nothing was heard of ap for 2 min: what it has written since is not counted",
+      "nothing was heard of its peers in ap for 2 min: what they have written since is not counted",
     ]);
     expect(lagText({ nodeId: "a", peers: [], regions: [] })).toContain("it has no peers");
   });
