@@ -147,10 +147,33 @@ function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
     risks.push({
       kind: "RISK_KIND_ONE_COPY",
       message: isMeantSo
-        ? "all data has a single copy: a lost disk loses it. Add nodes, or keep backups"
+        ? `all data has a single copy: a lost disk loses it. ${moreCopies(view.layout)}`
         : `${one} of ${partitionCount} partitions have one copy left: ${advice}`,
     });
   return risks;
+}
+
+/** More copies than these are seldom worth their disks. */
+const COPIES_ADVISED = 3;
+
+/** How a cluster with a single copy comes to more. A copy on the same host would be lost with the first one. */
+function moreCopies({ leaving = [], members, moves, replicasPerRegion }: Layout): string {
+  if (moves !== undefined) return 'Data is being moved: "atoll admin layout" shows how far it is';
+  const staying = members.filter(({ number }) => !leaving.includes(number));
+  const holding = staying.filter(({ capacity }) => capacity !== 0);
+  const hostsOf = (some: Layout["members"]): number =>
+    new Set(some.filter(({ region }) => region === holding[0]?.region).map(({ host }) => host)).size;
+  const waiting = staying.filter(({ capacity }) => capacity === 0);
+  const [newcomer] = waiting.filter(
+    ({ host, region }) => !holding.some((member) => member.host === host && member.region === region),
+  );
+  const hosts = hostsOf(newcomer === undefined ? holding : [...holding, newcomer]);
+  const steps = [
+    ...(newcomer === undefined ? [] : [`add ${newcomer.nodeId}`]),
+    ...(hosts > replicasPerRegion ? [`replicas ${Math.min(hosts, COPIES_ADVISED)}`] : []),
+  ];
+  if (steps.length === 0) return "Add nodes, or keep backups";
+  return `Run ${[...steps, "apply"].map((step) => `"atoll admin layout ${step}"`).join(", then ")}`;
 }
 
 function quorumRisks(

@@ -166,6 +166,24 @@ describe("the state of a cluster", () => {
   });
 
   it.each([
+    ["one host", {}, "Add nodes, or keep backups"],
+    ["two hosts", { host: "other" }, 'Run "atoll admin layout replicas 2", then "atoll admin layout apply"'],
+    [
+      "a second host that waits",
+      { host: "other", capacity: 0 },
+      'Run "atoll admin layout add eu-3", then "atoll admin layout replicas 2", then "atoll admin layout apply"',
+    ],
+  ])("says how a single copy on %s becomes more", (_name, third, advice) => {
+    const three = layoutOf({ eu: 3 });
+    const members = three.members.map((member) => ({
+      ...{ ...member, zone: "a", host: "first" },
+      ...(member.number === 3 ? third : {}),
+    }));
+    const { risks } = statusOf(createLayout({ ...three, members, replicasPerRegion: 1 }));
+    expect(risks[0]?.message).toBe(`all data has a single copy: a lost disk loses it. ${advice}`);
+  });
+
+  it.each([
     ["a full disk", { diskState: "low" }, "RISK_KIND_DISK"],
     ["a disk that fills up", { diskState: "filling" }, "RISK_KIND_DISK"],
     [
