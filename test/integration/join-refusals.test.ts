@@ -70,14 +70,16 @@ it("is told to take the peer port where a client port wants to know who it is", 
     /has to sign in: give --join the peer port/,
   );
   await expect(start({ join: asksForCertificates, tls, admin_token_file: token })).rejects.toThrow(
-    /does not trust this node's certificate: give --join the peer port/,
+    /does not trust this node's certificate: tls.cert .* give --join the peer port/,
   );
 });
 
 it("is told what is wrong with its certificates at a peer port", async () => {
   const at = members[0]?.addresses.peer;
   const foreign = await tlsOf(others);
-  await expect(start({ join: at, tls: foreign })).rejects.toThrow(/no TLS connection with .* certificate/);
+  await expect(start({ join: at, tls: foreign })).rejects.toThrow(
+    /no TLS connection with .* certificate.*; tls\.ca has to .* the peer port/,
+  );
   const trusting = { ...foreign, ca: join(folder, "node-ca.crt") };
   await expect(start({ join: at, tls: trusting })).rejects.toThrow(/does not trust this node's certificate/);
   await expect(start({ join: at })).rejects.toThrow(/requires TLS/);

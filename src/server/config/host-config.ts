@@ -42,7 +42,8 @@ export function resolveHost(settings: Settings): HostConfig {
   if (settings.join !== undefined)
     throw new ConfigError([
       "join: several nodes of one host cannot join a cluster by one command; leave cores out, and start each of them with --join, " +
-        "and with a data folder and ports of its own",
+        "and with a data folder and ports of its own. If this host began the cluster and has lost its disk, leave join out, and set " +
+        "cluster.id (ATOLL_CLUSTER_ID) to the id of the cluster",
     ]);
   const members = settings.cluster?.members ?? [entry];
   const clusterId = settings.cluster?.id;

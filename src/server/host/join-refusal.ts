@@ -8,7 +8,12 @@ const HANDSHAKE = /Last error: Error: (.*?(?:certificate|SSL routines).*?)\s*(?:
 const HUNG_UP = /Last error: Failed to connect/;
 /** The text that gRPC puts around the cause of a failed connection. */
 const WRAPPING = /^No connection established\. Last error: (?:Error: )?|\.?\s*Resolution note:\s*$/g;
+/** What OpenSSL says of a certificate whose authority this node does not have. */
+const UNTRUSTED = /self.signed|unable to (?:verify|get)|signature failure/;
+/** What a member says that could not get the next layout voted for. */
+const NO_MAJORITY = /^no majority of the members /;
 const PEER_PORT = "give --join the peer port of a member, which is 7401 by default";
+const OTHER_AUTHORITY = `${PEER_PORT}, because client ports may have an authority of their own`;
 
 /**
  * Undefined if the member may only be away. Never rejects.
@@ -26,6 +31,11 @@ export async function joinRefusal(
   if (code === status.UNAUTHENTICATED)
     return `${address} is a client port, and whoever asks there has to sign in: ${PEER_PORT}, or set admin_token_file`;
   const [, cause] = HANDSHAKE.exec(details) ?? [];
+  if (cause !== undefined && UNTRUSTED.test(cause))
+    return (
+      `no TLS connection with ${address} (${cause}): this node does not trust the certificate there; tls.ca has to have the authority ` +
+      `of the members, and tls.cert has to be of that authority. If both hold, ${OTHER_AUTHORITY}`
+    );
   if (cause !== undefined)
     return `no TLS connection with ${address} (${cause}): ${PEER_PORT}, and check that "tls" is set here as it is there`;
   if (!HUNG_UP.test(details)) return undefined;
@@ -33,8 +43,23 @@ export async function joinRefusal(
   if (!usesTls && answer !== "nothing") return `${address} requires TLS: set "tls" for this node, too`;
   if (answer !== "wants a certificate") return undefined;
   return (
-    `${address} does not trust this node's certificate: ${PEER_PORT}, because client ports may have an authority of their own; ` +
-    "the certificate has to be of an authority that the members have in tls.ca"
+    `${address} does not trust this node's certificate: tls.cert has to be of an authority that the members have in tls.ca. ` +
+    `If it is, ${OTHER_AUTHORITY}`
+  );
+}
+
+/**
+ * Undefined unless the member has answered that too few members have voted.
+ *
+ * @param details what it has answered
+ */
+export function withoutMajority(address: string, details: string): string | undefined {
+  if (!NO_MAJORITY.test(details)) return undefined;
+  return (
+    `the member at ${address} has answered, but too few members are up to take a node in (${details}): start those that are away. ` +
+    "If they began the cluster and have lost their disks together, as the nodes of a host with --cores do, they need no --join: start " +
+    'them as at first, on an empty folder, with the id that "atoll admin status" shows in ATOLL_CLUSTER_ID. Otherwise give up lost ' +
+    'members with "atoll admin remove-member"'
   );
 }
 

@@ -14,7 +14,7 @@ import { KvServiceClient, type kv, PeerServiceClient, type peer } from "../../wi
 import { createFolder, drawnClusterId, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
-import { joinRefusal, unreachable } from "./join-refusal.js";
+import { joinRefusal, unreachable, withoutMajority } from "./join-refusal.js";
 
 const ANSWER_MS = 12_000;
 const RETRY_MS = 1_000;
@@ -121,6 +121,8 @@ async function untilTaken(
   const giveUpAtMs = performance.now() + GIVE_UP_MS;
   const leaving = aborted(signal);
   leaving.catch(() => undefined);
+  // An answer says more than the silence of the address that is asked last.
+  let answer: string | undefined;
   for (let attempt = 0; ; attempt++) {
     const address = addresses[attempt % addresses.length] ?? "";
     try {
@@ -134,8 +136,11 @@ async function untilTaken(
         asking.usesTls,
       );
       if (refusal !== undefined) throw new Error(refusal, { cause: error });
-      if (performance.now() >= giveUpAtMs) throw new Error(unreachable(addresses, details), { cause: error });
-      log.warn({ address, reason: details }, "no member has answered yet; asking again to join the cluster");
+      answer = withoutMajority(address, details) ?? answer;
+      if (performance.now() >= giveUpAtMs)
+        throw new Error(answer ?? unreachable(addresses, details), { cause: error });
+      const state = answer === undefined ? "no member has answered yet" : "too few members are up";
+      log.warn({ address, reason: details }, `${state}; asking again to join the cluster`);
       await pause(RETRY_MS, undefined, signal === undefined ? {} : { signal });
     }
   }

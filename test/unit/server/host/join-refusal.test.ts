@@ -1,6 +1,6 @@
 /** What a node says when no member answers its request to join. */
 import { expect, it } from "vitest";
-import { unreachable } from "../../../../src/server/host/join-refusal.js";
+import { unreachable, withoutMajority } from "../../../../src/server/host/join-refusal.js";
 
 it.each([
   [
@@ -13,4 +13,10 @@ it.each([
   expect(unreachable(["a:1", "b:1"], details)).toBe(
     `no member could be reached at a:1, b:1 (${cause}): check that it runs, and give --join the peer port of a member, which is 7401 by default`,
   );
+});
+
+it("says that a member has answered where too few have voted, and how a first host comes back", () => {
+  const details = "no majority of the members has agreed to the next layout in time";
+  expect(withoutMajority("a:1", details)).toMatch(/^the member at a:1 has answered, .* ATOLL_CLUSTER_ID/);
+  expect(withoutMajority("a:1", "Deadline exceeded")).toBeUndefined();
 });
