@@ -60,6 +60,8 @@ export type NodeEnd =
   | { readonly kind: "incarnation-behind"; readonly message: string; readonly knownIncarnation: number }
   /** Another live process uses this node's id, or the peers belong to another cluster: an operator must act. */
   | { readonly kind: "identity-refused"; readonly message: string }
+  /** The node has begun a cluster that existed before, and has taken writes: take them out, and build no other on this folder. */
+  | { readonly kind: "second-history"; readonly message: string }
   /** The others have removed this node from the cluster: take out what only it has, and build no other on this folder. */
   | {
       readonly kind: "removed";

@@ -38,6 +38,7 @@ import { conflictPage } from "./conflicts.js";
 import { DamageReports } from "./damage-reports.js";
 import { digestOf } from "./digest.js";
 import { HeldPartitions } from "./held-partitions.js";
+import { HistoryCheck } from "./history-check.js";
 import { LayoutChange } from "./layout-change.js";
 import { MemberReports } from "./member-reports.js";
 import type {
@@ -59,6 +60,7 @@ import { SharedRead } from "./shared-read.js";
 const MARK_SYNC_MS = 2_000;
 /** Twice the clock drift at which nodes refuse to coordinate writes by default. */
 const LOST_STAMPS_MS = 1_000;
+const SECOND_HISTORY = "HISTORY this node has begun the cluster a second time, and ends; see its log";
 
 const TOO_LATE = failure("DEADLINE_PASSED", "the deadline had passed before any work began");
 const RESTARTING = failure(
@@ -73,6 +75,7 @@ export class StartedNode {
   readonly membership: Membership;
   readonly replicator: Replicator;
   readonly layoutChange: LayoutChange;
+  readonly history: HistoryCheck;
   readonly reports: MemberReports;
   readonly counters = new Counters();
   readonly links: PeerLinks;
@@ -178,6 +181,7 @@ export class StartedNode {
       replicator: this.replicator,
       adopted: (layout) => this.#adopted(layout),
     });
+    this.history = this.#buildHistoryCheck(opened);
     this.links.listen({
       message: (from, message) => this.#guard(() => this.#receive(from, message)),
       beforeFlush: () => this.replicator.beforeFlush(),
@@ -189,7 +193,10 @@ export class StartedNode {
     const { transport } = this.#runtime;
     transport.start(this.#hello, {
       onHello: (hello) => this.#refusalOf(hello),
-      onUp: (hello) => this.#guard(() => this.membership.linkUp(hello)),
+      onUp: (hello) => {
+        this.#guard(() => this.membership.linkUp(hello));
+        this.history.passProofTo(hello.number);
+      },
       onFrame: (peer, frame) => {
         if (!this.#isOver && this.membership.isCurrent(peer)) this.links.receive(peer, frame);
       },
@@ -199,7 +206,9 @@ export class StartedNode {
         this.membership.refused(peer, reason);
       },
       layoutFor: (peer) => (this.#unknownTo.delete(peer) ? encodeLayout(this.view.layout) : undefined),
+      originsFor: (peer) => this.history.originsFor(peer),
     });
+    this.history.start();
     this.membership.start();
     this.#timers.every(MARK_SYNC_MS, () => {
       this.#commit.probe();
@@ -344,8 +353,10 @@ export class StartedNode {
   #refusalOf(hello: PeerHello): string | undefined {
     const refusal = this.membership.refusal(hello);
     const { layout } = hello;
-    if (refusal !== undefined && layout !== undefined && isUnknownMember(refusal))
-      this.#guard(() => this.replicator.layouts.learn(layout));
+    const showsLayout = refusal !== undefined && layout !== undefined && isUnknownMember(refusal);
+    if (!this.#isOver && (refusal === undefined || showsLayout)) this.#guard(() => this.history.meet(hello));
+    if (this.history.isSecond) return SECOND_HISTORY;
+    if (showsLayout) this.#guard(() => this.replicator.layouts.learn(layout));
     return refusal;
   }
 
@@ -358,7 +369,7 @@ export class StartedNode {
 
   /** A later layout is durable, and takes the place of the present one. */
   #adopted(layout: Layout): void {
-    if (this.#isOver) return;
+    if (this.#isOver || !this.history.mayAdopt()) return;
     this.#view = viewOf(layout);
     this.#shared.view = this.#view;
     this.membership.layoutChanged(this.#view);
@@ -367,6 +378,7 @@ export class StartedNode {
     const changes = this.#partitions.hold(this.#view.partitionsOf(this.self.number));
     this.#dialPeers();
     this.replicator.layoutChanged(changes);
+    this.history.judge();
   }
 
   reachPeersAt(addresses: Readonly<Record<string, string>>): void {
@@ -441,7 +453,21 @@ export class StartedNode {
     );
   }
 
+  #buildHistoryCheck({ incarnations, origins }: OpenedStore): HistoryCheck {
+    return new HistoryCheck(
+      this.#shared,
+      {
+        replicas: () => this.replicas.values(),
+        distrust: (partition) => this.replicator.distrust(partition),
+        end: (message) => this.#endWith({ kind: "second-history", message }),
+      },
+      origins,
+      [...incarnations, [this.self.number, this.incarnation]],
+    );
+  }
+
   #learned(peer: number, incarnation: number): void {
+    this.history.note(peer, incarnation);
     this.#commit.put(incarnationKey(peer), sealIncarnation(peer, incarnation));
     this.#commit.whenDurable(() => this.replicator.learned(peer, incarnation));
   }
@@ -504,6 +530,7 @@ export class StartedNode {
       sealProgress({ incarnation: this.incarnation, batches: this.#count.batches, hlc: this.#hlc.last }),
     );
     this.replicator.witness.save();
+    this.history.save();
     if (this.#isClosing) this.#saveSketches();
   }
 

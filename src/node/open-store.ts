@@ -44,6 +44,7 @@ import {
   sealProgress,
 } from "./node-record.js";
 import { NodeStartError } from "./node-start-error.js";
+import { ORIGINS_KEY, type Origins, readOrigins, sealOrigins } from "./origins.js";
 import { type NodePlacement, partitionsIn, placementOf } from "./placement.js";
 import { salvage } from "./salvage.js";
 import { readStoredLogs, type StoredLogs } from "./stored-logs.js";
@@ -85,6 +86,7 @@ export interface OpenedStore extends StoredEntries, StoredWitness {
   readonly featureLevel: number;
   /** Newest incarnations known of other members. */
   readonly incarnations: ReadonlyMap<number, number>;
+  readonly origins: Origins;
   /** What was known of other members when the node last ended. */
   readonly peers: ReadonlyMap<number, PeerRecord>;
   /** Catch-ups that were under way then, by partition. */
@@ -269,6 +271,12 @@ function prepare(runtime: Runtime, plan: FormedPlan, store: Store, hasHoles: boo
     votes: readVotes(runtime, store, place, hasHoles || hasRegressed),
     ...readWitness(runtime, store),
     incarnations: readIncarnations(runtime, store, place),
+    origins: readOrigins(runtime, store, {
+      incarnation,
+      layoutVersion: place.layout.version,
+      isNew: found === undefined,
+      hasHoles,
+    }),
     peers: readPeers(runtime, store, place),
     catchUps: readCatchUps(runtime, store, place),
     logAges: readLogAges(runtime, store, place),
@@ -407,6 +415,7 @@ function begin(
     { key: Buffer.from(PROGRESS_KEY, "latin1"), value: sealProgress({ incarnation, batches, hlc }) },
     { key: Buffer.from(LAYOUT_KEY, "latin1"), value: sealLayout(opened.layout) },
     { key: Buffer.from(FEATURE_LEVEL_KEY, "latin1"), value: sealFeatureLevel(opened.featureLevel) },
+    { key: Buffer.from(ORIGINS_KEY, "latin1"), value: sealOrigins(opened.origins) },
     ...forgottenVotes(opened.votes),
     ...left.flatMap((partition) => [
       { key: Buffer.from(partitionKey(partition), "latin1"), value: undefined },

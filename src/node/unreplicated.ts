@@ -6,6 +6,8 @@
  * the first of these dots, or has lost some, all rows are read: whatever of ours lives in them, and is not known to live
  * elsewhere, counts. So a write may be told twice, or though others have it; none that was acknowledged is left out,
  * unless another write that the others have took its place.
+ *
+ * The cluster has nothing of a second history (rule 26). So a node that has ended for one tells all that lives in its rows.
  */
 import { type Actor, actorIncarnation, actorMember, type Dot, VersionVector } from "../causality/index.js";
 import { decodeRowKey, type LogEntry, type RowKey } from "../codec/index.js";
@@ -55,6 +57,7 @@ class ReplicaCollection {
   readonly #self: number;
   readonly #replica: PartitionReplica;
   readonly #shared: VersionVector;
+  readonly #isNothingShared: boolean;
   readonly #incarnationOf: (member: number) => number;
   readonly #take: TakePage;
   readonly #done: Done;
@@ -68,12 +71,13 @@ class ReplicaCollection {
     this.#incarnationOf = (member) => node.membership.incarnationOf(member);
     this.#replica = replica;
     this.#shared = heldByOthers(node, replica.partition);
+    this.#isNothingShared = node.history.isSecond;
     this.#take = take;
     this.#done = done;
   }
 
   start(): void {
-    this.#guarded(() => this.#readLogs());
+    this.#guarded(() => (this.#isNothingShared ? this.#readRows(undefined) : this.#readLogs()));
   }
 
   /** Nobody else hears that the store of a removed node cannot be read: it ends the collection. */
@@ -101,6 +105,7 @@ class ReplicaCollection {
   }
 
   #isUnshared({ actor, counter }: Dot): boolean {
+    if (this.#isNothingShared) return true;
     const member = actorMember(actor);
     // A member may have lost what it sent before a crash.
     const mayBeLost = member === this.#self || actorIncarnation(actor) < this.#incarnationOf(member);

@@ -42,6 +42,8 @@ export interface TransportHandler {
   onRefused(peerNumber: number, reason: string): void;
   /** What the next Hello to this peer shows as our layout. Undefined for nearly every Hello. */
   layoutFor?(peerNumber: number): Buffer | undefined;
+  /** What the next Hello to this peer shows as `origins`. */
+  originsFor?(peerNumber: number): Buffer | undefined;
 }
 
 export interface PeerAddress {
@@ -64,4 +66,6 @@ export interface PeerHello {
   readonly features: number;
   /** Its layout, for a peer that does not know it as a member. */
   readonly layout?: Buffer | undefined;
+  /** How far the members reach back, as it knows them. Earlier versions do not tell. */
+  readonly origins?: Buffer | undefined;
 }

@@ -34,7 +34,7 @@ import { DiskWatch } from "./host/disk-watch.js";
 import { type ClaimCheck, claimCheck } from "./host/founding.js";
 import { joinCluster } from "./host/joining.js";
 import { type NodeBuilder, realNodes } from "./host/node-builder.js";
-import { type FinalEnd, NodeHost, type Rescue } from "./host/node-host.js";
+import { type FinalEnd, NodeHost, type Rescue, type RescuedEnd } from "./host/node-host.js";
 import { writeQuarantine } from "./host/quarantine-file.js";
 import { Signal } from "./host/signal.js";
 import { CallsInFlight } from "./requests/unary-call.js";
@@ -94,7 +94,7 @@ export class AtollServer {
     this.#host = new NodeHost({
       log,
       slowFromMs: config.log.slowFromMs,
-      rescue: (node) => rescue(config, node, log),
+      rescue: (node, why) => rescue(config, node, why, log),
       onOver: (end) => this.#ended.fire(end),
       build: async (minimumIncarnation, onEnd) => {
         const layoutAt = (port: number): Layout => {
@@ -323,13 +323,17 @@ async function placeIn(
   return { config, layoutAt: (ports) => layoutOf(config, cluster, clusterId, ports), members, claimOf };
 }
 
-/** Saves what only a removed node has, and says where it is. */
+/** Saves what only this node has, and says where it is. */
 async function rescue(
   { dataFolder, nodeId }: ServerConfig,
   node: Pick<NodeApi, "unreplicated">,
+  why: RescuedEnd["kind"],
   log: Log,
 ): Promise<Rescue> {
-  const rejoin = "to use this machine again, start a node with an empty data folder and --join";
+  const rejoin =
+    why === "removed"
+      ? "to use this machine again, start a node with an empty data folder and --join"
+      : `move ${dataFolder} aside, start the node again while other members run, keep clients away until it has their layout, and then import what you want to keep`;
   try {
     const { file, writes } = await writeQuarantine(dataFolder, nodeId, node);
     if (writes === 0) {
@@ -338,7 +342,7 @@ async function rescue(
     }
     log.warn(
       { file, writes },
-      "the node was removed; writes that no other member is known to have were saved to the quarantine file",
+      `the node ${why === "removed" ? "was removed" : "has begun the cluster a second time"}; writes that no other member is known to have were saved to the quarantine file`,
     );
     const advice = `${writes} writes that no other member is known to have were saved to ${file}: inspect them with "atoll admin quarantine list --data ${dataFolder}"; ${rejoin}`;
     return { isNothingLost: false, advice };

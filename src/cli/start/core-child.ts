@@ -16,6 +16,8 @@ export interface CoreEnd {
   readonly message: string;
   /** Its settings cannot be used. */
   readonly isMisuse: boolean;
+  /** Its node has begun the cluster a second time. The other nodes of the host have most likely done so, too. */
+  readonly isSecondHistory?: boolean | undefined;
 }
 
 /** Where a node listens. */
@@ -101,8 +103,10 @@ export class CoreChild {
     if (event.kind === "listens") this.#addresses = event;
     else if (event.kind === "waits") this.#waitsFor = event.reason;
     else if (event.kind === "signalled") this.#events.signalled();
-    else if (event.kind === "failed") this.#last = { ...event, hasLeft: false };
-    else if (event.kind === "left") this.#last = { ...event, hasLeft: true, isMisuse: false };
+    else if (event.kind === "failed") {
+      const { isMisuse, isSecondHistory, message } = event;
+      this.#last = { hasLeft: false, isMisuse, isSecondHistory, message };
+    } else if (event.kind === "left") this.#last = { hasLeft: true, isMisuse: false, message: event.message };
     else {
       this.#waitsFor = "";
       this.#events.ready();
@@ -112,11 +116,11 @@ export class CoreChild {
   #over(how: string, isOrderly: boolean): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    const { hasLeft, isMisuse, message } = this.#last ?? {
+    const last = this.#last ?? {
       hasLeft: false,
       isMisuse: false,
       message: `its process ended with ${how}`,
     };
-    this.#events.ended({ hasLeft, isOrderly, message, isMisuse });
+    this.#events.ended({ ...last, isOrderly });
   }
 }

@@ -9,6 +9,8 @@ import { CoreChild, type CoreEnd } from "./core-child.js";
 
 /** Longer than a node takes that abandons whatever does not end: then it hangs. */
 const STOP_LIMIT_MS = 30_000;
+/** Each node of a second history has to hear of the first one by itself, and then saves its writes. Members dial every two seconds. */
+const HEARING_MS = 10_000;
 
 /** Why a host ended although nobody stopped it. */
 export interface GroupFailure extends CoreEnd {
@@ -27,12 +29,13 @@ export class CoreGroup {
   #isStopping = false;
   #failure: GroupFailure | undefined;
   #limit: NodeJS.Timeout | undefined;
+  #hearing: NodeJS.Timeout | undefined;
 
   /**
    * Starts them.
    *
    * @param nodes their settings by id, complete and in the shape of the file
-   * @param left is told of each node that has left the cluster
+   * @param left is told of each node that has left the cluster, and of each one of a second history but the first
    */
   constructor(nodes: ReadonlyMap<string, object>, left: (nodeId: string, message: string) => void) {
     this.#left = left;
@@ -72,7 +75,8 @@ export class CoreGroup {
 
   #lookWhetherReady(): void {
     const { running } = this;
-    if (!this.#isStopping && running.length > 0 && running.every(({ waitsFor }) => waitsFor === ""))
+    const isWell = !this.#isStopping && this.#failure === undefined;
+    if (isWell && running.length > 0 && running.every(({ waitsFor }) => waitsFor === ""))
       this.#resolveReady();
   }
 
@@ -80,12 +84,17 @@ export class CoreGroup {
     if (end.hasLeft && end.isOrderly) {
       this.#left(nodeId, end.message);
       this.#lookWhetherReady();
+    } else if (end.isSecondHistory === true) {
+      if (this.#failure === undefined) this.#failure = { ...end, nodeId };
+      else this.#left(nodeId, end.message);
+      this.#hearing ??= setTimeout(() => this.stop(), HEARING_MS);
     } else {
       if (!this.#isStopping || !end.isOrderly) this.#failure ??= { ...end, nodeId };
       this.stop();
     }
     if (this.running.length > 0) return;
     clearTimeout(this.#limit);
+    clearTimeout(this.#hearing);
     this.#resolveEnded(this.#failure);
   }
 }

@@ -24,8 +24,13 @@ export const CoreEvent = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("signalled") }),
   /** Its node has left the cluster in order, and it ends now. */
   z.object({ kind: z.literal("left"), message: z.string() }),
-  /** It ends now, for this reason. */
-  z.object({ kind: z.literal("failed"), message: z.string(), isMisuse: z.boolean() }),
+  /** It ends now, for this reason. See `CoreEnd`. */
+  z.object({
+    kind: z.literal("failed"),
+    message: z.string(),
+    isMisuse: z.boolean(),
+    isSecondHistory: z.boolean().optional(),
+  }),
 ]);
 
 export type CoreEvent = z.infer<typeof CoreEvent>;

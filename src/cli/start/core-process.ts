@@ -54,7 +54,12 @@ async function run(settings: unknown): Promise<void> {
     await tell(
       hasLeft
         ? { kind: "left", message: end.message }
-        : { kind: "failed", message: end.message, isMisuse: false },
+        : {
+            kind: "failed",
+            message: end.message,
+            isMisuse: false,
+            isSecondHistory: end.kind === "second-history",
+          },
     );
     await server.stop();
     if (hasLeft) process.exit(EXIT.ok);

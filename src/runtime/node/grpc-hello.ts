@@ -12,12 +12,13 @@ import { LAYOUT_BYTES_MAX } from "./grpc-limits.js";
 const ID_CHARACTERS_MAX = 256;
 
 export function encodeHello(hello: PeerHello): peer.Hello {
-  const { layout, instance, ...rest } = hello;
+  const { layout, instance, origins, ...rest } = hello;
   return {
     ...rest,
     instance: BigInt(`0x${instance}`).toString(),
     // Earlier versions take no request of more than 8 KiB.
     layout: layout === undefined ? Buffer.alloc(0) : deflateRawSync(layout),
+    origins: origins ?? Buffer.alloc(0),
   };
 }
 
@@ -44,5 +45,6 @@ export function decodeHello(hello: peer.Hello__Output): PeerHello | string {
     protocolVersion,
     features,
     layout,
+    origins: hello.origins.length === 0 ? undefined : hello.origins,
   };
 }

@@ -18,6 +18,7 @@ export interface DialSettings {
   readonly self: PeerHello;
   /** See `TransportHandler`. */
   readonly layoutFor?: ((peerNumber: number) => Buffer | undefined) | undefined;
+  readonly originsFor?: ((peerNumber: number) => Buffer | undefined) | undefined;
   readonly credentials: ChannelCredentials;
   readonly limits: GrpcTransportLimits;
 }
@@ -73,7 +74,7 @@ export class IncomingStream {
     call.on("error", () => undefined);
     const layout = settings.layoutFor?.(peer.number);
     call.write({
-      hello: encodeHello({ ...settings.self, layout }),
+      hello: encodeHello({ ...settings.self, layout, origins: settings.originsFor?.(peer.number) }),
       link: linkId,
       to: peer.number,
       takesDeflatedFrames: true,

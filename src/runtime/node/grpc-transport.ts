@@ -79,7 +79,8 @@ export class GrpcTransport implements Transport {
       onRefused: (peerNumber, reason) => handler.onRefused(peerNumber, reason),
     };
     const layoutFor = (peerNumber: number): Buffer | undefined => handler.layoutFor?.(peerNumber);
-    const dialling = { self, layoutFor, credentials, limits: this.#limits, log };
+    const originsFor = (peerNumber: number): Buffer | undefined => handler.originsFor?.(peerNumber);
+    const dialling = { self, layoutFor, originsFor, credentials, limits: this.#limits, log };
     const started = { dialling, handler, events };
     this.#started = started;
     this.#acceptor.open({

@@ -195,7 +195,7 @@ export class SimulatedTransport implements Transport {
     } else {
       this.reset(end.peerNumber);
       this.#links.set(end.peerNumber, end);
-      end.send({ kind: "hello", hello: self });
+      end.send({ kind: "hello", hello: { ...self, origins: handler.originsFor?.(end.peerNumber) } });
     }
   }
 
@@ -264,5 +264,5 @@ export class SimulatedTransport implements Transport {
 }
 
 function helloTo(peerNumber: number, { handler, self }: Running): PeerHello {
-  return { ...self, layout: handler.layoutFor?.(peerNumber) };
+  return { ...self, layout: handler.layoutFor?.(peerNumber), origins: handler.originsFor?.(peerNumber) };
 }

@@ -5,7 +5,7 @@
  *
  *     starting ──▶ serving ──▶ recovering ──▶ serving … ──▶ stopped
  *        │            │             ▲ └─ next attempt after a pause
- *        │            └─ identity refused, or removed from the cluster: reported, never built again
+ *        │            └─ identity refused, removed from the cluster, or of a second history: reported, never built again
  *        └─ the disk is full: recovering, until there is room
  */
 import { performance } from "node:perf_hooks";
@@ -47,19 +47,22 @@ interface NodeHostParts {
   /** Operations that take so long are logged. 0: none is. */
   readonly slowFromMs: number;
   /**
-   * The node was removed from the cluster: takes out what only it has, before it is closed. Resolves with what to tell its
+   * The node was removed, or is of a second history: takes out what only it has, before it is closed. Resolves with what to tell its
    * operator; never rejects.
    */
-  readonly rescue: (node: NodeApi) => Promise<Rescue>;
+  readonly rescue: (node: NodeApi, why: RescuedEnd["kind"]) => Promise<Rescue>;
   /** No node follows. Called once. */
   readonly onOver: (end: FinalEnd) => void;
 }
 
 /**
  * Another process has this node's identity, or the peers are another cluster's; or the peers have removed this node from
- * the cluster.
+ * the cluster; or this node has begun the cluster a second time.
  */
-export type FinalEnd = Extract<NodeEnd, { readonly kind: "identity-refused" | "removed" }>;
+export type FinalEnd = Extract<NodeEnd, { readonly kind: "identity-refused" }> | RescuedEnd;
+
+/** The node may have writes that no member will get from it. */
+export type RescuedEnd = Extract<NodeEnd, { readonly kind: "removed" | "second-history" }>;
 
 /** A part of the server takes this if it needs only some calls of the present node. */
 export interface Present<Call extends keyof FrontApi> {
@@ -281,7 +284,7 @@ export class NodeHost implements HostedNode {
     let pauseMs = FIRST_PAUSE_MS;
     for (let life: NodeLife | undefined = first; life !== undefined; ) {
       const ended: NodeEnd | undefined = await Promise.race([life.ended.fired, this.#stopping.fired]);
-      const end: NodeEnd | undefined = ended?.kind === "removed" ? await this.#rescued(life, ended) : ended;
+      const end: NodeEnd | undefined = needsRescue(ended) ? await this.#rescued(life, ended) : ended;
       if (!(await life.close())) this.#parts.log.error({}, "the node did not stop in time and was abandoned");
       if (end === undefined) {
         this.#detach(life);
@@ -294,8 +297,9 @@ export class NodeHost implements HostedNode {
     }
   }
 
-  async #rescued(life: NodeLife, end: Extract<NodeEnd, { readonly kind: "removed" }>): Promise<NodeEnd> {
-    const { advice, isNothingLost } = await this.#parts.rescue(life.node);
+  async #rescued(life: NodeLife, end: RescuedEnd): Promise<NodeEnd> {
+    const { advice, isNothingLost } = await this.#parts.rescue(life.node, end.kind);
+    if (end.kind === "second-history") return { ...end, message: `${end.message}; ${advice}` };
     if (end.wasEmptied && isNothingLost)
       return { ...end, message: "it has left the cluster, and the other members have all that it held" };
     return { ...end, wasEmptied: false, message: `${end.message}; ${advice}` };
@@ -319,7 +323,7 @@ export class NodeHost implements HostedNode {
   }
 
   #isFinal(end: NodeEnd): boolean {
-    if (end.kind !== "identity-refused" && end.kind !== "removed") return false;
+    if (end.kind !== "identity-refused" && !needsRescue(end)) return false;
     this.#parts.onOver(end);
     return true;
   }
@@ -328,6 +332,10 @@ export class NodeHost implements HostedNode {
   async #pause(pauseMs: number): Promise<void> {
     await endsWithin(pauseMs, this.#stopping.fired);
   }
+}
+
+function needsRescue(end: NodeEnd | undefined): end is RescuedEnd {
+  return end?.kind === "removed" || end?.kind === "second-history";
 }
 
 function isDiskFull(opening: NotOpen): boolean {

@@ -154,6 +154,10 @@ export const descriptor = `{
           "layout": {
            "type": "bytes",
            "id": 8
+          },
+          "origins": {
+           "type": "bytes",
+           "id": 9
           }
          }
         }

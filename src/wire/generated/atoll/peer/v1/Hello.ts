@@ -34,6 +34,11 @@ export interface Hello {
    * everybody whom it knows may have been replaced. Empty otherwise.
    */
   'layout'?: (Buffer | Uint8Array | string);
+  /**
+   * The earliest incarnation of each member that the sender has heard of, as its store has the record (src/node/origins.ts). By it, a
+   * node with an empty folder learns that the cluster existed before. Empty from earlier versions.
+   */
+  'origins'?: (Buffer | Uint8Array | string);
 }
 
 /**
@@ -68,4 +73,9 @@ export interface Hello__Output {
    * everybody whom it knows may have been replaced. Empty otherwise.
    */
   'layout': (Buffer);
+  /**
+   * The earliest incarnation of each member that the sender has heard of, as its store has the record (src/node/origins.ts). By it, a
+   * node with an empty folder learns that the cluster existed before. Empty from earlier versions.
+   */
+  'origins': (Buffer);
 }
