@@ -178,7 +178,7 @@ export class HistoryCheck {
     this.#environment.commit.touch();
     this.#parts.end(
       `this node has begun cluster ${this.#environment.view.layout.clusterId} anew on an empty data folder, and has taken writes; ` +
-        "but the cluster existed before, and other members have its data, so nothing of this folder is merged with theirs",
+        "but the cluster existed before, and has changed its layout, so nothing of this folder is merged with its data",
     );
   }
 
