@@ -336,6 +336,8 @@ async function rescue(
       : `move ${dataFolder} aside, start the node again while other members run, keep clients away until it has their layout, and then import what you want to keep`;
   try {
     const { file, writes } = await writeQuarantine(dataFolder, nodeId, node);
+    if (writes === 0 && why === "second-history")
+      return { isNothingLost: true, advice: `all that it took was deleted again; ${rejoin}` };
     if (writes === 0) {
       const advice = `the other members are known to have all writes of this data folder; if the folder was emptied earlier, nothing is known of its former content; ${rejoin}`;
       return { isNothingLost: true, advice };

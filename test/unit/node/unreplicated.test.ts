@@ -96,6 +96,7 @@ it("also has a write that no clock tells of, because its author has lost its dis
   const node = {
     ...{ replicas: new Map([[0, replica]]), self: environment.self, view: lab.view, replicator },
     ...{ membership: { incarnationOf: () => 2 }, isStaying: () => true },
+    history: { isSecond: false },
   } as unknown as StartedNode;
   const keys: string[] = [];
   collectUnreplicated(
@@ -135,6 +136,7 @@ describe("the writes that only a removed node has", () => {
     };
     const node = {
       ...{ replicas: new Map([[PARTITION, replica]]), self: { number: 1 }, isStaying: () => isStaying },
+      history: { isSecond: false },
       view: { layout: { members: [{ number: 1 }, { number: 2 }] } },
       replicator: { peerClocks: { get: clockAt } },
       membership: { incarnationOf: () => incarnation },
