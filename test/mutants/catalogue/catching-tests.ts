@@ -50,6 +50,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "copy-with-the-live-clock": { file: "test/unit/replication/catch-up/served-copies.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
+  "second-history-merged": { file: "test/simulation/second-history.test.ts" },
+  "proof-not-passed-on": { file: "test/simulation/second-history.test.ts" },
   "copy-over-rows": { file: "test/unit/replica/partition-copy.test.ts" },
   "copy-takes-a-damaged-row": { file: "test/unit/replica/partition-copy.test.ts" },
   "starts-at-its-stored-stamp": { file: "test/unit/node/node.test.ts" },

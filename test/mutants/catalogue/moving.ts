@@ -393,4 +393,28 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "second-history-merged",
+    rule: "26",
+    why: "a node with an empty folder is an emptied member like any other, whatever it has done before it meets the others",
+    edits: [
+      {
+        file: "src/node/history-check.ts",
+        find: "?? this.#begunIn) < this.#begunIn;",
+        replace: "?? this.#begunIn) < 0;",
+      },
+    ],
+  },
+  {
+    name: "proof-not-passed-on",
+    rule: "26",
+    why: "an emptied node hears of its former folder from whoever knew it, so nobody has to pass that on",
+    edits: [
+      {
+        file: "src/node/history-check.ts",
+        find: "if (!isUntold()) return;",
+        replace: "if (peer > 0) return;",
+      },
+    ],
+  },
 ];
