@@ -63,6 +63,8 @@ const RETRY_MS = 50;
 const RECALL_MS = 100;
 /** After so long without the layout, a member that has voted finishes the ballot. */
 const LEFT_BEHIND_MS = 3_000;
+/** Within this time after a vote, its layout has come if a majority can still choose it. */
+const SETTLED_MS = LEFT_BEHIND_MS + 2 * ANSWER_MS;
 /**
  * The durations above are for layouts that are shorter than this. With each time that a layout has so many bytes, they grow by as much
  * again: it goes to several members at once, perhaps over one slow line.
@@ -115,6 +117,8 @@ export class LayoutVotes {
   /** This member votes for no next layout before it knows what it may have voted for. */
   #hasForgotten = false;
   #votedAtMs = 0;
+  /** When this member last voted for a next version. A vote from before its start counts as cast then. */
+  #votedForNextAtMs: number;
   /** The highest ballot that was heard of. */
   #latestBallot = 0;
   /** The length of the longest layout that was voted on since the last change. */
@@ -132,6 +136,7 @@ export class LayoutVotes {
 
   constructor(environment: Environment, stored: readonly VoteRecord[]) {
     this.#environment = environment;
+    this.#votedForNextAtMs = environment.clock.monotonicMs();
     for (const vote of stored) {
       if (isAbstention(vote)) {
         this.#hasForgotten = true;
@@ -371,7 +376,7 @@ export class LayoutVotes {
     const known = last.version === version ? last : NO_VOTE;
     const isNext = version === present + 1 || version === present + EPOCH_VERSIONS;
     // Whoever has voted to give members up takes part in no change that these could have made.
-    const mustAbstain = isNear && (this.#hasGivenUp || this.#hasForgotten);
+    const mustAbstain = isNear ? this.#hasGivenUp || this.#hasForgotten : this.#awaitsNext;
     if (!isNext || mustAbstain || ballot < known.promised) {
       // To others that have forgotten theirs, a promise without a vote must not look like one.
       const told = isNear && this.#hasForgotten ? known.ballot : known.promised;
@@ -385,6 +390,7 @@ export class LayoutVotes {
     if (isNear) this.#vote = vote;
     else this.#givingUp = vote;
     if (isVote) this.#votedAtMs = clock.monotonicMs();
+    if (isVote && isNear) this.#votedForNextAtMs = this.#votedAtMs;
     const key = VOTE_KEYS[isNear ? 0 : 1];
     commit.put(key, sealVote(key, vote));
     // Whoever has asked for this vote needs no earlier one, and a long layout would delay the answer.
@@ -449,6 +455,16 @@ export class LayoutVotes {
   get #hasGivenUp(): boolean {
     const { layout, version } = this.#givingUp;
     return layout.length > 0 && version === this.#environment.view.layout.version + EPOCH_VERSIONS;
+  }
+
+  /**
+   * This member has just voted for the next version, which may be chosen. A layout without others that is made out of the present one
+   * would undo it. The wait has an end, because the members that were to finish that ballot may be the lost ones.
+   */
+  get #awaitsNext(): boolean {
+    const { clock, view } = this.#environment;
+    const hasVoted = this.#vote.layout.length > 0 && this.#vote.version === view.layout.version + 1;
+    return hasVoted && clock.monotonicMs() - this.#votedForNextAtMs < SETTLED_MS * this.#slowness;
   }
 
   /** The proposer of a layout that this member has voted for may be gone. */

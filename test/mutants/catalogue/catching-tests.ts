@@ -52,6 +52,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },
   "proof-not-passed-on": { file: "test/simulation/second-history.test.ts" },
+  "given-up-beside-a-vote": fixture("given-up-while-a-node-joined"),
   "copy-over-rows": { file: "test/unit/replica/partition-copy.test.ts" },
   "copy-takes-a-damaged-row": { file: "test/unit/replica/partition-copy.test.ts" },
   "starts-at-its-stored-stamp": { file: "test/unit/node/node.test.ts" },

@@ -417,4 +417,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "given-up-beside-a-vote",
+    rule: "layouts",
+    why: "the layout that gives members up has a version of its own, so its ballot need not care about that of the next version",
+    edits: [
+      {
+        file: "src/replication/stability/layout-votes.ts",
+        find: "this.#hasForgotten : this.#awaitsNext;",
+        replace: "this.#hasForgotten : false;",
+      },
+    ],
+  },
 ];

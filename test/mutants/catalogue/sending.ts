@@ -154,7 +154,7 @@ export const SENDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/catch-up.ts",
-        find: "      else this.#suspend(session);\n    });\n  }\n\n  #take(",
+        find: "      else this.#interrupted(session);\n",
         replace: `      else if (session.progress.target === undefined) this.#suspend(session);
       else this.#adopt(session, session.progress.target);
     });

@@ -558,6 +558,20 @@ describe("a member that is asked", () => {
     expect(asked(FAR_VERSION + 1, 30)).toMatchObject({ isGranted: true });
   });
 
+  it("does not help to give members up just after a vote for the next version, and does so if that layout never comes", () => {
+    const { asked, first, member } = voter();
+    member.runFor(60_000);
+    asked(2, 10, staged(first, 7));
+    member.runFor(4_000);
+    const layout = giveUpMembers(first, ["eu-3"]);
+    expect([asked(FAR_VERSION, 20), asked(FAR_VERSION, 20, layout)]).toMatchObject([
+      { isGranted: false },
+      { isGranted: false },
+    ]);
+    member.runFor(1_100);
+    expect(asked(FAR_VERSION, 30, layout)).toMatchObject({ isGranted: true });
+  });
+
   it("keeps the promises of both kinds apart after a start", () => {
     const promise = (version: number, promised: number) => ({
       version,
