@@ -156,6 +156,7 @@ export class AtollServer {
     const server = new AtollServer(config, layoutAt, buildNode, { certificates, log });
     try {
       await server.#open(credentials.clients, options.signal);
+      tellUnlisted(config, server.#host.layout, log);
       return server;
     } catch (error) {
       await server.stop();
@@ -360,6 +361,18 @@ function tellFaults(config: ServerConfig, certificates: Certificates | undefined
   if (config.tls === undefined || certificates === undefined) return;
   for (const fault of certificateFaults(certificates.files, config.tls.cert, hostsOf(config)))
     log.error({}, `a certificate will be refused: ${fault}`);
+}
+
+/** Says in the log which members of the layout are missing in the member list, if the configuration has one. */
+function tellUnlisted({ cluster }: ServerConfig, { members }: Layout, log: Log): void {
+  if (cluster.kind !== "members") return;
+  const listed = new Set(cluster.members.map(({ nodeId }) => nodeId));
+  const unlisted = members.map(({ nodeId }) => nodeId).filter((nodeId) => !listed.has(nodeId));
+  if (unlisted.length === 0) return;
+  log.warn(
+    { members: unlisted },
+    `the cluster has members that the configuration does not name: ${unlisted.join(", ")}; the node knows them from its data folder, and works with them all the same`,
+  );
 }
 
 function regionOf({ cluster, nodeId }: ServerConfig): string {

@@ -2,12 +2,19 @@
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from "vitest";
 import { findFreePorts } from "../../cluster/free-ports.js";
+import { actorMember } from "../../src/causality/index.js";
 import { type CertificatePair, makeAuthority, makeNodeCertificate } from "../../src/cli/certs/authority.js";
-import { connectAdmin } from "../../src/client/index.js";
+import { type AtollClient, connect, connectAdmin } from "../../src/client/index.js";
+import { decodeToken, encodeRowKey } from "../../src/codec/index.js";
+import { DataType } from "../../src/crdt/index.js";
+import type { Log } from "../../src/runtime/index.js";
 import { AtollServer, parseConfig } from "../../src/server/index.js";
 import { SILENT } from "../unit/server/server-fixture.js";
+
+const TOKEN = "the-token-of-the-administrator";
+const PATIENTLY = { timeout: 30_000 };
 
 let folder: string;
 let authority: CertificatePair;
@@ -17,11 +24,12 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), "atoll-join-"));
   authority = await makeAuthority("nodes", 2);
   await writeFile(join(folder, "ca.crt"), authority.cert);
-  await writeFile(join(folder, "token"), "the-token-of-the-administrator");
+  await writeFile(join(folder, "token"), TOKEN);
 });
 
+afterEach(() => Promise.all([...servers].map(stop)));
+
 afterAll(async () => {
-  await Promise.all([...servers].map((server) => server.stop()));
   await rm(folder, { recursive: true, force: true });
 });
 
@@ -32,9 +40,10 @@ interface Start {
   readonly named?: string;
   readonly settings?: object;
   readonly data?: string;
+  readonly log?: Log;
 }
 
-async function start({ at, data = `data-${at}`, named = "127.0.0.1", settings = {} }: Start) {
+async function start({ at, data = `data-${at}`, named = "127.0.0.1", settings = {}, log = SILENT }: Start) {
   const { cert, key } = await makeNodeCertificate(authority, [named], 2);
   const own = join(folder, `certificates-${at}-${named}`);
   await mkdir(own, { recursive: true });
@@ -47,7 +56,7 @@ async function start({ at, data = `data-${at}`, named = "127.0.0.1", settings = 
     admin_token_file: join(folder, "token"),
     ...settings,
   });
-  const server = await AtollServer.start(config, { log: SILENT });
+  const server = await AtollServer.start(config, { log });
   servers.add(server);
   return server;
 }
@@ -57,14 +66,82 @@ async function stop(server: AtollServer): Promise<void> {
   servers.delete(server);
 }
 
+function adminAt(server: AtollServer) {
+  return connectAdmin(server.addresses.client, { ca: Buffer.from(authority.cert) }, { token: TOKEN });
+}
+
+/** A client that is given the address of `endpoint` alone, and asks eu-2 first whenever it can reach that node. */
+async function clientOfSecond(endpoint: AtollServer): Promise<AtollClient> {
+  const db = await connect({
+    ...{ endpoints: [endpoint.addresses.client], tls: { ca: Buffer.from(authority.cert) }, token: TOKEN },
+    balancing: { policy: "weighted", weights: { "eu-1": 0, "eu-3": 0 } },
+  });
+  onTestFinished(() => db.close());
+  return db;
+}
+
+/**
+ * Writes until member 2 coordinates a put, and lets no put fail. Every node holds all partitions and so forwards nothing: the
+ * client has reached that member itself.
+ */
+async function reachesSecond(db: AtollClient): Promise<void> {
+  const failures: unknown[] = [];
+  const coordinator = async (): Promise<number | undefined> => {
+    const put = await db
+      .register("b")
+      .put("k", "v")
+      .catch((error: unknown) => void failures.push(error));
+    const rowKey = encodeRowKey(DataType.register, "b", Buffer.from("k"));
+    const dot = put && decodeToken(rowKey, Buffer.from(put.context)).live[0];
+    return dot && actorMember(dot.actor);
+  };
+  await expect.poll(coordinator, PATIENTLY).toBe(2);
+  expect(failures).toEqual([]);
+}
+
+/** Waits until each of them is ready, and hears all others. */
+async function together(...nodes: AtollServer[]): Promise<void> {
+  for (const node of nodes) {
+    const seen = () => {
+      const { peers, state } = node.status();
+      return [state, peers.filter(({ isAlive, isConnected }) => isAlive && isConnected).length];
+    };
+    await expect.poll(seen, PATIENTLY).toEqual(["READY", nodes.length - 1]);
+  }
+}
+
+/** Stops a node, and removes it as dead. */
+async function remove(gone: AtollServer, asked: AtollServer, other: AtollServer): Promise<void> {
+  await stop(gone);
+  await together(asked, other);
+  await using admin = adminAt(asked);
+  const { layoutVersion } = await admin.removeMember(gone.config.nodeId);
+  await expect.poll(() => other.status().layoutVersion, PATIENTLY).toBe(layoutVersion);
+}
+
+/** The settings of a node with a member list, which has three of these ports for each member. */
+function listed(number: number, ports: readonly number[]): object {
+  const members = Array.from({ length: ports.length / 3 }, (_, at) => {
+    const [client, peer, admin] = ports.slice(3 * at).map((port) => `127.0.0.1:${port}`);
+    return {
+      number: at + 1,
+      id: `eu-${at + 1}`,
+      region: "eu",
+      zone: "a",
+      host: `h${at + 1}`,
+      client,
+      peer,
+      admin,
+    };
+  });
+  const cluster = { id: "listed", partitions: 4, members };
+  return { node: `eu-${number}`, listen: {}, cluster };
+}
+
 it("takes a node in that shows who it is, knows it again, and refuses strangers", async () => {
   const first = await start({ at: 0, settings: { cluster: { partitions: 4 } } });
   const peer = first.addresses.peer;
-  const admin = connectAdmin(
-    first.addresses.client,
-    { ca: Buffer.from(authority.cert) },
-    { token: "the-token-of-the-administrator" },
-  );
+  const admin = adminAt(first);
   const membersOf = async () =>
     (await admin.layout.describe()).members.map(({ nodeId, partitions }) => `${nodeId}: ${partitions}`);
 
@@ -110,4 +187,72 @@ it("takes a node in that shows who it is, knows it again, and refuses strangers"
   await expect.poll(linked, { timeout: 20_000 }).toEqual([["eu-1", true]]);
   await stop(firstMoved);
   await expect(start({ at: 5, data: "data-1" })).rejects.toThrow(/has joined a cluster.*--join/);
+});
+
+it("has a running client follow a node that has joined to other addresses, also after a removal", async () => {
+  const first = await start({ at: 10, settings: { host: "h1", cluster: { partitions: 4 } } });
+  const joining = (at: number, host: string) => start({ at, settings: { host, join: first.addresses.peer } });
+  let second = await joining(11, "h2");
+  const third = await joining(12, "h3");
+  await using admin = adminAt(first);
+  await admin.layout.plan({ capacities: { "eu-2": 1, "eu-3": 1 } });
+  await admin.layout.apply();
+  const moving = async () => (await admin.layout.describe()).moving;
+  await expect.poll(moving, PATIENTLY).toEqual({ copy: 0, both: 0, leave: 0 });
+  const db = await clientOfSecond(first);
+  await reachesSecond(db);
+
+  const moveSecond = async (...others: AtollServer[]): Promise<void> => {
+    const before = second.addresses.client;
+    await stop(second);
+    second = await joining(11, "h2");
+    expect(second.addresses.client).not.toBe(before);
+    await together(second, ...others);
+  };
+  await moveSecond(first, third);
+  await reachesSecond(db);
+
+  await remove(third, first, second);
+  await moveSecond(first);
+  await reachesSecond(db);
+});
+
+it("has a running client follow a member that gets other addresses in the lists after a removal", async () => {
+  const ports = await findFreePorts(12);
+  const member = (number: number, list: readonly number[]) =>
+    start({ at: 20 + number, settings: listed(number, list) });
+  const before = ports.slice(0, 9);
+  const [first, second, third] = await Promise.all([member(1, before), member(2, before), member(3, before)]);
+  await together(first, second, third);
+  const db = await clientOfSecond(first);
+  await remove(third, first, second);
+  await reachesSecond(db);
+
+  await Promise.all([first, second].map(stop));
+  const after = before.toSpliced(3, 3, ...ports.slice(9));
+  await together(...(await Promise.all([member(1, after), member(2, after)])));
+  await reachesSecond(db);
+});
+
+it("names at the start the members that have joined, and that the member list lacks", async () => {
+  const settings = listed(1, await findFreePorts(3));
+  const told: [fields: object, message: string][] = [];
+  const warn = (fields: object, message: string): void => {
+    if (message.includes("does not name")) told.push([fields, message]);
+  };
+  const log = { ...SILENT, warn };
+  const first = await start({ at: 30, settings, log });
+  const joining = (at: number) => start({ at, settings: { join: first.addresses.peer }, log });
+  const second = await joining(31);
+  await together(first, second, await joining(32));
+  // A node without a list has none that could lack anybody.
+  await stop(second);
+  await joining(31);
+  expect(told).toEqual([]);
+
+  await stop(first);
+  await start({ at: 30, settings, log });
+  expect(told).toEqual([
+    [{ members: ["eu-2", "eu-3"] }, expect.stringContaining("the configuration does not name: eu-2, eu-3;")],
+  ]);
 });
