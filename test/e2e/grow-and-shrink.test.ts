@@ -1,21 +1,34 @@
-/** One node grows to three, to six and to a second region, loses a process, and shrinks again, while clients write. */
+/**
+ * One node grows to three and to six, loses a process for good in the middle of that, gets a second region, and shrinks to three.
+ * Meanwhile the SDK of this build and that of the released one each run YCSB A on keys of their own.
+ */
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { setTimeout as delay } from "node:timers/promises";
+import { expect, it } from "vitest";
 import { findFreePorts } from "../../cluster/free-ports.js";
-import { type AdminClient, connect, connectAdmin, type LayoutEdit } from "../../src/client/index.js";
-import { History } from "./support/history.js";
-import { Load } from "./support/load.js";
+import { type AdminClient, connectAdmin, type LayoutEdit } from "../../src/client/index.js";
+import type { Death } from "./support/calls.js";
 import { configFile, NodeProcess, temporaryFolder } from "./support/node-process.js";
 import { until } from "./support/polling.js";
 import { report } from "./support/report.js";
+import { PRESENT_SDK, releasedSdk } from "./support/sdks.js";
+import { SteadyLoad } from "./support/steady-load.js";
 
 const TIMEOUT_MS = 300_000;
+const KILLED = "eu-3";
+const NEWCOMERS = ["eu-4", "eu-5", "eu-6"];
+const LEAVING = ["eu-1", "eu-4", "eu-5", "us-2"];
+const STAYING = ["eu-2", "eu-6", "us-1"];
+/** Each newcomer gets about a megabyte, which takes seconds at this pace. */
+const SLOW_MBPS = 1;
+/** A node asks all members before it describes the layout, which would be more work than the load if it were asked all the time. */
+const DESCRIBE_PAUSE_MS = 250;
 
 /** Nodes that know one address of their cluster, each as if on a machine of its own. */
 class Nodes {
   readonly #folder = temporaryFolder();
   readonly #ports = new Map<string, readonly number[]>();
-  readonly running = new Map<string, NodeProcess>();
+  readonly #processes = new Map<string, NodeProcess>();
   #first: string | undefined;
 
   /** Of one that was started. */
@@ -23,8 +36,14 @@ class Nodes {
     return `127.0.0.1:${this.#ports.get(nodeId)?.[0]}`;
   }
 
-  async start(nodeId: string): Promise<NodeProcess> {
-    const ports = this.#ports.get(nodeId) ?? (await findFreePorts(3));
+  processOf(nodeId: string): NodeProcess {
+    const node = this.#processes.get(nodeId);
+    if (node === undefined) throw new Error(`${nodeId} was never started`);
+    return node;
+  }
+
+  async start(nodeId: string): Promise<void> {
+    const ports = await findFreePorts(3);
     this.#ports.set(nodeId, ports);
     const [client, peer, admin] = ports.map((port) => `127.0.0.1:${port}`);
     const file = configFile({
@@ -34,9 +53,8 @@ class Nodes {
     });
     const node = new NodeProcess(["--config", file]);
     this.#first ??= peer;
-    this.running.set(nodeId, node);
+    this.#processes.set(nodeId, node);
     await node.started();
-    return node;
   }
 }
 
@@ -44,15 +62,18 @@ class Nodes {
 async function change(admin: AdminClient, edit: LayoutEdit): Promise<void> {
   await admin.layout.plan(edit);
   await admin.layout.apply();
-  await settled(admin);
+  await moved(admin, ["copy", "both", "leave"]);
 }
 
-async function settled(admin: AdminClient): Promise<void> {
+/** Waits until no partition is in one of these steps. */
+async function moved(admin: AdminClient, steps: readonly ("copy" | "both" | "leave")[]): Promise<void> {
   await until(
-    "all has moved",
+    `the end of the steps ${steps.join(", ")}`,
     async () => {
-      const { both, copy, leave } = (await admin.layout.describe()).moving;
-      return both + copy + leave === 0 ? undefined : `${copy} copy, ${both} both, ${leave} leave`;
+      const { moving, waitsFor } = await admin.layout.describe();
+      if (steps.every((step) => moving[step] === 0)) return undefined;
+      await delay(DESCRIBE_PAUSE_MS);
+      return JSON.stringify({ moving, waitsFor });
     },
     60_000,
   );
@@ -62,58 +83,98 @@ function holding(...nodeIds: string[]): LayoutEdit {
   return { capacities: Object.fromEntries(nodeIds.map((nodeId) => [nodeId, 1])) };
 }
 
+async function holders(admin: AdminClient): Promise<string[]> {
+  const { members } = await admin.layout.describe();
+  return members.flatMap(({ nodeId, partitions }) => (partitions > 0 ? [nodeId] : [])).toSorted();
+}
+
+/** Kills a node while the newcomers copy rows, and while writes are under way there. */
+async function killWhileCopying(
+  nodes: Nodes,
+  admin: AdminClient,
+  loads: readonly SteadyLoad[],
+): Promise<Death> {
+  await using newcomer = connectAdmin(nodes.clientOf("eu-4"));
+  await until("a newcomer has copied rows", async () => {
+    const { catchUp } = await newcomer.status();
+    return catchUp.rowsReceived > 0 ? undefined : JSON.stringify(catchUp);
+  });
+  // The node dies with some writes half done, and with others that it has not read yet.
+  await Promise.race(loads.map((load) => load.burst()));
+  for (const load of loads) void load.burst();
+  const fromMs = performance.now();
+  nodes.processOf(KILLED).signal("SIGKILL");
+  expect((await nodes.processOf(KILLED).exit()).code).toBe("SIGKILL");
+  const { moving } = await admin.layout.describe();
+  expect(moving.copy + moving.both, "partitions that still catch up after the kill").toBeGreaterThan(0);
+  // This process has had an answer since the node ended, so its clients have seen their connections close.
+  return { fromMs, untilMs: performance.now() };
+}
+
+async function equalDigests(nodes: Nodes): Promise<void> {
+  await until("equal digests", async () => {
+    const digests = await Promise.all(
+      STAYING.map(async (nodeId) => {
+        await using admin = connectAdmin(nodes.clientOf(nodeId));
+        return await admin.digest();
+      }),
+    );
+    if (new Set(digests.map(({ all }) => all)).size === 1) return undefined;
+    return digests.map(({ all, nodeId, rows }) => `${nodeId} has ${all} of ${rows} rows`).join(", ");
+  });
+}
+
 it(
-  "grows from one node to six and to another region, and shrinks to three, and no call fails",
-  async () => {
+  "grows to six nodes, loses one, gets a region and shrinks to three, and only writes at the lost node are in doubt",
+  async ({ annotate }) => {
+    const released = await releasedSdk();
+    if (released === undefined)
+      await annotate("the history lacks the released build, so its SDK is left out");
+    const sdks = released === undefined ? [PRESENT_SDK] : [PRESENT_SDK, released];
     const nodes = new Nodes();
     await nodes.start("eu-1");
-    const db = await connect({ endpoints: [nodes.clientOf("eu-1")], region: "eu" });
-    onTestFinished(() => db.close());
-    const history = new History();
-    const load = Load.start([db], history);
-    await load.goesOn("at one node");
+    const loads = await Promise.all(sdks.map((sdk) => SteadyLoad.start(sdk, nodes.clientOf("eu-1"), KILLED)));
+    const goOn = (when: string) => Promise.all(loads.map((load) => load.goesOn(when)));
 
-    await Promise.all(["eu-2", "eu-3"].map((nodeId) => nodes.start(nodeId)));
+    await Promise.all(["eu-2", KILLED].map((nodeId) => nodes.start(nodeId)));
     await using admin = connectAdmin(nodes.clientOf("eu-2"));
-    await change(admin, holding("eu-2", "eu-3"));
-    await load.goesOn("at three nodes");
-    expect(history.failures()).toEqual([]);
+    await change(admin, holding("eu-2", KILLED));
+    expect(await holders(admin)).toEqual(["eu-1", "eu-2", KILLED]);
+    await goOn("at three nodes");
 
-    for (const nodeId of ["eu-4", "eu-5", "eu-6"]) await nodes.start(nodeId);
-    await admin.layout.plan(holding("eu-4", "eu-5", "eu-6"));
-    await admin.layout.apply();
-    nodes.running.get("eu-3")?.signal("SIGKILL");
-    await load.goesOn("without a node");
-    await nodes.running.get("eu-3")?.exit();
-    await nodes.start("eu-3");
-    await settled(admin);
-    const { members } = await admin.layout.describe();
-    expect(members.map(({ partitions }) => partitions)).toEqual([8, 8, 8, 8, 8, 8]);
+    for (const nodeId of NEWCOMERS) await nodes.start(nodeId);
+    await admin.layout.plan(holding(...NEWCOMERS));
+    await admin.layout.apply({ maxMbps: SLOW_MBPS });
+    const death = await killWhileCopying(nodes, admin, loads);
+    await goOn("without a node");
+    // The move goes on without the dead node, up to the step in which it would hand over what only it has.
+    await moved(admin, ["copy", "both"]);
+    expect((await admin.layout.describe()).waitsFor).toEqual([KILLED]);
+    await admin.removeMember(KILLED);
+    await moved(admin, ["copy", "both", "leave"]);
+    expect(await holders(admin)).toEqual(["eu-1", "eu-2", ...NEWCOMERS]);
+    await goOn("at five nodes");
 
     await Promise.all(["us-1", "us-2"].map((nodeId) => nodes.start(nodeId)));
     await change(admin, holding("us-1", "us-2"));
-    await change(admin, { leaving: ["eu-1", "eu-3", "eu-4", "eu-5", "us-2"] });
-    await load.goesOn("at three nodes of two regions");
-    await load.stop();
-    for (const nodeId of ["eu-1", "eu-3", "eu-4", "eu-5", "us-2"]) {
-      const left = await nodes.running.get(nodeId)?.exit();
-      expect([nodeId, left?.code, left?.stderr]).toEqual([
-        nodeId,
-        0,
-        expect.stringContaining("has left the cluster"),
-      ]);
+    expect(await holders(admin)).toEqual(["eu-1", "eu-2", ...NEWCOMERS, "us-1", "us-2"]);
+    await change(admin, { leaving: LEAVING });
+    for (const nodeId of LEAVING) {
+      const { code, stderr } = await nodes.processOf(nodeId).exit();
+      expect([nodeId, code, stderr]).toEqual([nodeId, 0, expect.stringContaining("has left the cluster")]);
     }
+    expect(await holders(admin)).toEqual(STAYING);
+    await goOn("at three nodes of two regions");
+    await Promise.all(loads.map((load) => load.stop()));
 
-    report({ acknowledged: history.count("acknowledged"), maybe: history.count("maybe") });
-    expect(history.writes.filter(({ outcome }) => outcome.kind === "refused")).toEqual([]);
-    const left = ["eu-2", "eu-6", "us-1"];
-    const digests = left.map((nodeId) => connectAdmin(nodes.clientOf(nodeId)));
-    await until("equal digests", async () => {
-      const all = await Promise.all(digests.map((node) => node.digest()));
-      return new Set(all.map((digest) => digest.all)).size === 1 ? undefined : "they differ";
-    });
-    for (const node of digests) await node.close();
-    expect(await history.brokenIn(db, Load.bucket)).toEqual([]);
+    await equalDigests(nodes);
+    for (const load of loads) {
+      const { broken, figures } = await load.verdict(death);
+      report({ sdk: load.name, ...figures });
+      const none = { failed: [], failedAtOtherNodes: [], registers: [], counters: [] };
+      expect.soft(broken, `promises to the ${load.name} SDK`).toEqual(none);
+      expect.soft(figures.inDoubt, `writes of the ${load.name} SDK that the kill hit`).toBeGreaterThan(0);
+    }
   },
   TIMEOUT_MS,
 );
