@@ -20,9 +20,14 @@ const NAME_BYTES = 8;
 /** Eight nodes and their clients share the cores of one machine, and other tests run beside them. */
 const OPERATIONS_PER_SECOND = 40;
 const OPERATIONS_PER_ADD = 10;
-/** So many keys are loaded, read at the end, or added to in a burst at a time. They reach every node of a small cluster. */
+/** So many keys are loaded, or read at the end, at a time. */
 const KEYS_AT_ONCE = 50;
 const GOES_ON_CALLS = 20;
+const SURGE_PAUSE_MS = 2;
+/** A client's budget of retries is enough for so many calls that break off at once. */
+const SURGE_UNDER_WAY_MAX = 32;
+/** All other nodes have the weight 1. */
+const DOOMED_WEIGHT = 1_000;
 /** On a busy machine a call takes seconds while nodes start and copy. The figures of a run have the slowest one. */
 const CALL_TIMEOUT_MS = 30_000;
 
@@ -36,32 +41,41 @@ type Answer = Pick<Call, "hlc" | "region"> & Partial<Pick<Call, "value">>;
 
 export class SteadyLoad {
   readonly #sdk: Sdk;
+  readonly #endpoint: string;
+  readonly #doomedNodeId: string;
   readonly #usual: Caller;
   readonly #sparing: Caller;
   readonly #operations = workloadA();
   readonly #underWay = new Set<Promise<void>>();
-  #running: Promise<void> | undefined;
+  readonly #loops: Promise<void>[] = [];
   #writes = 0;
   #isStopped = false;
 
-  private constructor(sdk: Sdk, usual: AtollClient, sparing: AtollClient) {
+  private constructor(
+    sdk: Sdk,
+    endpoint: string,
+    doomedNodeId: string,
+    usual: AtollClient,
+    sparing: AtollClient,
+  ) {
     this.#sdk = sdk;
+    this.#endpoint = endpoint;
+    this.#doomedNodeId = doomedNodeId;
     this.#usual = { db: usual, calls: [] };
     this.#sparing = { db: sparing, calls: [] };
   }
 
-  /** Loads the records into a bucket with the name of the SDK. Then it runs until `stop`, or until the test has ended. */
-  static async start(sdk: Sdk, endpoint: string, sparedNodeId: string): Promise<SteadyLoad> {
-    const options = { endpoints: [endpoint], timeoutMs: CALL_TIMEOUT_MS };
-    const usual = await sdk.connect(options);
-    onTestFinished(() => usual.close());
-    const balancing = { policy: "weighted", weights: { [sparedNodeId]: 0 } } as const;
-    const sparing = await sdk.connect({ ...options, balancing });
-    onTestFinished(() => sparing.close());
-    const load = new SteadyLoad(sdk, usual, sparing);
+  /**
+   * Loads the records into a bucket with the name of the SDK. Then it runs until `stop`, or until the test has ended.
+   * @param doomedNodeId the node that the test is going to kill
+   */
+  static async start(sdk: Sdk, endpoint: string, doomedNodeId: string): Promise<SteadyLoad> {
+    const usual = await connected(sdk, endpoint);
+    const sparing = await connected(sdk, endpoint, { [doomedNodeId]: 0 });
+    const load = new SteadyLoad(sdk, endpoint, doomedNodeId, usual, sparing);
     onTestFinished(() => load.stop());
     await inGroups([...load.#operations.loads()], (record) => load.#put(record));
-    load.#running = load.#run();
+    load.#loops.push(load.#run());
     return load;
   }
 
@@ -80,15 +94,34 @@ export class SteadyLoad {
     });
   }
 
-  /** Begins many adds at once, with both clients. Resolves when the first of them has ended. */
-  burst(): Promise<void> {
-    return Promise.race(Array.from({ length: KEYS_AT_ONCE }, () => this.#addWithBoth()).flat());
+  /**
+   * Keeps a stream of adds going to the doomed node until `signal` is aborted, and resolves once it flows. The adds begin one
+   * after the other, so that whenever the node dies, it has not read some of them, and has passed others on without an answer.
+   */
+  async surge(signal: AbortSignal): Promise<void> {
+    const db = await connected(this.#sdk, this.#endpoint, { [this.#doomedNodeId]: DOOMED_WEIGHT });
+    const aiming = { db, calls: this.#usual.calls };
+    let [begun, ended] = [0, 0];
+    const stream = async (): Promise<void> => {
+      for (; !signal.aborted && !this.#isStopped; await delay(SURGE_PAUSE_MS)) {
+        if (begun - ended >= SURGE_UNDER_WAY_MAX) continue;
+        begun++;
+        void this.#add(aiming).then(() => ended++);
+        void this.#add(this.#sparing);
+      }
+    };
+    this.#loops.push(stream());
+    // One add is under way at the end of the stream, however fast the nodes are.
+    signal.addEventListener("abort", () => void this.#add(aiming), { once: true });
+    await until(`a stream of adds of the ${this.name} SDK`, () =>
+      ended > 2 * SURGE_UNDER_WAY_MAX ? undefined : `${ended} have ended`,
+    );
   }
 
   /** Waits for the calls under way. Idempotent. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    await this.#running;
+    await Promise.all(this.#loops);
     await Promise.all(this.#underWay);
   }
 
@@ -128,7 +161,8 @@ export class SteadyLoad {
       if (earlyMs > 0) await delay(earlyMs);
       const operation = this.#operations.next();
       void (operation.kind === "read" ? this.#get(operation.key) : this.#put(operation));
-      if (begun % OPERATIONS_PER_ADD === 0) this.#addWithBoth();
+      if (begun % OPERATIONS_PER_ADD === 0)
+        for (const caller of [this.#usual, this.#sparing]) void this.#add(caller);
     }
   }
 
@@ -148,13 +182,9 @@ export class SteadyLoad {
     );
   }
 
-  #addWithBoth(): Promise<void>[] {
-    return [this.#usual, this.#sparing].map((caller) => {
-      const key = `counter-${++this.#writes}`;
-      return this.#call(caller, { kind: "add", key, value: undefined }, (db) =>
-        db.counter(this.name).add(key),
-      );
-    });
+  #add(caller: Caller): Promise<void> {
+    const key = `counter-${++this.#writes}`;
+    return this.#call(caller, { kind: "add", key, value: undefined }, (db) => db.counter(this.name).add(key));
   }
 
   /** Makes a call, and notes what came of it. Never rejects. */
@@ -174,6 +204,14 @@ export class SteadyLoad {
     this.#underWay.add(call);
     return call;
   }
+}
+
+/** Connects a client that is closed when the test has ended. Without weights, it chooses nodes as it does by default. */
+async function connected(sdk: Sdk, endpoint: string, weights?: Record<string, number>): Promise<AtollClient> {
+  const balancing = weights === undefined ? "layout" : ({ policy: "weighted", weights } as const);
+  const db = await sdk.connect({ endpoints: [endpoint], timeoutMs: CALL_TIMEOUT_MS, balancing });
+  onTestFinished(() => db.close());
+  return db;
 }
 
 function workloadA(): OperationStream {
