@@ -157,10 +157,7 @@ export const SENDING: readonly Mutant[] = [
         find: "      else this.#interrupted(session);\n",
         replace: `      else if (session.progress.target === undefined) this.#suspend(session);
       else this.#adopt(session, session.progress.target);
-    });
-  }
-
-  #take(`,
+`,
       },
     ],
   },
