@@ -47,7 +47,7 @@ import {
   partitionKey,
   type StoreKey,
 } from "../storage/index.js";
-import type { Layout } from "../topology/index.js";
+import { EPOCH_VERSIONS, type Layout } from "../topology/index.js";
 import { readCheckpoint } from "./checkpoint.js";
 import type { Mark } from "./mark.js";
 import { type Progress, readIncarnation } from "./node-record.js";
@@ -181,7 +181,9 @@ export function readVotes(
     const record = store.get(Buffer.from(key, "latin1"));
     if (record === undefined) return [];
     try {
-      return [openVote(key, record)];
+      const vote = openVote(key, record);
+      // A vote to give members up stays on the disk. Under a later layout, it would pass for the vote on the next version.
+      return key === VOTE_KEYS[1] && vote.version < layout.version + EPOCH_VERSIONS ? [] : [vote];
     } catch (error) {
       if (!(error instanceof RecordDamagedError)) throw error;
       runtime.log.error(

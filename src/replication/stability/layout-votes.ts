@@ -246,7 +246,7 @@ export class LayoutVotes {
       if (layoutDifferences(view.layout, wanted.voted.layout).length > 0) wanted.voted = undefined;
     }
     const { voted } = wanted;
-    const isOpen = voted !== undefined && voted.layout.version > view.layout.version;
+    const isOpen = voted !== undefined && this.#isNext(voted.layout.version);
     const proposal = isOpen ? voted : wanted.propose(view.layout);
     const isLate = clock.monotonicMs() >= wanted.askedAtMs + GIVE_UP_MS * this.#slowness;
     if (voted !== undefined && (isLate || proposal.kind === "failed")) return end(MAYBE_FINISHED);
@@ -374,10 +374,9 @@ export class LayoutVotes {
     const isNear = this.#isNear(version);
     const last = isNear ? this.#vote : this.#givingUp;
     const known = last.version === version ? last : NO_VOTE;
-    const isNext = version === present + 1 || version === present + EPOCH_VERSIONS;
     // Whoever has voted to give members up takes part in no change that these could have made.
     const mustAbstain = isNear ? this.#hasGivenUp || this.#hasForgotten : this.#awaitsNext;
-    if (!isNext || mustAbstain || ballot < known.promised) {
+    if (!this.#isNext(version) || mustAbstain || ballot < known.promised) {
       // To others that have forgotten theirs, a promise without a vote must not look like one.
       const told = isNear && this.#hasForgotten ? known.ballot : known.promised;
       return done({ isGranted: false, version: present, ballot: told, layout: NOTHING });
@@ -438,6 +437,12 @@ export class LayoutVotes {
       this.#vote = { version, promised: ballot, ballot: last.ballot, layout: last.layout };
       commit.put(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], this.#vote));
     });
+  }
+
+  /** Members that go by this node's layout may vote on the version. */
+  #isNext(version: number): boolean {
+    const present = this.#environment.view.layout.version;
+    return version === present + 1 || version === present + EPOCH_VERSIONS;
   }
 
   /** The version is one that members make without giving others up. */

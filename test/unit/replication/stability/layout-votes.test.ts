@@ -735,6 +735,16 @@ describe("a member that proposes", () => {
     expect(outcomes).toMatchObject([{ reason: "MAYBE_APPLIED" }]);
   });
 
+  it("gives members up out of the next layout if that has come between its two questions", () => {
+    const { change, first, goBy, member, outcomes, peersAnswer } = voter();
+    peersAnswer(({ layout, version }) => (layout.length === 0 || version > FAR_VERSION ? {} : undefined));
+    change((present) => ({ kind: "next", layout: giveUpMembers(present, ["eu-3"]), voters: [1, 2] }));
+    member.runFor(500);
+    goBy(staged(first, 7));
+    member.runFor(2_000);
+    expect(outcomes).toMatchObject([{ kind: "adopted", layout: { version: FAR_VERSION + 1 } }]);
+  });
+
   it("answers only once it goes by the layout that has won, though another one comes first", () => {
     const { change, first, goBy, member, outcomes, peersAnswer } = voter();
     const layout = giveUpMembers(first, ["eu-3"]);
