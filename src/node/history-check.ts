@@ -7,7 +7,7 @@
  * The proof is an incarnation of this member from before its folder began. Every Hello has it (see `Origins`), so the node knows before
  * it takes a layout or sends a clock. With writes, it ends. Without any, it doubts its replicas and is filled like any emptied member.
  */
-import type { Actor } from "../causality/index.js";
+import { type Actor, actorIncarnation } from "../causality/index.js";
 import { mayCoordinate, type PartitionReplica } from "../replica/index.js";
 import type { Environment } from "../replication/index.js";
 import type { PeerHello } from "../runtime/index.js";
@@ -41,7 +41,7 @@ export class HistoryCheck {
   #isSecond = false;
   #isSaved = true;
 
-  /** @param known incarnations of members, this one included */
+  /** @param known incarnations of other members. Its own counts only once a peer has accepted it, because its clock may be wrong */
   constructor(
     environment: Surroundings,
     parts: HistoryCheckParts,
@@ -133,7 +133,8 @@ export class HistoryCheck {
       for (const partition of serving) this.#parts.distrust(partition);
     }
     this.#founded = undefined;
-    this.#continueFrom(this.#earliest.get(self.number) ?? 0);
+    // From here on it has the writes of the first history. A peer that reaches further back must not make them count against it.
+    this.#continueFrom(this.#layoutVersion > 1 ? 0 : (this.#earliest.get(self.number) ?? 0));
   }
 
   /** Adds what is new to the batch that is about to be written. So it is durable no later than what the node does because of it. */
@@ -184,7 +185,8 @@ export class HistoryCheck {
 
   #sealed(): Buffer {
     const earliest = new Map([...this.#earliest].filter(([member]) => this.#isMember(member)));
-    return sealOrigins({ begunIn: this.#begunIn, layoutVersion: this.#layoutVersion, earliest });
+    const writtenIn = actorIncarnation(this.#environment.actor);
+    return sealOrigins({ begunIn: this.#begunIn, writtenIn, layoutVersion: this.#layoutVersion, earliest });
   }
 }
 

@@ -418,7 +418,10 @@ export class StartedNode {
       counters: this.counters,
       buckets: this.#buckets,
       live: new LiveLoad(this.#runtime.clock, copiesGiveWay),
-      adoptLayout: (layout, durable) => this.layoutChange.adopt(layout, durable),
+      adoptLayout: (layout, durable) => {
+        // With the layout on its disk, the next start would drop partitions that are not in quarantine yet.
+        if (this.history.mayAdopt()) this.layoutChange.adopt(layout, durable);
+      },
       failStorage: (message) => this.#storageFailed(new StoreError("CORRUPT", message)),
       replica: (partition) => this.replicas.get(partition),
       partitionsInDoubt: () => this.#partitions.inDoubt,
@@ -462,7 +465,7 @@ export class StartedNode {
         end: (message) => this.#endWith({ kind: "second-history", message }),
       },
       origins,
-      [...incarnations, [this.self.number, this.incarnation]],
+      incarnations,
     );
   }
 

@@ -273,6 +273,7 @@ function prepare(runtime: Runtime, plan: FormedPlan, store: Store, hasHoles: boo
     incarnations: readIncarnations(runtime, store, place),
     origins: readOrigins(runtime, store, {
       incarnation,
+      incarnationBefore: progress.incarnation,
       layoutVersion: place.layout.version,
       isNew: found === undefined,
       hasHoles,

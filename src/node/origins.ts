@@ -19,16 +19,19 @@ export interface Origins {
    * that is not known any more.
    */
   readonly begunIn: number;
+  /** The incarnation that wrote the record. */
+  readonly writtenIn: number;
   /** The highest version of the layout that the node has had, or heard of. */
   readonly layoutVersion: number;
   /** By member, the earliest incarnation that the node has met, or heard of. */
   readonly earliest: ReadonlyMap<number, number>;
 }
 
-export function sealOrigins({ begunIn, earliest, layoutVersion }: Origins): Buffer {
+export function sealOrigins({ begunIn, earliest, layoutVersion, writtenIn }: Origins): Buffer {
   const entries = [...earliest].sort(([one], [other]) => one - other).slice(0, MEMBERS_MAX);
   return sealRecord(ORIGINS_KEY, (writer) => {
     writer.varint(begunIn);
+    writer.varint(writtenIn);
     writer.varint(layoutVersion);
     writer.varint(entries.length);
     for (const [member, incarnation] of entries) {
@@ -41,16 +44,18 @@ export function sealOrigins({ begunIn, earliest, layoutVersion }: Origins): Buff
 /** Undefined if the bytes are damaged. */
 export function openOrigins(bytes: Buffer): Origins | undefined {
   return openUnlessDamaged(ORIGINS_KEY, bytes, (reader) => {
-    const [begunIn, layoutVersion] = [reader.varint(), reader.varint()];
+    const [begunIn, writtenIn, layoutVersion] = [reader.varint(), reader.varint(), reader.varint()];
     const earliest = new Map<number, number>();
     for (let left = reader.count(ENTRY_BYTES_MIN); left > 0; left--)
       earliest.set(reader.member(), reader.incarnation());
-    return { begunIn, layoutVersion, earliest };
+    return { begunIn, writtenIn, layoutVersion, earliest };
   });
 }
 
 interface Start {
   readonly incarnation: number;
+  /** The last one that used the store. */
+  readonly incarnationBefore: number;
   readonly layoutVersion: number;
   /** No node has used the folder before. */
   readonly isNew: boolean;
@@ -60,11 +65,19 @@ interface Start {
 
 /** What the store has. A folder of an earlier version has none, and knows nothing of its beginning. */
 export function readOrigins({ log }: Runtime, store: Store, start: Start): Origins {
-  const { hasHoles, incarnation, isNew, layoutVersion } = start;
+  const { hasHoles, incarnation, incarnationBefore, isNew, layoutVersion } = start;
   const record = store.get(Buffer.from(ORIGINS_KEY, "latin1"));
   const stored = record && openOrigins(record);
   if (record !== undefined && stored === undefined)
     log.error({}, "the record of how far the members reach back is damaged; the others tell it again");
-  const begunIn = isNew && layoutVersion === 1 ? incarnation : (stored?.begunIn ?? 0);
-  return { layoutVersion, earliest: new Map(), ...stored, begunIn: hasHoles ? 0 : begunIn };
+  // An earlier version passes over the record. If one has run since, it may have filled the folder from the first history.
+  const continued = stored?.writtenIn === incarnationBefore ? stored.begunIn : 0;
+  const begunIn = isNew && layoutVersion === 1 ? incarnation : continued;
+  return {
+    layoutVersion,
+    earliest: new Map(),
+    ...stored,
+    begunIn: hasHoles ? 0 : begunIn,
+    writtenIn: incarnation,
+  };
 }

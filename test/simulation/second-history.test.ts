@@ -1,6 +1,8 @@
 /** The founders of a cluster that has grown lose their disks, and begin it a second time. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { HistoryCheck } from "../../src/node/history-check.js";
 import type { LayoutOutcome, LayoutRequest } from "../../src/node/index.js";
+import { sealOrigins } from "../../src/node/origins.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 
 type Node = SimulatedCluster["nodes"][number];
@@ -186,6 +188,22 @@ it("a founder that was filled again, and then missed a change of the layout, goe
   cluster.stop(third);
   change(cluster, { kind: "stage", edit: { capacities: new Map([["eu-1", 2]]) } });
   cluster.start(third);
+  expectWhole(cluster);
+  cluster.stopAll();
+});
+
+it("a founder that was filled again goes on when a peer reaches further back than the one before", () => {
+  const { cluster, joined } = grown(3, 3);
+  const third = cluster.node("eu-3");
+  startEmpty(cluster, [third]);
+  expectWhole(cluster);
+  // The folders of an upgraded cluster begin with the incarnations that each one knew last.
+  const earliest = new Map([[third.member.number, 1]]);
+  const origins = sealOrigins({ begunIn: 0, writtenIn: 0, layoutVersion: 1, earliest });
+  const tells = vi.spyOn(HistoryCheck.prototype, "originsFor").mockReturnValue(origins);
+  onTestFinished(() => tells.mockRestore());
+  cluster.stop(joined);
+  cluster.start(joined);
   expectWhole(cluster);
   cluster.stopAll();
 });

@@ -53,6 +53,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },
   "proof-not-passed-on": { file: "test/simulation/second-history.test.ts" },
   "given-up-beside-a-vote": fixture("given-up-while-a-node-joined"),
+  "old-give-up-hides-a-vote": { file: "test/unit/node/open-store.test.ts" },
+  "refilled-founder-ends": { file: "test/simulation/second-history.test.ts" },
   "copy-over-rows": { file: "test/unit/replica/partition-copy.test.ts" },
   "copy-takes-a-damaged-row": { file: "test/unit/replica/partition-copy.test.ts" },
   "starts-at-its-stored-stamp": { file: "test/unit/node/node.test.ts" },

@@ -406,6 +406,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "refilled-founder-ends",
+    rule: "26",
+    why: "all members know the same earliest incarnation, so a node that was filled again gets no other proof",
+    edits: [
+      {
+        file: "src/node/history-check.ts",
+        find: "this.#continueFrom(this.#layoutVersion > 1 ? 0 :",
+        replace: "this.#continueFrom(this.#layoutVersion < 1 ? 0 :",
+      },
+    ],
+  },
+  {
     name: "proof-not-passed-on",
     rule: "26",
     why: "an emptied node hears of its former folder from whoever knew it, so nobody has to pass that on",
@@ -426,6 +438,18 @@ export const MOVING: readonly Mutant[] = [
         file: "src/replication/stability/layout-votes.ts",
         find: "this.#hasForgotten : this.#awaitsNext;",
         replace: "this.#hasForgotten : false;",
+      },
+    ],
+  },
+  {
+    name: "old-give-up-hides-a-vote",
+    rule: "layouts",
+    why: "a vote on the disk is for the next version if its version is less than an epoch ahead",
+    edits: [
+      {
+        file: "src/node/stored-state.ts",
+        find: "vote.version < layout.version + EPOCH_VERSIONS ? [] : [vote];",
+        replace: "vote.version < 0 ? [] : [vote];",
       },
     ],
   },

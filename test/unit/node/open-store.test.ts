@@ -19,6 +19,7 @@ import {
 } from "../../../src/node/node-record.js";
 import { NodeStartError } from "../../../src/node/node-start-error.js";
 import { type OpenedStore, openNodeStore } from "../../../src/node/open-store.js";
+import { ORIGINS_KEY, sealOrigins } from "../../../src/node/origins.js";
 import { catchUpKey, sealCatchUp } from "../../../src/replication/catch-up/record.js";
 import {
   ACCESS_KEY,
@@ -47,7 +48,13 @@ import {
   type StoreKey,
   sketchKey,
 } from "../../../src/storage/index.js";
-import { createLayout, type Layout, type Member, removeMember } from "../../../src/topology/index.js";
+import {
+  createLayout,
+  EPOCH_VERSIONS,
+  type Layout,
+  type Member,
+  removeMember,
+} from "../../../src/topology/index.js";
 import { FolderFixture, GARBAGE } from "./folder-fixture.js";
 import { clockOf, formerLogRecord, liveRow, partitionRecord, rowRecord, WRITER } from "./stored-records.js";
 
@@ -681,6 +688,16 @@ describe("a new life", () => {
   });
 });
 
+it("a folder knows when it began from life to life, unless an earlier version has used it meanwhile", () => {
+  const f = usedFolder();
+  const { origins } = opening(f);
+  expect(origins.begunIn).toBeGreaterThan(0);
+  expect(opening(f).origins.begunIn).toBe(origins.begunIn);
+  // The last life has left the record as the one before had written it.
+  f.plant([ORIGINS_KEY, sealOrigins(origins)]);
+  expect(opening(f).origins.begunIn).toBe(0);
+});
+
 describe("the votes of a node", () => {
   const [key] = VOTE_KEYS;
   const vote = { version: 2, promised: 5, ballot: 3, layout: Buffer.from("layout") };
@@ -690,6 +707,16 @@ describe("the votes of a node", () => {
     expect(opening(f).votes).toEqual([]);
     f.plant([key, sealVote(key, vote)]);
     expect([opening(f).votes, opening(f).votes]).toEqual([[vote], [vote]]);
+  });
+
+  it("do not include one to give members up that a later layout has ended", () => {
+    const f = usedFolder();
+    const [, givenUpKey] = VOTE_KEYS;
+    const givingUp = (version: number) => ({ ...vote, version: version + EPOCH_VERSIONS });
+    f.plant([key, sealVote(key, vote)]).plant([givenUpKey, sealVote(givenUpKey, givingUp(1))]);
+    expect(opening(f).votes).toEqual([vote, givingUp(1)]);
+    f.plant([givenUpKey, sealVote(givenUpKey, givingUp(0))]);
+    expect(opening(f).votes).toEqual([vote]);
   });
 
   it.each<[string, (f: FolderFixture) => void]>([
