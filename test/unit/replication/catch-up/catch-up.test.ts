@@ -638,7 +638,7 @@ it("beside live writes a catch-up takes a part of its budget, and more of it whi
   expect(behindMs).toBeLessThan(besideMs / 2);
 });
 
-it.each(["its peer goes down", "the node ends"])("a copy that the node serves is closed when %s", (when) => {
+it.each(["its peer stays away", "the node ends"])("a copy that the node serves is closed when %s", (when) => {
   const { catchUp, node } = receiving();
   node.write(0, ["a"]);
   const rest = { target: undefined, position: clockAt(0), rows: undefined, copy: { after: undefined } };
@@ -646,6 +646,9 @@ it.each(["its peer goes down", "the node ends"])("a copy that the node serves is
   node.settle();
   expect([catchUp.isServing(2), catchUp.isServing(3), node.host.armedTimers]).toEqual([true, false, 1]);
   if (when === "the node ends") catchUp.close();
-  else catchUp.peerDown(2);
+  else {
+    catchUp.peerDown(2);
+    node.runFor(121_000);
+  }
   expect(node.host.armedTimers).toBe(0);
 });

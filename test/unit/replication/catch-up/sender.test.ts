@@ -179,11 +179,11 @@ describe("a source", () => {
     expect(node.take("catch-up-page").map(({ to }) => to)).toEqual([3]);
   });
 
-  it("keeps no copy for a peer that went down, and leaves no timer behind when the node ends", () => {
+  it("keeps a copy for a peer that went down, and leaves no timer behind when the node ends", () => {
     const { ask, node, sender } = serving();
     ask(2, 0, { after: undefined });
     sender.peerDown(2);
-    expect(node.host.armedTimers).toBe(0);
+    expect(node.host.armedTimers).toBe(1);
     node.unlinked.add(3);
     ask(3, 0, { after: undefined });
     sender.close();

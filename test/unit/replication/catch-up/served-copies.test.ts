@@ -89,11 +89,11 @@ describe("the snapshot of a copy", () => {
     expect(open.size).toBe(1);
   });
 
-  it("is closed when its peer goes down, and those of others when the node ends", () => {
+  it("stays when its peer goes down, and is closed when the node ends", () => {
     const { ask, copies, node, open } = source();
     const [ofSecond, ofThird] = [ask(2, 1), ask(3, 1)];
     copies.peerDown(2);
-    expect([open.size, ask(2, 1, ofSecond), ask(3, 1, ofThird)?.kind]).toEqual([1, CLOSED, "copy"]);
+    expect([open.size, ask(2, 1, ofSecond)?.kind, ask(3, 1, ofThird)?.kind]).toEqual([2, "copy", "copy"]);
     copies.close();
     expect([open.size, node.host.armedTimers]).toEqual([0, 0]);
   });
