@@ -45,8 +45,11 @@ import { Violation } from "./violation.js";
  * than a minute.
  */
 const CONVERGES_WITHIN_MS = 120_000;
-/** When all is quiet, a few rounds of trimming, after the window in which retries may come. */
-const FORGETS_WITHIN_MS = 40_000;
+/**
+ * When all is quiet, a few rounds of trimming, after the window in which retries may come. Before that, a run that draws one
+ * announcement a round may need two seconds for each of its rows.
+ */
+const FORGETS_WITHIN_MS = 120_000;
 /** A watch may pause for a while before it continues at a node that is up. */
 const WATCHED_WITHIN_MS = 30_000;
 /** A watch waits up to a second for writes that only one replica has. */

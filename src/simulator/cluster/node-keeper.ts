@@ -114,6 +114,8 @@ export class NodeKeeper implements NodeOwner {
         api.stop(() => {
           if (this.#lifeOf(node) !== life) return;
           node.host.crash();
+          // The operator is told to start it again, once its disk works.
+          if (error !== undefined) return this.#isDown(node, RETRY_MS);
           node.isUp = false;
           this.#takenOut.add(node);
         });
