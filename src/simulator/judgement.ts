@@ -125,10 +125,10 @@ export class Judgement {
   #checkIdle(isAgain = false): void {
     this.#cluster.runFor(STEP_MS);
     const before = new Map(this.#members.map((node) => [node, node.api.counters()]));
-    const { version } = this.#cluster.layout;
+    const { version } = this.#cluster.view.layout;
     this.#cluster.runFor(IDLE_MS);
     // A change that an operator had asked for may come about only now. Then data moves.
-    if (this.#cluster.layout.version !== version) return;
+    if (this.#cluster.view.layout.version !== version) return;
     const hasGrown = (name: string): boolean =>
       [...before].some(([{ api }, counters]) => (api.counters()[name] ?? 0) > (counters[name] ?? 0));
     // What rotted before may be found only now. Then there is something to do.

@@ -261,6 +261,17 @@ export class LayoutVotes {
     const fault = faultOf(() => encodeLayout(proposal.layout));
     if (fault !== undefined) return end(failure("LAYOUT_REFUSED", `${fault}; nothing was done`));
     this.#noteLength(encodeLayout(proposal.layout));
+    // Members that ask at the same time would outbid each other for ever if they waited equally long.
+    const pauseMs = RETRY_MS * attempt * this.#slowness + self.number;
+    const tryAgain = (afterMs: number): void =>
+      void timers.after(afterMs, () => this.#try(wanted, attempt + 1, end));
+    // Those who have voted to give members up abstain from this change. While such changes keep them busy, nobody else finishes that ballot.
+    if (this.#hasGivenUp && this.#isNear(proposal.layout.version))
+      return this.#hold(
+        this.#finishing(this.#givingUp),
+        () => undefined,
+        () => tryAgain(pauseMs),
+      );
     const asked = (): void => {
       wanted.voted = proposal;
     };
@@ -269,9 +280,7 @@ export class LayoutVotes {
       // Another change has taken this version, so this one was not made.
       if (won !== undefined) wanted.voted = undefined;
       if (won === undefined && wanted.yields && this.#queue.length > 1) return end(this.#tooFew(proposal));
-      // Members that ask at the same time would outbid each other for ever if they waited equally long.
-      const pauseMs = won === undefined ? RETRY_MS * attempt * this.#slowness + self.number : 0;
-      timers.after(pauseMs, () => this.#try(wanted, attempt + 1, end));
+      tryAgain(won === undefined ? pauseMs : 0);
     });
   }
 
@@ -475,18 +484,21 @@ export class LayoutVotes {
   /** The proposer of a layout that this member has voted for may be gone. */
   #finishLeftBehind(): void {
     const { clock, self, view } = this.#environment;
-    const { layout, version } = this.#hasGivenUp ? this.#givingUp : this.#vote;
+    const vote = this.#hasGivenUp ? this.#givingUp : this.#vote;
+    const { layout, version } = vote;
     if (layout.length === 0 || version <= view.layout.version || this.#isBusy) return;
     if (clock.monotonicMs() - this.#votedAtMs < LEFT_BEHIND_MS * this.#slowness + self.number) return;
     this.#votedAtMs = clock.monotonicMs();
-    const left = decodeLayout(layout);
-    const propose: Propose = (present) => {
-      if (present.version >= version) return OVERTAKEN;
-      // Those who were given up have no vote.
-      const { members } = version === present.version + 1 ? present : left;
-      return { kind: "next", layout: left, voters: members.map(({ number }) => number) };
-    };
+    const propose: Propose = (present) => (present.version >= version ? OVERTAKEN : this.#finishing(vote));
     this.change(propose, () => undefined, true);
+  }
+
+  /** What finishes the ballot of a vote of this member. Those who were given up have no vote in it. */
+  #finishing({ layout, version }: VoteRecord): Proposal {
+    const present = this.#environment.view.layout;
+    const left = decodeLayout(layout);
+    const { members } = version === present.version + 1 ? present : left;
+    return { kind: "next", layout: left, voters: members.map(({ number }) => number) };
   }
 
   #tooFew({ voters }: Proposal): Failure {

@@ -197,7 +197,9 @@ function checkRegister(
   certain: readonly RowChange[],
   possible: readonly RowChange[],
 ): void {
-  const stamp = possible.find(({ update }) => update.name === shown)?.dot.hlc;
+  // A put has two dots if it was repeated after the only node that had it was lost.
+  const stamps = possible.flatMap(({ dot, update }) => (update.name === shown ? [dot.hlc] : []));
+  const stamp = stamps.sort((a, b) => Number(a - b)).at(-1);
   if (stamp === undefined) throw new Violation("e", `${name} is ${shown}, which was replaced or never put`);
   const beaten = certain.find(({ dot }) => dot.hlc > stamp);
   if (beaten !== undefined)

@@ -453,4 +453,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "give-up-left-behind-for-ever",
+    rule: "layouts",
+    why: "a member that has voted to give others up finishes that ballot when it has nothing else to do, which is soon",
+    edits: [
+      {
+        file: "src/replication/stability/layout-votes.ts",
+        find: "if (this.#hasGivenUp && this.#isNear(proposal.layout.version))",
+        replace: "if (this.#hasGivenUp && proposal.layout.version < 0)",
+      },
+    ],
+  },
 ];
