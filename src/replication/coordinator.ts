@@ -7,7 +7,14 @@ import type { VersionVector } from "../causality/index.js";
 import { CodecError } from "../codec/index.js";
 import type { PartitionReplica } from "../replica/index.js";
 import type { Environment } from "./environment.js";
-import { failure, LAYOUT_CHANGED, maybeApplied, quorumUnavailable } from "./operations/failures.js";
+import {
+  afterHalfClear,
+  CLEAR_INTERRUPTED,
+  failure,
+  LAYOUT_CHANGED,
+  maybeApplied,
+  quorumUnavailable,
+} from "./operations/failures.js";
 import type { Levels } from "./operations/levels.js";
 import {
   type Failure,
@@ -177,7 +184,7 @@ export class Coordinator {
     );
   }
 
-  /** Executes the operation again, by the new layout, if the layout changed before anything was done. */
+  /** Executes the operation again, by the new layout, if the layout changed before anything was done, or between the steps of a clear. */
   #againIfChanged(
     operation: Operation,
     options: OperationOptions,
@@ -187,14 +194,15 @@ export class Coordinator {
     const { clock, fence, timers } = this.#environment;
     const endMs = clock.monotonicMs() + options.timeoutMs;
     return (outcome) => {
-      if (outcome !== LAYOUT_CHANGED) return done(outcome);
+      if (outcome !== LAYOUT_CHANGED && outcome !== CLEAR_INTERRUPTED) return done(outcome);
+      const end = outcome === LAYOUT_CHANGED ? done : (next: Outcome): void => done(afterHalfClear(next));
       const timer = timers.after(Math.max(0, endMs - clock.monotonicMs()), () => {
         forget();
         done(outcome);
       });
       const forget = fence.whenCurrent(() => {
         timer.cancel();
-        this.#execute(operation, { ...options, timeoutMs: endMs - clock.monotonicMs() }, mayForward, done);
+        this.#execute(operation, { ...options, timeoutMs: endMs - clock.monotonicMs() }, mayForward, end);
       });
     };
   }

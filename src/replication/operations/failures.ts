@@ -1,5 +1,5 @@
 /** Makes failures. Each message says what happened, what state it left, and what to do next. */
-import type { Failure, FailureReason } from "./operation.js";
+import type { Failure, FailureReason, Outcome } from "./operation.js";
 
 /**
  * The layout changed while an operation waited for replicas, before it wrote anything. The coordinator executes the operation
@@ -12,6 +12,30 @@ export const LAYOUT_CHANGED: Failure = {
     "the key's partition was moving, and the new place was not known in time; nothing was done, try again",
   metadata: {},
 };
+
+const HALF_CLEARED =
+  "a part of the elements is cleared, and the others are not: clear them again, or at another node. What went wrong: ";
+
+/** The same for a clear that takes several steps, after its first one. */
+export const CLEAR_INTERRUPTED = failure("MAYBE_APPLIED", `${HALF_CLEARED}the key's partition was moving`);
+
+/** Why a write that takes one step has changed nothing. */
+const UNDONE = new Set<FailureReason>([
+  "ROW_DAMAGED",
+  "CLOCK_DRIFT",
+  "NOT_READY",
+  "OVERLOADED",
+  "BAD_REQUEST",
+  "QUORUM_UNAVAILABLE",
+  "SESSION_BEHIND",
+  "SESSION_LOST",
+]);
+
+/** The outcome of a clear that has taken a step. It must not say that nothing was done. */
+export function afterHalfClear(outcome: Outcome): Outcome {
+  const isUndone = outcome.kind === "failed" && UNDONE.has(outcome.reason);
+  return isUndone ? failure("MAYBE_APPLIED", `${HALF_CLEARED}${outcome.message}`) : outcome;
+}
 
 export function failure(
   reason: FailureReason,

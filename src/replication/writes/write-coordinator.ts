@@ -21,7 +21,9 @@ import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
 import { WriteFallbacks } from "../hints/write-fallbacks.js";
 import {
+  afterHalfClear,
   badRequest,
+  CLEAR_INTERRUPTED,
   failure,
   LAYOUT_CHANGED,
   maybeApplied,
@@ -31,7 +33,6 @@ import {
 import type { Levels } from "../operations/levels.js";
 import type {
   Failure,
-  FailureReason,
   KeyWrite,
   OperationOptions,
   Outcome,
@@ -558,23 +559,11 @@ export class WriteCoordinator {
 
 const NOTHING: readonly RowKey[] = [];
 const NOTHING_GATHERED: Gathered = { cleared: NOTHING, answers: 0, wasThere: false };
-const HALF_CLEARED =
-  "a part of the elements is cleared, and the others are not: clear them again, or at another node. What went wrong: ";
-/** Why a write that takes one step has changed nothing. */
-const UNDONE = new Set<FailureReason>([
-  "ROW_DAMAGED",
-  "CLOCK_DRIFT",
-  "NOT_READY",
-  "BAD_REQUEST",
-  "QUORUM_UNAVAILABLE",
-]);
 
 /** A write that clears more rows than one batch can hold, after its first step. */
 function halfCleared(write: Write): Write {
-  const done = (outcome: Outcome): void => {
-    const isUndone = outcome.kind === "failed" && outcome !== LAYOUT_CHANGED && UNDONE.has(outcome.reason);
-    write.done(isUndone ? failure("MAYBE_APPLIED", `${HALF_CLEARED}${outcome.message}`) : outcome);
-  };
+  const done = (outcome: Outcome): void =>
+    write.done(outcome === LAYOUT_CHANGED ? CLEAR_INTERRUPTED : afterHalfClear(outcome));
   return { ...write, done };
 }
 

@@ -56,6 +56,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "old-give-up-hides-a-vote": { file: "test/unit/node/open-store.test.ts" },
   "refilled-founder-ends": { file: "test/simulation/second-history.test.ts" },
   "give-up-left-behind-for-ever": fixture("given-up-in-part-while-a-node-asks-to-join"),
+  "half-clear-is-nothing": fixture("half-cleared-when-the-layout-changed"),
   "copy-over-rows": { file: "test/unit/replica/partition-copy.test.ts" },
   "copy-takes-a-damaged-row": { file: "test/unit/replica/partition-copy.test.ts" },
   "starts-at-its-stored-stamp": { file: "test/unit/node/node.test.ts" },

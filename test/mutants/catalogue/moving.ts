@@ -465,4 +465,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "half-clear-is-nothing",
+    rule: "25",
+    why: "a write that a new layout interrupts has done nothing, and is executed again as if it were new",
+    edits: [
+      {
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "outcome === LAYOUT_CHANGED ? CLEAR_INTERRUPTED :",
+        replace: "outcome === LAYOUT_CHANGED ? LAYOUT_CHANGED :",
+      },
+    ],
+  },
 ];
