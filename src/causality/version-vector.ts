@@ -106,14 +106,19 @@ export class VersionVector implements Covers {
   /** Every dot of the other is covered here. */
   includes(other: VersionVector): boolean {
     for (let at = 0; at < other.length; at++)
-      if (!this.covers(other.actorAt(at), other.counterAt(at))) return false;
+      if (!this.#hasEntryOf(other, at) && !this.covers(other.actorAt(at), other.counterAt(at))) return false;
     return this.includesClosed(other);
   }
 
   /** Every member that is closed in the other is closed here, at least up to there. */
   includesClosed(other: VersionVector): boolean {
-    if (other.#lastClosed === this.#lastClosed) return true;
-    for (const last of other.#lastClosed) if (!this.isClosed(last)) return false;
+    const [ours, theirs] = [this.#lastClosed, other.#lastClosed];
+    if (ours === theirs) return true;
+    // Replicas mostly have the same members closed, so each stands at the same place.
+    for (let at = 0; at < theirs.length; at++) {
+      const last = theirs[at] as Actor;
+      if (!(at < ours.length && ours[at] === last) && !this.isClosed(last)) return false;
+    }
     return true;
   }
 
@@ -136,15 +141,21 @@ export class VersionVector implements Covers {
     if (incarnation > 0) this.#closeUpTo(actorOf(member, incarnation));
   }
 
+  /** Closes these actors, and all earlier ones of their members. The list must not be changed afterwards. */
+  closeAll(actors: readonly Actor[]): void {
+    if (this.#lastClosed.length === 0 && isByMember(actors)) this.#lastClosed = actors;
+    else for (const last of actors) this.#closeUpTo(last);
+  }
+
   /** Drops the entries of actors that the other has closed. Whoever does so has closed them as well. */
   forget(other: VersionVector): void {
     if (other.#lastClosed.length > 0) this.#entries = this.#part((actor) => !other.isClosed(actor)).#entries;
   }
 
   join(other: VersionVector): void {
-    for (let at = 0; at < other.length; at++) this.raise(other.actorAt(at), other.counterAt(at));
-    if (this.#lastClosed.length === 0) this.#lastClosed = other.#lastClosed;
-    else for (const last of other.#lastClosed) this.#closeUpTo(last);
+    for (let at = 0; at < other.length; at++)
+      if (!this.#hasEntryOf(other, at)) this.raise(other.actorAt(at), other.counterAt(at));
+    if (!this.includesClosed(other)) this.closeAll(other.#lastClosed);
   }
 
   /** Members and the incarnation up to which they are closed, by member. */
@@ -192,9 +203,20 @@ export class VersionVector implements Covers {
   countBeyond(other: VersionVector): number {
     let count = 0;
     for (let at = 0; at < this.length; at++)
-      count += Math.max(0, this.counterAt(at) - other.get(this.actorAt(at)));
+      if (!other.#hasEntryOf(this, at))
+        count += Math.max(0, this.counterAt(at) - other.get(this.actorAt(at)));
+    if (other.includesClosed(this)) return count;
     for (const last of this.#lastClosed) if (!other.isClosed(last)) count++;
     return count;
+  }
+
+  /** Whether an entry of the other is covered by the one at the same place here. Replicas mostly have the same actors, so that saves the search. */
+  #hasEntryOf(other: VersionVector, place: number): boolean {
+    return (
+      place < this.length &&
+      this.actorAt(place) === other.actorAt(place) &&
+      this.counterAt(place) >= other.counterAt(place)
+    );
   }
 
   #closeUpTo(last: Actor): void {
@@ -227,4 +249,11 @@ export class VersionVector implements Covers {
     }
     return low;
   }
+}
+
+/** Whether each actor is of a higher member than the one before it. */
+function isByMember(actors: readonly Actor[]): boolean {
+  for (let at = 1; at < actors.length; at++)
+    if (actorMember(actors[at] as Actor) <= actorMember(actors[at - 1] as Actor)) return false;
+  return true;
 }

@@ -66,7 +66,7 @@ export class ByteWriter {
   /** Copies what was written from `start` on. */
   copy(start = 0): Buffer {
     const copy = Buffer.allocUnsafe(this.#length - start);
-    this.#buffer.copy(copy, 0, start, this.#length);
+    copy.set(this.view(start));
     return copy;
   }
 
@@ -300,8 +300,9 @@ export class ByteReader {
   #offset: number;
   readonly #end: number;
   readonly #latestHlc: Hlc | undefined;
-  /** As in `ByteWriter`. The readers of its parts share it. */
+  /** As in `ByteWriter`. The readers of parts use that of the whole. */
   #memory: ArrayBufferLike | undefined;
+  #whole: ByteReader = this;
 
   /** @param latestHlc stamps after this one are refused; by default, none is */
   constructor(buffer: Buffer, offset = 0, end: number = buffer.length, latestHlc?: Hlc) {
@@ -403,8 +404,8 @@ export class ByteReader {
   raw(length: number): Buffer {
     this.#need(length);
     this.#offset += length;
-    this.#memory ??= this.#buffer.buffer;
-    return new BufferView(this.#memory, this.#buffer.byteOffset + this.#offset - length, length);
+    this.#whole.#memory ??= this.#buffer.buffer;
+    return new BufferView(this.#whole.#memory, this.#buffer.byteOffset + this.#offset - length, length);
   }
 
   /** A reader of the next part, whose length stands before it. It needs no view, which a reader of `bytes` would. */
@@ -412,8 +413,7 @@ export class ByteReader {
     const length = this.count(1);
     this.#offset += length;
     const part = new ByteReader(this.#buffer, this.#offset - length, this.#offset, this.#latestHlc);
-    this.#memory ??= this.#buffer.buffer;
-    part.#memory = this.#memory;
+    part.#whole = this.#whole;
     return part;
   }
 

@@ -1,7 +1,9 @@
 /** Encodes version vectors, contexts, dots and rows, for records on disk and for frames between nodes. */
 import {
+  type Actor,
   actorIncarnation,
   actorMember,
+  actorOf,
   Context,
   type Dot,
   type Hlc,
@@ -52,12 +54,18 @@ export function readVector(reader: ByteReader): VersionVector {
 
 /** Reads closed members into a vector whose dots were already read. */
 export function readClosed(reader: ByteReader, vector: VersionVector): void {
-  for (let left = reader.count(CLOSED_BYTES_MIN); left > 0; left--) {
-    const member = reader.member();
-    const incarnation = reader.incarnation();
-    if (incarnation === 0) throw new CodecError(`member ${member} is closed up to no incarnation`);
-    vector.close(member, incarnation);
-  }
+  const count = reader.count(CLOSED_BYTES_MIN);
+  if (count === 0) return;
+  const closed = [readClosedActor(reader)];
+  while (closed.length < count) closed.push(readClosedActor(reader));
+  vector.closeAll(closed);
+}
+
+function readClosedActor(reader: ByteReader): Actor {
+  const member = reader.member();
+  const incarnation = reader.incarnation();
+  if (incarnation === 0) throw new CodecError(`member ${member} is closed up to no incarnation`);
+  return actorOf(member, incarnation);
 }
 
 export function writeDot(writer: ByteWriter, dot: Dot): void {

@@ -115,9 +115,13 @@ const NAMES = Array.from({ length: 256 }, (_, number) =>
   (Object.keys(TYPE) as Message["type"][]).find((name) => TYPE[name] === number),
 );
 
-/** Begins a frame. `appendMessage` adds to it. */
-export function beginFrame(): ByteWriter {
-  const writer = new ByteWriter(1024);
+/**
+ * Begins a frame. `appendMessage` adds to it.
+ *
+ * @param writer one whose bytes are not needed any more
+ */
+export function beginFrame(writer = new ByteWriter(1024)): ByteWriter {
+  writer.truncate(0);
   writer.uint8(PROTOCOL_VERSION);
   return writer;
 }

@@ -27,6 +27,7 @@ export {
   writeVector,
 } from "./causal.js";
 export type { ChangedRow, ChangesBody, ChangesRequest } from "./changes-messages.js";
+export { keyedChecksum } from "./checksum.js";
 export { type ConflictRecord, type ConflictSide, readConflict, writeConflict } from "./conflict-codec.js";
 export { readDelta, writeDelta } from "./delta-codec.js";
 export {

@@ -37,7 +37,7 @@ export const CLOCKS_MIN = 3;
  * @param boundMs how far a good clock may be from the median
  */
 export function driftFromMedian(peerOffsetsMs: readonly number[], boundMs: number): number | undefined {
-  const offsets = [0, ...peerOffsetsMs].sort((a, b) => a - b);
+  const offsets = sortedWithZero(peerOffsetsMs);
   if (offsets.length < CLOCKS_MIN) return undefined;
   const middle = Math.floor(offsets.length / 2);
   const upper = offsets[middle] ?? 0;
@@ -46,4 +46,15 @@ export function driftFromMedian(peerOffsetsMs: readonly number[], boundMs: numbe
   // A clock that is far from both halves is wrong, whichever of them is right.
   if (upper < -boundMs) return -upper;
   return lower > boundMs ? -lower : undefined;
+}
+
+/** Sorts by insertion. The numbers are few, and `sort` would allocate two of them for each comparison. */
+function sortedWithZero(numbers: readonly number[]): number[] {
+  const sorted = [0];
+  for (const number of numbers) {
+    let at = sorted.length;
+    for (; at > 0 && (sorted[at - 1] ?? 0) > number; at--) sorted[at] = sorted[at - 1] ?? 0;
+    sorted[at] = number;
+  }
+  return sorted;
 }

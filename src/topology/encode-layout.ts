@@ -73,9 +73,21 @@ function inOrder(change: StagedChange | undefined): StagedChange | undefined {
   return { ...(replicasPerRegion === undefined ? {} : { replicasPerRegion }), capacities, leaving };
 }
 
+/**
+ * The layout that was decoded last, with a copy of its bytes. A member reads each new layout in the request for its vote, and again
+ * when it is chosen.
+ */
+let lastDecoded: { readonly bytes: Buffer; readonly layout: Layout } | undefined;
+
 /** The layout in these bytes, which need not be canonical. Throws `LayoutError`, and nothing else, on anything else. */
 export function decodeLayout(bytes: Uint8Array): Layout {
   checkSize(bytes);
+  if (lastDecoded?.bytes.equals(bytes) !== true)
+    lastDecoded = { layout: decodeAnew(bytes), bytes: Buffer.from(bytes) };
+  return lastDecoded.layout;
+}
+
+function decodeAnew(bytes: Uint8Array): Layout {
   let value: unknown;
   try {
     value = JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString());

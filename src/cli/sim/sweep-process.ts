@@ -4,6 +4,9 @@
  */
 import { NO_RUNS, SeedRange, sumOf, tallySeed } from "./tally.js";
 
+// Simulated links and disks copy every frame and record. With the usual pool of 8 KiB, new pools take 2 % of the time.
+Buffer.poolSize = 256 * 1024;
+
 process.on("message", (message) => {
   const { first, last, stopsAtFirst } = SeedRange.parse(message);
   let tally = NO_RUNS;

@@ -18,6 +18,8 @@ const CREDIT_WINDOW_BYTES = 4 * 1024 * 1024;
 const CREDIT_STEP = 1 / 16;
 /** A frame is closed once it has so many: heartbeats wait behind one frame at most. */
 const FRAME_BYTES_MAX = 64 * 1024;
+/** A longer frame takes the memory of its writer along, and is not copied. */
+const COPIED_BYTES_MAX = 32 * 1024;
 const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
 /** Bulk under way beside live messages, and without, of the window. Not less than a credit step, or it would never go on. */
 const BULK_BESIDE_LIVE = CREDIT_STEP;
@@ -35,7 +37,10 @@ export class PeerLink {
   #isUp = false;
   /** How often it came up. */
   #ups = 0;
+  /** The frame of this turn, if it has begun. */
   #frame: ByteWriter | undefined;
+  /** The writer of the frame before, for the next one. Most frames are much shorter than the memory of a new writer. */
+  #spare: ByteWriter | undefined;
   #queue: Buffer[] = [];
   #queuedBytes = 0;
   #credit = 0;
@@ -165,7 +170,8 @@ export class PeerLink {
   }
 
   #beginFrame(): ByteWriter {
-    const frame = beginFrame();
+    const frame = beginFrame(this.#spare);
+    this.#spare = undefined;
     const header = this.#header();
     if (header !== undefined) appendMessage(frame, header);
     return frame;
@@ -174,7 +180,9 @@ export class PeerLink {
   /** The next message begins another frame. */
   endFrame(): void {
     if (this.#frame === undefined) return;
-    const frame = this.#frame.take();
+    const isShort = this.#frame.length <= COPIED_BYTES_MAX;
+    const frame = isShort ? this.#frame.copy() : this.#frame.take();
+    if (isShort) this.#spare = this.#frame;
     this.#frame = undefined;
     this.#queue.push(frame);
     this.#queuedBytes += frame.length;

@@ -306,8 +306,8 @@ export class Stability {
 
 /** Entries only: what is closed there and not yet here is our turn to close. */
 function holdsAll(replica: PartitionReplica, { clock }: Statement): boolean {
-  for (const [actor, counter] of clock.entries())
-    if (!replica.durableClock.covers(actor, counter)) return false;
+  for (let at = 0; at < clock.length; at++)
+    if (!replica.durableClock.covers(clock.actorAt(at), clock.counterAt(at))) return false;
   return true;
 }
 
@@ -315,17 +315,20 @@ function holdsAll(replica: PartitionReplica, { clock }: Statement): boolean {
 function membersOf(vectors: readonly VersionVector[]): Set<number> {
   const members = new Set<number>();
   for (const vector of vectors) {
-    for (const [actor] of vector.entries()) members.add(actorMember(actor));
-    for (const [member] of vector.closed()) members.add(member);
+    for (let at = 0; at < vector.length; at++) members.add(actorMember(vector.actorAt(at)));
+    for (const last of vector.lastClosed) members.add(actorMember(last));
   }
   return members;
 }
 
 /** The actors of a member up to an incarnation that have an entry. */
 function pastActors(vectors: readonly VersionVector[], member: number, upTo: number): Actor[] {
-  const actors = new Set<Actor>();
+  const actors: Actor[] = [];
   for (const vector of vectors)
-    for (const [actor] of vector.entries())
-      if (actorMember(actor) === member && actorIncarnation(actor) <= upTo) actors.add(actor);
-  return [...actors];
+    for (let at = 0; at < vector.length; at++) {
+      const actor = vector.actorAt(at);
+      const isPast = actorMember(actor) === member && actorIncarnation(actor) <= upTo;
+      if (isPast && !actors.includes(actor)) actors.push(actor);
+    }
+  return actors;
 }

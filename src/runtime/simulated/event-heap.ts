@@ -52,8 +52,8 @@ export class EventHeap {
     if (last === undefined || last === event) {
       return;
     }
-    const parent = this.#events[(place - 1) >> 1];
-    if (place > 0 && parent !== undefined && isBefore(last, parent)) {
+    const parent = place > 0 ? this.#events[(place - 1) >> 1] : undefined;
+    if (parent !== undefined && isBefore(last, parent)) {
       this.#rise(last, place);
     } else {
       this.#sink(last, place);

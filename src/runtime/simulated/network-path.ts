@@ -22,21 +22,24 @@ export interface Latency {
 const RETRANSMIT_MS = 200;
 const RETRANSMITS_MAX = 6;
 
+type Waking = Pick<Lane<unknown>, "wake">;
+
 export class NetworkPath {
   readonly time: VirtualTime;
   readonly random: SeededRandom;
-  readonly #latency: () => Latency;
+  /** Without faults. */
+  latency: Latency;
   /** Lanes with something under way, in the order in which they got it. */
-  readonly #busy: Lane[] = [];
+  readonly #busy: Waking[] = [];
   readonly #delays = new Set<Latency>();
   readonly #losses = new Set<{ readonly probability: number }>();
   #cutSinceMs: number | undefined;
   #clogs = 0;
 
-  constructor(time: VirtualTime, random: SeededRandom, latency: () => Latency) {
+  constructor(time: VirtualTime, random: SeededRandom, latency: Latency) {
     this.time = time;
     this.random = random;
-    this.#latency = latency;
+    this.latency = latency;
   }
 
   get isBlocked(): boolean {
@@ -49,7 +52,7 @@ export class NetworkPath {
   }
 
   delayMs(): number {
-    const delayMs = this.#draw(this.#latency());
+    const delayMs = this.#draw(this.latency);
     return this.#delays.size + this.#losses.size === 0 ? delayMs : delayMs + this.#faultDelayMs();
   }
 
@@ -83,12 +86,14 @@ export class NetworkPath {
     });
   }
 
-  noteBusy(lane: Lane, isBusy: boolean): void {
+  noteBusy(lane: Waking, isBusy: boolean): void {
     const place = this.#busy.indexOf(lane);
     if (isBusy && place < 0) {
       this.#busy.push(lane);
     } else if (!isBusy && place >= 0) {
-      this.#busy.splice(place, 1);
+      // Most paths have one busy lane, and `splice` would make a list of it.
+      if (place === this.#busy.length - 1) this.#busy.pop();
+      else this.#busy.splice(place, 1);
     }
   }
 
@@ -122,22 +127,26 @@ export class NetworkPath {
   }
 }
 
-/** What travels on a lane, and how many bytes it counts for. */
-interface Parcel {
+/** What travels on a lane. */
+interface Parcel<Content> {
+  readonly content: Content;
+  /** What it counts for while it is stalled. */
   readonly bytes: number;
-  readonly deliver: () => void;
+  readonly dueMs: number;
 }
 
-export class Lane {
+export class Lane<Content> {
   readonly #path: NetworkPath;
+  readonly #arrive: (content: Content) => void;
   readonly #onDue = (): void => this.#deliver();
-  #underWay: { readonly parcel: Parcel; readonly dueMs: number }[] = [];
+  readonly #underWay: Parcel<Content>[] = [];
   #bytes = 0;
   #isArmed = false;
   #isSevered = false;
 
-  constructor(path: NetworkPath) {
+  constructor(path: NetworkPath, arrive: (content: Content) => void) {
     this.#path = path;
+    this.#arrive = arrive;
   }
 
   /** Bytes that wait because the path is blocked. */
@@ -145,12 +154,12 @@ export class Lane {
     return this.#path.isBlocked ? this.#bytes : 0;
   }
 
-  send(parcel: Parcel): void {
+  send(content: Content, bytes: number): void {
     if (this.#isSevered) {
       return;
     }
-    this.#underWay.push({ parcel, dueMs: this.#path.time.nowMs + this.#path.delayMs() });
-    this.#bytes += parcel.bytes;
+    this.#underWay.push({ content, bytes, dueMs: this.#path.time.nowMs + this.#path.delayMs() });
+    this.#bytes += bytes;
     if (this.#underWay.length === 1) {
       this.#path.noteBusy(this, true);
     }
@@ -160,14 +169,14 @@ export class Lane {
   /** Loses a suffix of what is under way, of any length. */
   loseSuffix(): void {
     this.#underWay.length = this.#path.random.below(this.#underWay.length + 1);
-    this.#bytes = this.#underWay.reduce((sum, { parcel }) => sum + parcel.bytes, 0);
+    this.#bytes = this.#underWay.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
   /** Sends `last` behind what is not lost, and nothing after it. Idempotent. */
-  sever(last: Parcel): void {
+  sever(last: Content): void {
     if (!this.#isSevered) {
       this.loseSuffix();
-      this.send(last);
+      this.send(last, 0);
       this.#isSevered = true;
     }
   }
@@ -195,8 +204,8 @@ export class Lane {
       return;
     }
     this.#underWay.shift();
-    this.#bytes -= head.parcel.bytes;
+    this.#bytes -= head.bytes;
     this.wake();
-    head.parcel.deliver();
+    this.#arrive(head.content);
   }
 }

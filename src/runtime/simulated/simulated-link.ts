@@ -28,8 +28,7 @@ export class LinkEnd {
   state: "dialling" | "up" | "closed" = "dialling";
   /** The peer's, once it was accepted. */
   hello: PeerHello | undefined;
-  readonly #lane: Lane;
-  readonly #deliver: (message: LinkMessage) => void;
+  readonly #lane: Lane<LinkMessage>;
 
   constructor(
     number: number,
@@ -40,8 +39,7 @@ export class LinkEnd {
     this.number = number;
     this.peerNumber = peerNumber;
     this.openedAtMs = path.time.nowMs;
-    this.#lane = new Lane(path);
-    this.#deliver = deliver;
+    this.#lane = new Lane(path, deliver);
   }
 
   get stalledBytes(): number {
@@ -49,10 +47,7 @@ export class LinkEnd {
   }
 
   send(message: LinkMessage): void {
-    this.#lane.send({
-      bytes: message.kind === "frame" ? message.frame.length : 0,
-      deliver: () => this.#deliver(message),
-    });
+    this.#lane.send(message, message.kind === "frame" ? message.frame.length : 0);
   }
 
   /** Closes this end. The other one learns of it, behind whatever is not lost. */
@@ -69,7 +64,7 @@ export class LinkEnd {
 
   /** Sends nothing more. The end itself stays as it is, as when a device between the two drops the connection. */
   sever(): void {
-    this.#lane.sever({ bytes: 0, deliver: () => this.#deliver({ kind: "gone" }) });
+    this.#lane.sever({ kind: "gone" });
   }
 }
 

@@ -46,7 +46,9 @@ export class SimulatedNetwork implements NetworkPort {
 
   /** A transport for one process of the node `number`, which lies in `region`. */
   transport(number: number, region: string, process: SimulatedTimers): SimulatedTransport {
+    const isNews = this.#regions.get(number) !== region;
     this.#regions.set(number, region);
+    if (isNews) for (const other of this.#regions.keys()) this.#measure(number, other);
     return new SimulatedTransport(number, this, process);
   }
 
@@ -103,6 +105,7 @@ export class SimulatedNetwork implements NetworkPort {
     } else {
       this.#latencyOverrides.set(pathNumber(a, b), latency);
     }
+    this.#measure(a, b);
   }
 
   /** Whether a link between the two is up, as both see it. */
@@ -158,15 +161,28 @@ export class SimulatedNetwork implements NetworkPort {
     const number = pathNumber(from, to);
     let path = this.#paths.get(number);
     if (path === undefined) {
-      const latency = () => this.#latencyOverrides.get(number) ?? this.#regionLatency(from, to);
-      path = new NetworkPath(this.#time, this.#random.split(`${from}-${to}`), latency);
+      path = new NetworkPath(this.#time, this.#random.split(`${from}-${to}`), this.#latencyOf(from, to));
       this.#paths.set(number, path);
     }
     return path;
   }
 
-  #regionLatency(from: number, to: number): Latency {
-    return this.#latency(this.#regions.get(from) ?? "", this.#regions.get(to) ?? "");
+  /** Gives the paths between two nodes the latency that they have now. */
+  #measure(a: number, b: number): void {
+    for (const [from, to] of [
+      [a, b],
+      [b, a],
+    ] as const) {
+      const path = this.#paths.get(pathNumber(from, to));
+      if (path !== undefined) path.latency = this.#latencyOf(from, to);
+    }
+  }
+
+  #latencyOf(from: number, to: number): Latency {
+    return (
+      this.#latencyOverrides.get(pathNumber(from, to)) ??
+      this.#latency(this.#regions.get(from) ?? "", this.#regions.get(to) ?? "")
+    );
   }
 }
 

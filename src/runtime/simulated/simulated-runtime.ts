@@ -169,6 +169,7 @@ export class SimulatedHost {
   }
 
   #eventCostMs(): number {
+    if (this.#slownesses.size === 0) return 0;
     let costMs = 0;
     for (const { eventMs } of this.#slownesses) {
       costMs += this.#slowRandom.fraction() * eventMs;

@@ -45,7 +45,7 @@ export class SimulatedTimers implements Timers {
   }
 
   endOfTurn(task: () => void): void {
-    this.#time.schedule(0, () => this.deliver(task));
+    this.#time.soon(() => this.deliver(task));
   }
 
   /** Runs `task` as an event of this process: now, when its turn comes, or never when it has crashed. */

@@ -38,13 +38,15 @@ export class SortedKeys {
     const start = this.#chunkOf(reverse ? to : from);
     for (let at = start; at >= 0 && at < this.#chunks.length && found.length < limit; at += step) {
       const chunk = this.#chunkAt(at);
-      const inRange = chunk.slice(lowerBound(chunk, from), lowerBound(chunk, to));
-      if (inRange.length === 0 && at !== start) {
+      const [first, end] = [lowerBound(chunk, from), lowerBound(chunk, to)];
+      if (end <= first && at !== start) {
         break;
       }
-      found.push(...(reverse ? inRange.reverse() : inRange));
+      for (let count = 0; count < end - first && found.length < limit; count++) {
+        found.push(chunk[reverse ? end - 1 - count : first + count] ?? "");
+      }
     }
-    return found.slice(0, Math.max(0, limit));
+    return found;
   }
 
   all(): string[] {

@@ -20,6 +20,11 @@ interface RunOptions {
 /** Why a run ended: no event left, the time reached, or the condition no longer true. */
 type RunEnd = "idle" | "until" | "condition";
 
+interface Soon {
+  readonly sequence: number;
+  readonly task: () => void;
+}
+
 /** A task threw. Its error is the `cause`; the message says when. */
 export class SimulationError extends Error {
   override readonly name = "SimulationError";
@@ -32,6 +37,9 @@ export class SimulationError extends Error {
 
 export class VirtualTime {
   readonly #events = new EventHeap();
+  /** The tasks of `soon`, from `#soonAt` on. They are in order as they come, and a quarter of all, so they pass the heap by. */
+  readonly #soon: Soon[] = [];
+  #soonAt = 0;
   #nowMs = 0;
   #sequence = 0;
   #isRunning = false;
@@ -43,7 +51,7 @@ export class VirtualTime {
 
   /** Events scheduled and neither run nor cancelled. */
   get pending(): number {
-    return this.#events.size;
+    return this.#events.size + this.#soon.length - this.#soonAt;
   }
 
   /** Runs `task` `delayMs` from now, after all that is already scheduled for that moment. */
@@ -54,6 +62,11 @@ export class VirtualTime {
     const event = new ScheduledEvent(this.#events, this.#nowMs + delayMs, this.#sequence++, task);
     this.#events.add(event);
     return event;
+  }
+
+  /** Like `schedule` without a delay, for a task that nobody cancels. */
+  soon(task: () => void): void {
+    this.#soon.push({ sequence: this.#sequence++, task });
   }
 
   /** Runs events in order until one of `options` ends it, or none is left. */
@@ -89,24 +102,38 @@ export class VirtualTime {
         return "condition";
       }
       const event = this.#events.peek();
-      if (event === undefined || event.atMs > untilMs) {
+      const soon = this.#soonAt < this.#soon.length ? this.#soon[this.#soonAt] : undefined;
+      const next = soon === undefined || this.#isBefore(event, soon) ? event : soon;
+      const atMs = event !== undefined && next === event ? event.atMs : this.#nowMs;
+      if (next === undefined || atMs > untilMs) {
         if (options.untilMs !== undefined) {
           this.#nowMs = Math.max(this.#nowMs, untilMs);
         }
-        return event === undefined ? "idle" : "until";
+        return next === undefined ? "idle" : "until";
       }
       if (count >= maxEvents) {
         throw new SimulationError(`more than ${maxEvents} events in one run`, this.#nowMs);
       }
-      this.#events.remove(event);
-      this.#nowMs = event.atMs;
-      this.#execute(event);
+      if (next === event) this.#events.remove(event);
+      else this.#dropSoon();
+      this.#nowMs = atMs;
+      this.#execute(next.task);
     }
   }
 
-  #execute(event: ScheduledEvent): void {
+  #isBefore(event: ScheduledEvent | undefined, soon: Soon): boolean {
+    return event !== undefined && event.atMs === this.#nowMs && event.sequence < soon.sequence;
+  }
+
+  #dropSoon(): void {
+    if (++this.#soonAt < this.#soon.length) return;
+    // Setting the length to 0 would give up the memory of the list.
+    for (; this.#soonAt > 0; this.#soonAt--) this.#soon.pop();
+  }
+
+  #execute(task: () => void): void {
     try {
-      event.task();
+      task();
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       throw new SimulationError(`a task failed: ${reason}`, this.#nowMs, error);

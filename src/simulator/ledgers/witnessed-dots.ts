@@ -21,11 +21,13 @@ export class WitnessedDots {
 
   /** A node has a partition's clock on its disk, in the batch with this number. */
   written(node: number, batch: number, partition: number, clock: VersionVector): void {
-    const own = clock.entries().filter(([actor]) => actorMember(actor) === node);
+    const own = new VersionVector();
+    for (let at = 0; at < clock.length; at++)
+      if (actorMember(clock.actorAt(at)) === node) own.raise(clock.actorAt(at), clock.counterAt(at));
     if (own.length === 0) return;
     const untold = this.#untold.get(node) ?? [];
     this.#untold.set(node, untold);
-    untold.push({ batch, partition, clock: VersionVector.from(own) });
+    untold.push({ batch, partition, clock: own });
   }
 
   /** The process counts on from what its disk has, so its numbers may be those of batches that were lost. */
@@ -41,7 +43,9 @@ export class WitnessedDots {
     this.#told.set(node, told.set(peer, batches));
     const untold = this.#untold.get(node) ?? [];
     if (told.size < this.#nodes.size - 1 || untold.length === 0) return;
-    const byAll = Math.min(...told.values());
+    let byAll = batches;
+    for (const each of told.values()) byAll = Math.min(byAll, each);
+    if (untold.every(({ batch }) => batch > byAll)) return;
     const left: CountedClock[] = [];
     for (const each of untold)
       if (each.batch <= byAll) this.#joined(node, each.partition).join(each.clock);
