@@ -6,6 +6,7 @@
  *
  * The proof is an incarnation of this member from before its folder began. Every Hello has it (see `Origins`), so the node knows before
  * it takes a layout or sends a clock. With writes, it ends. Without any, it doubts its replicas and is filled like any emptied member.
+ * It also votes for no layout before it has asked what it may have voted for.
  */
 import { type Actor, actorIncarnation } from "../causality/index.js";
 import { mayCoordinate, type PartitionReplica } from "../replica/index.js";
@@ -22,6 +23,8 @@ interface HistoryCheckParts {
   readonly replicas: () => Iterable<PartitionReplica>;
   /** The replica has to hear the others before it votes or coordinates. */
   readonly distrust: (partition: number) => void;
+  /** The member has had another folder, whose votes are lost. Called once. */
+  readonly forgetVotes: () => void;
   /** The folder has writes of a second history. Called once. */
   readonly end: (message: string) => void;
 }
@@ -39,6 +42,7 @@ export class HistoryCheck {
   /** The partitions that took requests, and had no write, when the proof came. Undefined unless the node waits for the later layout. */
   #founded: ReadonlySet<number> | undefined;
   #isSecond = false;
+  #hasForgottenVotes = false;
   #isSaved = true;
 
   /** @param known incarnations of other members. Its own counts only once a peer has accepted it, because its clock may be wrong */
@@ -119,6 +123,8 @@ export class HistoryCheck {
   /** Draws the conclusion, if there is a proof. Call it after each change of the layout, too. */
   judge(): void {
     if (this.#isSecond || !this.#isPredated) return;
+    if (!this.#hasForgottenVotes) this.#parts.forgetVotes();
+    this.#hasForgottenVotes = true;
     const { replicaPeers, self, view } = this.#environment;
     // Under the first layout, all replicas of a partition are those that this node has asked.
     if (this.#layoutVersion > 1) {

@@ -462,6 +462,7 @@ export class StartedNode {
       {
         replicas: () => this.replicas.values(),
         distrust: (partition) => this.replicator.distrust(partition),
+        forgetVotes: () => this.replicator.votes.forget(),
         end: (message) => this.#endWith({ kind: "second-history", message }),
       },
       origins,

@@ -63,7 +63,10 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
       own.chance(nodesPerRegionMin > 1 ? LARGE_FACTOR * share : share)
     );
   };
-  const swarm = kinds.filter(isOn);
+  const drawn = kinds.filter(isOn);
+  const swarm = drawn.filter(
+    ({ isAloneAmong = [] }) => !drawn.some(({ name }) => isAloneAmong.includes(name)),
+  );
   const isOffset = swarm.some(({ name }) => name === "clock-offset");
   const calls = [
     ...drawWorkload(random.split("workload"), shape),
@@ -101,7 +104,7 @@ function drawFaults(random: SeededRandom, shape: Shape, swarm: readonly FaultKin
   const faults: PlannedFault[] = [];
   for (const kind of swarm) {
     const own = random.split(`kind/${kind.name}`);
-    const count = 1 + (own.chance(0.4) ? 1 : 0);
+    const count = own.chance(0.4) && kind.isAloneAmong === undefined ? 2 : 1;
     for (let i = 0; i < count; i++) faults.push(drawFault(own, shape, kind));
   }
   return faults;

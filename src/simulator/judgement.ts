@@ -115,7 +115,7 @@ export class Judgement {
       const held = new Set(rows.map(({ partition }) => partition));
       checkDigestCovers(node.member.nodeId, held, rowsOn(node.host, held), this.#digest(node));
       checkNoCopies(node.member.nodeId, [...recordsOn(node.host, copyRange())].length);
-      checkSiblings(node.member.nodeId, rows, this.#settings.maxSiblings, this.#members.length);
+      checkSiblings(node.member.nodeId, rows, this.#settings.maxSiblings, this.#cluster.nodes.length);
     }
     this.#checkIdle();
     this.#checkServes();
@@ -151,7 +151,8 @@ export class Judgement {
     const final = history.keys.map((key) => this.#readAll(key));
     checkAcknowledgedWrites(history, final, budget, disks);
     checkDeletedValues(history, final, budget);
-    checkQuarantine(history, final, this.#cluster.nodes, budget);
+    const told = this.#cluster.nodes.filter(({ isStranded }) => !isStranded);
+    checkQuarantine(history, final, told, budget, disks);
   }
 
   #checkCompounds(): void {

@@ -125,7 +125,10 @@ export class Simulation {
       mayLose: (node) => node.member.number === this.#budget.victim,
       losesAcknowledged: (node) => this.#destroyed(node, "unseen"),
     });
-    this.#stage = new Stage(this.#cluster, this.#keeper, (...what) => this.#destroyed(...what));
+    this.#stage = new Stage(this.#cluster, this.#keeper, {
+      destroyed: (...what) => this.#destroyed(...what),
+      givingUp: (lost) => this.#givingUp(lost),
+    });
     this.#clients = new ClientPool(
       this.#cluster,
       this.history,
@@ -163,6 +166,7 @@ export class Simulation {
     this.#tell("faults stop");
     this.#stage.calm();
     this.#keeper.startAll();
+    if (this.#budget.hasRemoved) this.#watchStranded();
     const tell = (text: string): void => this.#tell(text);
     const disturb = () => this.#stage.disturbRest();
     const isTimeKept = this.#isTimeKept;
@@ -191,6 +195,11 @@ export class Simulation {
       if (this.nowMs >= deadlineMs) throw new Violation("liveness", "a new cluster is not ready within 30 s");
       this.#cluster.runFor(50);
     }
+  }
+
+  #watchStranded(): void {
+    this.#keeper.stopStranded();
+    this.#cluster.world.time.schedule(SAMPLE_MS, () => this.#watchStranded());
   }
 
   #act(): void {
@@ -254,7 +263,10 @@ export class Simulation {
       this.#facts,
       (dot) => hasLostDisk && this.#ledger.soleHolderOf(dot) === victim,
     );
-    checkQuarantineComplete(this.#cluster.nodes, this.#clocks);
+    checkQuarantineComplete(
+      this.#cluster.nodes.filter(({ isStranded }) => !isStranded),
+      this.#clocks,
+    );
     checkStrictReads(this.history, this.#budget, this.#facts);
     checkRegionalReads(this.history, this.#budget, this.#facts);
     checkStrictLooks(this.history, this.#budget);
@@ -319,6 +331,16 @@ export class Simulation {
     this.#copies.diskLost(member.number);
   }
 
+  #givingUp(lost: readonly RunningNode[]): void {
+    const numbers = lost.map(({ member }) => member.number);
+    const { isManaged, replicaSets } = this.#cluster.view.layout;
+    // Moves give regions other numbers of copies, also after this moment.
+    const mayHaveQuorum =
+      isManaged === true ||
+      replicaSets.some((set) => 2 * set.filter((member) => numbers.includes(member)).length >= set.length);
+    this.#budget.givenUp(numbers, this.nowMs, mayHaveQuorum);
+  }
+
   #noteFetched(from: number, to: number, frame: Buffer): void {
     if (!this.#budget.mayLackRows(from)) return;
     readMessagesOf(["catch-up-page"], frame, ({ body }) => {
@@ -343,7 +365,7 @@ export class Simulation {
   }
 
   #nodeNamed(nodeId: string): RunningNode | undefined {
-    return this.#cluster.nodes.find(({ member }) => member.nodeId === nodeId);
+    return this.#cluster.nodes.findLast(({ member }) => member.nodeId === nodeId);
   }
 
   #build(): ClusterProcesses {

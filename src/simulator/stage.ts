@@ -10,6 +10,7 @@ import type { Damage } from "./ledgers/damage-budget.js";
 import type { PlannedFault } from "./plan/plan.js";
 
 type EndWatch = (node: RunningNode, end: NodeEnd | Error) => void;
+type Losses = Pick<FaultStage, "destroyed" | "givingUp">;
 type MintWatch = (node: number) => void;
 
 export class Stage implements FaultStage {
@@ -20,7 +21,7 @@ export class Stage implements FaultStage {
   readonly nodes: readonly RunningNode[];
   readonly regions: readonly string[];
   readonly #cluster: ClusterProcesses;
-  readonly #destroyed: FaultStage["destroyed"];
+  readonly #losses: Losses;
   readonly #undos = new Set<() => void>();
   readonly #frameWatches = new Set<FrameWatch>();
   readonly #mintWatches = new Set<MintWatch>();
@@ -31,7 +32,7 @@ export class Stage implements FaultStage {
   readonly #atRest: (() => StillBroken | undefined)[] = [];
   #isCalm = false;
 
-  constructor(cluster: ClusterProcesses, keeper: NodeKeeper, destroyed: FaultStage["destroyed"]) {
+  constructor(cluster: ClusterProcesses, keeper: NodeKeeper, losses: Losses) {
     this.#cluster = cluster;
     this.time = cluster.world.time;
     this.network = cluster.world.network;
@@ -39,7 +40,7 @@ export class Stage implements FaultStage {
     this.keeper = keeper;
     this.nodes = cluster.nodes;
     this.regions = [...new Set(cluster.nodes.map(({ member }) => member.region))];
-    this.#destroyed = destroyed;
+    this.#losses = losses;
   }
 
   get firedFaults(): readonly string[] {
@@ -100,7 +101,11 @@ export class Stage implements FaultStage {
   }
 
   destroyed(node: RunningNode, damage: Damage, copiedAtMs?: number): void {
-    this.#destroyed(node, damage, copiedAtMs);
+    this.#losses.destroyed(node, damage, copiedAtMs);
+  }
+
+  givingUp(nodes: readonly RunningNode[]): void {
+    this.#losses.givingUp(nodes);
   }
 
   /** Stops all faults: it ends those that last, and sets the clocks right. */

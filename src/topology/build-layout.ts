@@ -117,10 +117,13 @@ function withoutBystander(previous: Layout, gone: Member): Layout {
 
 /** How far the version rises when members are given up. Those who are lost could not make so many layouts. */
 export const EPOCH_VERSIONS = 1_000_000;
+/** So many numbers are left out then, because the lost members may have given them to nodes that the others never heard of. */
+const EPOCH_NUMBERS = 256;
 
 /**
  * The layout after members were lost at once: whole regions, half of the cluster, or more. Nobody can outvote so many. So its version
- * is above all that they may have made without the others. Throws `LayoutError`.
+ * is above all that they may have made without the others, and the numbers that they may have given away count as removed. Throws
+ * `LayoutError`.
  */
 export function giveUpMembers(previous: Layout, nodeIds: readonly string[]): Layout {
   const version = previous.version + EPOCH_VERSIONS;
@@ -138,7 +141,16 @@ export function giveUpMembers(previous: Layout, nodeIds: readonly string[]): Lay
   const removed = left.removed?.map((removal) =>
     removal.layoutVersion > previous.version ? { ...removal, layoutVersion: version } : removal,
   );
-  return { ...left, replicaSets, version, ...(removed === undefined ? {} : { removed }) };
+  const usedUpTo = nextMemberNumber(previous) - 1;
+  // Half of all numbers are kept for members, however often some are given up.
+  const numbersUsedUpTo = usedUpTo < MEMBER_NUMBER_MAX / 2 ? usedUpTo + EPOCH_NUMBERS : left.numbersUsedUpTo;
+  return {
+    ...left,
+    replicaSets,
+    version,
+    ...(numbersUsedUpTo === undefined ? {} : { numbersUsedUpTo }),
+    ...(removed === undefined ? {} : { removed }),
+  };
 }
 
 function isMember({ members }: Layout, number: number): boolean {

@@ -207,3 +207,37 @@ it("a founder that was filled again goes on when a peer reaches further back tha
   expectWhole(cluster);
   cluster.stopAll();
 });
+
+it("a member that has lost its disk does not vote a second time for one version", () => {
+  const cluster = new SimulatedCluster({ regions: ["eu"], nodesPerRegion: 3 });
+  const [first, second, emptied] = [cluster.node("eu-1"), cluster.node("eu-2"), cluster.node("eu-3")];
+  const { network } = cluster.world;
+  // The second member never meets the first folder of the third. It only hears of it.
+  network.cut(2, 3);
+  for (const node of [first, emptied]) cluster.start(node);
+  cluster.runFor(2_000);
+  cluster.start(second);
+  cluster.runFor(2_000);
+  network.cut(1, 2);
+  cluster.runFor(4_000);
+  change(cluster, { kind: "stage", edit: { capacities: new Map([["eu-1", 2]]) } });
+
+  network.cut(1, 3);
+  startEmpty(cluster, [emptied]);
+  network.heal(2, 3);
+  cluster.runFor(5_000);
+  let outcome: LayoutOutcome | undefined;
+  second.api.changeLayout({ kind: "stage", edit: { capacities: new Map([["eu-2", 3]]) } }, (answer) => {
+    outcome = answer;
+  });
+  cluster.waitUntil("an answer", () => outcome !== undefined);
+  expect(outcome).toMatchObject({ kind: "failed" });
+
+  network.healAll();
+  cluster.waitUntil("one layout", () => cluster.nodes.every(({ api }) => api.layout.version === 2));
+  for (const { api } of cluster.nodes) expect(api.layout.staged?.capacities).toEqual([[1, 2]]);
+  // It votes again: without the second member, the first one has no other majority.
+  network.cut(1, 2);
+  cluster.runFor(4_000);
+  change(cluster, { kind: "unstage", version: undefined });
+});

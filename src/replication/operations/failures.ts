@@ -16,7 +16,7 @@ export const LAYOUT_CHANGED: Failure = {
 const HALF_CLEARED =
   "a part of the elements is cleared, and the others are not: clear them again, or at another node. What went wrong: ";
 
-/** The same for a clear that takes several steps, after its first one. */
+/** The layout changed after the first step of a clear that takes several. */
 export const CLEAR_INTERRUPTED = failure("MAYBE_APPLIED", `${HALF_CLEARED}the key's partition was moving`);
 
 /** Why a write that takes one step has changed nothing. */

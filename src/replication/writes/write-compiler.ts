@@ -4,11 +4,14 @@
  */
 import {
   type Actor,
+  actorIncarnation,
+  actorMember,
   type Covers,
   type Dot,
   type HybridClock,
   hasDot,
   hlcWallMs,
+  INCARNATION_MAX,
 } from "../../causality/index.js";
 import { CodecError, decodeToken, encodeRowKey, type RowKey } from "../../codec/index.js";
 import {
@@ -46,12 +49,18 @@ const NOTHING: Covers = { covers: () => false };
 /** The limit for all siblings of a key together, because they are sent in one message. */
 const SIBLING_BYTES_MAX = 3 * 1024 * 1024;
 
+const LEFT_BEHIND = failure(
+  "NOT_READY",
+  "the context was read at a node for which this one, or one of its peers, is no member any more; nothing was written: use the node of that read",
+);
+
 interface CompilerEnvironment {
   readonly actor: Actor;
   readonly clock: Clock;
   readonly hlc: HybridClock;
   readonly liveness: Pick<Environment["liveness"], "expiryNowMs">;
   readonly buckets: Pick<Environment["buckets"], "of">;
+  readonly view: Pick<Environment["view"], "memberByNumber">;
 }
 
 export class WriteCompiler {
@@ -172,6 +181,7 @@ export class WriteCompiler {
     const token = readToken(rowKey, operation.context);
     if (token === "malformed")
       return badRequest("context", "was not returned by a read of this key; leave it empty or read again");
+    if (token !== undefined && this.#isLeftBehind(token)) return LEFT_BEHIND;
     const { hlc } = this.#environment;
     if (token !== undefined && token.hlc > hlc.last) {
       if (hlcWallMs(token.hlc) > this.#environment.clock.wallMs() + TOKEN_AHEAD_MAX_MS)
@@ -188,6 +198,17 @@ export class WriteCompiler {
     const { data, encoding } = operation.value;
     const intent = compilePut(type, row, token, { data, encoding, expiresAtMs }, nowMs);
     return this.#tooManySiblings(operation.address, row, intent) ?? intent;
+  }
+
+  /**
+   * Whether the context was read where this node, or another of its members, counts as gone for good (rule 8). It then covers all writes
+   * of that member, also those that its client has never seen. They would be replaced here, and would miss the quarantine.
+   */
+  #isLeftBehind({ context: { vector } }: ReadToken): boolean {
+    const { actor, view } = this.#environment;
+    const isRemoved = (last: Actor): boolean =>
+      actorIncarnation(last) === INCARNATION_MAX && view.memberByNumber(actorMember(last)) !== undefined;
+    return vector.isClosed(actor) || vector.lastClosed.some(isRemoved);
   }
 
   /** When the value expires. The coordinator's clock decides this once, so it is the same for all readers. */

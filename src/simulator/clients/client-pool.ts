@@ -6,7 +6,7 @@ import { actorMember, Context, type Hlc, ZERO_HLC } from "../../causality/index.
 import { decodeToken, encodeRowKey } from "../../codec/index.js";
 import { DataType, type ReadToken } from "../../crdt/index.js";
 import type { SeededRandom } from "../../runtime/simulated/index.js";
-import type { Layout } from "../../topology/index.js";
+import { type Layout, viewOf } from "../../topology/index.js";
 import type { ClusterProcesses } from "../cluster/cluster-processes.js";
 import { checkReadDurable } from "../invariants/durability.js";
 import { checkStampAboveRead } from "../invariants/stamps.js";
@@ -227,7 +227,7 @@ export class ClientPool {
    */
   #regionThatReads({ name }: KeyUnderTest, askedOf: number, layouts: readonly Layout[]): string | undefined {
     const partition = this.#partitionOf(name);
-    const isVoter = layouts.every((layout) => this.#cluster.viewOf(layout).isVoter(partition, askedOf));
+    const isVoter = layouts.every((layout) => viewOf(layout).isVoter(partition, askedOf));
     return isVoter ? this.#cluster.view.memberByNumber(askedOf)?.region : undefined;
   }
 

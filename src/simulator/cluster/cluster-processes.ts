@@ -13,7 +13,7 @@ import {
   type UnreplicatedWrite,
 } from "../../node/index.js";
 import { type SimulatedHost, SimulatedWorld, type WorldObserver } from "../../runtime/simulated/index.js";
-import { createLayout, type Layout, LayoutView, type Member } from "../../topology/index.js";
+import { createLayout, type Layout, type LayoutView, type Member, viewOf } from "../../topology/index.js";
 import { MessageFaults } from "./message-faults.js";
 import { tapped } from "./wire-tap.js";
 
@@ -51,6 +51,8 @@ export interface RunningNode {
   isUp: boolean;
   /** The other members have removed it from the cluster, and it knows. */
   isRemoved: boolean;
+  /** It was removed and knew none of the members that are left, so nobody could tell it. It was stopped without a quarantine. */
+  isStranded: boolean;
   /** The writes that only this node had when it was removed. */
   readonly quarantine: UnreplicatedWrite[];
   readonly ends: NodeEnd[];
@@ -70,7 +72,7 @@ export class ClusterProcesses {
   readonly log: string[] = [];
   readonly messageFaults: MessageFaults;
   readonly #options: ClusterOptions;
-  #view: LayoutView;
+  #latest: Layout;
 
   constructor(options: ClusterOptions = {}) {
     this.#options = options;
@@ -93,7 +95,7 @@ export class ClusterProcesses {
         options.waiting?.includes(member.nodeId) === true ? { ...member, capacity: 0 } : member,
       ),
     });
-    this.#view = new LayoutView(this.layout);
+    this.#latest = this.layout;
     for (const member of this.layout.members) this.addNode(member, this.layout);
   }
 
@@ -109,6 +111,7 @@ export class ClusterProcesses {
       api,
       isUp: false,
       isRemoved: false,
+      isStranded: false,
       quarantine: [],
       ends: [],
       minimumIncarnation: 0,
@@ -120,18 +123,13 @@ export class ClusterProcesses {
 
   /** The latest layout that any node goes by, or went by when it ended. */
   get view(): LayoutView {
-    let latest = this.#view.layout;
-    for (const { api } of this.nodes) if (api.layout.version > latest.version) latest = api.layout;
-    if (latest !== this.#view.layout) this.#view = new LayoutView(latest);
-    return this.#view;
-  }
-
-  viewOf(layout: Layout): LayoutView {
-    return layout.version === this.view.layout.version ? this.#view : new LayoutView(layout);
+    for (const { api } of this.nodes)
+      if (api.layout.version > this.#latest.version) this.#latest = api.layout;
+    return viewOf(this.#latest);
   }
 
   node(nodeId: string): RunningNode {
-    const node = this.nodes.find((candidate) => candidate.member.nodeId === nodeId);
+    const node = this.nodes.findLast((candidate) => candidate.member.nodeId === nodeId);
     if (node === undefined) throw new Error(`no node ${nodeId}`);
     return node;
   }

@@ -77,6 +77,21 @@ export class NodeKeeper implements NodeOwner {
     }
   }
 
+  /** Stops for good the nodes that are no members any more, and whose layout has none of the present ones. */
+  stopStranded(): void {
+    const { nodes, view } = this.#cluster;
+    for (const node of nodes) {
+      const isKnown = node.api.layout.members.some(({ number }) => view.memberByNumber(number) !== undefined);
+      if (!node.isUp || node.isRemoved || isKnown) continue;
+      this.#events.tell(`${node.member.nodeId} knows no member any more, and is stopped`);
+      node.host.crash();
+      this.#nextLife(node);
+      node.isUp = false;
+      node.isRemoved = true;
+      node.isStranded = true;
+    }
+  }
+
   ended(node: RunningNode): void {
     const end = node.ends.shift();
     if (end === undefined) return;

@@ -5,6 +5,7 @@ import type { FaultKind } from "./fault.js";
 import { MEMBER_FAULTS } from "./member-faults.js";
 import { NETWORK_FAULTS } from "./network-faults.js";
 import { PROCESS_FAULTS } from "./process-faults.js";
+import { REGION_FAULTS } from "./region-faults.js";
 import { REST_FAULTS } from "./rest-faults.js";
 import { STEP_FAULTS } from "./step-faults.js";
 
@@ -15,6 +16,7 @@ export const FAULTS: readonly FaultKind[] = [
   ...CLOCK_FAULTS,
   ...PROCESS_FAULTS,
   ...MEMBER_FAULTS,
+  ...REGION_FAULTS,
   ...STEP_FAULTS,
 ];
 

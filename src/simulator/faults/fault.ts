@@ -25,6 +25,8 @@ export interface FaultKind {
   readonly aimsAt?: "farewell" | "older" | "trail";
   /** Limits of the core that have to be this small, or the few rows of a run would not show the fault. */
   readonly knobs?: DrawnKnobs;
+  /** A run has the fault once at most, and only if it has none of these kinds. */
+  readonly isAloneAmong?: readonly string[];
   /** The fault is never turned on in smaller clusters. */
   readonly nodesPerRegionMin?: number;
   /** The fault is only turned on where regions have more nodes than replicas, and then often. */
@@ -75,6 +77,8 @@ export interface FaultStage {
    * the end of the run.
    */
   atRest(task: () => StillBroken | undefined): void;
+  /** Notes that an operator begins to give up these members, of which the victim is one. */
+  givingUp(nodes: readonly RunningNode[]): void;
   /** Notes that the disk of a node has lost data. With `copiedAtMs`, it is in the state of that time. */
   destroyed(node: RunningNode, damage: Damage, copiedAtMs?: number): void;
 }

@@ -1,5 +1,6 @@
 /** What an operator does in a run: it takes nodes in and changes the layout, and asks one node after the other until one has done it. */
 import type { LayoutOutcome, LayoutRequest } from "../../node/index.js";
+import type { Layout } from "../../topology/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import type { FaultStage } from "./fault.js";
@@ -26,6 +27,17 @@ export function takeIn(
     adminAddress: `${name}:3000`,
   };
   let isMember = false;
+  let latest: Layout | undefined;
+  // It may have started as a member of a side that is lost, and have become one of the other side, too. A second process takes that place.
+  const startAgain = (): void => {
+    const member = latest?.members.find(({ nodeId }) => nodeId === name);
+    const isStarted = stage.nodes.some((node) => node.member.number === member?.number);
+    if (isMember && latest !== undefined && member !== undefined && !isStarted) stage.join(member, latest);
+  };
+  stage.watchLayouts((_maker, layout) => {
+    latest = layout;
+    stage.time.soon(startAgain);
+  });
   const take = (outcome: LayoutOutcome): void => {
     if (isMember || outcome.kind === "failed") return;
     const joined = outcome.layout.members.find(({ nodeId }) => nodeId === name);
@@ -34,6 +46,7 @@ export function takeIn(
     // Two faults of one moment ask for the same node.
     if (stage.nodes.some(({ member }) => member.number === joined.number)) return;
     stage.join(joined, outcome.layout);
+    startAgain();
     stage.fired(fault);
     operate(stage, fault, planned(name), 0);
   };

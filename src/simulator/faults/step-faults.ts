@@ -18,7 +18,7 @@ function grow(stage: FaultStage, fault: PlannedFault, joined: (nodeId: string) =
 const LEADER_AWAY_MS = [200, 1_500, 4_000];
 
 /**
- * While a node joins, each layout costs the member that makes it its life. It dies when it has sent the layout to the others for their votes, or when
+ * While a node joins, the member that makes each layout dies. That happens when it has sent the layout to the others for their votes, or when
  * it has stored the layout and told nobody yet.
  */
 function killLeaders(stage: FaultStage, fault: PlannedFault): void {

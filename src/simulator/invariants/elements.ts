@@ -49,7 +49,7 @@ export function checkElements(
         const update = byRequest.get(dot.requestId);
         if (update === undefined) continue;
         timed.push({ dot, update });
-        const isOfVictim = budget.hasDestroyed && actorMember(dot.actor) === budget.victim;
+        const isOfVictim = budget.hasDestroyed && budget.isVictim(actorMember(dot.actor));
         const isKept = isOfVictim
           ? isOnlyOne(dot, ledger) && budget.mustHold({ ...update, minter: budget.victim })
           : !isLostWithVictim(dot, update, budget);
@@ -67,7 +67,7 @@ export function checkElements(
 
 /** Its minter failed before it had the update on its own disk, and only the disk that was lost had it. */
 function isLostWithVictim({ holders }: UpdateDot, { fate }: Update, budget: DamageBudget): boolean {
-  const isElsewhere = [...holders].some((node) => node !== budget.victim);
+  const isElsewhere = [...holders].some((node) => !budget.isVictim(node));
   return fate === "unknown" && budget.hasDestroyed && !isElsewhere;
 }
 

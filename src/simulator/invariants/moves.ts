@@ -41,6 +41,8 @@ export type LayoutVersions = ReadonlyMap<number, number>;
 type Clocks = Pick<DiskClocks, "clockOf" | "heldBy">;
 type Budget = Pick<DamageBudget, "hasLostDisk" | "mayHaveForgotten" | "victim">;
 
+const REMOVALS = ["member-removed", "member-given-up", "regions-lost"];
+
 export class MoveChecks {
   readonly #clocks: Clocks;
   readonly #budget: Budget;
@@ -56,7 +58,7 @@ export class MoveChecks {
 
   /** @param swarm the faults of the run */
   constructor(clocks: Clocks, budget: Budget, swarm: readonly string[]) {
-    this.#mayRemove = swarm.includes("member-removed") || swarm.includes("member-given-up");
+    this.#mayRemove = swarm.some((name) => REMOVALS.includes(name));
     this.#clocks = clocks;
     this.#budget = budget;
   }

@@ -19,7 +19,7 @@ function isOwn(write: Write, read: Read, budget: DamageBudget): boolean {
   if (read.session !== undefined) return false;
   if (write.fate !== "acknowledged" || write.minter !== read.askedOf) return false;
   if (write.answeredBy !== undefined) return false;
-  if (write.minter === budget.victim && budget.hasDestroyed) return false;
+  if (budget.isVictim(write.minter) && budget.hasDestroyed) return false;
   return write.endedAtMs < read.startedAtMs;
 }
 

@@ -8,12 +8,20 @@ import { openUnlessDamaged, readRow } from "../../codec/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { DamageBudget } from "../ledgers/damage-budget.js";
 import type { DiskClocks } from "../ledgers/disk-clocks.js";
+import type { DiskFacts } from "../ledgers/disk-facts.js";
 import { partitionOf, recordsOn } from "../ledgers/disk-record.js";
 import type { History, Read, Write } from "../ledgers/history.js";
 import { Violation } from "../violation.js";
 
 /** The range of store keys of rows. See `storage/store-keys`. */
 const ROWS = { from: "r", to: "s" };
+
+type Disks = Pick<DiskFacts, "mintedBy">;
+
+interface Facts {
+  readonly history: History;
+  readonly disks: Disks;
+}
 
 type Judged = Pick<RunningNode, "isRemoved" | "member" | "quarantine">;
 
@@ -22,13 +30,14 @@ export function checkQuarantine(
   final: readonly Read[],
   nodes: readonly Judged[],
   budget: DamageBudget,
+  disks: Disks,
 ): void {
   // A disk that has lost data cannot give it to the quarantine.
   if (budget.hasLostDisk) return;
   for (const node of nodes.filter(({ isRemoved }) => isRemoved))
     for (const read of final)
       for (const write of history.writesOf(read.key))
-        if (isLost(write, read, history, node)) throw lost(write, node);
+        if (isLost(write, read, { history, disks }, node)) throw lost(write, node);
 }
 
 /** The parts of a node that are searched for such dots. */
@@ -57,22 +66,29 @@ function* liveDotsOn(host: Searched["host"]): Generator<{ readonly partition: nu
       yield { partition: partitionOf(key), dot };
 }
 
-function isLost(write: Write, final: Read, history: History, { member, quarantine }: Judged): boolean {
+function isLost(
+  write: Write,
+  final: Read,
+  { disks, history }: Facts,
+  { member, quarantine }: Judged,
+): boolean {
   if (write.kind !== "put" || write.fate !== "acknowledged" || write.minter !== member.number) return false;
   if (final.texts.includes(write.value)) return false;
   if (quarantine.some(({ hlc, key }) => hlc === write.hlc && key.toString() === write.key.name)) return false;
-  return !history.writesOf(write.key).some((other) => mayReplace(other, write));
+  return !history.writesOf(write.key).some((other) => mayReplace(other, write, disks));
 }
 
 /**
  * A register keeps the write with the highest stamp. A sibling is removed by a write that had read it, or by a delete
  * of all values.
  */
-function mayReplace(other: Write, put: Write): boolean {
+function mayReplace(other: Write, put: Write, disks: Disks): boolean {
   if (other === put || other.fate === "refused") return false;
   if (other.observed?.includes(put.value) === true) return true;
   if (put.key.type === "multi") return other.kind === "delete" && other.observed === undefined;
   if (other.fate === "unknown") return true;
+  // Both sides may have applied a request that was repeated, and its client has heard one of the stamps.
+  if (disks.mintedBy(other.requestId).some(({ hlc }) => hlc > put.hlc)) return true;
   // Of two equal stamps, that of the higher member wins.
   return other.hlc === put.hlc ? (other.minter ?? 0) > (put.minter ?? 0) : other.hlc > put.hlc;
 }

@@ -10,9 +10,8 @@ export function checkAppliedOnce(ledger: DotLedger, budget: DamageBudget): void 
   for (const { requestId, dots } of ledger.appliedTwice()) {
     // The victim has lost its disk, and with it may have forgotten what only it knew. Then no node could tell that the
     // request came again. The coordinator of a write may have lost it, too, in a crash before its own flush.
-    const { victim } = budget;
     const isLost = dots.some(
-      (dot) => actorMember(dot.actor) === victim || ledger.soleHolderOf(dot) === victim,
+      (dot) => budget.isVictim(actorMember(dot.actor)) || budget.isVictim(ledger.soleHolderOf(dot)),
     );
     if (budget.hasDestroyed && isLost) continue;
     throw new Violation("j", `request ${requestId} was applied as ${dots.map(formatDot).join(" and as ")}`);

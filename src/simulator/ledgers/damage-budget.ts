@@ -12,6 +12,10 @@
  *   others, so strict reads must keep seeing it. There is one exception: if a whole disk went back with its mark, or
  *   lost what was never flushed, nothing shows this to the node before it hears from its peers. Reads after such a loss
  *   need not see what was known before it.
+ *
+ * When regions are given up, all their members become victims. A write must then exist if more nodes acknowledged it than were lost,
+ * or if a member that stays minted it. If half of the members or more were lost, both sides may serve strict operations until the
+ * lost ones have ended, and neither sees those of the other.
  */
 import type { Write } from "./history.js";
 
@@ -27,8 +31,12 @@ type Acknowledgement = Pick<
 >;
 
 export class DamageBudget {
-  /** The member number of the victim. */
+  /** The member number of the victim, whose disk may lose data. */
   readonly victim: number;
+  /** The victim, and those who were given up with it. */
+  readonly #victims: Set<number>;
+  /** From when until when the cluster had two sides, of which the lost one may have had a quorum. */
+  #split: { readonly fromMs: number; untilMs: number } | undefined;
   readonly #destroyedAtMs: number[] = [];
   readonly #unseenAtMs: number[] = [];
   #hasLostDisk = false;
@@ -39,6 +47,21 @@ export class DamageBudget {
 
   constructor(victim: number) {
     this.victim = victim;
+    this.#victims = new Set([victim]);
+  }
+
+  isVictim(member: number | undefined): boolean {
+    return member !== undefined && this.#victims.has(member);
+  }
+
+  /**
+   * An operator begins to give members up.
+   *
+   * @param mayHaveQuorum whether they are enough for the quorum of some partition
+   */
+  givenUp(members: readonly number[], atMs: number, mayHaveQuorum: boolean): void {
+    for (const member of members) this.#victims.add(member);
+    if (mayHaveQuorum) this.#split ??= { fromMs: atMs, untilMs: atMs };
   }
 
   get hasDestroyed(): boolean {
@@ -71,7 +94,8 @@ export class DamageBudget {
    * @param copiedAtMs set if the disk is back in its state of that time; undefined if a part of it is lost or damaged
    */
   destroyed(member: number, atMs: number, damage: Damage, copiedAtMs?: number): void {
-    if (member !== this.victim) throw new Error(`node ${member} lost data, and the victim is ${this.victim}`);
+    const isAllowed = damage === "removed" ? this.isVictim(member) : member === this.victim;
+    if (!isAllowed) throw new Error(`node ${member} lost data, and the victim is ${this.victim}`);
     if (copiedAtMs !== undefined)
       this.#mayBringBack ||= this.#destroyedAtMs.some((each) => each >= copiedAtMs);
     this.#destroyedAtMs.push(atMs);
@@ -81,6 +105,7 @@ export class DamageBudget {
       this.#lacking.add(member);
     }
     if (damage === "unseen") this.#unseenAtMs.push(atMs);
+    if (damage === "removed" && this.#split !== undefined) this.#split.untilMs = atMs;
   }
 
   /** A replica has fetched rows from another one, as they were on that disk. */
@@ -95,6 +120,8 @@ export class DamageBudget {
 
   /** Whether something may have been forgotten between these two times without a trace on any disk. */
   mayHaveForgotten(fromMs: number, untilMs: number): boolean {
+    const split = this.#split;
+    if (split !== undefined && fromMs <= split.untilMs && untilMs >= split.fromMs) return true;
     return this.#unseenAtMs.some((atMs) => atMs >= fromMs && atMs <= untilMs);
   }
 
@@ -103,10 +130,10 @@ export class DamageBudget {
     return write.fate === "acknowledged" && !this.mayBeLost(write, Number.POSITIVE_INFINITY);
   }
 
-  /** Whether a write may have been on the victim's disk alone when that lost data, until the given time. */
+  /** Whether a write may have been on the disks of victims alone when these lost data, until the given time. */
   mayBeLost(write: Acknowledgement, untilMs: number): boolean {
     const isAfter = this.#destroyedAtMs.some((atMs) => atMs >= write.startedAtMs && atMs <= untilMs);
-    if (!isAfter || write.acksReceived + write.fallbackAcks >= 2) return false;
-    return write.minter === undefined || write.minter === this.victim || write.soleHolder === this.victim;
+    if (!isAfter || write.acksReceived + write.fallbackAcks > this.#victims.size) return false;
+    return write.minter === undefined || this.isVictim(write.minter) || this.isVictim(write.soleHolder);
   }
 }

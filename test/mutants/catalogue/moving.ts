@@ -477,4 +477,40 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "emptied-member-votes-again",
+    rule: "layouts",
+    why: "an empty folder has no votes, so its member has cast none",
+    edits: [
+      {
+        file: "src/node/history-check.ts",
+        find: "if (!this.#hasForgottenVotes) this.#parts.forgetVotes();",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "lost-side-takes-nobody-in",
+    rule: "layouts",
+    why: "the members that are given up are all that the lost side has",
+    edits: [
+      {
+        file: "src/topology/build-layout.ts",
+        find: "const EPOCH_NUMBERS = 256;",
+        replace: "const EPOCH_NUMBERS = 0;",
+      },
+    ],
+  },
+  {
+    name: "context-of-the-other-side",
+    rule: "8",
+    why: "a context covers what its client has read, wherever it was read",
+    edits: [
+      {
+        file: "src/replication/writes/write-compiler.ts",
+        find: "if (token !== undefined && this.#isLeftBehind(token)) return LEFT_BEHIND;",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -208,6 +208,20 @@ describe("giving members up", () => {
     expect(() => giveUpMembers(before, all)).toThrow("no member would be left that holds data");
   });
 
+  it("counts a node as removed that the lost members took in, and gives its number to nobody", () => {
+    const before = layoutOf(members(3));
+    const [newcomer] = members(1, {}, 4) as [Member];
+    const theirs = withMember(before, newcomer, undefined).members.at(-1)?.number ?? 0;
+    const after = giveUpMembers(before, ["n1", "n2"]);
+    expect(new LayoutView(after).wasRemoved(theirs)).toBe(true);
+    expect(nextMemberNumber(after)).toBeGreaterThan(theirs);
+  });
+
+  it("leaves out no more numbers once half of them are used", () => {
+    const before = { ...layoutOf(members(3)), numbersUsedUpTo: 40_000 };
+    expect(nextMemberNumber(giveUpMembers(before, ["n1", "n2"]))).toBe(40_001);
+  });
+
   it("goes on with the nodes to which the data was moving, when all that had it are lost", () => {
     for (const region of ["eu", "us"]) {
       const newcomers = members(3, { region }, 4);

@@ -30,7 +30,10 @@ function check(story: Story, kept: readonly bigint[], isRemoved = true, lostDisk
   const budget = new DamageBudget(GONE);
   budget.destroyed(GONE, 50, lostDisk ? "seen" : "removed");
   const final = [readOf(story.multi, 100, { other: 90 })];
-  return () => checkQuarantine(story.history, final, [{ member: MEMBER, isRemoved, quarantine }], budget);
+  return () =>
+    checkQuarantine(story.history, final, [{ member: MEMBER, isRemoved, quarantine }], budget, {
+      mintedBy: () => [],
+    });
 }
 
 it("(a) what only a removed node had is in its quarantine, unless it was replaced or its disk lost it", () => {
