@@ -239,5 +239,5 @@ it("a member that has lost its disk does not vote a second time for one version"
   // It votes again: without the second member, the first one has no other majority.
   network.cut(1, 2);
   cluster.runFor(4_000);
-  change(cluster, { kind: "unstage", version: undefined });
+  change(cluster, { kind: "unstage" });
 });
