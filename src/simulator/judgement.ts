@@ -69,6 +69,8 @@ interface Model {
   readonly updates: UpdateLedger;
   readonly budget: DamageBudget;
   readonly disks: DiskFacts;
+  /** Whether an operator still waits for a change of the layout. */
+  readonly isOperated: () => boolean;
   /** Whether no clock was set or ran fast. */
   readonly isTimeKept: boolean;
   /** Whether a member may have copied a log of which its source could not read a part. */
@@ -121,7 +123,7 @@ export class Judgement {
     this.#checkServes();
   }
 
-  /** @param isAgain whether a watch was still being read the first time */
+  /** @param isAgain whether something was still under way the first time */
   #checkIdle(isAgain = false): void {
     this.#cluster.runFor(STEP_MS);
     const before = new Map(this.#members.map((node) => [node, node.api.counters()]));
@@ -134,7 +136,8 @@ export class Judgement {
     // What rotted before may be found only now. Then there is something to do.
     if (hasGrown("rows_damaged")) return;
     // A slow client may have seen the last state of each key, and not yet all changes.
-    if (!isAgain && hasGrown("watch_changes")) return this.#checkIdle(true);
+    // What was found a moment before may be healed now.
+    if (!isAgain && (hasGrown("watch_changes") || hasGrown("rows_healed"))) return this.#checkIdle(true);
     const audits = Math.ceil(IDLE_MS / this.#settings.auditIntervalMs) + 1;
     for (const [{ api, member }, counters] of before)
       checkIdle(member.nodeId, counters, api.counters(), audits);
@@ -281,6 +284,7 @@ export class Judgement {
 
   /** Says why the cluster is not at rest. Undefined if it is. */
   #unrest(): string | undefined {
+    if (this.#model.isOperated()) return "an operator waits for an answer";
     const lists = new Set(this.#members.map(({ api }) => api.access?.fingerprint));
     if (lists.size > 1) return "the nodes know different users";
     for (const { api, isUp, member } of this.#members) {

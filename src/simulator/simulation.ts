@@ -176,6 +176,7 @@ export class Simulation {
       budget: this.#budget,
       disks: this.#facts,
       isTimeKept,
+      isOperated: () => this.#stage.isOperated,
       mayLackLog: (member: number): boolean =>
         this.#plan.swarm.includes("bit-flip-log") &&
         member !== this.#budget.victim &&
@@ -251,7 +252,9 @@ export class Simulation {
     checkDoubts(this.#clocks.doubts, this.#doubtWatch);
     checkBroughtHome(this.#copies);
     checkNothingOfThePast(this.#clocks);
-    this.#cutPeers.check(nodes, (from, to) => world.network.cutSinceMs(from, to), this.nowMs);
+    // Nodes report their peers by name, and a new member may have that of a lost one.
+    const named = nodes.filter((node) => nodes.every((other) => other === node || !isNamesake(node, other)));
+    this.#cutPeers.check(named, (from, to) => world.network.cutSinceMs(from, to), this.nowMs);
   }
 
   #checkHistory(): void {
@@ -424,4 +427,8 @@ export class Simulation {
   #tell(text: string): void {
     this.#trace.event(this.nowMs, text);
   }
+}
+
+function isNamesake(one: RunningNode, other: RunningNode): boolean {
+  return one.member.nodeId === other.member.nodeId;
 }

@@ -30,6 +30,7 @@ export class Stage implements FaultStage {
   readonly #fired = new Set<string>();
   readonly #batches = new Map<number, number>();
   readonly #atRest: (() => StillBroken | undefined)[] = [];
+  readonly #underWay: (() => boolean)[] = [];
   #isCalm = false;
 
   constructor(cluster: ClusterProcesses, keeper: NodeKeeper, losses: Losses) {
@@ -87,6 +88,15 @@ export class Stage implements FaultStage {
 
   atRest(task: () => StillBroken | undefined): void {
     this.#atRest.push(task);
+  }
+
+  holdsOffRest(isUnderWay: () => boolean): void {
+    this.#underWay.push(isUnderWay);
+  }
+
+  /** Whether an operator still waits for an answer. */
+  get isOperated(): boolean {
+    return this.#underWay.some((isUnderWay) => isUnderWay());
   }
 
   /**

@@ -39,7 +39,7 @@ export function withListedAddresses(layout: Layout, listed: Layout): Layout {
  * Members that were moved by command: the list only says where they are reached, as far as it names them. What a node got when
  * it joined is no list of an operator, but a layout, and the later one knows better.
  */
-function readdressed(present: Layout, listed: Layout): Layout {
+export function readdressed(present: Layout, listed: Layout): Layout {
   if (listed.version > 1 && listed.version < present.version) return present;
   const members = present.members.map((member) => {
     const found = listed.members.find(

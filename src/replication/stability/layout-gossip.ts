@@ -24,6 +24,8 @@ export class LayoutGossip {
   readonly #views: Pick<Views, "hasOurLayout" | "recognise">;
   /** By peer, what is different about its layout, as of its present link. */
   readonly #disputes = new Map<number, string>();
+  /** The peers that were sent our layout since their last view. */
+  readonly #sentTo = new Set<number>();
 
   constructor(environment: Environment, views: Pick<Views, "hasOurLayout" | "recognise">) {
     this.#environment = environment;
@@ -36,11 +38,13 @@ export class LayoutGossip {
 
   peerDown(peer: number): void {
     this.#disputes.delete(peer);
+    this.#sentTo.delete(peer);
   }
 
   /** Compares the name of a peer's layout with ours, and sends ours where the peer does not have it. */
   compare(from: number, { layoutVersion }: ViewMessage): void {
     const { version } = this.#environment.view.layout;
+    this.#sentTo.delete(from);
     if (this.#views.hasOurLayout(from)) this.#disputes.delete(from);
     else if (layoutVersion < version) this.#send(from);
     else if (layoutVersion === version) {
@@ -73,7 +77,11 @@ export class LayoutGossip {
     }
     if (layout.version < view.layout.version) return;
     const differences = layoutDifferences(view.layout, layout);
-    if (differences.length === 0 && layout.version === view.layout.version) return this.#agree(from, layout);
+    if (differences.length === 0 && layout.version === view.layout.version) {
+      // The peer cannot tell from our name for it that only addresses differ. From now on, its views make us send nothing.
+      if (!this.#sentTo.has(from)) this.#send(from);
+      return this.#agree(from, layout);
+    }
     if (succeeds(layout, view.layout)) {
       const fault = successorFault(layout, view.layout, configured, self.number);
       if (fault === undefined) return this.#environment.adoptLayout(layout, () => undefined);
@@ -114,6 +122,7 @@ export class LayoutGossip {
 
   #send(to: number): void {
     const { links, view } = this.#environment;
+    this.#sentTo.add(to);
     const isSent = links.send(to, { type: "layout", bytes: encodeLayout(view.layout) });
     if (!isSent) links.reset(to, "its queue has no room for the layout");
   }

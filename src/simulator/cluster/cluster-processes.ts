@@ -57,8 +57,8 @@ export interface RunningNode {
   readonly quarantine: UnreplicatedWrite[];
   readonly ends: NodeEnd[];
   minimumIncarnation: number;
-  /** The layout in its configuration: the first one, or the one by which it became a member. */
-  readonly configured: Layout;
+  /** The layout in its configuration: the first one, or the one that it got when it last asked to join. */
+  configured: Layout;
 }
 
 /** How many lines of the log an error message shows. */

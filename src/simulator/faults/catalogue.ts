@@ -7,6 +7,7 @@ import { NETWORK_FAULTS } from "./network-faults.js";
 import { PROCESS_FAULTS } from "./process-faults.js";
 import { REGION_FAULTS } from "./region-faults.js";
 import { REST_FAULTS } from "./rest-faults.js";
+import { RETURN_FAULTS } from "./return-faults.js";
 import { STEP_FAULTS } from "./step-faults.js";
 
 export const FAULTS: readonly FaultKind[] = [
@@ -17,6 +18,7 @@ export const FAULTS: readonly FaultKind[] = [
   ...PROCESS_FAULTS,
   ...MEMBER_FAULTS,
   ...REGION_FAULTS,
+  ...RETURN_FAULTS,
   ...STEP_FAULTS,
 ];
 

@@ -77,6 +77,8 @@ export interface FaultStage {
    * the end of the run.
    */
   atRest(task: () => StillBroken | undefined): void;
+  /** The cluster does not count as at rest while this holds. */
+  holdsOffRest(isUnderWay: () => boolean): void;
   /** Notes that an operator begins to give up these members, of which the victim is one. */
   givingUp(nodes: readonly RunningNode[]): void;
   /** Notes that the disk of a node has lost data. With `copiedAtMs`, it is in the state of that time. */

@@ -1,6 +1,6 @@
 /** What an operator does in a run: it takes nodes in and changes the layout, and asks one node after the other until one has done it. */
 import type { LayoutOutcome, LayoutRequest } from "../../node/index.js";
-import type { Layout } from "../../topology/index.js";
+import type { Layout, Member } from "../../topology/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import type { FaultStage } from "./fault.js";
@@ -9,23 +9,21 @@ import type { FaultStage } from "./fault.js";
 export const ASK_EVERY_MS = 400;
 const JOIN_AGAIN_MS = 1_000;
 
+interface Joining {
+  readonly name: string;
+  /** Whom the node asks, in turns. */
+  readonly asked: readonly RunningNode[];
+}
+
 /** Makes a new node a member, and then what the operator plans for it. */
 export function takeIn(
   stage: FaultStage,
   fault: PlannedFault,
   region: string,
   planned: (nodeId: string) => readonly LayoutRequest[],
+  { name, asked: members }: Joining = { name: `${region}-at-${fault.atMs}`, asked: stage.nodes },
 ): void {
-  const name = `${region}-at-${fault.atMs}`;
-  const newcomer = {
-    nodeId: name,
-    region,
-    zone: "a",
-    host: name,
-    clientAddress: `${name}:1000`,
-    peerAddress: `${name}:2000`,
-    adminAddress: `${name}:3000`,
-  };
+  const newcomer = { nodeId: name, region, zone: "a", host: name, ...addressesOn(name) };
   let isMember = false;
   let latest: Layout | undefined;
   // It may have started as a member of a side that is lost, and have become one of the other side, too. A second process takes that place.
@@ -52,12 +50,16 @@ export function takeIn(
   };
   const ask = (attempt: number): void => {
     if (isMember) return;
-    const asked = stage.nodes[(fault.peer + attempt) % stage.nodes.length];
+    const asked = members[(fault.peer + attempt) % members.length];
     if (asked?.isUp === true) asked.api.changeLayout({ kind: "join", newcomer, number: undefined }, take);
     // It goes on also when faults stop: whoever was asked may have made it a member, and died before the answer.
     stage.time.schedule(JOIN_AGAIN_MS, () => ask(attempt + 1));
   };
   ask(0);
+}
+
+export function addressesOn(host: string): Pick<Member, "adminAddress" | "clientAddress" | "peerAddress"> {
+  return { clientAddress: `${host}:1000`, peerAddress: `${host}:2000`, adminAddress: `${host}:3000` };
 }
 
 /** Plans a change, and begins it. That is refused until the change before is over. */
@@ -110,6 +112,7 @@ function askOne(
     if (!node.isUp || node.api !== api) end(false);
     else if (!isOver) stage.later(ASK_EVERY_MS, watch);
   };
+  stage.holdsOffRest(() => !isOver && node.isUp && node.api === api);
   api.changeLayout(request, ({ kind }) => end(kind !== "failed"));
   watch();
 }

@@ -1,9 +1,9 @@
-/** Whole regions are lost, are given up in one step, and come back. */
+/** Whole regions are lost, are given up in one step, are often begun again under the same names, and come back. */
 import type { Layout } from "../../topology/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { cutOff, type FaultKind, type FaultStage, nodeOf } from "./fault.js";
-import { ASK_EVERY_MS } from "./operator.js";
+import { ASK_EVERY_MS, applied, takeIn } from "./operator.js";
 
 /** The share of these faults in which the lost nodes keep running and reach each other. In the others, they lose their power. */
 const CUT_OFF_SHARE = 0.6;
@@ -28,6 +28,7 @@ function loseRegions(stage: FaultStage, fault: PlannedFault): void {
     if (lost.some((node) => isMember(layout, node))) return;
     forget();
     for (const node of lost) stage.destroyed(node, "removed");
+    if (fault.peer % 2 === 1) stage.later(0, () => rebuild(stage, fault, others));
     stage.watchEnds((node, end) => {
       // The lost side may have taken in more nodes.
       const isLeftOut = node.configured.version < layout.version && !isMember(layout, node);
@@ -38,6 +39,13 @@ function loseRegions(stage: FaultStage, fault: PlannedFault): void {
     });
   });
   giveUp(stage, fault, lost, others);
+}
+
+/** A new machine begins the victim's region again, under the victim's name. It asks only those who stay. */
+function rebuild(stage: FaultStage, fault: PlannedFault, others: readonly RunningNode[]): void {
+  const { nodeId, region } = nodeOf(stage, fault.node).member;
+  const share = (name: string) => applied({ capacities: new Map([[name, 1]]) });
+  takeIn(stage, fault, region, share, { name: nodeId, asked: others });
 }
 
 function isMember({ members }: Layout, { member }: RunningNode): boolean {

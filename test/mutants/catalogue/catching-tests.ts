@@ -60,6 +60,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "emptied-member-votes-again": { file: "test/simulation/second-history.test.ts" },
   "lost-side-takes-nobody-in": fixture("joined-on-the-lost-side"),
   "context-of-the-other-side": fixture("context-from-the-side-that-stays"),
+  "other-addresses-known-one-way": fixture("other-addresses-known-one-way"),
+  "joined-layout-is-a-list": fixture("rejoined-after-the-cluster-grew"),
   "copy-over-rows": { file: "test/unit/replica/partition-copy.test.ts" },
   "copy-takes-a-damaged-row": { file: "test/unit/replica/partition-copy.test.ts" },
   "starts-at-its-stored-stamp": { file: "test/unit/node/node.test.ts" },

@@ -513,4 +513,28 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "other-addresses-known-one-way",
+    rule: "layouts",
+    why: "both peers send their layout when its names differ, so each learns that only addresses do",
+    edits: [
+      {
+        file: "src/replication/stability/layout-gossip.ts",
+        find: "if (!this.#sentTo.has(from)) this.#send(from);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "joined-layout-is-a-list",
+    rule: "layouts",
+    why: "what a node got when it asked to join has to agree with its data folder, like a list of members",
+    edits: [
+      {
+        file: "src/node/placement.ts",
+        find: "layout.isManaged === true && layout.version > stored.version;",
+        replace: "layout.version < 0;",
+      },
+    ],
+  },
 ];
