@@ -21,6 +21,19 @@ function joined(a: VersionVector, b: VersionVector): VersionVector {
 }
 
 describe("a version vector", () => {
+  it("closes a list of actors as it would close one after the other, in whatever order they are", () => {
+    fc.assert(
+      fc.property(anyVector, fc.boolean(), fc.array(anyActor), (vector, isNew, actors) => {
+        const [together, inTurn] = isNew
+          ? [new VersionVector(), new VersionVector()]
+          : [vector.copy(), vector.copy()];
+        together.closeAll(actors);
+        for (const actor of actors) inTurn.close(actorMember(actor), actorIncarnation(actor));
+        expect(together.closed()).toEqual(inTurn.closed());
+      }),
+    );
+  });
+
   it("joins to the union of what both cover: a commutative, associative, idempotent join", () => {
     fc.assert(
       fc.property(anyVector, anyVector, anyVector, (a, b, c) => {

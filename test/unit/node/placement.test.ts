@@ -88,3 +88,22 @@ it.each([member(1, { nodeId: "n7" }), member(7, { nodeId: "n1" })])(
     expect(() => place({ self })).toThrow(`node ${self.nodeId} is not a member of layout 1`);
   },
 );
+
+describe("a member of a list that has asked to join after the cluster grew", () => {
+  const records = [partitionRecord(0)];
+  const moved = { ...member(1), peerAddress: "elsewhere:1" };
+  const joined: Layout = { ...FIRST, version: 5, isManaged: true, members: [moved, member(2), member(3)] };
+
+  it("starts with the layout of its data, and with the addresses that it was told", () => {
+    const { layout } = place({ records, stored: FIRST, layout: joined, self: moved });
+    expect(layout).toEqual({ ...FIRST, members: [moved, member(2)] });
+  });
+
+  it.each<[string, Start]>([
+    ["as a member that its data does not know", { layout: joined, self: member(3) }],
+    ["with a list that names more members", { layout: listOf(3) }],
+    ["with other partitions", { layout: { ...joined, partitionCount: 8 } }],
+  ])("does not start %s", (_what, start) => {
+    expect(() => place({ ...start, records, stored: FIRST })).toThrow("has other members, hosts or copies");
+  });
+});

@@ -41,6 +41,13 @@ function damaged(path: readonly (string | number)[], value: unknown): unknown {
 }
 
 describe("encodeLayout and decodeLayout", () => {
+  it("read bytes anew that were changed after they were read", () => {
+    const bytes = Buffer.from(encodeLayout(createLayout({ clusterId: "one", members: members(3) })));
+    expect(decodeLayout(bytes)).toBe(decodeLayout(Buffer.from(bytes)));
+    bytes.write("two", bytes.indexOf("one"));
+    expect(decodeLayout(bytes).clusterId).toBe("two");
+  });
+
   it("give back the same layout", () => {
     fc.assert(
       fc.property(anyCluster, fc.integer({ min: 1, max: 4 }), (nodes, replicasPerRegion) => {

@@ -37,6 +37,15 @@ describe("the link to one peer", () => {
     expect(sent).toHaveLength(1);
   });
 
+  it("does not change a frame that it has sent when it writes the next ones", () => {
+    const sizes = [10, 3_000, 10, 40_000, 10, 20_000, 10];
+    for (const [id, bytes] of sizes.entries()) {
+      link.send(ofBytes(bytes, id));
+      link.flush();
+    }
+    expect(messages()).toEqual(sizes.map((bytes, id) => ofBytes(bytes, id)));
+  });
+
   it("closes a frame when it has enough, so that nothing waits behind a long one", () => {
     for (let i = 0; i < 100; i++) link.send(ofBytes(10_000));
     link.flush();

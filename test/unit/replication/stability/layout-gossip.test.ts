@@ -61,6 +61,25 @@ function hearsOf(lab: Lab, change: (layout: Layout) => Layout): Replicator {
   return replicator;
 }
 
+it("answers a layout with other addresses by its own, once for each view of the peer", () => {
+  const lab = new Lab({ eu: 2 });
+  const { replicator, sent } = lab.node(1);
+  const { members, ...rest } = lab.view.layout;
+  const theirs = {
+    ...rest,
+    members: members.map((member) => ({ ...member, peerAddress: `${member.nodeId}:1` })),
+  };
+  const answersToThree = (): number => {
+    for (let count = 0; count < 3; count++)
+      replicator.receive(2, { type: "layout", bytes: encodeLayout(theirs) });
+    lab.runFor(100);
+    return sent.splice(0).filter(({ message }) => message.type === "layout").length;
+  };
+  expect([answersToThree(), answersToThree()]).toEqual([1, 0]);
+  replicator.receive(2, { ...OF_AN_OLDER_LAYOUT, layoutVersion: 1, layoutHash: layoutHash(theirs) });
+  expect(answersToThree()).toBe(1);
+});
+
 it("does not mind other addresses", () => {
   const lab = new Lab({ eu: 3 });
   const replicator = hearsOf(lab, ({ members, ...layout }) => ({

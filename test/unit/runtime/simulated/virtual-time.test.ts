@@ -22,6 +22,35 @@ describe("virtual time", () => {
     expect(ran).toEqual(["first@1", "second@1", "third@1", "fourth@1", "late@5"]);
   });
 
+  test("runs a task of `soon` where it would run one without a delay", () => {
+    const anyStep = fc.record({ delayMs: fc.nat(2), isSoon: fc.boolean(), more: fc.nat(2) });
+    fc.assert(
+      fc.property(fc.array(anyStep, { maxLength: 40 }), (steps) => {
+        const orderOf = (usesSoon: boolean): string[] => {
+          const time = newTime();
+          const ran: string[] = [];
+          const left = [...steps.entries()];
+          const plan = (count: number): void => {
+            for (const [at, { delayMs, isSoon, more }] of left.splice(0, count)) {
+              const task = (): void => {
+                ran.push(`${at}@${time.nowMs} of ${time.pending}`);
+                plan(more);
+              };
+              if (isSoon && usesSoon) time.soon(task);
+              else time.schedule(isSoon ? 0 : delayMs, task);
+            }
+          };
+          plan(5);
+          ran.push(time.run({ untilMs: 1 }));
+          plan(5);
+          ran.push(time.run());
+          return ran;
+        };
+        expect(orderOf(true)).toEqual(orderOf(false));
+      }),
+    );
+  });
+
   test("stops at a time, and is then exactly there", () => {
     const time = newTime();
     let ran = 0;

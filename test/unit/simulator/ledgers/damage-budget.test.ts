@@ -1,0 +1,36 @@
+import { describe, expect, it } from "vitest";
+import { DamageBudget } from "../../../../src/simulator/ledgers/damage-budget.js";
+
+const WRITE = { fate: "acknowledged", startedAtMs: 10, fallbackAcks: 0 } as const;
+
+/** Members 1 and 2 are given up from 20 on. The layout without them is there at 30, and they have ended at 40. */
+function afterLoss(mayHaveQuorum: boolean): DamageBudget {
+  const budget = new DamageBudget(1);
+  budget.givenUp([1, 2], 20, mayHaveQuorum);
+  for (const atMs of [30, 40]) for (const member of [1, 2]) budget.destroyed(member, atMs, "removed");
+  return budget;
+}
+
+describe("after members were given up", () => {
+  it("only what they alone may have had can be lost", () => {
+    const holds = (minter: number, acksReceived: number): boolean =>
+      afterLoss(false).mustHold({ ...WRITE, minter, acksReceived });
+    expect([holds(2, 2), holds(2, 3), holds(3, 1)]).toEqual([false, true, true]);
+  });
+
+  it("strict reads are excused only while a lost side with a quorum runs", () => {
+    const budget = afterLoss(true);
+    const spans = [
+      budget.mayHaveForgotten(0, 19),
+      budget.mayHaveForgotten(31, 35),
+      budget.mayHaveForgotten(41, 50),
+    ];
+    expect(spans).toEqual([false, true, false]);
+    expect(afterLoss(false).mayHaveForgotten(0, 50)).toBe(false);
+  });
+
+  it("no other disk than the victim's may lose data, and nobody else may be removed", () => {
+    expect(() => afterLoss(false).destroyed(2, 50, "seen")).toThrow("the victim is 1");
+    expect(() => afterLoss(false).destroyed(3, 50, "removed")).toThrow("the victim is 1");
+  });
+});
