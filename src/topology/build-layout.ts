@@ -118,7 +118,7 @@ function withoutBystander(previous: Layout, gone: Member): Layout {
 /** How far the version rises when members are given up. Those who are lost could not make so many layouts. */
 export const EPOCH_VERSIONS = 1_000_000;
 /** So many numbers are left out then, because the lost members may have given them to nodes that the others never heard of. */
-const EPOCH_NUMBERS = 256;
+export const EPOCH_NUMBERS = 256;
 
 /**
  * The layout after members were lost at once: whole regions, half of the cluster, or more. Nobody can outvote so many. So its version
@@ -331,7 +331,7 @@ export function removedBy(
   return [...(previous.removed ?? []), ...going].slice(-REMOVED_MAX);
 }
 
-/** The lowest number that a new member may have. Above 2^21 - 1 there is none left, and `changeLayout` refuses it. */
+/** The lowest number that a new member may have. Above 65,535 there is none left, and `changeLayout` refuses it. */
 export function nextMemberNumber(layout: Layout): number {
   return Math.max(layout.numbersUsedUpTo ?? 0, highestNumber(layout.members)) + 1;
 }

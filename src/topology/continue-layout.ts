@@ -41,15 +41,27 @@ export function withListedAddresses(layout: Layout, listed: Layout): Layout {
  */
 export function readdressed(present: Layout, listed: Layout): Layout {
   if (listed.version > 1 && listed.version < present.version) return present;
-  const members = present.members.map((member) => {
-    const found = listed.members.find(
-      ({ nodeId, number }) => nodeId === member.nodeId && number === member.number,
-    );
-    if (found === undefined) return member;
-    const { adminAddress, clientAddress, peerAddress } = found;
+  const listedAs = (member: Member): Member | undefined =>
+    listed.members.find(({ nodeId, number }) => nodeId === member.nodeId && number === member.number);
+  const named = present.members.map(listedAs);
+  const taken = new Set(named.flatMap((member) => (member === undefined ? [] : addressesOf(member))));
+  const members = present.members.map((member, at) => {
+    const isDisplaced = addressesOf(member).some((address) => taken.has(address));
+    const { adminAddress, clientAddress, peerAddress } =
+      named[at] ?? (isDisplaced ? nowhere(member) : member);
     return { ...member, adminAddress, clientAddress, peerAddress };
   });
   return { ...present, members };
+}
+
+function addressesOf({ adminAddress, clientAddress, peerAddress }: Member): string[] {
+  return [adminAddress, clientAddress, peerAddress];
+}
+
+/** Another member has taken an address of this one. A layout with one address twice could be stored, but not read again. */
+function nowhere(member: Member): Member {
+  const host = `member-${member.number}.invalid`;
+  return { ...member, clientAddress: `${host}:1`, peerAddress: `${host}:2`, adminAddress: `${host}:3` };
 }
 
 /** Whoever was removed may stay in the list. */

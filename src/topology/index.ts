@@ -3,6 +3,7 @@ export { awaitedMembers } from "./awaited-members.js";
 export {
   changeLayout,
   createLayout,
+  EPOCH_NUMBERS,
   EPOCH_VERSIONS,
   giveUpMembers,
   nextMemberNumber,

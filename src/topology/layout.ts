@@ -1,6 +1,6 @@
 /** One node as the layout knows it. */
 export interface Member {
-  /** Small, positive, below 2^21, never reused in this cluster. */
+  /** Small, positive, below 2^16, never reused in this cluster. */
   readonly number: number;
   readonly nodeId: string;
   readonly region: string;

@@ -241,3 +241,19 @@ it("a member that has lost its disk does not vote a second time for one version"
   cluster.runFor(4_000);
   change(cluster, { kind: "unstage" });
 });
+
+it("an emptied member and a dead one leave one way to change the layout, and the refusal names it", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3 });
+  cluster.kill(cluster.node("eu-3"));
+  startEmpty(cluster, [cluster.node("eu-2")]);
+  cluster.runFor(5_000);
+  let outcome: unknown;
+  cluster.node("eu-1").api.removeMember("eu-3", (answer) => {
+    outcome = answer;
+  });
+  cluster.waitUntil("an answer", () => outcome !== undefined);
+  expect(outcome).toMatchObject({ kind: "failed", message: expect.stringContaining("--lost") });
+  change(cluster, { kind: "give-up", nodeIds: ["eu-3"] });
+  cluster.runFor(2_000);
+  change(cluster, { kind: "stage", edit: { capacities: new Map([["eu-1", 2]]) } });
+});

@@ -11,6 +11,7 @@ import type { Timer } from "../../runtime/index.js";
 import { metaKey, type StoreKey } from "../../storage/index.js";
 import {
   decodeLayout,
+  EPOCH_NUMBERS,
   EPOCH_VERSIONS,
   encodeLayout,
   type Layout,
@@ -238,7 +239,7 @@ export class LayoutVotes {
   }
 
   #try(wanted: Wanted, attempt: number, end: (outcome: Outcome) => void): void {
-    const { clock, self, timers, view } = this.#environment;
+    const { clock, timers, view } = this.#environment;
     if (wanted.voted?.layout.version === view.layout.version) {
       // Whoever voted for it has finished the ballot.
       if (this.#isPresent(wanted.voted.layout)) return end({ kind: "adopted", layout: view.layout });
@@ -262,7 +263,7 @@ export class LayoutVotes {
     if (fault !== undefined) return end(failure("LAYOUT_REFUSED", `${fault}; nothing was done`));
     this.#noteLength(encodeLayout(proposal.layout));
     // Members that ask at the same time would outbid each other for ever if they waited equally long.
-    const pauseMs = RETRY_MS * attempt * this.#slowness + self.number;
+    const pauseMs = RETRY_MS * attempt * this.#slowness + this.#staggerMs;
     const tryAgain = (afterMs: number): void =>
       void timers.after(afterMs, () => this.#try(wanted, attempt + 1, end));
     // Those who have voted to give members up abstain from this change. While such changes keep them busy, nobody else finishes that ballot.
@@ -420,6 +421,11 @@ export class LayoutVotes {
     return 1 + Math.floor(Math.max(length, this.#longestBytes) / SLOW_BYTES);
   }
 
+  /** By how much this member's waits differ from those of the others. The numbers that a new epoch leaves out do not lengthen them. */
+  get #staggerMs(): number {
+    return this.#environment.self.number % EPOCH_NUMBERS;
+  }
+
   #nextBallot(): number {
     this.#latestBallot = (Math.floor(this.#latestBallot / ROUND) + 1) * ROUND + this.#environment.self.number;
     return this.#latestBallot;
@@ -483,11 +489,11 @@ export class LayoutVotes {
 
   /** The proposer of a layout that this member has voted for may be gone. */
   #finishLeftBehind(): void {
-    const { clock, self, view } = this.#environment;
+    const { clock, view } = this.#environment;
     const vote = this.#hasGivenUp ? this.#givingUp : this.#vote;
     const { layout, version } = vote;
     if (layout.length === 0 || version <= view.layout.version || this.#isBusy) return;
-    if (clock.monotonicMs() - this.#votedAtMs < LEFT_BEHIND_MS * this.#slowness + self.number) return;
+    if (clock.monotonicMs() - this.#votedAtMs < LEFT_BEHIND_MS * this.#slowness + this.#staggerMs) return;
     this.#votedAtMs = clock.monotonicMs();
     const propose: Propose = (present) => (present.version >= version ? OVERTAKEN : this.#finishing(vote));
     this.change(propose, () => undefined, true);
@@ -515,9 +521,11 @@ export class LayoutVotes {
       ...(silent.length === 0 ? [] : [`; not heard, or of an earlier version: ${namesOf(silent)}`]),
       ...(notAgreed.length === 0 ? [] : [`; heard, and did not vote for it: ${namesOf(notAgreed)}`]),
     ];
+    // A member that has lost its votes asks the silent ones for them, too, and abstains for as long as they are away.
+    const wayOut = silent.length > 0 && notAgreed.length > 0 ? LOST_FOR_GOOD : "";
     return failure(
       "LAYOUT_REFUSED",
-      `no majority of the members has agreed to the next layout in time${reasons.join("")}. Nothing was changed, as far as this node knows: look at the layout, and try again`,
+      `no majority of the members has agreed to the next layout in time${reasons.join("")}. Nothing was changed, as far as this node knows: look at the layout, and try again${wayOut}`,
       { not_heard: namesOf(silent), not_agreed: namesOf(notAgreed) },
     );
   }
@@ -545,6 +553,8 @@ export function sealVote(key: StoreKey, { ballot, layout, promised, version }: V
   });
 }
 
+const LOST_FOR_GOOD =
+  ". If that does not help, and those who are not heard are lost for good, name them in `atoll admin remove-member NODE… --lost`";
 const OVERTAKEN = failure("LAYOUT_REFUSED", "the layout has changed meanwhile; nothing was done");
 const MAYBE_CHANGED = failure(
   "MAYBE_APPLIED",

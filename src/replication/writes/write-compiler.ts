@@ -51,7 +51,7 @@ const SIBLING_BYTES_MAX = 3 * 1024 * 1024;
 
 const LEFT_BEHIND = failure(
   "NOT_READY",
-  "the context was read at a node for which this one, or one of its peers, is no member any more; nothing was written: use the node of that read",
+  "the context was read at a node for which this one, or one of its peers, is no member any more; nothing was written: use another node, or read the key again if the context is of another cluster",
 );
 
 interface CompilerEnvironment {

@@ -14,7 +14,7 @@
  *   need not see what was known before it.
  *
  * When regions are given up, all their members become victims. A write must then exist if more nodes acknowledged it than were lost,
- * or if a member that stays minted it. If half of the members or more were lost, both sides may serve strict operations until the
+ * or if a member that stays minted it. If the lost ones may have had a quorum, as always after a move, both sides may serve strict operations until the
  * lost ones have ended, and neither sees those of the other.
  */
 import type { Write } from "./history.js";

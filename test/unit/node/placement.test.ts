@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { partitionsIn, placementOf } from "../../../src/node/placement.js";
 import { newDoubt } from "../../../src/replica/index.js";
 import { catchUpKey, sealCopy } from "../../../src/replication/index.js";
-import { createLayout, type Layout } from "../../../src/topology/index.js";
+import { createLayout, decodeLayout, encodeLayout, type Layout } from "../../../src/topology/index.js";
 import { member, members } from "../topology/clusters.js";
 import { FolderFixture } from "./folder-fixture.js";
 import { partitionRecord, type StoredRecord } from "./stored-records.js";
@@ -97,6 +97,19 @@ describe("a member of a list that has asked to join after the cluster grew", () 
   it("starts with the layout of its data, and with the addresses that it was told", () => {
     const { layout } = place({ records, stored: FIRST, layout: joined, self: moved });
     expect(layout).toEqual({ ...FIRST, members: [moved, member(2)] });
+  });
+
+  it("can read its layout again if it has taken the addresses of a member that was removed meanwhile", () => {
+    const { adminAddress, clientAddress, peerAddress } = member(2);
+    const self = { ...member(1), adminAddress, clientAddress, peerAddress };
+    const { layout } = place({
+      records,
+      stored: FIRST,
+      layout: { ...joined, members: [self, member(3)] },
+      self,
+    });
+    const addresses = decodeLayout(encodeLayout(layout)).members.map((each) => each.peerAddress);
+    expect(addresses).toEqual([peerAddress, "member-2.invalid:2"]);
   });
 
   it.each<[string, Start]>([
