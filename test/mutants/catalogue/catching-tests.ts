@@ -52,7 +52,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },
   "proof-not-passed-on": { file: "test/simulation/second-history.test.ts" },
-  "given-up-beside-a-vote": fixture("given-up-while-a-node-joined"),
+  "given-up-beside-a-vote": { file: "test/unit/replication/stability/layout-votes.test.ts" },
   "old-give-up-hides-a-vote": { file: "test/unit/node/open-store.test.ts" },
   "refilled-founder-ends": { file: "test/simulation/second-history.test.ts" },
   "give-up-left-behind-for-ever": fixture("given-up-in-part-while-a-node-asks-to-join"),
