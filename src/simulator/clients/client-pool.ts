@@ -124,10 +124,13 @@ export class ClientPool {
     const name = `c${planned.client} get ${key.name} ${planned.level}`;
     const session = this.#sessionOf(planned, key.name);
     const call = { planned, operation: getOf(key.name, key.type), name, session };
+    const partition = this.#partitionOf(key.name);
+    const { doubts } = this.#disks.clocks;
+    const inDoubt = this.#cluster.nodes.filter(({ member }) => doubts.isIn(member.number, partition));
     this.#calls.read(call, planned.node, (outcome, askedOf, layouts) => {
       if (outcome.kind !== "read" || askedOf === undefined) return;
       const token = tokenOf(key, outcome.context);
-      checkReadDurable(this.#disks.clocks, this.#partitionOf(key.name), token.live);
+      checkReadDurable(this.#disks.clocks, partition, token.live);
       const texts = outcome.values.map(({ data }) => data.toString());
       const stamps = new Set(outcome.values.map(({ hlc }) => hlc));
       this.#remember(planned, key, { context: outcome.context, values: texts, stamps });
@@ -137,6 +140,7 @@ export class ClientPool {
         quorumOf: planned.level === "LOCAL_QUORUM" ? this.#regionThatReads(key, askedOf, layouts) : undefined,
         session: session?.name,
         askedOf,
+        wasInDoubt: inDoubt.some(({ member }) => member.number === askedOf),
         startedAtMs,
         endedAtMs: this.#calls.nowMs,
         values: outcome.values,

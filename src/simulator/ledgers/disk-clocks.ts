@@ -24,7 +24,7 @@ import { isUnfilled } from "../../replica/index.js";
 import { catchUpKey, openCatchUp } from "../../replication/index.js";
 import type { WorldObserver } from "../../runtime/simulated/index.js";
 import { metaKey, partitionKey, rowRange, type StoreKey } from "../../storage/index.js";
-import type { Layout } from "../../topology/index.js";
+import { type Layout, type LayoutView, viewOf } from "../../topology/index.js";
 import type { Damage } from "./damage-budget.js";
 import { DiskDoubts } from "./disk-doubts.js";
 import { nameOfDot, partitionOf } from "./disk-record.js";
@@ -64,8 +64,8 @@ export class DiskClocks {
   readonly #aheadAt = new Map<string, Set<number>>();
   /** By node and member, the newest incarnation of the member that is on the node's disk. */
   readonly #learned = new Map<string, number>();
-  /** The members in the newest layout that any node has stored. Undefined until the first one has changed. */
-  #members: ReadonlySet<number> | undefined;
+  /** Of the newest layout that any node has stored. Undefined until the first one has changed. */
+  #view: LayoutView | undefined;
   /** The purged tombstones, by the store key of their row. */
   readonly #purged = new Map<string, { readonly hlc: Hlc; readonly atMs: number }[]>();
   readonly #early: string[] = [];
@@ -149,8 +149,8 @@ export class DiskClocks {
   }
 
   /** The first node has stored a later layout. */
-  layoutChanged({ members }: Layout): void {
-    this.#members = new Set(members.map(({ number }) => number));
+  layoutChanged(layout: Layout): void {
+    this.#view = viewOf(layout);
   }
 
   /** A peer has heard from a node how many of its batches are durable. */
@@ -249,12 +249,21 @@ export class DiskClocks {
     return [...this.#disksOf(partition)]
       .filter(
         ({ hasLeft, last, node }) =>
-          (this.#members?.has(node) ?? true) &&
+          !this.#isNoReplica(node, partition, last) &&
           !hasLeft &&
           (last !== undefined || !this.#lost.has(node)) &&
           !isUnfilled(last?.doubt),
       )
       .map(({ filledAtMs, held, last, node }) => ({ node, last, filledAtMs, clock: held }));
+  }
+
+  /** A node that starts with the rest of a partition which is not its own leaves an empty record, so that its next start removes it. */
+  #isNoReplica(node: number, partition: number, last: PartitionRecord | undefined): boolean {
+    if (this.#view === undefined) return false;
+    const isMark = last?.doubt?.cause === "regressed" && last.clock.size === 0;
+    return (
+      this.#view.memberByNumber(node) === undefined || (isMark && !this.#view.isReplica(partition, node))
+    );
   }
 
   #left(node: number, partition: number): void {

@@ -29,6 +29,11 @@ export class DiskDoubts {
     return false;
   }
 
+  /** Whether the replica is in doubt according to its disk. */
+  isIn(node: number, partition: number): boolean {
+    return this.#inDoubt.has(placeOf(node, partition));
+  }
+
   /** Whether the replica was ever in doubt in the present process. Its peers may still think that it is. */
   hasDoubted(node: number, partition: number): boolean {
     return this.#hasDoubted.has(placeOf(node, partition));

@@ -242,6 +242,8 @@ export interface Read {
   readonly session: string | undefined;
   /** The number of the member that was asked. */
   readonly askedOf: number;
+  /** Its replica was in doubt when the read began, so only other replicas have answered. */
+  readonly wasInDoubt?: boolean;
   readonly startedAtMs: number;
   readonly endedAtMs: number;
   readonly values: readonly ShownValue[];

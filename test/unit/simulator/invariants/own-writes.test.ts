@@ -33,6 +33,12 @@ describe("(b) what a node has replaced itself", () => {
     expect(() => checkOwnWrites(history, new DamageBudget(3))).not.toThrow();
   });
 
+  it("other replicas may show it while its own is in doubt", () => {
+    const { history } = shown(1, 20);
+    history.reads.push(...history.reads.splice(0).map((read) => ({ ...read, wasInDoubt: true })));
+    expect(() => checkOwnWrites(history, new DamageBudget(3))).not.toThrow();
+  });
+
   it.each([
     ["another node may show", shown(2, 20), 3],
     ["it may show while it replaces it", shown(1, 15), 3],
