@@ -122,6 +122,10 @@ export class Simulation {
     this.#keeper = new NodeKeeper(this.#cluster, plan.settings.fsync === "always", {
       tell,
       ended: (node, end) => this.#stage.noteEnd(node, end),
+      stranded: (node) => {
+        this.#givingUp([node]);
+        this.#destroyed(node, "removed");
+      },
       mayLose: (node) => node.member.number === this.#budget.victim,
       losesAcknowledged: (node) => this.#destroyed(node, "unseen"),
     });
@@ -237,7 +241,9 @@ export class Simulation {
       if (!isUp) continue;
       checkHintsAddUp(member.nodeId, api.hints());
       const gone = this.#cutHints.check(node, (nodeId) => this.#nodeNamed(nodeId) ?? JOINING, this.nowMs);
-      if (inspection !== undefined && !this.#budget.hasDestroyed) this.#checkHintsFor(gone, node, inspection);
+      // A process that stands still cannot notice that a peer has gone.
+      if (inspection !== undefined && !this.#budget.hasDestroyed && !node.host.isPaused)
+        this.#checkHintsFor(gone, node, inspection);
       const counters = api.counters();
       checkNothingRepaired(member, counters, this.#budget, hasMoved);
       checkFullSyncs(member.nodeId, counters, this.#plan, this.#budget);

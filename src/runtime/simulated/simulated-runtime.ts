@@ -127,6 +127,10 @@ export class SimulatedHost {
     return this.#process.timers.isAlive;
   }
 
+  get isPaused(): boolean {
+    return this.#process.timers.isPaused;
+  }
+
   /** Timers of the present process that neither fired nor were cancelled: 0 after a clean stop. */
   get armedTimers(): number {
     return this.#process.timers.armed;

@@ -31,6 +31,10 @@ export class SimulatedTimers implements Timers {
     return !this.#hasCrashed;
   }
 
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
   /** Timers that have neither fired nor been cancelled: none after a clean stop. */
   get armed(): number {
     return this.#armed.size;

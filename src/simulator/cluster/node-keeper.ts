@@ -19,6 +19,8 @@ interface KeeperEvents {
   ended(node: RunningNode, end: NodeEnd | Error): void;
   /** The node flushes only from time to time, so a power cut may take writes that it has acknowledged. */
   losesAcknowledged(node: RunningNode): void;
+  /** The node was stopped for good, and what only it had is in no quarantine. */
+  stranded?(node: RunningNode): void;
   /** Whether the node may lose what was acknowledged. */
   mayLose(node: RunningNode): boolean;
 }
@@ -89,6 +91,7 @@ export class NodeKeeper implements NodeOwner {
       node.isUp = false;
       node.isRemoved = true;
       node.isStranded = true;
+      this.#events.stranded?.(node);
     }
   }
 

@@ -8,6 +8,11 @@ import type { FaultStage } from "./fault.js";
 /** How often the operator asks the next node. Nodes refuse while another change is under way, or if they reach too few others. */
 export const ASK_EVERY_MS = 400;
 const JOIN_AGAIN_MS = 1_000;
+/**
+ * By then the faults of the run have long been over. The node stops asking, the operator gives it up once its last requests have ended, and
+ * then it asks again. All three count in intervals of `JOIN_AGAIN_MS`.
+ */
+const IN_VAIN = { pausesAt: 75, isGivenUpAt: 85, asksAgainAt: 95 };
 
 interface Joining {
   readonly name: string;
@@ -51,7 +56,12 @@ export function takeIn(
   const ask = (attempt: number): void => {
     if (isMember) return;
     const asked = members[(fault.peer + attempt) % members.length];
-    if (asked?.isUp === true) asked.api.changeLayout({ kind: "join", newcomer, number: undefined }, take);
+    const api = asked?.isUp === true ? asked.api : undefined;
+    if (attempt < IN_VAIN.pausesAt || attempt >= IN_VAIN.asksAgainAt)
+      api?.changeLayout({ kind: "join", newcomer, number: undefined }, take);
+    // Members that never started cannot tell an emptied one how it voted, so too few may be left to vote. The manual has this way out.
+    else if (attempt >= IN_VAIN.isGivenUpAt)
+      api?.changeLayout({ kind: "give-up", nodeIds: [name] }, () => undefined);
     // It goes on also when faults stop: whoever was asked may have made it a member, and died before the answer.
     stage.time.schedule(JOIN_AGAIN_MS, () => ask(attempt + 1));
   };
