@@ -63,7 +63,8 @@ export class ClientPool {
     this.#history = history;
     this.#disks = disks;
     this.#random = random;
-    this.#calls = new ClientCalls(cluster, history, requestIdWindowMs, new WriteChecks(disks), tell);
+    const checks = new WriteChecks(disks, (actor) => cluster.isRunning(actor));
+    this.#calls = new ClientCalls(cluster, history, requestIdWindowMs, checks, tell);
     this.#lifetimes = new LifetimeClients(this.#calls, history, () => this.#requestId());
     this.#listed = new ListedClients(this.#calls, history, () => this.#requestId());
     this.#scans = new ScanClients(cluster, this.#calls, history);

@@ -1,5 +1,5 @@
 /** Checks that apply whenever a client is told that something was written, of any type. */
-import { actorMember, type Hlc } from "../../causality/index.js";
+import { type Actor, actorMember, type Hlc } from "../../causality/index.js";
 import type { Outcome } from "../../replication/index.js";
 import type { LayoutView } from "../../topology/index.js";
 import { checkCopied } from "../invariants/copies.js";
@@ -36,8 +36,11 @@ export interface Disks {
 
 export class WriteChecks {
   readonly #disks: Disks;
+  readonly #isRunning: (actor: Actor) => boolean;
 
-  constructor(disks: Disks) {
+  /** @param isRunning whether the process of an incarnation has not ended */
+  constructor(disks: Disks, isRunning: (actor: Actor) => boolean) {
+    this.#isRunning = isRunning;
     this.#disks = disks;
   }
 
@@ -69,9 +72,10 @@ export class WriteChecks {
         regions.map((members) => members.map(hasIt)),
       );
     }
-    // If the author of a forwarded write ends before its flush, another replica answers, perhaps by the quorum of another region.
+    // If the author of a forwarded write ends before it has answered, another replica answers, perhaps by the quorum of another region.
     const author = actorMember(dot.actor);
-    const isTakenOver = only?.member !== author && !clocks.hasHeld(author, dot.partition, dot);
+    const isTakenOver =
+      only?.member !== author && !(clocks.hasHeld(author, dot.partition, dot) && this.#isRunning(dot.actor));
     if (!isSloppy && only !== undefined && !isTakenOver && layouts.latest !== undefined)
       moves.acknowledged(
         { partition: dot.partition, dot, level, acks: acksReceived },

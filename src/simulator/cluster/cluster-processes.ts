@@ -2,6 +2,7 @@
  * The processes of a simulated cluster. They run the same node code as in production, on virtual time, with faults of
  * nodes and of the links between them.
  */
+import { type Actor, actorIncarnation, actorMember } from "../../causality/index.js";
 import type { Message } from "../../codec/index.js";
 import {
   AUDIT_INTERVAL_MS,
@@ -132,6 +133,12 @@ export class ClusterProcesses {
     const node = this.nodes.findLast((candidate) => candidate.member.nodeId === nodeId);
     if (node === undefined) throw new Error(`no node ${nodeId}`);
     return node;
+  }
+
+  /** Whether the process of an incarnation has not ended. */
+  isRunning(actor: Actor): boolean {
+    const node = this.nodes.find(({ member }) => member.number === actorMember(actor));
+    return node?.isUp === true && node.api.status().incarnation === actorIncarnation(actor);
   }
 
   inRegion(region: string): RunningNode[] {
