@@ -117,7 +117,7 @@ function withoutBystander(previous: Layout, gone: Member): Layout {
 
 /** How far the version rises when members are given up. Those who are lost could not make so many layouts. */
 export const EPOCH_VERSIONS = 1_000_000;
-/** So many numbers are left out then, because the lost members may have given them to nodes that the others never heard of. */
+/** Giving members up skips so many member numbers, because the lost members may have given them to nodes that the others never heard of. */
 export const EPOCH_NUMBERS = 256;
 
 /**
@@ -142,7 +142,7 @@ export function giveUpMembers(previous: Layout, nodeIds: readonly string[]): Lay
     removal.layoutVersion > previous.version ? { ...removal, layoutVersion: version } : removal,
   );
   const usedUpTo = nextMemberNumber(previous) - 1;
-  // Half of all numbers are kept for members, however often some are given up.
+  // Once half of all numbers are used, none are skipped any more, so that new members still get one.
   const numbersUsedUpTo = usedUpTo < MEMBER_NUMBER_MAX / 2 ? usedUpTo + EPOCH_NUMBERS : left.numbersUsedUpTo;
   return {
     ...left,

@@ -58,7 +58,7 @@ function addressesOf({ adminAddress, clientAddress, peerAddress }: Member): stri
   return [adminAddress, clientAddress, peerAddress];
 }
 
-/** Another member has taken an address of this one. A layout with one address twice could be stored, but not read again. */
+/** Gives placeholder addresses to a member whose own were taken by another one. A layout with one address twice cannot be read. */
 function nowhere(member: Member): Member {
   const host = `member-${member.number}.invalid`;
   return { ...member, clientAddress: `${host}:1`, peerAddress: `${host}:2`, adminAddress: `${host}:3` };

@@ -78,7 +78,7 @@ export class LayoutGossip {
     if (layout.version < view.layout.version) return;
     const differences = layoutDifferences(view.layout, layout);
     if (differences.length === 0 && layout.version === view.layout.version) {
-      // The peer cannot tell from our name for it that only addresses differ. From now on, its views make us send nothing.
+      // The peer needs our layout, too, to see that only addresses differ. Once we agree, `compare` no longer sends it.
       if (!this.#sentTo.has(from)) this.#send(from);
       return this.#agree(from, layout);
     }

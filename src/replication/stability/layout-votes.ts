@@ -421,7 +421,7 @@ export class LayoutVotes {
     return 1 + Math.floor(Math.max(length, this.#longestBytes) / SLOW_BYTES);
   }
 
-  /** By how much this member's waits differ from those of the others. The numbers that a new epoch leaves out do not lengthen them. */
+  /** Members wait for different times, so that they do not outbid each other for ever. Numbers that an epoch skips add nothing. */
   get #staggerMs(): number {
     return this.#environment.self.number % EPOCH_NUMBERS;
   }

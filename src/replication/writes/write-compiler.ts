@@ -201,8 +201,8 @@ export class WriteCompiler {
   }
 
   /**
-   * Whether the context was read where this node, or another of its members, counts as gone for good (rule 8). It then covers all writes
-   * of that member, also those that its client has never seen. They would be replaced here, and would miss the quarantine.
+   * Whether the context has closed this incarnation, or counts a member of our layout as removed (rule 8). Such a context covers all
+   * writes of that member, also those that the client has never read. The write would replace them, and the quarantine would lack them.
    */
   #isLeftBehind({ context: { vector } }: ReadToken): boolean {
     const { actor, view } = this.#environment;

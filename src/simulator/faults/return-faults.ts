@@ -1,4 +1,4 @@
-/** Members come back on other machines, and ask the cluster to take them in again. */
+/** Members come back on other machines, and ask to join again. */
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { type FaultKind, type FaultStage, nodeOf } from "./fault.js";
