@@ -310,6 +310,8 @@ export class Judgement {
     if (versions.size > 1) return `layouts ${[...versions].join(" and ")} are in use`;
     const moving = this.#cluster.view.layout.moves?.length ?? 0;
     if (moving > 0) return `${moving} partitions are still moving`;
+    const { leaving = [] } = this.#cluster.view.layout;
+    if (leaving.length > 0) return `the members ${leaving.join(", ")} have not left yet`;
     return difference(this.#members.map((node) => this.#digest(node)));
   }
 
