@@ -50,12 +50,27 @@ export class LayoutChange {
     const { replicator } = this.#parts;
     if (!replicator.canVote) return this.#removeWithoutVotes(nodeId, done);
     replicator.votes.change(
-      () => replicator.layoutWithout(nodeId),
-      (outcome) =>
-        done(
-          outcome.kind === "failed" ? outcome : { kind: "removed", layoutVersion: outcome.layout.version },
-        ),
+      (_present, isStuck) => this.#proposeRemoval(nodeId, isStuck === true),
+      (outcome) => {
+        if (outcome === NOT_BY_VOTES) this.#removeWithoutVotes(nodeId, done);
+        else if (outcome.kind === "failed") done(outcome);
+        else done({ kind: "removed", layoutVersion: outcome.layout.version });
+      },
+      "removal",
     );
+  }
+
+  /**
+   * Members that have forgotten their votes may need the dead one to recall them. With their former votes, the dead member may have
+   * made a next layout, so it is given up like a lost one. That would end the way back to the first release, though. Until the upgrade is
+   * finalized, the member is removed as that release does it.
+   */
+  #proposeRemoval(nodeId: string, isStuck: boolean): ReturnType<Propose> {
+    const { replicator } = this.#parts;
+    const next = replicator.layoutWithout(nodeId);
+    if (next.kind !== "next" || !isStuck) return next;
+    const isFinalized = replicator.featureLevel.refusalOf(FEATURES.layouts) === undefined;
+    return isFinalized ? replicator.layoutWithoutLost([nodeId]) : NOT_BY_VOTES;
   }
 
   /** See `NodeApi.changeLayout`. */
@@ -76,6 +91,7 @@ export class LayoutChange {
           ? replicator.layoutWithoutLost(request.nodeIds)
           : this.#propose(present, request),
       (outcome) => done(outcome.kind === "failed" ? outcome : { kind: "changed", layout: outcome.layout }),
+      request.kind === "give-up" ? "removal" : "ordinary",
     );
   }
 
@@ -217,6 +233,7 @@ function twoOfOneName({ nodeId, peerAddress }: Member): Failure {
   );
 }
 
+const NOT_BY_VOTES = failure("REMOVAL_REFUSED", "too few members know how they voted; nothing was done");
 const EARLIER_VERSIONS = failure(
   "LAYOUT_REFUSED",
   "some members run an earlier version of AtollDB, which cannot move partitions; nothing was done: upgrade them first",

@@ -6,7 +6,14 @@
 import { catchUpKey } from "../replication/index.js";
 import type { Store } from "../runtime/index.js";
 import { partitionKey } from "../storage/index.js";
-import { continueLayout, type Layout, type Member, readdressed, viewOf } from "../topology/index.js";
+import {
+  continueLayout,
+  isJoinedAgain,
+  type Layout,
+  type Member,
+  readdressed,
+  viewOf,
+} from "../topology/index.js";
 import { formerPlacementFault } from "./former-placement.js";
 import type { Progress } from "./node-record.js";
 import { NodeStartError } from "./node-start-error.js";
@@ -94,13 +101,7 @@ function presentLayout(
   const isUnused =
     stored.version === 1 && former?.wasSalvaged === false && !hasServed(store, stored.partitionCount);
   if (isUnused && stored.partitionCount === layout.partitionCount) return layout;
-  // The node has asked to join, and has missed every layout that a command made. Its peers send it the present one.
-  const isMember = stored.members.some(
-    ({ nodeId, number }) => nodeId === self.nodeId && number === self.number,
-  );
-  const isLater = layout.isManaged === true && layout.version > stored.version;
-  if (isMember && isLater && stored.partitionCount === layout.partitionCount)
-    return readdressed(stored, layout);
+  if (isJoinedAgain(stored, layout, self)) return readdressed(stored, layout);
   throw contradiction(continuation.differences);
 }
 

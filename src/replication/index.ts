@@ -71,15 +71,7 @@ export {
   openFeatureLevel,
   sealFeatureLevel,
 } from "./stability/feature-level.js";
-export {
-  abstention,
-  isAbstention,
-  openVote,
-  type Propose,
-  sealVote,
-  VOTE_KEYS,
-  type VoteRecord,
-} from "./stability/layout-votes.js";
+export type { Propose } from "./stability/layout-votes.js";
 export {
   openUnheard,
   openWitness,
@@ -88,6 +80,14 @@ export {
   WITNESS_KEY,
 } from "./stability/store-witness.js";
 export { Views } from "./stability/views.js";
+export {
+  abstention,
+  isAbstention,
+  openVote,
+  sealVote,
+  VOTE_KEYS,
+  type VoteRecord,
+} from "./stability/voter.js";
 export type { WatchChange } from "./watches/change.js";
 export type { WatchListener, WatchPlan } from "./watches/watch.js";
 export type { WatchHandle } from "./watches/watches.js";

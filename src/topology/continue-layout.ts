@@ -29,6 +29,18 @@ export function continueLayout(present: Layout, listed: Layout): Continuation {
   return { kind: "continued", layout: renamed };
 }
 
+/**
+ * Whether a member got this layout because it has asked to join again, and not from a list. The member may have missed every
+ * layout that a command made. It keeps its present layout until its peers send it theirs.
+ */
+export function isJoinedAgain(present: Layout, joined: Layout, self: Member): boolean {
+  const isMember = present.members.some(
+    ({ nodeId, number }) => nodeId === self.nodeId && number === self.number,
+  );
+  const isLater = joined.isManaged === true && joined.version > present.version;
+  return isMember && isLater && present.partitionCount === joined.partitionCount;
+}
+
 /** A layout that others have made, with the addresses that this node's own list has for its members. */
 export function withListedAddresses(layout: Layout, listed: Layout): Layout {
   const continued = continueLayout(layout, listed);

@@ -9,7 +9,7 @@ export {
   nextMemberNumber,
   removeMember,
 } from "./build-layout.js";
-export { continueLayout, readdressed, withListedAddresses } from "./continue-layout.js";
+export { continueLayout, isJoinedAgain, readdressed, withListedAddresses } from "./continue-layout.js";
 export { decodeLayout, encodeLayout, layoutHash } from "./encode-layout.js";
 export type { Layout, Member, Move } from "./layout.js";
 export { hasSameReplicaSets, layoutDifferences } from "./layout-differences.js";

@@ -1,10 +1,11 @@
 /** An upgraded cluster writes nothing that its former version could not read, until an operator finalizes the upgrade. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { FEATURE_LEVEL } from "../../src/codec/index.js";
 import type { NodeApi } from "../../src/node/index.js";
 import { FEATURE_LEVEL_KEY, type FinalizeOutcome } from "../../src/replication/index.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import { metaKey } from "../../src/storage/index.js";
+import { EPOCH_VERSIONS } from "../../src/topology/index.js";
 
 const PLAN = { kind: "stage", edit: { capacities: new Map([["eu-1", 2]]) } } as const;
 const FINAL = { kind: "finalized", level: FEATURE_LEVEL, isRepeated: false };
@@ -103,6 +104,40 @@ it("an upgraded one refuses what its former version does not know, until it is f
   expect(finalize(cluster, "eu-2")).toEqual({ ...FINAL, isRepeated: true });
   cluster.stopAll();
 });
+
+describe.each(["eu-1", "eu-2"])(
+  "%s removes a dead member, without which the emptied eu-2 cannot recall its votes",
+  (asked) => {
+    function removed(cluster: SimulatedCluster): unknown {
+      cluster.put("eu-1", "kept", "v", { consistency: { level: "ALL" } });
+      cluster.kill(cluster.node("eu-3"));
+      cluster.wipe(cluster.node("eu-2"));
+      cluster.start(cluster.node("eu-2"));
+      cluster.runFor(15_000);
+      const askedAtMs = cluster.world.time.nowMs;
+      const outcome = answerOf(cluster, (done) => cluster.node(asked).api.removeMember("eu-3", done));
+      expect(cluster.world.time.nowMs - askedAtMs).toBeLessThan(4_000);
+      cluster.waitUntil("it is filled", () => cluster.node("eu-2").api.status().state === "READY");
+      cluster.runFor(2_000);
+      expect(cluster.get("eu-2", "kept", { consistency: { level: "ALL" } })).toMatchObject({ values: [{}] });
+      return outcome;
+    }
+
+    it("in a new cluster by a version that the dead one cannot have made", () => {
+      const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 2 });
+      expect(removed(cluster)).toEqual({ kind: "removed", layoutVersion: 1 + EPOCH_VERSIONS });
+      expect(plan(cluster, "eu-2")).toMatchObject({ kind: "changed" });
+      cluster.stopAll();
+    });
+
+    it("in an upgraded one as the first release does, and keeps the way back", () => {
+      const cluster = upgraded();
+      expect(removed(cluster)).toEqual({ kind: "removed", layoutVersion: 2 });
+      expect(cluster.view.layout.isManaged).toBeUndefined();
+      cluster.stopAll();
+    });
+  },
+);
 
 it("a member with an empty disk takes an upgraded cluster for no new one", () => {
   const cluster = upgraded();

@@ -4,15 +4,13 @@
  * "Paxos Made Simple", 2001). Whoever finds that others have voted for a layout already finishes that change first, and then
  * makes its own change out of the result.
  *
- * A proposer that dies leaves votes behind. After a moment, a member that has voted finishes the ballot by itself.
+ * This is the side of the proposer; `Voter` is the other one. A proposer that dies leaves votes behind. After a moment, a member
+ * that has voted finishes the ballot by itself.
  */
-import { FEATURES, openRecord, sealRecord, type VoteReply, type VoteRequest } from "../../codec/index.js";
+import { FEATURES, type VoteReply, type VoteRequest } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
-import { metaKey, type StoreKey } from "../../storage/index.js";
 import {
   decodeLayout,
-  EPOCH_NUMBERS,
-  EPOCH_VERSIONS,
   encodeLayout,
   type Layout,
   LayoutError,
@@ -22,21 +20,7 @@ import {
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
-import { recallVotes } from "./recalled-votes.js";
-
-/** The vote for the next version, and the one for the version by which members are given up. */
-export const VOTE_KEYS = [metaKey("vote"), metaKey("vote/given-up")] as const;
-
-/** What this member has promised, and voted for. */
-export interface VoteRecord {
-  /** Of the layout that is voted on. */
-  readonly version: number;
-  readonly promised: number;
-  /** The ballot of the layout below. */
-  readonly ballot: number;
-  /** Empty if this member has not voted. */
-  readonly layout: Buffer;
-}
+import { ANSWER_MS, type Answer, NOTHING, type VoteRecord, Voter } from "./voter.js";
 
 /** The next layout, and the members of whom a majority has to vote for it. */
 interface Proposal {
@@ -51,49 +35,27 @@ interface Later {
   readonly why: Failure;
 }
 
-/** Makes the change out of the present layout, or says why it cannot be made. */
-export type Propose = (present: Layout) => Proposal | Later | Failure;
+/**
+ * Makes the change out of the present layout, or says why it cannot be made.
+ *
+ * @param isStuck members have abstained from this change for so long that they probably cannot recall their votes
+ */
+export type Propose = (present: Layout, isStuck?: boolean) => Proposal | Later | Failure;
+
+/**
+ * How a change waits in the queue. A removal goes first, because the changes before it may lack a majority until it is made. A
+ * leftover is a ballot that somebody else has left behind, and ends after one attempt if another change waits.
+ */
+type Rank = "removal" | "ordinary" | "leftover";
 
 type Outcome = { readonly kind: "adopted"; readonly layout: Layout } | Failure;
 
-/** Ballots of different members are never the same: the member number is in the lowest bits. */
-const ROUND = 2 ** 16;
-const ANSWER_MS = 1_000;
 const GIVE_UP_MS = 8_000;
 const RETRY_MS = 50;
-const RECALL_MS = 100;
-/** After so long without the layout, a member that has voted finishes the ballot. */
-const LEFT_BEHIND_MS = 3_000;
-/** Within this time after a vote, its layout has come if a majority can still choose it. */
-const SETTLED_MS = LEFT_BEHIND_MS + 2 * ANSWER_MS;
-/**
- * The durations above are for layouts that are shorter than this. With each time that a layout has so many bytes, they grow by as much
- * again: it goes to several members at once, perhaps over one slow line.
- */
-const SLOW_BYTES = 2 ** 20;
-const NOTHING = Buffer.alloc(0);
-const ABSTAINS = Number.MAX_SAFE_INTEGER;
-const NO_VOTE: VoteRecord = { version: 0, promised: 0, ballot: 0, layout: NOTHING };
-
-/** Throws `RecordDamagedError`. */
-export function openVote(key: StoreKey, record: Buffer): VoteRecord {
-  return openRecord(key, record, (reader) => ({
-    version: reader.varint(),
-    promised: reader.varint(),
-    ballot: reader.varint(),
-    layout: Buffer.from(reader.bytes()),
-  }));
-}
-
-/** The record of a member that may have forgotten its votes. */
-export function abstention(version: number): VoteRecord {
-  return { version, promised: ABSTAINS, ballot: 0, layout: NOTHING };
-}
-
-export function isAbstention({ promised }: VoteRecord): boolean {
-  return promised === ABSTAINS;
-}
-
+/** A member that reaches enough others has recalled its votes well before this. */
+const STUCK_MS = 2_000;
+/** So many changes wait at most. */
+const QUEUE_MAX = 256;
 interface Wanted {
   readonly propose: Propose;
   /**
@@ -103,98 +65,65 @@ interface Wanted {
   voted: Proposal | undefined;
   readonly askedAtMs: number;
   readonly done: (outcome: Outcome) => void;
-  /** Finishes what somebody else has left behind. It gives up after one attempt if an operator waits. */
-  readonly yields: boolean;
+  readonly rank: Rank;
+  /** Since when members have abstained from each of its ballots. */
+  abstainedSinceMs: number | undefined;
 }
 
 export class LayoutVotes {
   readonly #environment: Environment;
-  #vote = NO_VOTE;
-  /**
-   * For the version by which members are given up. It is kept apart, because it has no say in what becomes of the next version as long
-   * as it is a promise only.
-   */
-  #givingUp = NO_VOTE;
-  /** This member votes for no next layout before it knows what it may have voted for. */
-  #hasForgotten = false;
-  #votedAtMs = 0;
-  /** When this member last voted for a next version. A vote from before its start counts as cast then. */
-  #votedForNextAtMs: number;
-  /** The highest ballot that was heard of. */
-  #latestBallot = 0;
-  /** The length of the longest layout that was voted on since the last change. */
-  #longestBytes = 0;
-  #isRecalling = false;
+  readonly #voter: Voter;
   /** Who has refused this member's latest ballot, or has not answered in time. */
   readonly #notAgreed = new Set<number>();
+  /** A member has abstained from this member's latest ballot. */
+  #hasAbstention = false;
   /** One change after the other. */
   readonly #queue: Wanted[] = [];
   #isBusy = false;
   /** Called once this node goes by the layout of a ballot that it has won. */
   #adopting: { readonly layout: Layout; readonly adopted: () => void } | undefined;
   #timer: Timer | undefined;
-  #soon: Timer | undefined;
 
   constructor(environment: Environment, stored: readonly VoteRecord[]) {
     this.#environment = environment;
-    this.#votedForNextAtMs = environment.clock.monotonicMs();
-    for (const vote of stored) {
-      if (isAbstention(vote)) {
-        this.#hasForgotten = true;
-        continue;
-      }
-      // Earlier versions kept both in one record.
-      if (this.#isNear(vote.version)) this.#vote = vote;
-      else this.#givingUp = vote;
-      this.#latestBallot = Math.max(this.#latestBallot, vote.promised);
-      this.#noteLength(vote.layout);
-    }
+    this.#voter = new Voter(environment, stored);
   }
 
   start(): void {
     const { timers } = this.#environment;
     this.#timer = timers.every(ANSWER_MS, () => {
-      if (this.#hasForgotten) this.#recall();
+      if (this.#voter.hasForgotten) this.#voter.recall();
       else this.#finishLeftBehind();
     });
-    this.#recallSoon();
-  }
-
-  /** In a small cluster, nothing can be changed without this member. Often the others are there a moment after its start. */
-  #recallSoon(): void {
-    this.#soon?.cancel();
-    if (!this.#hasForgotten) return;
-    this.#recall();
-    this.#soon = this.#environment.timers.after(RECALL_MS, () => this.#recallSoon());
+    this.#voter.recallSoon();
   }
 
   /** Answers all changes that wait. Nothing else would, because the ballots end with the node. */
   close(): void {
     this.#timer?.cancel();
-    this.#soon?.cancel();
+    this.#voter.close();
     const [first, ...others] = this.#queue.splice(0);
     first?.done(MAYBE_CHANGED);
     for (const { done } of others) done(STOPPED);
   }
 
   /** Changes the layout. Calls back once this node goes by the new one, or with the reason why nothing was changed. */
-  change(propose: Propose, done: (outcome: Outcome) => void, yields = false): void {
+  change(propose: Propose, done: (outcome: Outcome) => void, rank: Rank = "ordinary"): void {
+    if (this.#queue.length >= QUEUE_MAX && rank !== "removal") return done(TOO_MANY);
+    if (this.#queue.filter(isRemoval).length >= QUEUE_MAX) return done(TOO_MANY);
     const askedAtMs = this.#environment.clock.monotonicMs();
-    this.#queue.push({ propose, voted: undefined, askedAtMs, done, yields });
+    this.#queue.push({ propose, voted: undefined, askedAtMs, done, rank, abstainedSinceMs: undefined });
     this.#next();
   }
 
   /** The store has lost batches, and votes may have been among them. */
   forget(): void {
-    const { commit, view } = this.#environment;
-    this.#hasForgotten = true;
-    commit.put(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], abstention(view.layout.version + 1)));
-    this.#recallSoon();
+    this.#voter.forget();
   }
 
   /** This node goes by a later layout. */
   layoutChanged(): void {
-    this.#longestBytes = 0;
+    this.#voter.layoutChanged();
     const adopting = this.#adopting;
     if (adopting === undefined) return;
     if (this.#environment.view.layout.version < adopting.layout.version) return this.#adopt();
@@ -208,7 +137,7 @@ export class LayoutVotes {
    */
   isReadable(from: number, { layout }: VoteReply | VoteRequest): boolean {
     // An answer that comes too late tells how long the next one may take.
-    this.#noteLength(layout);
+    this.#voter.noteLength(layout);
     const fault = layout.length === 0 ? undefined : faultOf(() => layout);
     if (fault !== undefined)
       this.#environment.links.reset(from, `it sent a vote for what is no layout: ${fault}`);
@@ -218,14 +147,16 @@ export class LayoutVotes {
   serve(from: number, request: VoteRequest): void {
     const { links } = this.#environment;
     const generation = links.generationOf(from);
-    this.#take(request, (reply) =>
+    this.#voter.take(request, (reply) =>
       links.answer(from, generation, { type: "vote-reply", id: request.id, ...reply }),
     );
   }
 
   #next(): void {
+    if (this.#isBusy) return;
+    this.#queue.sort((one, other) => Number(isRemoval(other)) - Number(isRemoval(one)));
     const wanted = this.#queue[0];
-    if (this.#isBusy || wanted === undefined) return;
+    if (wanted === undefined) return;
     this.#isBusy = true;
     this.#notAgreed.clear();
     const end = (outcome: Outcome): void => {
@@ -247,9 +178,12 @@ export class LayoutVotes {
       if (layoutDifferences(view.layout, wanted.voted.layout).length > 0) wanted.voted = undefined;
     }
     const { voted } = wanted;
-    const isOpen = voted !== undefined && this.#isNext(voted.layout.version);
-    const proposal = isOpen ? voted : wanted.propose(view.layout);
-    const isLate = clock.monotonicMs() >= wanted.askedAtMs + GIVE_UP_MS * this.#slowness;
+    const isOpen = voted !== undefined && this.#voter.isNext(voted.layout.version);
+    const abstainedMs = clock.monotonicMs() - (wanted.abstainedSinceMs ?? Number.POSITIVE_INFINITY);
+    const proposal = isOpen
+      ? voted
+      : wanted.propose(view.layout, abstainedMs >= STUCK_MS * this.#voter.slowness);
+    const isLate = clock.monotonicMs() >= wanted.askedAtMs + GIVE_UP_MS * this.#voter.slowness;
     if (voted !== undefined && (isLate || proposal.kind === "failed")) return end(MAYBE_FINISHED);
     if (proposal.kind === "failed") return end(proposal);
     if (proposal.kind === "later") {
@@ -261,15 +195,16 @@ export class LayoutVotes {
     // A layout that others cannot read would cut all links, so nobody gets to vote for one.
     const fault = faultOf(() => encodeLayout(proposal.layout));
     if (fault !== undefined) return end(failure("LAYOUT_REFUSED", `${fault}; nothing was done`));
-    this.#noteLength(encodeLayout(proposal.layout));
+    this.#voter.noteLength(encodeLayout(proposal.layout));
     // Members that ask at the same time would outbid each other for ever if they waited equally long.
-    const pauseMs = RETRY_MS * attempt * this.#slowness + this.#staggerMs;
+    const pauseMs = RETRY_MS * attempt * this.#voter.slowness + this.#voter.staggerMs;
     const tryAgain = (afterMs: number): void =>
       void timers.after(afterMs, () => this.#try(wanted, attempt + 1, end));
+    const isNear = this.#voter.isNear(proposal.layout.version);
     // Those who have voted to give members up abstain from this change. While such changes keep them busy, nobody else finishes that ballot.
-    if (this.#hasGivenUp && this.#isNear(proposal.layout.version))
+    if (this.#voter.hasGivenUp && isNear)
       return this.#hold(
-        this.#finishing(this.#givingUp),
+        this.#finishing(this.#voter.givingUp),
         () => undefined,
         () => tryAgain(pauseMs),
       );
@@ -280,8 +215,15 @@ export class LayoutVotes {
       if (won?.isOurs === true) return end({ kind: "adopted", layout: won.layout });
       // Another change has taken this version, so this one was not made.
       if (won !== undefined) wanted.voted = undefined;
-      if (won === undefined && wanted.yields && this.#queue.length > 1) return end(this.#tooFew(proposal));
-      tryAgain(won === undefined ? pauseMs : 0);
+      if (won === undefined && this.#hasAbstention) wanted.abstainedSinceMs ??= clock.monotonicMs();
+      else if (won !== undefined || isNear) wanted.abstainedSinceMs = undefined;
+      if (won !== undefined) return tryAgain(0);
+      if (wanted.rank === "leftover" && this.#queue.length > 1) return end(this.#tooFew(proposal));
+      if (isRemoval(wanted) || wanted.voted !== undefined || !this.#queue.some(isRemoval))
+        return tryAgain(pauseMs);
+      // Nobody has voted for this change, so it can wait for the removal.
+      this.#isBusy = false;
+      this.#next();
     });
   }
 
@@ -296,8 +238,9 @@ export class LayoutVotes {
     done: (won: { readonly layout: Layout; readonly isOurs: boolean } | undefined) => void,
   ): void {
     const { version } = layout;
-    const ballot = this.#nextBallot();
+    const ballot = this.#voter.nextBallot();
     this.#notAgreed.clear();
+    this.#hasAbstention = false;
     this.#ask(voters, { version, ballot, layout: NOTHING }, (promises) => {
       if (promises === undefined) return done(undefined);
       const last = promises.reduce((latest, reply) => (reply.ballot > latest.ballot ? reply : latest));
@@ -338,7 +281,7 @@ export class LayoutVotes {
     question: Pick<VoteRequest, "version" | "ballot" | "layout">,
     done: (granted: readonly Answer[] | undefined) => void,
   ): void {
-    const { calls, self, timers } = this.#environment;
+    const { calls, self, timers, view } = this.#environment;
     const needed = Math.floor(voters.length / 2) + 1;
     const granted: Answer[] = [];
     const asked: number[] = [];
@@ -351,118 +294,34 @@ export class LayoutVotes {
       for (const id of asked) calls.cancel(id);
       done(isWon ? granted : undefined);
     };
-    const timer = timers.after(ANSWER_MS * this.#slowness, () => {
+    const timer = timers.after(ANSWER_MS * this.#voter.slowness, () => {
       for (const member of open) this.#notAgreed.add(member);
       end(false);
     });
     const answered = (member: number, reply: Answer | undefined): void => {
       open.delete(member);
-      if (reply !== undefined) this.#latestBallot = Math.max(this.#latestBallot, reply.ballot);
+      if (reply !== undefined) this.#voter.noteBallot(reply.ballot);
       if (reply?.isGranted === true) granted.push(reply);
       else if (reply !== undefined) this.#notAgreed.add(member);
+      // Other refusals tell of a higher ballot, or of another layout.
+      if (
+        reply?.isGranted === false &&
+        reply.ballot < question.ballot &&
+        reply.version === view.layout.version
+      )
+        this.#hasAbstention = true;
       if (granted.length >= needed) end(true);
       else if (granted.length + open.size < needed) end(false);
     };
     for (const member of voters) {
       if (isOver) return;
       const heard = (reply: Answer | undefined): void => answered(member, reply);
-      if (member === self.number) this.#take(question, heard);
+      if (member === self.number) this.#voter.take(question, heard);
       else
         asked.push(
           calls.call(member, "vote-reply", (id) => ({ type: "vote-request", id, ...question }), heard),
         );
     }
-  }
-
-  /** Votes, or refuses to. Calls back once that is durable. */
-  #take(
-    { ballot, layout, version }: Pick<VoteRequest, "version" | "ballot" | "layout">,
-    done: (answer: Answer) => void,
-  ): void {
-    const { clock, commit, view } = this.#environment;
-    const present = view.layout.version;
-    const isNear = this.#isNear(version);
-    const last = isNear ? this.#vote : this.#givingUp;
-    const known = last.version === version ? last : NO_VOTE;
-    // Whoever has voted to give members up takes part in no change that these could have made.
-    const mustAbstain = isNear ? this.#hasGivenUp || this.#hasForgotten : this.#awaitsNext;
-    if (!this.#isNext(version) || mustAbstain || ballot < known.promised) {
-      // To others that have forgotten theirs, a promise without a vote must not look like one.
-      const told = isNear && this.#hasForgotten ? known.ballot : known.promised;
-      return done({ isGranted: false, version: present, ballot: told, layout: NOTHING });
-    }
-    this.#latestBallot = Math.max(this.#latestBallot, ballot);
-    const isVote = layout.length > 0;
-    const vote = isVote
-      ? { version, promised: ballot, ballot, layout }
-      : { version, promised: ballot, ballot: known.ballot, layout: known.layout };
-    if (isNear) this.#vote = vote;
-    else this.#givingUp = vote;
-    if (isVote) this.#votedAtMs = clock.monotonicMs();
-    if (isVote && isNear) this.#votedForNextAtMs = this.#votedAtMs;
-    const key = VOTE_KEYS[isNear ? 0 : 1];
-    commit.put(key, sealVote(key, vote));
-    // Whoever has asked for this vote needs no earlier one, and a long layout would delay the answer.
-    const told = isVote && known.layout.length >= SLOW_BYTES ? NOTHING : known.layout;
-    const answer = { isGranted: true, version: present, ballot: known.ballot, layout: told };
-    commit.whenDurable(() => done(answer));
-  }
-
-  #noteLength({ length }: Buffer): void {
-    this.#longestBytes = Math.max(this.#longestBytes, length);
-  }
-
-  /**
-   * How many times as long as usual everything takes. Promises bring the layout that was voted for, so they are as slow as votes. All
-   * durations grow alike, because otherwise members would outbid a proposer whose layout is still on its way to them.
-   */
-  get #slowness(): number {
-    const { length } = encodeLayout(this.#environment.view.layout);
-    return 1 + Math.floor(Math.max(length, this.#longestBytes) / SLOW_BYTES);
-  }
-
-  /** Members wait for different times, so that they do not outbid each other for ever. Numbers that an epoch skips add nothing. */
-  get #staggerMs(): number {
-    return this.#environment.self.number % EPOCH_NUMBERS;
-  }
-
-  #nextBallot(): number {
-    this.#latestBallot = (Math.floor(this.#latestBallot / ROUND) + 1) * ROUND + this.#environment.self.number;
-    return this.#latestBallot;
-  }
-
-  /** Asks the others until enough of them have answered. */
-  #recall(): void {
-    // Another ballot would only bring the same long answers once more.
-    if (this.#isRecalling) return;
-    this.#isRecalling = true;
-    const { commit, view } = this.#environment;
-    const version = view.layout.version + 1;
-    const ballot = this.#nextBallot();
-    recallVotes(this.#environment, ballot, this.#slowness, ({ isEnough, replies }) => {
-      this.#isRecalling = false;
-      for (const reply of replies) this.#latestBallot = Math.max(this.#latestBallot, reply.ballot);
-      if (!isEnough || this.#environment.view.layout.version + 1 !== version) return;
-      // What is left of its own votes counts, too.
-      const known: Pick<Answer, "ballot" | "layout"> = this.#vote.version === version ? this.#vote : NO_VOTE;
-      const last = replies
-        .filter(({ isGranted }) => isGranted)
-        .reduce((latest, reply) => (reply.ballot > latest.ballot ? reply : latest), known);
-      this.#hasForgotten = false;
-      this.#vote = { version, promised: ballot, ballot: last.ballot, layout: last.layout };
-      commit.put(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], this.#vote));
-    });
-  }
-
-  /** Members that go by this node's layout may vote on the version. */
-  #isNext(version: number): boolean {
-    const present = this.#environment.view.layout.version;
-    return version === present + 1 || version === present + EPOCH_VERSIONS;
-  }
-
-  /** The version is one that members make without giving others up. */
-  #isNear(version: number): boolean {
-    return version < this.#environment.view.layout.version + EPOCH_VERSIONS;
   }
 
   /** Whether this node goes by the layout, with the addresses of its own configuration. */
@@ -471,32 +330,13 @@ export class LayoutVotes {
     return encodeLayout(withListedAddresses(layout, configured)).equals(encodeLayout(view.layout));
   }
 
-  /** This member has voted for a layout without others, and not only promised to. */
-  get #hasGivenUp(): boolean {
-    const { layout, version } = this.#givingUp;
-    return layout.length > 0 && version === this.#environment.view.layout.version + EPOCH_VERSIONS;
-  }
-
-  /**
-   * This member has just voted for the next version, which may be chosen. A layout without others that is made out of the present one
-   * would undo it. The wait has an end, because the members that were to finish that ballot may be the lost ones.
-   */
-  get #awaitsNext(): boolean {
-    const { clock, view } = this.#environment;
-    const hasVoted = this.#vote.layout.length > 0 && this.#vote.version === view.layout.version + 1;
-    return hasVoted && clock.monotonicMs() - this.#votedForNextAtMs < SETTLED_MS * this.#slowness;
-  }
-
   /** The proposer of a layout that this member has voted for may be gone. */
   #finishLeftBehind(): void {
-    const { clock, view } = this.#environment;
-    const vote = this.#hasGivenUp ? this.#givingUp : this.#vote;
-    const { layout, version } = vote;
-    if (layout.length === 0 || version <= view.layout.version || this.#isBusy) return;
-    if (clock.monotonicMs() - this.#votedAtMs < LEFT_BEHIND_MS * this.#slowness + this.#staggerMs) return;
-    this.#votedAtMs = clock.monotonicMs();
-    const propose: Propose = (present) => (present.version >= version ? OVERTAKEN : this.#finishing(vote));
-    this.change(propose, () => undefined, true);
+    const vote = this.#isBusy ? undefined : this.#voter.takeLeftBehind();
+    if (vote === undefined) return;
+    const propose: Propose = (present) =>
+      present.version >= vote.version ? OVERTAKEN : this.#finishing(vote);
+    this.change(propose, () => undefined, "leftover");
   }
 
   /** What finishes the ballot of a vote of this member. Those who were given up have no vote in it. */
@@ -531,6 +371,10 @@ export class LayoutVotes {
   }
 }
 
+function isRemoval({ rank }: Wanted): boolean {
+  return rank === "removal";
+}
+
 /** Why others could not read this layout. Undefined if they can. */
 function faultOf(encoded: () => Buffer): string | undefined {
   try {
@@ -540,17 +384,6 @@ function faultOf(encoded: () => Buffer): string | undefined {
     if (error instanceof LayoutError) return error.message;
     throw error;
   }
-}
-
-type Answer = Omit<VoteReply, "type" | "id">;
-
-export function sealVote(key: StoreKey, { ballot, layout, promised, version }: VoteRecord): Buffer {
-  return sealRecord(key, (writer) => {
-    writer.varint(version);
-    writer.varint(promised);
-    writer.varint(ballot);
-    writer.bytes(layout);
-  });
 }
 
 const LOST_FOR_GOOD =
@@ -563,5 +396,9 @@ const MAYBE_CHANGED = failure(
 const MAYBE_FINISHED = failure(
   "MAYBE_APPLIED",
   "some members were asked to vote for the change, and too few have answered in time; those who voted for it may still make it: look at the layout in some seconds, and try again if it is the old one",
+);
+const TOO_MANY = failure(
+  "OVERLOADED",
+  "too many changes of the layout wait at this node; nothing was done, try again in some seconds",
 );
 const STOPPED = failure("NOT_READY", "this node has stopped; nothing was done, so ask another node");

@@ -49,7 +49,7 @@ const NOTHING: Covers = { covers: () => false };
 /** The limit for all siblings of a key together, because they are sent in one message. */
 const SIBLING_BYTES_MAX = 3 * 1024 * 1024;
 
-const LEFT_BEHIND = failure(
+const OTHER_SIDE = failure(
   "NOT_READY",
   "the context was read at a node for which this one, or one of its peers, is no member any more; nothing was written: use another node, or read the key again if the context is of another cluster",
 );
@@ -181,7 +181,7 @@ export class WriteCompiler {
     const token = readToken(rowKey, operation.context);
     if (token === "malformed")
       return badRequest("context", "was not returned by a read of this key; leave it empty or read again");
-    if (token !== undefined && this.#isLeftBehind(token)) return LEFT_BEHIND;
+    if (token !== undefined && this.#isOfOtherSide(token)) return OTHER_SIDE;
     const { hlc } = this.#environment;
     if (token !== undefined && token.hlc > hlc.last) {
       if (hlcWallMs(token.hlc) > this.#environment.clock.wallMs() + TOKEN_AHEAD_MAX_MS)
@@ -204,7 +204,7 @@ export class WriteCompiler {
    * Whether the context has closed this incarnation, or counts a member of our layout as removed (rule 8). Such a context covers all
    * writes of that member, also those that the client has never read. The write would replace them, and the quarantine would lack them.
    */
-  #isLeftBehind({ context: { vector } }: ReadToken): boolean {
+  #isOfOtherSide({ context: { vector } }: ReadToken): boolean {
     const { actor, view } = this.#environment;
     const isRemoved = (last: Actor): boolean =>
       actorIncarnation(last) === INCARNATION_MAX && view.memberByNumber(actorMember(last)) !== undefined;

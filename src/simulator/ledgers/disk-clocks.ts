@@ -435,6 +435,7 @@ function readBatchNumber(reader: ByteReader): number {
   return batches;
 }
 
+/** The node has such a function, too. A check that shared it would share its mistakes. */
 function pastActors(clocks: readonly VersionVector[], member: number, upTo: number): Set<Actor> {
   const actors = clocks.flatMap((clock) => clock.entries().map(([actor]) => actor));
   return new Set(actors.filter((actor) => actorMember(actor) === member && actorIncarnation(actor) <= upTo));

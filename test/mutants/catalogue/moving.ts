@@ -435,7 +435,7 @@ export const MOVING: readonly Mutant[] = [
     why: "the layout that gives members up has a version of its own, so its ballot need not care about that of the next version",
     edits: [
       {
-        file: "src/replication/stability/layout-votes.ts",
+        file: "src/replication/stability/voter.ts",
         find: "this.#hasForgotten : this.#awaitsNext;",
         replace: "this.#hasForgotten : false;",
       },
@@ -460,8 +460,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/layout-votes.ts",
-        find: "if (this.#hasGivenUp && this.#isNear(proposal.layout.version))",
-        replace: "if (this.#hasGivenUp && proposal.layout.version < 0)",
+        find: "if (this.#voter.hasGivenUp && isNear)",
+        replace: "if (this.#voter.hasGivenUp && proposal.layout.version < 0)",
       },
     ],
   },
@@ -508,7 +508,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/write-compiler.ts",
-        find: "if (token !== undefined && this.#isLeftBehind(token)) return LEFT_BEHIND;",
+        find: "if (token !== undefined && this.#isOfOtherSide(token)) return OTHER_SIDE;",
         replace: "",
       },
     ],
@@ -526,14 +526,26 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "removal-waits-for-recalled-votes",
+    rule: "layouts",
+    why: "a member that has forgotten its votes soon hears them from the others, also while one of these is dead",
+    edits: [
+      {
+        file: "src/node/layout-change.ts",
+        find: 'if (next.kind !== "next" || !isStuck) return next;',
+        replace: 'if (next.kind !== "next" || !isStuck || nodeId !== "") return next;',
+      },
+    ],
+  },
+  {
     name: "joined-layout-is-a-list",
     rule: "layouts",
     why: "what a node got when it asked to join has to agree with its data folder, like a list of members",
     edits: [
       {
-        file: "src/node/placement.ts",
-        find: "layout.isManaged === true && layout.version > stored.version;",
-        replace: "layout.version < 0;",
+        file: "src/topology/continue-layout.ts",
+        find: "joined.isManaged === true && joined.version > present.version;",
+        replace: "joined.version < 0;",
       },
     ],
   },

@@ -2,14 +2,13 @@
 import { describe, expect, it } from "vitest";
 import { FEATURES, type VoteReply, type VoteRequest } from "../../../../src/codec/index.js";
 import { failure } from "../../../../src/replication/index.js";
+import { LayoutVotes, type Propose } from "../../../../src/replication/stability/layout-votes.js";
 import {
   abstention,
-  LayoutVotes,
   openVote,
-  type Propose,
   VOTE_KEYS,
   type VoteRecord,
-} from "../../../../src/replication/stability/layout-votes.js";
+} from "../../../../src/replication/stability/voter.js";
 import {
   EPOCH_VERSIONS,
   encodeLayout,
@@ -897,6 +896,63 @@ describe("a member that has forgotten its votes", () => {
     goBy(staged(first, 7));
     member.runFor(500);
     expect(onDisk()[0]).toMatchObject({ version: 3 });
+  });
+});
+
+describe("changes that wait", () => {
+  it("let a removal go first, which they may need for a majority", () => {
+    const { change, member, outcomes, peersAnswer, votes } = voter();
+    member.unlinked.add(2).add(3);
+    peersAnswer(() => ({}));
+    const tooLate = failure("LAYOUT_REFUSED", "it is too late");
+    for (const capacity of [7, 8])
+      change((present) => (present.version === 1 ? staging(capacity)(present) : tooLate));
+    member.runFor(10);
+    votes.change(
+      (present) => ({ kind: "next", layout: giveUpMembers(present, ["eu-2", "eu-3"]), voters: [1] }),
+      (outcome) => outcomes.push(outcome),
+      "removal",
+    );
+    member.runFor(500);
+    expect(outcomes).toMatchObject([{ kind: "adopted", layout: { version: FAR_VERSION } }, tooLate, tooLate]);
+  });
+
+  it("do not keep a member from finishing a ballot in which it has voted to give others up", () => {
+    const { change, member, peersAnswer } = voter(3, (first) => [voteOn(giveUpMembers(first, ["eu-3"]))]);
+    // Member 2 has voted for that, too.
+    peersAnswer(({ version }) => ({ isGranted: version === FAR_VERSION }));
+    change(staging(7));
+    member.runFor(1_000);
+    expect(member.adopted[0]).toMatchObject({ version: FAR_VERSION });
+  });
+
+  it("are bounded, and leave room for a removal", () => {
+    const { change, outcomes, votes } = voter();
+    for (let count = 0; count < 10_000 && outcomes.length === 0; count++) change(staging(7));
+    votes.change(staging(8), (outcome) => outcomes.push(outcome), "removal");
+    expect(outcomes).toMatchObject([{ reason: "OVERLOADED" }]);
+  });
+
+  it.each([
+    ["abstain", () => ({ isGranted: false }), true],
+    [
+      "have promised a higher ballot",
+      ({ ballot }: VoteRequest) => ({ isGranted: false, ballot: ballot + 1 }),
+      false,
+    ],
+    ["are silent", () => undefined, false],
+  ])("are stuck only after a while, and only by abstentions: the others %s", (_what, answer, isStuck) => {
+    const { change, member, peersAnswer } = voter();
+    const told: boolean[] = [];
+    peersAnswer(answer);
+    change((present, stuck) => {
+      told.push(stuck === true);
+      return staging(7)(present);
+    });
+    member.runFor(1_000);
+    expect(told).not.toContain(true);
+    member.runFor(4_000);
+    expect(told.includes(true)).toBe(isStuck);
   });
 });
 

@@ -1,0 +1,263 @@
+/**
+ * A member's part in the ballots on layouts: what it has promised and voted for. A vote is durable before anybody hears of it. A member
+ * that may have forgotten its votes abstains until the others have told it what became of them.
+ */
+import { openRecord, sealRecord, type VoteReply, type VoteRequest } from "../../codec/index.js";
+import type { Timer } from "../../runtime/index.js";
+import { metaKey, type StoreKey } from "../../storage/index.js";
+import { EPOCH_NUMBERS, EPOCH_VERSIONS, encodeLayout } from "../../topology/index.js";
+import type { Environment } from "../environment.js";
+import { recallVotes } from "./recalled-votes.js";
+
+/** The vote for the next version, and the one for the version by which members are given up. */
+export const VOTE_KEYS = [metaKey("vote"), metaKey("vote/given-up")] as const;
+
+/** What this member has promised, and voted for. */
+export interface VoteRecord {
+  /** Of the layout that is voted on. */
+  readonly version: number;
+  readonly promised: number;
+  /** The ballot of the layout below. */
+  readonly ballot: number;
+  /** Empty if this member has not voted. */
+  readonly layout: Buffer;
+}
+
+export type Answer = Omit<VoteReply, "type" | "id">;
+
+/** Ballots of different members are never the same: the member number is in the lowest bits. */
+const ROUND = 2 ** 16;
+export const ANSWER_MS = 1_000;
+const RECALL_MS = 100;
+/** After so long without the layout, a member that has voted finishes the ballot. */
+const LEFT_BEHIND_MS = 3_000;
+/** Within this time after a vote, its layout has come if a majority can still choose it. */
+const SETTLED_MS = LEFT_BEHIND_MS + 2 * ANSWER_MS;
+/**
+ * All durations of ballots are for layouts that are shorter than this. With each time that a layout has so many bytes, they grow by as much
+ * again: it goes to several members at once, perhaps over one slow line.
+ */
+const SLOW_BYTES = 2 ** 20;
+export const NOTHING = Buffer.alloc(0);
+const ABSTAINS = Number.MAX_SAFE_INTEGER;
+const NO_VOTE: VoteRecord = { version: 0, promised: 0, ballot: 0, layout: NOTHING };
+
+export function sealVote(key: StoreKey, { ballot, layout, promised, version }: VoteRecord): Buffer {
+  return sealRecord(key, (writer) => {
+    writer.varint(version);
+    writer.varint(promised);
+    writer.varint(ballot);
+    writer.bytes(layout);
+  });
+}
+
+/** Throws `RecordDamagedError`. */
+export function openVote(key: StoreKey, record: Buffer): VoteRecord {
+  return openRecord(key, record, (reader) => ({
+    version: reader.varint(),
+    promised: reader.varint(),
+    ballot: reader.varint(),
+    layout: Buffer.from(reader.bytes()),
+  }));
+}
+
+/** The record of a member that may have forgotten its votes. */
+export function abstention(version: number): VoteRecord {
+  return { version, promised: ABSTAINS, ballot: 0, layout: NOTHING };
+}
+
+export function isAbstention({ promised }: VoteRecord): boolean {
+  return promised === ABSTAINS;
+}
+
+export class Voter {
+  readonly #environment: Environment;
+  #vote = NO_VOTE;
+  /**
+   * For the version by which members are given up. It is kept apart, because it has no say in what becomes of the next version as long
+   * as it is a promise only.
+   */
+  #givingUp = NO_VOTE;
+  /** This member votes for no next layout before it knows what it may have voted for. */
+  #hasForgotten = false;
+  #votedAtMs = 0;
+  /** When this member last voted for a next version. A vote from before its start counts as cast then. */
+  #votedForNextAtMs: number;
+  /** The highest ballot that was heard of. */
+  #latestBallot = 0;
+  /** The length of the longest layout that was voted on since the last change. */
+  #longestBytes = 0;
+  #isRecalling = false;
+  #soon: Timer | undefined;
+
+  constructor(environment: Environment, stored: readonly VoteRecord[]) {
+    this.#environment = environment;
+    this.#votedForNextAtMs = environment.clock.monotonicMs();
+    for (const vote of stored) {
+      if (isAbstention(vote)) {
+        this.#hasForgotten = true;
+        continue;
+      }
+      // Earlier versions kept both in one record.
+      if (this.isNear(vote.version)) this.#vote = vote;
+      else this.#givingUp = vote;
+      this.noteBallot(vote.promised);
+      this.noteLength(vote.layout);
+    }
+  }
+
+  get hasForgotten(): boolean {
+    return this.#hasForgotten;
+  }
+
+  get givingUp(): VoteRecord {
+    return this.#givingUp;
+  }
+
+  close(): void {
+    this.#soon?.cancel();
+  }
+
+  /** The store has lost batches, and votes may have been among them. */
+  forget(): void {
+    const { commit, view } = this.#environment;
+    this.#hasForgotten = true;
+    commit.put(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], abstention(view.layout.version + 1)));
+    this.recallSoon();
+  }
+
+  /** This node goes by a later layout. */
+  layoutChanged(): void {
+    this.#longestBytes = 0;
+  }
+
+  noteBallot(ballot: number): void {
+    this.#latestBallot = Math.max(this.#latestBallot, ballot);
+  }
+
+  /** Returns a vote whose layout is overdue. It is not returned again until as much time has passed once more. */
+  takeLeftBehind(): VoteRecord | undefined {
+    const { clock, view } = this.#environment;
+    const vote = this.hasGivenUp ? this.#givingUp : this.#vote;
+    if (vote.layout.length === 0 || vote.version <= view.layout.version) return undefined;
+    if (clock.monotonicMs() - this.#votedAtMs < LEFT_BEHIND_MS * this.slowness + this.staggerMs)
+      return undefined;
+    this.#votedAtMs = clock.monotonicMs();
+    return vote;
+  }
+
+  /** Votes, or refuses to. Calls back once that is durable. */
+  take(
+    { ballot, layout, version }: Pick<VoteRequest, "version" | "ballot" | "layout">,
+    done: (answer: Answer) => void,
+  ): void {
+    const { clock, commit, view } = this.#environment;
+    const present = view.layout.version;
+    const isNear = this.isNear(version);
+    const last = isNear ? this.#vote : this.#givingUp;
+    const known = last.version === version ? last : NO_VOTE;
+    // Whoever has voted to give members up takes part in no change that these could have made.
+    const mustAbstain = isNear ? this.hasGivenUp || this.#hasForgotten : this.#awaitsNext;
+    if (!this.isNext(version) || mustAbstain || ballot < known.promised) {
+      // To others that have forgotten theirs, a promise without a vote must not look like one.
+      const told = isNear && this.#hasForgotten ? known.ballot : known.promised;
+      return done({ isGranted: false, version: present, ballot: told, layout: NOTHING });
+    }
+    this.noteBallot(ballot);
+    const isVote = layout.length > 0;
+    const vote = isVote
+      ? { version, promised: ballot, ballot, layout }
+      : { version, promised: ballot, ballot: known.ballot, layout: known.layout };
+    if (isNear) this.#vote = vote;
+    else this.#givingUp = vote;
+    if (isVote) this.#votedAtMs = clock.monotonicMs();
+    if (isVote && isNear) this.#votedForNextAtMs = this.#votedAtMs;
+    const key = VOTE_KEYS[isNear ? 0 : 1];
+    commit.put(key, sealVote(key, vote));
+    // Whoever has asked for this vote needs no earlier one, and a long layout would delay the answer.
+    const told = isVote && known.layout.length >= SLOW_BYTES ? NOTHING : known.layout;
+    const answer = { isGranted: true, version: present, ballot: known.ballot, layout: told };
+    commit.whenDurable(() => done(answer));
+  }
+
+  noteLength({ length }: Buffer): void {
+    this.#longestBytes = Math.max(this.#longestBytes, length);
+  }
+
+  /**
+   * How many times as long as usual everything takes. Promises bring the layout that was voted for, so they are as slow as votes. All
+   * durations grow alike, because otherwise members would outbid a proposer whose layout is still on its way to them.
+   */
+  get slowness(): number {
+    const { length } = encodeLayout(this.#environment.view.layout);
+    return 1 + Math.floor(Math.max(length, this.#longestBytes) / SLOW_BYTES);
+  }
+
+  nextBallot(): number {
+    this.#latestBallot = (Math.floor(this.#latestBallot / ROUND) + 1) * ROUND + this.#environment.self.number;
+    return this.#latestBallot;
+  }
+
+  /** Members wait for different times, so that they do not outbid each other for ever. Numbers that an epoch skips add nothing. */
+  get staggerMs(): number {
+    return this.#environment.self.number % EPOCH_NUMBERS;
+  }
+
+  /** In a small cluster, nothing can be changed without this member. Often the others are there a moment after its start. */
+  recallSoon(): void {
+    this.#soon?.cancel();
+    if (!this.#hasForgotten) return;
+    this.recall();
+    this.#soon = this.#environment.timers.after(RECALL_MS, () => this.recallSoon());
+  }
+
+  /** Asks the others until enough of them have answered. */
+  recall(): void {
+    // Another ballot would only bring the same long answers once more.
+    if (this.#isRecalling) return;
+    this.#isRecalling = true;
+    const { commit, view } = this.#environment;
+    const version = view.layout.version + 1;
+    const ballot = this.nextBallot();
+    recallVotes(this.#environment, ballot, this.slowness, ({ isEnough, replies }) => {
+      this.#isRecalling = false;
+      for (const reply of replies) this.noteBallot(reply.ballot);
+      if (!isEnough || this.#environment.view.layout.version + 1 !== version) return;
+      // What is left of its own votes counts, too.
+      const known: Pick<Answer, "ballot" | "layout"> = this.#vote.version === version ? this.#vote : NO_VOTE;
+      const last = replies
+        .filter(({ isGranted }) => isGranted)
+        .reduce((latest, reply) => (reply.ballot > latest.ballot ? reply : latest), known);
+      this.#hasForgotten = false;
+      this.#vote = { version, promised: ballot, ballot: last.ballot, layout: last.layout };
+      commit.put(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], this.#vote));
+    });
+  }
+
+  /** Members that go by this node's layout may vote on the version. */
+  isNext(version: number): boolean {
+    const present = this.#environment.view.layout.version;
+    return version === present + 1 || version === present + EPOCH_VERSIONS;
+  }
+
+  /** The version is one that members make without giving others up. */
+  isNear(version: number): boolean {
+    return version < this.#environment.view.layout.version + EPOCH_VERSIONS;
+  }
+
+  /** This member has voted for a layout without others, and not only promised to. */
+  get hasGivenUp(): boolean {
+    const { layout, version } = this.#givingUp;
+    return layout.length > 0 && version === this.#environment.view.layout.version + EPOCH_VERSIONS;
+  }
+
+  /**
+   * This member has just voted for the next version, which may be chosen. A layout without others that is made out of the present one
+   * would undo it. The wait has an end, because the members that were to finish that ballot may be the lost ones.
+   */
+  get #awaitsNext(): boolean {
+    const { clock, view } = this.#environment;
+    const hasVoted = this.#vote.layout.length > 0 && this.#vote.version === view.layout.version + 1;
+    return hasVoted && clock.monotonicMs() - this.#votedForNextAtMs < SETTLED_MS * this.slowness;
+  }
+}
