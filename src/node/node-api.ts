@@ -133,6 +133,8 @@ export interface NodeStatus {
   readonly partitionsCatchingUp: number;
   /** Partitions that wait for their first catch-up. What the node has of them is no copy yet. */
   readonly partitionsEmpty?: readonly number[];
+  /** Partitions that have had their first catch-up, and have not heard enough other replicas to vote. */
+  readonly partitionsInDoubt?: readonly number[];
   /** What it is fetching of what it lacks, in doubt or merely behind. */
   readonly catchUp: CatchUpReport;
   /** Since this node last compared its data with that of a peer. Left out before the first time. */

@@ -39,15 +39,15 @@ export function emptyStatus(
 export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   const replicas = [...node.replicas.values()];
   const doubtful = replicas.filter((replica) => replica.doubt !== undefined);
-  const empty = doubtful
-    .filter((replica) => !mayCoordinate(replica.doubt, node.replicaPeers(replica.partition)))
-    .map(({ partition }) => partition);
+  const empty: number[] = [];
+  const filled: number[] = [];
+  for (const { doubt, partition } of doubtful)
+    (mayCoordinate(doubt, node.replicaPeers(partition)) ? filled : empty).push(partition);
   // A node goes on to serve what it has while it copies partitions that it was given: it forwards their requests.
   const waiting = empty.filter(
     (partition) => !node.isAdded(partition) && !node.view.isNewcomer(partition, node.self.number),
   );
-  const lacking = partitionsWithoutQuorum(node);
-  const isMeeting = node.membership.isDiscovering && lacking > 0;
+  const isMeeting = node.membership.isDiscovering && partitionsWithoutQuorum(node, () => true) > 0;
   const state: NodeState = isDraining
     ? "DRAINING"
     : waiting.length > 0 || isMeeting
@@ -60,13 +60,14 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   return {
     state,
     reason,
-    writeProblem: isServing ? writeProblemOf(node, lacking) : reason,
+    writeProblem: isServing ? writeProblemOf(node) : reason,
     isDiskBehind: node.isDiskBehind,
     incarnation: node.incarnation,
     layoutVersion: node.view.layout.version,
     partitionsHeld: replicas.length,
     partitionsCatchingUp: doubtful.length,
     partitionsEmpty: empty,
+    partitionsInDoubt: filled,
     catchUp: node.replicator.catchUp.report(),
     ...(node.replicator.auditAgeMs === undefined ? {} : { auditAgeMs: node.replicator.auditAgeMs }),
     purgeBlockers: named(node, node.replicator.stability.purgeBlockers),
@@ -100,27 +101,45 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   };
 }
 
-/** Partitions of which it reaches too few replicas in its region for LOCAL_QUORUM. */
-function partitionsWithoutQuorum({ membership, replicas, self, view }: StartedNode): number {
-  const reached = new Set(
-    view.layout.members.flatMap(({ number }) =>
-      number === self.number || membership.isAlive(number) ? [number] : [],
-    ),
-  );
+/** Partitions of which it reaches too few such replicas in its region for LOCAL_QUORUM. */
+function partitionsWithoutQuorum(
+  { membership, replicas, self, view }: StartedNode,
+  counts: (partition: number, member: number) => boolean,
+): number {
+  const neighbours = view.membersIn(self.region).map(({ number }) => number);
+  const reached = neighbours.filter((number) => number === self.number || membership.isAlive(number));
   // This is asked several times a second, and nearly always everybody is there.
-  if (view.membersIn(self.region).every(({ number }) => reached.has(number))) return 0;
-  return [...replicas.keys()].filter((partition) => !view.hasQuorum(partition, self.region, reached)).length;
+  if (reached.length === neighbours.length) return 0;
+  const votersOf = (partition: number) => new Set(reached.filter((member) => counts(partition, member)));
+  return [...replicas.keys()].filter(
+    (partition) => !view.hasQuorum(partition, self.region, votersOf(partition)),
+  ).length;
 }
 
-function writeProblemOf(node: StartedNode, lacking: number): string {
-  const drift = node.membership.clockDrift();
+function writeProblemOf(node: StartedNode): string {
+  const { membership, replicas, replicator, self, view } = node;
+  const drift = membership.clockDrift();
   if (drift !== undefined) return drift;
   if (node.isDiskBehind) return "the disk of this node does not keep up with what is to be written";
+  // A replica in doubt does not count for the stamp of a write (rule 24). It may stay so for as long as a neighbour is away.
+  const doubting = new Set<number>();
+  const lacking = partitionsWithoutQuorum(node, (partition, member) => {
+    const isInDoubt =
+      member === self.number
+        ? replicas.get(partition)?.doubt !== undefined
+        : replicator.isInDoubt(partition, member);
+    if (isInDoubt) doubting.add(member);
+    return !isInDoubt;
+  });
   if (lacking === 0) return diskProblemOf(node);
-  const away = others(node)
-    .filter(({ number, region }) => region === node.self.region && !node.membership.isAlive(number))
-    .map(({ nodeId }) => nodeId);
-  return `${lacking} of ${node.replicas.size} partitions have too few replicas for LOCAL_QUORUM; not reached: ${away.join(", ")}`;
+  const namesOf = (isMeant: (member: number) => boolean): string =>
+    view
+      .membersIn(self.region)
+      .flatMap(({ nodeId, number }) => (isMeant(number) ? [nodeId] : []))
+      .join(", ");
+  const away = namesOf((member) => member !== self.number && !membership.isAlive(member));
+  const filling = doubting.size === 0 ? "" : `; being filled: ${namesOf((member) => doubting.has(member))}`;
+  return `${lacking} of ${replicas.size} partitions have too few replicas for LOCAL_QUORUM; not reached: ${away}${filling}`;
 }
 
 /** Who asks whether a node can write wants to store something, so values count, and not the deletes that go on. */
@@ -148,23 +167,25 @@ function reasonFor(node: StartedNode, state: NodeState, waiting: number, doubtfu
     case "DRAINING":
       return "the node is shutting down";
     case "JOINING": {
-      const absent = others(node)
-        .filter(({ number }) => !node.membership.isAlive(number))
-        .map(({ nodeId }) => nodeId);
-      const whom = absent.length === 0 ? "" : `; not reached: ${absent.join(", ")}`;
       const [refusal] = node.membership.refusals.values();
       const why = refusal === undefined ? "" : `; refused: ${refusal}`;
       const what =
         waiting === 0
           ? "the node has just started, and has not reached enough peers for a quorum yet"
           : `${waiting} partitions are new on this node or have lost data, and wait for their first catch-up`;
-      return what + whom + why;
+      return what + notReached(node) + why;
     }
     case "CATCHING_UP":
-      return `${doubtful} partitions catch up and do not vote in reads yet`;
+      return `${doubtful} partitions catch up and do not vote in reads yet${notReached(node)}`;
     default:
       return node.membership.clockDrift() ?? "";
   }
+}
+
+/** A replica has to hear others before it votes, so those who are away may be why it waits. */
+function notReached(node: StartedNode): string {
+  const absent = others(node).filter(({ number }) => !node.membership.isAlive(number));
+  return absent.length === 0 ? "" : `; not reached: ${absent.map(({ nodeId }) => nodeId).join(", ")}`;
 }
 
 export function lagOf(node: StartedNode): LagReport {

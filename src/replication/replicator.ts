@@ -322,6 +322,11 @@ export class Replicator {
     return this.#statements.get(peer, partition)?.isInDoubt === false;
   }
 
+  /** Whether a peer has said on the present link that its replica is in doubt. */
+  isInDoubt(partition: number, peer: number): boolean {
+    return this.#statements.get(peer, partition)?.isInDoubt === true;
+  }
+
   /** Whether a member is heard, or is this node. */
   isHere(member: number): boolean {
     const { liveness, self } = this.#environment;

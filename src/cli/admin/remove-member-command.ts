@@ -48,7 +48,7 @@ export function removeMemberCommand(): Command {
       if (options.json === true) return printDocument({ layoutVersion });
       process.stdout.write(
         `${names} ${more.length === 0 ? "is" : "are"} removed, by layout ${layoutVersion}; the other members learn of it within seconds, or when they are back\n` +
-          "Leave it in the configuration of the others: they go by the layout that they keep in their data folders.\n",
+          "Leave lists of members in configuration files as they are: the nodes go by the layout in their data folders.\n",
       );
     });
 }

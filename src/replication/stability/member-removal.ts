@@ -108,8 +108,10 @@ function votersOn(
   if (present.length * 2 > all.length) return all;
   const isFirstHalf = present.length * 2 === all.length && present.some((each) => each === members[0]);
   if (isFirstHalf && !areLost) return staying;
+  const away = all.filter((each) => !present.includes(each) && !nodeIds.includes(each.nodeId));
+  const names = [...nodeIds, ...away.map((each) => each.nodeId)].join(" ");
   return refused(
-    `this node reaches ${present.length} of the ${all.length} members${areLost ? " that would stay" : ""}, itself included, and a majority is needed; ask a node that reaches more${areLost ? "" : ". If the others are lost for good, name all of them in `atoll admin remove-member NODE… --lost`"}`,
+    `this node reaches ${present.length} of the ${all.length} members${areLost ? " that would stay" : ""}, itself included, and a majority is needed; ask a node that reaches more. If all that it does not reach are lost for good or have lost their disks, give them up together: \`atoll admin remove-member ${names} --lost\``,
   );
 }
 

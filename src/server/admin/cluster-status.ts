@@ -94,7 +94,7 @@ function copiesIn(view: LayoutView, region: string, { alive, reports }: ClusterP
   const members = view.layout.members.filter((member) => member.region === region);
   const here = new Set(members.filter(({ nodeId }) => alive.has(nodeId)).map(({ number }) => number));
   const filling = members
-    .map(({ nodeId, number }) => ({ number, lacks: new Set(reports.get(nodeId)?.partitionsEmpty) }))
+    .map(({ nodeId, number }) => ({ number, lacks: new Set(withoutVote(reports.get(nodeId))) }))
     .filter(({ lacks }) => lacks.size > 0);
   const hereFor = (partition: number): ReadonlySet<number> => {
     const empty = filling.filter(({ lacks }) => lacks.has(partition)).map(({ number }) => number);
@@ -115,6 +115,10 @@ function copiesIn(view: LayoutView, region: string, { alive, reports }: ClusterP
     else if (left === needed && left < replicas.length) counts.partitionsWithoutSpare++;
   }
   return { region, nodes: members.length, nodesAlive: here.size, ...counts };
+}
+
+function withoutVote(report: MemberReport | undefined): readonly number[] {
+  return report === undefined ? [] : [...report.partitionsEmpty, ...report.partitionsInDoubt];
 }
 
 /** Keys are lost with their last copy, wherever that is. What a node is still being filled with is no copy yet. */
@@ -183,7 +187,7 @@ function quorumRisks(
 ): Risk[] {
   const { partitions, partitionsWithoutQuorum, partitionsWithoutSpare, region } = copies;
   const here = members.filter((member) => member.region === region).map(({ nodeId }) => nodeId);
-  const isFilling = (nodeId: string): boolean => (reports.get(nodeId)?.partitionsEmpty.length ?? 0) > 0;
+  const isFilling = (nodeId: string): boolean => withoutVote(reports.get(nodeId)).length > 0;
   const away = here.filter((nodeId) => !alive.has(nodeId));
   const filling = here.filter(isFilling);
   const names = [
@@ -356,6 +360,7 @@ function encodeReport(report: MemberReport): Omit<admin.MemberStatus, "nodeId" |
     hears: ___,
     isDiskBehind: _____,
     partitionsEmpty: ____,
+    partitionsInDoubt: ______,
     p50Ms,
     p99Ms,
     state,

@@ -16,6 +16,8 @@ const REPORT = z.object({
   partitionsCatchingUp: amount,
   /** Those of which it has no copy yet. */
   partitionsEmpty: z.array(z.number()).max(65_536).catch([]),
+  /** Those of which it has a copy that does not vote yet. */
+  partitionsInDoubt: z.array(z.number()).max(65_536).catch([]),
   diskTotalBytes: amount,
   diskFreeBytes: amount,
   diskState: z.enum(["well", "filling", "low"]).catch("well"),
@@ -69,6 +71,7 @@ export function describeSelf({
     partitionsHeld: status.partitionsHeld,
     partitionsCatchingUp: status.partitionsCatchingUp,
     partitionsEmpty: [...(status.partitionsEmpty ?? [])],
+    partitionsInDoubt: [...(status.partitionsInDoubt ?? [])],
     diskTotalBytes: disk.totalBytes,
     diskFreeBytes: disk.freeBytes,
     diskState: disk.state,

@@ -24,7 +24,9 @@ export function admission(
     const present = node();
     if (present === undefined) throw new JoinLaterError("this node is starting; try again");
     if (clusterId !== "" && clusterId !== present.layout.clusterId)
-      throw new Error(`this is cluster ${present.layout.clusterId}, and the node is of ${clusterId}`);
+      throw new Error(
+        `this is cluster ${present.layout.clusterId}, and the node is of ${clusterId}; to join, it needs an empty data folder`,
+      );
     const fault = isRequired && certificate !== undefined ? strangerFault(newcomer, certificate) : undefined;
     if (fault !== undefined) throw new Error(fault);
     const layout = hasMember(present.layout, newcomer, number)

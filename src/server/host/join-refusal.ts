@@ -58,8 +58,8 @@ export function withoutMajority(address: string, details: string): string | unde
   return (
     `the member at ${address} has answered, but too few members are up to take a node in (${details}): start those that are away. ` +
     "If they began the cluster and have lost their disks together, as the nodes of a host with --cores do, they need no --join: start " +
-    'them as at first, on an empty folder, with the id that "atoll admin status" shows in ATOLL_CLUSTER_ID. Otherwise give up lost ' +
-    'members with "atoll admin remove-member"'
+    'them as at first, on an empty folder, with the id that "atoll admin status" shows in ATOLL_CLUSTER_ID. Otherwise give up the ' +
+    'lost members together, and this node with them if it was a member: "atoll admin remove-member NODE… --lost". Then join anew'
   );
 }
 

@@ -62,6 +62,8 @@ interface Condition {
   /** By partition, the replica whose disk is nearly full. */
   readonly full?: readonly (string | undefined)[];
   readonly auditAgeMs?: number;
+  /** The peer whose first partition is in doubt. */
+  readonly doubting?: number;
 }
 
 /** Node n1 has three partitions. So have n2 and n3 of its region, and n4 of another one. Node n5 has none. */
@@ -117,6 +119,7 @@ function nodeIn(condition: Condition): StartedNode {
     replicator: {
       auditAgeMs,
       isSound: () => true,
+      isInDoubt: (partition: number, number: number) => partition === 0 && number === condition.doubting,
       catchUp: { report: () => NO_CATCH_UP },
       stability: { purgeBlockers: [{ member: 2, blockingMs: 5, partitions: 1 }] },
       reclaimer: { backlog: { rows: 8, blockers: [{ member: 99, blockingMs: 6, partitions: 2 }] } },
@@ -157,7 +160,13 @@ describe("the status of a node", () => {
         incarnation: 9,
         layoutVersion: 1,
       },
-      ...{ partitionsHeld: 3, partitionsCatchingUp: 0, partitionsEmpty: [], catchUp: NO_CATCH_UP },
+      ...{
+        partitionsHeld: 3,
+        partitionsCatchingUp: 0,
+        partitionsEmpty: [],
+        partitionsInDoubt: [],
+        catchUp: NO_CATCH_UP,
+      },
       ...{ auditAgeMs: 77, rowsToReclaim: 8, isUpgradeOpen: true },
       purgeBlockers: [{ nodeId: "n2", blockingMs: 5, partitions: 1 }],
       reclaimBlockers: [{ nodeId: "", blockingMs: 6, partitions: 2 }],
@@ -204,6 +213,17 @@ describe("the status of a node", () => {
       partitionsCatchingUp: condition.doubts?.length ?? 0,
     }),
   );
+
+  it("does not count a replica in doubt for writes while another one is away, and names both", () => {
+    const tooFew = "partitions have too few replicas for LOCAL_QUORUM; not reached: n3; being filled:";
+    expect(statusOf(nodeIn({ away: [3], doubting: 2 }), false).writeProblem).toBe(`1 of 3 ${tooFew} n2`);
+    expect(statusOf(nodeIn({ away: [3], doubts: [FILLED, FILLED] }), false)).toMatchObject({
+      reason: `${CATCHING_UP}; not reached: n3`,
+      writeProblem: `2 of 3 ${tooFew} n1`,
+      partitionsInDoubt: [0, 1],
+    });
+    expect(statusOf(nodeIn({ doubting: 2 }), false).writeProblem).toBe("");
+  });
 
   it("names the partitions that are no copy yet", () =>
     expect(

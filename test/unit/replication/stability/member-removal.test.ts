@@ -86,11 +86,15 @@ it("tells who reaches too few members how to remove those that are lost for good
   const featureLevel = { refusalOf: () => undefined };
   expect(layoutWithout(environment, { views: KNOWN, featureLevel }, "eu-2")).toMatchObject({
     reason: "REMOVAL_REFUSED",
-    message: expect.stringMatching(/ 2 of the 5 members, .* `atoll admin remove-member NODE… --lost`; /),
+    message: expect.stringMatching(
+      / 2 of the 5 members, .* `atoll admin remove-member eu-2 eu-3 eu-4 --lost`; /,
+    ),
   });
   expect(layoutWithoutLost(environment, KNOWN, ["eu-2"])).toMatchObject({
     reason: "REMOVAL_REFUSED",
-    message: expect.stringMatching(/ 2 of the 4 members that would stay, .*; ask a node that reaches more; /),
+    message: expect.stringMatching(
+      / 2 of the 4 members that would stay, .* `atoll admin remove-member eu-2 eu-3 eu-4 --lost`; /,
+    ),
   });
 });
 

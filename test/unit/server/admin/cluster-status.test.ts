@@ -149,6 +149,13 @@ describe("the state of a cluster", () => {
     expect(risks[0]?.message).toMatch(/LOCAL_QUORUM; away: eu-3; being filled: eu-2$/);
   });
 
+  it("counts the copy of a node that has been filled, and not its vote while it is in doubt", () => {
+    const { risks } = statusOf(layoutOf({ eu: 3 }), ["eu-3"], { "eu-2": { partitionsInDoubt: [3] } });
+    expect(risks.map(({ message }) => message)).toEqual([
+      "eu: 1 of 8 partitions take no writes at LOCAL_QUORUM; away: eu-3; being filled: eu-2",
+    ]);
+  });
+
   it("shows no delay from a region that was given up", () => {
     const delays = ["eu", "us"].map((region) => ({
       region,
