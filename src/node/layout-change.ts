@@ -102,7 +102,8 @@ export class LayoutChange {
     const { newcomer } = request;
     if (!isAtSamePlace(known, newcomer) && this.#mayStillCome(known)) return twoOfOneName(known);
     const returning = { ...newcomer, nodeId: known.nodeId };
-    return proposalOf(present, { ...request, newcomer: returning, number: known.number }, isHere);
+    const next = proposalOf(present, { ...request, newcomer: returning, number: known.number }, isHere);
+    return next.kind === "next" ? { ...next, emptied: known.number } : next;
   }
 
   /** Whether a member that is away may be about to start, or to be met by this node, and is not lost. */

@@ -132,6 +132,10 @@ export class Simulation {
     this.#stage = new Stage(this.#cluster, this.#keeper, {
       destroyed: (...what) => this.#destroyed(...what),
       givingUp: (lost) => this.#givingUp(lost),
+      replaced: ({ member }) => {
+        this.#budget.replaced();
+        this.#diskLost(member.number, "seen");
+      },
     });
     this.#clients = new ClientPool(
       this.#cluster,
@@ -335,9 +339,13 @@ export class Simulation {
 
   #destroyed({ member }: RunningNode, damage: Damage, copiedAtMs?: number): void {
     this.#budget.destroyed(member.number, this.nowMs, damage, copiedAtMs);
-    this.#ledger.diskLost(member.number);
-    this.#clocks.diskLost(member.number, damage);
-    this.#copies.diskLost(member.number);
+    this.#diskLost(member.number, damage);
+  }
+
+  #diskLost(member: number, damage: Damage): void {
+    this.#ledger.diskLost(member);
+    this.#clocks.diskLost(member, damage);
+    this.#copies.diskLost(member);
   }
 
   #givingUp(lost: readonly RunningNode[]): void {

@@ -10,7 +10,7 @@ import type { Damage } from "./ledgers/damage-budget.js";
 import type { PlannedFault } from "./plan/plan.js";
 
 type EndWatch = (node: RunningNode, end: NodeEnd | Error) => void;
-type Losses = Pick<FaultStage, "destroyed" | "givingUp">;
+type Losses = Pick<FaultStage, "destroyed" | "givingUp" | "replaced">;
 type MintWatch = (node: number) => void;
 
 export class Stage implements FaultStage {
@@ -112,6 +112,10 @@ export class Stage implements FaultStage {
 
   destroyed(node: RunningNode, damage: Damage, copiedAtMs?: number): void {
     this.#losses.destroyed(node, damage, copiedAtMs);
+  }
+
+  replaced(node: RunningNode): void {
+    this.#losses.replaced(node);
   }
 
   givingUp(nodes: readonly RunningNode[]): void {

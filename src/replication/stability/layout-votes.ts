@@ -20,6 +20,7 @@ import {
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
+import { knowsNothing } from "./recalled-votes.js";
 import { ANSWER_MS, type Answer, NOTHING, type VoteRecord, Voter } from "./voter.js";
 
 /** The next layout, and the members of whom a majority has to vote for it. */
@@ -27,6 +28,11 @@ interface Proposal {
   readonly kind: "next";
   readonly layout: Layout;
   readonly voters: readonly number[];
+  /**
+   * A member that asks to come back with an empty disk. Those who have forgotten their votes may need its answer to recall them, and it
+   * cannot give one before it is back. It knows nothing, though. So it is enough that all others vote who have not forgotten theirs.
+   */
+  readonly emptied?: number;
 }
 
 /** The change cannot be made now, and may be soon. If it cannot in time, this is why. */
@@ -233,15 +239,16 @@ export class LayoutVotes {
    * @param asked called when members are asked to vote for this layout, and not for one that others have voted for
    */
   #hold(
-    { layout, voters }: Proposal,
+    proposal: Proposal,
     asked: () => void,
     done: (won: { readonly layout: Layout; readonly isOurs: boolean } | undefined) => void,
   ): void {
+    const { layout } = proposal;
     const { version } = layout;
     const ballot = this.#voter.nextBallot();
     this.#notAgreed.clear();
     this.#hasAbstention = false;
-    this.#ask(voters, { version, ballot, layout: NOTHING }, (promises) => {
+    this.#ask(proposal, { version, ballot, layout: NOTHING }, (promises) => {
       if (promises === undefined) return done(undefined);
       const last = promises.reduce((latest, reply) => (reply.ballot > latest.ballot ? reply : latest));
       const proposed = encodeLayout(layout);
@@ -249,7 +256,7 @@ export class LayoutVotes {
       const isOurs = last.layout.length === 0 || last.layout.equals(proposed);
       const bytes = isOurs ? proposed : last.layout;
       if (isOurs) asked();
-      this.#ask(voters, { version, ballot, layout: bytes }, (votes) => {
+      this.#ask(proposal, { version, ballot, layout: bytes }, (votes) => {
         if (votes === undefined) return done(undefined);
         const chosen = isOurs ? layout : decodeLayout(bytes);
         if (this.#isExpelledBy(chosen)) return done(undefined);
@@ -277,7 +284,7 @@ export class LayoutVotes {
 
   /** Calls back with the answers of a majority, or with undefined if there is none. */
   #ask(
-    voters: readonly number[],
+    { emptied, voters }: Proposal,
     question: Pick<VoteRequest, "version" | "ballot" | "layout">,
     done: (granted: readonly Answer[] | undefined) => void,
   ): void {
@@ -285,7 +292,8 @@ export class LayoutVotes {
     const needed = Math.floor(voters.length / 2) + 1;
     const granted: Answer[] = [];
     const asked: number[] = [];
-    const open = new Set(voters);
+    const open = new Set(voters.filter((member) => member !== emptied));
+    let hasAllWhoKnow = emptied !== undefined;
     let isOver = false;
     const end = (isWon: boolean): void => {
       if (isOver) return;
@@ -310,10 +318,15 @@ export class LayoutVotes {
         reply.version === view.layout.version
       )
         this.#hasAbstention = true;
+      hasAllWhoKnow &&= reply !== undefined && (reply.isGranted || knowsNothing(reply, question.version - 1));
+      const isAllHeard = hasAllWhoKnow && open.size === 0;
+      // Nobody knows anything, so this member can vote in the next ballot.
+      if (isAllHeard && granted.length === 0) this.#voter.recalled(question, []);
       if (granted.length >= needed) end(true);
-      else if (granted.length + open.size < needed) end(false);
+      else if (isAllHeard) end(granted.length > 0);
+      else if (!hasAllWhoKnow && granted.length + open.size < needed) end(false);
     };
-    for (const member of voters) {
+    for (const member of [...open]) {
       if (isOver) return;
       const heard = (reply: Answer | undefined): void => answered(member, reply);
       if (member === self.number) this.#voter.take(question, heard);

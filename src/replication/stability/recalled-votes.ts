@@ -16,6 +16,14 @@ interface Recalled {
   readonly replies: readonly VoteReply[];
 }
 
+/** Whether the answer is that of a member which goes by the layout of this version, and has forgotten its votes. */
+export function knowsNothing(
+  reply: Pick<VoteReply, "ballot" | "isGranted" | "version">,
+  version: number,
+): boolean {
+  return !reply.isGranted && reply.version === version && reply.ballot === 0;
+}
+
 /** @param slowness how many times as long as usual the answers may take */
 export function recallVotes(
   environment: Environment,
@@ -28,8 +36,6 @@ export function recallVotes(
   const others = members.map(({ number }) => number).filter((number) => number !== self.number);
   if (others.length === 0) return done({ isEnough: true, replies: [] });
   const replies: VoteReply[] = [];
-  const knowsNothing = (reply: VoteReply): boolean =>
-    !reply.isGranted && reply.version === version && reply.ballot === 0;
   let isOver = false;
   const end = (isEnough: boolean): void => {
     isOver = true;
@@ -49,7 +55,7 @@ export function recallVotes(
     }
     replies.push(reply);
     const granted = replies.filter(({ isGranted }) => isGranted).length;
-    const blank = replies.filter(knowsNothing).length;
+    const blank = replies.filter((each) => knowsNothing(each, version)).length;
     if (granted >= Math.ceil(members.length / 2) || granted + blank === others.length) end(true);
   };
   for (const member of others)

@@ -216,22 +216,27 @@ export class Voter {
     // Another ballot would only bring the same long answers once more.
     if (this.#isRecalling) return;
     this.#isRecalling = true;
-    const { commit, view } = this.#environment;
-    const version = view.layout.version + 1;
+    const version = this.#environment.view.layout.version + 1;
     const ballot = this.nextBallot();
     recallVotes(this.#environment, ballot, this.slowness, ({ isEnough, replies }) => {
       this.#isRecalling = false;
       for (const reply of replies) this.noteBallot(reply.ballot);
-      if (!isEnough || this.#environment.view.layout.version + 1 !== version) return;
-      // What is left of its own votes counts, too.
-      const known: Pick<Answer, "ballot" | "layout"> = this.#vote.version === version ? this.#vote : NO_VOTE;
-      const last = replies
-        .filter(({ isGranted }) => isGranted)
-        .reduce((latest, reply) => (reply.ballot > latest.ballot ? reply : latest), known);
-      this.#hasForgotten = false;
-      this.#vote = { version, promised: ballot, ballot: last.ballot, layout: last.layout };
-      commit.put(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], this.#vote));
+      if (isEnough) this.recalled({ version, ballot }, replies);
     });
+  }
+
+  /** Enough members have answered a question for their votes. This member votes again. */
+  recalled({ ballot, version }: Pick<VoteRequest, "ballot" | "version">, replies: readonly Answer[]): void {
+    const { commit, view } = this.#environment;
+    if (!this.#hasForgotten || view.layout.version + 1 !== version) return;
+    // What is left of its own votes counts, too.
+    const known: Pick<Answer, "ballot" | "layout"> = this.#vote.version === version ? this.#vote : NO_VOTE;
+    const last = replies
+      .filter(({ isGranted }) => isGranted)
+      .reduce((latest, reply) => (reply.ballot > latest.ballot ? reply : latest), known);
+    this.#hasForgotten = false;
+    this.#vote = { version, promised: ballot, ballot: last.ballot, layout: last.layout };
+    commit.put(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], this.#vote));
   }
 
   /** Members that go by this node's layout may vote on the version. */

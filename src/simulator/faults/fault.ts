@@ -81,6 +81,8 @@ export interface FaultStage {
   holdsOffRest(isUnderWay: () => boolean): void;
   /** Notes that an operator begins to give up these members, of which the victim is one. */
   givingUp(nodes: readonly RunningNode[]): void;
+  /** Notes that a node got an empty disk while others had all its data. Any node may, and no promise is the weaker for it. */
+  replaced(node: RunningNode): void;
   /** Notes that the disk of a node has lost data. With `copiedAtMs`, it is in the state of that time. */
   destroyed(node: RunningNode, damage: Damage, copiedAtMs?: number): void;
 }

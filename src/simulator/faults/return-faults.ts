@@ -1,4 +1,4 @@
-/** Members come back on other machines, and ask to join again. */
+/** Members come back on other machines or with other disks. */
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { type FaultKind, type FaultStage, nodeOf } from "./fault.js";
@@ -49,6 +49,65 @@ function comeBack(stage: FaultStage, fault: PlannedFault, node: RunningNode, isE
   stage.later(fault.forMs / 2, () => ask(0));
 }
 
+/** More would only take time. */
+const DISKS_MAX = 6;
+const ASKING_SHARE = 0.3;
+const LOOK_EVERY_MS = 20;
+
+/**
+ * Once the cluster is at rest, an operator gives each member an empty disk, and goes on as soon as that member calls itself ready. In the
+ * end, no disk is left that saw a write arrive, and the cluster must have lost nothing.
+ */
+function replaceDisks(stage: FaultStage, fault: PlannedFault): void {
+  stage.atRest(() => {
+    const members = stage.nodes.filter(({ isRemoved }) => !isRemoved);
+    if (members.some(({ api }) => api.layout.replicaSets.some((set) => set.length < 2))) return undefined;
+    const first = fault.node % members.length;
+    const left = [...members.slice(first), ...members.slice(0, first)].slice(0, DISKS_MAX);
+    const replaceNext = (): void => {
+      const [node] = left;
+      if (node === undefined) return stage.fired(fault);
+      // The layout that a node got when it joined is in its folder, so it has to ask again. A member of the list may do so, too.
+      const isAsking = node.configured.version > 1 || fault.amount < ASKING_SHARE;
+      stage.keeper.crash(node, { loseUnsynced: false }, isAsking ? UNTIL_CALM_MS : fault.forMs);
+      node.host.disk.wipe();
+      stage.replaced(node);
+      if (isAsking) stage.time.schedule(fault.forMs, () => joinInPlace(stage, node, members));
+      const look = (): void => {
+        if (!node.isUp || node.api.status().state !== "READY")
+          return void stage.time.schedule(LOOK_EVERY_MS, look);
+        left.shift();
+        replaceNext();
+      };
+      look();
+    };
+    replaceNext();
+    return {
+      why: () => left[0] && `${left[0].member.nodeId} is not ready on its new disk`,
+      isReadMeanwhile: false,
+    };
+  });
+}
+
+/** Asks one member after the other, and starts the node with the layout that it gets. */
+function joinInPlace(
+  stage: FaultStage,
+  node: RunningNode,
+  members: readonly RunningNode[],
+  attempt = 0,
+): void {
+  const { capacity: _, number: __, ...newcomer } = node.member;
+  const askNext = (): void =>
+    void stage.time.schedule(ASK_EVERY_MS, () => joinInPlace(stage, node, members, attempt + 1));
+  const asked = members[attempt % members.length];
+  if (asked?.isUp !== true) return askNext();
+  asked.api.changeLayout({ kind: "join", newcomer, number: undefined }, (outcome) => {
+    if (outcome.kind === "failed") return askNext();
+    node.configured = outcome.layout;
+    stage.keeper.begin(node);
+  });
+}
+
 export const RETURN_FAULTS: readonly FaultKind[] = [
   {
     name: "member-rejoins",
@@ -58,5 +117,14 @@ export const RETURN_FAULTS: readonly FaultKind[] = [
     forMs: [500, 12_000],
     isDestructive: true,
     inject: moveMembers,
+  },
+  {
+    name: "disks-replaced",
+    family: "disk",
+    summary: "after the cluster has come to rest, one member after the other gets an empty disk",
+    forMs: [100, 3_000],
+    // Rows that have rotted and are not found yet may be all that a new disk gets.
+    isAloneAmong: ["rot-at-rest"],
+    inject: replaceDisks,
   },
 ];

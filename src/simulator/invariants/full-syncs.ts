@@ -20,7 +20,7 @@ export function checkFullSyncs(
   plan: Kept,
   budget: DamageBudget,
 ): void {
-  if (mayBeCut(plan) || budget.hasDestroyed || (counters.full_syncs ?? 0) === 0) return;
+  if (mayBeCut(plan) || budget.hasEmptied || (counters.full_syncs ?? 0) === 0) return;
   throw new Violation(
     "n",
     `${nodeId} had to fetch all rows, though no log was cut and no disk lost anything`,

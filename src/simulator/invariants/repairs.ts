@@ -36,5 +36,5 @@ export function checkNothingRepaired(
   for (const name of REPAIRS_OF_ROWS)
     if (name !== "rows_outvoted" || !isRightlyOutvoted) check(name, budget.hasDestroyed ? "of its own " : "");
   // A partition that comes back to a node is new to it, and its peers still have what the node once wrote there.
-  if (!budget.hasDestroyed && !hasMoved) check("stores_regressed", "");
+  if (!budget.hasEmptied && !hasMoved) check("stores_regressed", "");
 }

@@ -41,6 +41,7 @@ export class DamageBudget {
   readonly #unseenAtMs: number[] = [];
   #hasLostDisk = false;
   #hasRemoved = false;
+  #hasReplaced = false;
   #mayBringBack = false;
   /** The victim once it has lost data, and whoever has fetched rows from one of these since. */
   readonly #lacking = new Set<number>();
@@ -106,6 +107,16 @@ export class DamageBudget {
     }
     if (damage === "unseen") this.#unseenAtMs.push(atMs);
     if (damage === "removed" && this.#split !== undefined) this.#split.untilMs = atMs;
+  }
+
+  /** A member got an empty disk while others had all its data. That excuses no loss. */
+  replaced(): void {
+    this.#hasReplaced = true;
+  }
+
+  /** Whether a node may rightly have found that it lacks what it once had. */
+  get hasEmptied(): boolean {
+    return this.#hasReplaced || this.hasDestroyed;
   }
 
   /** A replica has fetched rows from another one, as they were on that disk. */

@@ -538,6 +538,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "join-waits-for-recalled-votes",
+    rule: "layouts",
+    why: "a member that is ready on its new disk has recalled its votes, so the next one finds a majority",
+    edits: [
+      {
+        file: "src/node/layout-change.ts",
+        find: "{ ...next, emptied: known.number }",
+        replace: "{ ...next }",
+      },
+    ],
+  },
+  {
     name: "joined-layout-is-a-list",
     rule: "layouts",
     why: "what a node got when it asked to join has to agree with its data folder, like a list of members",

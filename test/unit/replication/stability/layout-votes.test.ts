@@ -899,6 +899,49 @@ describe("a member that has forgotten its votes", () => {
   });
 });
 
+describe("a member that comes back with an empty disk", () => {
+  const FORGOTTEN = { isGranted: false };
+  const taking: Propose = (present) => ({
+    kind: "next",
+    layout: staged(present, 7),
+    voters: [1, 2, 3, 4, 5],
+    emptied: 5,
+  });
+
+  it.each([
+    {
+      when: "all others have answered, and most have forgotten their votes",
+      stored: [],
+      last: FORGOTTEN,
+      is: true,
+    },
+    { when: "all have forgotten their votes", stored: [abstention(2)], last: FORGOTTEN, is: true },
+    { when: "one is silent that may know more", stored: [], last: undefined, is: false },
+    {
+      when: "one has promised a higher ballot",
+      stored: [],
+      last: { isGranted: false, ballot: 2 ** 45 },
+      is: false,
+    },
+  ])("is taken in if $when: $is", ({ is, last, stored }) => {
+    const { change, member, peersAnswer } = voter(5, () => stored);
+    member.unlinked.add(5);
+    peersAnswer((_request, peer) => (peer === 4 ? last : FORGOTTEN));
+    change(taking);
+    member.runFor(3_000);
+    expect(member.adopted).toHaveLength(is ? 1 : 0);
+  });
+
+  it("is taken in only after the layout for which the last member that knows something has voted", () => {
+    const { change, first, member, peersAnswer } = voter(5);
+    const earlier = staged(first, 3);
+    peersAnswer((_request, peer) => (peer === 4 ? { ballot: 10, layout: encodeLayout(earlier) } : FORGOTTEN));
+    change(taking);
+    member.runFor(3_000);
+    expect(member.adopted[0]).toEqual(earlier);
+  });
+});
+
 describe("changes that wait", () => {
   it("let a removal go first, which they may need for a majority", () => {
     const { change, member, outcomes, peersAnswer, votes } = voter();
