@@ -65,8 +65,13 @@ export function takeIn(
     // It goes on also when faults stop: whoever was asked may have made it a member, and died before the answer.
     stage.time.schedule(JOIN_AGAIN_MS, () => ask(attempt + 1));
   };
+  // Another fault may have brought a node of this name in.
+  const isNameTaken = (): boolean => {
+    const member = latest?.members.find(({ nodeId }) => nodeId === name);
+    return stage.nodes.some((node) => node.member.number === member?.number);
+  };
   // A cluster in which faults have stopped takes the node in sooner or later, and the changes that follow may remove any member.
-  stage.holdsOffRest(() => !isMember && members.some(({ isRemoved }) => !isRemoved));
+  stage.holdsOffRest(() => !isMember && !isNameTaken() && members.some(({ isRemoved }) => !isRemoved));
   ask(0);
 }
 

@@ -23,13 +23,17 @@ const FORGOTTEN = ["actors_closed", "log_entries_trimmed"] as const;
 /** What peers hold is stored now and then, and so is that members are closed which have written nothing. */
 const COMMITS_MAX = 30;
 
+export function hasWrittenMuch(before: NodeCounters, after: NodeCounters): boolean {
+  const grown = (name: string): number => (after[name] ?? 0) - (before[name] ?? 0);
+  return grown("commits") > COMMITS_MAX && FORGOTTEN.every((name) => grown(name) <= 0);
+}
+
 /** @param audits that may begin in this time */
 export function checkIdle(nodeId: string, before: NodeCounters, after: NodeCounters, audits: number): void {
   const grown = (name: string): number => (after[name] ?? 0) - (before[name] ?? 0);
-  const commits = FORGOTTEN.some((name) => grown(name) > 0) ? Number.POSITIVE_INFINITY : COMMITS_MAX;
   const busy = [
     ...DONE.filter((name) => grown(name) > 0),
-    ...(grown("commits") > commits ? ["commits"] : []),
+    ...(hasWrittenMuch(before, after) ? ["commits"] : []),
     ...(grown("audit_rounds") > audits ? ["audit_rounds"] : []),
   ];
   if (busy.length === 0) return;
