@@ -156,7 +156,8 @@ class Node extends NodeFront implements NodeApi {
     const started = this.#started;
     if (started === undefined) return this.#stopped();
     const isIdle = started.operations.size === 0 && !started.replicator.deltaSender.isGathering;
-    if (isIdle || this.#runtime.clock.monotonicMs() >= giveUpAtMs) {
+    // A node that has ended by itself sends nothing any more, so there is nothing to wait for.
+    if (isIdle || started.isOver || this.#runtime.clock.monotonicMs() >= giveUpAtMs) {
       if (!started.isOver) this.#warnOfUnconfirmed(started);
       started.halt("this node was stopped before the operation was answered", "DRAINING");
       return started.close(() => this.#stopped());
