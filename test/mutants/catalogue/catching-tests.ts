@@ -62,6 +62,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "context-of-the-other-side": fixture("context-from-the-side-that-stays"),
   "other-addresses-known-one-way": fixture("other-addresses-known-one-way"),
   "removal-waits-for-recalled-votes": { file: "test/simulation/finalize.test.ts" },
+  "failed-node-drains": { file: "test/unit/node/create-node.test.ts" },
   "joined-layout-is-a-list": fixture("rejoined-after-the-cluster-grew"),
   "copy-over-rows": { file: "test/unit/replica/partition-copy.test.ts" },
   "copy-takes-a-damaged-row": { file: "test/unit/replica/partition-copy.test.ts" },

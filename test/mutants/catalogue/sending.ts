@@ -230,4 +230,10 @@ export const SENDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "failed-node-drains",
+    rule: "stopping",
+    why: "deltas that are gathered leave within milliseconds, so a node that stops always waits for them",
+    edits: [{ file: "src/node/create-node.ts", find: "isIdle || started.isOver ||", replace: "isIdle ||" }],
+  },
 ];

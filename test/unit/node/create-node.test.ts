@@ -203,6 +203,22 @@ describe("the stop of a node", () => {
     expect(sent()).toBe(2);
   });
 
+  it("does not wait for gathered deltas once the store has failed, because they never leave", () => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 1 });
+    cluster.runFor(2_000);
+    const { api, ends, host } = cluster.node("eu-1");
+    const puts = ["first", "second"].map((key) => cluster.begin("eu-1", putOf(key, "v")));
+    while (puts.some(({ outcome }) => outcome === undefined)) cluster.runFor(0.1);
+    host.disk.failNextWrite("IO");
+    cluster.begin("eu-1", putOf("third", "v"));
+    while (ends.length === 0) cluster.runFor(0.1);
+    expect(api.counters().deltas_sent).toBe(1);
+    const { tell, told } = telling();
+    api.stop(() => tell("stopped"));
+    cluster.runFor(100);
+    expect(told).toEqual(["stopped"]);
+  });
+
   it("is told once to everybody who asks, also afterwards and in spite of a drain", () => {
     const cluster = SimulatedCluster.ready(ALONE);
     const { api } = cluster.node("eu-1");
