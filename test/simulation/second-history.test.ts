@@ -242,18 +242,22 @@ it("a member that has lost its disk does not vote a second time for one version"
   change(cluster, { kind: "unstage" });
 });
 
-it("an emptied member and a dead one leave one way to change the layout, and the refusal names it", () => {
+it("an emptied member and a dead one allow no change but the removal of the dead one, and the refusal says so", () => {
   const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3 });
+  const plan = { kind: "stage", edit: { capacities: new Map([["eu-1", 2]]) } } as const;
+  const { api } = cluster.node("eu-1");
   cluster.kill(cluster.node("eu-3"));
   startEmpty(cluster, [cluster.node("eu-2")]);
   cluster.runFor(5_000);
-  let outcome: unknown;
-  cluster.node("eu-1").api.removeMember("eu-3", (answer) => {
-    outcome = answer;
-  });
-  cluster.waitUntil("an answer", () => outcome !== undefined);
-  expect(outcome).toMatchObject({ kind: "failed", message: expect.stringContaining("--lost") });
-  change(cluster, { kind: "give-up", nodeIds: ["eu-3"] });
+  const outcomes: unknown[] = [];
+  api.changeLayout(plan, (outcome) => outcomes.push(outcome));
+  cluster.waitUntil("an answer", () => outcomes.length === 1);
+  api.removeMember("eu-3", (outcome) => outcomes.push(outcome));
+  cluster.waitUntil("another answer", () => outcomes.length === 2);
+  expect(outcomes).toMatchObject([
+    { kind: "failed", message: expect.stringContaining("remove-member") },
+    { kind: "removed" },
+  ]);
   cluster.runFor(2_000);
-  change(cluster, { kind: "stage", edit: { capacities: new Map([["eu-1", 2]]) } });
+  change(cluster, plan);
 });
