@@ -101,7 +101,11 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   };
 }
 
-/** Partitions of which it reaches too few such replicas in its region for LOCAL_QUORUM. */
+/**
+ * Counts the partitions of which the node reaches too few replicas in its region for LOCAL_QUORUM.
+ *
+ * @param counts whether the replica of a member that is reached counts
+ */
 function partitionsWithoutQuorum(
   { membership, replicas, self, view }: StartedNode,
   counts: (partition: number, member: number) => boolean,
@@ -110,7 +114,12 @@ function partitionsWithoutQuorum(
   const reached = neighbours.filter((number) => number === self.number || membership.isAlive(number));
   // This is asked several times a second, and nearly always everybody is there.
   if (reached.length === neighbours.length) return 0;
-  const votersOf = (partition: number) => new Set(reached.filter((member) => counts(partition, member)));
+  // There may be 65,536 partitions, and in most of them all count.
+  const all = new Set(reached);
+  const votersOf = (partition: number): ReadonlySet<number> =>
+    reached.every((member) => counts(partition, member))
+      ? all
+      : new Set(reached.filter((member) => counts(partition, member)));
   return [...replicas.keys()].filter(
     (partition) => !view.hasQuorum(partition, self.region, votersOf(partition)),
   ).length;
