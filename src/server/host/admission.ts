@@ -25,7 +25,7 @@ export function admission(
     if (present === undefined) throw new JoinLaterError("this node is starting; try again");
     if (clusterId !== "" && clusterId !== present.layout.clusterId)
       throw new Error(
-        `this is cluster ${present.layout.clusterId}, and the node is of ${clusterId}; to join, it needs an empty data folder`,
+        `this is cluster ${present.layout.clusterId}, and the node is of ${clusterId}; check the address in --join. To move the node to this cluster, put its data folder aside and start it on an empty one`,
       );
     const fault = isRequired && certificate !== undefined ? strangerFault(newcomer, certificate) : undefined;
     if (fault !== undefined) throw new Error(fault);
