@@ -62,6 +62,7 @@ const RETRY_MS = 50;
 const STUCK_MS = 2_000;
 /** So many changes wait at most. */
 const QUEUE_MAX = 256;
+
 interface Wanted {
   readonly propose: Propose;
   /**
@@ -282,7 +283,7 @@ export class LayoutVotes {
     if (adopting !== undefined) this.#environment.adoptLayout(adopting.layout, () => undefined);
   }
 
-  /** Calls back with the answers of a majority, or with undefined if there is none. */
+  /** Calls back with the answers of those who granted the ballot, or with undefined if they are too few. */
   #ask(
     { emptied, voters }: Proposal,
     question: Pick<VoteRequest, "version" | "ballot" | "layout">,
@@ -293,7 +294,8 @@ export class LayoutVotes {
     const granted: Answer[] = [];
     const asked: number[] = [];
     const open = new Set(voters.filter((member) => member !== emptied));
-    let hasAllWhoKnow = emptied !== undefined;
+    // Beside an emptied member, a ballot is also won if every other voter grants it or has forgotten its votes.
+    let mayBeUnanimous = emptied !== undefined;
     let isOver = false;
     const end = (isWon: boolean): void => {
       if (isOver) return;
@@ -318,13 +320,14 @@ export class LayoutVotes {
         reply.version === view.layout.version
       )
         this.#hasAbstention = true;
-      hasAllWhoKnow &&= reply !== undefined && (reply.isGranted || knowsNothing(reply, question.version - 1));
-      const isAllHeard = hasAllWhoKnow && open.size === 0;
+      mayBeUnanimous &&=
+        reply !== undefined && (reply.isGranted || knowsNothing(reply, question.version - 1));
+      const isAllHeard = mayBeUnanimous && open.size === 0;
       // Nobody knows anything, so this member can vote in the next ballot.
       if (isAllHeard && granted.length === 0) this.#voter.recalled(question, []);
       if (granted.length >= needed) end(true);
       else if (isAllHeard) end(granted.length > 0);
-      else if (!hasAllWhoKnow && granted.length + open.size < needed) end(false);
+      else if (!mayBeUnanimous && granted.length + open.size < needed) end(false);
     };
     for (const member of [...open]) {
       if (isOver) return;
