@@ -83,9 +83,13 @@ class ReplicaInspection {
     found.rows++;
     if (row.damagedAt !== undefined) found.rowsDamaged++;
     if (!row.ahead.isEmpty) found.rowsAhead++;
-    for (const { actor } of [...row.ahead.vector.dots, ...row.ahead.dots]) found.actorsAhead.add(actor);
+    const dotsAhead = [...row.ahead.vector.dots, ...row.ahead.dots];
+    for (const { actor } of dotsAhead) found.actorsAhead.add(actor);
     if (rowExpiryMs(rowKey, row.live) > 0) found.rowsExpiring++;
-    if (row.live.some(({ payload }) => payload.isTombstone)) found.tombstones++;
+    if (row.live.some(({ payload }) => payload.isTombstone)) {
+      found.tombstones++;
+      if (dotsAhead.length > 0) found.tombstonesAhead++;
+    }
     if (rowKeyType(rowKey) === DataType.multi)
       found.siblingsMax = Math.max(found.siblingsMax, row.live.length);
   }
@@ -115,6 +119,7 @@ function emptyInspection(partition: number): RowInspection {
     partition,
     rows: 0,
     tombstones: 0,
+    tombstonesAhead: 0,
     rowsAhead: 0,
     actorsAhead: new Set(),
     rowsDamaged: 0,

@@ -292,6 +292,8 @@ export interface RowInspection {
   rows: number;
   /** Of them, registers whose winner is a delete. */
   tombstones: number;
+  /** Tombstones with a dot that is ahead of the clock. */
+  tombstonesAhead: number;
   /** Rows whose `ahead` is not empty after the durable clock was taken out of it. */
   rowsAhead: number;
   /** Those of the dots in them. */

@@ -51,6 +51,7 @@ describe("an inspection", () => {
         partition: 0,
         rows: rows + 1,
         tombstones: 7,
+        tombstonesAhead: 0,
         rowsAhead: 0,
         actorsAhead: new Set<never>(),
         rowsDamaged: 0,

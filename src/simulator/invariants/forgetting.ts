@@ -23,10 +23,10 @@ export function keptTooLong(
 ): string | undefined {
   const isOver = (actor: Actor): boolean =>
     actorIncarnation(actor) <= (incarnations.get(actorMember(actor)) ?? Number.POSITIVE_INFINITY);
-  for (const { actorsAhead, partition, rowsAhead, tombstones } of rows)
+  for (const { actorsAhead, partition, rowsAhead, tombstones, tombstonesAhead } of rows)
     if ([...actorsAhead].some(isOver))
       return `${nodeId} keeps ${rowsAhead} rows ahead of its clock of partition ${partition}`;
-    else if (tombstones > (actorsAhead.size > 0 ? rowsAhead : 0))
+    else if (tombstones > tombstonesAhead)
       return `${nodeId} keeps ${tombstones} tombstones in partition ${partition}`;
   for (const { partition, durableClock } of partitions)
     if (durableClock.length > incarnations.size)

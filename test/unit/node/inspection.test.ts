@@ -13,7 +13,15 @@ import { PARTITION, ReplicaFixture, rowKeyOf } from "../replica/replica-fixture.
 import { keysOf, ListedRows } from "./listed-rows.js";
 
 const NOTHING: RowInspection = {
-  ...{ partition: PARTITION, rows: 0, tombstones: 0, rowsAhead: 0, actorsAhead: new Set(), rowsDamaged: 0 },
+  ...{
+    partition: PARTITION,
+    rows: 0,
+    tombstones: 0,
+    tombstonesAhead: 0,
+    rowsAhead: 0,
+    actorsAhead: new Set(),
+    rowsDamaged: 0,
+  },
   ...{ rowsExpiring: 0, expirations: 0, siblingsMax: 0, logEntries: 0, logEntriesDue: 0 },
 };
 const FILLS = { operations_in_flight: { size: 1, max: 2 } };
@@ -107,6 +115,14 @@ describe("an inspection of rows", () => {
       undefined,
       [{ rows: 3, rowsAhead: 2, actorsAhead: new Set([B, C]) }],
     ]);
+  });
+
+  it("counts the tombstones that are ahead of the clock apart from other rows that are", () => {
+    const fixture = new ReplicaFixture();
+    const [value, tombstone] = [live(B, 1, 5), live(C, 9, 5, { isTombstone: true })];
+    fixture.replica.join(register("a"), { live: [value], context: Context.ofDots([value]) });
+    fixture.replica.join(register("b"), { live: [tombstone], context: Context.ofDots([tombstone]) });
+    expect(rowsOf(fixture)).toMatchObject([undefined, [{ rowsAhead: 2, tombstones: 1, tombstonesAhead: 1 }]]);
   });
 
   it("counts the rows that fail their checksum", () => {

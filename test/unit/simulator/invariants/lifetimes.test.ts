@@ -14,6 +14,7 @@ const INSPECTED = {
   partition: 1,
   rows: 3,
   tombstones: 0,
+  tombstonesAhead: 0,
   rowsAhead: 0,
   actorsAhead: new Set<never>(),
   rowsDamaged: 0,

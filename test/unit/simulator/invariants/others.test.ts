@@ -22,6 +22,7 @@ const ROWS = {
   partition: 1,
   rows: 3,
   tombstones: 0,
+  tombstonesAhead: 0,
   rowsAhead: 0,
   actorsAhead: new Set<never>(),
   rowsDamaged: 0,
