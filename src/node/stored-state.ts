@@ -42,8 +42,9 @@ import {
 import type { Change, Runtime, Store } from "../runtime/index.js";
 import {
   copyRange,
-  doneRequestRange,
-  numberOfDoneRequest,
+  type FenceKind,
+  fenceRange,
+  numberOfFence,
   partitionKey,
   type StoreKey,
 } from "../storage/index.js";
@@ -304,16 +305,19 @@ export function readStoredEntries(
   done: (error: Error | undefined, entries: StoredEntries) => void,
 ): void {
   const copies: StoredEntries["copies"][number][] = [];
-  const doneRequests: StoredEntries["doneRequests"][number][] = [];
-  const entries = { copies, doneRequests };
+  const fences: StoredEntries["fences"][number][] = [];
   const takeCopy = (key: StoreKey, record: Buffer): void => {
     copies.push({ key, bytes: record.length });
   };
-  const takeRequest = (key: StoreKey, record: Buffer): void => {
-    doneRequests.push({ key, number: numberOfDoneRequest(key), record });
+  const readFences = (kind: FenceKind, next: (error: Error | undefined) => void): void => {
+    const take = (key: StoreKey, record: Buffer): void => {
+      fences.push({ kind, number: numberOfFence(key), record });
+    };
+    readAll(store, (after) => fenceRange(kind, after), take, next);
   };
+  const end = (error: Error | undefined): void => done(error, { copies, fences });
   readAll(store, copyRange, takeCopy, (error) => {
-    if (error !== undefined) return done(error, entries);
-    readAll(store, doneRequestRange, takeRequest, (failure) => done(failure, entries));
+    if (error !== undefined) return end(error);
+    readFences("done", (failure) => (failure === undefined ? readFences("promised", end) : end(failure)));
   });
 }

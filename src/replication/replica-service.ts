@@ -119,8 +119,8 @@ export class ReplicaService {
   }
 
   /**
-   * What is known is reported once durable; what is not known is fenced, and will not be applied from now on, unless all
-   * replicas are asked anew. Silence where neither can be said: the dot is known and its row is not here yet, or a part of the log is
+   * What is not known is fenced, and will not be applied from now on, unless all replicas are asked anew. The answer waits until
+   * the dot or the fence is durable. Silence where neither can be said: the dot is known and its row is not here yet, or a part of the log is
    * damaged.
    */
   #answerLookUp(from: number, generation: number, request: LookupRequest): void {

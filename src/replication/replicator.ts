@@ -51,7 +51,7 @@ import { type BatchNumbers, type StoredWitness, StoreWitness } from "./stability
 import { Views } from "./stability/views.js";
 import type { VoteRecord } from "./stability/voter.js";
 import { Watches } from "./watches/watches.js";
-import { RequestFences, type StoredRequest } from "./writes/request-fences.js";
+import { RequestFences, type StoredFence } from "./writes/request-fences.js";
 import { WriteCoordinator } from "./writes/write-coordinator.js";
 
 /** Audits of peers to one partition read from the disk. */
@@ -61,8 +61,8 @@ const SCRUB_INTERVALS = 6;
 export interface StoredEntries {
   /** Held for replicas of other nodes. */
   readonly copies: readonly StoredCopy[];
-  /** Requests that left nothing to do, the oldest first. */
-  readonly doneRequests: readonly StoredRequest[];
+  /** Requests that this node will not apply; of each kind the oldest first. */
+  readonly fences: readonly StoredFence[];
 }
 
 interface StoredState extends StoredEntries, StoredWitness {
@@ -160,7 +160,7 @@ export class Replicator {
       this.#clockGossip.tellPaid(peer, partition),
     );
     this.#copies = new FallbackCopies(environment.commit, settings.fallbackBytesMax, stored.copies);
-    this.#fences = new RequestFences(environment.commit, stored.doneRequests);
+    this.#fences = new RequestFences(environment.commit, stored.fences);
     this.#fallback = new Fallback(environment, this.#views, this.#clockGossip, this.#copies);
     this.#antiEntropy = new AntiEntropy(environment, {
       peerClocks: this.peerClocks,

@@ -15,6 +15,7 @@
  *     i partition number              what is in that chunk
  *     c number                        a conflict that last-write-wins decided, for people to look at; number: eight bytes
  *     d number                        a request that was done and changed nothing; number: eight bytes
+ *     f number                        a request that this node has promised not to apply; number: eight bytes
  *     h home partition actor counter  a copy of a delta, kept for a replica that is away; home: its member number
  *     l partition actor counter       a log entry, and
  *     q partition requestId           the dot that a request id made: in folders of format 1, and between nodes
@@ -139,18 +140,26 @@ export function conflictKey(number: number): StoreKey {
   return `c${uint64(number)}` as StoreKey;
 }
 
-/** The key of a request that was done and changed nothing. */
-export function doneRequestKey(number: number): StoreKey {
-  return `d${uint64(number)}` as StoreKey;
+/** Why a node will not apply a request: it was done and changed nothing, or the node has promised that to a peer. */
+export type FenceKind = "done" | "promised";
+
+const FENCE_LETTERS = { done: "d", promised: "f" } as const;
+
+export function fenceKey(kind: FenceKind, number: number): StoreKey {
+  return `${FENCE_LETTERS[kind]}${uint64(number)}` as StoreKey;
 }
 
-export function numberOfDoneRequest(key: StoreKey): number {
+export function numberOfFence(key: StoreKey): number {
   return readUint64(key, 1);
 }
 
-/** All such requests, or only those after a given key. */
-export function doneRequestRange(after?: StoreKey): StoreKeyRange {
-  return { from: (after === undefined ? "d" : `${after}\x00`) as StoreKey, to: "e" as StoreKey };
+/** All fences of a kind. With `after`, only those after that one. */
+export function fenceRange(kind: FenceKind, after?: StoreKey): StoreKeyRange {
+  const letter = FENCE_LETTERS[kind];
+  return {
+    from: (after === undefined ? letter : `${after}\x00`) as StoreKey,
+    to: nextKind(letter) as StoreKey,
+  };
 }
 
 /** Names a copy of a delta that is kept for a replica that is away. */

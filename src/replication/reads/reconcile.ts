@@ -3,11 +3,11 @@
  * stale, and the replicas that have lost something.
  *
  * A replica that lacks a dot which its clock covers states that the dot was removed. It can know that only from a later
- * dot that touched the row, and a replica that still shows the row has not seen that dot. If there is no such dot, one
+ * dot that touched the row, and a replica that still shows the row has not applied that dot. If there is no such dot, one
  * of the two has silently lost a write, and a join would take the loss for a removal and spread it. The read then keeps
  * what either replica shows, writes nothing back that would remove it, and leaves the decision to a vote (rule 14).
  */
-import { type Context, hasDot, type VersionVector } from "../../causality/index.js";
+import { Context, hasDot, type VersionVector } from "../../causality/index.js";
 import { type RowKey, rowDigest, rowKeyType } from "../../codec/index.js";
 import { joinStates, type LiveDot, type RowState, rowState, withDots } from "../../crdt/index.js";
 
@@ -79,6 +79,17 @@ function mayKnowMore(a: Seen, b: Seen): boolean {
   return a.knowsMore || b.knowsLess || !b.context.includesDotsOf(a.ahead);
 }
 
+/**
+ * Whether `a` may have applied a write to the row that `b` has not. A single dot in the context of `b` proves nothing: `b` may know it
+ * only from a later write that replaced it, and then still shows the values that this dot had replaced.
+ */
+function mayHaveAppliedMore(a: Seen, b: Seen): boolean {
+  if (mayKnowMore(a, b)) return true;
+  const applied = new Context(b.context.vector);
+  for (const { actor, counter } of b.live) applied.add(actor, counter);
+  return !applied.includesDotsOf(a.ahead);
+}
+
 /** The dots that some replica's clock covers and its row lacks, though no dot that it knows can have removed them. */
 function unaccounted(seen: readonly Seen[]): LiveDot[] {
   return seen.flatMap((holder) =>
@@ -88,7 +99,7 @@ function unaccounted(seen: readonly Seen[]): LiveDot[] {
       return (
         !dot.payload.isTombstone &&
         lacking.length > 0 &&
-        lacking.every((other) => !mayKnowMore(other, holder))
+        lacking.every((other) => !mayHaveAppliedMore(other, holder))
       );
     }),
   );
@@ -115,7 +126,7 @@ function disputesIn(
   return seen.flatMap((a, at) =>
     seen
       .slice(at + 1)
-      .filter((b) => digestOf(a) !== digestOf(b) && !mayKnowMore(a, b) && !mayKnowMore(b, a))
+      .filter((b) => digestOf(a) !== digestOf(b) && !mayHaveAppliedMore(a, b) && !mayHaveAppliedMore(b, a))
       .map((b) => [a, b] as const),
   );
 }

@@ -61,7 +61,7 @@ interface Write {
   readonly parts: readonly QuorumPart[];
   /** On the monotonic clock. */
   readonly deadlineMs: number;
-  /** The number of fences when the write began, or when the other replicas were last asked about its request id. */
+  /** The number of the latest fence when the write began, or when the other replicas were last asked about its request id. */
   readonly fences: number;
   /** Called once a retry has minted its dots, so that waiting lookups of other nodes are answered. */
   readonly minted: (() => void) | undefined;

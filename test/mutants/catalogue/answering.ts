@@ -158,6 +158,18 @@ export const ANSWERING: readonly Mutant[] = [
     ],
   },
   {
+    name: "promises-end-with-the-process",
+    rule: "17",
+    why: "a replica that has restarted applies a late first attempt, although it had promised a retry not to",
+    edits: [
+      {
+        file: "src/node/stored-state.ts",
+        find: 'readFences("promised", end)',
+        replace: "end(undefined)",
+      },
+    ],
+  },
+  {
     name: "removes-only-what-is-here",
     rule: "23",
     why: "a removal takes what its coordinator holds, and not what other replicas acknowledged",

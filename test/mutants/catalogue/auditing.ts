@@ -27,6 +27,18 @@ export const AUDITING: readonly Mutant[] = [
     ],
   },
   {
+    name: "replaced-write-counts-as-applied",
+    rule: "14",
+    why: "a read takes a removal for damage, because the other replica has the removing write in its context",
+    edits: [
+      {
+        file: "src/replication/reads/reconcile.ts",
+        find: "return !applied.includesDotsOf(a.ahead);",
+        replace: "return false;",
+      },
+    ],
+  },
+  {
     name: "audit-believes-the-peer",
     rule: "14",
     why: "whoever shows another row than ours has the right one",

@@ -41,13 +41,7 @@ import {
 } from "../../../src/replication/stability/feature-level.js";
 import { type Change, StoreError } from "../../../src/runtime/index.js";
 import { type SimulatedHost, SimulatedWorld } from "../../../src/runtime/simulated/index.js";
-import {
-  copyKey,
-  doneRequestKey,
-  partitionKey,
-  type StoreKey,
-  sketchKey,
-} from "../../../src/storage/index.js";
+import { copyKey, fenceKey, partitionKey, type StoreKey, sketchKey } from "../../../src/storage/index.js";
 import {
   createLayout,
   EPOCH_VERSIONS,
@@ -625,12 +619,19 @@ describe("a new life", () => {
     });
   });
 
-  it("finds the copies that were kept for others, and the requests that were done", () => {
+  it("finds the copies that were kept for others, and the fences of requests", () => {
     const key = copyKey({ home: 2, partition: 1, actor: WRITER, counter: 5 });
-    const f = usedFolder().plant([key, Buffer.alloc(17)], [doneRequestKey(6), Buffer.from("done")]);
+    const f = usedFolder().plant(
+      [key, Buffer.alloc(17)],
+      [fenceKey("done", 6), Buffer.from("done")],
+      [fenceKey("promised", 4), Buffer.from("promised")],
+    );
     expect(opening(f)).toMatchObject({
       copies: [{ key, bytes: 17 }],
-      doneRequests: [{ key: doneRequestKey(6), number: 6, record: Buffer.from("done") }],
+      fences: [
+        { kind: "done", number: 6, record: Buffer.from("done") },
+        { kind: "promised", number: 4, record: Buffer.from("promised") },
+      ],
     });
   });
 

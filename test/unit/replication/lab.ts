@@ -173,7 +173,7 @@ export class Lab {
         watchedPartitionsMax: 1_000,
       },
       {
-        ...{ copies: [], doneRequests: [], access: new AccessList(), votes: [] },
+        ...{ copies: [], fences: [], access: new AccessList(), votes: [] },
         ...{ featureLevel: FEATURE_LEVEL, witnessed: new Map() },
       },
       { durable: 0, continueAfter: () => undefined },

@@ -4,7 +4,7 @@ import { Context } from "../../../../src/causality/index.js";
 import { encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { type ReplicaRow, reconcile } from "../../../../src/replication/reads/reconcile.js";
-import { A, B, clockOf, live } from "../../crdt/row-builders.js";
+import { A, B, C, clockOf, live } from "../../crdt/row-builders.js";
 
 const ROW = encodeRowKey(DataType.multi, "b", Buffer.from("k"));
 const VALUE = live(A, 1, 10);
@@ -66,6 +66,25 @@ it("keeps a value that a replica lacks without a removal, repairs nobody, and na
       [2, 3],
     ],
   });
+});
+
+it("takes a value for removed if its holder knows the removing write only as one that was replaced", () => {
+  const [removing, last] = [live(B, 1, 20), live(C, 1, 30)];
+  const both = { clock: clockOf([A, 1], [C, 1]), ahead: Context.ofDots([removing]) };
+  expect(reconciled(true, { ...both, live: [VALUE, last] }, { ...both, live: [last] })).toEqual({
+    live: [last],
+    stale: [1],
+    disputes: [],
+  });
+  expect(reconciled(true, { ...both, live: [last] }, { ...both, live: [last] }).stale).toEqual([]);
+});
+
+it("keeps a value whose holder has applied all writes that are ahead at the other replica", () => {
+  const later = live(B, 1, 20);
+  const shown = { ahead: Context.ofDots([later]), live: [later] };
+  const joined = { ahead: new Context(clockOf([B, 1])), live: [VALUE] };
+  for (const holder of [{ ...shown, live: [VALUE, later] }, joined])
+    expect(reconciled(false, holder, shown).live).toContain(VALUE);
 });
 
 it("does not bring back a tombstone that a replica has dropped", () => {

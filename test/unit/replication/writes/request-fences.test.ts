@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { RequestFences } from "../../../../src/replication/writes/request-fences.js";
-import { doneRequestKey, numberOfDoneRequest, type StoreKey } from "../../../../src/storage/index.js";
+import { fenceKey, numberOfFence, type StoreKey } from "../../../../src/storage/index.js";
 
 const MAX = 100_000;
 
@@ -27,29 +27,29 @@ describe("request fences", () => {
     expect(fences.fill.size).toBeGreaterThan(1.9 * MAX);
   });
 
-  it("that left nothing to do are there after a restart, and on the disk no longer than in memory", () => {
-    const disk = new Map<StoreKey, Buffer>();
-    const commit = {
-      put: (key: StoreKey, record: Buffer | undefined) =>
-        record === undefined ? disk.delete(key) : disk.set(key, record),
-    };
-    const idOf = (number: number): string => number.toString(16).padStart(32, "0");
-    const before = new RequestFences(commit, []);
-    before.promise(idOf(0));
-    for (let number = 1; number <= MAX + 1; number++) before.done(idOf(number));
-    const stored = [...disk].map(([key, record]) => ({ key, record, number: numberOfDoneRequest(key) }));
-    const after = new RequestFences(commit, stored);
-    const all = Array.from({ length: MAX + 2 }, (_, number) => idOf(number));
-    expect(all.filter((id) => after.of(id) === "done")).toEqual(all.filter((id) => before.of(id) === "done"));
-    expect([after.of(idOf(0)), after.of(idOf(1)), after.of(idOf(MAX + 1))]).toEqual([
-      undefined,
-      undefined,
-      "done",
-    ]);
-    expect(disk.size).toBe(after.fill.size);
-    after.done(idOf(MAX + 2));
-    expect(disk.size).toBe(after.fill.size);
-  });
+  it.each(["done", "promised"] as const)(
+    "that are %s outlast a restart, and stay on the disk no longer than in memory",
+    (kind) => {
+      const disk = new Map<StoreKey, Buffer>();
+      const commit = {
+        put: (key: StoreKey, record: Buffer | undefined) =>
+          record === undefined ? disk.delete(key) : disk.set(key, record),
+      };
+      const idOf = (number: number): string => number.toString(16).padStart(32, "0");
+      const add = (fences: RequestFences, number: number): void =>
+        kind === "done" ? fences.done(idOf(number)) : fences.promise(idOf(number));
+      const before = new RequestFences(commit, []);
+      for (let number = 1; number <= MAX + 1; number++) add(before, number);
+      const stored = [...disk].map(([key, record]) => ({ kind, record, number: numberOfFence(key) }));
+      const after = new RequestFences(commit, stored);
+      const all = Array.from({ length: MAX + 2 }, (_, number) => idOf(number));
+      expect(all.filter((id) => after.of(id) === kind)).toEqual(all.filter((id) => before.of(id) === kind));
+      expect([after.of(idOf(1)), after.of(idOf(MAX + 1))]).toEqual([undefined, kind]);
+      expect([disk.size, after.count]).toEqual([after.fill.size, before.count]);
+      add(after, MAX + 2);
+      expect(disk.size).toBe(after.fill.size);
+    },
+  );
 
   it("cost about the same once they are full", () => {
     const fences = new RequestFences({ put: () => undefined }, []);
@@ -64,8 +64,8 @@ it("keeps one record of a request that is noted twice", () => {
   fences.done("ab".repeat(16));
   fences.done("ab".repeat(16));
   expect(puts).toEqual([
-    [doneRequestKey(1), true],
-    [doneRequestKey(2), true],
-    [doneRequestKey(1), false],
+    [fenceKey("done", 1), true],
+    [fenceKey("done", 2), true],
+    [fenceKey("done", 1), false],
   ]);
 });
