@@ -7,6 +7,7 @@ import type { VersionVector } from "../causality/index.js";
 import { CodecError } from "../codec/index.js";
 import type { PartitionReplica } from "../replica/index.js";
 import type { Environment } from "./environment.js";
+import type { DiskRoom } from "./gossip/disk-room.js";
 import {
   afterHalfClear,
   CLEAR_INTERRUPTED,
@@ -27,7 +28,6 @@ import { encodeOperation } from "./operations/operation-codec.js";
 import { decodeOutcome } from "./operations/outcome-codec.js";
 import type { ReadCoordinator } from "./reads/read-coordinator.js";
 import type { Sessions } from "./reads/sessions.js";
-import type { DiskRoom } from "./stability/disk-room.js";
 import { addressOf, batchProblem } from "./writes/atomic-batch.js";
 import type { WriteCoordinator } from "./writes/write-coordinator.js";
 

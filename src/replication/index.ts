@@ -28,9 +28,28 @@ export { type CatchUpRecord, catchUpKey, openCatchUp, sealCopy } from "./catch-u
 export { COUNTER_NAMES, Counters } from "./counters.js";
 export { LAG_BOUNDS_MS } from "./deltas/lag-tracker.js";
 export type { Environment } from "./environment.js";
+export { ACCESS_KEY, type AccessOutcome, openAccess } from "./gossip/access-gossip.js";
+export {
+  FEATURE_LEVEL_KEY,
+  type FinalizeOutcome,
+  LEVEL_OF_FIRST_RELEASE,
+  LEVEL_OF_UNASKED,
+  LEVEL_UNTOLD,
+  openFeatureLevel,
+  sealFeatureLevel,
+} from "./gossip/feature-level.js";
 export type { PeerHints } from "./hints/down-peers.js";
 export { type LogAge, logAgesKey, openLogAges } from "./hints/log-ages.js";
 export { openPeer, type PeerRecord, peerKey } from "./hints/peer-record.js";
+export type { Propose } from "./layouts/layout-votes.js";
+export {
+  abstention,
+  isAbstention,
+  openVote,
+  sealVote,
+  VOTE_KEYS,
+  type VoteRecord,
+} from "./layouts/voter.js";
 export { Calls } from "./links/calls.js";
 export { LayoutFence } from "./links/layout-fence.js";
 export { PeerLinks } from "./links/peer-links.js";
@@ -61,17 +80,6 @@ export { RowLog } from "./repair/row-log.js";
 export { RowRepair } from "./repair/row-repair.js";
 export type { ReplicationSettings } from "./replication-settings.js";
 export { Replicator, type StoredEntries } from "./replicator.js";
-export { ACCESS_KEY, type AccessOutcome, openAccess } from "./stability/access-gossip.js";
-export {
-  FEATURE_LEVEL_KEY,
-  type FinalizeOutcome,
-  LEVEL_OF_FIRST_RELEASE,
-  LEVEL_OF_UNASKED,
-  LEVEL_UNTOLD,
-  openFeatureLevel,
-  sealFeatureLevel,
-} from "./stability/feature-level.js";
-export type { Propose } from "./stability/layout-votes.js";
 export {
   openUnheard,
   openWitness,
@@ -80,14 +88,6 @@ export {
   WITNESS_KEY,
 } from "./stability/store-witness.js";
 export { Views } from "./stability/views.js";
-export {
-  abstention,
-  isAbstention,
-  openVote,
-  sealVote,
-  VOTE_KEYS,
-  type VoteRecord,
-} from "./stability/voter.js";
 export type { WatchChange } from "./watches/change.js";
 export type { WatchListener, WatchPlan } from "./watches/watch.js";
 export type { WatchHandle } from "./watches/watches.js";

@@ -20,7 +20,7 @@ export const ADMITTING: readonly Mutant[] = [
     why: "a change is sent to all members when it is made",
     edits: [
       {
-        file: "src/replication/stability/access-gossip.ts",
+        file: "src/replication/gossip/access-gossip.ts",
         find: "if (!this.#hasOurs(peer)) this.#tell(peer, NOTHING, true);",
         replace: "if (peer < 0) this.#tell(peer, NOTHING, true);",
       },
@@ -32,7 +32,7 @@ export const ADMITTING: readonly Mutant[] = [
     why: "the others have the change as well, so the disk need not",
     edits: [
       {
-        file: "src/replication/stability/access-gossip.ts",
+        file: "src/replication/gossip/access-gossip.ts",
         find: "    this.#environment.commit.put(ACCESS_KEY, record);",
         replace: "    if (record.length === 0) this.#environment.commit.put(ACCESS_KEY, record);",
       },

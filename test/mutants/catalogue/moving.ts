@@ -3,8 +3,8 @@ import type { Mutant } from "../mutant.js";
 
 const VIEW = "src/topology/layout-view.ts";
 const STEPS = "src/topology/layout-steps.ts";
-const MOVES = "src/replication/stability/partition-moves.ts";
-const VOTES = "src/replication/stability/layout-votes.ts";
+const MOVES = "src/replication/layouts/partition-moves.ts";
+const VOTES = "src/replication/layouts/layout-votes.ts";
 const FENCE = "src/replication/links/layout-fence.ts";
 const HELD = "src/node/held-partitions.ts";
 
@@ -435,7 +435,7 @@ export const MOVING: readonly Mutant[] = [
     why: "the layout that gives members up has a version of its own, so its ballot need not care about that of the next version",
     edits: [
       {
-        file: "src/replication/stability/voter.ts",
+        file: "src/replication/layouts/voter.ts",
         find: "this.#hasForgotten : this.#awaitsNext;",
         replace: "this.#hasForgotten : false;",
       },
@@ -459,7 +459,7 @@ export const MOVING: readonly Mutant[] = [
     why: "a member that has voted to give others up finishes that ballot when it has nothing else to do, which is soon",
     edits: [
       {
-        file: "src/replication/stability/layout-votes.ts",
+        file: "src/replication/layouts/layout-votes.ts",
         find: "if (this.#voter.hasGivenUp && isNear)",
         replace: "if (this.#voter.hasGivenUp && proposal.layout.version < 0)",
       },
@@ -519,7 +519,7 @@ export const MOVING: readonly Mutant[] = [
     why: "both peers send their layout when its names differ, so each learns that only addresses do",
     edits: [
       {
-        file: "src/replication/stability/layout-gossip.ts",
+        file: "src/replication/layouts/layout-gossip.ts",
         find: "if (!this.#sentTo.has(from)) this.#send(from);",
         replace: "",
       },

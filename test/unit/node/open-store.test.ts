@@ -22,6 +22,13 @@ import { type OpenedStore, openNodeStore } from "../../../src/node/open-store.js
 import { ORIGINS_KEY, sealOrigins } from "../../../src/node/origins.js";
 import { catchUpKey, sealCatchUp } from "../../../src/replication/catch-up/record.js";
 import {
+  FEATURE_LEVEL_KEY,
+  LEVEL_OF_FIRST_RELEASE,
+  LEVEL_OF_UNASKED,
+  LEVEL_UNTOLD,
+  sealFeatureLevel,
+} from "../../../src/replication/gossip/feature-level.js";
+import {
   ACCESS_KEY,
   abstention,
   logAgesKey,
@@ -32,13 +39,6 @@ import {
   VOTE_KEYS,
   WITNESS_KEY,
 } from "../../../src/replication/index.js";
-import {
-  FEATURE_LEVEL_KEY,
-  LEVEL_OF_FIRST_RELEASE,
-  LEVEL_OF_UNASKED,
-  LEVEL_UNTOLD,
-  sealFeatureLevel,
-} from "../../../src/replication/stability/feature-level.js";
 import { type Change, StoreError } from "../../../src/runtime/index.js";
 import { type SimulatedHost, SimulatedWorld } from "../../../src/runtime/simulated/index.js";
 import { copyKey, fenceKey, partitionKey, type StoreKey, sketchKey } from "../../../src/storage/index.js";

@@ -60,6 +60,8 @@ const ROOMS: ReadonlyMap<string, readonly string[]> = new Map([
       "links",
       "deltas",
       "stability",
+      "gossip",
+      "layouts",
       "hints",
       "repair",
       "reads",

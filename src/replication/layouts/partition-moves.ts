@@ -30,12 +30,12 @@ import {
 } from "../../topology/index.js";
 import type { PeerClocks } from "../deltas/acks.js";
 import type { Environment } from "../environment.js";
+import type { DiskRoom } from "../gossip/disk-room.js";
 import { failure } from "../operations/failures.js";
-import type { DiskRoom } from "./disk-room.js";
+import { RowHandover } from "../stability/row-handover.js";
+import type { Statements } from "../stability/statements.js";
+import type { Views } from "../stability/views.js";
 import type { LayoutVotes, Propose } from "./layout-votes.js";
-import { RowHandover } from "./row-handover.js";
-import type { Statements } from "./statements.js";
-import type { Views } from "./views.js";
 
 /** A move of little data takes four steps, and each waits for two rounds at most. */
 const ROUND_MS = 200;

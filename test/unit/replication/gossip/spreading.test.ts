@@ -1,6 +1,6 @@
 /** When whoever has changed something for the whole cluster is answered. */
 import { expect, it } from "vitest";
-import { Spreading } from "../../../../src/replication/stability/spreading.js";
+import { Spreading } from "../../../../src/replication/gossip/spreading.js";
 import { Lab } from "../lab.js";
 
 function spreading(): { lab: Lab; change: () => void; answers: string[]; meet: () => void; end: () => void } {

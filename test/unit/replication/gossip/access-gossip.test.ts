@@ -6,7 +6,7 @@ import {
   AccessGossip,
   type AccessOutcome,
   openAccess,
-} from "../../../../src/replication/stability/access-gossip.js";
+} from "../../../../src/replication/gossip/access-gossip.js";
 import { Lab } from "../lab.js";
 import { ScriptedNode } from "../scripted-node.js";
 

@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from "vitest";
 import type { ViewMessage } from "../../../../src/codec/index.js";
 import type { Replicator } from "../../../../src/replication/index.js";
-import { LayoutGossip } from "../../../../src/replication/stability/layout-gossip.js";
+import { LayoutGossip } from "../../../../src/replication/layouts/layout-gossip.js";
 import {
   encodeLayout,
   type Layout,

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { FEATURES } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
+import { DiskRoom } from "../../../../src/replication/gossip/disk-room.js";
 import type { Operation, Outcome } from "../../../../src/replication/index.js";
 import type { WriteOperation } from "../../../../src/replication/operations/operation.js";
-import { DiskRoom } from "../../../../src/replication/stability/disk-room.js";
 import { applyChange, LayoutView, stageChange } from "../../../../src/topology/index.js";
 import { Lab } from "../lab.js";
 import { ScriptedNode } from "../scripted-node.js";

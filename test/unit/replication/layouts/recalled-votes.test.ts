@@ -1,7 +1,7 @@
 /** When a member that has forgotten its votes has heard enough of those of the others. */
 import { expect, it } from "vitest";
 import { FEATURES } from "../../../../src/codec/index.js";
-import { recallVotes } from "../../../../src/replication/stability/recalled-votes.js";
+import { recallVotes } from "../../../../src/replication/layouts/recalled-votes.js";
 import { ScriptedNode } from "../scripted-node.js";
 
 const BALLOT = 77;

@@ -2,13 +2,13 @@
 import { describe, expect, it } from "vitest";
 import { FEATURES, type VoteReply, type VoteRequest } from "../../../../src/codec/index.js";
 import { failure } from "../../../../src/replication/index.js";
-import { LayoutVotes, type Propose } from "../../../../src/replication/stability/layout-votes.js";
+import { LayoutVotes, type Propose } from "../../../../src/replication/layouts/layout-votes.js";
 import {
   abstention,
   openVote,
   VOTE_KEYS,
   type VoteRecord,
-} from "../../../../src/replication/stability/voter.js";
+} from "../../../../src/replication/layouts/voter.js";
 import {
   EPOCH_VERSIONS,
   encodeLayout,

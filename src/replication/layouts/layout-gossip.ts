@@ -17,7 +17,7 @@ import {
   successorFault,
 } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
-import type { Views } from "./views.js";
+import type { Views } from "../stability/views.js";
 
 export class LayoutGossip {
   readonly #environment: Environment;

@@ -2,7 +2,6 @@
 import { describe, expect, it } from "vitest";
 import type { FeatureLevelMessage } from "../../../../src/codec/index.js";
 import { FEATURE_LEVEL, FEATURES } from "../../../../src/codec/index.js";
-import type { FinalizeOutcome } from "../../../../src/replication/index.js";
 import {
   FEATURE_LEVEL_KEY,
   FeatureLevel,
@@ -10,7 +9,8 @@ import {
   LEVEL_OF_UNASKED,
   LEVEL_UNTOLD,
   openFeatureLevel,
-} from "../../../../src/replication/stability/feature-level.js";
+} from "../../../../src/replication/gossip/feature-level.js";
+import type { FinalizeOutcome } from "../../../../src/replication/index.js";
 import { Lab } from "../lab.js";
 import { ScriptedNode } from "../scripted-node.js";
 

@@ -1,7 +1,7 @@
 /** A dead member is removed from clusters with very many partitions, too. */
 import { describe, expect, it } from "vitest";
 import { type Environment, failure } from "../../../../src/replication/index.js";
-import { layoutWithout, layoutWithoutLost } from "../../../../src/replication/stability/member-removal.js";
+import { layoutWithout, layoutWithoutLost } from "../../../../src/replication/layouts/member-removal.js";
 import {
   encodeLayout,
   type Layout,

@@ -17,11 +17,11 @@ import {
   removeMember,
 } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
+import type { FeatureLevel } from "../gossip/feature-level.js";
 import { badRequest, failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
-import type { FeatureLevel } from "./feature-level.js";
+import type { Views } from "../stability/views.js";
 import type { Propose } from "./layout-votes.js";
-import type { Views } from "./views.js";
 
 /** A layout travels in one frame, and nodes of the first release end a link over one of more than 8 MiB. */
 const FIRST_RELEASE_BYTES_MAX = 4 * 1024 * 1024;
