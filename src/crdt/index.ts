@@ -16,6 +16,7 @@ export {
 } from "./row.js";
 export {
   ABSENT_ROW,
+  appliedIn,
   applyChange,
   applyNext,
   changeState,

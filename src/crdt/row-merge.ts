@@ -73,6 +73,16 @@ export function rowState(row: Pick<Row, "live" | "ahead">, clock: VersionVector)
 }
 
 /**
+ * The writes that a state is sure to have applied: those in the vector of its context, and those that it shows. It may know another
+ * single dot only from a later write that replaced it. It then still shows the values that this dot had removed.
+ */
+export function appliedIn({ context, live }: RowState): Context {
+  const applied = new Context(context.vector);
+  for (const { actor, counter } of live) applied.add(actor, counter);
+  return applied;
+}
+
+/**
  * Applies the next change of its actor. `clock` must cover all changes of the actor before this one, and not this one.
  * The caller raises the clock in the same batch. Replaced dots that the clock does not cover go to `ahead`. Otherwise,
  * a replaced dot that arrives late would live again (rule 4).
@@ -159,8 +169,9 @@ function merged(
   context: Context,
 ): Row {
   const ahead = row.ahead.isEmpty ? context : row.ahead.joined(context);
-  const damagedAt =
-    row.damagedAt === undefined || ahead.includes(new Context(row.damagedAt)) ? undefined : row.damagedAt;
+  const isWhole =
+    row.damagedAt === undefined || appliedIn({ live, context: ahead }).includes(new Context(row.damagedAt));
+  const damagedAt = isWhole ? undefined : row.damagedAt;
   return {
     live: dropLosers(type, live),
     ahead: ahead.beyond(damagedAt === undefined ? clock : NO_CLOCK),

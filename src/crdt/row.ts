@@ -31,7 +31,7 @@ export interface Row {
   readonly ahead: Context;
   /**
    * Set if the stored record was found damaged, to the partition's clock at that time. The row's context is then
-   * `ahead` alone. The row is whole again once the contexts that it receives cover this vector (rule 12).
+   * `ahead` alone. The row is whole again once the rows that it receives have applied all writes of this vector (rule 12).
    */
   readonly damagedAt: VersionVector | undefined;
 }

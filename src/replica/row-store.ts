@@ -15,6 +15,7 @@ import {
 } from "../codec/index.js";
 import {
   ABSENT_ROW,
+  appliedIn,
   damagedRow,
   isAbsent,
   isTombstone,
@@ -228,8 +229,8 @@ export class RowStore {
 
   /** The actors of which a damaged row may still lack dots. Undefined if the row is not damaged. */
   missingOf(rowKey: RowKey): Actor[] | undefined {
-    const { ahead, damagedAt } = this.readPending(rowKey);
-    return damagedAt === undefined ? undefined : ahead.actorsMissing(damagedAt);
+    const { ahead, damagedAt, live } = this.readPending(rowKey);
+    return damagedAt && appliedIn({ live, context: ahead }).actorsMissing(damagedAt);
   }
 
   /** Marks a damaged row as whole, because no replica has what it lacks. */

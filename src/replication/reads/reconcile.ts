@@ -7,9 +7,9 @@
  * of the two has silently lost a write, and a join would take the loss for a removal and spread it. The read then keeps
  * what either replica shows, writes nothing back that would remove it, and leaves the decision to a vote (rule 14).
  */
-import { Context, hasDot, type VersionVector } from "../../causality/index.js";
+import { type Context, hasDot, type VersionVector } from "../../causality/index.js";
 import { type RowKey, rowDigest, rowKeyType } from "../../codec/index.js";
-import { joinStates, type LiveDot, type RowState, rowState, withDots } from "../../crdt/index.js";
+import { appliedIn, joinStates, type LiveDot, type RowState, rowState, withDots } from "../../crdt/index.js";
 
 /**
  * One replica's answer for a row. Its knowledge is compared with the clock that the coordinator had when the read
@@ -79,15 +79,9 @@ function mayKnowMore(a: Seen, b: Seen): boolean {
   return a.knowsMore || b.knowsLess || !b.context.includesDotsOf(a.ahead);
 }
 
-/**
- * Whether `a` may have applied a write to the row that `b` has not. A single dot in the context of `b` proves nothing: `b` may know it
- * only from a later write that replaced it, and then still shows the values that this dot had replaced.
- */
+/** Whether `a` may have applied a write to the row that `b` has not, although `b` may know its dot. */
 function mayHaveAppliedMore(a: Seen, b: Seen): boolean {
-  if (mayKnowMore(a, b)) return true;
-  const applied = new Context(b.context.vector);
-  for (const { actor, counter } of b.live) applied.add(actor, counter);
-  return !applied.includesDotsOf(a.ahead);
+  return mayKnowMore(a, b) || !appliedIn(b).includesDotsOf(a.ahead);
 }
 
 /** The dots that some replica's clock covers and its row lacks, though no dot that it knows can have removed them. */

@@ -33,8 +33,20 @@ export const AUDITING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/reads/reconcile.ts",
-        find: "return !applied.includesDotsOf(a.ahead);",
-        replace: "return false;",
+        find: "!appliedIn(b).includesDotsOf(a.ahead)",
+        replace: "!appliedIn(b).joined(b.context).includesDotsOf(a.ahead)",
+      },
+    ],
+  },
+  {
+    name: "healed-by-a-replaced-write",
+    rule: "12",
+    why: "a damaged row is whole once it knows the dot of each write, and shows again what such a write had removed",
+    edits: [
+      {
+        file: "src/crdt/row-merge.ts",
+        find: "appliedIn({ live, context: ahead })",
+        replace: "ahead",
       },
     ],
   },

@@ -110,6 +110,23 @@ describe("a damaged row", () => {
     expect(holed.damagedAt).toBeDefined();
   });
 
+  it("is not healed by a replica that knows a write only as replaced, and still shows what that write had removed", () => {
+    const [first, last] = [live(A, 2, 1), live(C, 1, 9)];
+    const later = clockOf([A, 2], [B, 1], [C, 1]);
+    const behind = state([first, last], clockOf([A, 2], [C, 1]), [dot(B, 1)]);
+    const half = joinRow(MULTI, damagedRow(later), later, behind);
+    expect(half.damagedAt).toBeDefined();
+    expect(joinRow(MULTI, half, later, state([last], later))).toMatchObject({
+      live: [last],
+      damagedAt: undefined,
+    });
+  });
+
+  it("is healed by a write that another replica shows ahead of its clock", () => {
+    const ahead = state([live(B, 1, 3)], clockOf([A, 2]), [dot(B, 1)]);
+    expect(joinRow(MULTI, damagedRow(clock), clock, ahead).damagedAt).toBeUndefined();
+  });
+
   it("is not healed by a change where its clock has no dots any more, because all their actors are closed", () => {
     const closed = clockOf();
     closed.close(1, 1);

@@ -11,9 +11,9 @@ import { clockAt, rowOf, ScriptedNode, shownRow, WRITER } from "../scripted-node
 const ALL = { consistency: { level: "ALL" } } as const;
 const ROW = encodeRowKey(DataType.register, "b", Buffer.from("k"));
 
-function damagedAt(lab: Lab, number: number): void {
+function damagedAt(lab: Lab, number: number, rowKey = ROW): void {
   const { host } = lab.node(number);
-  const isRow = (key: Buffer): boolean => key[0] === 0x72 && key.toString("latin1").endsWith(ROW);
+  const isRow = (key: Buffer): boolean => key[0] === 0x72 && key.toString("latin1").endsWith(rowKey);
   expect(host.disk.flipBit(isRow)).toBeDefined();
 }
 
@@ -48,6 +48,36 @@ it("is whole again when all that it showed has come, though only we know yet tha
   lab.runFor(100);
   expect(replica.rows.readPending(ROW)).toMatchObject({ damagedAt: undefined, live: [{ counter: 1 }] });
   expect(environment.counters.get("rows_lost")).toBe(0);
+});
+
+it("a replaced value does not come back from a replica that has missed the write which replaced it", () => {
+  const lab = new Lab({ eu: 3 });
+  const rowKey = encodeRowKey(DataType.multi, "b", Buffer.from("k"));
+  const shownAt = (number: number): string[] =>
+    lab
+      .node(number)
+      .replica.rows.readPending(rowKey)
+      .live.map(({ payload }) => payload.data.toString());
+  const replace = (number: number, value: string): void => {
+    const read = lab.execute(number, getOf("k", "multi"), { consistency: { level: "ONE" } });
+    if (read.kind !== "read") throw new Error(read.kind);
+    lab.execute(number, putOf("k", value, "multi", read.context));
+    lab.runFor(20);
+  };
+  lab.execute(1, putOf("k", "first", "multi"), ALL);
+  lab.loses = (_message, from, to) => from === 2 && to === 3;
+  replace(2, "second");
+  replace(1, "third");
+  expect(shownAt(3)).toEqual(["first", "third"]);
+  damagedAt(lab, 1, rowKey);
+  lab.loses = (_message, from) => from === 2;
+  lab.node(1).replicator.rowDamaged(0, rowKey);
+  lab.runFor(50);
+  lab.loses = () => false;
+  lab.execute(1, getOf("k", "multi"), { consistency: { level: "QUORUM" } });
+  lab.runFor(100);
+  expect(lab.node(1).replica.rows.readPending(rowKey).damagedAt).toBeUndefined();
+  expect([1, 2, 3].map(shownAt)).toEqual([["third"], ["third"], ["third"]]);
 });
 
 it("a damaged row is fetched from a replica that the partition moves to, too", () => {
