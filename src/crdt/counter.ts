@@ -36,8 +36,8 @@ export function totalsOf(data: Buffer): CounterTotals {
 
 /**
  * The value of a counter. It is exact, even if the sum exceeds 2^53. Of each actor, only the last dot counts, because
- * it includes the totals of those before it. Usually there is only one. A replica that forgot its clock through damage
- * may show earlier ones, too.
+ * it includes the totals of those before it. Usually there is only one. A replica may show earlier ones, too, if it forgot its clock
+ * through damage, or still lacks the reset that removed them.
  *
  * @param live ordered by actor and counter
  */

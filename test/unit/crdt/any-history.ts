@@ -43,6 +43,28 @@ export function anyUpdates(withRot: boolean): fc.Arbitrary<Step[]> {
   return stepsOf(changes, fc.constantFrom(...UPDATE_ROWS), withRot);
 }
 
+/** Of one member of a set. Its writes replace each other often, and its row is often damaged, repaired and read. */
+export function anyHealings(): fc.Arbitrary<Step[]> {
+  const row = fc.constant<"s">("s");
+  const changes = [
+    { arbitrary: edit.map((step): Step => ({ ...step, row: "s" })), weight: 8 },
+    { arbitrary: fc.record({ kind: fc.constant("rot"), row }), weight: 3 },
+    {
+      arbitrary: fc.record({
+        kind: fc.constant("quorum-read"),
+        of: fc.uniqueArray(anyReplica, { minLength: 2, maxLength: 2 }),
+        row,
+      }),
+      weight: 4,
+    },
+    {
+      arbitrary: fc.record({ kind: fc.constant("repair"), to: fc.constant(0), from: anyReplica, row }),
+      weight: 3,
+    },
+  ];
+  return stepsOf(changes, row, true);
+}
+
 function stepsOf(
   changes: { readonly arbitrary: fc.Arbitrary<Step>; readonly weight: number }[],
   row: fc.Arbitrary<RowName>,

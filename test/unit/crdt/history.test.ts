@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { VersionVector } from "../../../src/causality/index.js";
 import { ABSENT_ROW, joinRow, type Row } from "../../../src/crdt/index.js";
-import { anySkews, anySteps, anyUpdates } from "./any-history.js";
+import { anyHealings, anySkews, anySteps, anyUpdates } from "./any-history.js";
 import { History } from "./history.js";
 import { ROW_NAMES, ROWS } from "./history-replica.js";
 
@@ -53,4 +53,15 @@ describe.each([
       { numRuns: 150 },
     );
   });
+});
+
+it("neither a read nor the healing of a row takes a write for applied that is only known as replaced", () => {
+  fc.assert(
+    fc.property(anySkews, anyHealings(), (skews, some) => {
+      const history = new History(skews);
+      history.run(some);
+      history.settle();
+    }),
+    { numRuns: 1_000 },
+  );
 });

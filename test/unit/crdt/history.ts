@@ -4,7 +4,9 @@
  */
 import { expect } from "vitest";
 import { type Actor, actorMember, Context, type Covers } from "../../../src/causality/index.js";
+import { encodeRowKey } from "../../../src/codec/index.js";
 import {
+  appliedIn,
   applyChange,
   compileDelete,
   compileEdit,
@@ -23,6 +25,7 @@ import {
   stripped,
 } from "../../../src/crdt/index.js";
 import { rowContext } from "../../../src/crdt/row-merge.js";
+import { type ReplicaRow, reconcile } from "../../../src/replication/reads/reconcile.js";
 import {
   Replica,
   ROW_NAMES,
@@ -293,8 +296,28 @@ export class History {
     const joined = joinStates(ROWS[row], [first.state(row), ...rest.map((replica) => replica.state(row))]);
     const known = Known.joined([first, ...rest].map((replica) => replica.knownOf(row)));
     this.#checkAgainst(joined.live, joined.context, row, known);
+    // No replica has lost anything in silence here, so a read must take no difference for damage.
+    const read = reconcile(
+      encodeRowKey(ROWS[row], "b", Buffer.from("k")),
+      [this.#answerOf(first, first, row), ...rest.map((replica) => this.#answerOf(replica, first, row))],
+      false,
+    );
+    expect([read.disputes, read.state.live]).toEqual([[], joined.live]);
     for (const replica of [first, ...rest]) replica.join(row, joined, known);
     this.#tokens.set(row, { token: readToken(joined, 0), known });
+  }
+
+  #answerOf(replica: Replica, coordinator: Replica, row: RowName): ReplicaRow {
+    const isTouchedBeyond = ({ clock }: Replica, other: Replica): boolean =>
+      this.#entriesOf(row).some(
+        ({ op }) => clock.covers(op.actor, op.counter) && !other.clock.covers(op.actor, op.counter),
+      );
+    const { ahead, live } = stripped(replica.row(row), replica.clock);
+    const [knowsMore, knowsLess] = [
+      isTouchedBeyond(replica, coordinator),
+      isTouchedBeyond(coordinator, replica),
+    ];
+    return { member: replica.member, clock: replica.clock, live, ahead, knowsMore, knowsLess };
   }
 
   #check(replica: Replica): void {
@@ -306,7 +329,12 @@ export class History {
       if (expected !== undefined) expect(shown(readTypeOf(name), row.live)).toEqual(expected);
       const { ahead, damagedAt } = stripped(row, replica.clock);
       const isMinimal = ahead.dots.every((dot) => !replica.clock.covers(dot.actor, dot.counter));
-      if (damagedAt === undefined && !isMinimal) expect.fail(`row ${name}: its clock covers part of ahead`);
+      if (damagedAt !== undefined) continue;
+      if (!isMinimal) expect.fail(`row ${name}: its clock covers part of ahead`);
+      const applied = appliedIn(replica.state(name));
+      for (const { op } of this.#entriesOf(name))
+        if (applied.covers(op.actor, op.counter) && known.op(op.name) === undefined)
+          expect.fail(`row ${name}: it claims to have applied ${op.name}, and has not`);
     }
     replica.touched.clear();
   }

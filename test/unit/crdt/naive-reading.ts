@@ -33,13 +33,20 @@ export function mustShowInTheEnd(ops: readonly PastOp[], readType: DataType): Sh
 
 function shownOf(ops: readonly Op[], readType: DataType): Shown {
   if (readType === DataType.counter)
-    return ops.reduce((sum, { counted }) => sum + BigInt(counted?.total ?? 0), 0n);
+    return ops
+      .filter((op) => isLastOfItsActor(op, ops))
+      .reduce((sum, { counted }) => sum + BigInt(counted?.total ?? 0), 0n);
   if (readType !== DataType.register && readType !== DataType.multi) return ops.length > 0;
   const values = ops
     .filter(({ payload }) => payload?.isTombstone === false)
     .sort((a, b) => (isHigher(a, b) ? -1 : 1))
     .map(({ payload }) => String(payload?.data));
   return readType === DataType.register ? values.slice(0, 1) : values;
+}
+
+/** An earlier total of an actor survives beside a later one while the reset between them is missing. */
+function isLastOfItsActor({ actor, counter }: Op, ops: readonly Op[]): boolean {
+  return !ops.some((other) => other.actor === actor && other.counter > counter);
 }
 
 function isHigher(a: Op, b: Op): boolean {
