@@ -42,6 +42,7 @@ import { DiskClocks } from "./ledgers/disk-clocks.js";
 import type { DiskFacts } from "./ledgers/disk-facts.js";
 import { DiskLayouts } from "./ledgers/disk-layouts.js";
 import { logEntriesOn, withLogEntries } from "./ledgers/disk-log.js";
+import { dropsPartition } from "./ledgers/disk-record.js";
 import { DiskRows } from "./ledgers/disk-rows.js";
 import { DotLedger } from "./ledgers/dot-ledger.js";
 import { DoubtWatch } from "./ledgers/doubt-watch.js";
@@ -121,7 +122,11 @@ export class Simulation {
     const tell = (text: string): void => this.#tell(text);
     this.#keeper = new NodeKeeper(this.#cluster, plan.settings.fsync === "always", {
       tell,
-      ended: (node, end) => this.#stage.noteEnd(node, end),
+      ended: (node, end) => {
+        // A member that leaves may end before it has dropped its last partitions.
+        if ("kind" in end && end.kind === "removed") this.#budget.handedOver(node.member.number, this.nowMs);
+        this.#stage.noteEnd(node, end);
+      },
       stranded: (node) => {
         this.#givingUp([node]);
         this.#destroyed(node, "removed");
@@ -420,6 +425,7 @@ export class Simulation {
             this.#clocks.clockOf(node, partition),
           );
           this.#clocks.batchWritten(node, batch, atMs);
+          if (batch.some(dropsPartition)) this.#budget.handedOver(node, atMs);
           this.#layouts.batchWritten(node, batch);
           this.#rows?.batchWritten(node, batch);
           this.#copies.batchWritten(node, batch);

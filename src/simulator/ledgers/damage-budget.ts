@@ -14,7 +14,8 @@
  *   need not see what was known before it.
  *
  * When regions are given up, all their members become victims. A write must then exist if more nodes acknowledged it than were lost,
- * or if a member that stays minted it. If the lost ones may have had a quorum, as always after a move, both sides may serve strict operations until the
+ * or if a member that stays minted it. A member that has handed a partition over since counts among the lost ones, because the majority that
+ * took its data may be lost. If the lost ones may have had a quorum, as always after a move, both sides may serve strict operations until the
  * lost ones have ended, and neither sees those of the other.
  */
 import type { Write } from "./history.js";
@@ -37,6 +38,8 @@ export class DamageBudget {
   readonly #victims: Set<number>;
   /** From when until when the cluster had two sides, of which the lost one may have had a quorum. */
   #split: { readonly fromMs: number; untilMs: number } | undefined;
+  /** By member, when it last handed a partition over. */
+  readonly #handedOverAtMs = new Map<number, number>();
   readonly #destroyedAtMs: number[] = [];
   readonly #unseenAtMs: number[] = [];
   #hasLostDisk = false;
@@ -63,6 +66,11 @@ export class DamageBudget {
   givenUp(members: readonly number[], atMs: number, mayHaveQuorum: boolean): void {
     for (const member of members) this.#victims.add(member);
     if (mayHaveQuorum) this.#split ??= { fromMs: atMs, untilMs: atMs };
+  }
+
+  /** A member has dropped a partition that has moved away, or has left the cluster. */
+  handedOver(member: number, atMs: number): void {
+    this.#handedOverAtMs.set(member, atMs);
   }
 
   get hasDestroyed(): boolean {
@@ -144,7 +152,12 @@ export class DamageBudget {
   /** Whether a write may have been on the disks of victims alone when these lost data, until the given time. */
   mayBeLost(write: Acknowledgement, untilMs: number): boolean {
     const isAfter = this.#destroyedAtMs.some((atMs) => atMs >= write.startedAtMs && atMs <= untilMs);
-    if (!isAfter || write.acksReceived + write.fallbackAcks > this.#victims.size) return false;
-    return write.minter === undefined || this.isVictim(write.minter) || this.isVictim(write.soleHolder);
+    if (!isAfter) return false;
+    const gone = new Set<number | undefined>(this.#victims);
+    // One victim is no majority of the replicas that took a partition over.
+    if (this.#victims.size > 1)
+      for (const [member, atMs] of this.#handedOverAtMs) if (atMs >= write.startedAtMs) gone.add(member);
+    if (write.acksReceived + write.fallbackAcks > gone.size) return false;
+    return write.minter === undefined || gone.has(write.minter) || gone.has(write.soleHolder);
   }
 }

@@ -27,7 +27,7 @@ import { metaKey, partitionKey, rowRange, type StoreKey } from "../../storage/in
 import { type Layout, type LayoutView, viewOf } from "../../topology/index.js";
 import type { Damage } from "./damage-budget.js";
 import { DiskDoubts } from "./disk-doubts.js";
-import { nameOfDot, partitionOf } from "./disk-record.js";
+import { dropsPartition, nameOfDot, partitionOf } from "./disk-record.js";
 import { DiskRowDots, type StampedDot } from "./disk-row-dots.js";
 import { WitnessedDots } from "./witnessed-dots.js";
 
@@ -86,7 +86,7 @@ export class DiskClocks {
     for (const { key } of batch) if (key.startsWith(CATCH_UP_PREFIX)) catchUps.add(key);
     const number = batchNumberIn(batch);
     for (const { key, value } of batch) {
-      if (key.startsWith("p") && value === undefined) this.#left(node, partitionOf(key));
+      if (dropsPartition({ key, value })) this.#left(node, partitionOf(key));
       if (key.startsWith("p") && value !== undefined) {
         const record = openUnlessDamaged(key, value, readPartition);
         const partition = partitionOf(key);

@@ -26,3 +26,14 @@ export function* recordsOn(
     if (value !== undefined) yield [key, value];
   }
 }
+
+/** Whether this entry of a batch removes the clock of a partition: the node holds it no longer. */
+export function dropsPartition({
+  key,
+  value,
+}: {
+  readonly key: string;
+  readonly value?: Buffer | undefined;
+}): boolean {
+  return value === undefined && key.startsWith("p");
+}

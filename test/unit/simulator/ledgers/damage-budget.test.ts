@@ -18,6 +18,16 @@ describe("after members were given up", () => {
     expect([holds(2, 2), holds(2, 3), holds(3, 1)]).toEqual([false, true, true]);
   });
 
+  it("a member that has handed a partition over since does not vouch for a write", () => {
+    const holds = (handedOverAtMs: number, minter: number, acksReceived: number): boolean => {
+      const budget = afterLoss(true);
+      budget.handedOver(3, handedOverAtMs);
+      return budget.mustHold({ ...WRITE, minter, acksReceived });
+    };
+    expect([holds(15, 2, 3), holds(15, 3, 1)]).toEqual([false, false]);
+    expect([holds(5, 2, 3), holds(15, 2, 4), holds(15, 4, 1)]).toEqual([true, true, true]);
+  });
+
   it("strict reads are excused only while a lost side with a quorum runs", () => {
     const budget = afterLoss(true);
     const spans = [
