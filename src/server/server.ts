@@ -347,7 +347,7 @@ async function rescue(
       { file, writes },
       `the node ${why === "removed" ? "was removed" : "has begun the cluster a second time"}; writes that no other member is known to have were saved to the quarantine file`,
     );
-    const advice = `${writes} writes that no other member is known to have were saved to ${file}: inspect them with "atoll admin quarantine list --data ${dataFolder}"; ${rejoin}`;
+    const advice = `${writes === 1 ? "1 write" : `${writes} writes`} that no other member is known to have ${writes === 1 ? "was" : "were"} saved to ${file}: inspect the file with "atoll admin quarantine list --data ${dataFolder}"; ${rejoin}`;
     return { isNothingLost: false, advice };
   } catch (error) {
     const cause = error instanceof Error ? error.message : String(error);

@@ -54,6 +54,13 @@ export function withMember(previous: Layout, newcomer: Newcomer, number: number 
     );
   if (known !== undefined && known.region !== newcomer.region)
     throw new LayoutError(`${nodeId} is a member of region ${known.region}, and not of ${newcomer.region}`);
+  const resident = previous.members.find(
+    (each) => each !== known && each.peerAddress === newcomer.peerAddress,
+  );
+  if (resident !== undefined)
+    throw new LayoutError(
+      `the member ${resident.nodeId} has the address ${newcomer.peerAddress}; to take its place, start with --node ${resident.nodeId} on an empty data folder. Otherwise use other ports, or remove that member first`,
+    );
   const member =
     known === undefined
       ? { ...newcomer, nodeId, number: nextMemberNumber(previous), capacity: 0 }

@@ -202,6 +202,18 @@ describe("a start that fails", () => {
 });
 
 describe("the id of a cluster of one", () => {
+  it("is kept if it is given at the first start, so the next one needs none", async () => {
+    const data = await mkdtemp(join(tmpdir(), "atoll-id-"));
+    try {
+      await (await start({ data, cluster: { id: "given" } })).server.stop();
+      const second = await start({ data });
+      expect(second.nodes.last.layout.clusterId).toBe("given");
+      await second.server.stop();
+    } finally {
+      await rm(data, { recursive: true });
+    }
+  });
+
   it("is drawn once, and kept in the data folder", async () => {
     const data = await mkdtemp(join(tmpdir(), "atoll-id-"));
     try {

@@ -74,13 +74,17 @@ function votersOn(
     const member = view.memberById(nodeId);
     const removal = view.removalOf(nodeId);
     if (member === undefined && removal !== undefined)
-      return refused(`${nodeId} was removed by layout ${removal.layoutVersion}`);
+      return refused(
+        `${nodeId} was removed by layout ${removal.layoutVersion}${stillToRemove(view, nodeIds)}`,
+      );
     if (member === undefined) {
       const known = view.layout.members.map((each) => each.nodeId).join(", ");
       return badRequest("node_id", `${nodeId} is not a member; the members are ${known}`);
     }
     if (member.number === self.number)
-      return refused(`node ${nodeId} cannot remove itself; ask another node`);
+      return refused(
+        `node ${nodeId} cannot remove itself; stop it for good and ask another node, or let it hand its data over: atoll admin layout remove ${nodeId}`,
+      );
     if (liveness.isAlive(member.number))
       return refused(
         `node ${nodeId} is alive; stop it for good before you remove it, or let it hand its data over: atoll admin layout remove ${nodeId}`,
@@ -113,6 +117,14 @@ function votersOn(
   return refused(
     `this node reaches ${present.length} of the ${all.length} members${areLost ? " that would stay" : ""}, itself included, and a majority is needed; ask a node that reaches more. If all that it does not reach are lost for good or have lost their disks, give them up together: \`atoll admin remove-member ${names} --lost\``,
   );
+}
+
+/** A list that names a former member is refused as a whole, which must not look like a harmless repetition. */
+function stillToRemove(view: Environment["view"], nodeIds: readonly string[]): string {
+  const members = nodeIds.filter((nodeId) => view.memberById(nodeId) !== undefined);
+  return members.length === 0
+    ? ""
+    : `; to give up the others, run \`atoll admin remove-member ${members.join(" ")} --lost\``;
 }
 
 function proposal(members: readonly Member[], make: () => Layout): ReturnType<Propose> {

@@ -20,8 +20,17 @@ export const FOUNDING_FILE = "founding";
 export const JOINED_FILE = "joined-layout";
 
 /** The configured id of the cluster, or else the one in the data folder. It may create the folder. */
-export async function clusterIdOf(config: ServerConfig): Promise<string> {
-  return config.cluster.id ?? (await keptClusterId(config.dataFolder));
+export async function clusterIdOf({ cluster, dataFolder }: ServerConfig): Promise<string> {
+  if (cluster.id === undefined) return await keptClusterId(dataFolder);
+  if (cluster.kind === "single") await keepClusterId(dataFolder, cluster.id);
+  return cluster.id;
+}
+
+/** Keeps a configured id in a new folder. An operator gives the id once to bring a first node back, and the next start may lack it. */
+export async function keepClusterId(dataFolder: string, id: string): Promise<void> {
+  await createFolder(dataFolder);
+  if (!isUsed(dataFolder) && !existsSync(join(dataFolder, JOINED_FILE)))
+    await createIdFile(dataFolder, id, false);
 }
 
 /** The cluster id that is stored in a data folder. Where there is none, it draws one and creates the folder. */
@@ -32,30 +41,13 @@ export async function keptClusterId(dataFolder: string): Promise<string> {
     throw new Error(
       `the node of ${dataFolder} has joined a cluster; nothing was changed: start it with --join and the address of any other member`,
     );
-  const isUsed = ["store", "core-1"].some((name) => existsSync(join(dataFolder, name)));
-  if (isUsed && !existsSync(file))
+  if (isUsed(dataFolder) && !existsSync(file))
     throw new Error(
       `${file} is missing, and the folder has data in it; nothing was changed: put it back, write the id of the cluster that ` +
         "the data belongs to there, or set cluster.id",
     );
-  try {
-    // Writing fails if the file exists, so two processes that start at once agree on one id.
-    const drawn = `cluster-${randomBytes(8).toString("hex")}`;
-    await writeFile(file, `${drawn}\n`, { flag: "wx", flush: true });
-    await writeFile(join(dataFolder, FOUNDING_FILE), `${Date.now()}\n`);
-    return drawn;
-  } catch (error) {
-    if (!(error instanceof Error && "code" in error && error.code === "EEXIST")) {
-      // On a full disk the file may exist by now, and be empty.
-      await rm(file, { force: true });
-      throw new Error(
-        `${file} cannot be written (${error instanceof Error ? error.message : String(error)})`,
-        {
-          cause: error,
-        },
-      );
-    }
-  }
+  const drawn = `cluster-${randomBytes(8).toString("hex")}`;
+  if (await createIdFile(dataFolder, drawn, true)) return drawn;
   const bytes = await readFile(file).catch((error: unknown) => {
     throw cannotRead(file, error);
   });
@@ -66,7 +58,28 @@ export async function keptClusterId(dataFolder: string): Promise<string> {
   );
 }
 
-/** The id that a cluster of one node drew in this folder. Undefined if there is none. */
+function isUsed(dataFolder: string): boolean {
+  return ["store", "core-1"].some((name) => existsSync(join(dataFolder, name)));
+}
+
+/** Resolves to false if the file exists, so two processes that start at once agree on one id. */
+async function createIdFile(dataFolder: string, id: string, isFounding: boolean): Promise<boolean> {
+  const file = join(dataFolder, ID_FILE);
+  try {
+    await writeFile(file, `${id}\n`, { flag: "wx", flush: true });
+    if (isFounding) await writeFile(join(dataFolder, FOUNDING_FILE), `${Date.now()}\n`);
+    return true;
+  } catch (error) {
+    if (error instanceof Error && "code" in error && error.code === "EEXIST") return false;
+    // On a full disk the file may exist by now, and be empty.
+    await rm(file, { force: true });
+    throw new Error(`${file} cannot be written (${error instanceof Error ? error.message : String(error)})`, {
+      cause: error,
+    });
+  }
+}
+
+/** The id that a cluster of one node has kept in this folder. Undefined if there is none. */
 export async function drawnClusterId(dataFolder: string): Promise<string | undefined> {
   return existsSync(join(dataFolder, ID_FILE)) ? await keptClusterId(dataFolder) : undefined;
 }

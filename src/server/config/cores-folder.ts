@@ -12,7 +12,7 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
 import { cannotRead } from "../../runtime/node/index.js";
-import { createFolder, keptClusterId } from "./cluster-layout.js";
+import { createFolder, keepClusterId, keptClusterId } from "./cluster-layout.js";
 import type { CoresConfig } from "./host-config.js";
 import type { Settings } from "./schema.js";
 
@@ -26,7 +26,7 @@ const NODE_ENTRIES = ["store", "mark"];
  * belongs to a single node or to another number of cores; then nothing was changed.
  */
 export async function openCoresFolder(config: CoresConfig): Promise<readonly Settings[]> {
-  const { clusterId, dataFolder, nodes } = config;
+  const { clusterId, dataFolder, isOwnCluster, nodes } = config;
   const made = await readCores(dataFolder);
   if (made === undefined) await claim(dataFolder, nodes.length);
   else if (made !== nodes.length)
@@ -34,6 +34,7 @@ export async function openCoresFolder(config: CoresConfig): Promise<readonly Set
       `the data folder ${dataFolder} was made with ${made} cores, not ${nodes.length}: start it with --cores ${made}, ` +
         "or take an empty folder; the number of cores of a folder cannot be changed",
     );
+  if (clusterId !== undefined && isOwnCluster) await keepClusterId(dataFolder, clusterId);
   const id = clusterId ?? (await keptClusterId(dataFolder));
   return nodes.map((node) => ({ ...node, cluster: { ...node.cluster, id } }));
 }

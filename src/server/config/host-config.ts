@@ -24,6 +24,8 @@ export interface CoresConfig {
   readonly dataFolder: string;
   /** Undefined when the settings name none. The id is then drawn at the first start and kept in the data folder. */
   readonly clusterId: string | undefined;
+  /** Whether the settings have no member list. */
+  readonly isOwnCluster: boolean;
   /**
    * The checked settings of each node, in the shape of the file. Where `clusterId` is undefined, they hold a
    * placeholder for it, which `openCoresFolder` replaces.
@@ -68,7 +70,7 @@ export function resolveHost(settings: Settings): HostConfig {
   });
   // This stops at the first node that has problems, so a mistake that all nodes share is reported once.
   for (const node of nodes) resolveConfig(node);
-  return { kind: "cores", id: entry.id, dataFolder, clusterId, nodes };
+  return { kind: "cores", id: entry.id, dataFolder, clusterId, isOwnCluster, nodes };
 }
 
 interface CoresEntry extends MemberSettings {

@@ -56,10 +56,10 @@ export async function joinRefusal(
 export function withoutMajority(address: string, details: string): string | undefined {
   if (!NO_MAJORITY.test(details)) return undefined;
   return (
-    `the member at ${address} has answered, but too few members are up to take a node in (${details}): start those that are away. ` +
-    "If they began the cluster and have lost their disks together, as the nodes of a host with --cores do, they need no --join: start " +
-    'them as at first, on an empty folder, with the id that "atoll admin status" shows in ATOLL_CLUSTER_ID. Otherwise give up the ' +
-    'lost members together, and this node with them if it was a member: "atoll admin remove-member NODE… --lost". Then join anew'
+    `the member at ${address} has answered, but too few members are up to take a node in (${details}). Start those that are away. If they ` +
+    'are lost, give them up together, and this node with them if it was a member: "atoll admin remove-member NODE… --lost". Then join ' +
+    "anew. Only the nodes of a first host with --cores need no --join: start that host as at first, on an empty folder, and set " +
+    'ATOLL_CLUSTER_ID to the id of the cluster, which "atoll admin status" shows'
   );
 }
 

@@ -89,6 +89,12 @@ describe("a newcomer", () => {
     ["the id of a member that is there", newcomer("n1"), undefined, /n1 is a member already/],
     ["the number of somebody who was removed", newcomer("gone"), 7, /gone is no member any more/],
     ["the number of somebody whose name is another node's", newcomer("n1"), 7, /n1 is no member any more/],
+    [
+      "the address of another member",
+      { ...newcomer("new"), peerAddress: "node2.test:7401" },
+      undefined,
+      /start with --node n2 /,
+    ],
     ["another region than before", newcomer("n1", { region: "us" }), 1, /n1 is a member of region eu/],
   ])("is refused with %s", (_, node, number, message) => {
     expect(() => withMember(layoutOf(3), node, number)).toThrow(message);

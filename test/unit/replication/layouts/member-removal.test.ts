@@ -117,12 +117,24 @@ describe("the removal of a member", () => {
     const member = among(4, [4]);
     member.view = new LayoutView(removeMember(member.layout, "eu-4"));
     expect(["eu-1", "eu-2", "eu-4"].map((nodeId) => without(member, nodeId))).toEqual([
-      refusal("node eu-1 cannot remove itself; ask another node"),
+      refusal(
+        "node eu-1 cannot remove itself; stop it for good and ask another node, or let it hand its data over: atoll admin layout remove eu-1",
+      ),
       refusal(
         "node eu-2 is alive; stop it for good before you remove it, or let it hand its data over: atoll admin layout remove eu-2",
       ),
       refusal("eu-4 was removed by layout 2"),
     ]);
+  });
+
+  it("names the command for the others if a list of lost members has one that is gone already", () => {
+    const member = among(4, [3, 4]);
+    member.view = new LayoutView(removeMember(member.layout, "eu-4"));
+    expect(layoutWithoutLost(member.environment, KNOWN, ["eu-3", "eu-4"])).toEqual(
+      refusal(
+        "eu-4 was removed by layout 2; to give up the others, run `atoll admin remove-member eu-3 --lost`",
+      ),
+    );
   });
 
   it("is a bad request for a name that no member ever had", () => {

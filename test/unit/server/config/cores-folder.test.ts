@@ -25,11 +25,12 @@ it("is made at the first start, and taken again with as many cores", async () =>
   expect(await openCoresFolder(host(data, 2))).toEqual(first);
 });
 
-it("keeps no cluster id where the settings have one", async () => {
+it("keeps the cluster id that the settings have at the first start", async () => {
   const data = await folders.make();
   const [node] = await openCoresFolder(host(data, 1, { cluster: { id: "mine" } }));
   expect(node?.cluster?.id).toBe("mine");
-  expect(await readdir(data)).toEqual(["cores"]);
+  expect((await readdir(data)).sort()).toEqual(["cluster-id", "cores"]);
+  expect(await openCoresFolder(host(data, 1))).toEqual([node]);
 });
 
 it("is refused with another number of cores, and left as it was", async () => {
