@@ -377,7 +377,7 @@ export class Simulation {
     this.#begun.add(node.api);
     const entries = logEntriesOn(node.host);
     this.#ledger.found(number, entries);
-    this.#updates.found(number, entries);
+    this.#updates.found(number, entries, this.nowMs);
     this.#rows?.started(number, node.host);
     this.#clocks.started(number, this.#plan.partitions, (key) => node.host.disk.peek(key));
   }
@@ -420,7 +420,12 @@ export class Simulation {
           for (const { value } of written) if (value !== undefined) trace.bytes(node, node, value, atMs);
           this.#noteStart(node);
           const batch = withLogEntries(written);
-          this.#updates.batchWritten(node, batch, (of, partition) => this.#clocks.clockOf(of, partition));
+          this.#updates.batchWritten(
+            node,
+            batch,
+            (of, partition) => this.#clocks.clockOf(of, partition),
+            atMs,
+          );
           const minted = this.#ledger.batchWritten(node, batch, (partition) =>
             this.#clocks.clockOf(node, partition),
           );

@@ -67,7 +67,7 @@ export function checkElements(
 
 /** Its minter failed before it had the update on its own disk, and only the disk that was lost had it. */
 function isLostWithVictim({ holders }: UpdateDot, { fate }: Update, budget: DamageBudget): boolean {
-  const isElsewhere = [...holders].some((node) => !budget.isVictim(node));
+  const isElsewhere = [...holders.keys()].some((node) => !budget.isVictim(node));
   return fate === "unknown" && budget.hasDestroyed && !isElsewhere;
 }
 
@@ -131,7 +131,7 @@ function checkMinted({ deed, fate, key, name, requestId }: Update, ledger: Ledge
 
 /**
  * A removal must leave a dot in each of its rows in which it found something. It looks for rows one range after the other, and does not go
- * back, so it may miss what was added meanwhile. Of two removals at the same time, each may have come first, whatever their stamps say: clocks differ.
+ * back, so it may miss what was added meanwhile, or has reached its coordinator meanwhile. Of two removals at the same time, each may have come first, whatever their stamps say: clocks differ.
  */
 function checkTaken(
   name: string,
@@ -143,8 +143,9 @@ function checkTaken(
   const [first] = dots;
   if (deed === "add" || first === undefined) return;
   if (changes.some(({ dot }) => dots.includes(dot))) return;
-  const isOwed = ({ update }: RowChange): boolean =>
-    update.fate === "acknowledged" && update.endedAtMs < startedAtMs;
+  const isOwed = ({ dot, update }: RowChange): boolean =>
+    update.fate === "acknowledged" &&
+    Math.max(update.endedAtMs, dot.holders.get(actorMember(first.actor)) ?? 0) < startedAtMs;
   const isUncertain = changes.some(
     ({ isSightCertain, update: other }) =>
       !isSightCertain ||

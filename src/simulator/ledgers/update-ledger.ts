@@ -24,11 +24,11 @@ export interface UpdateDot {
   readonly before: Covers;
   /** The most that it can have seen: what its disk has with the batch. */
   readonly within: Covers;
-  /** The nodes that ever had it on their disk. */
-  readonly holders: ReadonlySet<number>;
+  /** The nodes that ever had it on their disk, each with the time at which it was first seen there. */
+  readonly holders: ReadonlyMap<number, number>;
 }
 
-type LoggedDot = UpdateDot & { readonly holders: Set<number> };
+type LoggedDot = UpdateDot & { readonly holders: Map<number, number> };
 
 /** The last clock of a partition on the disk of a node. */
 type ClockOf = (node: number, partition: number) => VersionVector | undefined;
@@ -51,11 +51,11 @@ export class UpdateLedger {
   }
 
   /** Call this before `clockOf` includes the batch. */
-  batchWritten(node: number, batch: Batch, clockOf: ClockOf): void {
+  batchWritten(node: number, batch: Batch, clockOf: ClockOf, atMs = 0): void {
     for (const { key, value } of batch) {
       if (!key.startsWith("l") || value === undefined) continue;
       if (this.#known.has(key)) {
-        this.#known.get(key)?.holders.add(node);
+        this.#noteHolder(key, node, atMs);
         continue;
       }
       const { actor, counter } = dotOfLogKey(key as StoreKey);
@@ -74,7 +74,7 @@ export class UpdateLedger {
       this.#add(key, {
         actor,
         counter,
-        holders: new Set([node]),
+        holders: new Map([[node, atMs]]),
         hlc: entry.hlc,
         requestId: entry.requestId ?? STEP_OF_CLEAR,
         key: name,
@@ -89,10 +89,10 @@ export class UpdateLedger {
    * Adds the log entries that a process finds at its start. The node may never have learned that some of them had reached
    * the disk, and another loss may take them before any other disk has them.
    */
-  found(node: number, entries: Iterable<readonly [key: string, record: Buffer]>): void {
+  found(node: number, entries: Iterable<readonly [key: string, record: Buffer]>, atMs = 0): void {
     for (const [key, value] of entries) {
       if (this.#known.has(key)) {
-        this.#known.get(key)?.holders.add(node);
+        this.#noteHolder(key, node, atMs);
         continue;
       }
       const entry = openUnlessDamaged(key, value, readLogEntry);
@@ -102,7 +102,7 @@ export class UpdateLedger {
       const unseen = { before: NOTHING, within: EVERYTHING };
       this.#add(key, {
         ...dotOfLogKey(key as StoreKey),
-        holders: new Set([node]),
+        holders: new Map([[node, atMs]]),
         hlc,
         requestId,
         key: name,
@@ -120,6 +120,11 @@ export class UpdateLedger {
   /** The dots of one key, by row. */
   rowsOf(key: string): ReadonlyMap<string, readonly UpdateDot[]> {
     return this.#byKey.get(key) ?? new Map();
+  }
+
+  #noteHolder(logKey: string, node: number, atMs: number): void {
+    const holders = this.#known.get(logKey)?.holders;
+    if (holders?.has(node) === false) holders.set(node, atMs);
   }
 
   #add(logKey: string, dot: LoggedDot): void {

@@ -26,6 +26,7 @@ interface Minted {
   readonly maySee?: readonly Dot[];
   /** The nodes that had it on their disk; its minter if left out. */
   readonly heldBy?: readonly number[];
+  readonly heldAtMs?: number;
 }
 
 export class CompoundStory implements Ledger {
@@ -68,7 +69,10 @@ export class CompoundStory implements Ledger {
   }
 
   /** The dot of an update in its row. */
-  mint(update: Update, { at = 1, saw = [], maySee = [], heldBy = [at] }: Minted = {}): UpdateDot {
+  mint(
+    update: Update,
+    { at = 1, saw = [], maySee = [], heldBy = [at], heldAtMs = 0 }: Minted = {},
+  ): UpdateDot {
     const counter = (this.#counters.get(at) ?? 0) + 1;
     this.#counters.set(at, counter);
     const dot: UpdateDot = {
@@ -80,7 +84,7 @@ export class CompoundStory implements Ledger {
       row: rowOf(update.key.type, update.element),
       before: Context.ofDots(saw),
       within: Context.ofDots([...saw, ...maySee]),
-      holders: new Set(heldBy),
+      holders: new Map(heldBy.map((node) => [node, heldAtMs])),
     };
     this.#dots.push(dot);
     return dot;

@@ -190,6 +190,23 @@ describe("(e) a clear", () => {
     expect(judge(later, later.set, {})).toThrow("u2 left strict-set-3 m0 as it was");
   });
 
+  it("may miss what was added before at another node, and has reached its coordinator only while it was under way", () => {
+    const arrivedAt = (heldAtMs: number): CompoundStory => {
+      const story = new CompoundStory();
+      const first = story.mint(story.update(story.set, "add", 10, { element: 0 }));
+      const late = story.mint(story.update(story.set, "add", 11, { element: 1 }), {
+        at: 2,
+        heldBy: [4],
+        heldAtMs,
+      });
+      story.mint(story.update(story.set, "clear", 20), { at: 4, saw: [first, late] });
+      return story;
+    };
+    const [before, meanwhile] = [arrivedAt(19), arrivedAt(21)];
+    expect(judge(before, before.set, { m1: true })).toThrow("u1 was there");
+    expect(judge(meanwhile, meanwhile.set, { m1: true })).not.toThrow();
+  });
+
   it("may miss what was added while it was under way, and nothing else", () => {
     const before = cleared(2);
     expect(judge(before, before.set, { m1: true })).toThrow("u1 was there");
