@@ -197,13 +197,17 @@ export class CatchUp {
     else this.#requestOncePaid(session);
   }
 
-  /** A replica that has nothing takes over all of another one. See `PartitionCopy`. */
+  /**
+   * A replica that has nothing takes over all of another one. See `PartitionCopy`. An interrupted catch-up goes on as it began, even if it
+   * has brought no row yet: its target and position would be wrong for a copy.
+   */
   mayCopy({ doubt, clock, partition }: PartitionReplica, source: number): boolean {
     const { liveness, replicaPeers } = this.#environment;
     return (
       doubt?.cause === "empty" &&
       clock.size === 0 &&
       !this.#notCopied.has(partition) &&
+      !this.#kept.has(partition) &&
       !mayCoordinate(doubt, replicaPeers(partition)) &&
       liveness.featuresOf(source) >= FEATURES.copies &&
       !this.#hooks.isInDoubt(partition, source)

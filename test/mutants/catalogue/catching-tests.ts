@@ -43,6 +43,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "replaced-write-counts-as-applied": { file: "test/unit/replication/reads/reconcile.test.ts" },
   "promises-end-with-the-process": { file: "test/simulation/retries.test.ts" },
   "healed-by-a-replaced-write": { file: "test/unit/replication/repair/row-repair.test.ts" },
+  "copy-with-an-old-target": fixture("copy-in-place-of-an-interrupted-catch-up"),
   "counters-begin-anew": { file: "test/unit/node/held-partitions.test.ts" },
   "half-of-a-region": { file: "test/unit/replication/operations/quorum.test.ts" },
   "journal-numbered-anew": { file: "test/unit/replica/log/dot-log.test.ts" },

@@ -485,6 +485,18 @@ export const MERGING: readonly Mutant[] = [
     ],
   },
   {
+    name: "copy-with-an-old-target",
+    rule: "7",
+    why: "a copy takes over the progress of an interrupted catch-up, and is asked for again after it was given up",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "!this.#notCopied.has(partition) &&\n      !this.#kept.has(partition) &&",
+        replace: "!this.#notCopied.has(partition) &&",
+      },
+    ],
+  },
+  {
     name: "copy-beside-live-writes",
     rule: "7, copies",
     why: "a partition that is being copied is like any other that catches up",

@@ -291,6 +291,36 @@ describe("a copy of a partition", () => {
     expectSame(lab, 2);
   });
 
+  it("does not take the place of a catch-up that was interrupted before its first row", () => {
+    const lab = new Lab({ eu: 3 });
+    const { environment, replica } = lab.node(3);
+    lab.loses = (_message, _from, to) => to === 3;
+    for (const value of ["v", "w"]) lab.execute(1, put("k", value), ONE);
+    replica.setDoubt(newDoubt("empty"));
+    lab.runFor(100);
+    // A source of an earlier version sends the first dot. The row comes with the second one.
+    const features = vi.spyOn(environment.liveness, "featuresOf").mockReturnValue(FEATURES.copies - 1);
+    lab.loses = (_message, from) => from === 2 && pagesOf(lab, 2).length > 1;
+    withKnobs({ "catch-up-page-pointers": 1 }, () => {
+      tellClock(lab, 2);
+      lab.runFor(11_000);
+    });
+    expect([pagesOf(lab, 2), environment.counters.get("catch_up_rows")]).toEqual([["log", "log"], 0]);
+    features.mockRestore();
+    lab.loses = (_message, _from, to) => to === 3;
+    lab.execute(1, put("later", "v"), ONE);
+    lab.runFor(100);
+    lab.loses = () => false;
+    tellClock(lab, 1);
+    lab.runFor(1_000);
+    expect(new Set(pagesOf(lab, 1))).toEqual(new Set(["log"]));
+    const source = lab.node(1).replica;
+    expect([replica.clock.entries(), replica.sketch.check]).toEqual([
+      source.clock.entries(),
+      source.sketch.check,
+    ]);
+  });
+
   it("that was given up before it began leaves the next replica of the partition alone", () => {
     const lab = withEmptyNode();
     const { environment, replica, replicator } = lab.node(3);
