@@ -22,12 +22,12 @@ export const JOINED_FILE = "joined-layout";
 /** The configured id of the cluster, or else the one in the data folder. It may create the folder. */
 export async function clusterIdOf({ cluster, dataFolder }: ServerConfig): Promise<string> {
   if (cluster.id === undefined) return await keptClusterId(dataFolder);
-  if (cluster.kind === "single") await keepClusterId(dataFolder, cluster.id);
+  if (cluster.kind === "single") await storeGivenClusterId(dataFolder, cluster.id);
   return cluster.id;
 }
 
 /** Keeps a configured id in a new folder. An operator gives the id once to bring a first node back, and the next start may lack it. */
-export async function keepClusterId(dataFolder: string, id: string): Promise<void> {
+export async function storeGivenClusterId(dataFolder: string, id: string): Promise<void> {
   await createFolder(dataFolder);
   if (!isUsed(dataFolder) && !existsSync(join(dataFolder, JOINED_FILE)))
     await createIdFile(dataFolder, id, false);

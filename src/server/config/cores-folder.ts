@@ -12,7 +12,7 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
 import { cannotRead } from "../../runtime/node/index.js";
-import { createFolder, keepClusterId, keptClusterId } from "./cluster-layout.js";
+import { createFolder, keptClusterId, storeGivenClusterId } from "./cluster-layout.js";
 import type { CoresConfig } from "./host-config.js";
 import type { Settings } from "./schema.js";
 
@@ -34,7 +34,7 @@ export async function openCoresFolder(config: CoresConfig): Promise<readonly Set
       `the data folder ${dataFolder} was made with ${made} cores, not ${nodes.length}: start it with --cores ${made}, ` +
         "or take an empty folder; the number of cores of a folder cannot be changed",
     );
-  if (clusterId !== undefined && isOwnCluster) await keepClusterId(dataFolder, clusterId);
+  if (clusterId !== undefined && isOwnCluster) await storeGivenClusterId(dataFolder, clusterId);
   const id = clusterId ?? (await keptClusterId(dataFolder));
   return nodes.map((node) => ({ ...node, cluster: { ...node.cluster, id } }));
 }
