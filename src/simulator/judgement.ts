@@ -22,7 +22,7 @@ import { checkElements } from "./invariants/elements.js";
 import { forgetsTooLate, keptTooLong } from "./invariants/forgetting.js";
 import { notHealed } from "./invariants/healing.js";
 import { checkHintsAddUp, pendingHints } from "./invariants/hints.js";
-import { checkIdle, hasWrittenMuch } from "./invariants/idleness.js";
+import { checkIdle } from "./invariants/idleness.js";
 import { checkOver, keptPastEnd } from "./invariants/lifetimes.js";
 import { checkQuarantine } from "./invariants/quarantine.js";
 import { checkRevisions } from "./invariants/revisions.js";
@@ -138,11 +138,6 @@ export class Judgement {
     // A slow client may have seen the last state of each key, and not yet all changes.
     // What was found a moment before may be healed now.
     if (!isAgain && (hasGrown("watch_changes") || hasGrown("rows_healed"))) return this.#checkIdle(true);
-    // A refilled log of format 1 is trimmed once of the entries that its source had trimmed before. No counter tells of that.
-    const mayHaveTrimmed =
-      this.#model.budget.hasEmptied &&
-      [...before].some(([{ api }, counters]) => hasWrittenMuch(counters, api.counters()));
-    if (!isAgain && mayHaveTrimmed) return this.#checkIdle(true);
     const audits = Math.ceil(IDLE_MS / this.#settings.auditIntervalMs) + 1;
     for (const [{ api, member }, counters] of before)
       checkIdle(member.nodeId, counters, api.counters(), audits);

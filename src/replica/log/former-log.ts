@@ -145,9 +145,13 @@ export class FormerLog implements PartitionLog {
     return logRanges(this.#partition, true);
   }
 
+  /** Returns whether the entry could be read. One that is not there costs no write, for after a start the floor may be behind what was trimmed. */
   #remove(actor: Actor, counter: number): boolean {
-    const entry = this.read(actor, counter);
-    this.#commit.put(logKey(this.#partition, actor, counter), undefined);
+    const key = logKey(this.#partition, actor, counter);
+    const record = this.#commit.readPending(key);
+    if (record === undefined) return false;
+    const entry = openUnlessDamaged(key, record, readLogEntry);
+    this.#commit.put(key, undefined);
     const requestId = entry?.requestId;
     if (requestId !== undefined && entry?.following === 0)
       this.#commit.put(requestKey(this.#partition, requestId), undefined);

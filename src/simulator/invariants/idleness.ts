@@ -23,7 +23,7 @@ const FORGOTTEN = ["actors_closed", "log_entries_trimmed"] as const;
 /** What peers hold is stored now and then, and so is that members are closed which have written nothing. */
 const COMMITS_MAX = 30;
 
-export function hasWrittenMuch(before: NodeCounters, after: NodeCounters): boolean {
+function hasWrittenMuch(before: NodeCounters, after: NodeCounters): boolean {
   const grown = (name: string): number => (after[name] ?? 0) - (before[name] ?? 0);
   return grown("commits") > COMMITS_MAX && FORGOTTEN.every((name) => grown(name) <= 0);
 }

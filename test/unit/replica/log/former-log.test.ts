@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
 import type { LogEntry } from "../../../../src/codec/index.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
@@ -93,6 +93,14 @@ describe("a log of format 1", () => {
     expect(trimmed).toEqual({ entries: 2, isDone: true });
     f.settle();
     expect(keysOfKind(f, "l")).toEqual([logKey(PARTITION, B, 1_003)]);
+  });
+
+  it("removes an entry that cannot be read, and writes nothing for one that is not there", () => {
+    const f = withCounters([2, 4]);
+    f.rot(logKey(PARTITION, B, 2));
+    const put = vi.spyOn(f.commit, "put");
+    f.replica.log.trim(clockOf([B, 3]), new VersionVector());
+    expect(put.mock.calls).toEqual([[logKey(PARTITION, B, 2), undefined]]);
   });
 
   it("leaves nothing on the disk when its partition is discarded", () => {
