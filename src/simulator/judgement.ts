@@ -285,10 +285,11 @@ export class Judgement {
   /** Says why the cluster is not at rest. Undefined if it is. */
   #unrest(): string | undefined {
     if (this.#model.isOperated()) return "an operator waits for an answer";
+    const down = this.#members.find(({ isUp }) => !isUp);
+    if (down !== undefined) return `${down.member.nodeId} is down`;
     const lists = new Set(this.#members.map(({ api }) => api.access?.fingerprint));
     if (lists.size > 1) return "the nodes know different users";
-    for (const { api, isUp, member } of this.#members) {
-      if (!isUp) return `${member.nodeId} is down`;
+    for (const { api, member } of this.#members) {
       checkHintsAddUp(member.nodeId, api.hints());
       const pending = pendingHints(member.nodeId, api.hints());
       if (pending !== undefined) return pending;

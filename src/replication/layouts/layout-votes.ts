@@ -270,12 +270,11 @@ export class LayoutVotes {
   }
 
   /**
-   * A layout that leaves out a member which still holds data is not for that member: it would empty its partitions before it has saved
-   * what only it has. The others finish the ballot, and tell it that it was removed.
+   * A member never stores a layout that leaves it out. It would empty its partitions before it has saved what only it has, and after a crash it
+   * could not start to hear of its removal. The others finish the ballot, and tell it that it was removed.
    */
   #isExpelledBy({ members }: Layout): boolean {
-    const { self, view } = this.#environment;
-    return members.every(({ number }) => number !== self.number) && view.partitionsOf(self.number).length > 0;
+    return members.every(({ number }) => number !== this.#environment.self.number);
   }
 
   #adopt(): void {

@@ -20,7 +20,7 @@ export class DiskLayouts {
   readonly #wrong: string[] = [];
   readonly #advanced: Advanced;
   #latest: Layout | undefined;
-  #lastRecord: Buffer | undefined;
+  #last: { readonly record: Buffer; readonly layout: Layout | undefined } | undefined;
 
   /** @param advanced called when the first node stores a later layout than all before */
   constructor(advanced: Advanced) {
@@ -32,18 +32,23 @@ export class DiskLayouts {
     return this.#latest;
   }
 
-  /** Layouts that differ from another one of their version, or that give the number of a member to another node. */
+  /** Layouts that differ from another one of their version, give the number of a member to another node, or leave out the node that stores them. */
   get wrong(): readonly string[] {
     return this.#wrong;
   }
 
   batchWritten(node: number, batch: Batch): void {
     const record = batch.findLast(({ key }) => key === LAYOUT_KEY)?.value;
-    // Every node stores each layout.
-    if (record === undefined || this.#lastRecord?.equals(record)) return;
-    this.#lastRecord = record;
-    const layout = openUnlessDamaged(LAYOUT_KEY, record, (reader) => decodeLayout(reader.bytes()));
-    if (layout !== undefined) this.#add(node, layout);
+    if (record === undefined) return;
+    // Every node stores each layout, and one look at it is enough.
+    if (this.#last?.record.equals(record) !== true) {
+      const layout = openUnlessDamaged(LAYOUT_KEY, record, (reader) => decodeLayout(reader.bytes()));
+      this.#last = { record, layout };
+      if (layout !== undefined) this.#add(node, layout);
+    }
+    const layout = this.#last?.layout;
+    if (layout?.members.every(({ number }) => number !== node))
+      this.#wrong.push(`node ${node} stores layout ${layout.version}, of which it is no member`);
   }
 
   #add(node: number, layout: Layout): void {

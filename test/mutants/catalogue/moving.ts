@@ -561,4 +561,17 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "stores-its-own-departure",
+    rule: "layouts",
+    why: "a member that has handed all its data over may store the layout that leaves it out",
+    edits: [
+      {
+        file: "src/replication/layouts/layout-votes.ts",
+        find: "if (this.#isExpelledBy(chosen))",
+        replace:
+          "if (this.#isExpelledBy(chosen) && this.#environment.view.partitionsOf(this.#environment.self.number).length > 0)",
+      },
+    ],
+  },
 ];

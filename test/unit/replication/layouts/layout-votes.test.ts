@@ -757,14 +757,14 @@ describe("a member that proposes", () => {
     expect(outcomes).toEqual([{ kind: "adopted", layout }]);
   });
 
-  it("takes a layout that leaves it out if it holds no data", () => {
+  it("leaves it to the others to store a layout that leaves it out, also if it holds no data", () => {
     const { change, first, member, peersAnswer } = voter(4);
     const layout = removeMember(first, "eu-1");
     member.goBy({ replicaSets: [[2, 3, 4]] });
     peersAnswer(() => ({}));
     change(() => ({ kind: "next", layout, voters: [1, 2, 3, 4] }));
     member.runFor(300);
-    expect(member.adopted).toEqual([layout]);
+    expect(member.adopted).toEqual([]);
   });
 
   it("answers a change once if the node ends during its ballot", () => {
