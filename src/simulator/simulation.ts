@@ -42,7 +42,7 @@ import { DiskClocks } from "./ledgers/disk-clocks.js";
 import type { DiskFacts } from "./ledgers/disk-facts.js";
 import { DiskLayouts } from "./ledgers/disk-layouts.js";
 import { logEntriesOn, withLogEntries } from "./ledgers/disk-log.js";
-import { dropsPartition } from "./ledgers/disk-record.js";
+import { dropsPartition, partitionOf } from "./ledgers/disk-record.js";
 import { DiskRows } from "./ledgers/disk-rows.js";
 import { DotLedger } from "./ledgers/dot-ledger.js";
 import { DoubtWatch } from "./ledgers/doubt-watch.js";
@@ -124,7 +124,8 @@ export class Simulation {
       tell,
       ended: (node, end) => {
         // A member that leaves may end before it has dropped its last partitions.
-        if ("kind" in end && end.kind === "removed") this.#budget.handedOver(node.member.number, this.nowMs);
+        if ("kind" in end && end.kind === "removed")
+          this.#budget.handedOver(node.member.number, "all", this.nowMs);
         this.#stage.noteEnd(node, end);
       },
       stranded: (node) => {
@@ -430,7 +431,8 @@ export class Simulation {
             this.#clocks.clockOf(node, partition),
           );
           this.#clocks.batchWritten(node, batch, atMs);
-          if (batch.some(dropsPartition)) this.#budget.handedOver(node, atMs);
+          for (const change of batch)
+            if (dropsPartition(change)) this.#budget.handedOver(node, partitionOf(change.key), atMs);
           this.#layouts.batchWritten(node, batch);
           this.#rows?.batchWritten(node, batch);
           this.#copies.batchWritten(node, batch);

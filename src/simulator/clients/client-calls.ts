@@ -2,7 +2,7 @@
  * How clients send operations of any kind. If an answer is late or in doubt, they repeat the call with the same request
  * id, at the same or another node, as the SDK does.
  */
-import type { Operation, Outcome } from "../../replication/index.js";
+import type { KeyAddress, Operation, Outcome } from "../../replication/index.js";
 import type { Layout } from "../../topology/index.js";
 import type { ClusterProcesses, RunningNode } from "../cluster/cluster-processes.js";
 import type { LayoutVersions } from "../invariants/moves.js";
@@ -75,12 +75,14 @@ export class ClientCalls {
   write(
     call: Pick<Call, "planned" | "operation" | "name" | "session"> & {
       readonly requestId: string;
-      readonly told: Pick<Write, "fate" | "endedAtMs" | "acksReceived" | "fallbackAcks">;
+      readonly told: Pick<Write, "partition" | "fate" | "endedAtMs" | "acksReceived" | "fallbackAcks">;
     },
     written: (outcome: Outcome & { kind: "written" }, answeredBy: number | undefined) => void = () =>
       undefined,
   ): void {
-    const { told } = call;
+    const { operation, told } = call;
+    const address = addressOf(operation);
+    told.partition = address && this.#cluster.view.partitionOf(address.bucket, address.key);
     const made = newCall(call, call.requestId, told, this.nowMs + this.#retriesWithinMs);
     this.#attempt(made, call.planned.node, (outcome, answeredBy) => {
       if (told.fate === "acknowledged") return;
@@ -198,6 +200,12 @@ const UNREACHABLE: Outcome = { kind: "failed", reason: "NOT_READY", message: "no
 
 /** The rest of the window is for calls that still wait inside the cluster, and for fast clocks. */
 const RETRIES_SHARE_OF_WINDOW = 0.6;
+
+/** All keys of a batch are of one partition. */
+function addressOf(operation: Operation): KeyAddress | undefined {
+  if (operation.kind === "range") return undefined;
+  return operation.kind === "batch" ? operation.writes[0]?.address : operation.address;
+}
 
 function newCall(
   { planned, operation, name, session }: Pick<Call, "planned" | "operation" | "name" | "session">,

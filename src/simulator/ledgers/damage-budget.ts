@@ -14,7 +14,7 @@
  *   need not see what was known before it.
  *
  * When regions are given up, all their members become victims. A write must then exist if more nodes acknowledged it than were lost,
- * or if a member that stays minted it. A member that has handed a partition over since counts among the lost ones, because the majority that
+ * or if a member that stays minted it. A member that has handed the write's partition over since counts among the lost ones, because the majority that
  * took its data may be lost. If the lost ones may have had a quorum, as always after a move, both sides may serve strict operations until the
  * lost ones have ended, and neither sees those of the other.
  */
@@ -28,8 +28,15 @@ export type Damage = "seen" | "unseen" | "removed";
 
 type Acknowledgement = Pick<
   Write,
-  "fate" | "startedAtMs" | "acksReceived" | "fallbackAcks" | "minter" | "soleHolder"
+  "fate" | "partition" | "startedAtMs" | "acksReceived" | "fallbackAcks" | "minter" | "soleHolder"
 >;
+
+interface Handover {
+  readonly member: number;
+  /** A member that has left the cluster has handed all partitions over. */
+  readonly partition: number | "all";
+  readonly atMs: number;
+}
 
 export class DamageBudget {
   /** The member number of the victim, whose disk may lose data. */
@@ -38,8 +45,7 @@ export class DamageBudget {
   readonly #victims: Set<number>;
   /** From when until when the cluster had two sides, of which the lost one may have had a quorum. */
   #split: { readonly fromMs: number; untilMs: number } | undefined;
-  /** By member, when it last handed a partition over. */
-  readonly #handedOverAtMs = new Map<number, number>();
+  readonly #handovers: Handover[] = [];
   readonly #destroyedAtMs: number[] = [];
   readonly #unseenAtMs: number[] = [];
   #hasLostDisk = false;
@@ -69,8 +75,8 @@ export class DamageBudget {
   }
 
   /** A member has dropped a partition that has moved away, or has left the cluster. */
-  handedOver(member: number, atMs: number): void {
-    this.#handedOverAtMs.set(member, atMs);
+  handedOver(member: number, partition: Handover["partition"], atMs: number): void {
+    this.#handovers.push({ member, partition, atMs });
   }
 
   get hasDestroyed(): boolean {
@@ -156,7 +162,9 @@ export class DamageBudget {
     const gone = new Set<number | undefined>(this.#victims);
     // One victim is no majority of the replicas that took a partition over.
     if (this.#victims.size > 1)
-      for (const [member, atMs] of this.#handedOverAtMs) if (atMs >= write.startedAtMs) gone.add(member);
+      for (const { atMs, member, partition } of this.#handovers)
+        if (atMs >= write.startedAtMs && (partition === "all" || partition === write.partition))
+          gone.add(member);
     if (write.acksReceived + write.fallbackAcks > gone.size) return false;
     return write.minter === undefined || gone.has(write.minter) || gone.has(write.soleHolder);
   }

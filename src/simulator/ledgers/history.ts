@@ -21,6 +21,8 @@ export interface CompoundUnderTest extends PlannedCompound {
 /** What a client was told about a write, after all its attempts. */
 interface Told {
   readonly requestId: string;
+  /** The partition of its key. Set when the write is sent. */
+  partition?: number | undefined;
   /** The client's session that the write belongs to. Undefined if it belongs to none. */
   readonly session: string | undefined;
   readonly startedAtMs: number;

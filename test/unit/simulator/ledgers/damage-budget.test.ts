@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { DamageBudget } from "../../../../src/simulator/ledgers/damage-budget.js";
 
-const WRITE = { fate: "acknowledged", startedAtMs: 10, fallbackAcks: 0 } as const;
+const WRITE = { fate: "acknowledged", partition: 0, startedAtMs: 10, fallbackAcks: 0 } as const;
 
 /** Members 1 and 2 are given up from 20 on. The layout without them is there at 30, and they have ended at 40. */
 function afterLoss(mayHaveQuorum: boolean): DamageBudget {
@@ -21,11 +21,20 @@ describe("after members were given up", () => {
   it("a member that has handed a partition over since does not vouch for a write", () => {
     const holds = (handedOverAtMs: number, minter: number, acksReceived: number): boolean => {
       const budget = afterLoss(true);
-      budget.handedOver(3, handedOverAtMs);
+      budget.handedOver(3, 0, handedOverAtMs);
       return budget.mustHold({ ...WRITE, minter, acksReceived });
     };
     expect([holds(15, 2, 3), holds(15, 3, 1)]).toEqual([false, false]);
     expect([holds(5, 2, 3), holds(15, 2, 4), holds(15, 4, 1)]).toEqual([true, true, true]);
+  });
+
+  it("a member that has handed over another partition still vouches, unless it has left the cluster", () => {
+    const holds = (partition: number | "all"): boolean => {
+      const budget = afterLoss(true);
+      budget.handedOver(3, partition, 15);
+      return budget.mustHold({ ...WRITE, minter: 2, acksReceived: 3 });
+    };
+    expect([holds(1), holds("all")]).toEqual([true, false]);
   });
 
   it("strict reads are excused only while a lost side with a quorum runs", () => {
