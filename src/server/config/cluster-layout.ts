@@ -80,7 +80,7 @@ async function createIdFile(dataFolder: string, id: string, isFounding: boolean)
 }
 
 /** The id that a cluster of one node has kept in this folder. Undefined if there is none. */
-export async function drawnClusterId(dataFolder: string): Promise<string | undefined> {
+export async function clusterIdInFolder(dataFolder: string): Promise<string | undefined> {
   return existsSync(join(dataFolder, ID_FILE)) ? await keptClusterId(dataFolder) : undefined;
 }
 

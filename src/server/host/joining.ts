@@ -11,7 +11,7 @@ import type { Log } from "../../runtime/index.js";
 import { cannotRead } from "../../runtime/node/index.js";
 import { decodeLayout, type Layout, type Member, tellsOfRemoval } from "../../topology/index.js";
 import { KvServiceClient, type kv, PeerServiceClient, type peer } from "../../wire/index.js";
-import { createFolder, drawnClusterId, JOINED_FILE } from "../config/cluster-layout.js";
+import { clusterIdInFolder, createFolder, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
 import { joinRefusal, unreachable, withoutMajority } from "./join-refusal.js";
@@ -51,12 +51,12 @@ export async function joinCluster(
   const addresses = { clientAddress: at("client"), peerAddress: at("peer"), adminAddress: at("admin") };
   if (known !== undefined && own !== undefined && isAt(own, addresses)) return known;
   // The first node of a cluster has other addresses now, and others to ask.
-  const drawnId = known === undefined ? await drawnClusterId(config.dataFolder) : undefined;
-  const name = drawnId !== undefined && config.nodeId === "" ? soleIdOf(cluster) : config.nodeId;
+  const soleClusterId = known === undefined ? await clusterIdInFolder(config.dataFolder) : undefined;
+  const name = soleClusterId !== undefined && config.nodeId === "" ? soleIdOf(cluster) : config.nodeId;
   if (name === "" && known === undefined && existsSync(join(config.dataFolder, "store")))
     throw new Error(`${config.dataFolder} has the data of a member; say which one it is (--node ID)`);
   const request: peer.JoinRequest = {
-    clusterId: known?.layout.clusterId ?? cluster.id ?? drawnId ?? "",
+    clusterId: known?.layout.clusterId ?? cluster.id ?? soleClusterId ?? "",
     number: own?.number ?? 0,
     nodeId: own?.nodeId ?? name,
     region: own?.region ?? cluster.region,
