@@ -563,7 +563,9 @@ export class StartedNode {
 
   #endWith(end: NodeEnd): void {
     if (this.#isOver) return;
-    this.#runtime.log.error({ end: end.kind }, end.message);
+    // An operator has planned that an emptied member leaves, so that must not raise an alarm.
+    const level = end.kind === "removed" && end.wasEmptied ? "info" : "error";
+    this.#runtime.log[level]({ end: end.kind }, end.message);
     this.halt(end.message, end.kind === "storage-failed" ? "STORAGE_FAILED" : "NOT_READY");
     this.#end(end);
   }
