@@ -382,9 +382,25 @@ export class Replicator {
     // At once: every frame names the version from now on, and a peer that hears of it answers nothing before it has the layout.
     this.layouts.tellAll();
     this.#antiEntropy.layoutChanged(opened);
+    for (const partition of opened) this.#hearEarlyClocks(partition);
     this.#writes.layoutChanged();
     this.#environment.fence.layoutChanged(members);
     this.votes.layoutChanged();
+  }
+
+  /**
+   * Peers that had the layout first have told their clocks before this node held the partition. They repeat a clock that stands still only
+   * after half a minute. Those of the region come first, because a new replica copies from whom it hears first.
+   */
+  #hearEarlyClocks(partition: number): void {
+    const { hlc, view } = this.#environment;
+    const { local, others } = this.#environment.replicaPeers(partition);
+    for (const peer of new Set([...local, ...others])) {
+      const told = this.#statements.get(peer, partition);
+      // What a peer said under an earlier layout may be of a time when this node held the partition before.
+      if (told !== undefined && this.#views.layoutVersionUnder(peer, told.view) >= view.layout.version)
+        this.#antiEntropy.receive(peer, { ...told, type: "clock", partition, hlc: hlc.last });
+    }
   }
 
   peerUp(peer: number): void {

@@ -165,3 +165,19 @@ it("every node tells its peers by which layout it goes, from the first change on
   expect([...told.values()]).toEqual(Array(6).fill(version));
   cluster.stopAll();
 });
+
+// The clocks of idle partitions do not change, and reach the new replica before the layout is on its disk.
+it("a node that is away does not hold up the move of idle partitions", () => {
+  const options = { regions: ["eu"], nodesPerRegion: 4, partitions: 8, waiting: ["eu-4"] };
+  const cluster = SimulatedCluster.ready(options);
+  for (let i = 0; i < 40; i++) cluster.put("eu-1", `k${i}`, "v", QUORUM);
+  cluster.kill(cluster.node("eu-2"));
+  cluster.runFor(5_000);
+  cluster.node("eu-4").host.disk.slowFactor = 10;
+  move(cluster, "eu-1", { "eu-4": 1 });
+  const isCopied = (): boolean =>
+    cluster.node("eu-1").api.layout.moves?.some(({ step }) => step === "copy") !== true;
+  cluster.waitUntil("the new node has caught up", isCopied, 2_000);
+  expect(cluster.node("eu-4").api.status()).toMatchObject({ state: "READY", partitionsCatchingUp: 0 });
+  cluster.stopAll();
+});

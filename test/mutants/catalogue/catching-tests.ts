@@ -45,6 +45,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "healed-by-a-replaced-write": { file: "test/unit/replication/repair/row-repair.test.ts" },
   "copy-with-an-old-target": fixture("copy-in-place-of-an-interrupted-catch-up"),
   "stores-its-own-departure": { file: "test/unit/replication/layouts/layout-votes.test.ts" },
+  "early-clocks-are-dropped": { file: "test/simulation/layout-moves.test.ts" },
   "counters-begin-anew": { file: "test/unit/node/held-partitions.test.ts" },
   "half-of-a-region": { file: "test/unit/replication/operations/quorum.test.ts" },
   "journal-numbered-anew": { file: "test/unit/replica/log/dot-log.test.ts" },

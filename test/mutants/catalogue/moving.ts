@@ -562,6 +562,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "early-clocks-are-dropped",
+    rule: "25",
+    why: "every replica tells its clock when the layout changes, so a new one hears them all",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "    for (const partition of opened) this.#hearEarlyClocks(partition);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "stores-its-own-departure",
     rule: "layouts",
     why: "a member that has handed all its data over may store the layout that leaves it out",
