@@ -362,7 +362,7 @@ export interface NodeApi {
   digest(done: (error: Error | undefined, report: DigestReport | undefined) => void): void;
   /**
    * Removes a dead member for good: its number is never used again, and when it comes back it is refused. Done once the
-   * next layout is durable here; the node then ends, to start again with it, and the others learn of it from this one.
+   * next layout is durable here and this node goes by it. The others learn of it from this one.
    */
   removeMember(nodeId: string, done: (outcome: RemovalOutcome) => void): void;
   /** Changes the layout once a majority of the members has agreed. Calls back when this node goes by the new one. */
