@@ -48,7 +48,8 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
     (partition) => !node.isAdded(partition) && !node.view.isNewcomer(partition, node.self.number),
   );
   const isMeeting = node.membership.isDiscovering && partitionsWithoutQuorum(node, () => true) > 0;
-  const state: NodeState = isDraining
+  const sendsClientsAway = isDraining || node.view.isAboutToLeave(node.self.number);
+  const state: NodeState = sendsClientsAway
     ? "DRAINING"
     : waiting.length > 0 || isMeeting
       ? "JOINING"
@@ -174,7 +175,9 @@ function named(
 function reasonFor(node: StartedNode, state: NodeState, waiting: number, doubtful: number): string {
   switch (state) {
     case "DRAINING":
-      return "the node is shutting down";
+      return node.view.isAboutToLeave(node.self.number)
+        ? "the node is about to leave the cluster"
+        : "the node is shutting down";
     case "JOINING": {
       const [refusal] = node.membership.refusals.values();
       const why = refusal === undefined ? "" : `; refused: ${refusal}`;

@@ -45,6 +45,12 @@ const FORWARD_MARGIN_MAX = 1 / 4;
  */
 const REFUSED_PART_LEAST = 1 / 8;
 
+/** The others end their links to a member with the layout that leaves it out. Writes that it has forwarded would then be in doubt. */
+const ABOUT_TO_LEAVE = failure(
+  "DRAINING",
+  "this node is about to leave the cluster; nothing was done, use another node",
+);
+
 interface CoordinatorParts {
   readonly reads: ReadCoordinator;
   readonly writes: WriteCoordinator;
@@ -73,7 +79,9 @@ export class Coordinator {
   }
 
   execute(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
-    this.#execute(operation, bounded(options), true, this.#environment.live.timed(done));
+    const { live, self, view } = this.#environment;
+    if (view.isAboutToLeave(self.number)) return done(ABOUT_TO_LEAVE);
+    this.#execute(operation, bounded(options), true, live.timed(done));
   }
 
   /**
@@ -167,8 +175,7 @@ export class Coordinator {
       ? (this.#backlogRefusal() ?? this.#room.refusal(operation, replica.partition))
       : undefined;
     if (refusal !== undefined) return done(refusal);
-    const isFixed = this.#environment.view.layout.isManaged !== true;
-    const finish = isFixed ? done : this.#againIfChanged(operation, options, mayForward, done);
+    const finish = this.#againIfChanged(operation, options, mayForward, done);
     // A write counts its replicas anew when the layout changes, at the same level.
     const levelled = consistency === options.consistency ? options : { ...options, consistency };
     if (isWrite(operation)) this.#writes.write(operation, levelled, replica, parts, finish);

@@ -42,6 +42,7 @@ export class LayoutView {
   /** By partition. */
   readonly #holdings: readonly Holding[];
   readonly #partitionsByMember: ReadonlyMap<number, readonly number[]>;
+  readonly #aboutToLeave: readonly number[];
   /** By both members, for those that were asked for. */
   readonly #sharedPartitions = new Map<number, Map<number, readonly number[]>>();
 
@@ -70,6 +71,9 @@ export class LayoutView {
       for (const number of holders) held.get(number)?.push(partition);
     });
     this.#partitionsByMember = held;
+    this.#aboutToLeave = (layout.leaving ?? NO_NUMBERS).filter((number) =>
+      [...known.values()].every(({ voters }) => !voters.includes(number)),
+    );
   }
 
   /** The partition of a key under this layout's partition count; see `partitionOf` on tags. */
@@ -142,6 +146,11 @@ export class LayoutView {
   /** Whether the member counts for levels of this partition, and may coordinate its operations. */
   isVoter(partition: number, memberNumber: number): boolean {
     return this.#of(partition).voters.includes(memberNumber);
+  }
+
+  /** Whether the member is to leave the cluster, and counts for no partition any more. It may still hand data over. */
+  isAboutToLeave(memberNumber: number): boolean {
+    return this.#aboutToLeave.includes(memberNumber);
   }
 
   /** Whether the member still copies the partition. It has nothing that the others lack. */

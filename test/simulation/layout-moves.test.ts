@@ -1,6 +1,7 @@
 /** Partitions move to other nodes while clients read and write. */
 import { expect, it } from "vitest";
-import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import type { Outcome } from "../../src/replication/index.js";
+import { getOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
 import { change, isMoved, move } from "./moving.js";
 
 const QUORUM = { consistency: { level: "LOCAL_QUORUM" } } as const;
@@ -179,5 +180,46 @@ it("a node that is away does not hold up the move of idle partitions", () => {
     cluster.node("eu-1").api.layout.moves?.some(({ step }) => step === "copy") !== true;
   cluster.waitUntil("the new node has caught up", isCopied, 2_000);
   expect(cluster.node("eu-4").api.status()).toMatchObject({ state: "READY", partitionsCatchingUp: 0 });
+  cluster.stopAll();
+});
+
+/** Asks a node for a put and a get at a quorum every few milliseconds, while `goesOn` holds. Returns the reasons of those that failed. */
+function failuresAt(cluster: SimulatedCluster, nodeId: string, goesOn: () => boolean): Set<string> {
+  const reasons = new Set<string>();
+  const note = (outcome: Outcome): void => {
+    if (outcome.kind === "failed") reasons.add(outcome.reason);
+  };
+  for (let count = 0; goesOn(); count++) {
+    if (count > 1_000) throw new Error("it goes on for ever");
+    for (const operation of [putOf(`k${count % 8}`, "v"), getOf(`k${count % 8}`)])
+      cluster.submit(cluster.node(nodeId), operation, { consistency: { level: "QUORUM" } }, note);
+    cluster.runFor(20);
+  }
+  cluster.runFor(1_000);
+  return reasons;
+}
+
+it("no operation fails that is under way at the first change of a layout", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 1 });
+  const edit = { capacities: new Map([["us-1", 2]]) };
+  const { api } = cluster.node("eu-1");
+  api.changeLayout({ kind: "stage", edit }, () => undefined);
+  expect(failuresAt(cluster, "eu-1", () => api.layout.version === 1)).toEqual(new Set());
+  cluster.stopAll();
+});
+
+it("a node sends its clients away before it leaves, so that none of their writes is in doubt", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 1 });
+  const { api, ends } = cluster.node("us-1");
+  change(cluster, "eu-1", { kind: "stage", edit: { leaving: ["us-1"] } });
+  change(cluster, "eu-1", { kind: "apply", version: undefined });
+  const states = new Set<string>();
+  const isThere = (): boolean => {
+    if (ends.length === 0) states.add(api.status().state);
+    return ends.length === 0;
+  };
+  expect(failuresAt(cluster, "us-1", isThere)).toEqual(new Set(["DRAINING"]));
+  expect([...states]).toEqual(["READY", "DRAINING"]);
+  expect(ends).toMatchObject([{ kind: "removed", wasEmptied: true }]);
   cluster.stopAll();
 });

@@ -46,6 +46,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "copy-with-an-old-target": fixture("copy-in-place-of-an-interrupted-catch-up"),
   "stores-its-own-departure": { file: "test/unit/replication/layouts/layout-votes.test.ts" },
   "early-clocks-are-dropped": { file: "test/simulation/layout-moves.test.ts" },
+  "first-change-fails-reads": { file: "test/simulation/layout-moves.test.ts" },
+  "forwards-until-it-has-left": { file: "test/simulation/layout-moves.test.ts" },
   "counters-begin-anew": { file: "test/unit/node/held-partitions.test.ts" },
   "half-of-a-region": { file: "test/unit/replication/operations/quorum.test.ts" },
   "journal-numbered-anew": { file: "test/unit/replica/log/dot-log.test.ts" },

@@ -574,6 +574,31 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "first-change-fails-reads",
+    rule: "25",
+    why: "a layout that was never changed does not change under an operation",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "const finish = this.#againIfChanged(",
+        replace:
+          "const finish = this.#environment.view.layout.isManaged !== true ? done : this.#againIfChanged(",
+      },
+    ],
+  },
+  {
+    name: "forwards-until-it-has-left",
+    rule: "25",
+    why: "a member that holds nothing any more can forward operations to the last moment",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "view.isAboutToLeave(self.number)",
+        replace: "view.isAboutToLeave(-self.number)",
+      },
+    ],
+  },
+  {
     name: "stores-its-own-departure",
     rule: "layouts",
     why: "a member that has handed all its data over may store the layout that leaves it out",
