@@ -1,5 +1,5 @@
 /** A removal that names no context removes what its level holds (rule 23), wherever that was acknowledged. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { type Dot, VersionVector } from "../../../../src/causality/index.js";
 import { encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
@@ -349,6 +349,20 @@ describe("a clear that takes several steps", () => {
       lab.runFor(5_000);
       expect(pending.outcome).toMatchObject({ kind: "failed" });
       expect(pending.outcome).not.toMatchObject({ reason: "QUORUM_UNAVAILABLE" });
+    }));
+
+  it("does not say so either if its partition moves away between two steps, and nobody else takes it", () =>
+    inSteps(3, (lab) => {
+      const { environment, replica } = lab.node(1);
+      const before = replica.clock.get(environment.actor);
+      const pending = lab.begin(1, clear, QUORUM);
+      lab.world.time.runUntil(() => replica.clock.get(environment.actor) > before, 1_000);
+      vi.spyOn(lab.view, "isVoter").mockReturnValue(false);
+      lab.runFor(5_000);
+      expect(pending.outcome).toMatchObject({
+        reason: "MAYBE_APPLIED",
+        message: expect.stringContaining("a part of the elements is cleared"),
+      });
     }));
 });
 
