@@ -15,7 +15,7 @@ export const NodeState = {
    */
   NODE_STATE_CATCHING_UP: 'NODE_STATE_CATCHING_UP',
   /**
-   * Shutting down.
+   * Shuts down, or is about to leave the cluster.
    */
   NODE_STATE_DRAINING: 'NODE_STATE_DRAINING',
   /**
@@ -43,7 +43,7 @@ export type NodeState =
   | 'NODE_STATE_CATCHING_UP'
   | 3
   /**
-   * Shutting down.
+   * Shuts down, or is about to leave the cluster.
    */
   | 'NODE_STATE_DRAINING'
   | 4

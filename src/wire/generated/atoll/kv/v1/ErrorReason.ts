@@ -26,7 +26,7 @@ export const ErrorReason = {
    */
   ERROR_REASON_NOT_READY: 'ERROR_REASON_NOT_READY',
   /**
-   * UNAVAILABLE: this node is shutting down. Nothing was done.
+   * UNAVAILABLE: this node shuts down, or is about to leave the cluster. Nothing was done.
    */
   ERROR_REASON_DRAINING: 'ERROR_REASON_DRAINING',
   /**
@@ -144,7 +144,7 @@ export type ErrorReason =
   | 'ERROR_REASON_NOT_READY'
   | 5
   /**
-   * UNAVAILABLE: this node is shutting down. Nothing was done.
+   * UNAVAILABLE: this node shuts down, or is about to leave the cluster. Nothing was done.
    */
   | 'ERROR_REASON_DRAINING'
   | 6
