@@ -213,9 +213,10 @@ class ReplicaCollection {
   }
 }
 
+/** Only present replicas count. One to which the partition is still moving drops its copy if the move is given up with this node. */
 function heldByOthers(node: StartedNode, partition: number): VersionVector {
   const held = new VersionVector();
-  for (const { number } of node.view.layout.members)
+  for (const number of node.view.layout.replicaSets[partition] ?? [])
     if (number !== node.self.number && node.isStaying(number))
       held.join(node.replicator.peerClocks.get(partition, number));
   return held;

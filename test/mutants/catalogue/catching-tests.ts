@@ -48,6 +48,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "early-clocks-are-dropped": { file: "test/simulation/layout-moves.test.ts" },
   "first-change-fails-reads": { file: "test/simulation/layout-moves.test.ts" },
   "forwards-until-it-has-left": { file: "test/simulation/layout-moves.test.ts" },
+  "newcomer-spares-the-quarantine": { file: "test/unit/node/unreplicated.test.ts" },
   "counters-begin-anew": { file: "test/unit/node/held-partitions.test.ts" },
   "half-of-a-region": { file: "test/unit/replication/operations/quorum.test.ts" },
   "journal-numbered-anew": { file: "test/unit/replica/log/dot-log.test.ts" },

@@ -599,6 +599,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "newcomer-spares-the-quarantine",
+    rule: "layouts",
+    why: "a write is safe if any member that stays has it, also one that still copies the partition",
+    edits: [
+      {
+        file: "src/node/unreplicated.ts",
+        find: "node.view.layout.replicaSets[partition] ?? []",
+        replace: "node.view.layout.moves?.[0]?.replicas ?? node.view.layout.replicaSets[partition] ?? []",
+      },
+    ],
+  },
+  {
     name: "stores-its-own-departure",
     rule: "layouts",
     why: "a member that has handed all its data over may store the layout that leaves it out",

@@ -10,6 +10,7 @@ import { newDoubt } from "../../../src/replica/index.js";
 import { StoreError } from "../../../src/runtime/index.js";
 import { putOf, SimulatedCluster } from "../../../src/simulator/index.js";
 import { rowStoreKey } from "../../../src/storage/index.js";
+import { move } from "../../simulation/moving.js";
 import { clockOf, live } from "../crdt/row-builders.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "../replica/replica-fixture.js";
 import { Lab } from "../replication/lab.js";
@@ -57,6 +58,25 @@ it("leaves out what another member has", () => {
   cluster.isolate("eu-1");
   cluster.put("eu-1", "own", "v", ONE);
   expect(keysTold(cluster)).toEqual(["own", "done"]);
+  cluster.stopAll();
+});
+
+it("has what went only to a member that still copies the partition, which drops it if the move is given up", () => {
+  const cluster = SimulatedCluster.ready({
+    partitions: 1,
+    regions: ["eu"],
+    nodesPerRegion: 3,
+    waiting: ["eu-3"],
+  });
+  // With a disk that is nearly full, it never finishes its copy.
+  cluster.node("eu-3").api.setDiskLow(true);
+  move(cluster, "eu-1", { "eu-3": 1 });
+  cluster.runFor(5_000);
+  cluster.isolate("eu-2");
+  cluster.put("eu-1", "copied", "v", ONE);
+  cluster.runFor(5_000);
+  expect(cluster.node("eu-1").api.layout.moves).toMatchObject([{ step: "copy" }]);
+  expect(keysTold(cluster)).toEqual(["copied", "done"]);
   cluster.stopAll();
 });
 
@@ -137,7 +157,7 @@ describe("the writes that only a removed node has", () => {
     const node = {
       ...{ replicas: new Map([[PARTITION, replica]]), self: { number: 1 }, isStaying: () => isStaying },
       history: { isSecond: false },
-      view: { layout: { members: [{ number: 1 }, { number: 2 }] } },
+      view: { layout: { replicaSets: { [PARTITION]: [1, 2] } } },
       replicator: { peerClocks: { get: clockAt } },
       membership: { incarnationOf: () => incarnation },
     } as unknown as StartedNode;
