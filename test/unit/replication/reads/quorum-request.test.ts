@@ -36,18 +36,30 @@ function ahead(replicas: number): Lab {
 }
 
 describe("the repair of a read", () => {
-  it.each([
-    ["hears of", (lab: Lab) => void hearOfLaterLayout(lab, 1, 3)],
-    ["goes by", (lab: Lab) => replaceLayout(lab, { version: lab.view.layout.version + 1 })],
-  ])("gives no result if the node %s a later layout meanwhile", (_, change) => {
+  /** Node 1 reads, and something changes before the reply to its repair arrives. */
+  function repairedAfter(change: (lab: Lab) => void) {
     const lab = ahead(3);
     lab.holds = ({ type }) => type === "repair-reply";
     const read = lab.begin(1, GET);
     lab.runFor(20);
+    const asked = sentBy(lab, 1, "read-request").length;
     change(lab);
     lab.release();
-    lab.runFor(100);
-    expect(read.outcome).toEqual(LAYOUT_CHANGED);
+    lab.runFor(1_100);
+    return { outcome: read.outcome, isAskedAgain: sentBy(lab, 1, "read-request").length > asked };
+  }
+
+  it("gives no result if the node hears of a later layout meanwhile, and does not get it", () => {
+    const { outcome } = repairedAfter((lab) => void hearOfLaterLayout(lab, 1, 3));
+    expect(outcome).toEqual(LAYOUT_CHANGED);
+  });
+
+  it.each([
+    ["a later layout", 1, true],
+    ["the same layout", 0, false],
+  ])("is followed by another read or not, if the node goes by %s meanwhile", (_, later, isAskedAgain) => {
+    const read = repairedAfter((lab) => replaceLayout(lab, { version: lab.view.layout.version + later }));
+    expect(read).toMatchObject({ outcome: { kind: "read" }, isAskedAgain });
   });
 
   it("is offered to one replica after the other while they are silent, and leaves nothing behind", () => {

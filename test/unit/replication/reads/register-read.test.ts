@@ -173,7 +173,7 @@ describe("the read of a register at a quorum of three", () => {
       lab.node(1).environment.fence.note(2, lab.view.layout.version + 1);
       if (when === "late") lab.runFor(60);
       lab.release();
-      lab.runFor(20);
+      lab.runFor(1_100);
       expect(shownBy(read.outcome)).toBe("NOT_READY");
     },
   );

@@ -35,7 +35,6 @@ describe("a write that waits for the stamps of its level", () => {
       "not caught up",
       (lab) => lab.node(1).replica.setDoubt(newDoubt("regressed")),
     ],
-    ["its node loses the partition", "was moving", (lab) => replaceLayout(lab, { replicaSets: [[2, 3]] })],
     ["its clock goes wrong", "drift", (lab) => Object.assign(lab, { clockDrift: "drift" })],
   ])("is not minted if %s meanwhile", (_, said, change) => {
     const lab = new Lab({ eu: 3 });
@@ -44,6 +43,16 @@ describe("a write that waits for the stamps of its level", () => {
     lab.runFor(100);
     expect(write.outcome).toMatchObject({ kind: "failed", message: expect.stringContaining(said) });
     expect(lab.node(1).replica.clock.size).toBe(0);
+  });
+
+  it("is minted by another replica if its node loses the partition meanwhile", () => {
+    const lab = new Lab({ eu: 3 });
+    const write = lab.begin(1, putOf("k", "v"));
+    replaceLayout(lab, { replicaSets: [[2, 3]] });
+    lab.runFor(100);
+    expect(verdictOf(write.outcome)).toBe("written");
+    const minted = lab.nodes.map(({ environment, replica }) => replica.clock.get(environment.actor));
+    expect(minted).toEqual([0, 1, 0]);
   });
 });
 
