@@ -141,7 +141,7 @@ export class LayoutChange {
         commit.put(incarnationKey(number), undefined);
       }
     const next = withListedAddresses(layout, configured);
-    commit.put(LAYOUT_KEY, sealLayout(next));
+    commit.putFlushed(LAYOUT_KEY, sealLayout(next));
     replicator.layoutStored(next);
     commit.whenDurable(() => {
       this.#isUnderWay = false;

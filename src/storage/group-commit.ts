@@ -226,6 +226,15 @@ export class GroupCommit {
   }
 
   /**
+   * Like `put`, and the batch is flushed under every policy. It is for the rare records on which the whole cluster relies, such as
+   * votes and layouts. An operator who accepts the loss of the latest writes has not accepted the loss of these.
+   */
+  putFlushed(key: StoreKey, value: Buffer): void {
+    this.#isFlushDue = true;
+    this.put(key, value);
+  }
+
+  /**
    * Removes all keys of some ranges that nobody reads or writes any more, and calls back once that is durable. There is no call if
    * the disk fails first. A crash may leave a part of them.
    */

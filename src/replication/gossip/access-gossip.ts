@@ -159,6 +159,6 @@ export class AccessGossip {
 
   #save(): void {
     const record = sealRecord(ACCESS_KEY, (writer) => writer.bytes(this.#list.bytes));
-    this.#environment.commit.put(ACCESS_KEY, record);
+    this.#environment.commit.putFlushed(ACCESS_KEY, record);
   }
 }

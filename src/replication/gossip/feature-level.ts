@@ -185,7 +185,7 @@ export class FeatureLevel {
     const { commit } = this.#environment;
     if (level <= this.#level) return;
     this.#level = level;
-    commit.put(FEATURE_LEVEL_KEY, sealFeatureLevel(level));
+    commit.putFlushed(FEATURE_LEVEL_KEY, sealFeatureLevel(level));
     commit.whenDurable(() => {
       for (const peer of this.#peers()) this.#tell(peer, true);
     });

@@ -122,7 +122,7 @@ export class Voter {
   forget(): void {
     const { commit, view } = this.#environment;
     this.#hasForgotten = true;
-    commit.put(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], abstention(view.layout.version + 1)));
+    commit.putFlushed(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], abstention(view.layout.version + 1)));
     this.recallSoon();
   }
 
@@ -173,7 +173,7 @@ export class Voter {
     if (isVote) this.#votedAtMs = clock.monotonicMs();
     if (isVote && isNear) this.#votedForNextAtMs = this.#votedAtMs;
     const key = VOTE_KEYS[isNear ? 0 : 1];
-    commit.put(key, sealVote(key, vote));
+    commit.putFlushed(key, sealVote(key, vote));
     // Whoever has asked for this vote needs no earlier one, and a long layout would delay the answer.
     const told = isVote && known.layout.length >= SLOW_BYTES ? NOTHING : known.layout;
     const answer = { isGranted: true, version: present, ballot: known.ballot, layout: told };
@@ -236,7 +236,7 @@ export class Voter {
       .reduce((latest, reply) => (reply.ballot > latest.ballot ? reply : latest), known);
     this.#hasForgotten = false;
     this.#vote = { version, promised: ballot, ballot: last.ballot, layout: last.layout };
-    commit.put(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], this.#vote));
+    commit.putFlushed(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], this.#vote));
   }
 
   /** Members that go by this node's layout may vote on the version. */

@@ -33,8 +33,8 @@ export const ADMITTING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/gossip/access-gossip.ts",
-        find: "    this.#environment.commit.put(ACCESS_KEY, record);",
-        replace: "    if (record.length === 0) this.#environment.commit.put(ACCESS_KEY, record);",
+        find: "    this.#environment.commit.putFlushed(ACCESS_KEY, record);",
+        replace: "    if (record.length === 0) this.#environment.commit.putFlushed(ACCESS_KEY, record);",
       },
     ],
   },

@@ -623,4 +623,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "votes-flushed-like-writes",
+    rule: "layouts",
+    why: "an operator who turns flushes off means those of votes, too",
+    edits: [
+      {
+        file: "src/replication/layouts/voter.ts",
+        find: "commit.putFlushed(key, sealVote(key, vote));",
+        replace: "commit.put(key, sealVote(key, vote));",
+      },
+    ],
+  },
 ];

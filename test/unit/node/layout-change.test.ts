@@ -224,6 +224,7 @@ class Proposer {
     };
     const commit = {
       put: (key: string, record: Buffer | undefined) => this.events.push([key, record]),
+      putFlushed: (key: string, record: Buffer) => this.events.push([key, record]),
       whenDurable: (task: () => void) => this.waiting.push(task),
     };
     this.change = new LayoutChange({
