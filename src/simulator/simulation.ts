@@ -415,6 +415,7 @@ export class Simulation {
           this.#stage.noteFrame(from, to, frame);
           this.#doubtWatch.frameDelivered(from, to, frame);
           this.#told.frameDelivered(from, to, frame);
+          this.#cutHints.frameDelivered(from, to, atMs);
           this.#noteFetched(from, to, frame);
         },
         batchWritten: (node, written, _isSynced, atMs) => {

@@ -61,19 +61,27 @@ export function checkHintsCover(
 
 interface Told {
   readonly api: Pick<NodeApi, "hints" | "layout">;
+  readonly atMs: number;
   /** When this process was first observed. */
   readonly sinceMs: number;
   readonly hints: Hints;
   /** The version of its layout, and when that was first observed. Nodes may share partitions since then. */
   readonly layout: number;
   readonly layoutSinceMs: number;
+  /** When the process was last observed to stand still. */
+  readonly pausedAtMs: number;
 }
 
-/**
- * Much more than the interval at which nodes check who is away, and than the time that messages of an ended process are
- * still under way.
- */
+interface Observed {
+  readonly api: Told["api"];
+  readonly member: { readonly nodeId: string; readonly number: number };
+  readonly host: { readonly isPaused: boolean };
+}
+
+/** Much more than the interval at which nodes check who is away. */
 const CUT_WITHIN_MS = 4_000;
+/** A running node gives a silent peer up within this time: its failure timeout, and the intervals of two checks. */
+const SILENT_MS = 5_000;
 /** A node that has just started waits for a while before it gives up a peer. */
 const STARTING_MS = 15_000;
 
@@ -81,39 +89,42 @@ interface Peer {
   /** Identifies the present process, or the last one. */
   readonly api: object;
   readonly isUp: boolean;
+  readonly member?: { readonly number: number };
 }
 
 /**
  * Checks that the log is cut for a peer that is away for longer than the hint window. The hints that waited for it must
  * then count as expired or dropped, and not as delivered, because the peer could not take them.
+ *
+ * Frames of a peer may arrive long after its end: a link was cut or clogged, or the node stood still. They are signs of life and
+ * acknowledgements like any others. So the checks begin when the node has run for a while without a frame of the peer.
  */
 export class CutHints {
   readonly #told = new Map<string, Told>();
   /** The nodes that are down, and since when they were observed to be. */
   readonly #down = new Map<string, { readonly api: object; readonly sinceMs: number }>();
+  /** By receiver and sender, when the last frame arrived. */
+  readonly #heardAtMs: number[][] = [];
   readonly #windowMs: number;
   /** Nodes may notice late what happens. */
   readonly #isSlow: boolean;
 
-  /**
-   * @param swarm the kinds of faults that are turned on. A paused node gives up no peer while it is paused, and a clogged link brings
-   *   heartbeats of a peer that is down already
-   */
+  /** @param swarm the kinds of faults that are turned on */
   constructor(windowMs: number, swarm: readonly string[]) {
     this.#isSlow = swarm.includes("pause") || swarm.includes("slow-node");
-    const isLate = swarm.includes("pause") || swarm.includes("link-clog");
-    this.#windowMs = isLate ? Number.POSITIVE_INFINITY : windowMs;
+    this.#windowMs = windowMs;
+  }
+
+  frameDelivered(from: number, to: number, atMs: number): void {
+    this.#heardAtMs[to] ??= [];
+    this.#heardAtMs[to][from] = atMs;
   }
 
   /**
    * Compares the hints of a node with those at the last call. Returns the hints for peers that have been down for a
    * while.
    */
-  check(
-    { api, member }: { readonly api: Told["api"]; readonly member: { readonly nodeId: string } },
-    peer: (nodeId: string) => Peer,
-    nowMs: number,
-  ): Hints {
+  check({ api, host, member }: Observed, peer: (nodeId: string) => Peer, nowMs: number): Hints {
     const before = this.#told.get(member.nodeId);
     const hints = api.hints();
     const gone = hints.filter(({ nodeId }) => this.#isGone(nodeId, peer(nodeId), nowMs));
@@ -121,10 +132,21 @@ export class CutHints {
     const { version } = api.layout;
     const isPlaced = before?.api === api && before.layout === version;
     const layoutSinceMs = isPlaced ? before.layoutSinceMs : nowMs;
-    this.#told.set(member.nodeId, { api, sinceMs, hints, layout: version, layoutSinceMs });
+    const pausedAtMs = host.isPaused ? nowMs : (before?.pausedAtMs ?? Number.NEGATIVE_INFINITY);
+    this.#told.set(member.nodeId, {
+      api,
+      atMs: nowMs,
+      sinceMs,
+      hints,
+      layout: version,
+      layoutSinceMs,
+      pausedAtMs,
+    });
     if (before?.api !== api) return gone;
+    const unheardMs = (nodeId: string): number =>
+      nowMs - Math.max(pausedAtMs, this.#lastHeardMs(member.number, peer(nodeId)));
     for (const { isFullSyncDue, nodeId, oldestAgeMs } of nowMs - sinceMs < STARTING_MS ? [] : gone)
-      if (!isFullSyncDue && oldestAgeMs > this.#windowMs + CUT_WITHIN_MS)
+      if (!isFullSyncDue && oldestAgeMs > this.#windowMs + CUT_WITHIN_MS && unheardMs(nodeId) > SILENT_MS)
         throw new Violation(
           "f",
           `${member.nodeId} keeps hints for ${nodeId} for ${oldestAgeMs.toFixed(0)} ms, and its window is ${this.#windowMs}`,
@@ -133,7 +155,7 @@ export class CutHints {
       const earlier = before.hints.find(({ nodeId }) => nodeId === hint.nodeId);
       if (earlier === undefined || earlier.isFullSyncDue || earlier.pending === 0) continue;
       const isGivenUp = hint.expired + hint.dropped > earlier.expired + earlier.dropped;
-      if (hint.isFullSyncDue && !isGivenUp)
+      if (hint.isFullSyncDue && !isGivenUp && unheardMs(hint.nodeId) > nowMs - before.atMs)
         throw new Violation(
           "f",
           `${member.nodeId} gave up ${earlier.pending} hints for ${hint.nodeId}, and counts none as expired or dropped`,
@@ -148,6 +170,10 @@ export class CutHints {
     if (node === undefined || peer === undefined || this.#isSlow) return false;
     const knownForMs = Math.min(nowMs - node.layoutSinceMs, nowMs - peer.sinceMs);
     return nowMs - node.sinceMs >= STARTING_MS && knownForMs >= 2 * CUT_WITHIN_MS;
+  }
+
+  #lastHeardMs(receiver: number, { member }: Peer): number {
+    return (member && this.#heardAtMs[receiver]?.[member.number]) ?? Number.NEGATIVE_INFINITY;
   }
 
   /** Whether the peer was down all the time. If it was up for a moment, it may have taken hints. */

@@ -402,7 +402,8 @@ describe("(f) hints that are given up", () => {
     estimatedMs: 0,
     isFullSyncDue: false,
   };
-  const GONE = { api: {}, isUp: false };
+  const GONE = { api: {}, isUp: false, member: { number: 2 } };
+  const A = { member: { nodeId: "a", number: 1 }, host: { isPaused: false } };
   const layoutOf = (version: number) => ({ version }) as NodeApi["layout"];
 
   it.each([
@@ -410,7 +411,7 @@ describe("(f) hints that are given up", () => {
     ["delivered", { delivered: 3 }, "gave up 3 hints for b"],
   ])("are counted: %s", (_how, counts, message) => {
     let told: PeerHints = HINTS;
-    const node = { member: { nodeId: "a" }, api: { hints: () => [told], layout: layoutOf(1) } };
+    const node = { ...A, api: { hints: () => [told], layout: layoutOf(1) } };
     const hints = new CutHints(5_000, []);
     for (const nowMs of [0, 3_000]) hints.check(node, () => GONE, nowMs);
     told = { ...HINTS, pending: 0, isFullSyncDue: true, ...counts };
@@ -421,7 +422,7 @@ describe("(f) hints that are given up", () => {
 
   it("may be delivered to who comes back for a moment", () => {
     let told: PeerHints = HINTS;
-    const node = { member: { nodeId: "a" }, api: { hints: () => [told], layout: layoutOf(1) } };
+    const node = { ...A, api: { hints: () => [told], layout: layoutOf(1) } };
     const hints = new CutHints(5_000, []);
     for (const nowMs of [0, 3_000]) hints.check(node, () => GONE, nowMs);
     told = { ...HINTS, pending: 0, isFullSyncDue: true, delivered: 3 };
@@ -430,7 +431,7 @@ describe("(f) hints that are given up", () => {
 
   it("are given up once the window is over", () => {
     let told: PeerHints = { ...HINTS, oldestAgeMs: 8_000 };
-    const node = { member: { nodeId: "a" }, api: { hints: () => [told], layout: layoutOf(1) } };
+    const node = { ...A, api: { hints: () => [told], layout: layoutOf(1) } };
     const hints = new CutHints(5_000, []);
     const check = (nowMs: number) => () => hints.check(node, () => GONE, nowMs);
     check(0)();
@@ -445,7 +446,7 @@ describe("(f) hints that are given up", () => {
     const api = { hints: () => [HINTS], layout: layoutOf(1) };
     const hints = new CutHints(5_000, []);
     const check = (nowMs: number): boolean => {
-      hints.check({ member: { nodeId: "a" }, api }, () => GONE, nowMs);
+      hints.check({ ...A, api }, () => GONE, nowMs);
       return hints.isKnown("a", "b", nowMs);
     };
     expect([0, 14_000, 16_000].map(check)).toEqual([false, false, true]);
@@ -453,12 +454,26 @@ describe("(f) hints that are given up", () => {
     expect([17_000, 24_000, 26_000].map(check)).toEqual([false, false, true]);
   });
 
-  it("may be kept for longer by a process that stands still", () => {
-    const node = {
-      member: { nodeId: "a" },
-      api: { hints: () => [{ ...HINTS, oldestAgeMs: 9_500 }], layout: layoutOf(1) },
-    };
-    const hints = new CutHints(5_000, ["pause"]);
-    for (const nowMs of [0, 16_000, 17_000]) expect(() => hints.check(node, () => GONE, nowMs)).not.toThrow();
+  it.each(["stood still", "heard a late frame of the peer"])(
+    "may be kept for some more seconds by a node that has %s",
+    (why) => {
+      const api = { hints: () => [{ ...HINTS, oldestAgeMs: 9_500 }], layout: layoutOf(1) };
+      const hints = new CutHints(5_000, []);
+      hints.check({ ...A, api }, () => GONE, 0);
+      if (why === "stood still") hints.check({ ...A, api, host: { isPaused: true } }, () => GONE, 16_000);
+      else hints.frameDelivered(2, 1, 16_000);
+      expect(() => hints.check({ ...A, api }, () => GONE, 21_000)).not.toThrow();
+      expect(() => hints.check({ ...A, api }, () => GONE, 22_000)).toThrow("a keeps hints for b");
+    },
+  );
+
+  it("may count as delivered if an acknowledgement arrives after the end of the peer", () => {
+    let told: PeerHints = HINTS;
+    const node = { ...A, api: { hints: () => [told], layout: layoutOf(1) } };
+    const hints = new CutHints(5_000, []);
+    for (const nowMs of [0, 3_000]) hints.check(node, () => GONE, nowMs);
+    hints.frameDelivered(2, 1, 3_500);
+    told = { ...HINTS, pending: 0, isFullSyncDue: true, delivered: 3 };
+    expect(() => hints.check(node, () => GONE, 4_000)).not.toThrow();
   });
 });
