@@ -1,5 +1,6 @@
 /** Faults of disks: they are full, slow or broken, have flipped bits, are lost, or go back in time. */
-import { readMessagesOf } from "../../codec/index.js";
+import { RecordDamagedError, readMessagesOf } from "../../codec/index.js";
+import { openVote, VOTE_KEYS } from "../../replication/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { loseAllButCopies } from "./copy-faults.js";
@@ -56,14 +57,32 @@ function wipe(stage: FaultStage, node: RunningNode): void {
 }
 
 /**
- * Puts a copy back. If the mark on the disk was lost or replaced in the meantime, nothing tells the node that its store
- * is old.
+ * Puts a copy back, and returns whether it has. If the mark on the disk was lost or replaced in the meantime, nothing tells the node
+ * that its store is old. Such a copy is not put back over a vote that still counts, because no consensus holds then.
  */
-function putBack(stage: FaultStage, node: RunningNode, copy: DiskCopy, what: "disk" | "store"): void {
+function putBack(stage: FaultStage, node: RunningNode, copy: DiskCopy, what: "disk" | "store"): boolean {
   const { disk } = node.host;
   const { snapshot, takenAtMs } = copy;
+  const isSeen = what === "store" && disk.hasMarkSince(snapshot);
+  if (!isSeen && hasOpenVoteSince(stage, node, copy)) return false;
   disk.rollback(snapshot, what);
-  stage.destroyed(node, what === "store" && disk.hasMarkSince(snapshot) ? "seen" : "unseen", takenAtMs);
+  stage.destroyed(node, isSeen ? "seen" : "unseen", takenAtMs);
+  return true;
+}
+
+/** Whether the node has voted since the copy was taken, on a version of the layout that some node does not have yet. */
+function hasOpenVoteSince(stage: FaultStage, { host }: RunningNode, { snapshot }: DiskCopy): boolean {
+  return VOTE_KEYS.some((key) => {
+    const record = host.disk.peek(key);
+    if (record === undefined || snapshot.bytes.get(key)?.equals(record) === true) return false;
+    try {
+      const vote = openVote(key, record);
+      return stage.nodes.some(({ api }) => api.layout.version < vote.version);
+    } catch (error) {
+      if (error instanceof RecordDamagedError) return true;
+      throw error;
+    }
+  });
 }
 
 function rollBack(stage: FaultStage, fault: PlannedFault, what: "disk" | "store"): void {
@@ -73,8 +92,7 @@ function rollBack(stage: FaultStage, fault: PlannedFault, what: "disk" | "store"
   stage.later(fault.forMs, () => {
     // This is no power cut. That could also take the latest mark, and nothing on the disk would show the loss.
     if (!stage.keeper.crash(node, { loseUnsynced: false }, REPAIR_MS)) return;
-    putBack(stage, node, copy, what);
-    if (stage.batchesOf(node) > batches) stage.fired(fault);
+    if (putBack(stage, node, copy, what) && stage.batchesOf(node) > batches) stage.fired(fault);
   });
 }
 
