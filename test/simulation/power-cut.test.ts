@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import type { LayoutRequest } from "../../src/node/index.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
-import { change } from "./moving.js";
+import { change, isMoved, move } from "./moving.js";
 
 const PLAN: LayoutRequest = { kind: "stage", edit: { capacities: new Map([["eu-3", 7]]) } };
 
@@ -62,5 +62,20 @@ it("a user that was removed stays removed", () => {
   cutPower(cluster);
   start(cluster, cluster.nodes);
   expect(known()).toEqual([false, false, false]);
+  cluster.stopAll();
+});
+
+it("a partition that has moved keeps its old data, although the former replica has dropped it", () => {
+  const shape = { regions: ["eu"], nodesPerRegion: 2, partitions: 1, replicas: 1, waiting: ["eu-2"] };
+  const cluster = SimulatedCluster.ready({ ...shape, settings: { fsync: "never" } });
+  cluster.runFor(1_000);
+  cluster.put("eu-1", "k", "old");
+  move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+  cluster.waitUntil("it has moved", () => isMoved(cluster));
+  cluster.runFor(1_000);
+  cluster.stop(cluster.node("eu-1"));
+  cluster.kill(cluster.node("eu-2"), true);
+  start(cluster, cluster.nodes);
+  expect(cluster.values("eu-2", "k")).toEqual(["old"]);
   cluster.stopAll();
 });
