@@ -69,7 +69,7 @@ async function write(
   text: string,
   options: { readonly flag?: string; readonly mode?: number },
 ): Promise<void> {
-  await writeFile(path, text, options).catch((error: unknown) => {
+  await writeFile(path, text, { ...options, flush: true }).catch((error: unknown) => {
     throw failed(`${path} cannot be written: ${causeOf(error)}`);
   });
 }

@@ -114,7 +114,9 @@ async function writeWhole(rows: AsyncIterable<string>, file: string, signal: Abo
     return await pipeline(rows, createWriteStream(path), { signal });
   const unfinished = `${path}.unfinished`;
   try {
-    await pipeline(rows, createWriteStream(unfinished, before && { mode: before.mode }), { signal });
+    // Without the flush, a power cut could leave an empty file in the place of the earlier export.
+    const options = { flush: true, ...(before && { mode: before.mode }) };
+    await pipeline(rows, createWriteStream(unfinished, options), { signal });
     // A file that is a mount of its own has to stay.
     await rename(unfinished, path).catch(() => copyFile(unfinished, path));
     await rm(unfinished, { force: true });
