@@ -1,4 +1,5 @@
 /** Members come back on other machines or with other disks. */
+import type { Layout } from "../../topology/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { type FaultKind, type FaultStage, nodeOf } from "./fault.js";
@@ -25,6 +26,14 @@ function comeBack(stage: FaultStage, fault: PlannedFault, node: RunningNode, isE
   const { host, nodeId, number, region, zone } = member;
   const newcomer = { nodeId, region, zone, host, ...addressesOn(`${nodeId}-since-${fault.atMs}`) };
   const isWaiting = (): boolean => node.api === api && !node.isUp && !node.isRemoved;
+  // A node that was removed meanwhile becomes a new member under its old name.
+  const startAsNew = (layout: Layout): void => {
+    const taken = layout.members.find(({ peerAddress }) => peerAddress === newcomer.peerAddress);
+    if (taken !== undefined && stage.nodes.every((each) => each.member.number !== taken.number))
+      stage.join(taken, layout);
+  };
+  // The answer may be lost. A real node asks until it has one, also after the faults of the run have stopped.
+  stage.watchLayouts((_maker, layout) => stage.time.schedule(ASK_EVERY_MS, () => startAsNew(layout)));
   const ask = (attempt: number): void => {
     if (!isWaiting()) return;
     stage.later(ASK_EVERY_MS, () => ask(attempt + 1));
@@ -33,13 +42,7 @@ function comeBack(stage: FaultStage, fault: PlannedFault, node: RunningNode, isE
     asked.api.changeLayout({ kind: "join", newcomer, number: isEmpty ? undefined : number }, (outcome) => {
       if (outcome.kind === "failed") return;
       const { layout } = outcome;
-      const taken = layout.members.find((each) => each.nodeId === nodeId);
-      if (taken === undefined) return;
-      // It was removed meanwhile, and is a new member under its old name.
-      if (taken.number !== number) {
-        if (stage.nodes.every((each) => each.member.number !== taken.number)) stage.join(taken, layout);
-        return;
-      }
+      if (layout.members.every((each) => each.number !== number)) return startAsNew(layout);
       if (!isWaiting()) return;
       node.configured = layout;
       stage.fired(fault);
