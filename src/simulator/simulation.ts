@@ -192,9 +192,7 @@ export class Simulation {
       isTimeKept,
       isOperated: () => this.#stage.isOperated,
       mayLackLog: (member: number): boolean =>
-        this.#plan.swarm.includes("bit-flip-log") &&
-        member !== this.#budget.victim &&
-        this.#budget.mayLackRows(member),
+        this.#plan.swarm.includes("bit-flip-log") && this.#budget.mayHaveInherited(member),
     };
     // Whether that was right is checked after the judgement.
     for (const { requestId } of this.#ledger.appliedTwice()) this.history.noteAppliedAgain(requestId);

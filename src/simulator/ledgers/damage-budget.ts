@@ -52,8 +52,8 @@ export class DamageBudget {
   #hasRemoved = false;
   #hasReplaced = false;
   #mayBringBack = false;
-  /** The victim once it has lost data, and whoever has fetched rows from one of these since. */
-  readonly #lacking = new Set<number>();
+  /** Members that have fetched rows from the victim after it had lost data, or from one of these members. */
+  readonly #heirs = new Set<number>();
 
   constructor(victim: number) {
     this.victim = victim;
@@ -115,10 +115,7 @@ export class DamageBudget {
       this.#mayBringBack ||= this.#destroyedAtMs.some((each) => each >= copiedAtMs);
     this.#destroyedAtMs.push(atMs);
     if (damage === "removed") this.#hasRemoved = true;
-    else {
-      this.#hasLostDisk = true;
-      this.#lacking.add(member);
-    }
+    else this.#hasLostDisk = true;
     if (damage === "unseen") this.#unseenAtMs.push(atMs);
     if (damage === "removed" && this.#split !== undefined) this.#split.untilMs = atMs;
   }
@@ -135,12 +132,17 @@ export class DamageBudget {
 
   /** A replica has fetched rows from another one, as they were on that disk. */
   fetched(member: number, source: number): void {
-    if (this.#lacking.has(source)) this.#lacking.add(member);
+    if (this.mayLackRows(source)) this.#heirs.add(member);
+  }
+
+  /** Whether a member may have taken over the damage of another disk. The victim can get its own damage back in this way. */
+  mayHaveInherited(member: number): boolean {
+    return this.#heirs.has(member);
   }
 
   /** Whether a member may lack rows that its clock covers, because their source had lost them. */
   mayLackRows(member: number): boolean {
-    return this.#lacking.has(member);
+    return (this.#hasLostDisk && member === this.victim) || this.#heirs.has(member);
   }
 
   /** Whether something may have been forgotten between these two times without a trace on any disk. */
