@@ -51,7 +51,7 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   const sendsClientsAway = isDraining || node.view.isAboutToLeave(node.self.number);
   const state: NodeState = sendsClientsAway
     ? "DRAINING"
-    : waiting.length > 0 || isMeeting
+    : waiting.length > 0 || isMeeting || mayLackPartitions(node)
       ? "JOINING"
       : doubtful.length > 0
         ? "CATCHING_UP"
@@ -172,6 +172,14 @@ function named(
   }));
 }
 
+/**
+ * An emptied node starts with the layout of its member list, and a later one may have given it partitions. If it called itself ready,
+ * an operator would go on to empty the next node, which may have the last copy of these.
+ */
+function mayLackPartitions({ replicas, replicator }: StartedNode): boolean {
+  return replicas.size === 0 && !replicator.layouts.isShared;
+}
+
 function reasonFor(node: StartedNode, state: NodeState, waiting: number, doubtful: number): string {
   switch (state) {
     case "DRAINING":
@@ -181,8 +189,9 @@ function reasonFor(node: StartedNode, state: NodeState, waiting: number, doubtfu
     case "JOINING": {
       const [refusal] = node.membership.refusals.values();
       const why = refusal === undefined ? "" : `; refused: ${refusal}`;
-      const what =
-        waiting === 0
+      const what = mayLackPartitions(node)
+        ? "the node holds no partitions by the layout with which it has started, and no peer has confirmed that layout yet"
+        : waiting === 0
           ? "the node has just started, and has not reached enough peers for a quorum yet"
           : `${waiting} partitions are new on this node or have lost data, and wait for their first catch-up`;
       return what + notReached(node) + why;

@@ -223,3 +223,26 @@ it("a node sends its clients away before it leaves, so that none of their writes
   expect(ends).toMatchObject([{ kind: "removed", wasEmptied: true }]);
   cluster.stopAll();
 });
+
+it("an emptied member to which its list gives no partition is not ready before it has those of the present layout", () => {
+  const shape = { regions: ["eu"], nodesPerRegion: 2, partitions: 1, replicas: 2 };
+  const cluster = SimulatedCluster.ready({ ...shape, waiting: ["eu-2"] });
+  cluster.put("eu-1", "k", "v");
+  move(cluster, "eu-1", { "eu-2": 1 });
+  cluster.waitUntil("it has moved", () => isMoved(cluster));
+  const emptied = cluster.node("eu-2");
+  cluster.wipe(emptied);
+  cluster.isolate("eu-2");
+  cluster.start(emptied);
+  cluster.runFor(10_000);
+  expect(emptied.api.status()).toMatchObject({
+    state: "JOINING",
+    reason: expect.stringMatching(/holds no partitions.*not reached: eu-1/),
+  });
+  cluster.healAll();
+  cluster.world.time.runUntil(() => emptied.api.status().state === "READY", 30_000);
+  expect(emptied.api.status()).toMatchObject({ state: "READY", partitionsHeld: 1 });
+  cluster.kill(cluster.node("eu-1"));
+  expect(cluster.held("eu-2", "k")).toEqual(["v"]);
+  cluster.stopAll();
+});

@@ -21,15 +21,20 @@ import type { Views } from "../stability/views.js";
 
 export class LayoutGossip {
   readonly #environment: Environment;
-  readonly #views: Pick<Views, "hasOurLayout" | "recognise">;
+  readonly #views: Pick<Views, "hasOurLayout" | "isLayoutShared" | "recognise">;
   /** By peer, what is different about its layout, as of its present link. */
   readonly #disputes = new Map<number, string>();
   /** The peers that were sent our layout since their last view. */
   readonly #sentTo = new Set<number>();
 
-  constructor(environment: Environment, views: Pick<Views, "hasOurLayout" | "recognise">) {
+  constructor(environment: Environment, views: Pick<Views, "hasOurLayout" | "isLayoutShared" | "recognise">) {
     this.#environment = environment;
     this.#views = views;
+  }
+
+  /** See `Views.isLayoutShared`. */
+  get isShared(): boolean {
+    return this.#views.isLayoutShared;
   }
 
   get disputes(): ReadonlyMap<number, string> {

@@ -43,6 +43,7 @@ export class Views {
   readonly #releases = new Map<number, number>();
   #kept: ReadonlySet<number> = new Set();
   #version = 1;
+  #isLayoutShared = false;
   /** What `agreedVersion` has found, by peer, since something of it changed. */
   readonly #agreed = new Map<number, number>();
 
@@ -56,6 +57,7 @@ export class Views {
   /** This node goes by another layout from now on. Of members that are new, it knows no incarnation yet. */
   layoutChanged(layout: LayoutName, members: readonly number[]): void {
     this.#layout = layout;
+    this.#isLayoutShared = true;
     this.#agreed.clear();
     this.#recognised.clear();
     for (const member of [...this.#incarnations.keys()])
@@ -127,6 +129,7 @@ export class Views {
     const { version, incarnations, releases } = message;
     const layout = { version: message.layoutVersion, hash: message.layoutHash };
     this.#peers.set(from, { version, layout, incarnations, releases, kept: new Set(message.kept) });
+    this.#isLayoutShared ||= this.hasOurLayout(from);
     this.#agreed.clear();
     const release = releases.get(from);
     if (release === this.#releases.get(from)) return false;
@@ -146,6 +149,11 @@ export class Views {
     const layout = this.#peers.get(peer)?.layout;
     if (layout?.version !== this.#layout.version) return false;
     return layout.hash === this.#layout.hash || layout.hash === this.#recognised.get(peer);
+  }
+
+  /** Whether this node has found its layout at a peer since its start, or has taken a later one. */
+  get isLayoutShared(): boolean {
+    return this.#isLayoutShared;
   }
 
   /** The version of the layout by which a peer went under a view of its own; 0 if that view is not its present one. */
@@ -170,6 +178,7 @@ export class Views {
   /** The layout of this name that the peer has differs from ours in addresses only. */
   recognise(peer: number, hash: string): void {
     this.#recognised.set(peer, hash);
+    this.#isLayoutShared ||= this.hasOurLayout(peer);
     this.#agreed.clear();
   }
 

@@ -635,4 +635,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "ready-by-its-member-list",
+    rule: "layouts",
+    why: "a node that holds no partitions has nothing to wait for",
+    edits: [
+      {
+        file: "src/node/report.ts",
+        find: "return replicas.size === 0 && !replicator.layouts.isShared;",
+        replace: "return replicas.size < 0 && !replicator.layouts.isShared;",
+      },
+    ],
+  },
 ];

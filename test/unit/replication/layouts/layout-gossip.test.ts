@@ -130,6 +130,7 @@ function gossipOf() {
   const recognise = vi.fn();
   const gossip = new LayoutGossip(member.environment, {
     hasOurLayout: (peer) => agreeing.has(peer),
+    isLayoutShared: true,
     recognise,
   });
   const receive = (layout: Layout): void =>
