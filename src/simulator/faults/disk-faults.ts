@@ -77,9 +77,9 @@ function hasOpenVoteSince(stage: FaultStage, { host }: RunningNode, { snapshot }
     if (record === undefined || snapshot.bytes.get(key)?.equals(record) === true) return false;
     try {
       const vote = openVote(key, record);
-      return stage.nodes.some(({ api }) => api.layout.version < vote.version);
+      return vote.layout.length > 0 && stage.nodes.some(({ api }) => api.layout.version < vote.version);
     } catch (error) {
-      if (error instanceof RecordDamagedError) return true;
+      if (error instanceof RecordDamagedError) return false;
       throw error;
     }
   });
