@@ -5,7 +5,7 @@
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { type AdminClient, connectAdmin } from "../../src/client/index.js";
+import { type AdminClient, type AtollClient, AtollError, connectAdmin } from "../../src/client/index.js";
 import { History } from "./support/history.js";
 import { allLinked } from "./support/linking.js";
 import { Load } from "./support/load.js";
@@ -16,6 +16,21 @@ import { TestCluster } from "./support/test-cluster.js";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const TIMEOUT_MS = 300_000;
+
+/**
+ * The outcome of this put depends on the version of every replica. The client connects to a node up to a second after its restart, and
+ * answers UNAVAILABLE until then, while the other nodes serve the load.
+ */
+async function putInOrder(db: AtollClient): Promise<void> {
+  const put = () => db.register<string>("ordered").put("k", "v", { order: true });
+  let attempt: Promise<unknown> | undefined;
+  await until("the client to reach every replica", async () => {
+    attempt = put();
+    const error = await attempt.then(() => undefined, AtollError.from);
+    return error?.code === "UNAVAILABLE" ? error.message : undefined;
+  });
+  await attempt;
+}
 
 it.skipIf(!(await hasReleasedBuild()))(
   "upgrades one node after the other without a failed call, and goes back",
@@ -53,10 +68,9 @@ it.skipIf(!(await hasReleasedBuild()))(
       await allLinked(cluster);
       await load.goesOn(`with ${nodeId} of ${isReleased ? "the released" : "this"} build`);
     };
-    const putInOrder = () => db.register<string>("ordered").put("k", "v", { order: true });
-    await expect(putInOrder()).rejects.toMatchObject({ code: "UNIMPLEMENTED", maybeApplied: false });
+    await expect(putInOrder(db)).rejects.toMatchObject({ code: "UNIMPLEMENTED", maybeApplied: false });
     await change(first, false);
-    await putInOrder();
+    await putInOrder(db);
     await expect(atFirst(addUser)).rejects.toMatchObject({
       reason: "NOT_FINALIZED",
       message: expect.stringContaining("`atoll admin finalize`"),
@@ -65,7 +79,7 @@ it.skipIf(!(await hasReleasedBuild()))(
       `an earlier version than this one: ${others.join(", ")}; nothing was done: upgrade them first`,
     );
     await change(first, true);
-    await expect(putInOrder()).rejects.toMatchObject({ code: "UNIMPLEMENTED" });
+    await expect(putInOrder(db)).rejects.toMatchObject({ code: "UNIMPLEMENTED" });
     for (const nodeId of [first, ...others]) await change(nodeId, false);
     await expect(atFirst(addUser)).rejects.toMatchObject({ reason: "NOT_FINALIZED" });
     expect(await atFirst((admin) => admin.status())).toMatchObject({ isUpgradeOpen: true });
