@@ -180,7 +180,7 @@ export class Simulation {
     this.#tell("faults stop");
     this.#stage.calm();
     this.#keeper.startAll();
-    if (this.#budget.hasRemoved) this.#watchStranded();
+    this.#watchStranded();
     const tell = (text: string): void => this.#tell(text);
     const disturb = () => this.#stage.disturbRest();
     const isTimeKept = this.#isTimeKept;
@@ -211,7 +211,7 @@ export class Simulation {
   }
 
   #watchStranded(): void {
-    this.#keeper.stopStranded();
+    if (this.#budget.hasRemoved) this.#keeper.stopStranded();
     this.#cluster.world.time.schedule(SAMPLE_MS, () => this.#watchStranded());
   }
 

@@ -6,7 +6,7 @@ import { actorMember, Context, type Hlc, ZERO_HLC } from "../../causality/index.
 import { decodeToken, encodeRowKey } from "../../codec/index.js";
 import { DataType, type ReadToken } from "../../crdt/index.js";
 import type { SeededRandom } from "../../runtime/simulated/index.js";
-import { type Layout, viewOf } from "../../topology/index.js";
+import { viewOf } from "../../topology/index.js";
 import type { ClusterProcesses } from "../cluster/cluster-processes.js";
 import { checkReadDurable } from "../invariants/durability.js";
 import { checkStampAboveRead } from "../invariants/stamps.js";
@@ -135,13 +135,16 @@ export class ClientPool {
       const texts = outcome.values.map(({ data }) => data.toString());
       const stamps = new Set(outcome.values.map(({ hlc }) => hlc));
       this.#remember(planned, key, { context: outcome.context, values: texts, stamps });
+      // A node that is no voter passes the read on, perhaps to another region. It goes by its own layouts, which may not be the latest.
+      const isVoter = layouts.every((layout) => viewOf(layout).isVoter(partition, askedOf));
+      const region = isVoter ? this.#cluster.view.memberByNumber(askedOf)?.region : undefined;
       this.#history.reads.push({
         key,
         isStrict: planned.level === "QUORUM",
-        quorumOf: planned.level === "LOCAL_QUORUM" ? this.#regionThatReads(key, askedOf, layouts) : undefined,
+        quorumOf: planned.level === "LOCAL_QUORUM" ? region : undefined,
         session: session?.name,
         askedOf,
-        wasInDoubt: inDoubt.some(({ member }) => member.number === askedOf),
+        isByOthers: !isVoter || inDoubt.some(({ member }) => member.number === askedOf),
         startedAtMs,
         endedAtMs: this.#calls.nowMs,
         values: outcome.values,
@@ -224,16 +227,6 @@ export class ClientPool {
     checkStampAboveRead(outcome.hlc, readStamp);
     const values = write.kind === "put" ? [write.value] : [];
     this.#remember(planned, write.key, { context: outcome.context, values, stamps: new Set([outcome.hlc]) });
-  }
-
-  /**
-   * A node that is no voter of the key may pass a read on to another region. Its own layouts decide that, because it may
-   * not have heard of the latest one.
-   */
-  #regionThatReads({ name }: KeyUnderTest, askedOf: number, layouts: readonly Layout[]): string | undefined {
-    const partition = this.#partitionOf(name);
-    const isVoter = layouts.every((layout) => viewOf(layout).isVoter(partition, askedOf));
-    return isVoter ? this.#cluster.view.memberByNumber(askedOf)?.region : undefined;
   }
 
   #sessionOf({ client, isOfSession }: PlannedCall, name: string): CallSession | undefined {

@@ -27,6 +27,13 @@ function removeAndReturn(stage: FaultStage, fault: PlannedFault, isGivenUp: bool
     stage.destroyed(gone, "removed");
     stage.fired(fault);
   });
+  // Whoever is asked may die before it answers, so the layouts tell when it has happened. From then on, partitions may have new
+  // replicas, which will never get what only this member has.
+  const forget = stage.watchLayouts((_maker, { members }) => {
+    if (members.some(({ number }) => number === gone.member.number)) return;
+    forget();
+    stage.destroyed(gone, "removed");
+  });
   const endMs = stage.time.nowMs + fault.forMs;
   const ask = (attempt: number): void =>
     stage.later(ASK_EVERY_MS, () => {
@@ -35,8 +42,6 @@ function removeAndReturn(stage: FaultStage, fault: PlannedFault, isGivenUp: bool
       if (asked?.isUp !== true) return ask(attempt + 1);
       const done = ({ kind }: { readonly kind: string }): void => {
         if (kind === "failed") ask(attempt + 1);
-        // From now on, partitions may have new replicas, which will never get what only this member has.
-        else stage.destroyed(gone, "removed");
       };
       if (isGivenUp) asked.api.changeLayout({ kind: "give-up", nodeIds: [nodeId] }, done);
       else asked.api.removeMember(nodeId, done);

@@ -12,11 +12,11 @@ export function checkOwnWrites(history: History, budget: DamageBudget): void {
 }
 
 /**
- * The node that minted the write holds a replica, so it also coordinates the reads that it is asked for. Only those of a
+ * The node that minted the write also coordinates the reads that it is asked for, until the partition moves away. Only those of a
  * session that has seen more may go to another node. A replica in doubt may coordinate writes, but it votes in no read (rule 13).
  */
 function isOwn(write: Write, read: Read, budget: DamageBudget): boolean {
-  if (read.session !== undefined || read.wasInDoubt === true) return false;
+  if (read.session !== undefined || read.isByOthers === true) return false;
   if (write.fate !== "acknowledged" || write.minter !== read.askedOf) return false;
   if (write.answeredBy !== undefined) return false;
   if (budget.isVictim(write.minter) && budget.hasDestroyed) return false;

@@ -62,6 +62,8 @@ export class DiskClocks {
   readonly #tombstones = new Map<string, StampedDot>();
   /** By partition and dot, the nodes that had a row with it while their clock did not cover it. */
   readonly #aheadAt = new Map<string, Set<number>>();
+  /** By partition and dot, the nodes that had a row with it while their clock had no entry of its actor. */
+  readonly #withoutEntryAt = new Map<string, Set<number>>();
   /** By node and member, the newest incarnation of the member that is on the node's disk. */
   readonly #learned = new Map<string, number>();
   /** Of the newest layout that any node has stored. Undefined until the first one has changed. */
@@ -206,12 +208,14 @@ export class DiskClocks {
   /**
    * Whether the node's clock covers the dot, and no other node ever had it. Others close the actors of a removed node, so
    * that their clocks cover even what only that node has. Only the actor's own entry shows what they had, or the row itself where it
-   * came as a whole, because the dots before it died with a disk.
+   * came as a whole: because the dots before it died with a disk, or because the node had forgotten the actor before it was copied.
    */
   isHeldAlone(node: number, partition: number, { actor, counter }: Dot): boolean {
-    if (this.#disk(node, partition)?.last?.clock.covers(actor, counter) !== true) return false;
-    const ahead = this.#aheadAt.get(nameOfDot(partition, { actor, counter })) ?? [];
-    if ([...ahead].some((other) => other !== node)) return false;
+    const clock = this.#disk(node, partition)?.last?.clock;
+    if (clock?.covers(actor, counter) !== true) return false;
+    const name = nameOfDot(partition, { actor, counter });
+    const copied = clock.counterOf(actor) === 0 ? this.#withoutEntryAt.get(name) : undefined;
+    if ([...(this.#aheadAt.get(name) ?? []), ...(copied ?? [])].some((other) => other !== node)) return false;
     return ![...this.#disksOf(partition)].some(
       (disk) => disk.node !== node && counter <= disk.clock.counterOf(actor),
     );
@@ -375,11 +379,13 @@ export class DiskClocks {
       return tombstone;
     }
     const row = openUnlessDamaged(key, bytes, readRow);
-    if (row?.ahead.isEmpty === false)
-      for (const each of row.live) {
-        const name = nameOfDot(partitionOf(key), each);
-        this.#aheadAt.set(name, (this.#aheadAt.get(name) ?? new Set()).add(node));
-      }
+    const partition = partitionOf(key);
+    const clock = this.#disk(node, partition)?.clock;
+    for (const each of row?.live ?? []) {
+      if (row?.ahead.isEmpty === false) addHolder(this.#aheadAt, nameOfDot(partition, each), node);
+      if ((clock?.counterOf(each.actor) ?? 0) === 0)
+        addHolder(this.#withoutEntryAt, nameOfDot(partition, each), node);
+    }
     const [dot] = row?.live ?? [];
     if (row !== undefined && dot !== undefined && isTombstone(row))
       this.#tombstones.set(place, { actor: dot.actor, counter: dot.counter, hlc: dot.payload.hlc });
@@ -421,6 +427,10 @@ export class DiskClocks {
 const CATCH_UP_PREFIX = "mcatch-up/";
 const INCARNATION_PREFIX = "mincarnation/";
 const PROGRESS_KEY = metaKey("progress");
+
+function addHolder(holders: Map<string, Set<number>>, dot: string, node: number): void {
+  holders.set(dot, (holders.get(dot) ?? new Set()).add(node));
+}
 
 /** Undefined if the batch has no number: its node was starting. */
 function batchNumberIn(batch: Batch): number | undefined {

@@ -244,8 +244,8 @@ export interface Read {
   readonly session: string | undefined;
   /** The number of the member that was asked. */
   readonly askedOf: number;
-  /** Its replica was in doubt when the read began, so only other replicas have answered. */
-  readonly wasInDoubt?: boolean;
+  /** Its replica was in doubt, or did not count for levels while the partition moved. Then only other replicas may have answered. */
+  readonly isByOthers?: boolean;
   readonly startedAtMs: number;
   readonly endedAtMs: number;
   readonly values: readonly ShownValue[];

@@ -35,7 +35,7 @@ describe("(b) what a node has replaced itself", () => {
 
   it("other replicas may show it while its own is in doubt", () => {
     const { history } = shown(1, 20);
-    history.reads.push(...history.reads.splice(0).map((read) => ({ ...read, wasInDoubt: true })));
+    history.reads.push(...history.reads.splice(0).map((read) => ({ ...read, isByOthers: true })));
     expect(() => checkOwnWrites(history, new DamageBudget(3))).not.toThrow();
   });
 
