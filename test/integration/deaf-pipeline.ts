@@ -14,7 +14,6 @@ export class DeafPipeline {
   readonly answers: Answer[] = [];
   readonly #session: ClientHttp2Session;
   readonly #stream: ClientHttp2Stream;
-  #unread: Buffer = Buffer.alloc(0);
 
   /** @param address host:port of the client port */
   constructor(address: string) {
@@ -38,14 +37,14 @@ export class DeafPipeline {
   }
 
   read(): void {
-    this.#stream.on("data", (bytes: Buffer) => {
-      this.#unread = Buffer.concat([this.#unread, bytes]);
+    // The stream keeps the pieces of a message until it is whole. Joining them one by one would copy a long message many times.
+    let length: number | undefined;
+    this.#stream.on("readable", () => {
       for (;;) {
-        if (this.#unread.length < MESSAGE_HEADER_BYTES) return;
-        const end = MESSAGE_HEADER_BYTES + this.#unread.readUInt32BE(1);
-        if (this.#unread.length < end) return;
-        this.#take(this.#unread.subarray(MESSAGE_HEADER_BYTES, end));
-        this.#unread = this.#unread.subarray(end);
+        const bytes: Buffer | null = this.#stream.read(length ?? MESSAGE_HEADER_BYTES);
+        if (bytes === null) return;
+        if (length !== undefined) this.#take(bytes);
+        length = length === undefined ? bytes.readUInt32BE(1) : undefined;
       }
     });
   }
