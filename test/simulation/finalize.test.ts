@@ -105,6 +105,18 @@ it("an upgraded one refuses what its former version does not know, until it is f
   cluster.stopAll();
 });
 
+it("it stays finalized after a power cut of all nodes, also where writes of clients are not flushed", () => {
+  const shape = { regions: ["eu"], nodesPerRegion: 3, partitions: 2 };
+  const cluster = SimulatedCluster.ready({ ...shape, settings: { fsync: "never" } });
+  restartedBy(cluster, (node) => forget(cluster, node, FIRST_RELEASE_LACKS));
+  expect(finalize(cluster, "eu-1")).toEqual(FINAL);
+  for (const node of cluster.nodes) cluster.kill(node, true);
+  for (const node of cluster.nodes) cluster.start(node);
+  cluster.runFor(5_000);
+  expect(open(cluster)).toEqual([false, false, false]);
+  cluster.stopAll();
+});
+
 describe.each(["eu-1", "eu-2"])(
   "%s removes a dead member, without which the emptied eu-2 cannot recall its votes",
   (asked) => {

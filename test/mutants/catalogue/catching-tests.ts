@@ -46,6 +46,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "copy-with-an-old-target": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "stores-its-own-departure": { file: "test/unit/replication/layouts/layout-votes.test.ts" },
   "votes-flushed-like-writes": { file: "test/simulation/power-cut.test.ts" },
+  "level-flushed-like-writes": { file: "test/simulation/finalize.test.ts" },
   "ready-by-its-member-list": { file: "test/simulation/layout-moves.test.ts" },
   "early-clocks-are-dropped": { file: "test/simulation/layout-moves.test.ts" },
   "first-change-fails-reads": { file: "test/simulation/layout-moves.test.ts" },

@@ -636,6 +636,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "level-flushed-like-writes",
+    rule: "layouts",
+    why: "a node that has lost the feature level hears it again from its peers",
+    edits: [
+      {
+        file: "src/replication/gossip/feature-level.ts",
+        find: "commit.putFlushed(FEATURE_LEVEL_KEY, sealFeatureLevel(level));",
+        replace: "commit.put(FEATURE_LEVEL_KEY, sealFeatureLevel(level));",
+      },
+    ],
+  },
+  {
     name: "ready-by-its-member-list",
     rule: "layouts",
     why: "a node that holds no partitions has nothing to wait for",
