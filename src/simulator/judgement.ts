@@ -6,6 +6,7 @@ import { Context } from "../causality/index.js";
 import type { DigestReport, RowInspection } from "../node/index.js";
 import type { Operation, Outcome } from "../replication/index.js";
 import { copyRange } from "../storage/index.js";
+import { EPOCH_VERSIONS } from "../topology/index.js";
 import { batchesAtRest, listedAtRest, revisedAtRest } from "./clients/reads-at-rest.js";
 import type { ClusterProcesses, RunningNode } from "./cluster/cluster-processes.js";
 import { difference, isQuiet } from "./cluster/convergence.js";
@@ -32,6 +33,7 @@ import { checkWatches, checkWatchTokens } from "./invariants/watches.js";
 import type { DamageBudget } from "./ledgers/damage-budget.js";
 import type { DiskFacts } from "./ledgers/disk-facts.js";
 import { recordsOn } from "./ledgers/disk-record.js";
+import { votesOn } from "./ledgers/disk-votes.js";
 import type { CompoundUnderTest, History, KeyUnderTest, Look, Read } from "./ledgers/history.js";
 import type { UpdateLedger } from "./ledgers/update-ledger.js";
 import { lookOf, shownBy } from "./plan/compounds.js";
@@ -309,6 +311,8 @@ export class Judgement {
     }
     const versions = new Set(this.#members.map(({ api }) => api.layout.version));
     if (versions.size > 1) return `layouts ${[...versions].join(" and ")} are in use`;
+    const voter = this.#members.find(hasOpenVote);
+    if (voter !== undefined) return `${voter.member.nodeId} has voted for a layout that has not come`;
     const moving = this.#cluster.view.layout.moves?.length ?? 0;
     if (moving > 0) return `${moving} partitions are still moving`;
     const { leaving = [] } = this.#cluster.view.layout;
@@ -414,4 +418,12 @@ function textOf(outcome: Outcome): string {
       .sort()
       .join(", ");
   return [...(shownBy(outcome, "") ?? [])].map(([row, value]) => `${row} ${value}`).join(", ");
+}
+
+/** A member finishes such a ballot after some seconds, also if its proposer has died. The layout that comes of it may move data. */
+function hasOpenVote({ api, host }: RunningNode): boolean {
+  const present = api.layout.version;
+  return [...votesOn(host.disk)].some(
+    ({ version }) => version === present + 1 || version === present + EPOCH_VERSIONS,
+  );
 }

@@ -1,7 +1,7 @@
 /** Faults of disks: they are full, slow or broken, have flipped bits, are lost, or go back in time. */
-import { RecordDamagedError, readMessagesOf } from "../../codec/index.js";
-import { openVote, VOTE_KEYS } from "../../replication/index.js";
+import { readMessagesOf } from "../../codec/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
+import { votesOn } from "../ledgers/disk-votes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { loseAllButCopies } from "./copy-faults.js";
 import { cutOff, type FaultKind, type FaultStage, nodeOf } from "./fault.js";
@@ -72,17 +72,11 @@ function putBack(stage: FaultStage, node: RunningNode, copy: DiskCopy, what: "di
 
 /** Whether the node has voted since the copy was taken, on a version of the layout that some node does not have yet. */
 function hasOpenVoteSince(stage: FaultStage, { host }: RunningNode, { snapshot }: DiskCopy): boolean {
-  return VOTE_KEYS.some((key) => {
-    const record = host.disk.peek(key);
-    if (record === undefined || snapshot.bytes.get(key)?.equals(record) === true) return false;
-    try {
-      const vote = openVote(key, record);
-      return vote.layout.length > 0 && stage.nodes.some(({ api }) => api.layout.version < vote.version);
-    } catch (error) {
-      if (error instanceof RecordDamagedError) return false;
-      throw error;
-    }
-  });
+  return [...votesOn(host.disk)].some(
+    ({ key, record, version }) =>
+      snapshot.bytes.get(key)?.equals(record) !== true &&
+      stage.nodes.some(({ api }) => api.layout.version < version),
+  );
 }
 
 function rollBack(stage: FaultStage, fault: PlannedFault, what: "disk" | "store"): void {
