@@ -207,8 +207,8 @@ export class DiskClocks {
 
   /**
    * Whether the node's clock covers the dot, and no other node ever had it. Others close the actors of a removed node, so
-   * that their clocks cover even what only that node has. Only the actor's own entry shows what they had, or the row itself where it
-   * came as a whole: because the dots before it died with a disk, or because the node had forgotten the actor before it was copied.
+   * that their clocks cover even what only that node has. So the actor's own entry shows what another node had. In two cases only its
+   * rows show that: the earlier dots died with a disk, or it copied the partition after this node had forgotten the actor.
    */
   isHeldAlone(node: number, partition: number, { actor, counter }: Dot): boolean {
     const clock = this.#disk(node, partition)?.last?.clock;
