@@ -32,7 +32,7 @@ export class WitnessedDots {
 
   /** The process counts on from what its disk has, so its numbers may be those of batches that were lost. */
   started(node: number): void {
-    this.#nodes.add(node);
+    if (!this.#nodes.has(node)) this.#meet(node);
     this.#untold.delete(node);
     this.#told.delete(node);
   }
@@ -56,6 +56,13 @@ export class WitnessedDots {
   /** The node's own dots of a partition of which all others were told. */
   of(node: number, partition: number): VersionVector {
     return this.#witnessed.get(`${node}/${partition}`) ?? NOTHING;
+  }
+
+  /** A new node was told nothing. It may copy the dots of another node, and hand them back without knowing that these were lost. */
+  #meet(node: number): void {
+    this.#nodes.add(node);
+    for (const place of [...this.#witnessed.keys()])
+      if (!place.startsWith(`${node}/`)) this.#witnessed.delete(place);
   }
 
   #joined(node: number, partition: number): VersionVector {

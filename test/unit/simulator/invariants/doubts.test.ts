@@ -94,6 +94,24 @@ describe("(p) a replica that has forgotten what it minted", () => {
     expect(() => checkDoubts(clocks.doubts)).toThrow("node 1 takes 1.1:2 of partition 0 from others");
   });
 
+  it("may have that from a node that has joined since, and cannot tell it of the loss", () => {
+    const clocks = wentBack();
+    clocks.started(3, 1, () => undefined);
+    clocks.batchWritten(1, [saved(3)]);
+    expect(() => checkDoubts(clocks.doubts)).not.toThrow();
+  });
+
+  it("is found out again once the node that has joined was told, too", () => {
+    const clocks = wentBack();
+    clocks.started(3, 1, () => undefined);
+    clocks.batchWritten(1, [saved(3), numbered(8)]);
+    for (const peer of [2, 3]) clocks.told(1, peer, 8);
+    clocks.started(3, 1, () => undefined);
+    clocks.started(1, 1, (key) => (key === KEY ? saved(1).value : undefined));
+    clocks.batchWritten(1, [saved(3)]);
+    expect(() => checkDoubts(clocks.doubts)).toThrow("node 1 takes 1.1:2 of partition 0 from others");
+  });
+
   it("need not doubt again, after further damage, what it had lacked before", () => {
     const damagedAgainWith = (counter: number): DiskClocks => {
       const clocks = wentBack();
