@@ -97,6 +97,9 @@ export class LayoutChange {
 
   #propose(present: Layout, request: PlannedRequest): ReturnType<Propose> {
     const isHere = (member: number): boolean => this.#parts.replicator.isHere(member);
+    const twin = liveTwin(present, request, isHere);
+    // A member that has just ended may count as alive for some seconds.
+    if (twin !== undefined) return { kind: "later", why: twoOfOneFolder(twin) };
     const known = awayMember(present, request, isHere);
     if (request.kind !== "join" || known === undefined) return proposalOf(present, request, isHere);
     const { newcomer } = request;
@@ -168,6 +171,21 @@ function awayMember(
   return known === undefined || isHere(known.number) ? undefined : known;
 }
 
+/**
+ * The member that a node says it is, if that member runs at other addresses. The node then has a copy of its folder, and new addresses
+ * would cut the member off.
+ */
+function liveTwin(
+  { members }: Layout,
+  request: PlannedRequest,
+  isHere: (member: number) => boolean,
+): Member | undefined {
+  if (request.kind !== "join") return undefined;
+  const { newcomer, number } = request;
+  const known = members.find((member) => member.number === number && member.nodeId === newcomer.nodeId);
+  return known !== undefined && isHere(known.number) && !isAtSamePlace(known, newcomer) ? known : undefined;
+}
+
 function isAtSamePlace(member: Newcomer, newcomer: Newcomer): boolean {
   return (
     member.region === newcomer.region &&
@@ -231,6 +249,13 @@ function twoOfOneName({ nodeId, peerAddress }: Member): Failure {
   return failure(
     "NOT_READY",
     `${nodeId} is a member at ${peerAddress}, and may be about to start; nothing was done: give the new node another id, or ask again in some seconds if it is the same one`,
+  );
+}
+
+function twoOfOneFolder({ nodeId, peerAddress }: Member): Failure {
+  return failure(
+    "LAYOUT_REFUSED",
+    `${nodeId} is alive at ${peerAddress}, and this node has a copy of its data folder; nothing was done: give a new node an empty folder, or stop that member first if it is to move`,
   );
 }
 

@@ -1,4 +1,5 @@
-/** The error for a port that could not be opened. It says which of the three ports it was, and what to do. */
+/** Ports that cannot be opened. The error says which of the three ports it was, and what to do. */
+import { createServer } from "node:net";
 import { formatHostPort, type HostPort } from "./config/addresses.js";
 import type { ListenerName } from "./config/server-config.js";
 
@@ -11,6 +12,15 @@ export class BindError extends Error {
     const where = `listen.${listener}: cannot listen on ${formatHostPort(address)}`;
     super(`${where}: ${explain(message, listener, address)}`, { cause });
   }
+}
+
+/** Why nobody can listen there. The port is free again when it resolves. */
+export function tryPort({ host, port }: HostPort): Promise<NodeJS.ErrnoException | undefined> {
+  return new Promise((done) => {
+    const server = createServer((socket) => socket.destroy());
+    server.once("error", done);
+    server.listen(port, host, () => server.close(() => done(undefined)));
+  });
 }
 
 function explain(message: string, listener: ListenerName, { host, port }: HostPort): string {

@@ -6,12 +6,13 @@ import { constants, existsSync } from "node:fs";
 import { access, stat, statfs } from "node:fs/promises";
 import { request } from "node:http";
 import { request as requestTls } from "node:https";
-import { createServer, isIP } from "node:net";
+import { isIP } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { freeBytes } from "../runtime/node/index.js";
 import { takesConnections } from "../wire/index.js";
-import { formatHostPort, type HostPort, parseHostPort } from "./config/addresses.js";
+import { tryPort } from "./bind-error.js";
+import { formatHostPort, parseHostPort } from "./config/addresses.js";
 import { certificateFaults, hostsOf } from "./config/certificate-faults.js";
 import { JOINED_FILE } from "./config/cluster-layout.js";
 import type { ServerConfig } from "./config/server-config.js";
@@ -71,26 +72,16 @@ async function diskFinding({ dataFolder, diskReserveBytes }: ServerConfig): Prom
 async function portFindings({ listen }: ServerConfig): Promise<readonly Finding[]> {
   const tried = await Promise.all(
     Object.entries(listen).map(async ([name, address]) => {
-      const problem = await bindProblem(address);
-      return problem === undefined ? [] : [`${name} ${formatHostPort(address)}: ${problem}`];
+      const error = await tryPort(address);
+      if (error === undefined) return [];
+      const problem =
+        error.code === "EADDRINUSE" ? "it is in use; if that is this node, it runs already" : error.message;
+      return [`${name} ${formatHostPort(address)}: ${problem}`];
     }),
   );
   const problems = tried.flat();
   if (problems.length === 0) return [{ subject: "ports", state: "ok", message: "all three are free" }];
   return problems.map((message) => ({ subject: "ports", state: "problem", message }));
-}
-
-/** Why nobody can listen there. The port is free again when it resolves. */
-function bindProblem({ host, port }: HostPort): Promise<string | undefined> {
-  return new Promise((done) => {
-    const server = createServer();
-    server.once("error", (error: NodeJS.ErrnoException) =>
-      done(
-        error.code === "EADDRINUSE" ? "it is in use; if that is this node, it runs already" : error.message,
-      ),
-    );
-    server.listen(port, host, () => server.close(() => done(undefined)));
-  });
 }
 
 async function certificateFindings(config: ServerConfig): Promise<readonly Finding[]> {

@@ -189,6 +189,24 @@ it("takes a node in that shows who it is, knows it again, and refuses strangers"
   await expect(start({ at: 5, data: "data-1" })).rejects.toThrow(/has joined a cluster.*--join/);
 });
 
+it("changes nothing in the cluster for a node whose folder or port is in use", async () => {
+  const first = await start({ at: 40, settings: { cluster: { partitions: 4 } } });
+  const settings = { join: first.addresses.peer };
+  const second = await start({ at: 41, settings });
+  await together(first, second);
+  const { layoutVersion } = first.status();
+
+  for (const data of ["data-40", "data-41"])
+    await expect(start({ at: 42, data, settings })).rejects.toThrow(/data-4\d is in use by another node/);
+  const [client, peer] = (await findFreePorts(2)).map((port) => `127.0.0.1:${port}`);
+  const listen = { client, peer, admin: second.addresses.admin };
+  await expect(start({ at: 42, settings: { ...settings, listen } })).rejects.toThrow(
+    /listen.admin: .* is in use by another process/,
+  );
+  expect(first.status().layoutVersion).toBe(layoutVersion);
+  await together(first, second);
+});
+
 it("has a running client follow a node that has joined to other addresses, also after a removal", async () => {
   const first = await start({ at: 10, settings: { host: "h1", cluster: { partitions: 4 } } });
   const joining = (at: number, host: string) => start({ at, settings: { host, join: first.addresses.peer } });

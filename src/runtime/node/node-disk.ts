@@ -93,6 +93,18 @@ export class NodeDisk implements Disk {
       );
   }
 
+  /** Keeps other nodes from the folder during some work, without opening the store. Rejects like `openStore` if one has it. */
+  async whileLocked<T>(work: () => Promise<T>): Promise<T> {
+    await this.#lock.take().catch((error: unknown) => {
+      throw this.#explain(toStoreError(error, "cannot lock the folder"));
+    });
+    try {
+      return await work();
+    } finally {
+      await this.#lock.release();
+    }
+  }
+
   acceptRepair(): void {
     // This one first: it must not be there when another file is lost one day.
     rmSync(this.#acceptance, { force: true });

@@ -8,9 +8,10 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { type ChannelCredentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import type { Log } from "../../runtime/index.js";
-import { cannotRead } from "../../runtime/node/index.js";
+import { cannotRead, NodeDisk } from "../../runtime/node/index.js";
 import { decodeLayout, type Layout, type Member, tellsOfRemoval } from "../../topology/index.js";
 import { KvServiceClient, type kv, PeerServiceClient, type peer } from "../../wire/index.js";
+import { BindError, tryPort } from "../bind-error.js";
 import { clusterIdInFolder, createFolder, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
@@ -21,6 +22,7 @@ const RETRY_MS = 1_000;
 const GIVE_UP_MS = 20_000;
 
 type JoinConfig = Extract<ClusterConfig, { kind: "join" }>;
+type Addresses = Pick<Member, "adminAddress" | "clientAddress" | "peerAddress">;
 
 /** The node as a member, and the layout that it starts with. */
 interface Joined {
@@ -46,33 +48,63 @@ export async function joinCluster(
   await createFolder(config.dataFolder);
   const file = join(config.dataFolder, JOINED_FILE);
   const known = await keptLayout(file);
-  const own = known?.layout.members.find(({ nodeId }) => nodeId === known.nodeId);
-  const at = (name: ListenerName): string => announcedAddress(config.listen[name], config.announce);
-  const addresses = { clientAddress: at("client"), peerAddress: at("peer"), adminAddress: at("admin") };
-  if (known !== undefined && own !== undefined && isAt(own, addresses)) return known;
+  const own = memberOf(known);
+  if (known !== undefined && own !== undefined && isAt(own, addressesOf(config))) return known;
+  // The request changes the cluster, so a node that could not start afterwards must not make it.
+  return await new NodeDisk(config.dataFolder, log).whileLocked(async () => {
+    await checkPorts(config);
+    const request = await requestOf(config, cluster, known);
+    const asking = { ...showing, usesTls: config.tls !== undefined };
+    try {
+      return await keep(file, await untilTaken(cluster.addresses, request, asking, log, signal));
+    } catch (error) {
+      // All others refuse a removed member, too. Its node then saves the writes that only it has, and ends.
+      if (known !== undefined && error instanceof Error && tellsOfRemoval(error.message)) return known;
+      throw error;
+    }
+  });
+}
+
+function memberOf(joined: Joined | undefined): Member | undefined {
+  return joined?.layout.members.find(({ nodeId }) => nodeId === joined.nodeId);
+}
+
+function addressesOf({ announce, listen }: ServerConfig): Addresses {
+  const at = (name: ListenerName): string => announcedAddress(listen[name], announce);
+  return { clientAddress: at("client"), peerAddress: at("peer"), adminAddress: at("admin") };
+}
+
+async function checkPorts({ listen }: ServerConfig): Promise<void> {
+  for (const name of ["admin", "client", "peer"] as const) {
+    const error = await tryPort(listen[name]);
+    if (error !== undefined) throw new BindError(name, listen[name], error);
+  }
+}
+
+/** @param known what the node was told when it last asked */
+async function requestOf(
+  config: ServerConfig,
+  cluster: JoinConfig,
+  known: Joined | undefined,
+): Promise<peer.JoinRequest> {
+  const own = memberOf(known);
   // The first node of a cluster has other addresses now, and others to ask.
   const soleClusterId = known === undefined ? await clusterIdInFolder(config.dataFolder) : undefined;
   const name = soleClusterId !== undefined && config.nodeId === "" ? soleIdOf(cluster) : config.nodeId;
   if (name === "" && known === undefined && existsSync(join(config.dataFolder, "store")))
     throw new Error(`${config.dataFolder} has the data of a member; say which one it is (--node ID)`);
-  const request: peer.JoinRequest = {
+  return {
     clusterId: known?.layout.clusterId ?? cluster.id ?? soleClusterId ?? "",
     number: own?.number ?? 0,
     nodeId: own?.nodeId ?? name,
     region: own?.region ?? cluster.region,
     zone: own?.zone ?? cluster.zone,
     host: own?.host ?? cluster.host,
-    ...addresses,
+    ...addressesOf(config),
   };
-  const asking = { ...showing, usesTls: config.tls !== undefined };
-  let response: peer.JoinResponse__Output;
-  try {
-    response = await untilTaken(cluster.addresses, request, asking, log, signal);
-  } catch (error) {
-    // All others refuse a removed member, too. Its node then saves the writes that only it has, and ends.
-    if (known !== undefined && error instanceof Error && tellsOfRemoval(error.message)) return known;
-    throw error;
-  }
+}
+
+async function keep(file: string, response: peer.JoinResponse__Output): Promise<Joined> {
   const joined = { nodeId: response.nodeId, layout: decodeLayout(response.layout) };
   const partial = `${file}.partial`;
   const text = JSON.stringify({ nodeId: joined.nodeId, layout: response.layout.toString("utf8") });
@@ -99,10 +131,7 @@ async function keptLayout(file: string): Promise<Joined | undefined> {
   throw new Error(`${file} is damaged: delete it, and the node asks the cluster again`);
 }
 
-function isAt(
-  member: Member,
-  addresses: Pick<Member, "adminAddress" | "clientAddress" | "peerAddress">,
-): boolean {
+function isAt(member: Member, addresses: Addresses): boolean {
   return (
     member.clientAddress === addresses.clientAddress &&
     member.peerAddress === addresses.peerAddress &&

@@ -47,6 +47,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "stores-its-own-departure": { file: "test/unit/replication/layouts/layout-votes.test.ts" },
   "votes-flushed-like-writes": { file: "test/simulation/power-cut.test.ts" },
   "level-flushed-like-writes": { file: "test/simulation/finalize.test.ts" },
+  "moved-while-it-runs": { file: "test/unit/node/layout-change.test.ts" },
+  "clear-in-steps-is-nothing": { file: "test/unit/replication/writes/write-coordinator.test.ts" },
   "ready-by-its-member-list": { file: "test/simulation/layout-moves.test.ts" },
   "early-clocks-are-dropped": { file: "test/simulation/layout-moves.test.ts" },
   "first-change-fails-reads": { file: "test/simulation/layout-moves.test.ts" },

@@ -659,4 +659,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "moved-while-it-runs",
+    rule: "layouts",
+    why: "a node that knows the number of a member is that member, and has moved",
+    edits: [
+      {
+        file: "src/node/layout-change.ts",
+        find: 'if (twin !== undefined) return { kind: "later", why: twoOfOneFolder(twin) };',
+        replace: "void [twin, twoOfOneFolder];",
+      },
+    ],
+  },
 ];

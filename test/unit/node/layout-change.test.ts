@@ -175,6 +175,41 @@ describe("two new nodes with one name", () => {
   });
 });
 
+describe("a node with the folder of a member, at other addresses", () => {
+  function ask(cluster: SimulatedCluster): LayoutOutcome[] {
+    const outcomes: LayoutOutcome[] = [];
+    const { number } = cluster.node("eu-3").member;
+    const request = { kind: "join", newcomer: newcomerAt("eu-3", "copy"), number } as const;
+    cluster.node("eu-1").api.changeLayout(request, (outcome) => outcomes.push(outcome));
+    return outcomes;
+  }
+
+  it("does not take the place of that member while it is alive", () => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1 });
+    const outcomes = ask(cluster);
+    cluster.runFor(10_000);
+    expect(outcomes).toMatchObject([
+      {
+        reason: "LAYOUT_REFUSED",
+        message: expect.stringMatching(/^eu-3 is alive at .* a copy of its data folder/),
+      },
+    ]);
+    expect(cluster.node("eu-1").api.layout.version).toBe(1);
+    cluster.stopAll();
+  });
+
+  it("is taken in once the others have noticed that the member is gone", () => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1 });
+    const outcomes = ask(cluster);
+    cluster.runFor(1_000);
+    expect(outcomes).toEqual([]);
+    cluster.kill(cluster.node("eu-3"));
+    cluster.runFor(DEAD_AFTER_MS);
+    expect(outcomes).toMatchObject([{ kind: "changed" }]);
+    cluster.stopAll();
+  });
+});
+
 /** A node whose proposals all win their vote, and whose disk is durable when the test says so. */
 class Proposer {
   layout: Layout;

@@ -3,6 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { credentials, Server, ServerCredentials, status } from "@grpc/grpc-js";
 import { afterEach, expect, it, onTestFinished } from "vitest";
+import { findFreePorts } from "../../../../cluster/free-ports.js";
 import { parseConfig } from "../../../../src/server/config/config.js";
 import { joinCluster } from "../../../../src/server/host/joining.js";
 import {
@@ -51,8 +52,9 @@ async function comeBack(present: Layout): ReturnType<typeof joinCluster> {
   const data = await folders.make();
   const kept = { nodeId: "n2", layout: encodeLayout(BEFORE).toString() };
   await writeFile(join(data, "joined-layout"), JSON.stringify(kept));
-  const listen = { client: "127.0.0.1:1", peer: "127.0.0.1:2", admin: "127.0.0.1:3" };
-  const config = parseConfig({ region: "eu", data, listen, join: await memberWith(present) });
+  const asked = await memberWith(present);
+  const [client, peer, admin] = (await findFreePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const config = parseConfig({ region: "eu", data, listen: { client, peer, admin }, join: asked });
   if (config.cluster.kind !== "join") throw new Error("unreachable");
   const showing = { credentials: credentials.createInsecure(), adminToken: undefined };
   return await joinCluster(config, config.cluster, showing, SILENT);
@@ -61,7 +63,7 @@ async function comeBack(present: Layout): ReturnType<typeof joinCluster> {
 it("gets a layout with its present addresses", async () => {
   const { layout, nodeId } = await comeBack(BEFORE);
   expect(nodeId).toBe("n2");
-  expect(layout.members.find((member) => member.nodeId === "n2")?.peerAddress).toBe("127.0.0.1:2");
+  expect(layout.members.find((member) => member.nodeId === "n2")?.peerAddress).toMatch(/^127\.0\.0\.1:/);
 });
 
 it("starts as it was if it was removed, so that it can save what only it has", async () => {
