@@ -14,6 +14,7 @@ export { decodeLayout, encodeLayout, layoutHash } from "./encode-layout.js";
 export type { Layout, Member, Move } from "./layout.js";
 export { hasSameReplicaSets, layoutDifferences } from "./layout-differences.js";
 export { LayoutError } from "./layout-error.js";
+export { MAX_CAPACITY, MAX_MBPS, MAX_REPLICAS_PER_REGION } from "./layout-fields.js";
 export {
   abortChange,
   advanceMoves,

@@ -7,10 +7,10 @@ import type { Member, Move, MoveStep, RemovedMember, StagedChange } from "./layo
 import { LayoutError } from "./layout-error.js";
 
 const MAX_PARTITION_COUNT = 65_536;
-const MAX_REPLICAS_PER_REGION = 16;
-const MAX_CAPACITY = 1_000;
+export const MAX_REPLICAS_PER_REGION = 16;
+export const MAX_CAPACITY = 1_000;
 /** A terabit: no link of a node has more. */
-const MAX_MBPS = 1_000_000;
+export const MAX_MBPS = 1_000_000;
 const ID = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const HOST = /^[A-Za-z0-9][A-Za-z0-9._-]{0,252}$/;
 const ADDRESS = /^(?:[A-Za-z0-9][A-Za-z0-9._-]{0,252}|\[[0-9A-Fa-f:.]{2,45}\]):([0-9]{1,5})$/;

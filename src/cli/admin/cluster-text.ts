@@ -22,7 +22,8 @@ export function clusterText(
   node?: Pick<NodeStatus, "nodeId" | "purgeBlockers">,
 ): string {
   const { isSafe, members, regions } = cluster;
-  const isCutOff = regions.length > 1 && regions.filter(({ nodesAlive }) => nodesAlive > 0).length === 1;
+  const silent = regions.filter(({ nodesAlive }) => nodesAlive === 0);
+  const isCutOff = silent.length === regions.length - 1 && silent.some(({ partitions }) => partitions > 0);
   const risks = [
     ...(isCutOff ? [CUT_OFF] : []),
     ...cluster.risks.map((risk) => riskText(risk, cluster, node)),
@@ -46,10 +47,14 @@ export function clusterText(
 
 /** With all nodes there, nothing else says that a region cannot do without one. */
 function spareLines(regions: readonly RegionStatus[]): string[] {
-  const pairs = regions.filter(({ nodes }) => nodes === 2).map(({ region }) => region);
-  if (pairs.length === 0) return [];
+  // A region of one node is meant to be so. A node of an earlier version does not count the copies.
+  const tight = regions.filter(
+    ({ copies, nodes, partitions }) => partitions > 0 && nodes > 1 && (copies || nodes) < 3,
+  );
+  if (tight.length === 0) return [];
+  const names = tight.map(({ region }) => region).join(", ");
   return [
-    `      the loss of one node stops writes at LOCAL_QUORUM in ${pairs.join(", ")}: that takes three nodes`,
+    `      the loss of one node stops writes at LOCAL_QUORUM in ${names}: to bear it, a region needs three copies on three nodes`,
   ];
 }
 

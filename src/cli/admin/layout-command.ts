@@ -8,6 +8,7 @@ import {
   type LayoutPlan,
   type LayoutReport,
 } from "../../client/index.js";
+import { MAX_CAPACITY, MAX_MBPS, MAX_REPLICAS_PER_REGION } from "../../topology/index.js";
 import { ANY_NODE, addEndpointOptions, type EndpointOptions, LAYOUT_TIMEOUT_MS } from "../client-options.js";
 import { failureOf, withAnyAdmin } from "../client-session.js";
 import { confirmRemoval } from "../confirm-removal.js";
@@ -19,6 +20,7 @@ import { awaitedText, layoutText } from "./layout-text.js";
 
 /** A busy node may miss a look at the move. */
 const FAILURES_MAX = 4;
+const VERSION_MAX = 999_999_999;
 
 const HELP = `
 A change is planned first. Nothing moves before it is applied:
@@ -36,6 +38,15 @@ progress if it is unknown. A flow has an empty from for new copies, and an empty
 configuration of each node bounds the pace.`;
 
 const GOES_ON = "The change that was applied goes on. To end it, run `atoll admin layout abort`.";
+const HAS_LEFT =
+  "the node that was asked has left the cluster; to see the layout, run `atoll admin layout` with the address of a node that stays";
+
+/** What the node that was asked has told last. */
+interface LastLook {
+  readonly layout: LayoutReport;
+  /** It was to leave, and is gone. The others had stopped to talk to it, so it may have taken them for dead. */
+  readonly hasLeft: boolean;
+}
 
 interface ShowOptions extends EndpointOptions {
   readonly all?: boolean;
@@ -61,15 +72,22 @@ export function layoutCommand(): Command {
   const command = new Command("layout")
     .description("show who holds the data, and move it to other nodes")
     .addHelpText("after", HELP);
+  const capacity = wholeNumber(0, MAX_CAPACITY);
 
   addEndpointOptions(
     command
       .command("plan", { isDefault: true })
       .description("show who holds the data, what is planned, and how far a move is (default)")
-      .option("--all", "list every partition that moves, and every flow of the plan"),
+      .option("--all", "list every partition that moves, and every flow of the plan")
+      // A word that is no other command arrives here.
+      .allowExcessArguments(),
     undefined,
     ANY_NODE,
-  ).action((options: ShowOptions) => show(options));
+  ).action((options: ShowOptions, { args: [word] }: Command) => {
+    if (word === undefined) return show(options);
+    const known = command.commands.map((each) => each.name()).join(", ");
+    throw usageError(`there is no command "layout ${word}"; the commands are ${known}`);
+  });
 
   verb(command, "add", "plan data for nodes that hold none")
     .argument("<NODE...>", "their ids")
@@ -117,20 +135,15 @@ export function layoutCommand(): Command {
     );
 
   verb(command, "replicas", "plan how many copies of the data each region has")
-    .argument("<N>", "1 to 16", capacity)
-    .action((count: number, options: EndpointOptions) =>
-      plan(options, () => {
-        if (count === 0) throw usageError("a region has at least one copy");
-        return { replicasPerRegion: count };
-      }),
-    );
+    .argument("<N>", "1 to 16", wholeNumber(1, MAX_REPLICAS_PER_REGION))
+    .action((count: number, options: EndpointOptions) => plan(options, () => ({ replicasPerRegion: count })));
 
   verb(command, "apply", "begin what is planned, and wait until it is done")
-    .option("--only <VERSION>", "only if the layout still has this version", capacity)
+    .option("--only <VERSION>", "only if the layout still has this version", wholeNumber(0, VERSION_MAX))
     .option(
       "--max-mbps <N>",
       "megabits that each node may take in during a second while the data moves (default: what its configuration allows)",
-      megabits,
+      wholeNumber(1, MAX_MBPS, ", in megabits a second"),
     )
     .option("--no-wait", "return once the move has begun")
     .action((options: ApplyOptions) => apply(options));
@@ -154,15 +167,15 @@ function verb(command: Command, name: string, description: string): Command {
   return addEndpointOptions(command.command(name).description(description), LAYOUT_TIMEOUT_MS, ANY_NODE);
 }
 
-function capacity(text: string): number {
-  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError("It has to be a whole number, 0 or more.");
-  return Number(text);
-}
-
-function megabits(text: string): number {
-  if (!/^[1-9]\d{0,5}$|^1000000$/.test(text))
-    throw new InvalidArgumentError("It has to be a whole number from 1 to 1,000,000, in megabits a second.");
-  return Number(text);
+/** A parser for an argument. @param unit what the number counts, as the end of a sentence */
+function wholeNumber(least: number, most: number, unit = ""): (text: string) => number {
+  return (text) => {
+    const number = /^\d+$/.test(text) ? Number(text) : Number.NaN;
+    if (number >= least && number <= most) return number;
+    throw new InvalidArgumentError(
+      `It has to be a whole number from ${least} to ${most.toLocaleString("en-US")}${unit}.`,
+    );
+  };
 }
 
 function nodesIn({ members }: LayoutReport, region: string): string[] {
@@ -254,7 +267,7 @@ async function apply(options: ApplyOptions): Promise<void> {
   const bar = ProgressBar.onStderr("partitions");
   const { maxMbps, only, timeout: timeoutMs } = options;
   try {
-    const layout = await withAnyAdmin(options, async (admin) => {
+    const { hasLeft, layout } = await withAnyAdmin(options, async (admin): Promise<LastLook> => {
       const { nodeId } = await admin.status({ timeoutMs });
       const { plan: planned, version } = await describe(admin, options);
       // Of no other version, so that it is known what was applied.
@@ -265,11 +278,12 @@ async function apply(options: ApplyOptions): Promise<void> {
       });
       return options.wait
         ? await moved(admin, options, bar, { nodeId, planned })
-        : await describe(admin, options);
+        : { layout: await describe(admin, options), hasLeft: false };
     });
     bar.clear();
+    if (hasLeft) process.stderr.write(`${HAS_LEFT}\n`);
     if (options.json === true) printDocument(layout);
-    else process.stdout.write(`${layoutText(layout)}\n`);
+    else if (!hasLeft) process.stdout.write(`${layoutText(layout)}\n`);
   } finally {
     bar.clear();
   }
@@ -285,7 +299,7 @@ async function moved(
   options: EndpointOptions,
   bar: ProgressBar,
   { nodeId, planned }: { readonly nodeId: string; readonly planned: LayoutPlan | undefined },
-): Promise<LayoutReport> {
+): Promise<LastLook> {
   // The other commands of an operator start sooner without the code of local clusters.
   const { movePollMs } = await import("../../../cluster/index.js");
   let total = 0;
@@ -309,7 +323,7 @@ async function moved(
       if (!isUnderWay(last)) {
         const differences = planned === undefined ? [] : differencesFrom(planned, last);
         if (differences.length > 0) throw notAsPlanned(differences);
-        return last;
+        return { layout: last, hasLeft: false };
       }
       failures = 0;
     } catch (error) {
@@ -327,12 +341,10 @@ function notAsPlanned(differences: readonly string[]): CommandFailure {
 }
 
 /** The node that was asked is gone. It may have been one of those that were to leave, which go all at once. */
-function lastOf(last: LayoutReport | undefined, asked: string, error: unknown): LayoutReport {
+function lastOf(last: LayoutReport | undefined, asked: string, error: unknown): LastLook {
   const isInLastStep = last !== undefined && last.moving.copy + last.moving.both === 0;
-  if (isInLastStep && last.members.some(({ isLeaving, nodeId }) => isLeaving && nodeId === asked)) {
-    process.stderr.write("\nthe node that was asked has left the cluster; this is what it saw last\n");
-    return last;
-  }
+  if (isInLastStep && last.members.some(({ isLeaving, nodeId }) => isLeaving && nodeId === asked))
+    return { layout: last, hasLeft: true };
   const cause = error instanceof Error ? error.message : String(error);
   throw failed(
     `the node that was asked does not answer any more; the move goes on, so ask another node (${cause})`,

@@ -193,6 +193,7 @@ function timeText({ estimatedMs, members }: LayoutPlan): string {
 function ifDead(members: LayoutReport["members"], away: readonly string[]): string {
   const alive = new Set(members.filter(({ isAlive }) => isAlive).map(({ region }) => region));
   const lost = members.find(({ nodeId, region }) => away.includes(nodeId) && !alive.has(region));
-  const command = lost === undefined ? "remove-member NODE" : `layout remove-region ${lost.region} --lost`;
+  const node = away.length === 1 ? away[0] : "NODE";
+  const command = lost === undefined ? `remove-member ${node}` : `layout remove-region ${lost.region} --lost`;
   return `start it again, or if it is gone for good: atoll admin ${command}`;
 }

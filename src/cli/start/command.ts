@@ -101,7 +101,7 @@ async function runNode(
 
 /** For a node that was said to be not ready yet. */
 async function announceReadiness(server: AtollServer): Promise<void> {
-  if (await untilReady(server)) printLasting(`${server.config.nodeId} takes requests\n`);
+  if (await untilReady(server)) printLasting(`${server.config.nodeId} takes requests${emptyHint(server)}\n`);
 }
 
 function documentOf({ config, addresses }: AtollServer): string {
@@ -115,12 +115,15 @@ function lineOf(server: AtollServer): string {
   const scheme = config.tls === undefined ? "http" : "https";
   const verb = state === "READY" ? "takes requests" : "listens";
   const wait = state === "READY" ? "" : `\nnot ready yet: ${reason}`;
-  const hint =
-    state !== "READY" || server.status().partitionsHeld > 0
-      ? ""
-      : `\nit holds no data; to change that: atoll admin layout add ${config.nodeId}, then atoll admin layout apply`;
+  const hint = state === "READY" ? emptyHint(server) : "";
   return (
     `${config.nodeId} ${verb} on ${addresses.client} ` +
     `(peers ${addresses.peer}, admin ${scheme}://${addresses.admin}, data ${resolve(config.dataFolder)}, pid ${process.pid})${wait}${hint}`
   );
+}
+
+/** A further line for a node that is ready, if it waits for data. */
+function emptyHint(server: AtollServer): string {
+  if (server.status().partitionsHeld > 0) return "";
+  return `\nit holds no data; to change that: atoll admin layout add ${server.config.nodeId}, then atoll admin layout apply`;
 }

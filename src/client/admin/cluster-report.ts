@@ -42,6 +42,8 @@ export interface RegionStatus {
   readonly nodesAlive: number;
   /** With a copy in the region. */
   readonly partitions: number;
+  /** The fewest copies that one of them has in the region, alive or not. 0 from a node of an earlier version. */
+  readonly copies: number;
   /** Of which fewer copies are alive than there should be. */
   readonly partitionsShort: number;
   /** That take no writes at `LOCAL_QUORUM`. */

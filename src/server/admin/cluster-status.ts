@@ -83,6 +83,8 @@ interface RegionCopies {
   readonly nodes: number;
   readonly nodesAlive: number;
   readonly partitions: number;
+  /** The fewest that one of them has in the region, alive or not. 0 if the region holds nothing. */
+  readonly copies: number;
   readonly partitionsShort: number;
   readonly partitionsWithoutQuorum: number;
   /** That the loss of one more replica leaves without a quorum. */
@@ -101,6 +103,7 @@ function copiesIn(view: LayoutView, region: string, { alive, reports }: ClusterP
     return empty.length === 0 ? here : new Set([...here].filter((member) => !empty.includes(member)));
   };
   const counts = { partitions: 0, partitionsShort: 0, partitionsWithoutQuorum: 0, partitionsWithoutSpare: 0 };
+  let copies = 0;
   for (let partition = 0; partition < view.layout.partitionCount; partition++) {
     const replicas = view
       .replicasIn(partition, region)
@@ -109,12 +112,13 @@ function copiesIn(view: LayoutView, region: string, { alive, reports }: ClusterP
     const voting = hereFor(partition);
     const left = replicas.filter((member) => voting.has(member)).length;
     const needed = Math.floor(replicas.length / 2) + 1;
+    copies = copies === 0 ? replicas.length : Math.min(copies, replicas.length);
     counts.partitions++;
     if (left < replicas.length) counts.partitionsShort++;
     if (!view.hasQuorum(partition, region, voting)) counts.partitionsWithoutQuorum++;
     else if (left === needed && left < replicas.length) counts.partitionsWithoutSpare++;
   }
-  return { region, nodes: members.length, nodesAlive: here.size, ...counts };
+  return { region, nodes: members.length, nodesAlive: here.size, copies, ...counts };
 }
 
 function withoutVote(report: MemberReport | undefined): readonly number[] {
@@ -151,7 +155,7 @@ function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
     risks.push({
       kind: "RISK_KIND_ONE_COPY",
       message: isMeantSo
-        ? `all data has a single copy: a lost disk loses it. ${moreCopies(view.layout)}`
+        ? `all data has a single copy: a lost disk loses it. ${moreCopies(view.layout, alive)}`
         : `${one} of ${partitionCount} partitions have one copy left: ${advice}`,
     });
   return risks;
@@ -160,17 +164,24 @@ function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
 /** More copies than these are seldom worth their disks. */
 const COPIES_ADVISED = 3;
 
-/** How a cluster with a single copy comes to more. A copy on the same host would be lost with the first one. */
-function moreCopies({ leaving = [], members, moves, replicasPerRegion }: Layout): string {
+/**
+ * How a cluster with a single copy comes to more. A copy on the same host would be lost with the first one. A node of the same region
+ * goes first, because the name of another region may be a slip.
+ */
+function moreCopies(
+  { leaving = [], members, moves, replicasPerRegion }: Layout,
+  alive: ReadonlySet<string>,
+): string {
   if (moves !== undefined) return 'Data is being moved: "atoll admin layout" shows how far it is';
   const staying = members.filter(({ number }) => !leaving.includes(number));
   const holding = staying.filter(({ capacity }) => capacity !== 0);
   const hostsOf = (some: Layout["members"]): number =>
     new Set(some.filter(({ region }) => region === holding[0]?.region).map(({ host }) => host)).size;
-  const waiting = staying.filter(({ capacity }) => capacity === 0);
-  const [newcomer] = waiting.filter(
+  const waiting = staying.filter(({ capacity, nodeId }) => capacity === 0 && alive.has(nodeId));
+  const apart = waiting.filter(
     ({ host, region }) => !holding.some((member) => member.host === host && member.region === region),
   );
+  const newcomer = apart.find(({ region }) => region === holding[0]?.region) ?? apart[0];
   const hosts = hostsOf(newcomer === undefined ? holding : [...holding, newcomer]);
   const steps = [
     ...(newcomer === undefined ? [] : [`add ${newcomer.nodeId}`]),

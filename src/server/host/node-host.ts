@@ -86,6 +86,8 @@ const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 5_000;
 /** A node that lived this long was well: the next pause is short again. */
 const WELL_AFTER_MS = 10_000;
+const HAS_LEFT =
+  "it has left the cluster, and the other members have all that it held; to join again, start with an empty data folder";
 
 /** Before the first node. */
 const NO_LAYOUT: Layout = {
@@ -300,8 +302,7 @@ export class NodeHost implements HostedNode {
   async #rescued(life: NodeLife, end: RescuedEnd): Promise<NodeEnd> {
     const { advice, isNothingLost } = await this.#parts.rescue(life.node, end.kind);
     if (end.kind === "second-history") return { ...end, message: `${end.message}; ${advice}` };
-    if (end.wasEmptied && isNothingLost)
-      return { ...end, message: "it has left the cluster, and the other members have all that it held" };
+    if (end.wasEmptied && isNothingLost) return { ...end, message: HAS_LEFT };
     return { ...end, wasEmptied: false, message: `${end.message}; ${advice}` };
   }
 

@@ -395,6 +395,10 @@ export const descriptor = `{
            "rule": "repeated",
            "type": "RegionDelay",
            "id": 7
+          },
+          "copies": {
+           "type": "uint32",
+           "id": 8
           }
          }
         },

@@ -7,7 +7,7 @@ const ONE_COPY: Risk = { kind: "one-copy", region: "", nodeId: "", message: "rep
 const DELETES: Risk = { kind: "deletes", region: "eu", nodeId: "eu-1", message: "eu-1: deletes wait" };
 
 function region(name: string, nodesAlive: number): RegionStatus {
-  const counts = { partitions: 8, partitionsShort: 0, partitionsWithoutQuorum: 0 };
+  const counts = { partitions: 8, copies: 3, partitionsShort: 0, partitionsWithoutQuorum: 0 };
   return { region: name, nodes: 3, nodesAlive, ...counts, delays: [] };
 }
 
@@ -58,6 +58,24 @@ it("does not say so where another region is reached, or there is none", () => {
   const regions = [region("eu", 1), region("us", 1), region("ap", 0)];
   expect(clusterText(cluster([ONE_COPY], ...regions))).toMatch(/^AT RISK: replace nodes\n/);
   expect(clusterText(cluster([ONE_COPY], region("eu", 1)))).toMatch(/^AT RISK: replace nodes\n/);
+});
+
+it("does not say so where the other region holds nothing", () => {
+  const waiting = { ...region("us", 0), partitions: 0, copies: 0 };
+  expect(clusterText(cluster([ONE_COPY], region("eu", 1), waiting))).toMatch(/^AT RISK: replace nodes\n/);
+});
+
+it.each([
+  ["three nodes with two copies", { copies: 2 }, true],
+  ["three nodes with one copy", { copies: 1 }, true],
+  ["two nodes, as a node of an earlier version tells", { nodes: 2, copies: 0 }, true],
+  ["three copies", {}, false],
+  ["three nodes, as a node of an earlier version tells", { copies: 0 }, false],
+  ["one node", { nodes: 1, copies: 1 }, false],
+  ["two nodes that wait", { nodes: 2, partitions: 0, copies: 0 }, false],
+])("says of a safe region whether it cannot bear the loss of a node: %s", (_what, told, isSaid) => {
+  const text = clusterText(cluster([], region("eu", 3), { ...region("us", 3), ...told }));
+  expect(text.includes("the loss of one node stops writes at LOCAL_QUORUM in us:")).toBe(isSaid);
 });
 
 it("names the member that deletes wait for, where the node knows it", () => {

@@ -66,6 +66,18 @@ it.each(["0", "1.5", "-3", "1000001", "fast"])(
 );
 
 it.each([
+  ["replicas 0", "from 1 to 16"],
+  ["replicas 17", "from 1 to 16"],
+  ["capacity n1 1001", "from 0 to 1,000"],
+  ["add n1 --capacity 1001", "from 0 to 1,000"],
+  ["progress", 'no command "layout progress"; the commands are plan, add, '],
+])("layout %s is refused before anything is asked", async (line, why) => {
+  const command = layoutCommand();
+  for (const each of command.commands) each.exitOverride().configureOutput({ writeErr: () => undefined });
+  await expect(command.parseAsync(line.split(" "), { from: "user" })).rejects.toThrow(why);
+});
+
+it.each([
   { words: ["add", "n1", "n2", "n3"], capacities: { n1: 3, n2: 1, n3: 2 } },
   { words: ["add-region", "eu"], capacities: { n1: 3, n2: 1, n3: 2 } },
   { words: ["add", "n1", "n2", "--capacity", "5"], capacities: { n1: 5, n2: 5 } },
@@ -97,8 +109,9 @@ it("the silence of a node is a success only if it was the one to leave", async (
   });
   const said = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   onTestFinished(() => void vi.restoreAllMocks());
-  vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  const shown = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   await apply("n1");
+  expect(shown).not.toHaveBeenCalled();
   expect(said.mock.calls.flat().join("")).toContain("has left the cluster");
 });
 

@@ -139,7 +139,9 @@ it("says for whom a move waits, and why", () => {
   expect(lineFor(["eu-3", "eu-4"])).toMatch(
     /^waits for eu-3, eu-4: away \(.*atoll admin remove-member NODE\)$/,
   );
-  expect(lineFor(["eu-2", "eu-3"])).toMatch(/^waits for eu-3: away \(.*\); eu-2: the disk is nearly full$/);
+  expect(lineFor(["eu-2", "eu-3"])).toMatch(
+    /^waits for eu-3: away \(.* remove-member eu-3\); eu-2: the disk is nearly full$/,
+  );
 });
 
 /** Three nodes with all data each, of which the last one is to leave. */

@@ -191,6 +191,22 @@ describe("the state of a cluster", () => {
   });
 
   it.each([
+    [[], "eu-2"],
+    [["eu-2"], "ue-1"],
+    [["eu-2", "ue-1"], undefined],
+  ])("advises a waiting node that is alive, of the same region first: %j away", (away, advised) => {
+    const all = layoutOf({ ue: 1, eu: 2 });
+    const members = all.members.map((member) => ({ ...member, capacity: member.nodeId === "eu-1" ? 1 : 0 }));
+    const { risks } = statusOf(createLayout({ ...all, members }), away);
+    expect(/layout add ([\w-]+)/.exec(risks[0]?.message ?? "")?.[1]).toBe(advised);
+  });
+
+  it("counts the copies of each region, also those that are away", () => {
+    const layout = createLayout({ ...layoutOf({ eu: 3, us: 1 }), replicasPerRegion: 2 });
+    expect(statusOf(layout, ["eu-2"]).regions.map(({ copies }) => copies)).toEqual([2, 1]);
+  });
+
+  it.each([
     ["a full disk", { diskState: "low" }, "RISK_KIND_DISK"],
     ["a disk that fills up", { diskState: "filling" }, "RISK_KIND_DISK"],
     [

@@ -226,7 +226,7 @@ describe("NodeHost", () => {
     await host.start();
     nodes.last.end({ kind: "removed", message: "REMOVED 2", wasEmptied: true });
     await vi.advanceTimersByTimeAsync(60_000);
-    expect(refusals).toEqual(["it has left the cluster, and the other members have all that it held"]);
+    expect(refusals).toEqual([expect.stringMatching(/^it has left the cluster, .* empty data folder/)]);
   });
 
   it("reports a refused identity once, and builds no further node", async () => {

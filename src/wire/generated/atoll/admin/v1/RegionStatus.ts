@@ -19,6 +19,10 @@ export interface RegionStatus {
    * How late writes arrived in the region in the last minute, at most, by the region that they were written in.
    */
   'delays'?: (_atoll_admin_v1_RegionDelay)[];
+  /**
+   * The fewest copies that the layout gives one of those partitions in the region. 0 from a node of an earlier version.
+   */
+  'copies'?: (number);
 }
 
 export interface RegionStatus__Output {
@@ -38,4 +42,8 @@ export interface RegionStatus__Output {
    * How late writes arrived in the region in the last minute, at most, by the region that they were written in.
    */
   'delays': (_atoll_admin_v1_RegionDelay__Output)[];
+  /**
+   * The fewest copies that the layout gives one of those partitions in the region. 0 from a node of an earlier version.
+   */
+  'copies': (number);
 }
