@@ -33,6 +33,8 @@ export interface MessageDisturbance {
 
 /** The longest delay. */
 const DELAY_MS_MAX = 1_000;
+/** So many of the second copies follow at once, while the first one is still on its way to the disk. */
+const AT_ONCE_SHARE = 0.4;
 
 const UNTOUCHED: ReadonlySet<Message["type"]> = new Set(["credit", "heartbeat", "layout-version"]);
 /** The messages in which nodes describe themselves without being asked. */
@@ -83,7 +85,8 @@ export class MessageFaults {
         send: (peer, frame) => {
           const active = this.#disturbances.get(pathNumber(number, peer));
           if (active === undefined || active.size === 0) return transport.send(peer, frame);
-          const late = (message: Message): void => this.#sendLate(runtime, peer, message);
+          const late = (message: Message, share: number): void =>
+            this.#sendLate(runtime, peer, message, share);
           const left = this.#disturbed(frame, active, late);
           if (left.length > 0) transport.send(peer, left);
           if (left.length < frame.length) returnCredit(peer, frame.length - left.length);
@@ -96,7 +99,7 @@ export class MessageFaults {
   #disturbed(
     frame: Uint8Array,
     active: ReadonlySet<MessageDisturbance>,
-    late: (message: Message) => void,
+    late: (message: Message, share: number) => void,
   ): Uint8Array {
     const kept: Message[] = [];
     let isTouched = false;
@@ -106,7 +109,9 @@ export class MessageFaults {
         isTouched = true;
         this.counts[fate]++;
       }
-      if (fate === "duplicated" || fate === "delayed") late(message);
+      if (fate === "duplicated")
+        late(message, Math.max(0, this.#random.fraction() - AT_ONCE_SHARE) / (1 - AT_ONCE_SHARE));
+      if (fate === "delayed") late(message, this.#random.fraction());
       if (fate === undefined || fate === "duplicated") kept.push(message);
     });
     if (!isTouched) return frame;
@@ -133,11 +138,9 @@ export class MessageFaults {
     return undefined;
   }
 
-  /** Sends a message later, unless the process or the link is gone by then. */
-  #sendLate({ transport }: Runtime, peer: number, message: Message): void {
-    this.#world.time.schedule(this.#random.fraction() * DELAY_MS_MAX, () =>
-      transport.send(peer, frameOf([message])),
-    );
+  /** Sends a message after a share of the longest delay, unless the process or the link is gone by then. */
+  #sendLate({ transport }: Runtime, peer: number, message: Message, share: number): void {
+    this.#world.time.schedule(share * DELAY_MS_MAX, () => transport.send(peer, frameOf([message])));
   }
 }
 

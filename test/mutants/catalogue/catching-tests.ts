@@ -49,6 +49,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "level-flushed-like-writes": { file: "test/simulation/finalize.test.ts" },
   "moved-while-it-runs": { file: "test/unit/node/layout-change.test.ts" },
   "clear-in-steps-is-nothing": { file: "test/unit/replication/writes/write-coordinator.test.ts" },
+  "doubt-in-memory-only": { file: "test/unit/node/open-store.test.ts" },
+  "damaged-row-heals-from-one": { file: "test/unit/replication/repair/row-repair.test.ts" },
   "ready-by-its-member-list": { file: "test/simulation/layout-moves.test.ts" },
   "early-clocks-are-dropped": { file: "test/simulation/layout-moves.test.ts" },
   "first-change-fails-reads": { file: "test/simulation/layout-moves.test.ts" },

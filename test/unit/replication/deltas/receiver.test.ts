@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type Actor, actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { type Delta, encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType, ValueEncoding } from "../../../../src/crdt/index.js";
@@ -85,6 +85,17 @@ describe("deltas of another node", () => {
       }),
       { numRuns: 50 },
     );
+  });
+
+  it("are acknowledged only once they are durable, also if they come twice", () => {
+    const { lab, receiver } = makeReceiver();
+    const acknowledged = vi.spyOn(AckSender.prototype, "add");
+    onTestFinished(() => acknowledged.mockRestore());
+    receiver.receive(message(delta(1), false));
+    receiver.receive(message(delta(1), false));
+    expect(acknowledged).not.toHaveBeenCalled();
+    lab.runFor(100);
+    expect(acknowledged).toHaveBeenCalledTimes(2);
   });
 
   it("wait early in a bounded buffer, and fit once the clock rose past the gap", () => {
