@@ -143,6 +143,11 @@ export const ANSWERING: readonly Mutant[] = [
         find: "const old = aged.agedAt(nowMs);",
         replace: "const old = replica.durableClock.copy();",
       },
+      {
+        file: "src/replication/hints/log-trimming.ts",
+        find: "const answered = requestIds.agedAt(nowMs);",
+        replace: "const answered = replica.durableClock.copy();",
+      },
     ],
   },
   {
