@@ -51,6 +51,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "clear-in-steps-is-nothing": { file: "test/unit/replication/writes/write-coordinator.test.ts" },
   "doubt-in-memory-only": { file: "test/unit/node/open-store.test.ts" },
   "damaged-row-heals-from-one": { file: "test/unit/replication/repair/row-repair.test.ts" },
+  "watch-stays-where-it-was": { file: "test/unit/replication/replicator.test.ts" },
   "ready-by-its-member-list": { file: "test/simulation/layout-moves.test.ts" },
   "early-clocks-are-dropped": { file: "test/simulation/layout-moves.test.ts" },
   "first-change-fails-reads": { file: "test/simulation/layout-moves.test.ts" },
