@@ -17,6 +17,8 @@ import { isAboutMembers, isCredible, type Refusal, readRefusal, refusalText, ref
  * refuses it may be the one that is wrong. The same goes for "you were removed", from who has no later layout than ours.
  */
 const SHUNNED_FOR_MS = 10_000;
+/** A peer that says so says it again at each dial, which is well within this time. */
+const TWIN_NEWS_MS = 5_000;
 
 /** How long a refused stranger is remembered. It dials again within seconds, unless it is gone. */
 const STRANGER_MS = 10_000;
@@ -79,6 +81,8 @@ export class Membership {
   readonly #strangers = new Map<number, Stranger>();
   /** Since when peers say that this node is not who it says, or is no member, while none has a link with us. */
   #shunnedSinceMs: number | undefined;
+  /** When a peer has last said that another live process is this node. */
+  #twinHeardAtMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
   #startedAtMs = Number.POSITIVE_INFINITY;
   #clockState: "well" | "drifting" | "apart" = "well";
@@ -116,6 +120,11 @@ export class Membership {
   /** It started so short ago that it may not know yet who is there. */
   get isNew(): boolean {
     return this.#nowMs() - this.#startedAtMs < FAILURE_TIMEOUT_MS;
+  }
+
+  /** Peers say that another live process is this node, and none has a link with it. What it writes may never reach them. */
+  get mayBeTwin(): boolean {
+    return this.#shunnedSinceMs !== undefined && this.#nowMs() - this.#twinHeardAtMs < TWIN_NEWS_MS;
   }
 
   /** It may yet reach peers that it has not reached since it started. */
@@ -258,6 +267,7 @@ export class Membership {
       return;
     }
     this.#shunnedSinceMs ??= this.#nowMs();
+    if (refusal.kind === "in-use") this.#twinHeardAtMs = this.#nowMs();
     if (this.#nowMs() - this.#shunnedSinceMs <= SHUNNED_FOR_MS) return;
     if (refusal.kind === "removed") this.#removed(peer, reason, refusal.members);
     else this.#events.identityRefused(reason);

@@ -67,6 +67,10 @@ const RESTARTING = failure(
   "NOT_READY",
   "this node is restarting; nothing was done, use another node meanwhile",
 );
+const MAY_BE_TWIN = failure(
+  "NOT_READY",
+  "peers say that another live process is this node; nothing was done, use another node",
+);
 
 /** What a running node is made of. `StartedNode` exists only while the store is open. */
 export class StartedNode {
@@ -256,6 +260,7 @@ export class StartedNode {
         ? TOO_LATE
         : (this.operations.refusalOf(operation) ?? (this.#isOver ? RESTARTING : undefined));
     if (refusal !== undefined) return done(refusal);
+    if (this.membership.mayBeTwin) return done(MAY_BE_TWIN);
     const answer = this.operations.begin(operation, done);
     try {
       this.replicator.coordinator.execute(operation, options, answer);

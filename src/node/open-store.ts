@@ -372,7 +372,11 @@ function checkIdentity(found: Identity, wanted: Identity): void {
   if (found.nodeId !== wanted.nodeId) throw wrong("node", found.nodeId, wanted.nodeId);
   if (found.number !== wanted.number) throw wrong("member number", found.number, wanted.number);
   if (found.partitionCount !== wanted.partitionCount)
-    throw wrong("a cluster with a partition count of", found.partitionCount, wanted.partitionCount);
+    throw wrong(
+      "a cluster with a partition count of",
+      found.partitionCount,
+      `${wanted.partitionCount} (cluster.partitions)`,
+    );
 }
 
 /**

@@ -50,13 +50,17 @@ export function withMember(previous: Layout, newcomer: Newcomer, number: number 
     throw new LayoutError(`${nodeId} is no member any more; start it with an empty data folder`);
   if (known !== undefined && known.number !== number)
     throw new LayoutError(
-      `${nodeId} is a member already, and alive; give the new node another id, or stop that member first`,
+      `${nodeId} is a member already, and alive; give a new node another id and an empty data folder, or stop that member first`,
     );
   if (known !== undefined && known.region !== newcomer.region)
     throw new LayoutError(`${nodeId} is a member of region ${known.region}, and not of ${newcomer.region}`);
   const resident = previous.members.find(
     (each) => each !== known && each.peerAddress === newcomer.peerAddress,
   );
+  if (resident !== undefined && known !== undefined)
+    throw new LayoutError(
+      `this node is ${nodeId}, by its data folder or its --node, and the address ${newcomer.peerAddress} is that of ${resident.nodeId}; start each of the two with its own folder and ports`,
+    );
   if (resident !== undefined)
     throw new LayoutError(
       `the member ${resident.nodeId} has the address ${newcomer.peerAddress}; to take its place, start with --node ${resident.nodeId} on an empty data folder. Otherwise use other ports, or remove that member first`,

@@ -189,7 +189,7 @@ it("takes a node in that shows who it is, knows it again, and refuses strangers"
   await expect(start({ at: 5, data: "data-1" })).rejects.toThrow(/has joined a cluster.*--join/);
 });
 
-it("changes nothing in the cluster for a node whose folder or port is in use", async () => {
+it("changes nothing in the cluster for a node whose folder or port is that of another one", async () => {
   const first = await start({ at: 40, settings: { cluster: { partitions: 4 } } });
   const settings = { join: first.addresses.peer };
   const second = await start({ at: 41, settings });
@@ -203,8 +203,14 @@ it("changes nothing in the cluster for a node whose folder or port is in use", a
   await expect(start({ at: 42, settings: { ...settings, listen } })).rejects.toThrow(
     /listen.admin: .* is in use by another process/,
   );
-  expect(first.status().layoutVersion).toBe(layoutVersion);
   await together(first, second);
+
+  await stop(first);
+  const renamed = { join: second.addresses.peer, node: "eu-9" };
+  await expect(start({ at: 42, data: "data-40", settings: renamed })).rejects.toThrow(
+    /is that of a member, and no member is named eu-9/,
+  );
+  expect(second.status().layoutVersion).toBe(layoutVersion);
 });
 
 it("has a running client follow a node that has joined to other addresses, also after a removal", async () => {

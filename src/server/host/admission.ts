@@ -20,12 +20,17 @@ export function admission(
   node: () => Pick<NodeApi, "changeLayout" | "layout"> | undefined,
   isRequired: boolean,
 ): Admit {
-  return async ({ clusterId, number, ...newcomer }, certificate) => {
+  return async ({ clusterId, hasStore, number, ...newcomer }, certificate) => {
     const present = node();
     if (present === undefined) throw new JoinLaterError("this node is starting; try again");
     if (clusterId !== "" && clusterId !== present.layout.clusterId)
       throw new Error(
         `this is cluster ${present.layout.clusterId}, and the node is of ${clusterId}; check the address in --join. To move the node to this cluster, put its data folder aside and start it on an empty one`,
+      );
+    // One that knows its number hears below whether it was removed.
+    if (hasStore && number === 0 && present.layout.members.every(({ nodeId }) => nodeId !== newcomer.nodeId))
+      throw new Error(
+        `the data folder of the node is that of a member, and no member is named ${newcomer.nodeId}; nothing was done: give --node the name that belongs to the folder, or give a new node an empty one`,
       );
     const fault = isRequired && certificate !== undefined ? strangerFault(newcomer, certificate) : undefined;
     if (fault !== undefined) throw new Error(fault);

@@ -91,7 +91,8 @@ async function requestOf(
   // The first node of a cluster has other addresses now, and others to ask.
   const soleClusterId = known === undefined ? await clusterIdInFolder(config.dataFolder) : undefined;
   const name = soleClusterId !== undefined && config.nodeId === "" ? soleIdOf(cluster) : config.nodeId;
-  if (name === "" && known === undefined && existsSync(join(config.dataFolder, "store")))
+  const hasStore = existsSync(join(config.dataFolder, "store"));
+  if (name === "" && known === undefined && hasStore)
     throw new Error(`${config.dataFolder} has the data of a member; say which one it is (--node ID)`);
   return {
     clusterId: known?.layout.clusterId ?? cluster.id ?? soleClusterId ?? "",
@@ -101,6 +102,7 @@ async function requestOf(
     zone: own?.zone ?? cluster.zone,
     host: own?.host ?? cluster.host,
     ...addressesOf(config),
+    hasStore,
   };
 }
 

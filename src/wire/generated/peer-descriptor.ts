@@ -61,6 +61,10 @@ export const descriptor = `{
           "adminAddress": {
            "type": "string",
            "id": 9
+          },
+          "hasStore": {
+           "type": "bool",
+           "id": 10
           }
          }
         },

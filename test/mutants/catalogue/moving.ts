@@ -671,4 +671,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "twin-takes-writes",
+    rule: "layouts",
+    why: "a node that its peers take for another process may serve until it is sure of that",
+    edits: [
+      {
+        file: "src/node/node.ts",
+        find: "if (this.membership.mayBeTwin) return done(MAY_BE_TWIN);",
+        replace: "void MAY_BE_TWIN;",
+      },
+    ],
+  },
 ];

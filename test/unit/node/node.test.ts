@@ -11,6 +11,7 @@ import {
 import { DataType } from "../../../src/crdt/index.js";
 import type { RemovalOutcome } from "../../../src/node/index.js";
 import { decodeMark } from "../../../src/node/mark.js";
+import { statusOf } from "../../../src/node/report.js";
 import { WITNESS_KEY } from "../../../src/replication/index.js";
 import { StoreError } from "../../../src/runtime/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../../src/simulator/index.js";
@@ -435,6 +436,18 @@ describe("a node that its peers refuse", () => {
     f.folder.runFor(30_000);
     f.started.handler.onRefused(2, message);
     expect(f.ends).toEqual([{ kind: "identity-refused", message }]);
+  });
+
+  it("is not ready, and takes no write, while they say so", () => {
+    const f = new StartedFixture(THREE);
+    const put = () => f.execute(putOf("k", "v"));
+    const refused = { reason: "NOT_READY", message: expect.stringContaining("another live process") };
+    f.started.handler.onRefused(2, "IN_USE another live process is node n1");
+    expect(put()).toMatchObject(refused);
+    expect(statusOf(f.node, false).reason).toMatch(/^peers say that another live process is this node/);
+    // The peer may have been wrong, and be out of reach by now.
+    f.folder.runFor(6_000);
+    expect(put()).not.toMatchObject(refused);
   });
 
   it.each([

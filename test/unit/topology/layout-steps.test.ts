@@ -99,6 +99,12 @@ describe("a newcomer", () => {
   ])("is refused with %s", (_, node, number, message) => {
     expect(() => withMember(layoutOf(3), node, number)).toThrow(message);
   });
+
+  it("is told whose folder it has, if it comes back at the address of another member", () => {
+    const layout = layoutOf(3);
+    const swapped = { ...newcomer("n3"), peerAddress: layout.members[1]?.peerAddress ?? "" };
+    expect(() => withMember(layout, swapped, 3)).toThrow(/^this node is n3, .* is that of n2; start each/);
+  });
 });
 
 describe("a plan", () => {

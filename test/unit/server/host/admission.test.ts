@@ -18,6 +18,7 @@ const LAYOUT = createLayout({
 const REQUEST = {
   ...{ clusterId: "", number: 0, nodeId: "n2", region: "eu", zone: "z", host: "h", ...ADDRESSES },
   peerAddress: "127.0.0.1:4",
+  hasStore: false,
 };
 
 /** What a newcomer hears from a member whose change of the layout ends like this. */

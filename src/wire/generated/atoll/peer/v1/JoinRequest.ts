@@ -23,6 +23,10 @@ export interface JoinRequest {
   'clientAddress'?: (string);
   'peerAddress'?: (string);
   'adminAddress'?: (string);
+  /**
+   * The folder of the node has a store, so it cannot start as a new member.
+   */
+  'hasStore'?: (boolean);
 }
 
 export interface JoinRequest__Output {
@@ -47,4 +51,8 @@ export interface JoinRequest__Output {
   'clientAddress': (string);
   'peerAddress': (string);
   'adminAddress': (string);
+  /**
+   * The folder of the node has a store, so it cannot start as a new member.
+   */
+  'hasStore': (boolean);
 }
