@@ -41,6 +41,11 @@ const NO_LINK = "0";
 /** Unless it is gone, a peer that was refused has dialled again by then, and was refused again. */
 const REFUSAL_LASTS_MS = BACKOFF_MAX_MS + DIAL_TIMEOUT_MS;
 
+/** A peer that has taken so many dials in a row would have dialled this node, too, if it could. */
+const ONE_WAY_DIALS = 3;
+const ONE_WAY =
+  "it is reached, but does not dial back: it has another address for this node, or cannot reach that; its own status tells which address it dials";
+
 /** The codes with which a node ends a stream because something is wrong, and not because it has no use for it any more. */
 const FAULTS: ReadonlySet<status> = new Set([
   status.DEADLINE_EXCEEDED,
@@ -70,6 +75,8 @@ export class PairLink {
   #refusedAtMs = 0;
   /** What came of the last dial, if no link did. */
   #failure: string | undefined;
+  /** The dials that the peer has taken since it last dialled this node. */
+  #takenDials = 0;
 
   /**
    * Dials at once.
@@ -84,7 +91,10 @@ export class PairLink {
     this.#isLeader = options.self.number < peer.number;
     this.#dialer = new PeerDialer(peer, options, {
       nextLinkId: () => this.#nextLinkId(),
-      onGreeted: () => this.#join(),
+      onGreeted: () => {
+        this.#noteTaken();
+        this.#join();
+      },
       onFrame: (frame) => events.onFrame(peer.number, frame),
       onOver: (ending) => {
         this.#noteFailure(ending);
@@ -122,6 +132,7 @@ export class PairLink {
   /** The peer dialled, and its Hello was not refused. */
   accept(stream: OutgoingStream, linkId: string): void {
     this.#refusal = undefined;
+    this.#takenDials = 0;
     if (!this.#isLeader) {
       this.end({ code: status.ABORTED, reason: "the peer dialled anew" });
     } else if (this.#outgoing !== undefined || this.#dialer.stream?.linkId !== linkId) {
@@ -165,12 +176,16 @@ export class PairLink {
 
   /** Keeps for operators why a dial became no link. */
   #noteFailure({ code, isAnswer, reason, upMs }: IncomingEnding): void {
-    // Whoever says this has taken our Hello, so what went wrong before is mended.
-    if (reason === noAnswerTo(this.peer.number)) this.#failure = undefined;
+    if (reason === noAnswerTo(this.peer.number)) this.#noteTaken();
     else if (isAnswer || (upMs === undefined && FAULTS.has(code))) {
       this.#failure = linkProblem(reason, this.peer.address);
       if (performance.now() - this.#refusedAtMs > REFUSAL_LASTS_MS) this.#refusal = undefined;
     }
+  }
+
+  /** The peer has taken our Hello, so what went wrong before is mended. */
+  #noteTaken(): void {
+    this.#failure = ++this.#takenDials >= ONE_WAY_DIALS ? ONE_WAY : undefined;
   }
 
   #nextLinkId(): string {

@@ -144,6 +144,25 @@ describe("GrpcTransport", () => {
     await until(() => one.transport.problem(2)?.includes("nothing listens on") === true);
   });
 
+  it.each([
+    [1, 2],
+    [2, 1],
+  ])(
+    "says at node %i that node %i does not dial back, until it has the right address",
+    async (own, other) => {
+      const [moved, peer, former] = [await started(own), await started(other), await started(own)];
+      await former.close();
+      moved.transport.setPeers([peer.peer]);
+      peer.transport.setPeers([former.peer]);
+      await expect
+        .poll(() => moved.transport.problem(other), { timeout: 15_000 })
+        .toMatch(/does not dial back/);
+      acquaint(moved, peer);
+      await until(() => moved.events.at(-1) === `up ${other}`);
+      expect(moved.transport.problem(other)).toBeUndefined();
+    },
+  );
+
   it("says why a peer cannot be reached now, and not what was wrong before", async () => {
     const [one, two] = [await started(1), await started(2)];
     await two.close();
