@@ -87,7 +87,7 @@ const LONGEST_PAUSE_MS = 5_000;
 /** A node that lived this long was well: the next pause is short again. */
 const WELL_AFTER_MS = 10_000;
 const HAS_LEFT =
-  "it has left the cluster, and the other members have all that it held; to join again, start with an empty data folder";
+  "it has left the cluster, and the other members have all that it held; to join again, start with an empty data folder and --join";
 
 /** Before the first node. */
 const NO_LAYOUT: Layout = {

@@ -226,7 +226,9 @@ describe("NodeHost", () => {
     await host.start();
     nodes.last.end({ kind: "removed", message: "REMOVED 2", wasEmptied: true });
     await vi.advanceTimersByTimeAsync(60_000);
-    expect(refusals).toEqual([expect.stringMatching(/^it has left the cluster, .* empty data folder/)]);
+    expect(refusals).toEqual([
+      expect.stringMatching(/^it has left the cluster, .* empty data folder and --join$/),
+    ]);
   });
 
   it("reports a refused identity once, and builds no further node", async () => {
