@@ -17,8 +17,8 @@ import { isAboutMembers, isCredible, type Refusal, readRefusal, refusalText, ref
  * refuses it may be the one that is wrong. The same goes for "you were removed", from who has no later layout than ours.
  */
 const SHUNNED_FOR_MS = 10_000;
-/** A peer that says so says it again at each dial, which is well within this time. */
-const TWIN_NEWS_MS = 5_000;
+/** How long an IN_USE refusal counts. A peer that can be reached repeats it at each dial, well within this time. */
+const IN_USE_LASTS_MS = 5_000;
 
 /** How long a refused stranger is remembered. It dials again within seconds, unless it is gone. */
 const STRANGER_MS = 10_000;
@@ -82,7 +82,7 @@ export class Membership {
   /** Since when peers say that this node is not who it says, or is no member, while none has a link with us. */
   #shunnedSinceMs: number | undefined;
   /** When a peer has last said that another live process is this node. */
-  #twinHeardAtMs = Number.NEGATIVE_INFINITY;
+  #inUseAtMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
   #startedAtMs = Number.POSITIVE_INFINITY;
   #clockState: "well" | "drifting" | "apart" = "well";
@@ -123,8 +123,8 @@ export class Membership {
   }
 
   /** Peers say that another live process is this node, and none has a link with it. What it writes may never reach them. */
-  get mayBeTwin(): boolean {
-    return this.#shunnedSinceMs !== undefined && this.#nowMs() - this.#twinHeardAtMs < TWIN_NEWS_MS;
+  get mayBeDuplicate(): boolean {
+    return this.#shunnedSinceMs !== undefined && this.#nowMs() - this.#inUseAtMs < IN_USE_LASTS_MS;
   }
 
   /** It may yet reach peers that it has not reached since it started. */
@@ -267,7 +267,7 @@ export class Membership {
       return;
     }
     this.#shunnedSinceMs ??= this.#nowMs();
-    if (refusal.kind === "in-use") this.#twinHeardAtMs = this.#nowMs();
+    if (refusal.kind === "in-use") this.#inUseAtMs = this.#nowMs();
     if (this.#nowMs() - this.#shunnedSinceMs <= SHUNNED_FOR_MS) return;
     if (refusal.kind === "removed") this.#removed(peer, reason, refusal.members);
     else this.#events.identityRefused(reason);

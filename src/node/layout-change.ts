@@ -97,9 +97,9 @@ export class LayoutChange {
 
   #propose(present: Layout, request: PlannedRequest): ReturnType<Propose> {
     const isHere = (member: number): boolean => this.#parts.replicator.isHere(member);
-    const twin = liveTwin(present, request, isHere);
+    const original = memberAliveElsewhere(present, request, isHere);
     // A member that has just ended may count as alive for some seconds.
-    if (twin !== undefined) return { kind: "later", why: twoOfOneFolder(twin) };
+    if (original !== undefined) return { kind: "later", why: twoOfOneFolder(original) };
     const known = awayMember(present, request, isHere);
     if (request.kind !== "join" || known === undefined) return proposalOf(present, request, isHere);
     const { newcomer } = request;
@@ -172,10 +172,10 @@ function awayMember(
 }
 
 /**
- * The member that a node says it is, if that member runs at other addresses. The node then has a copy of its folder, and new addresses
- * would cut the member off.
+ * Finds the member that a joining node claims to be, if that member is alive at other addresses. The joining node then has a copy of the
+ * member's folder, and its addresses would cut the member off.
  */
-function liveTwin(
+function memberAliveElsewhere(
   { members }: Layout,
   request: PlannedRequest,
   isHere: (member: number) => boolean,

@@ -67,7 +67,7 @@ const RESTARTING = failure(
   "NOT_READY",
   "this node is restarting; nothing was done, use another node meanwhile",
 );
-const MAY_BE_TWIN = failure(
+const MAY_BE_DUPLICATE = failure(
   "NOT_READY",
   "peers say that another live process is this node; nothing was done, use another node",
 );
@@ -260,7 +260,7 @@ export class StartedNode {
         ? TOO_LATE
         : (this.operations.refusalOf(operation) ?? (this.#isOver ? RESTARTING : undefined));
     if (refusal !== undefined) return done(refusal);
-    if (this.membership.mayBeTwin) return done(MAY_BE_TWIN);
+    if (this.membership.mayBeDuplicate) return done(MAY_BE_DUPLICATE);
     const answer = this.operations.begin(operation, done);
     try {
       this.replicator.coordinator.execute(operation, options, answer);

@@ -51,7 +51,7 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   const sendsClientsAway = isDraining || node.view.isAboutToLeave(node.self.number);
   const state: NodeState = sendsClientsAway
     ? "DRAINING"
-    : waiting.length > 0 || isMeeting || mayLackPartitions(node) || node.membership.mayBeTwin
+    : waiting.length > 0 || isMeeting || mayLackPartitions(node) || node.membership.mayBeDuplicate
       ? "JOINING"
       : doubtful.length > 0
         ? "CATCHING_UP"
@@ -187,7 +187,7 @@ function reasonFor(node: StartedNode, state: NodeState, waiting: number, doubtfu
         ? "the node is about to leave the cluster"
         : "the node is shutting down";
     case "JOINING": {
-      if (node.membership.mayBeTwin)
+      if (node.membership.mayBeDuplicate)
         return "peers say that another live process is this node; if they go on to say so, it ends";
       const [refusal] = node.membership.refusals.values();
       const why = refusal === undefined ? "" : `; refused: ${refusal}`;

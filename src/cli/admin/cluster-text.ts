@@ -54,7 +54,7 @@ function spareLines(regions: readonly RegionStatus[]): string[] {
   if (tight.length === 0) return [];
   const names = tight.map(({ region }) => region).join(", ");
   return [
-    `      the loss of one node stops writes at LOCAL_QUORUM in ${names}: to bear it, a region needs three copies on three nodes`,
+    `      the loss of one node stops writes at LOCAL_QUORUM in ${names}; a region needs three copies on three nodes to go on without one`,
   ];
 }
 

@@ -72,7 +72,7 @@ export function layoutCommand(): Command {
   const command = new Command("layout")
     .description("show who holds the data, and move it to other nodes")
     .addHelpText("after", HELP);
-  const capacity = wholeNumber(0, MAX_CAPACITY);
+  const capacity = integerBetween(0, MAX_CAPACITY);
 
   addEndpointOptions(
     command
@@ -135,15 +135,15 @@ export function layoutCommand(): Command {
     );
 
   verb(command, "replicas", "plan how many copies of the data each region has")
-    .argument("<N>", "1 to 16", wholeNumber(1, MAX_REPLICAS_PER_REGION))
+    .argument("<N>", "1 to 16", integerBetween(1, MAX_REPLICAS_PER_REGION))
     .action((count: number, options: EndpointOptions) => plan(options, () => ({ replicasPerRegion: count })));
 
   verb(command, "apply", "begin what is planned, and wait until it is done")
-    .option("--only <VERSION>", "only if the layout still has this version", wholeNumber(0, VERSION_MAX))
+    .option("--only <VERSION>", "only if the layout still has this version", integerBetween(0, VERSION_MAX))
     .option(
       "--max-mbps <N>",
       "megabits that each node may take in during a second while the data moves (default: what its configuration allows)",
-      wholeNumber(1, MAX_MBPS, ", in megabits a second"),
+      integerBetween(1, MAX_MBPS, ", in megabits a second"),
     )
     .option("--no-wait", "return once the move has begun")
     .action((options: ApplyOptions) => apply(options));
@@ -167,8 +167,8 @@ function verb(command: Command, name: string, description: string): Command {
   return addEndpointOptions(command.command(name).description(description), LAYOUT_TIMEOUT_MS, ANY_NODE);
 }
 
-/** A parser for an argument. @param unit what the number counts, as the end of a sentence */
-function wholeNumber(least: number, most: number, unit = ""): (text: string) => number {
+/** Makes a parser for an argument. @param unit ends the sentence of its error */
+function integerBetween(least: number, most: number, unit = ""): (text: string) => number {
   return (text) => {
     const number = /^\d+$/.test(text) ? Number(text) : Number.NaN;
     if (number >= least && number <= most) return number;

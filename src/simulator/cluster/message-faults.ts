@@ -33,7 +33,7 @@ export interface MessageDisturbance {
 
 /** The longest delay. */
 const DELAY_MS_MAX = 1_000;
-/** So many of the second copies follow at once, while the first one is still on its way to the disk. */
+/** This share of the duplicates follows at once, while the first copy is still on its way to the disk. */
 const AT_ONCE_SHARE = 0.4;
 
 const UNTOUCHED: ReadonlySet<Message["type"]> = new Set(["credit", "heartbeat", "layout-version"]);

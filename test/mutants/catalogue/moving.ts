@@ -666,8 +666,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/layout-change.ts",
-        find: 'if (twin !== undefined) return { kind: "later", why: twoOfOneFolder(twin) };',
-        replace: "void [twin, twoOfOneFolder];",
+        find: 'if (original !== undefined) return { kind: "later", why: twoOfOneFolder(original) };',
+        replace: "void [original, twoOfOneFolder];",
       },
     ],
   },
@@ -678,8 +678,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/node.ts",
-        find: "if (this.membership.mayBeTwin) return done(MAY_BE_TWIN);",
-        replace: "void MAY_BE_TWIN;",
+        find: "if (this.membership.mayBeDuplicate) return done(MAY_BE_DUPLICATE);",
+        replace: "void MAY_BE_DUPLICATE;",
       },
     ],
   },

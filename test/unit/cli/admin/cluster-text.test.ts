@@ -75,7 +75,7 @@ it.each([
   ["two nodes that wait", { nodes: 2, partitions: 0, copies: 0 }, false],
 ])("says of a safe region whether it cannot bear the loss of a node: %s", (_what, told, isSaid) => {
   const text = clusterText(cluster([], region("eu", 3), { ...region("us", 3), ...told }));
-  expect(text.includes("the loss of one node stops writes at LOCAL_QUORUM in us:")).toBe(isSaid);
+  expect(text.includes("the loss of one node stops writes at LOCAL_QUORUM in us;")).toBe(isSaid);
 });
 
 it("names the member that deletes wait for, where the node knows it", () => {
