@@ -10,6 +10,7 @@ import {
   type TlsOptions,
 } from "../client/index.js";
 import { failed, usageError } from "./failure.js";
+import { wholeNumberIn } from "./number-options.js";
 
 const DEFAULT_TIMEOUT_MS = 5_000;
 /** For verbs that change the layout. Members that do not agree say so after eight seconds or more, and name who is missing. */
@@ -225,8 +226,4 @@ export function parseConsistency(text: string): Consistency {
   );
 }
 
-export function parseTimeoutMs(text: string): number {
-  const timeoutMs = /^\d{1,10}$/.test(text) ? Number(text) : 0;
-  if (timeoutMs >= 1 && timeoutMs < 2 ** 31) return timeoutMs;
-  throw new InvalidArgumentError(`Use whole milliseconds from 1 to ${2 ** 31 - 1}.`);
-}
+export const parseTimeoutMs = wholeNumberIn(1, 2 ** 31 - 1, ", in milliseconds");

@@ -63,7 +63,7 @@ describe("atoll", () => {
     [["get", "k", "--bucket"], "option '--bucket <B>' argument missing", "atoll get"],
     [["get", "k", "--type", "counter"], "Allowed choices are register, multi", "atoll get"],
     [["get", "k", "--consistency", "MOST"], "one of ONE, TWO, THREE", "atoll get"],
-    [["get", "k", "--timeout", "-5"], "whole milliseconds", "atoll get"],
+    [["get", "k", "--timeout", "-5"], "in milliseconds", "atoll get"],
     [["put", "k", "v", "--context", "?"], "not base64", "atoll put"],
     [["put", "k", "v", "--if-absent", "--context", "AAAA"], "cannot be used with", "atoll put"],
     [["counter", "add", "k", "1.5"], "whole number", "atoll counter add"],

@@ -156,7 +156,7 @@ describe("a scan", () => {
   it.each([
     ["an unknown type", ["heap", "b"], "Allowed choices are register, multi, counter, flag, set, map"],
     ["no bucket", ["set"], "missing required argument 'BUCKET'"],
-    ["a bad limit", ["set", "b", "--limit", "0"], "Use a whole number from 1."],
+    ["a bad limit", ["set", "b", "--limit", "0"], "Use a whole number from 1 to"],
     ["a bad bucket", ["set", "b/c"], 'bucket "b/c" is no name'],
     [
       "a token of other keys",

@@ -5,6 +5,7 @@ import type { AccessAdmin, AccessChanged, Right, User, Verb } from "../../client
 import { ANY_NODE, addEndpointOptions, type EndpointOptions } from "../client-options.js";
 import { withAnyAdmin } from "../client-session.js";
 import { failed, printDocument } from "../failure.js";
+import { wholeNumberIn } from "../number-options.js";
 import { tableLines } from "../table.js";
 
 const VERBS: readonly Verb[] = ["read", "write", "admin"];
@@ -154,7 +155,7 @@ export function tokenCommand(): Command {
   const command = new Command("token").description("make and remove tokens, with which programs sign in");
   verb(command.command("create"), "make a token for a user, and print it this once")
     .argument("<USER>", "the user whose rights it has")
-    .option("--days <N>", "days until it ends, up to 3650", parseDays, 90)
+    .option("--days <N>", "days until it ends, up to 3650", wholeNumberIn(1, 3_650), 90)
     .option("--note <TEXT>", "what it is for", "")
     .addHelpText("after", "\nWith --json: {token, id, note, endsAt, nodesLacking}.")
     .action(async (user: string, { days, note, ...options }: TokenOptions) => {
@@ -275,12 +276,6 @@ function parseVerb(text: string): Verb {
 function parseNewPassword(text: string): string {
   if (text !== "") return text;
   throw new InvalidArgumentError("It is empty. For a user without a password, use --without-password.");
-}
-
-function parseDays(text: string): number {
-  const days = /^\d{1,4}$/.test(text) ? Number(text) : 0;
-  if (days >= 1) return days;
-  throw new InvalidArgumentError("Use a whole number of days, from 1 to 3650.");
 }
 
 function rightOf(asked: Verb, { bucket, prefix }: RightOptions): Right {

@@ -1,5 +1,5 @@
 /** `atoll bucket`: lists buckets with their sizes, changes how they are kept, and drops them. */
-import { Command, InvalidArgumentError, Option } from "commander";
+import { Command, Option } from "commander";
 import type { BucketAdmin, BucketInfo, BucketSettings, ConsistencyLevel } from "../../client/index.js";
 import {
   ANY_NODE,
@@ -13,9 +13,12 @@ import { withAdmin, withAnyAdmin, withClient } from "../client-session.js";
 import { confirmRemoval } from "../confirm-removal.js";
 import { parseTtl } from "../data/lifetime.js";
 import { CommandFailure, EXIT, printDocument, usageError } from "../failure.js";
+import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
 import { counted, duration, sizeText, tableLines, wholeNumber } from "../table.js";
 
+/** The cluster stores no higher setting. */
+const SIBLINGS_MAX = 999_999;
 const LEVELS = ["ONE", "TWO", "THREE", "LOCAL_ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"] as const;
 const SETTINGS = ["ttl", "order", "level", "siblings", "conflict-log"] as const;
 /** By the names of the flags, those of the SDK. */
@@ -90,7 +93,7 @@ export function bucketCommand(): Command {
           "consistency level of operations that name none; scans ignore it",
         ).choices(LEVELS),
       )
-      .option("--siblings <N>", "most siblings of a key of a multi", siblingCount)
+      .option("--siblings <N>", "most siblings of a key of a multi", wholeNumberIn(1, SIBLINGS_MAX))
       .addOption(
         new Option("--conflict-log <ON>", "whether nodes log what last-write-wins discards").choices([
           "on",
@@ -112,12 +115,6 @@ export function bucketCommand(): Command {
       .option("--yes", "do not ask"),
   ).action(drop);
   return command;
-}
-
-/** As many as the cluster keeps settings for. */
-function siblingCount(text: string): number {
-  if (!/^[1-9]\d{0,5}$/.test(text)) throw new InvalidArgumentError("Use a whole number from 1 to 999999.");
-  return Number(text);
 }
 
 function bucketsOf(options: EndpointOptions): Promise<readonly BucketInfo[]> {

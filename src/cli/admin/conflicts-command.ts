@@ -2,11 +2,12 @@
  * `atoll admin conflicts`: lists the values that last-write-wins discarded on a node, for buckets that keep a
  * conflict log.
  */
-import { Command, InvalidArgumentError } from "commander";
+import { Command } from "commander";
 import type { Conflict } from "../../client/index.js";
 import { addEndpointOptions, type EndpointOptions, ONE_NODE, singleEndpointOf } from "../client-options.js";
 import { withAdmin } from "../client-session.js";
 import { printDocument } from "../failure.js";
+import { wholeNumberIn } from "../number-options.js";
 import { conflictDocument, conflictsText } from "./conflict-text.js";
 
 /** What fits on a screen or two; they are collected before the table is drawn. */
@@ -34,7 +35,7 @@ export function conflictsCommand(): Command {
       .description("list the values that last-write-wins discarded on a node, newest first")
       .option("--bucket <B>", "only of this bucket")
       .option("--prefix <TEXT>", "only of keys that begin with this")
-      .option("--limit <N>", "at most so many", parseLimit, LIMIT_DEFAULT)
+      .option("--limit <N>", "at most so many", wholeNumberIn(1, LIMIT_MAX), LIMIT_DEFAULT)
       .option("--values", "show the values, too"),
     undefined,
     ONE_NODE,
@@ -61,10 +62,4 @@ function collect(flags: ConflictFlags): Promise<readonly Conflict[]> {
     for await (const conflict of admin.conflicts(selection)) conflicts.push(conflict);
     return conflicts;
   });
-}
-
-function parseLimit(text: string): number {
-  const limit = /^\d{1,7}$/.test(text) ? Number(text) : 0;
-  if (limit >= 1 && limit <= LIMIT_MAX) return limit;
-  throw new InvalidArgumentError(`Use a whole number from 1 to ${LIMIT_MAX}.`);
 }

@@ -1,6 +1,6 @@
 /** `atoll admin layout`: shows who holds the data, and moves it to other nodes while they serve. */
 import { setTimeout as pause } from "node:timers/promises";
-import { Command, InvalidArgumentError } from "commander";
+import { Command } from "commander";
 import {
   type AdminClient,
   AtollError,
@@ -13,6 +13,7 @@ import { ANY_NODE, addEndpointOptions, type EndpointOptions, LAYOUT_TIMEOUT_MS }
 import { failureOf, withAnyAdmin } from "../client-session.js";
 import { confirmRemoval } from "../confirm-removal.js";
 import { CommandFailure, failed, printDocument, usageError } from "../failure.js";
+import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
 import { adding, checkNames, replacing } from "./layout-edits.js";
 import { differencesFrom, hasEmptyPlan, isUnderWay } from "./layout-outcome.js";
@@ -72,7 +73,7 @@ export function layoutCommand(): Command {
   const command = new Command("layout")
     .description("show who holds the data, and move it to other nodes")
     .addHelpText("after", HELP);
-  const capacity = integerBetween(0, MAX_CAPACITY);
+  const capacity = wholeNumberIn(0, MAX_CAPACITY);
 
   addEndpointOptions(
     command
@@ -135,15 +136,15 @@ export function layoutCommand(): Command {
     );
 
   verb(command, "replicas", "plan how many copies of the data each region has")
-    .argument("<N>", "1 to 16", integerBetween(1, MAX_REPLICAS_PER_REGION))
+    .argument("<N>", "1 to 16", wholeNumberIn(1, MAX_REPLICAS_PER_REGION))
     .action((count: number, options: EndpointOptions) => plan(options, () => ({ replicasPerRegion: count })));
 
   verb(command, "apply", "begin what is planned, and wait until it is done")
-    .option("--only <VERSION>", "only if the layout still has this version", integerBetween(0, VERSION_MAX))
+    .option("--only <VERSION>", "only if the layout still has this version", wholeNumberIn(0, VERSION_MAX))
     .option(
       "--max-mbps <N>",
       "megabits that each node may take in during a second while the data moves (default: what its configuration allows)",
-      integerBetween(1, MAX_MBPS, ", in megabits a second"),
+      wholeNumberIn(1, MAX_MBPS, ", in megabits a second"),
     )
     .option("--no-wait", "return once the move has begun")
     .action((options: ApplyOptions) => apply(options));
@@ -165,17 +166,6 @@ export function layoutCommand(): Command {
 
 function verb(command: Command, name: string, description: string): Command {
   return addEndpointOptions(command.command(name).description(description), LAYOUT_TIMEOUT_MS, ANY_NODE);
-}
-
-/** Makes a parser for an argument. @param unit ends the sentence of its error */
-function integerBetween(least: number, most: number, unit = ""): (text: string) => number {
-  return (text) => {
-    const number = /^\d+$/.test(text) ? Number(text) : Number.NaN;
-    if (number >= least && number <= most) return number;
-    throw new InvalidArgumentError(
-      `It has to be a whole number from ${least} to ${most.toLocaleString("en-US")}${unit}.`,
-    );
-  };
 }
 
 function nodesIn({ members }: LayoutReport, region: string): string[] {

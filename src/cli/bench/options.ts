@@ -22,6 +22,7 @@ import { ClusterError, LocalCluster } from "../../../cluster/index.js";
 import type { Consistency } from "../../client/index.js";
 import { type EndpointOptions, endpointsOf, signInOf, tlsOf } from "../client-options.js";
 import { usageError } from "../failure.js";
+import { wholeNumberIn } from "../number-options.js";
 
 export interface RunFlags extends EndpointOptions {
   readonly workload: Workload;
@@ -60,13 +61,13 @@ const SECONDS_MAX = 1_000_000;
 /** The SDK refuses what one client asks beyond it. */
 const CONCURRENCY_MAX = 32_768;
 
-export const count = whole(1, COUNT_MAX);
-export const concurrency = whole(1, CONCURRENCY_MAX, ": a client has no more under way at once");
+export const count = wholeNumberIn(1, COUNT_MAX);
+export const concurrency = wholeNumberIn(1, CONCURRENCY_MAX, ": a client has no more under way at once");
 export const perSecond = decimal(0.001, PER_SECOND_MAX);
 export const seconds = decimal(0.001, SECONDS_MAX);
 export const warmUpSeconds = decimal(0, SECONDS_MAX);
-export const seed = whole(0, 999_999_999);
-export const keyBytes = whole(KEY_BYTES_MIN, KEY_BYTES_MAX);
+export const seed = wholeNumberIn(0, 999_999_999);
+export const keyBytes = wholeNumberIn(KEY_BYTES_MIN, KEY_BYTES_MAX);
 
 export async function loadOf(flags: RunFlags): Promise<WholeLoad> {
   const { driver, workload } = flags;
@@ -217,17 +218,6 @@ export function valueBytes(text: string): SizeRange {
 
 export function addRegions(list: string, before: readonly string[] = []): string[] {
   return [...before, ...list.split(",").map((region) => region.trim())];
-}
-
-/**
- * A whole number. A refusal names the range, so that too large a number is not taken for something that is no number.
- * @param why of the upper bound, where it is not plain
- */
-function whole(least: number, most: number, why = ""): (text: string) => number {
-  return (text) => {
-    if (/^\d{1,15}$/.test(text) && isWithin(Number(text), least, most)) return Number(text);
-    throw new InvalidArgumentError(`Use a whole number from ${least} to ${most}${why}.`);
-  };
 }
 
 function decimal(least: number, most: number): (text: string) => number {

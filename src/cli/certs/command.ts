@@ -2,8 +2,9 @@
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { Command, InvalidArgumentError } from "commander";
+import { Command } from "commander";
 import { type CommandFailure, failed, printDocument } from "../failure.js";
+import { wholeNumberIn } from "../number-options.js";
 import {
   authorityOf,
   type CertificatePair,
@@ -94,14 +95,8 @@ export function certsCommand(): Command {
 function withOptions(command: Command, days: number): Command {
   return command
     .option("--dir <DIR>", "the folder of the certificates", "certs")
-    .option("--days <N>", "how long the certificate is valid", wholeDays, days)
+    .option("--days <N>", "how long the certificate is valid", wholeNumberIn(1, DAYS_MAX), days)
     .option("--json", "print one JSON document");
-}
-
-function wholeDays(text: string): number {
-  const days = Number(text);
-  if (/^\d+$/.test(text) && days >= 1 && days <= DAYS_MAX) return days;
-  throw new InvalidArgumentError(`It has to be a whole number from 1 to ${DAYS_MAX}.`);
 }
 
 async function init({ days, dir, json }: CertsOptions): Promise<void> {

@@ -1,7 +1,8 @@
 /** `atoll cluster`: local multi-region clusters, and faults to try on them. */
-import { Argument, Command, InvalidArgumentError } from "commander";
+import { Argument, Command } from "commander";
 import { ClusterError, LocalCluster, type Programs } from "../../../cluster/index.js";
 import { printDocument, report } from "../failure.js";
+import { anyWholeNumber } from "../number-options.js";
 import { stopOnSignals } from "../stop-on-signals.js";
 import { clusterFailure } from "./cluster-failure.js";
 import { DEFAULT_DATA } from "./default-data.js";
@@ -33,14 +34,14 @@ export function clusterCommand(programs?: Programs): Command {
 
   verb(command, "up", "start a cluster; it stops with Ctrl-C, or with `down` when detached")
     .option("--regions <LIST>", "regions, with commas between (default us-east,eu-west,ap-northeast)", names)
-    .option("--nodes <N>", "nodes in each region (default 3)", wholeNumber)
+    .option("--nodes <N>", "nodes in each region (default 3)", anyWholeNumber)
     .option("--wan", "delay and bandwidth between the regions as over the real distances")
     .option("--direct", "no links between the nodes: faster, but nothing can be partitioned")
     .option("--detach", "return once the cluster is ready, and leave it running")
-    .option("--partitions <N>", "partitions, a power of two (default 256)", wholeNumber)
-    .option("--replicas <N>", "copies in each region (default 3)", wholeNumber)
+    .option("--partitions <N>", "partitions, a power of two (default 256)", anyWholeNumber)
+    .option("--replicas <N>", "copies in each region (default 3)", anyWholeNumber)
     .option("--drills", "allow `atoll drill` to take parts of it away")
-    .option("--port <N>", "first of its ports, which are in a row (default: free ones)", wholeNumber)
+    .option("--port <N>", "first of its ports, which are in a row (default: free ones)", anyWholeNumber)
     .addHelpText("after", PORTS_HELP)
     .action((options: UpOptions) =>
       run(options, () => clusterUp(options, DEFAULT_DATA, (error) => fail(options, error), programs)),
@@ -121,7 +122,7 @@ function addMembers(command: Command, open: (options: CommonOptions) => LocalClu
 
   verb(command, "add-node", "start one more node, and give it its share of the data")
     .argument("<REGION>", "where")
-    .option("--port <N>", NEW_PORT, wholeNumber)
+    .option("--port <N>", NEW_PORT, anyWholeNumber)
     .action((region: string, options: GrowthOptions) =>
       change(options, `a node joins ${region}, and data moves to it`, (cluster, tell) => {
         if (!cluster.regions.includes(region))
@@ -134,8 +135,8 @@ function addMembers(command: Command, open: (options: CommonOptions) => LocalClu
 
   verb(command, "add-region", "start nodes in a new region, and copy the data there")
     .argument("<REGION>", "its name")
-    .option("--nodes <N>", "how many nodes", wholeNumber, 3)
-    .option("--port <N>", NEW_PORT, wholeNumber)
+    .option("--nodes <N>", "how many nodes", anyWholeNumber, 3)
+    .option("--port <N>", NEW_PORT, anyWholeNumber)
     .action((region: string, options: GrowthOptions & { nodes: number }) =>
       change(options, `${region} joins, and data is copied there`, (cluster, tell) => {
         if (cluster.regions.includes(region))
@@ -260,9 +261,4 @@ function print(text: string): void {
 
 function names(list: string): string[] {
   return list.split(",").map((name) => name.trim());
-}
-
-function wholeNumber(text: string): number {
-  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError("It has to be a whole number.");
-  return Number(text);
 }

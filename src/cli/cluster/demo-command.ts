@@ -1,8 +1,9 @@
 /** `atoll demo`: three regions on this machine take conflicting writes through a cut, and converge. */
-import { Command, InvalidArgumentError } from "commander";
+import { Command } from "commander";
 import { ClusterError, loadDemo, type Narrator, type Programs } from "../../../cluster/index.js";
 import { AtollError } from "../../client/index.js";
 import { EXIT, failed, printDocument, usageError } from "../failure.js";
+import { anyWholeNumber } from "../number-options.js";
 import { stopOnSignals } from "../stop-on-signals.js";
 
 interface DemoFlags {
@@ -16,9 +17,13 @@ interface DemoFlags {
 export function demoCommand(programs?: Programs): Command {
   return new Command("demo")
     .description("start three regions, write on both sides of a cut, and watch them converge")
-    .option("--rows <N>", "import only the N largest places of the data set", wholeNumber)
+    .option("--rows <N>", "import only the N largest places of the data set", anyWholeNumber)
     .option("--keep", "leave the cluster running, and print where")
-    .option("--port <N>", "first of its ports, of which it takes about 120 (default: free ones)", wholeNumber)
+    .option(
+      "--port <N>",
+      "first of its ports, of which it takes about 120 (default: free ones)",
+      anyWholeNumber,
+    )
     .option("--json", "print one JSON document with everything that was measured")
     .action((flags: DemoFlags) => demo(flags, programs));
 }
@@ -80,9 +85,4 @@ class StreamNarrator implements Narrator {
     if (this.#hasProgress) process.stderr.write("\r\x1b[K");
     this.#hasProgress = false;
   }
-}
-
-function wholeNumber(text: string): number {
-  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError("It has to be a whole number.");
-  return Number(text);
 }

@@ -1,5 +1,5 @@
 /** `atoll drill`: a part of a cluster goes away under load, and what that does is measured. */
-import { Command, InvalidArgumentError } from "commander";
+import { Command } from "commander";
 import {
   ClusterError,
   type DrillKind,
@@ -12,6 +12,7 @@ import { AtollError } from "../../client/index.js";
 import { addEndpointOptions, type EndpointOptions, endpointsOf, signInOf, tlsOf } from "../client-options.js";
 import { failureOf } from "../client-session.js";
 import { EXIT, failed, printDocument } from "../failure.js";
+import { wholeNumberIn } from "../number-options.js";
 import { stopOnSignals } from "../stop-on-signals.js";
 import { clusterFailure } from "./cluster-failure.js";
 import { DEFAULT_DATA } from "./default-data.js";
@@ -94,8 +95,18 @@ function addLocal(command: Command, kind: DrillKind, argument: string, descripti
 
 function addLoadOptions(command: Command): Command {
   return command
-    .option("--seconds <S>", "how long to count calls while the target is away", within(1, SECONDS_MAX), 10)
-    .option("--rate <R>", "calls a second in each region at each level, at most", within(1, RATE_MAX), 10);
+    .option(
+      "--seconds <S>",
+      "how long to count calls while the target is away",
+      wholeNumberIn(1, SECONDS_MAX),
+      10,
+    )
+    .option(
+      "--rate <R>",
+      "calls a second in each region at each level, at most",
+      wholeNumberIn(1, RATE_MAX),
+      10,
+    );
 }
 
 /** @param whenInterrupted what is to be known after Ctrl-C */
@@ -124,12 +135,4 @@ async function run(
   } finally {
     signals.close();
   }
-}
-
-function within(least: number, most: number): (text: string) => number {
-  return (text) => {
-    const value = /^\d{1,4}$/.test(text) ? Number(text) : 0;
-    if (value >= least && value <= most) return value;
-    throw new InvalidArgumentError(`Use a whole number from ${least} to ${most}.`);
-  };
 }

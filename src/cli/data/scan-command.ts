@@ -1,6 +1,6 @@
 /** `atoll scan`: prints the keys of a bucket in order, with their values, as they arrive. */
 import { pipeline } from "node:stream/promises";
-import { Argument, Command, InvalidArgumentError } from "commander";
+import { Argument, Command } from "commander";
 import {
   type AtollClient,
   AtollError,
@@ -14,6 +14,7 @@ import { keyHash } from "../../codec/index.js";
 import { addRoutingOptions, type RoutingOptions } from "../client-options.js";
 import { failureOf, withClient } from "../client-session.js";
 import { beginDocument } from "../failure.js";
+import { wholeNumberIn } from "../number-options.js";
 import { expiryText } from "./data-command.js";
 import { showInLine, textOrBytes, toJson } from "./json-value.js";
 import { showUndecoded } from "./undecoded-value.js";
@@ -55,7 +56,7 @@ export function scanCommand(): Command {
     .option("--reverse", "from the last key to the first")
     .option("--keys-only", "leave the values out")
     .option("--hashes", "only the keys, each behind the hash by which the logs of nodes name it")
-    .option("--limit <N>", "return at most this number of keys", parseLimit)
+    .option("--limit <N>", "return at most this number of keys", wholeNumberIn(1, 2 ** 32 - 1))
     .option("--page-token <TOKEN>", "continue an earlier scan with the same options")
     .addHelpText("after", HELP);
   return addRoutingOptions(command).action((type: (typeof TYPES)[number], bucket: string, flags: ScanFlags) =>
@@ -230,10 +231,4 @@ function scanOptions({ from, limit, pageToken, prefix, reverse, to }: ScanFlags)
     ...(limit === undefined ? {} : { limit }),
     ...(pageToken === undefined ? {} : { pageToken }),
   };
-}
-
-function parseLimit(text: string): number {
-  const limit = /^\d{1,10}$/.test(text) ? Number(text) : 0;
-  if (limit >= 1 && limit < 2 ** 32) return limit;
-  throw new InvalidArgumentError("Use a whole number from 1.");
 }

@@ -14,6 +14,7 @@ import {
 import { addRoutingOptions, type RoutingOptions } from "../client-options.js";
 import { failureOf, withClient } from "../client-session.js";
 import { beginDocument } from "../failure.js";
+import { wholeNumberIn } from "../number-options.js";
 import { printPaced } from "../paced-output.js";
 import { stopOnSignals } from "../stop-on-signals.js";
 import { showInLine, textOrBytes, toJson } from "./json-value.js";
@@ -71,7 +72,7 @@ export function watchCommand(): Command {
       "stop after this time: 500ms, 30s, 5m, 1h (default: until it is interrupted)",
       parseTimeMs,
     )
-    .option("--limit <N>", "stop after this number of changes", parseLimit)
+    .option("--limit <N>", "stop after this number of changes", wholeNumberIn(1, 9_999_999_999))
     .addHelpText("after", HELP);
   return addRoutingOptions(command).action(
     (type: (typeof TYPES)[number], bucket: string, flags: WatchFlags) =>
@@ -258,10 +259,4 @@ function parseTimeMs(text: string): number {
   throw new InvalidArgumentError(
     "Use a whole number with its unit, like 500ms, 30s, 5m or 1h; up to 24 days.",
   );
-}
-
-function parseLimit(text: string): number {
-  const limit = /^\d{1,10}$/.test(text) ? Number(text) : 0;
-  if (limit >= 1) return limit;
-  throw new InvalidArgumentError("Use a whole number from 1.");
 }

@@ -11,6 +11,7 @@ import {
   Trace,
 } from "../../simulator/index.js";
 import { EXIT, failed, printDocument, usageError } from "../failure.js";
+import { anyWholeNumber, wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
 import { stopOnSignals } from "../stop-on-signals.js";
 import { readFixture, writeFixture } from "./fixture.js";
@@ -45,11 +46,11 @@ interface SimFlags {
 export function simCommand(): Command {
   return new Command("sim")
     .description("Run whole clusters on virtual time under random faults, and check what was promised.")
-    .option("--seed <N>", "replay one seed", wholeNumber)
+    .option("--seed <N>", "replay one seed", anyWholeNumber)
     .option("--seeds <A..B>", "run every seed from A to B", seedRange)
     .option("--fixture <FILE>", "replay the plan in a file")
     .option("--minutes <M>", "run new seeds for this time", minutes)
-    .option("--jobs <J>", "processes at a time (default: the number of cores)", positive)
+    .option("--jobs <J>", "processes at a time (default: the number of cores)", wholeNumberIn(1, 999))
     .option("--stop-at-first", "stop at the first violation")
     .option("--no-shrink", "do not shrink a failing run to its smallest schedule")
     .option("--write-fixture <FILE>", "write the smallest schedule to a file")
@@ -143,16 +144,6 @@ function shrink(plan: Plan, invariant: FoundViolation["invariant"]): Shrunken {
   const untilMs = performance.now() + SHRINK_MS;
   const breaks = (smaller: Plan): boolean => runPlan(smaller).violation?.invariant === invariant;
   return shrinkPlan(plan, breaks, () => performance.now() >= untilMs);
-}
-
-function wholeNumber(text: string): number {
-  if (!/^\d{1,15}$/.test(text)) throw new InvalidArgumentError("It has to be a whole number.");
-  return Number(text);
-}
-
-function positive(text: string): number {
-  if (!/^[1-9]\d{0,2}$/.test(text)) throw new InvalidArgumentError("It has to be a whole number from 1 on.");
-  return Number(text);
 }
 
 function minutes(text: string): number {

@@ -1,7 +1,8 @@
 /** The flags that describe a node, and the settings that they come to with the configuration file and the environment. */
-import { Command, InvalidArgumentError } from "commander";
+import { Command } from "commander";
 import { ConfigError, type HostConfig, loadHost } from "../../server/settings.js";
 import { failed, usageError } from "../failure.js";
+import { anyWholeNumber } from "../number-options.js";
 
 /** What `atoll start` and `atoll doctor` are called with. */
 export interface StartFlags {
@@ -33,7 +34,7 @@ export function startFlags(name: string): Command {
       "--join <HOST:PORT>",
       "become a member of the cluster in which a node has this peer port, and wait to be given data",
     )
-    .option("--cores <N>", "run N nodes on this host, each a process with ports of its own", wholeNumber)
+    .option("--cores <N>", "run N nodes on this host, each a process with ports of its own", anyWholeNumber)
     .option("--data <DIR>", "where the data is (default ./data)")
     .option("--client <ADDRESS>", "host:port for clients (default 127.0.0.1:7400)")
     .option("--peer <ADDRESS>", "host:port for the other nodes (default 127.0.0.1:7401)")
@@ -43,11 +44,6 @@ export function startFlags(name: string): Command {
     )
     .option("--announce <HOST>", "where others reach it, if not where it listens: behind 0.0.0.0, say")
     .option("--insecure", "listen on other addresses than loopback without TLS");
-}
-
-function wholeNumber(text: string): number {
-  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError("It has to be a whole number.");
-  return Number(text);
 }
 
 /** Throws the failure of the command. */

@@ -76,7 +76,7 @@ describe("flags", () => {
   it("take whole milliseconds", () => {
     expect(["1", "5000", "2147483647"].map(parseTimeoutMs)).toEqual([1, 5_000, 2_147_483_647]);
     for (const bad of ["0", "-5", "1.5", "1e3", "", "5s", "2147483648"]) {
-      expect(() => parseTimeoutMs(bad)).toThrow("whole milliseconds");
+      expect(() => parseTimeoutMs(bad)).toThrow("in milliseconds");
     }
   });
 });

@@ -60,7 +60,7 @@ it.each(["0", "1.5", "-3", "1000001", "fast"])(
     const apply = command.commands.find((each) => each.name() === "apply");
     apply?.exitOverride().configureOutput({ writeErr: () => undefined });
     await expect(command.parseAsync(["apply", `--max-mbps=${pace}`], { from: "user" })).rejects.toThrow(
-      "whole number from 1 to 1,000,000",
+      "whole number from 1 to 1000000",
     );
   },
 );
@@ -68,8 +68,8 @@ it.each(["0", "1.5", "-3", "1000001", "fast"])(
 it.each([
   ["replicas 0", "from 1 to 16"],
   ["replicas 17", "from 1 to 16"],
-  ["capacity n1 1001", "from 0 to 1,000"],
-  ["add n1 --capacity 1001", "from 0 to 1,000"],
+  ["capacity n1 1001", "from 0 to 1000"],
+  ["add n1 --capacity 1001", "from 0 to 1000"],
   ["progress", 'no command "layout progress"; the commands are plan, add, '],
 ])("layout %s is refused before anything is asked", async (line, why) => {
   const command = layoutCommand();
