@@ -1,6 +1,8 @@
 /** Makes authorities, and certificates of nodes and clients that they sign. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+// In Node.js 20, `toLegacyObject` leaves TLS unusable for the whole process, unless this module was loaded before.
+import "node:tls";
 import { generate } from "selfsigned";
 import { usageError } from "../failure.js";
 
