@@ -103,7 +103,7 @@ export abstract class NodeFront implements FrontApi {
   }
 
   watch(plan: WatchPlan, listener: WatchListener): WatchHandle | Failure {
-    return this.running?.replicator.watches.begin(plan, listener) ?? this.refusal;
+    return this.running?.watch(plan, listener) ?? this.refusal;
   }
 
   conflicts(query: ConflictQuery): ConflictPage | Failure {

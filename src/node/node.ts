@@ -27,6 +27,9 @@ import {
   type Outcome,
   PeerLinks,
   Replicator,
+  type WatchHandle,
+  type WatchListener,
+  type WatchPlan,
 } from "../replication/index.js";
 import { type PeerHello, type Runtime, StoreError } from "../runtime/index.js";
 import { GroupCommit, sketchKey } from "../storage/index.js";
@@ -269,6 +272,11 @@ export class StartedNode {
       this.#runtime.log.error({ error }, "an operation failed with an unexpected error");
       answer(failure("INTERNAL", "the node failed with an unexpected error; see its log"));
     }
+  }
+
+  watch(plan: WatchPlan, listener: WatchListener): WatchHandle | Failure {
+    // No peer sends its writes to a duplicate, so a watch there would stay silent.
+    return this.membership.mayBeDuplicate ? MAY_BE_DUPLICATE : this.replicator.watches.begin(plan, listener);
   }
 
   readCopies(...[address, timeoutMs, done]: Parameters<NodeApi["readCopies"]>): void {

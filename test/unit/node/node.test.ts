@@ -1,5 +1,5 @@
 /** A running node: what it makes of a bad disk and of news about members, and what is left of it when it stops. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { hlcAt, hlcWallMs } from "../../../src/causality/index.js";
 import {
   encodeRowKey,
@@ -438,12 +438,19 @@ describe("a node that its peers refuse", () => {
     expect(f.ends).toEqual([{ kind: "identity-refused", message }]);
   });
 
-  it("is not ready, and takes no write, while they say so", () => {
+  it("is not ready, and takes no write or watch, while they say so", () => {
     const f = new StartedFixture(THREE);
     const put = () => f.execute(putOf("k", "v"));
     const refused = { reason: "NOT_READY", message: expect.stringContaining("another live process") };
     f.started.handler.onRefused(2, "IN_USE another live process is node n1");
     expect(put()).toMatchObject(refused);
+    const plan = {
+      range: rowKeysBelow(encodeRowKey(DataType.set, "b", Buffer.from("k"))),
+      partitions: [0],
+      from: undefined,
+    };
+    const listener = { began: vi.fn(), changed: vi.fn(), failed: vi.fn() };
+    expect(f.node.watch(plan, listener)).toMatchObject(refused);
     expect(statusOf(f.node, false).reason).toMatch(/^peers say that another live process is this node/);
     // The peer may have been wrong, and be out of reach by now.
     f.folder.runFor(6_000);
