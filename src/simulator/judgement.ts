@@ -29,7 +29,7 @@ import { checkQuarantine } from "./invariants/quarantine.js";
 import { checkRevisions } from "./invariants/revisions.js";
 import { checkSessions } from "./invariants/sessions.js";
 import { checkUsers } from "./invariants/users.js";
-import { checkWatches, checkWatchTokens } from "./invariants/watches.js";
+import { checkWatches, checkWatchTokens, missedLastValue } from "./invariants/watches.js";
 import type { DamageBudget } from "./ledgers/damage-budget.js";
 import type { DiskFacts } from "./ledgers/disk-facts.js";
 import { recordsOn } from "./ledgers/disk-record.js";
@@ -38,6 +38,7 @@ import type { CompoundUnderTest, History, KeyUnderTest, Look, Read } from "./led
 import type { UpdateLedger } from "./ledgers/update-ledger.js";
 import { lookOf, shownBy } from "./plan/compounds.js";
 import { lifetimeRead, lifetimeShown } from "./plan/lifetimes.js";
+import { enterOf, LISTED_REGISTERS } from "./plan/listed-keys.js";
 import { getOf, putOf } from "./plan/operations.js";
 import type { PlannedSettings } from "./plan/plan.js";
 import { Violation } from "./violation.js";
@@ -64,6 +65,7 @@ const FORGETTING_STEP_MS = 2_000;
 const AUDITS_A_SCRUB = 6;
 const ANSWER_WITHIN_MS = 5_000;
 const READ_ATTEMPTS_MAX = 5;
+const LAST_VALUE = "at-rest";
 
 /** What clients did and were told, and what may have been lost of it. */
 interface Model {
@@ -123,6 +125,7 @@ export class Judgement {
     }
     this.#checkIdle();
     this.#checkServes();
+    this.#checkWatchesGoOn();
   }
 
   /** @param isAgain whether something was still under way the first time */
@@ -208,6 +211,20 @@ export class Judgement {
     this.#cluster.runFor(SHOWN_WITHIN_MS);
     const read = (operation: Operation) => this.#ask(this.#anyMember, operation, "ALL");
     checkWatches(history, listedAtRest(this.#cluster.view, read), budget);
+  }
+
+  /** Most moves end after the last write of a client, so only a later write shows whether a watch has followed its partitions. */
+  #checkWatchesGoOn(): void {
+    const { followings } = this.#model.history;
+    if (followings.length === 0) return;
+    for (const key of LISTED_REGISTERS) this.#ask(this.#anyMember, enterOf(key, LAST_VALUE, 0), "ALL");
+    const deadlineMs = this.#nowMs() + WATCHED_WITHIN_MS;
+    for (;;) {
+      this.#cluster.runFor(STEP_MS);
+      const missed = missedLastValue(followings, LAST_VALUE);
+      if (missed === undefined) return;
+      if (this.#nowMs() >= deadlineMs) throw missed;
+    }
   }
 
   /** All nodes except for those that were removed from the cluster. */

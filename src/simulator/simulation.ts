@@ -122,6 +122,7 @@ export class Simulation {
     const tell = (text: string): void => this.#tell(text);
     this.#keeper = new NodeKeeper(this.#cluster, plan.settings.fsync === "always", {
       tell,
+      starting: (node) => this.#stage.noteStart(node),
       ended: (node, end) => {
         // A member that leaves may end before it has dropped its last partitions.
         if ("kind" in end && end.kind === "removed")

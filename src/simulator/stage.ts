@@ -9,6 +9,7 @@ import type { FaultStage, FrameWatch, LayoutWatch, StillBroken } from "./faults/
 import type { Damage } from "./ledgers/damage-budget.js";
 import type { PlannedFault } from "./plan/plan.js";
 
+type StartWatch = (node: RunningNode) => void;
 type EndWatch = (node: RunningNode, end: NodeEnd | Error) => void;
 type Losses = Pick<FaultStage, "destroyed" | "givingUp" | "replaced">;
 type MintWatch = (node: number) => void;
@@ -26,6 +27,7 @@ export class Stage implements FaultStage {
   readonly #frameWatches = new Set<FrameWatch>();
   readonly #mintWatches = new Set<MintWatch>();
   readonly #layoutWatches = new Set<LayoutWatch>();
+  readonly #startWatches = new Set<StartWatch>();
   readonly #endWatches = new Set<EndWatch>();
   readonly #fired = new Set<string>();
   readonly #batches = new Map<number, number>();
@@ -80,6 +82,10 @@ export class Stage implements FaultStage {
 
   watchLayouts(watch: LayoutWatch): () => void {
     return added(this.#layoutWatches, watch);
+  }
+
+  watchStarts(watch: StartWatch): () => void {
+    return added(this.#startWatches, watch);
   }
 
   watchEnds(watch: EndWatch): () => void {
@@ -144,6 +150,10 @@ export class Stage implements FaultStage {
 
   noteLayout(maker: number, layout: Layout): void {
     for (const watch of this.#layoutWatches) watch(maker, layout);
+  }
+
+  noteStart(node: RunningNode): void {
+    for (const watch of this.#startWatches) watch(node);
   }
 
   noteEnd(node: RunningNode, end: NodeEnd | Error): void {

@@ -16,6 +16,8 @@ interface Crash {
 
 interface KeeperEvents {
   tell(text: string): void;
+  /** A process of the node has begun to open its store. */
+  starting?(node: RunningNode): void;
   ended(node: RunningNode, end: NodeEnd | Error): void;
   /** The node flushes only from time to time, so a power cut may take writes that it has acknowledged. */
   losesAcknowledged(node: RunningNode): void;
@@ -168,6 +170,7 @@ export class NodeKeeper implements NodeOwner {
     this.#nextLife(node);
     this.#events.tell(`start ${node.member.nodeId}`);
     this.#cluster.start(node);
+    this.#events.starting?.(node);
   }
 
   #lifeOf(node: RunningNode): number {

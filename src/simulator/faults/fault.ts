@@ -68,6 +68,8 @@ export interface FaultStage {
   /** Calls `watch` when a node has minted dots. Their batch is durable then, and nothing was sent yet. */
   watchMints(watch: (node: number) => void): () => void;
   watchLayouts(watch: LayoutWatch): () => void;
+  /** Calls `watch` when a process of a node has begun to open its store. */
+  watchStarts(watch: (node: RunningNode) => void): () => void;
   /** Calls `watch` when a node has ended by itself or failed to start. */
   watchEnds(watch: (node: RunningNode, end: NodeEnd | Error) => void): () => void;
   /** The number of batches that a node has written. */

@@ -12,6 +12,9 @@ const BACK_AT_ONCE_MS = 60;
 const UNDER_WAY_MS = [40, 85] as const;
 /** The longest time between the starts of two nodes. */
 const SPREAD_MS_MAX = 300;
+/** A start takes some milliseconds, and the first links and batches follow it. A process dies at most so long after it began. */
+const STARTING_MS = 40;
+const DEATHS_AT_START = 4;
 
 /** The node dies when its dots are durable and no other node knows of them. */
 function dieAtMint(stage: FaultStage, fault: PlannedFault): void {
@@ -120,6 +123,27 @@ function killAll(stage: FaultStage, fault: PlannedFault): void {
   stage.during(ARMED_MS, unwatch);
 }
 
+/**
+ * Processes die while they start, or right after. This hits whichever node starts next, so it also interrupts the starts that other
+ * faults cause: after a repair, on a disk that went back, or on an empty one.
+ */
+function dieAtStart(stage: FaultStage, fault: PlannedFault): void {
+  let deaths = 0;
+  const unwatch = stage.watchStarts((node) => {
+    if (++deaths === DEATHS_AT_START) unwatch();
+    // Each death derives another moment from the drawn amount. Most deaths are early, where a start does its work.
+    const part = (fault.amount * 7 ** deaths) % 1;
+    const crash = { loseUnsynced: fault.amount < 0.3, tearLast: fault.amount > 0.8 };
+    stage.later(part ** 2 * STARTING_MS, () => {
+      if (stage.keeper.crash(node, crash, BACK_AT_ONCE_MS)) stage.fired(fault);
+    });
+  });
+  stage.during(fault.forMs, unwatch);
+  stage.later(fault.forMs / 2, () => {
+    if (deaths === 0) stage.keeper.crash(nodeOf(stage, fault.node), { loseUnsynced: false }, BACK_AT_ONCE_MS);
+  });
+}
+
 export const PROCESS_FAULTS: readonly FaultKind[] = [
   {
     name: "crash",
@@ -137,6 +161,13 @@ export const PROCESS_FAULTS: readonly FaultKind[] = [
     summary: "all processes are killed at once, while a write is under way",
     forMs: [50, 800],
     inject: killAll,
+  },
+  {
+    name: "crash-loop",
+    family: "process",
+    summary: "processes die several times while they start, also after other faults",
+    forMs: [2_000, 12_000],
+    inject: dieAtStart,
   },
   {
     name: "long-absence",

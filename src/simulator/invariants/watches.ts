@@ -8,7 +8,13 @@ import type { DamageBudget } from "../ledgers/damage-budget.js";
 import type { DiskFacts } from "../ledgers/disk-facts.js";
 import type { MintedDot } from "../ledgers/dot-ledger.js";
 import type { Following, History, ListedWrite, TokenTaken } from "../ledgers/history.js";
-import { type ListedRow, listedNameOf, listedTypeOf, prefixOf } from "../plan/listed-keys.js";
+import {
+  LISTED_REGISTERS,
+  type ListedRow,
+  listedNameOf,
+  listedTypeOf,
+  prefixOf,
+} from "../plan/listed-keys.js";
 import { Violation } from "../violation.js";
 
 /** A row that exists at rest. */
@@ -25,6 +31,23 @@ export function checkWatches(history: History, final: readonly ListedAtRest[], b
     if (following.hasAll)
       checkNothingMissed(following, atRest, { writes: history.listedWrites, hasLost: budget.hasDestroyed });
   }
+}
+
+/** All registers were given this value at rest. Undefined if each watch has shown that for all keys that concern it. */
+export function missedLastValue(followings: readonly Following[], text: string): Violation | undefined {
+  const names = LISTED_REGISTERS.map(listedNameOf);
+  for (const following of followings) {
+    const { isTagged, shown } = following;
+    const missed = names.find(
+      (name) => name.startsWith(prefixOf(isTagged)) && shown.get(name)?.text !== text,
+    );
+    if (missed !== undefined)
+      return new Violation(
+        "u",
+        `${inWords(following)} does not show a write of ${missed} that was made at rest`,
+      );
+  }
+  return undefined;
 }
 
 function checkOrder(following: Following, writes: readonly ListedWrite[]): void {

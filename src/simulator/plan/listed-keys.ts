@@ -15,6 +15,7 @@ export type ListedType = "register" | "set";
 /** The keys without a tag come first. */
 const UNTAGGED = 8;
 export const LISTED_KEYS = 14;
+export const LISTED_REGISTERS = Array.from({ length: LISTED_KEYS }, (_, at) => listedKey("register", at));
 /** One of this many keys comes and goes. */
 const PASSING_PERIOD = 4;
 const PREFIX = "row-";

@@ -1,10 +1,14 @@
 /** Invariant (u): what a watch must have shown in the end, and in which order. */
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
-import { checkWatches, checkWatchTokens } from "../../../../src/simulator/invariants/watches.js";
+import {
+  checkWatches,
+  checkWatchTokens,
+  missedLastValue,
+} from "../../../../src/simulator/invariants/watches.js";
 import { DamageBudget } from "../../../../src/simulator/ledgers/damage-budget.js";
 import { type Following, History, type Sight } from "../../../../src/simulator/ledgers/history.js";
-import { listedKey, listedNameOf } from "../../../../src/simulator/plan/listed-keys.js";
+import { LISTED_REGISTERS, listedKey, listedNameOf } from "../../../../src/simulator/plan/listed-keys.js";
 
 const VICTIM = 1;
 const ACTOR = actorOf(3, 1);
@@ -125,6 +129,14 @@ describe("(u) a watch", () => {
     expect(check(0, 2, a)).toThrow("covers 3.1:2");
     story.budget.destroyed(VICTIM, 5, "seen");
     expect(check(1, 2)).not.toThrow();
+  });
+
+  it("shows the writes that are made at rest, of all keys with its prefix", () => {
+    const { following } = new Story();
+    for (const name of LISTED_REGISTERS.map(listedNameOf))
+      following.shown.set(name, { name, text: name === NAME ? "a" : "last", stamp: 1n, era: 1, atMs: 10 });
+    expect(missedLastValue([following], "last")?.message).toContain(`does not show a write of ${NAME}`);
+    expect(missedLastValue([{ ...following, isTagged: true }], "last")).toBeUndefined();
   });
 
   it("has a node in the end", () => {
