@@ -376,6 +376,8 @@ export interface NodeApi {
   conflicts(query: ConflictQuery): ConflictPage | Failure;
   /** Who may do what. Undefined while the node may not know yet. */
   readonly access: AccessList | undefined;
+  /** The node has users on its disk that its peers have not confirmed since it started. `access` is undefined meanwhile. */
+  readonly hasOldUsers: boolean;
   /** Calls back once the change is durable, and known to all members that can be reached. */
   changeAccess(change: AccessChange, done: (outcome: AccessOutcome) => void): void;
   /**

@@ -62,6 +62,10 @@ export abstract class NodeFront implements FrontApi {
     return this.started?.replicator.access.list;
   }
 
+  get hasOldUsers(): boolean {
+    return this.started?.replicator.access.hasOldUsers ?? false;
+  }
+
   get watchesOpen(): number {
     return this.started?.replicator.watches.open ?? 0;
   }

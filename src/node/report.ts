@@ -48,10 +48,12 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
     (partition) => !node.isAdded(partition) && !node.view.isNewcomer(partition, node.self.number),
   );
   const isMeeting = node.membership.isDiscovering && partitionsWithoutQuorum(node, () => true) > 0;
+  const isUnsure =
+    mayLackPartitions(node) || node.membership.mayBeDuplicate || node.replicator.access.hasOldUsers;
   const sendsClientsAway = isDraining || node.view.isAboutToLeave(node.self.number);
   const state: NodeState = sendsClientsAway
     ? "DRAINING"
-    : waiting.length > 0 || isMeeting || mayLackPartitions(node) || node.membership.mayBeDuplicate
+    : waiting.length > 0 || isMeeting || isUnsure
       ? "JOINING"
       : doubtful.length > 0
         ? "CATCHING_UP"
@@ -191,18 +193,24 @@ function reasonFor(node: StartedNode, state: NodeState, waiting: number, doubtfu
         return "peers say that another live process is this node; if they go on to say so, it ends";
       const [refusal] = node.membership.refusals.values();
       const why = refusal === undefined ? "" : `; refused: ${refusal}`;
-      const what = mayLackPartitions(node)
-        ? "the node holds no partitions by the layout with which it has started, and no peer has confirmed that layout yet"
-        : waiting === 0
-          ? "the node has just started, and has not reached enough peers for a quorum yet"
-          : `${waiting} partitions are new on this node or have lost data, and wait for their first catch-up`;
-      return what + notReached(node) + why;
+      return awaitedBy(node, waiting) + notReached(node) + why;
     }
     case "CATCHING_UP":
       return `${doubtful} partitions catch up and do not vote in reads yet${notReached(node)}`;
     default:
       return node.membership.clockDrift() ?? "";
   }
+}
+
+/** What a node that is joining waits for. */
+function awaitedBy(node: StartedNode, waiting: number): string {
+  if (mayLackPartitions(node))
+    return "the node holds no partitions by the layout with which it has started, and no peer has confirmed that layout yet";
+  if (waiting > 0)
+    return `${waiting} partitions are new on this node or have lost data, and wait for their first catch-up`;
+  return node.replicator.access.hasOldUsers
+    ? "the node has just started, and has not heard yet whether users have changed meanwhile"
+    : "the node has just started, and has not reached enough peers for a quorum yet";
 }
 
 /** A replica has to hear others before it votes, so those who are away may be why it waits. */

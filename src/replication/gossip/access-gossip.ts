@@ -7,6 +7,7 @@ import { type AccessChange, AccessList } from "../../access/index.js";
 import { type AccessMessage, CodecError, FEATURES, openRecord, sealRecord } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
 import { metaKey } from "../../storage/index.js";
+import type { Member } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
 import { badRequest, failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
@@ -14,6 +15,11 @@ import { Spreading } from "./spreading.js";
 
 /** How often a peer is told that does not have the same list, as far as this node knows. */
 const TELL_MS = 1_000;
+/**
+ * A node that starts with users waits so long for its peers before it goes by that list. Peers dial every two seconds. A node that is cut
+ * off has to serve, so it cannot wait for ever.
+ */
+const OLD_USERS_WAIT_MS = 5_000;
 const NOTHING = Buffer.alloc(0);
 
 export const ACCESS_KEY = metaKey("access");
@@ -39,11 +45,14 @@ export class AccessGossip {
   readonly #spreading: Spreading<AccessOutcome>;
   /** Once it is, later changes do not make this node forget it. */
   #isKnown = false;
+  /** Until then, on the monotonic clock, the users from the disk count only if peers confirm them. Undefined if the disk had none. */
+  readonly #waitsUntilMs: number | undefined;
   #timer: Timer | undefined;
 
   constructor(environment: Environment, list: AccessList) {
     this.#environment = environment;
     this.#list = list;
+    if (list.hasUsers) this.#waitsUntilMs = environment.clock.monotonicMs() + OLD_USERS_WAIT_MS;
     this.#spreading = new Spreading<AccessOutcome>(environment, {
       isKnown: () =>
         !this.#peers().some((peer) => environment.liveness.isAlive(peer) && !this.#hasOurs(peer)),
@@ -51,15 +60,29 @@ export class AccessGossip {
     });
   }
 
-  /** Undefined while this node knows no users, and has not heard from other members that there are none. */
+  /** Undefined while this node has old users, or knows none and has not heard from other members that there are none. */
   get list(): AccessList | undefined {
-    this.#isKnown ||= this.#list.hasUsers || this.#isConfirmedEmpty();
+    this.#isKnown ||=
+      this.#waitsUntilMs === undefined
+        ? this.#list.hasUsers || this.#isConfirmedEmpty()
+        : this.#environment.clock.monotonicMs() >= this.#waitsUntilMs || this.#isShared();
     return this.#isKnown ? this.#list : undefined;
   }
 
+  /** The node has started with users, and waits to hear whether some were removed, or lost a right, while it was away. */
+  get hasOldUsers(): boolean {
+    return this.#waitsUntilMs !== undefined && this.list === undefined;
+  }
+
+  /** Whether half of the other members have the same list. One alone may have been away with this node. */
+  #isShared(): boolean {
+    const others = this.#others();
+    return others.filter(({ number }) => this.#hasOurs(number)).length * 2 >= others.length;
+  }
+
   #isConfirmedEmpty(): boolean {
-    const { liveness, self, view } = this.#environment;
-    const others = view.layout.members.filter(({ number }) => number !== self.number);
+    const { liveness } = this.#environment;
+    const others = this.#others();
     const heard = [...this.#theirs.keys()];
     // Of a peer with another list, the users are still on their way.
     if (!heard.every((peer) => this.#hasOurs(peer))) return false;
@@ -129,17 +152,20 @@ export class AccessGossip {
     return liveness.isAlive(member) && liveness.featuresOf(member) < FEATURES.access;
   }
 
+  #others(): readonly Member[] {
+    const { self, view } = this.#environment;
+    return view.layout.members.filter(({ number }) => number !== self.number);
+  }
+
   #peers(): number[] {
-    const { liveness, self, view } = this.#environment;
-    return view.layout.members
+    return this.#others()
       .map(({ number }) => number)
-      .filter((number) => number !== self.number && liveness.featuresOf(number) >= FEATURES.access);
+      .filter((number) => this.#environment.liveness.featuresOf(number) >= FEATURES.access);
   }
 
   get #lacking(): readonly string[] {
-    const { self, view } = this.#environment;
-    return view.layout.members
-      .filter(({ number }) => number !== self.number && !this.#hasOurs(number))
+    return this.#others()
+      .filter(({ number }) => !this.#hasOurs(number))
       .map(({ nodeId }) => nodeId);
   }
 

@@ -29,7 +29,7 @@ export interface Credentials {
 
 interface SignInParts {
   readonly config: AuthConfig;
-  readonly node: Present<"access">;
+  readonly node: Present<"access" | "hasOldUsers">;
   readonly audit: AuditLog;
   readonly limits: RateLimits;
 }
@@ -65,12 +65,14 @@ export class SignIn {
   /** Where nothing has to be computed or read, the answer comes at once. Never rejects. */
   callerOf(credentials: Credentials): Caller | Failure | Promise<Caller | Failure> {
     const { certificateName } = credentials;
-    const list = this.#parts.node.present.access;
+    const { access: list, hasOldUsers } = this.#parts.node.present;
     // Proxies pass on headers that were meant for them.
     const authorization = this.#isForAnybody(list) ? undefined : credentials.authorization;
     if (authorization === undefined) {
       const user = certificateName === undefined ? undefined : list?.user(certificateName);
       if (user !== undefined) return this.#signedIn(user, { kind: "certificate" });
+      // The certificate may be that of a user, who must not get the rights of anybody meanwhile.
+      if (certificateName !== undefined && hasOldUsers) return USERS_UNKNOWN;
       if (!this.isRequired)
         return certificateName === undefined ? this.#anybody : this.#maybeUser(certificateName);
       if (certificateName !== undefined && list === undefined) return USERS_UNKNOWN;

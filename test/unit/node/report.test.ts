@@ -52,6 +52,7 @@ describe("why a node that has started serves nobody yet", () => {
 interface Condition {
   readonly away?: readonly number[];
   readonly isDiscovering?: boolean;
+  readonly hasOldUsers?: boolean;
   readonly refusal?: string;
   readonly drift?: string;
   readonly isDiskBehind?: boolean;
@@ -130,6 +131,7 @@ function nodeIn(condition: Condition): StartedNode {
         ]),
       },
       featureLevel: { isOpen: true },
+      access: { hasOldUsers: condition.hasOldUsers === true },
       room: { isTight: full !== undefined, fullReplicaOf: (partition: number) => full?.[partition] },
       peerClocks: {
         get: (partition: number, number: number) =>
@@ -207,6 +209,12 @@ describe("the status of a node", () => {
       CATCHING_UP,
     ],
     ["it has met a quorum, and not yet all", { away: [3, 4], isDiscovering: true }, "READY", ""],
+    [
+      "no peer has confirmed its users",
+      { hasOldUsers: true },
+      "JOINING",
+      "the node has just started, and has not heard yet whether users have changed meanwhile",
+    ],
   ])("tells its state and the reason if %s", (_when, condition, state, reason) =>
     expect(statusOf(nodeIn(condition), false)).toMatchObject({
       ...{ state, reason, writeProblem: state === "JOINING" ? reason : "" },

@@ -47,6 +47,7 @@ export class FakeNode implements NodeApi {
   readonly minimumIncarnation: number;
   readonly asked: Asked[] = [];
   readonly access = new AccessList();
+  readonly hasOldUsers = false;
   /** Every operation from now on fails like this. */
   failure: Failure | undefined;
   /** Its conflict log, oldest first. */

@@ -14,7 +14,7 @@ export function openGate(operations?: number): ServerInterceptor {
   const limits = new RateLimits({ operations, bytes: undefined });
   const signIn = new SignIn({
     config,
-    node: { present: { access: undefined } },
+    node: { present: { access: undefined, hasOldUsers: false } },
     audit: new AuditLog(SILENT),
     limits,
   });

@@ -90,7 +90,7 @@ function telling(
   return { type: "access", fingerprint, isAnswerWanted, bytes };
 }
 
-function gossipOf(members: number, list = listWith("ann")) {
+function startedWith(members: number, list: AccessList) {
   const member = ScriptedNode.among({ eu: members });
   const access = new AccessGossip(member.environment, list);
   const outcomes: AccessOutcome[] = [];
@@ -100,6 +100,13 @@ function gossipOf(members: number, list = listWith("ann")) {
     return record && openAccess(record);
   };
   return { access, add, list, member, outcomes, stored };
+}
+
+/** A node that has run for long enough to go by its users. */
+function gossipOf(members: number, list = listWith("ann")) {
+  const started = startedWith(members, list);
+  started.member.runFor(10_000);
+  return started;
 }
 
 describe("a node without users", () => {
@@ -133,6 +140,38 @@ describe("a node without users", () => {
     add("bob");
     expect(outcomes).toMatchObject([{ reason: "NOT_READY" }]);
     expect(list.hasUsers).toBe(false);
+  });
+});
+
+describe("a node that starts with users", () => {
+  it("goes by them once half of the others have the same, and so without one that was removed meanwhile", () => {
+    const { access, add, outcomes } = startedWith(5, listWith("ann", "bob"));
+    const theirs = listWith("ann", "bob");
+    theirs.change({ kind: "remove-user", name: "bob" }, { member: 2, hlc: 9n }, 0);
+    // This peer was away, too.
+    access.receive(2, telling(listWith("ann", "bob"), false));
+    access.receive(3, telling(theirs, true));
+    add("eve");
+    expect([access.list, access.hasOldUsers, outcomes]).toMatchObject([
+      undefined,
+      true,
+      [{ reason: "NOT_READY" }],
+    ]);
+    for (const peer of [3, 4]) access.receive(peer, telling(theirs, true, theirs.bytes));
+    expect(access.list?.users().map(({ name }) => name)).toEqual(["ann"]);
+    expect(access.hasOldUsers).toBe(false);
+  });
+
+  it("goes by them after some seconds if it hears nobody", () => {
+    const { access, member } = startedWith(3, listWith("ann"));
+    member.runFor(2_500);
+    expect(access.list).toBeUndefined();
+    member.runFor(5_000);
+    expect(access.list?.user("ann")).toBeDefined();
+  });
+
+  it("goes by them at once if it is the only member", () => {
+    expect(startedWith(1, listWith("ann")).access.list?.user("ann")).toBeDefined();
   });
 });
 

@@ -11,7 +11,7 @@ import { SILENT } from "../server-fixture.js";
 const KEYS = { bucket: "orders", prefix: Buffer.alloc(0) };
 
 it("have the rights of their user alone as soon as it is known, and all rights if there is none", async () => {
-  const node: { access: AccessList | undefined } = { access: undefined };
+  const node = { access: undefined as AccessList | undefined, hasOldUsers: false };
   const config = { isRequired: false, adminTokenFile: undefined, jwt: undefined };
   const limits = new RateLimits({ operations: 10, bytes: undefined });
   const signIn = new SignIn({ config, node: { present: node }, audit: new AuditLog(SILENT), limits });
@@ -35,11 +35,27 @@ it("have the rights of their user alone as soon as it is known, and all rights i
   expect(other.refusal("write", KEYS)).toBeUndefined();
 });
 
+it("wait while the node has users that it has not confirmed, unless they show no certificate", () => {
+  const present = { access: undefined, hasOldUsers: true };
+  const config = { isRequired: false, adminTokenFile: undefined, jwt: undefined };
+  const limits = new RateLimits({ operations: undefined, bytes: undefined });
+  const signIn = new SignIn({ config, node: { present }, audit: new AuditLog(SILENT), limits });
+  const callerOf = (certificateName?: string) =>
+    signIn.callerOf({ authorization: undefined, certificateName, address: "10.0.0.1" });
+  expect(callerOf("ann")).toMatchObject({ reason: "NOT_READY" });
+  expect(callerOf()).not.toHaveProperty("reason");
+});
+
 it("are not refused for a header that was meant for a proxy, as long as nobody could sign in", async () => {
   const access = new AccessList();
   const config = { isRequired: false, adminTokenFile: undefined, jwt: undefined };
   const limits = new RateLimits({ operations: undefined, bytes: undefined });
-  const signIn = new SignIn({ config, node: { present: { access } }, audit: new AuditLog(SILENT), limits });
+  const signIn = new SignIn({
+    config,
+    node: { present: { access, hasOldUsers: false } },
+    audit: new AuditLog(SILENT),
+    limits,
+  });
   const caller = (authorization: string) =>
     signIn.callerOf({ authorization, certificateName: undefined, address: "10.0.0.1" });
   const headers = ["Bearer of-the-monitoring", `Basic ${Buffer.from("proxy:secret").toString("base64")}`];

@@ -15,7 +15,12 @@ async function attempts() {
   access.change({ kind: "add-user", user: ann }, { member: 1, hlc: 1n }, 0);
   const config = { isRequired: true, adminTokenFile: undefined, jwt: undefined };
   const limits = new RateLimits({ operations: undefined, bytes: undefined });
-  const signIn = new SignIn({ config, node: { present: { access } }, audit: new AuditLog(SILENT), limits });
+  const signIn = new SignIn({
+    config,
+    node: { present: { access, hasOldUsers: false } },
+    audit: new AuditLog(SILENT),
+    limits,
+  });
   return async (password: string, address = "10.0.0.1"): Promise<string> => {
     const authorization = `Basic ${Buffer.from(`ann:${password}`).toString("base64")}`;
     const caller = await signIn.callerOf({ authorization, certificateName: undefined, address });
