@@ -159,7 +159,7 @@ function planAnew({ members, partitionCount, replicaSets, replicasPerRegion, sta
 export function applyChange(previous: Layout, maxMbps?: number): Layout {
   if (previous.moves !== undefined)
     throw new LayoutError(
-      `${previous.moves.length} partitions are still moving; wait for them, or abort that change first`,
+      `${previous.moves.length} partitions are still moving; wait for them ("atoll admin layout wait"), or abort that change first`,
     );
   const { members, moves, replicasPerRegion } = planOf(previous);
   const before = new Map(previous.members.map(({ capacity = 1, number }) => [number, capacity]));

@@ -1,13 +1,7 @@
 /** `atoll admin layout`: shows who holds the data, and moves it to other nodes while they serve. */
 import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
-import {
-  type AdminClient,
-  AtollError,
-  type LayoutEdit,
-  type LayoutPlan,
-  type LayoutReport,
-} from "../../client/index.js";
+import { type AdminClient, AtollError, type LayoutEdit, type LayoutReport } from "../../client/index.js";
 import { MAX_CAPACITY, MAX_MBPS, MAX_REPLICAS_PER_REGION } from "../../topology/index.js";
 import { ANY_NODE, addEndpointOptions, type EndpointOptions, LAYOUT_TIMEOUT_MS } from "../client-options.js";
 import { failureOf, withAnyAdmin } from "../client-session.js";
@@ -16,7 +10,7 @@ import { CommandFailure, failed, printDocument, usageError } from "../failure.js
 import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
 import { adding, checkNames, replacing } from "./layout-edits.js";
-import { differencesFrom, hasEmptyPlan, isUnderWay } from "./layout-outcome.js";
+import { differencesFrom, hasEmptyPlan, isUnderWay, type LayoutGoal } from "./layout-outcome.js";
 import { awaitedText, layoutText } from "./layout-text.js";
 
 /** A busy node may miss a look at the move. */
@@ -149,6 +143,10 @@ export function layoutCommand(): Command {
     .option("--no-wait", "return once the move has begun")
     .action((options: ApplyOptions) => apply(options));
 
+  verb(command, "wait", "wait until the change that is under way is done").action(
+    (options: EndpointOptions) => follow(options, (admin) => describe(admin, options)),
+  );
+
   verb(command, "abort", "end a change that is under way; what has moved by then stays").action(
     (options: EndpointOptions) =>
       change(
@@ -253,22 +251,38 @@ async function change(
   else process.stdout.write(`${said}, by layout ${layoutVersion}\n`);
 }
 
-async function apply(options: ApplyOptions): Promise<void> {
-  const bar = ProgressBar.onStderr("partitions");
+function apply(options: ApplyOptions): Promise<void> {
   const { maxMbps, only, timeout: timeoutMs } = options;
+  const begin = async (admin: AdminClient): Promise<LayoutGoal | undefined> => {
+    const { plan: planned, version } = await describe(admin, options);
+    // Of no other version, so that it is known what was applied.
+    await admin.layout.apply({
+      timeoutMs,
+      version: only ?? version,
+      ...(maxMbps === undefined ? {} : { maxMbps }),
+    });
+    return planned;
+  };
+  return follow(options, begin);
+}
+
+/**
+ * Waits until a change is done, unless told not to, and shows the layout.
+ *
+ * @param begin resolves to what the change is to come to
+ */
+async function follow(
+  options: EndpointOptions & { readonly wait?: boolean },
+  begin: (admin: AdminClient) => Promise<LayoutGoal | undefined>,
+): Promise<void> {
+  const bar = ProgressBar.onStderr("partitions");
   try {
     const { hasLeft, layout } = await withAnyAdmin(options, async (admin): Promise<LastLook> => {
-      const { nodeId } = await admin.status({ timeoutMs });
-      const { plan: planned, version } = await describe(admin, options);
-      // Of no other version, so that it is known what was applied.
-      await admin.layout.apply({
-        timeoutMs,
-        version: only ?? version,
-        ...(maxMbps === undefined ? {} : { maxMbps }),
-      });
-      return options.wait
-        ? await moved(admin, options, bar, { nodeId, planned })
-        : { layout: await describe(admin, options), hasLeft: false };
+      const { nodeId } = await admin.status({ timeoutMs: options.timeout });
+      const planned = await begin(admin);
+      return options.wait === false
+        ? { layout: await describe(admin, options), hasLeft: false }
+        : await moved(admin, options, bar, { nodeId, planned });
     });
     bar.clear();
     if (hasLeft) process.stderr.write(`${HAS_LEFT}\n`);
@@ -288,7 +302,7 @@ async function moved(
   admin: AdminClient,
   options: EndpointOptions,
   bar: ProgressBar,
-  { nodeId, planned }: { readonly nodeId: string; readonly planned: LayoutPlan | undefined },
+  { nodeId, planned }: { readonly nodeId: string; readonly planned: LayoutGoal | undefined },
 ): Promise<LastLook> {
   // The other commands of an operator start sooner without the code of local clusters.
   const { movePollMs } = await import("../../../cluster/index.js");

@@ -1,8 +1,14 @@
 /** Tells what a change of the layout comes to, and whether it has come about, for it can also be ended before its time. */
 import type { LayoutPlan, LayoutReport } from "../../client/index.js";
 
+/** What a change is to come to. A plan says that, and so does the layout itself while the change is under way. */
+export interface LayoutGoal {
+  readonly replicasPerRegion: number;
+  readonly members: readonly Pick<LayoutPlan["members"][number], "capacity" | "isLeaving" | "nodeId">[];
+}
+
 /** What is not as it was planned, once nothing moves any more; none if the change is complete. */
-export function differencesFrom(plan: LayoutPlan, { members, replicasPerRegion }: LayoutReport): string[] {
+export function differencesFrom(plan: LayoutGoal, { members, replicasPerRegion }: LayoutReport): string[] {
   const present = new Map(members.map((member) => [member.nodeId, member]));
   const differences = plan.members.flatMap(({ capacity, isLeaving, nodeId }) => {
     const member = present.get(nodeId);

@@ -21,6 +21,16 @@ export function nodeOfEndedChange(): Promise<string> {
   return nodeWithLayout("n1", planned);
 }
 
+/** Of a cluster that has the next of these layouts at each look, and stays with the last one. */
+export function nodeThatGoesThrough(layouts: readonly Layout[]): Promise<string> {
+  let looks = 0;
+  return nodeWithLayout("n1", () => {
+    const layout = layouts[Math.min(looks++, layouts.length - 1)];
+    if (layout === undefined) throw new Error("no layout was given");
+    return describeLayout({ layout, status: () => ({ peers: [] }) as never }, "n1", new Map());
+  });
+}
+
 /** Of a cluster that takes plans and applies none. @param asked gets what it is asked for */
 export function nodeThatAppliesNothing(asked: unknown[]): Promise<string> {
   return nodeWithLayout(

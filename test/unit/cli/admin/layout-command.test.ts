@@ -1,7 +1,8 @@
-import { expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { layoutCommand } from "../../../../src/cli/admin/layout-command.js";
 import { removeMemberCommand } from "../../../../src/cli/admin/remove-member-command.js";
 import {
+  abortChange,
   advanceMoves,
   applyChange,
   createLayout,
@@ -11,6 +12,7 @@ import {
 import {
   nodeOfEndedChange,
   nodeThatFallsSilent,
+  nodeThatGoesThrough,
   nodeThatKeepsPlans,
   nodeThatTakesPlans,
 } from "../../cluster/ended-change.js";
@@ -170,6 +172,33 @@ it("names the nodes between which each partition moves, in every step", async ()
     expect(JSON.parse((await run(layout, "--json")).stdout ?? "").moves).toEqual(expected);
     layout = advanceMoves(layout, () => true) ?? layout;
   }
+});
+
+describe("layout wait", () => {
+  async function waited(...layouts: Layout[]): Promise<{ readonly version: number }> {
+    const endpoint = await nodeThatGoesThrough(layouts);
+    const stdout = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+    vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    onTestFinished(() => void vi.restoreAllMocks());
+    await layoutCommand().parseAsync(["wait", "--json", "--endpoint", endpoint], { from: "user" });
+    return JSON.parse(stdout.mock.calls.join(""));
+  }
+
+  it("shows the layout once all has moved", async () => {
+    const done = [1, 2, 3].reduce((layout) => advanceMoves(layout, () => true) ?? layout, MOVING);
+    expect(await waited(MOVING, MOVING, MOVING, done)).toMatchObject({ version: done.version, moves: [] });
+  });
+
+  it("does not wait if nothing moves", async () => {
+    expect(await waited(FOUR)).toMatchObject({ version: FOUR.version });
+  });
+
+  it("fails if somebody ends the change", async () => {
+    await expect(waited(MOVING, abortChange(MOVING))).rejects.toMatchObject({
+      exitCode: 1,
+      message: expect.stringMatching(/not complete: n4 has capacity 1, not 0$/),
+    });
+  });
 });
 
 it("a revert during a move names the command that ends the move", async () => {
