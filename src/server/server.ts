@@ -152,7 +152,7 @@ export class AtollServer {
     });
     nodeId = config.nodeId;
     for (const exposure of exposures(config, certificates?.files.cert, members)) log.warn({}, exposure);
-    const buildNode = options.buildNode ?? realNodes(config, credentials, log, claimOf);
+    const buildNode = options.buildNode ?? realNodes(config, credentials, log, claimOf, new AuditLog(log));
     const server = new AtollServer(config, layoutAt, buildNode, { certificates, log });
     try {
       await server.#open(credentials.clients, options.signal);
@@ -274,6 +274,7 @@ export class AtollServer {
         disk: this.#disk.usage,
         traffic: this.#metrics.traffic,
         certificateExpiresAtMs: this.#certificates?.expiresAtMs ?? 0,
+        isSignInRequired: this.config.auth.isRequired,
       }),
     );
   }

@@ -58,7 +58,12 @@ async function start(settings: object): Promise<AtollServer> {
 
 it("joins through a client port where it has the token of the configuration", async () => {
   const at = members[1]?.addresses.client;
-  const joined = await start({ join: at, tls: await tlsOf(nodes), admin_token_file: token });
+  const joined = await start({
+    join: at,
+    tls: await tlsOf(nodes),
+    admin_token_file: token,
+    auth: "required",
+  });
   expect(joined.config.nodeId).toBe("eu-2");
   await joined.stop();
 });

@@ -146,7 +146,10 @@ it("takes a node in that shows who it is, knows it again, and refuses strangers"
     (await admin.layout.describe()).members.map(({ nodeId, partitions }) => `${nodeId}: ${partitions}`);
 
   await expect(start({ at: 1, named: "127.0.0.9", settings: { join: peer } })).rejects.toThrow(
-    /the certificate of the new node names IP Address:127\.0\.0\.9, and none of .*127\.0\.0\.1/,
+    /the certificate of the new node names IP Address:127\.0\.0\.9, and not 127\.0\.0\.1/,
+  );
+  await expect(start({ at: 1, settings: { join: peer, auth: "optional" } })).rejects.toThrow(
+    /the new node would let anybody read and change all data/,
   );
   await expect(start({ at: 1, settings: { join: peer, cluster: { id: "another" } } })).rejects.toThrow(
     /this is cluster .*, and the node is of another/,

@@ -104,11 +104,14 @@ it("goes without a failed call", async () => {
   await after.goesOn();
   await before.stop();
 
+  const risks = async () => (await admin.cluster()).risks.map(({ kind, nodeId }) => `${kind} ${nodeId}`);
   for (const at of NODES) {
     await servers[at]?.stop();
     servers[at] = await start(at, "required");
     await linked(servers);
     await after.goesOn();
+    const open = NODES.slice(at + 1).map((each) => `open-node eu-${each + 1}`);
+    await expect.poll(risks, { timeout: 30_000 }).toEqual(open);
   }
   await after.stop();
   await using stranger = connectAdmin(endpoints[0] ?? "");

@@ -13,6 +13,7 @@ export type RiskKind =
   | "clock"
   | "lag"
   | "deletes"
+  | "open-node"
   | "unknown";
 
 /** Something that could cost data, or stop requests. */
@@ -104,6 +105,7 @@ const KINDS: Readonly<Record<admin.RiskKind__Output, RiskKind>> = {
   RISK_KIND_CLOCK: "clock",
   RISK_KIND_LAG: "lag",
   RISK_KIND_DELETES: "deletes",
+  RISK_KIND_OPEN_NODE: "open-node",
 };
 
 /** @internal */

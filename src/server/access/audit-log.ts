@@ -5,12 +5,13 @@
 import type { Scope, Verb } from "../../access/index.js";
 import { keyHash } from "../../codec/index.js";
 import type { Log } from "../../runtime/index.js";
+import type { JoinAudit } from "../host/admission.js";
 
 /** The same refusal is logged once in this time. */
 const REPEATED_MS = 60_000;
 const REMEMBERED_MAX = 10_000;
 
-export class AuditLog {
+export class AuditLog implements JoinAudit {
   readonly #log: Log;
   /** When each refusal was logged last. */
   readonly #refusals = new Map<string, number>();
@@ -22,6 +23,13 @@ export class AuditLog {
   /** @param fields what was changed; no secrets */
   changed(user: string | undefined, action: string, fields: object): void {
     this.#log.warn({ audit: true, user: user ?? null, action, ...fields }, "a user has changed the cluster");
+  }
+
+  joined(...[{ isNew, nodeId, peerAddress }]: Parameters<JoinAudit["joined"]>): void {
+    this.#log.warn(
+      { audit: true, action: isNew ? "join" : "rejoin", member: nodeId, address: peerAddress },
+      "a node has joined the cluster",
+    );
   }
 
   /** A repair, or a backup of some keys. It changes nothing, but it reads much. */

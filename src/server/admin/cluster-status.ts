@@ -64,6 +64,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...copyRisks(view, parts),
       ...copies.flatMap((each) => quorumRisks(each, layout, parts)),
       ...copies.flatMap((each) => removalRisks(each, view)),
+      ...openNodeRisks(parts),
       ...layout.members.flatMap((member) => memberRisks(member, parts)),
       ...delayRisks(parts),
     ],
@@ -266,6 +267,19 @@ function removalRisks({ partitions, partitionsShort, region }: RegionCopies, vie
   ];
 }
 
+/** Every node forwards requests, so one that asks nobody to sign in opens all data. */
+function openNodeRisks({ layout, reports }: ClusterParts): Risk[] {
+  const having = (auth: MemberReport["auth"]): Member[] =>
+    layout.members.filter(({ nodeId }) => reports.get(nodeId)?.auth === auth);
+  if (having("required").length === 0) return [];
+  return having("optional").map(({ nodeId, region }) => ({
+    kind: "RISK_KIND_OPEN_NODE",
+    region,
+    nodeId,
+    message: `${nodeId}: anybody can read and change all data through this node, while others require users: set "auth: required" there, and restart it`,
+  }));
+}
+
 function memberRisks({ nodeId, region }: Member, { maxClockDriftMs, nowMs, reports }: ClusterParts): Risk[] {
   const report = reports.get(nodeId);
   if (report === undefined) return [];
@@ -363,21 +377,23 @@ const STATES: Readonly<Record<NodeState, admin.NodeState>> = {
   RECOVERING: "NODE_STATE_RECOVERING",
 };
 
+/** These fields of a report are integers for clients. */
+const WHOLE_AMOUNTS = [
+  "partitionsHeld",
+  "partitionsCatchingUp",
+  "diskTotalBytes",
+  "diskFreeBytes",
+  "dataBytes",
+  "hintsPending",
+  "oldestHintMs",
+  "deletesBlockedMs",
+  "auditAgeMs",
+  "certificateExpiresAtMs",
+  "operationsPerSecond",
+] as const satisfies readonly (keyof MemberReport & keyof admin.MemberStatus)[];
+
 function encodeReport(report: MemberReport): Omit<admin.MemberStatus, "nodeId" | "region" | "isAlive"> {
-  const {
-    clockOffsetMs,
-    delays: _,
-    diskState: __,
-    hears: ___,
-    isDiskBehind: _____,
-    partitionsEmpty: ____,
-    partitionsInDoubt: ______,
-    p50Ms,
-    p99Ms,
-    state,
-    version,
-    ...amounts
-  } = report;
-  const whole = Object.fromEntries(Object.entries(amounts).map(([name, value]) => [name, Math.round(value)]));
+  const { clockOffsetMs, p50Ms, p99Ms, state, version } = report;
+  const whole = Object.fromEntries(WHOLE_AMOUNTS.map((name) => [name, Math.round(report[name])]));
   return { ...whole, clockOffsetMs, p50Ms, p99Ms, version, state: STATES[state] };
 }

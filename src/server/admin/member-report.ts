@@ -33,6 +33,8 @@ const REPORT = z.object({
   p50Ms: amount,
   p99Ms: amount,
   certificateExpiresAtMs: amount,
+  /** Its setting. Undefined if its version does not tell. */
+  auth: z.enum(["optional", "required"]).optional().catch(undefined),
   /** The ids of members that it hears: some may be cut off from whoever asks. */
   hears: z.array(z.string()).max(1_000).catch([]),
   /** How late the writes of each region arrived in the last minute, at most. */
@@ -51,12 +53,14 @@ interface SelfParts {
   readonly disk: DiskUsage;
   /** 0: it has none. */
   readonly certificateExpiresAtMs: number;
+  readonly isSignInRequired: boolean;
   readonly traffic: Traffic;
 }
 
 export function describeSelf({
   certificateExpiresAtMs,
   disk,
+  isSignInRequired,
   node,
   region,
   traffic,
@@ -83,6 +87,7 @@ export function describeSelf({
     auditAgeMs: status.auditAgeMs ?? 0,
     clockOffsetMs: -medianOf([0, ...offsets]),
     certificateExpiresAtMs,
+    auth: isSignInRequired ? "required" : "optional",
     ...traffic,
     hears: status.peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : [])),
     delays: delaysOf(node, region),

@@ -1,6 +1,6 @@
 /**
  * Takes nodes into the cluster that dial the peer port and ask for it. Whoever may speak to that port is trusted: with TLS, it has
- * a certificate of the nodes' authority. With `auth: required`, the certificate also has to name where the newcomer is reached.
+ * a certificate of the nodes' authority. The certificate also has to name where the newcomer is reached.
  */
 import { X509Certificate } from "node:crypto";
 import type { NodeApi } from "../../node/index.js";
@@ -15,32 +15,65 @@ type Admit = (
   certificate: Buffer | undefined,
 ) => Promise<peer.JoinResponse>;
 
-/** @param isRequired whether a certificate has to name the newcomer */
-export function admission(
-  node: () => Pick<NodeApi, "changeLayout" | "layout"> | undefined,
-  isRequired: boolean,
-): Admit {
-  return async ({ clusterId, hasStore, number, ...newcomer }, certificate) => {
+export interface JoinAudit {
+  /** Unless the node is new, a member has come back at other addresses, or an empty node has taken its place. */
+  joined(node: { readonly nodeId: string; readonly peerAddress: string; readonly isNew: boolean }): void;
+}
+
+interface AdmissionParts {
+  readonly node: () => Pick<NodeApi, "changeLayout" | "layout"> | undefined;
+  /** Whether this node has `auth: required`. */
+  readonly isSignInRequired: boolean;
+  /** Where this node reaches a member, by id, if not at its address in the layout. */
+  readonly peerAddresses: () => Readonly<Record<string, string>>;
+  readonly audit: JoinAudit;
+}
+
+export function admission({ audit, isSignInRequired, node, peerAddresses }: AdmissionParts): Admit {
+  return async (request, certificate) => {
+    const { clusterId: _, hasStore: __, isOpen, number, ...newcomer } = request;
     const present = node();
     if (present === undefined) throw new JoinLaterError("this node is starting; try again");
-    if (clusterId !== "" && clusterId !== present.layout.clusterId)
-      throw new Error(
-        `this is cluster ${present.layout.clusterId}, and the node is of ${clusterId}; check the address in --join. To move the node to this cluster, put its data folder aside and start it on an empty one`,
-      );
-    // One that knows its number hears below whether it was removed.
-    if (hasStore && number === 0 && present.layout.members.every(({ nodeId }) => nodeId !== newcomer.nodeId))
-      throw new Error(
-        `the data folder of the node is that of a member, and no member is named ${newcomer.nodeId}; nothing was done: give --node the name that belongs to the folder, or give a new node an empty one`,
-      );
-    const fault = isRequired && certificate !== undefined ? strangerFault(newcomer, certificate) : undefined;
+    const before = present.layout;
+    const dialled = peerAddresses()[newcomer.nodeId] ?? newcomer.peerAddress;
+    const fault =
+      folderFault(before, request) ??
+      (certificate && certificateFault(certificate, dialled)) ??
+      (isOpen && isSignInRequired ? OPEN_NODE : undefined);
     if (fault !== undefined) throw new Error(fault);
-    const layout = hasMember(present.layout, newcomer, number)
-      ? present.layout
-      : await joined(present, newcomer, number);
+    const isUnchanged = hasMember(before, newcomer, number);
+    const layout = isUnchanged ? before : await joined(present, newcomer, number);
     const member = layout.members.find(({ peerAddress }) => peerAddress === newcomer.peerAddress);
-    return { nodeId: member?.nodeId ?? newcomer.nodeId, layout: encodeLayout(layout) };
+    const nodeId = member?.nodeId ?? newcomer.nodeId;
+    const isNew = before.members.every((each) => each.nodeId !== nodeId);
+    if (!isUnchanged) audit.joined({ nodeId, peerAddress: newcomer.peerAddress, isNew });
+    return { nodeId, layout: encodeLayout(layout) };
   };
 }
+
+/** Says why the data folder of the newcomer does not fit this cluster. */
+function folderFault(layout: Layout, request: peer.JoinRequest__Output): string | undefined {
+  const { clusterId, hasStore, nodeId, number } = request;
+  if (clusterId !== "" && clusterId !== layout.clusterId)
+    return `this is cluster ${layout.clusterId}, and the node is of ${clusterId}; check the address in --join. To move the node to this cluster, put its data folder aside and start it on an empty one`;
+  // One that knows its number hears from the change of the layout whether it was removed.
+  if (!hasStore || number !== 0 || layout.members.some((member) => member.nodeId === nodeId))
+    return undefined;
+  return layout.removed?.some((member) => member.nodeId === nodeId) === true
+    ? `${nodeId} has been removed from the cluster, and its data folder cannot come back; nothing was done: start the node without --join, and it saves what only it has, or give a new node an empty folder`
+    : `the data folder of the node is that of a member, and no member is named ${nodeId}; nothing was done: give --node the name that belongs to the folder, or give a new node an empty one`;
+}
+
+/** Peers check the certificate against the host that they dial. A member that they cannot dial would only be missing in every vote. */
+function certificateFault(certificate: Buffer, peerAddress: string): string | undefined {
+  const shown = new X509Certificate(certificate);
+  const host = parseHostPort(peerAddress)?.host ?? "";
+  if (host !== "" && isNamed(shown, host)) return undefined;
+  return `the certificate of the new node names ${shown.subjectAltName ?? "nobody"}, and not ${host}, where the members would reach it; nothing was done: give it a certificate for that host ("atoll certs node NAME ${host}"), or set "announce" to a host that it names`;
+}
+
+const OPEN_NODE =
+  'the cluster has "auth: required", and the new node would let anybody read and change all data; nothing was done: set "auth: required" for it, too';
 
 /** It has joined before, and nothing about it has changed. */
 function hasMember({ members }: Layout, newcomer: Newcomer, number: number): boolean {
@@ -69,11 +102,4 @@ function joined(node: Pick<NodeApi, "changeLayout">, newcomer: Newcomer, number:
  */
 function mayPass({ metadata, reason }: { readonly metadata: object; readonly reason: string }): boolean {
   return reason === "NOT_READY" || reason === "MAYBE_APPLIED" || "not_heard" in metadata;
-}
-
-function strangerFault({ host, nodeId, peerAddress }: Newcomer, certificate: Buffer): string | undefined {
-  const shown = new X509Certificate(certificate);
-  const names = [nodeId, host, parseHostPort(peerAddress)?.host ?? ""].filter((name) => name !== "");
-  if (names.some((name) => isNamed(shown, name))) return undefined;
-  return `the certificate of the new node names ${shown.subjectAltName ?? "nobody"}, and none of ${names.join(", ")}`;
 }

@@ -8,6 +8,8 @@ const HANDSHAKE = /Last error: Error: (.*?(?:certificate|SSL routines).*?)\s*(?:
 const HUNG_UP = /Last error: Failed to connect/;
 /** The text that gRPC puts around the cause of a failed connection. */
 const WRAPPING = /^No connection established\. Last error: (?:Error: )?|\.?\s*Resolution note:\s*$/g;
+/** OpenSSL puts codes, and a place in its source, around the reason of an error. */
+const SSL_REASON = /SSL routines:[^:]*:([^:]+)/;
 /** What OpenSSL says of a certificate whose authority this node does not have. */
 const UNTRUSTED = /self.signed|unable to (?:verify|get)|signature failure/;
 /** What a member says that could not get the next layout voted for. */
@@ -30,7 +32,8 @@ export async function joinRefusal(
     return `the cluster at ${address} does not take this node in: ${details}`;
   if (code === status.UNAUTHENTICATED)
     return `${address} is a client port, and whoever asks there has to sign in: ${PEER_PORT}, or set admin_token_file`;
-  const [, cause] = HANDSHAKE.exec(details) ?? [];
+  const [, failure] = HANDSHAKE.exec(details) ?? [];
+  const cause = failure && (SSL_REASON.exec(failure)?.[1] ?? failure);
   if (cause !== undefined && UNTRUSTED.test(cause))
     return (
       `no TLS connection with ${address} (${cause}): this node does not trust the certificate there; tls.ca has to have the authority ` +
@@ -65,6 +68,10 @@ export function withoutMajority(address: string, details: string): string | unde
 
 /** @param details what gRPC has said of the last attempt */
 export function unreachable(addresses: readonly string[], details: string): string {
-  const cause = details.replace(WRAPPING, "");
-  return `no member could be reached at ${addresses.join(", ")} (${cause}): check that it runs, and ${PEER_PORT}`;
+  return `no member could be reached at ${addresses.join(", ")} (${causeIn(details)}): check that it runs, and ${PEER_PORT}`;
+}
+
+/** What gRPC has said of an attempt, without the text that it puts around every cause. */
+export function causeIn(details: string): string {
+  return details.replace(WRAPPING, "");
 }

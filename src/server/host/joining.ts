@@ -15,7 +15,7 @@ import { BindError, tryPort } from "../bind-error.js";
 import { clusterIdInFolder, createFolder, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
-import { joinRefusal, unreachable, withoutMajority } from "./join-refusal.js";
+import { causeIn, joinRefusal, unreachable, withoutMajority } from "./join-refusal.js";
 
 const ANSWER_MS = 12_000;
 const RETRY_MS = 1_000;
@@ -103,6 +103,7 @@ async function requestOf(
     host: own?.host ?? cluster.host,
     ...addressesOf(config),
     hasStore,
+    isOpen: !config.auth.isRequired,
   };
 }
 
@@ -154,6 +155,7 @@ async function untilTaken(
   leaving.catch(() => undefined);
   // An answer says more than the silence of the address that is asked last.
   let answer: string | undefined;
+  const logged = new Map<string, string>();
   for (let attempt = 0; ; attempt++) {
     const address = addresses[attempt % addresses.length] ?? "";
     try {
@@ -171,7 +173,12 @@ async function untilTaken(
       if (performance.now() >= giveUpAtMs)
         throw new Error(answer ?? unreachable(addresses, details), { cause: error });
       const state = answer === undefined ? "no member has answered yet" : "too few members are up";
-      log.warn({ address, reason: details }, `${state}; asking again to join the cluster`);
+      if (logged.get(address) !== state)
+        log.warn(
+          { address, reason: causeIn(details) },
+          `${state}; asking again for up to ${GIVE_UP_MS / 1_000} s to join the cluster`,
+        );
+      logged.set(address, state);
       await pause(RETRY_MS, undefined, signal === undefined ? {} : { signal });
     }
   }

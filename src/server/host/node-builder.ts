@@ -22,7 +22,7 @@ import { formatHostPort, type HostPort } from "../config/addresses.js";
 import type { ServerConfig } from "../config/server-config.js";
 import type { Credentials } from "../config/tls.js";
 import { type Limits, MESSAGE_OVERHEAD_BYTES } from "../limits.js";
-import { admission } from "./admission.js";
+import { admission, type JoinAudit } from "./admission.js";
 import type { ClaimCheck } from "./founding.js";
 import type { BuiltNode } from "./node-life.js";
 import { type PeerCheck, peerCheck } from "./peer-certificate.js";
@@ -54,6 +54,7 @@ export function realNodes(
   credentials: Credentials,
   log: Log,
   claimOf: ClaimCheck,
+  audit: JoinAudit,
 ): NodeBuilder {
   return async ({ describeSelf, listen, layoutAt, minimumIncarnation, onEnd, peerAddresses }) => {
     let check: PeerCheck | undefined;
@@ -69,7 +70,12 @@ export function realNodes(
         if (claim !== undefined) onEnd({ kind: "identity-refused", message: claim });
         return check?.(hello, certificate);
       },
-      join: admission(() => built, config.auth.isRequired),
+      join: admission({
+        node: () => built,
+        isSignInRequired: config.auth.isRequired,
+        peerAddresses,
+        audit,
+      }),
       isCompressedTo: ({ nodeId }) =>
         config.compressesBetweenRegions && regionOf(nodeId) !== regionOf(config.nodeId),
       limits: limitsFor(longestMessage(config.limits)),

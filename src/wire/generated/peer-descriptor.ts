@@ -65,6 +65,10 @@ export const descriptor = `{
           "hasStore": {
            "type": "bool",
            "id": 10
+          },
+          "isOpen": {
+           "type": "bool",
+           "id": 11
           }
          }
         },

@@ -223,6 +223,17 @@ describe("the state of a cluster", () => {
     expect(risks[0]?.message).toMatch(/^eu-2: /);
   });
 
+  it("names the nodes that ask nobody to sign in, if another one does", () => {
+    const risksOf = (reports: Record<string, Partial<MemberReport>>) =>
+      statusOf(layoutOf({ eu: 3 }), [], reports).risks;
+    const open = { auth: "optional" } as const;
+    // eu-3 is of a version that does not tell.
+    expect(risksOf({ "eu-1": { auth: "required" }, "eu-2": open })).toMatchObject([
+      { kind: "RISK_KIND_OPEN_NODE", nodeId: "eu-2" },
+    ]);
+    expect(risksOf({ "eu-1": open, "eu-2": open })).toEqual([]);
+  });
+
   it("is silent about certificates and clocks that are well", () => {
     const well = { certificateExpiresAtMs: NOW_MS + 30 * DAY_MS, clockOffsetMs: 3 };
     expect(statusOf(layoutOf({ eu: 3 }), [], { "eu-2": well }).risks).toEqual([]);

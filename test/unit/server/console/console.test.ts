@@ -41,6 +41,7 @@ function openConsole(copies: readonly ReplicaCopy[] = [], showsKeysToUsersOnly =
     version: "1.2.3",
     disk,
     certificateExpiresAtMs: 0,
+    isSignInRequired: false,
     traffic,
   };
   node.memberReports.set("eu-west-1", encodeReport(describeSelf(self)));

@@ -1,8 +1,11 @@
-import { expect, it } from "vitest";
+import { X509Certificate } from "node:crypto";
+import { expect, it, vi } from "vitest";
+import { makeAuthority, makeNodeCertificate } from "../../../../src/cli/certs/authority.js";
+import type { NodeApi } from "../../../../src/node/index.js";
 import { failure } from "../../../../src/replication/index.js";
 import { JoinLaterError } from "../../../../src/runtime/node/index.js";
 import { admission } from "../../../../src/server/host/admission.js";
-import { createLayout } from "../../../../src/topology/index.js";
+import { createLayout, type Layout, removeMember, withMember } from "../../../../src/topology/index.js";
 
 const ADDRESSES = {
   clientAddress: "127.0.0.1:1",
@@ -19,7 +22,10 @@ const REQUEST = {
   ...{ clusterId: "", number: 0, nodeId: "n2", region: "eu", zone: "z", host: "h", ...ADDRESSES },
   peerAddress: "127.0.0.1:4",
   hasStore: false,
+  isOpen: true,
 };
+
+const PARTS = { isSignInRequired: false, peerAddresses: () => ({}), audit: { joined: () => undefined } };
 
 /** What a newcomer hears from a member whose change of the layout ends like this. */
 function answerTo(outcome: ReturnType<typeof failure>): Promise<unknown> {
@@ -27,7 +33,7 @@ function answerTo(outcome: ReturnType<typeof failure>): Promise<unknown> {
     layout: LAYOUT,
     changeLayout: (_request: unknown, done: (end: typeof outcome) => void) => done(outcome),
   };
-  return admission(() => member, false)(REQUEST, undefined);
+  return admission({ ...PARTS, node: () => member })(REQUEST, undefined);
 }
 
 it("tells a newcomer to ask again where that may help, and no more where it does not", async () => {
@@ -37,5 +43,66 @@ it("tells a newcomer to ask again where that may help, and no more where it does
   const refused = answerTo(failure("LAYOUT_REFUSED", "its region is not known"));
   await expect(refused).rejects.toThrow("its region is not known");
   await expect(refused).rejects.not.toBeInstanceOf(JoinLaterError);
-  await expect(admission(() => undefined, false)(REQUEST, undefined)).rejects.toBeInstanceOf(JoinLaterError);
+  await expect(admission({ ...PARTS, node: () => undefined })(REQUEST, undefined)).rejects.toBeInstanceOf(
+    JoinLaterError,
+  );
+});
+
+const SECOND = {
+  ...{ nodeId: "n2", region: "eu", zone: "z", host: "h" },
+  ...{ peerAddress: "127.0.0.1:4", clientAddress: "127.0.0.1:5", adminAddress: "127.0.0.1:6" },
+};
+const NEWCOMER = { ...REQUEST, ...SECOND };
+const TWO = withMember(LAYOUT, SECOND, undefined);
+
+/** A member with this layout, whose changes all end in a layout with both nodes. */
+function memberWith(layout: Layout, parts: Partial<Parameters<typeof admission>[0]> = {}) {
+  const changeLayout = vi.fn<NodeApi["changeLayout"]>((_request, done) =>
+    done({ kind: "changed", layout: TWO }),
+  );
+  const audit = { joined: vi.fn() };
+  const admit = admission({ ...PARTS, audit, node: () => ({ layout, changeLayout }), ...parts });
+  return { admit, audit, changeLayout };
+}
+
+it("takes no node in that asks nobody to sign in, if this one does", async () => {
+  const { admit, changeLayout } = memberWith(LAYOUT, { isSignInRequired: true });
+  await expect(admit(NEWCOMER, undefined)).rejects.toThrow('set "auth: required" for it, too');
+  expect(changeLayout).not.toHaveBeenCalled();
+  await expect(admit({ ...NEWCOMER, isOpen: false }, undefined)).resolves.toMatchObject({ nodeId: "n2" });
+});
+
+it("takes a node in only if its certificate names the host that is dialled", async () => {
+  const { cert } = await makeNodeCertificate(await makeAuthority("nodes", 1), ["n2", "gate.example"], 1);
+  const { raw } = new X509Certificate(cert);
+  const direct = memberWith(LAYOUT);
+  await expect(direct.admit(NEWCOMER, raw)).rejects.toThrow(
+    "and not 127.0.0.1, where the members would reach it",
+  );
+  expect(direct.changeLayout).not.toHaveBeenCalled();
+  const byGate = memberWith(LAYOUT, { peerAddresses: () => ({ n2: "gate.example:7401" }) });
+  await expect(byGate.admit(NEWCOMER, raw)).resolves.toMatchObject({ nodeId: "n2" });
+});
+
+it.each([
+  ["a new member", LAYOUT, 0, [{ nodeId: "n2", peerAddress: "127.0.0.1:4", isNew: true }]],
+  [
+    "an empty node in the place of a member",
+    TWO,
+    0,
+    [{ nodeId: "n2", peerAddress: "127.0.0.1:4", isNew: false }],
+  ],
+  ["nothing of a member that only asks for the layout", TWO, 2, []],
+])("the audit log has %s", async (_what, layout, number, logged) => {
+  const { admit, audit } = memberWith(layout);
+  await admit({ ...NEWCOMER, number }, undefined);
+  expect(audit.joined.mock.calls.flat()).toEqual(logged);
+});
+
+it("tells a removed member with its former folder that it was removed", async () => {
+  const { admit } = memberWith(removeMember(TWO, "n2"));
+  await expect(admit({ ...NEWCOMER, hasStore: true }, undefined)).rejects.toThrow("n2 has been removed");
+  await expect(admit({ ...NEWCOMER, hasStore: true, nodeId: "n3" }, undefined)).rejects.toThrow(
+    "no member is named n3",
+  );
 });

@@ -1,6 +1,7 @@
 /** What a node says when no member answers its request to join. */
+import { status } from "@grpc/grpc-js";
 import { expect, it } from "vitest";
-import { unreachable, withoutMajority } from "../../../../src/server/host/join-refusal.js";
+import { joinRefusal, unreachable, withoutMajority } from "../../../../src/server/host/join-refusal.js";
 
 it.each([
   [
@@ -19,4 +20,13 @@ it("says that a member has answered where too few have voted, and how a first ho
   const details = "no majority of the members has agreed to the next layout in time";
   expect(withoutMajority("a:1", details)).toMatch(/^the member at a:1 has answered, .* ATOLL_CLUSTER_ID/);
   expect(withoutMajority("a:1", "Deadline exceeded")).toBeUndefined();
+});
+
+it("gives the reason of a failed handshake without the codes and places of OpenSSL", async () => {
+  const details =
+    "No connection established. Last error: Error: 80CC46FF:error:0A000460:SSL routines:ssl3_read_bytes:tlsv1 alert no application protocol:" +
+    "../deps/openssl/openssl/ssl/record/rec_layer_s3.c:1601:SSL alert number 120\n. Resolution note: ";
+  expect(await joinRefusal({ code: status.UNAVAILABLE, details }, "a:1", true)).toMatch(
+    /^no TLS connection with a:1 \(tlsv1 alert no application protocol\): give --join the peer port/,
+  );
 });

@@ -28,7 +28,7 @@ afterEach(() => folders.removeAll());
 async function memberWith(layout: Layout): Promise<string> {
   const server = new Server();
   const handlers: Pick<peer.PeerServiceHandlers, "Join"> = {
-    Join: ({ request: { clusterId: _, hasStore: __, number, ...newcomer } }, answer) => {
+    Join: ({ request: { clusterId: _, hasStore: __, isOpen: ___, number, ...newcomer } }, answer) => {
       try {
         answer(null, { nodeId: newcomer.nodeId, layout: encodeLayout(withMember(layout, newcomer, number)) });
       } catch (error) {

@@ -38,6 +38,10 @@ export const RiskKind = {
    * Deletes are kept for a long time, because a member that is away has not seen them.
    */
   RISK_KIND_DELETES: 'RISK_KIND_DELETES',
+  /**
+   * A node serves clients that have not signed in, while other nodes refuse them.
+   */
+  RISK_KIND_OPEN_NODE: 'RISK_KIND_OPEN_NODE',
 } as const;
 
 export type RiskKind =
@@ -88,5 +92,10 @@ export type RiskKind =
    */
   | 'RISK_KIND_DELETES'
   | 9
+  /**
+   * A node serves clients that have not signed in, while other nodes refuse them.
+   */
+  | 'RISK_KIND_OPEN_NODE'
+  | 10
 
 export type RiskKind__Output = typeof RiskKind[keyof typeof RiskKind]

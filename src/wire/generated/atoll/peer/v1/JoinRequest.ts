@@ -27,6 +27,10 @@ export interface JoinRequest {
    * The folder of the node has a store, so it cannot start as a new member.
    */
   'hasStore'?: (boolean);
+  /**
+   * The node serves clients that have not signed in. A member that refuses these does not take it in.
+   */
+  'isOpen'?: (boolean);
 }
 
 export interface JoinRequest__Output {
@@ -55,4 +59,8 @@ export interface JoinRequest__Output {
    * The folder of the node has a store, so it cannot start as a new member.
    */
   'hasStore': (boolean);
+  /**
+   * The node serves clients that have not signed in. A member that refuses these does not take it in.
+   */
+  'isOpen': (boolean);
 }
