@@ -96,7 +96,7 @@ describe("atoll sim", () => {
     [["--seed", "1", "--minutes", "1"], "--minutes goes with many seeds"],
     [["--seeds", "1..2", "--trace"], "--trace shows one run"],
     [["--seeds", "2..1"], "the lower one first"],
-    [["--jobs", "0"], "from 1 on"],
+    [["--jobs", "0"], "from 1 to 999"],
     [["--fixture", join(folder, "none")], "cannot read the fixture"],
     [["--fixture", join(folder, "bad.json")], "is not a fixture"],
   ])("refuses %j", async (args, problem) => {
