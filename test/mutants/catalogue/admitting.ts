@@ -38,4 +38,16 @@ export const ADMITTING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "old-users-count-at-once",
+    rule: "users",
+    why: "a node that has users on its disk knows who may do what",
+    edits: [
+      {
+        file: "src/replication/gossip/access-gossip.ts",
+        find: "clock.monotonicMs() + OLD_USERS_WAIT_MS;",
+        replace: "clock.monotonicMs() + 0 * OLD_USERS_WAIT_MS;",
+      },
+    ],
+  },
 ];

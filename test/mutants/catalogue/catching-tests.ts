@@ -86,6 +86,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "copy-takes-a-damaged-row": { file: "test/unit/replica/partition-copy.test.ts" },
   "starts-at-its-stored-stamp": { file: "test/unit/node/node.test.ts" },
   "layout-counts-before-durable": { file: "test/unit/node/layout-change.test.ts" },
+  "old-users-count-at-once": { file: "test/unit/replication/gossip/access-gossip.test.ts" },
   "unknown-is-the-same": REGISTER_READ,
   "lost-comparison-is-the-same": REGISTER_READ,
   "different-is-an-answer": REGISTER_READ,
