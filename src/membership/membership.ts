@@ -77,7 +77,7 @@ export class Membership {
   readonly #linkIncarnations = new Map<number, number>();
   readonly #features = new Map<number, number>();
   readonly #refusals = new Map<number, string>();
-  /** Nodes that dialled us, and are not who the layout says, by the number that they claim. */
+  /** Nodes whose last Hello this node has refused, by the number that they claim. */
   readonly #strangers = new Map<number, Stranger>();
   /** Since when peers say that this node is not who it says, or is no member, while none has a link with us. */
   #shunnedSinceMs: number | undefined;
@@ -201,8 +201,7 @@ export class Membership {
       isLive: this.#links.isUp(hello.number) && this.isAlive(hello.number),
     });
     if (refusal === undefined) this.#strangers.delete(hello.number);
-    else this.#runtime.log.warn({ peer: hello.nodeId, refusal }, "refusing a peer");
-    if (refusal !== undefined && isAboutMembers(refusal)) this.#noteStranger(hello, refusal);
+    else this.#noteStranger(hello, refusal);
     return refusal;
   }
 
@@ -255,7 +254,8 @@ export class Membership {
   }
 
   refused(peer: number, reason: string): void {
-    this.#runtime.log.warn({ peer, reason }, "a peer refuses this node");
+    if (this.#refusals.get(peer) !== reason)
+      this.#runtime.log.warn({ peer, reason }, "a peer refuses this node");
     const refusal: Refusal = readRefusal(reason);
     if (refusal.kind === "incarnation" && isCredible(refusal.known, this.#settings.self))
       return this.#events.incarnationBehind(refusal.known, reason);
@@ -292,7 +292,9 @@ export class Membership {
   /** Nodes that do not agree with this one about who the members are, as far as one of the two refuses the other. */
   disputes(): { readonly nodeId: string; readonly difference: string }[] {
     const now = this.#nowMs();
-    const strangers = [...this.#strangers.values()].filter(({ atMs }) => now - atMs < STRANGER_MS);
+    const strangers = [...this.#strangers.values()].filter(
+      ({ atMs, reason }) => now - atMs < STRANGER_MS && isAboutMembers(reason),
+    );
     const refusals = this.#settings.view.layout.members.flatMap(({ nodeId, number }) => {
       const reason = this.#refusals.get(number);
       return reason !== undefined && isAboutMembers(reason) ? [{ nodeId, reason }] : [];
@@ -309,7 +311,10 @@ export class Membership {
     ];
   }
 
+  /** A refused node dials again every few seconds, so only a new reason is logged. */
   #noteStranger({ nodeId, number }: PeerHello, reason: string): void {
+    if (this.#strangers.get(number)?.reason !== reason)
+      this.#runtime.log.warn({ peer: nodeId, refusal: reason }, "refusing a peer");
     if (this.#strangers.size >= STRANGERS_MAX) this.#strangers.clear();
     this.#strangers.set(number, { nodeId, reason, atMs: this.#nowMs() });
   }

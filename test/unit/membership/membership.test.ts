@@ -418,3 +418,25 @@ describe("the clock of a node", () => {
     expect(loggedWith(new MembershipFixture(["eu", "eu", "eu", "eu"]), 0, 5_000, 5_000)).toEqual([apart]);
   });
 });
+
+describe("a refusal that every dial repeats", () => {
+  it("is logged once by the node that refuses, and again for another reason or after a Hello that it took", () => {
+    const f = new MembershipFixture();
+    const [foreign, misnamed] = [helloOf(2, { clusterId: "other" }), helloOf(2, { nodeId: "n9" })];
+    const linesAfter = [foreign, foreign, misnamed, misnamed, helloOf(2), misnamed].map((hello) => {
+      f.membership.refusal(hello);
+      return f.logged.length;
+    });
+    expect(linesAfter).toEqual([1, 1, 2, 2, 2, 3]);
+  });
+
+  it("is logged once for each peer by the node that is refused, and again after a link", () => {
+    const f = new MembershipFixture();
+    const reason = "PROTOCOL this node speaks version 9";
+    for (const peer of [2, 3, 2, 3]) f.membership.refused(peer, reason);
+    expect(f.logged).toHaveLength(2);
+    f.link(2).membership.linkDown(2);
+    f.membership.refused(2, reason);
+    expect(f.logged.at(-1)).toEqual(["warn", "a peer refuses this node", { peer: 2, reason }]);
+  });
+});
