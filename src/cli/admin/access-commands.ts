@@ -251,7 +251,7 @@ async function change(
 function warnOf(nodesLacking: readonly string[]): void {
   if (nodesLacking.length === 0) return;
   process.stderr.write(
-    `not known yet to ${nodesLacking.join(", ")}, which cannot be reached; they learn of it when they are back\n`,
+    `not known yet to ${nodesLacking.join(", ")}, which cannot be reached; they go by the old users and rights until they hear a node that knows\n`,
   );
 }
 

@@ -32,6 +32,10 @@ to: [nodeId]}], waitsFor: [nodeId], maxMbps}. plan is left out if nothing is pla
 progress if it is unknown. A flow has an empty from for new copies, and an empty to for dropped ones. maxMbps is 0 if only the
 configuration of each node bounds the pace.`;
 
+const WAIT_HELP = `
+Exits with 0 once nothing moves, and with 1 if the change is aborted meanwhile. It cannot tell of an abort that was over before it began:
+"atoll admin layout" shows what came of that. With --json: the layout, as "atoll admin layout --json" prints it.`;
+
 const GOES_ON = "The change that was applied goes on. To end it, run `atoll admin layout abort`.";
 const HAS_LEFT =
   "the node that was asked has left the cluster; to see the layout, run `atoll admin layout` with the address of a node that stays";
@@ -143,9 +147,9 @@ export function layoutCommand(): Command {
     .option("--no-wait", "return once the move has begun")
     .action((options: ApplyOptions) => apply(options));
 
-  verb(command, "wait", "wait until the change that is under way is done").action(
-    (options: EndpointOptions) => follow(options, (admin) => describe(admin, options)),
-  );
+  verb(command, "wait", "wait until the change that is under way is done")
+    .addHelpText("after", WAIT_HELP)
+    .action((options: EndpointOptions) => follow(options, (admin) => describe(admin, options)));
 
   verb(command, "abort", "end a change that is under way; what has moved by then stays").action(
     (options: EndpointOptions) =>

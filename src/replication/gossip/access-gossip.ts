@@ -65,7 +65,7 @@ export class AccessGossip {
     this.#isKnown ||=
       this.#waitsUntilMs === undefined
         ? this.#list.hasUsers || this.#isConfirmedEmpty()
-        : this.#environment.clock.monotonicMs() >= this.#waitsUntilMs || this.#isShared();
+        : this.#isShared() || this.#givesUpWaiting(this.#waitsUntilMs);
     return this.#isKnown ? this.#list : undefined;
   }
 
@@ -78,6 +78,16 @@ export class AccessGossip {
   #isShared(): boolean {
     const others = this.#others();
     return others.filter(({ number }) => this.#hasOurs(number)).length * 2 >= others.length;
+  }
+
+  #givesUpWaiting(untilMs: number): boolean {
+    const { clock, log } = this.#environment;
+    if (clock.monotonicMs() < untilMs) return false;
+    log.warn(
+      { notHeard: this.#lacking },
+      "too few members have confirmed this node's users; it goes by those on its disk, and may serve one that was removed meanwhile",
+    );
+    return true;
   }
 
   #isConfirmedEmpty(): boolean {
@@ -116,7 +126,9 @@ export class AccessGossip {
   change(change: AccessChange, done: (outcome: AccessOutcome) => void): void {
     const { clock, hlc, liveness, self } = this.#environment;
     if (this.list === undefined)
-      return done(failure("NOT_READY", "this node has not heard from another one yet which users there are"));
+      return done(
+        failure("NOT_READY", "this node has not heard from enough others yet which users there are"),
+      );
     // With each change, tokens are forgotten that ended long ago. By a clock that is far ahead, those would be all.
     const drift = liveness.clockDrift();
     if (drift !== undefined) return done(failure("CLOCK_DRIFT", drift));

@@ -32,6 +32,14 @@ export class AuditLog implements JoinAudit {
     );
   }
 
+  joinRefused(...[{ nodeId, peerAddress, reason }]: Parameters<JoinAudit["joinRefused"]>): void {
+    if (this.#isNews(`join ${nodeId} at ${peerAddress}`))
+      this.#log.warn(
+        { audit: true, action: "join-refused", member: nodeId, address: peerAddress, reason },
+        "a node was not allowed to join the cluster",
+      );
+  }
+
   /** A repair, or a backup of some keys. It changes nothing, but it reads much. */
   begun(user: string | undefined, action: "repair" | "backup", scope: Scope): void {
     // A backup asks for each partition by itself.

@@ -106,7 +106,7 @@ function notAllowed(user: string, verb: Verb, { bucket, prefix }: Scope): Failur
 
 export const USERS_UNKNOWN = failure(
   "NOT_READY",
-  "this node has not heard from another one yet which users there are; nothing was done: try again, or ask another node",
+  "this node has not heard from enough others yet which users there are; nothing was done: try again, or ask another node",
 );
 export const SIGNED_OUT = failure(
   "NOT_SIGNED_IN",

@@ -18,6 +18,7 @@ type Admit = (
 export interface JoinAudit {
   /** Unless the node is new, a member has come back at other addresses, or an empty node has taken its place. */
   joined(node: { readonly nodeId: string; readonly peerAddress: string; readonly isNew: boolean }): void;
+  joinRefused(node: { readonly nodeId: string; readonly peerAddress: string; readonly reason: string }): void;
 }
 
 interface AdmissionParts {
@@ -40,7 +41,10 @@ export function admission({ audit, isSignInRequired, node, peerAddresses }: Admi
       folderFault(before, request) ??
       (certificate && certificateFault(certificate, dialled)) ??
       (isOpen && isSignInRequired ? OPEN_NODE : undefined);
-    if (fault !== undefined) throw new Error(fault);
+    if (fault !== undefined) {
+      audit.joinRefused({ nodeId: newcomer.nodeId, peerAddress: newcomer.peerAddress, reason: fault });
+      throw new Error(fault);
+    }
     const isUnchanged = hasMember(before, newcomer, number);
     const layout = isUnchanged ? before : await joined(present, newcomer, number);
     const member = layout.members.find(({ peerAddress }) => peerAddress === newcomer.peerAddress);

@@ -162,12 +162,14 @@ describe("a node that starts with users", () => {
     expect(access.hasOldUsers).toBe(false);
   });
 
-  it("goes by them after some seconds if it hears nobody", () => {
+  it("goes by them after some seconds if it hears nobody, and warns once", () => {
     const { access, member } = startedWith(3, listWith("ann"));
     member.runFor(2_500);
     expect(access.list).toBeUndefined();
     member.runFor(5_000);
     expect(access.list?.user("ann")).toBeDefined();
+    expect(access.hasOldUsers).toBe(false);
+    expect(member.logged).toMatchObject([{ level: "warn", fields: { notHeard: ["eu-2", "eu-3"] } }]);
   });
 
   it("goes by them at once if it is the only member", () => {

@@ -25,7 +25,11 @@ const REQUEST = {
   isOpen: true,
 };
 
-const PARTS = { isSignInRequired: false, peerAddresses: () => ({}), audit: { joined: () => undefined } };
+const PARTS = {
+  isSignInRequired: false,
+  peerAddresses: () => ({}),
+  audit: { joined: () => undefined, joinRefused: () => undefined },
+};
 
 /** What a newcomer hears from a member whose change of the layout ends like this. */
 function answerTo(outcome: ReturnType<typeof failure>): Promise<unknown> {
@@ -60,16 +64,19 @@ function memberWith(layout: Layout, parts: Partial<Parameters<typeof admission>[
   const changeLayout = vi.fn<NodeApi["changeLayout"]>((_request, done) =>
     done({ kind: "changed", layout: TWO }),
   );
-  const audit = { joined: vi.fn() };
+  const audit = { joined: vi.fn(), joinRefused: vi.fn() };
   const admit = admission({ ...PARTS, audit, node: () => ({ layout, changeLayout }), ...parts });
   return { admit, audit, changeLayout };
 }
 
 it("takes no node in that asks nobody to sign in, if this one does", async () => {
-  const { admit, changeLayout } = memberWith(LAYOUT, { isSignInRequired: true });
+  const { admit, audit, changeLayout } = memberWith(LAYOUT, { isSignInRequired: true });
   await expect(admit(NEWCOMER, undefined)).rejects.toThrow('set "auth: required" for it, too');
   expect(changeLayout).not.toHaveBeenCalled();
   await expect(admit({ ...NEWCOMER, isOpen: false }, undefined)).resolves.toMatchObject({ nodeId: "n2" });
+  expect(audit.joinRefused.mock.calls.flat()).toEqual([
+    { nodeId: "n2", peerAddress: "127.0.0.1:4", reason: expect.stringContaining("auth: required") },
+  ]);
 });
 
 it("takes a node in only if its certificate names the host that is dialled", async () => {
