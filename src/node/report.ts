@@ -51,14 +51,15 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   const isUnsure =
     mayLackPartitions(node) || node.membership.mayBeDuplicate || node.replicator.access.hasOldUsers;
   const sendsClientsAway = isDraining || node.view.isAboutToLeave(node.self.number);
+  const behind = node.replicator.countPartitionsBehind();
   const state: NodeState = sendsClientsAway
     ? "DRAINING"
     : waiting.length > 0 || isMeeting || isUnsure
       ? "JOINING"
-      : doubtful.length > 0
+      : doubtful.length > 0 || behind > 0
         ? "CATCHING_UP"
         : "READY";
-  const reason = reasonFor(node, state, waiting.length, doubtful.length);
+  const reason = reasonFor(node, state, { waiting: waiting.length, doubtful: doubtful.length, behind });
   const isServing = state === "READY" || state === "CATCHING_UP";
   return {
     state,
@@ -182,7 +183,11 @@ function mayLackPartitions({ replicas, replicator }: StartedNode): boolean {
   return replicas.size === 0 && !replicator.layouts.isShared;
 }
 
-function reasonFor(node: StartedNode, state: NodeState, waiting: number, doubtful: number): string {
+function reasonFor(
+  node: StartedNode,
+  state: NodeState,
+  { behind, doubtful, waiting }: Readonly<Record<"behind" | "doubtful" | "waiting", number>>,
+): string {
   switch (state) {
     case "DRAINING":
       return node.view.isAboutToLeave(node.self.number)
@@ -196,7 +201,9 @@ function reasonFor(node: StartedNode, state: NodeState, waiting: number, doubtfu
       return awaitedBy(node, waiting) + notReached(node) + why;
     }
     case "CATCHING_UP":
-      return `${doubtful} partitions catch up and do not vote in reads yet${notReached(node)}`;
+      return doubtful > 0
+        ? `${doubtful} partitions catch up and do not vote in reads yet${notReached(node)}`
+        : `${behind} partitions may still lack writes that the node missed while it was away`;
     default:
       return node.membership.clockDrift() ?? "";
   }

@@ -230,6 +230,11 @@ export class Replicator {
     };
   }
 
+  /** See `MissedWrites`. */
+  countPartitionsBehind(): number {
+    return this.#antiEntropy.missed.countPartitions();
+  }
+
   /** See `Audit`. */
   get auditAgeMs(): number | undefined {
     return this.#audit.ageMs;

@@ -15,6 +15,7 @@ import type { Stability } from "../stability/stability.js";
 import type { Views } from "../stability/views.js";
 import type { CatchUp } from "./catch-up.js";
 import { DoubtResolver } from "./doubt-resolver.js";
+import { MissedWrites } from "./missed-writes.js";
 import { RegionTurns } from "./region-turns.js";
 
 /** Each partition is looked at once in a round. */
@@ -37,6 +38,7 @@ interface AntiEntropyParts {
 
 export class AntiEntropy {
   readonly turns: RegionTurns;
+  readonly missed: MissedWrites;
   readonly #environment: Environment;
   readonly #peerClocks: PeerClocks;
   readonly #catchUp: CatchUp;
@@ -73,6 +75,10 @@ export class AntiEntropy {
     this.#views = parts.views;
     this.#doubts = new DoubtResolver(environment);
     this.turns = new RegionTurns(environment, (partition, member) => this.#isSource(partition, member));
+    this.missed = new MissedWrites(
+      environment,
+      (partition) => this.#catchUp.isRunning(partition) || this.#waiting.has(partition),
+    );
   }
 
   /** Whether the peer last said that its replica is in doubt; false before its first clock. */
@@ -226,6 +232,7 @@ export class AntiEntropy {
     this.#environment.hlc.observe(message.hlc);
     if (replica === undefined || !this.#environment.view.isReplica(message.partition, from)) return;
     const isNew = this.#remember(from, message);
+    this.missed.told(from, message.partition, message.clock);
     const isOwing = message.owesRows === true && !message.isInDoubt;
     this.#doubts.noteOwing(replica, from, isOwing, () => this.#clockGossip.sendToAllPeers(replica.partition));
     if (message.isInDoubt) {

@@ -9,6 +9,12 @@ import type { Environment } from "../environment.js";
 import { MovePace } from "./move-pace.js";
 import { bytesOf, CatchUpThrottle } from "./throttle.js";
 
+/**
+ * Small pages are taken without a rest until they have taken this time together. After a short absence, each partition gets a page of a
+ * few rows, and live writes wait for it. With a rest for each, these writes would time out on a busy machine.
+ */
+const WORK_MS_MIN = 2;
+
 export class CatchUpIntake {
   readonly #environment: Environment;
   readonly #throttle: CatchUpThrottle;
@@ -17,6 +23,9 @@ export class CatchUpIntake {
   /** Pages that wait: one for each session at most, and those of sessions that have ended. */
   readonly #arrived: { readonly from: number; readonly page: CatchUpPage }[] = [];
   #isDue = false;
+  /** Since the last rest. */
+  #workedMs = 0;
+  #lateMs = 0;
   #pause: Timer | undefined;
 
   constructor(
@@ -69,10 +78,10 @@ export class CatchUpIntake {
   #takeSoon(): void {
     if (this.#isDue) return;
     this.#isDue = true;
-    this.#environment.timers.endOfTurn(() => this.#takeNext(0));
+    this.#environment.timers.endOfTurn(() => this.#takeNext());
   }
 
-  #takeNext(lateMs: number): void {
+  #takeNext(): void {
     const { clock, timers } = this.#environment;
     const next = this.#arrived.shift();
     this.#isDue = false;
@@ -81,9 +90,16 @@ export class CatchUpIntake {
     this.#take(next.from, next.page);
     const endMs = clock.monotonicMs();
     this.#noteLive(endMs);
-    const restMs = this.#throttle.restAfter(endMs, endMs - startMs, lateMs);
+    this.#workedMs += endMs - startMs;
+    if (this.#workedMs < WORK_MS_MIN) return this.#takeSoon();
+    const restMs = this.#throttle.restAfter(endMs, this.#workedMs, this.#lateMs);
+    this.#workedMs = 0;
+    this.#lateMs = 0;
     if (restMs === 0) return this.#takeSoon();
     this.#isDue = true;
-    this.#pause = timers.after(restMs, () => this.#takeNext(clock.monotonicMs() - endMs - restMs));
+    this.#pause = timers.after(restMs, () => {
+      this.#lateMs = clock.monotonicMs() - endMs - restMs;
+      this.#takeNext();
+    });
   }
 }

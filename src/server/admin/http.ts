@@ -4,7 +4,7 @@
  *     /          what this is, as JSON
  *     /livez     200 while the process answers
  *     /readyz    200 while the node takes requests, else 503 with the reason; and whether it takes writes
- *     /startupz  200 while it also votes in all its partitions, so that the next node may be restarted
+ *     /startupz  200 while it has also caught up in all its partitions, so that the next node may be restarted
  *     /metrics   Prometheus' text format
  *     /console   the cluster on a page, for people
  *

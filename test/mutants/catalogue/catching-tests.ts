@@ -87,6 +87,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "starts-at-its-stored-stamp": { file: "test/unit/node/node.test.ts" },
   "layout-counts-before-durable": { file: "test/unit/node/layout-change.test.ts" },
   "old-users-count-at-once": { file: "test/unit/replication/gossip/access-gossip.test.ts" },
+  "ready-before-caught-up": { file: "test/simulation/restart-readiness.test.ts" },
   "unknown-is-the-same": REGISTER_READ,
   "lost-comparison-is-the-same": REGISTER_READ,
   "different-is-an-answer": REGISTER_READ,

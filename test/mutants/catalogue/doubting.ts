@@ -263,4 +263,16 @@ export const DOUBTING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "ready-before-caught-up",
+    rule: "ready",
+    why: "a replica that is in no doubt is of use to every quorum",
+    edits: [
+      {
+        file: "src/node/report.ts",
+        find: "doubtful.length > 0 || behind > 0",
+        replace: "doubtful.length > 0",
+      },
+    ],
+  },
 ];

@@ -120,6 +120,7 @@ function nodeIn(condition: Condition): StartedNode {
     replicator: {
       auditAgeMs,
       isSound: () => true,
+      countPartitionsBehind: () => 0,
       isInDoubt: (partition: number, number: number) => partition === 0 && number === condition.doubting,
       catchUp: { report: () => NO_CATCH_UP },
       stability: { purgeBlockers: [{ member: 2, blockingMs: 5, partitions: 1 }] },

@@ -21,7 +21,7 @@ class Receiver {
   readonly #intake: CatchUpIntake;
   #workedMs = 0;
 
-  constructor() {
+  constructor(workMs = WORK_MS) {
     const { environment } = this.#lab.node(1);
     const clock = {
       monotonicMs: () => environment.clock.monotonicMs() + this.#workedMs,
@@ -29,7 +29,7 @@ class Receiver {
     };
     this.#intake = new CatchUpIntake({ ...environment, clock }, Number.MAX_SAFE_INTEGER, () => {
       this.takenAtMs.push(Math.round(environment.clock.monotonicMs()));
-      this.#workedMs += WORK_MS;
+      this.#workedMs += workMs;
     });
   }
 
@@ -119,6 +119,14 @@ describe("the receiving side of catch-up", () => {
     receiver.pages(4);
     receiver.runFor(200);
     expect(receiver.pausesMs).toEqual([3 * WORK_MS, 3 * WORK_MS, 3 * WORK_MS]);
+  });
+
+  it("rests once for several small pages, in the same proportion", () => {
+    const receiver = new Receiver(0.5);
+    receiver.liveWrite();
+    receiver.pages(9);
+    receiver.runFor(200);
+    expect(receiver.pausesMs).toEqual([0, 0, 0, 6, 0, 0, 0, 6]);
   });
 
   it("takes nothing more once it is closed", () => {

@@ -11,7 +11,7 @@ export const NodeState = {
    */
   NODE_STATE_READY: 'NODE_STATE_READY',
   /**
-   * Serves others' replication, but lacks data it once had; votes in no quorum for some partition.
+   * Takes requests, but lacks data that it once had, or writes from the time of its absence. Some quorums cannot count on it.
    */
   NODE_STATE_CATCHING_UP: 'NODE_STATE_CATCHING_UP',
   /**
@@ -38,7 +38,7 @@ export type NodeState =
   | 'NODE_STATE_READY'
   | 2
   /**
-   * Serves others' replication, but lacks data it once had; votes in no quorum for some partition.
+   * Takes requests, but lacks data that it once had, or writes from the time of its absence. Some quorums cannot count on it.
    */
   | 'NODE_STATE_CATCHING_UP'
   | 3

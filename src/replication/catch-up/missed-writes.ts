@@ -1,0 +1,56 @@
+/**
+ * What a node has missed while it was away: the first clock that each peer tells after the start. A replica acknowledges no write of an
+ * actor before it has all earlier ones, so it is of no use to a write quorum until it has reached these clocks. The node is not ready before
+ * that, because operators then stop the next one.
+ */
+import type { VersionVector } from "../../causality/index.js";
+import type { Environment } from "../environment.js";
+
+/** A peer that is first heard later than this was away itself, or cut off. */
+const HEARING_MS = 10_000;
+
+export class MissedWrites {
+  readonly #environment: Environment;
+  readonly #isFetching: (partition: number) => boolean;
+  readonly #hearsUntilMs: number;
+  /** By peer and partition. Undefined once the node has caught up, so that it does not fall back with every gap. */
+  #firstClocks: Map<number, Map<number, VersionVector>> | undefined = new Map();
+
+  /** @param isFetching whether a catch-up runs or waits for its turn. The node does not wait for writes that no peer gives it. */
+  constructor(environment: Environment, isFetching: (partition: number) => boolean) {
+    this.#environment = environment;
+    this.#isFetching = isFetching;
+    this.#hearsUntilMs = environment.clock.monotonicMs() + HEARING_MS;
+  }
+
+  told(peer: number, partition: number, clock: VersionVector): void {
+    if (this.#firstClocks === undefined || !this.#isHearing) return;
+    const clocks = this.#firstClocks.get(peer) ?? new Map<number, VersionVector>();
+    this.#firstClocks.set(peer, clocks);
+    if (!clocks.has(partition)) clocks.set(partition, clock.copy());
+  }
+
+  /** Counts the partitions that still fetch missed writes, or wait for the clock of a live peer. */
+  countPartitions(): number {
+    if (this.#firstClocks === undefined) return 0;
+    const { liveness, self, view } = this.#environment;
+    const count = view.partitionsOf(self.number).filter((partition) => this.#isBehind(partition)).length;
+    if (count === 0 && !liveness.isDiscovering) this.#firstClocks = undefined;
+    return count;
+  }
+
+  #isBehind(partition: number): boolean {
+    const { liveness } = this.#environment;
+    const replica = this.#environment.replica(partition);
+    if (replica === undefined) return false;
+    return this.#environment.replicaPeers(partition).others.some((peer) => {
+      const first = this.#firstClocks?.get(peer)?.get(partition);
+      if (first === undefined) return this.#isHearing && liveness.isAlive(peer);
+      return !replica.clock.includes(first) && this.#isFetching(partition);
+    });
+  }
+
+  get #isHearing(): boolean {
+    return this.#environment.clock.monotonicMs() < this.#hearsUntilMs;
+  }
+}
