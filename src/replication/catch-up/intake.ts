@@ -1,7 +1,7 @@
 /**
  * Queues the catch-up pages that have arrived, and takes them one by one. Taking the pages of all sessions at once would
- * block every live request for half a second. While live writes arrive, each page is followed by a pause longer than the
- * page took, so that live requests get most of this node's time.
+ * block every live request for half a second. While live writes arrive, the node rests for longer than the pages before
+ * the rest took, so that live requests get most of this node's time.
  */
 import type { CatchUpPage } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
@@ -23,8 +23,9 @@ export class CatchUpIntake {
   /** Pages that wait: one for each session at most, and those of sessions that have ended. */
   readonly #arrived: { readonly from: number; readonly page: CatchUpPage }[] = [];
   #isDue = false;
-  /** Since the last rest. */
+  /** The time that pages have taken since the last rest. */
   #workedMs = 0;
+  /** How much later than planned the last rest ended. */
   #lateMs = 0;
   #pause: Timer | undefined;
 
