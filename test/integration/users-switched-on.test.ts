@@ -52,14 +52,16 @@ function start(at: number, auth: "optional" | "required"): Promise<AtollServer> 
   return AtollServer.start(config, { log: SILENT });
 }
 
-/** A program that writes and reads all the time. */
+/** A program that writes and reads all the time. It has keys of its own, because two programs run at once. */
 class Program {
+  readonly #name: string;
   readonly #db: AtollClient;
   readonly #working: Promise<void>;
   #isOver = false;
   calls = 0;
 
-  constructor(db: AtollClient) {
+  constructor(name: string, db: AtollClient) {
+    this.#name = name;
     this.#db = db;
     this.#working = this.#work();
   }
@@ -73,8 +75,9 @@ class Program {
   async #work(): Promise<void> {
     const orders = this.#db.register<number>("orders");
     for (; !this.#isOver; this.calls += 1) {
-      await orders.put(`order ${this.calls % 100}`, this.calls);
-      expect(await orders.get(`order ${this.calls % 100}`)).toMatchObject({ value: this.calls });
+      const key = `${this.#name} ${this.calls % 100}`;
+      await orders.put(key, this.calls);
+      expect(await orders.get(key)).toMatchObject({ value: this.calls });
     }
   }
 
@@ -91,7 +94,7 @@ class Program {
 it("goes without a failed call", async () => {
   await linked(servers);
   const endpoints = members.map(({ client }) => client);
-  const before = new Program(await connect({ endpoints, ...PATIENT }));
+  const before = new Program("before", await connect({ endpoints, ...PATIENT }));
   await before.goesOn();
 
   await using admin = connectAdmin(endpoints[0] ?? "", undefined, {
@@ -100,7 +103,10 @@ it("goes without a failed call", async () => {
   await admin.access.addUser("shop", PASSWORD, PATIENT);
   await admin.access.grant("shop", { verb: "write", bucket: "orders" }, PATIENT);
   await before.goesOn();
-  const after = new Program(await connect({ endpoints, ...PATIENT, user: "shop", password: PASSWORD }));
+  const after = new Program(
+    "after",
+    await connect({ endpoints, ...PATIENT, user: "shop", password: PASSWORD }),
+  );
   await after.goesOn();
   await before.stop();
 
