@@ -22,6 +22,7 @@ export const KNOBS = [
   "compared-rows",
   "copies-in-flight",
   "copy-page-entries",
+  "copy-tries",
   "early-delta-bytes",
   "filling-batch-bytes",
   "former-logs",

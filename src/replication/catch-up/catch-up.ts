@@ -49,6 +49,11 @@ const BOUNDED_MAX = 4;
 const BUSY_SESSIONS = 4;
 const BUSY_FOR_MS = 1_000;
 const PAGE_TIMEOUT_MS = 5_000;
+/**
+ * After so many copies of a partition that did not end, a catch-up fills it. That is many times slower, but it keeps its progress, so it
+ * also ends where nodes or links never last for a whole copy.
+ */
+const COPY_TRIES = 2;
 /** An interrupted copy asks again after this time. */
 const REPEAT_MS = 500;
 /** A replica counts as being filled for so long after a page. It is longer than a round of anti-entropy, which asks. */
@@ -90,8 +95,8 @@ export class CatchUp {
   readonly #sessions = new Map<number, Session>();
   /** Progress of sessions that lost their source. */
   readonly #kept = new Map<number, Progress>();
-  /** The partitions of which a copy did not end. They catch up page by page, because that can go on with another source. */
-  readonly #notCopied = new Set<number>();
+  /** By partition, how many copies did not end. */
+  readonly #failedCopies = new Map<number, number>();
   readonly #intake: CatchUpIntake;
   readonly #sender: CatchUpSender;
   /** When a source last sent a page: behind one link it may be a long way to the next. */
@@ -124,6 +129,7 @@ export class CatchUp {
       const replica = this.#environment.replica(partition);
       if (replica?.clock.includes(record.begin) !== true) continue;
       if (record.isCopy) {
+        if (record.isSecondCopy === true) this.#failedCopies.set(partition, 1);
         this.#discardCopy(replica);
         continue;
       }
@@ -206,7 +212,7 @@ export class CatchUp {
     return (
       doubt?.cause === "empty" &&
       clock.size === 0 &&
-      !this.#notCopied.has(partition) &&
+      (this.#failedCopies.get(partition) ?? 0) < knob("copy-tries", COPY_TRIES) &&
       !this.#kept.has(partition) &&
       !mayCoordinate(doubt, replicaPeers(partition)) &&
       liveness.featuresOf(source) >= FEATURES.copies &&
@@ -223,7 +229,9 @@ export class CatchUp {
         return;
       }
       if (hasBegun) {
-        this.#environment.commit.put(catchUpKey(replica.partition), sealCopy(replica.partition));
+        const { partition } = replica;
+        const record = sealCopy(partition, this.#failedCopies.has(partition));
+        this.#environment.commit.put(catchUpKey(partition), record);
         if (!this.#isCurrent(session) || !this.mayCopy(replica, session.source)) {
           // Pages that came while the store is cleared would be removed with the rest.
           this.#suspend(session);
@@ -242,7 +250,7 @@ export class CatchUp {
   /** No session can begin before that is done. */
   #discardCopy(replica: PartitionReplica): void {
     const { partition } = replica;
-    this.#notCopied.add(partition);
+    this.#failedCopies.set(partition, (this.#failedCopies.get(partition) ?? 0) + 1);
     replica.rows.isCopying = true;
     replica.copy.discard(() => {
       this.#environment.commit.put(catchUpKey(partition), undefined);
@@ -255,7 +263,7 @@ export class CatchUp {
     this.#sessions.get(partition)?.timeout?.cancel();
     if (this.#sessions.delete(partition)) this.#hooks.ended();
     this.#kept.delete(partition);
-    this.#notCopied.delete(partition);
+    this.#failedCopies.delete(partition);
   }
 
   /** A peer that has asked for pages of late. */

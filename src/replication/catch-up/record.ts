@@ -26,6 +26,8 @@ export interface CatchUpRecord {
   readonly leftOut: ReadonlySet<RowKey> | undefined;
   /** It is a copy, which cannot be continued. See `PartitionCopy`. */
   readonly isCopy: boolean;
+  /** An earlier copy of the partition did not end either. */
+  readonly isSecondCopy?: boolean;
 }
 
 const HAS_ROWS = 0x01;
@@ -33,6 +35,8 @@ const HAS_ROWS_AFTER = 0x02;
 const HAS_FLOOR = 0x04;
 const HAS_LEFT_OUT = 0x08;
 const IS_COPY = 0x10;
+/** Earlier versions pass over this flag. */
+const IS_SECOND_COPY = 0x20;
 /** A row key has a byte for its length, and at least one more. */
 const ROW_KEY_BYTES_MIN = 2;
 
@@ -42,13 +46,14 @@ export function catchUpKey(partition: number): StoreKey {
 
 export function sealCatchUp(partition: number, record: CatchUpRecord): Buffer {
   return sealRecord(catchUpKey(partition), (writer) => {
-    const { begin, floor, isCopy, leftOut, position, rows, target } = record;
+    const { begin, floor, isCopy, isSecondCopy, leftOut, position, rows, target } = record;
     writer.uint8(
       (rows === undefined ? 0 : HAS_ROWS) |
         (rows?.after === undefined ? 0 : HAS_ROWS_AFTER) |
         (floor === undefined ? 0 : HAS_FLOOR) |
         (leftOut === undefined ? 0 : HAS_LEFT_OUT) |
-        (isCopy ? IS_COPY : 0),
+        (isCopy ? IS_COPY : 0) |
+        (isSecondCopy === true ? IS_SECOND_COPY : 0),
     );
     for (const vector of [begin, target, position, floor ?? NOTHING]) writeVector(writer, vector);
     if (rows?.after !== undefined) writer.latin1(rows.after);
@@ -58,7 +63,7 @@ export function sealCatchUp(partition: number, record: CatchUpRecord): Buffer {
 }
 
 /** The record while a copy is under way. It only tells the next start that the copy did not end. */
-export function sealCopy(partition: number): Buffer {
+export function sealCopy(partition: number, isSecondCopy = false): Buffer {
   return sealCatchUp(partition, {
     begin: NOTHING,
     target: NOTHING,
@@ -67,6 +72,7 @@ export function sealCopy(partition: number): Buffer {
     floor: undefined,
     leftOut: undefined,
     isCopy: true,
+    isSecondCopy,
   });
 }
 
@@ -88,6 +94,7 @@ export function openCatchUp(partition: number, bytes: Buffer): CatchUpRecord {
       floor: (flags & HAS_FLOOR) === 0 ? undefined : floor,
       leftOut: (flags & HAS_LEFT_OUT) === 0 ? undefined : new Set(leftOut),
       isCopy: (flags & IS_COPY) !== 0,
+      isSecondCopy: (flags & IS_SECOND_COPY) !== 0,
     };
   });
 }

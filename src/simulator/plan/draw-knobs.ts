@@ -29,6 +29,7 @@ const SMALL: Readonly<Record<Knob, readonly [number, ...number[]]>> = {
   "compared-rows": [1, 3],
   "copies-in-flight": [1],
   "copy-page-entries": [1, 5],
+  "copy-tries": [1],
   "early-delta-bytes": [0, 600],
   "filling-batch-bytes": [50_000, 500_000],
   "former-logs": [1],

@@ -491,8 +491,8 @@ export const MERGING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/catch-up.ts",
-        find: "!this.#notCopied.has(partition) &&\n      !this.#kept.has(partition) &&",
-        replace: "!this.#notCopied.has(partition) &&",
+        find: "COPY_TRIES) &&\n      !this.#kept.has(partition) &&",
+        replace: "COPY_TRIES) &&",
       },
     ],
   },

@@ -485,8 +485,8 @@ describe("a replica that has nothing", () => {
     expect(scene.asked()).toEqual([{ peer: 2, position: 0 }]);
   });
 
-  it("discards a copy that is refused, and tries another one only once the partition has left and come back", () => {
-    const { answer, asked, catchUp, events, node, start, stored } = receiving({ isEmpty: true });
+  it("discards a copy that is refused, and tries another one", () => {
+    const { answer, asked, events, node, start, stored } = receiving({ isEmpty: true });
     start(2, 2);
     answer(copyPage(recordsOf(["a"]), false));
     answer(REFUSAL);
@@ -497,9 +497,32 @@ describe("a replica that has nothing", () => {
     ]);
     asked();
     start(2, 2);
+    expect(asked()).toEqual([COPY]);
+  });
+
+  it("asks for the log after two copies that did not end, until the partition has left and come back", () => {
+    const { answer, asked, catchUp, start } = receiving({ isEmpty: true });
+    for (let tries = 0; tries < 2; tries++) {
+      start(2, 2);
+      answer(REFUSAL);
+    }
+    start(2, 2);
     catchUp.partitionLeft(0);
     start(2, 2);
-    expect(asked()).toEqual([{ peer: 2, position: 0 }, COPY]);
+    expect(asked()).toEqual([COPY, COPY, { peer: 2, position: 0 }, COPY]);
+  });
+
+  it("counts the copies that restarts have interrupted", () => {
+    let record: CatchUpRecord | undefined;
+    const requests = [1, 2, 3].flatMap(() => {
+      const { asked, catchUp, node, start, stored } = receiving({ isEmpty: true });
+      catchUp.restore(new Map(record === undefined ? [] : [[0, record]]));
+      node.settle();
+      start(2, 2);
+      record = stored();
+      return asked();
+    });
+    expect(requests).toEqual([COPY, COPY, { peer: 2, position: 0 }]);
   });
 
   it("takes no page of a copy that it did not ask for", () => {

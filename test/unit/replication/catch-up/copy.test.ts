@@ -265,9 +265,12 @@ describe("a copy of a partition", () => {
     expect([replica.rows.isCopying, replica.clock.size]).toEqual([false, 0]);
   });
 
-  it("that loses its source leaves nothing behind, and a catch-up page by page brings all", () => {
+  it.each([
+    ["another copy", 2, "copy"],
+    ["after the last try a catch-up", 1, "log"],
+  ])("that loses its source leaves nothing behind, and %s brings all", (_name, tries, kind) => {
     const lab = withEmptyNode();
-    withKnobs({ "copy-page-entries": 1 }, () => {
+    withKnobs({ "copy-page-entries": 1, "copy-tries": tries }, () => {
       tellClock(lab, 1);
       const { environment, replica } = lab.node(3);
       // The rows come last.
@@ -287,7 +290,7 @@ describe("a copy of a partition", () => {
       tellClock(lab, 2);
       lab.runFor(2_000);
     });
-    expect(new Set(pagesOf(lab, 2))).toEqual(new Set(["log"]));
+    expect(new Set(pagesOf(lab, 2))).toEqual(new Set([kind]));
     expectSame(lab, 2);
   });
 
