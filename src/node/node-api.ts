@@ -171,6 +171,8 @@ export interface UnreplicatedWrite {
   readonly type: DataType;
   readonly bucket: string;
   readonly key: Buffer;
+  /** Which row of a set or a map it is; see `encodeRowKey`. Left out if the key has a single row. */
+  readonly element?: readonly Buffer[];
   readonly dot: Dot;
   readonly hlc: Hlc;
   readonly state:

@@ -145,9 +145,10 @@ class ReplicaCollection {
   }
 
   #add(rowKey: RowKey, { actor, counter }: Dot, hlc: bigint, state: UnreplicatedWrite["state"]): void {
-    const { bucket, key, type } = decodeRowKey(rowKey);
+    const { bucket, element, key, type } = decodeRowKey(rowKey);
     const { partition } = this.#replica;
-    this.#page.push({ partition, type, bucket, key, dot: { actor, counter }, hlc, state });
+    const write = { partition, type, bucket, key, dot: { actor, counter }, hlc, state };
+    this.#page.push(element.length === 0 ? write : { ...write, element });
     this.#pageBytes += rowKey.length + (state.kind === "value" ? state.data.length : 0);
   }
 

@@ -148,5 +148,9 @@ async function exportValues({ data, bucket, type }: ExportOptions): Promise<void
     left === 0 ? "" : `, ${counted(left, "other")} left out: "list" counts them, the file has them`;
   const over = expired === 0 ? "" : `, ${wholeNumber(expired)} expired by now`;
   process.stderr.write(`${counted(rows, "row")}${over}${rest}\n`);
+  if (rows + left + expired === 0)
+    process.stderr.write(
+      `the quarantine has no ${type} in bucket ${bucket}: "list" shows its buckets and their types\n`,
+    );
   if (left > 0) process.exitCode = EXIT.failed;
 }

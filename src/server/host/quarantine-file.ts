@@ -6,6 +6,8 @@
  *     {"node", "partition", "bucket", "key" | "keyHex", "type", "dot", "stamp", "writtenAt", "state", "encoding", "data"}
  *
  * `state` is value, deleted or damaged; only a value has `encoding`, its bytes as base64 in `data`, and `expiresAt` if it expires.
+ * A row of a set also has `member`. A row of a map has `path`, the type of its `leaf`, and `member` if that is a set. Bytes that are no text
+ * stand in `memberHex` and `pathHex` instead.
  */
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
@@ -13,6 +15,7 @@ import { createReadStream } from "node:fs";
 import { open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { formatDot, hlcWallMs } from "../../causality/index.js";
+import { leafOf } from "../../codec/index.js";
 import { DataType, ValueEncoding } from "../../crdt/index.js";
 import type { NodeApi, UnreplicatedWrite } from "../../node/index.js";
 
@@ -67,14 +70,15 @@ async function writeAll(path: string, nodeId: string, node: Pick<NodeApi, "unrep
 
 function lineOf(
   nodeId: string,
-  { bucket, dot, hlc, key, partition, state, type }: UnreplicatedWrite,
+  { bucket, dot, element = [], hlc, key, partition, state, type }: UnreplicatedWrite,
 ): object {
   return {
     node: nodeId,
     partition,
     bucket,
-    ...(isUtf8(key) ? { key: key.toString("utf8") } : { keyHex: key.toString("hex") }),
+    ...textOrHex("key", key),
     type: nameOf(DataType, type),
+    ...(type === DataType.map ? placeInMap(element) : textOrHex("member", element[0])),
     dot: formatDot(dot),
     stamp: String(hlc),
     writtenAt: new Date(hlcWallMs(hlc)).toISOString(),
@@ -87,6 +91,22 @@ function lineOf(
         }
       : {}),
   };
+}
+
+function placeInMap(element: readonly Buffer[]): object {
+  const { member, path, type } = leafOf(element);
+  return {
+    ...(path.every((step) => isUtf8(step))
+      ? { path: path.map((step) => step.toString("utf8")) }
+      : { pathHex: path.map((step) => step.toString("hex")) }),
+    leaf: nameOf(DataType, type),
+    ...textOrHex("member", member),
+  };
+}
+
+function textOrHex(field: string, bytes: Buffer | undefined): object {
+  if (bytes === undefined) return {};
+  return isUtf8(bytes) ? { [field]: bytes.toString("utf8") } : { [`${field}Hex`]: bytes.toString("hex") };
 }
 
 function nameOf(numbers: Readonly<Record<string, number>>, number: number): string {

@@ -40,6 +40,18 @@ export const REMOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "quarantine-without-members",
+    rule: "11",
+    why: "bucket and key say which row a write is about",
+    edits: [
+      {
+        file: "src/node/unreplicated.ts",
+        find: "element.length === 0 ? write :",
+        replace: "element.length >= 0 ? write :",
+      },
+    ],
+  },
+  {
     name: "quarantine-of-this-process-only",
     rule: "11",
     why: "what only this node has was written since it started",

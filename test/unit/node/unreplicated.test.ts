@@ -51,6 +51,26 @@ it("comes page by page, each write once, though one alone fills a page", () => {
   cluster.stopAll();
 });
 
+it("tells which member of a set each write is about", () => {
+  const cluster = SimulatedCluster.ready({ partitions: 1 });
+  cluster.isolate("eu-1");
+  const members = [Buffer.from("alice"), Buffer.from("bob")];
+  const address = { type: DataType.set, bucket: "b", key: Buffer.from("k") };
+  const changes = [{ path: [], action: { kind: "add-members", members } } as const];
+  cluster.execute(cluster.node("eu-1"), { kind: "update", address, changes }, ONE);
+  const told: UnreplicatedWrite["element"][] = [];
+  cluster.node("eu-1").api.unreplicated(
+    (writes, next) => {
+      told.push(...writes.map(({ element }) => element));
+      next();
+    },
+    () => undefined,
+  );
+  cluster.runFor(1_000);
+  expect(told).toEqual(members.map((member) => [member]));
+  cluster.stopAll();
+});
+
 it("leaves out what another member has", () => {
   const cluster = SimulatedCluster.ready({ partitions: 1 });
   cluster.put("eu-1", "shared", "v", { consistency: { level: "ALL" } });

@@ -1,0 +1,42 @@
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { actorOf } from "../../../../src/causality/index.js";
+import { mapElement } from "../../../../src/codec/index.js";
+import { DataType } from "../../../../src/crdt/index.js";
+import type { UnreplicatedWrite } from "../../../../src/node/index.js";
+import { writeQuarantine } from "../../../../src/server/host/quarantine-file.js";
+
+const NO_TEXT = Buffer.from([0xff]);
+const [CITY, TEA] = [Buffer.from("city"), Buffer.from("tea")];
+
+it.each<[string, DataType, Buffer[], object]>([
+  ["nothing more of a register", DataType.register, [], {}],
+  ["the member of a set", DataType.set, [TEA], { member: "tea" }],
+  ["a member that is no text", DataType.set, [NO_TEXT], { memberHex: "ff" }],
+  [
+    "the path in a map",
+    DataType.map,
+    mapElement({ path: [Buffer.from("address"), CITY], type: DataType.register, member: undefined }),
+    { path: ["address", "city"], leaf: "register" },
+  ],
+  [
+    "a path that is no text, and the member of a set in a map",
+    DataType.map,
+    mapElement({ path: [NO_TEXT, CITY], type: DataType.set, member: TEA }),
+    { pathHex: ["ff", "63697479"], leaf: "set", member: "tea" },
+  ],
+])("a line of a quarantine file names %s", async (_name, type, element, place) => {
+  const folder = await mkdtemp(join(tmpdir(), "atoll-quarantine-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const write: UnreplicatedWrite = {
+    ...{ partition: 0, type, bucket: "b", key: Buffer.from("k"), element },
+    ...{ dot: { actor: actorOf(1, 1), counter: 1 }, hlc: 1n, state: { kind: "deleted" } },
+  };
+  const { file = "" } = await writeQuarantine(folder, "eu-1", {
+    unreplicated: (take, done) => take([write], () => done(undefined)),
+  });
+  const { key, leaf, member, memberHex, path, pathHex } = JSON.parse(await readFile(file, "utf8"));
+  expect({ key, leaf, member, memberHex, path, pathHex }).toEqual({ key: "k", ...place });
+});
