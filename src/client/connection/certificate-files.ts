@@ -90,3 +90,34 @@ export function isCertificate(pem: Buffer): boolean {
     return false;
   }
 }
+
+/**
+ * Why TLS refuses a certificate with a key. Undefined if it takes them.
+ *
+ * @param names those of the two options
+ */
+export function identityProblem(
+  cert: Buffer,
+  key: Buffer,
+  names: readonly [string, string],
+): string | undefined {
+  const [certName, keyName] = names;
+  try {
+    createSecureContext({ cert, key });
+    return undefined;
+  } catch (error) {
+    if (!isCertificate(cert)) return `${certName} holds no certificate in PEM`;
+    if (!isPrivateKey(key)) return `${keyName} holds no private key in PEM that can be read`;
+    if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
+      return `${keyName} is the key of another certificate than ${certName}`;
+    return `TLS refuses ${certName} with ${keyName}: ${error instanceof Error ? error.message : String(error)}`;
+  }
+}
+
+function isPrivateKey(pem: Buffer): boolean {
+  try {
+    return createPrivateKey(pem).type === "private";
+  } catch {
+    return false;
+  }
+}

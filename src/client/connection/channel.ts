@@ -1,5 +1,5 @@
 /** gRPC channels to nodes: their options, their TLS credentials, and the health check. */
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import {
   type ChannelCredentials,
   type ChannelOptions,
@@ -14,7 +14,7 @@ import { KvServiceClient, separateBlocks } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { checkOptions, optionNames } from "../options/option-names.js";
 import type { TlsOptions } from "../options/settings.js";
-import { CertificateFiles, isCertificate } from "./certificate-files.js";
+import { CertificateFiles, identityProblem, isCertificate } from "./certificate-files.js";
 
 const MIB = 1024 * 1024;
 
@@ -102,12 +102,9 @@ export function channelSecurity(tls: TlsOptions | undefined): ChannelCredentials
   if (ca && !isCertificate(ca)) throw AtollError.invalid("tls", "tls.ca holds no certificate in PEM");
   if ((tls.cert === undefined) !== (tls.key === undefined))
     throw AtollError.invalid("tls", "tls.cert and tls.key belong together: give both, or none");
-  try {
-    return credentials.createSsl(ca, key, cert);
-  } catch (error) {
-    const cause = error instanceof Error ? error.message : String(error);
-    throw AtollError.invalid("tls", `tls.cert and tls.key cannot be used together: ${cause}`);
-  }
+  const problem = cert && key ? identityProblem(cert, key, ["tls.cert", "tls.key"]) : undefined;
+  if (problem !== undefined) throw AtollError.invalid("tls", problem);
+  return credentials.createSsl(ca, key, cert);
 }
 
 function watchedSecurity({ ca, caFile, cert, certFile, key, keyFile }: TlsOptions): ChannelCredentials {
@@ -117,10 +114,14 @@ function watchedSecurity({ ca, caFile, cert, certFile, key, keyFile }: TlsOption
     throw AtollError.invalid("tls", "tls.caFile is missing: without it, no server can be trusted");
   if ((certFile === undefined) !== (keyFile === undefined))
     throw AtollError.invalid("tls", "tls.certFile and tls.keyFile belong together: give both, or none");
-  // Later on, a file that is gone for a moment does no harm. Now, it says that the name is wrong.
-  for (const [name, file] of Object.entries({ caFile, certFile, keyFile }))
-    if (file !== undefined && !existsSync(file))
-      throw AtollError.invalid("tls", `tls.${name} is ${file}, and there is no such file`);
+  // Later on, a file that cannot be used for a moment does no harm. Now, it says that the name is wrong.
+  if (!isCertificate(contentOf("caFile", caFile)))
+    throw AtollError.invalid("tls", "tls.caFile holds no certificate in PEM");
+  if (certFile !== undefined && keyFile !== undefined) {
+    const names = ["tls.certFile", "tls.keyFile"] as const;
+    const problem = identityProblem(contentOf("certFile", certFile), contentOf("keyFile", keyFile), names);
+    if (problem !== undefined) throw AtollError.invalid("tls", problem);
+  }
   const files = new CertificateFiles({
     caCertificateFile: caFile,
     refreshIntervalMs: FILES_MS,
@@ -132,6 +133,16 @@ function watchedSecurity({ ca, caFile, cert, certFile, key, keyFile }: TlsOption
     files,
     certFile === undefined ? null : files,
   );
+}
+
+function contentOf(option: string, file: string): Buffer {
+  try {
+    return separateBlocks(readFileSync(file));
+  } catch (error) {
+    const cause = error instanceof Error ? error.message : String(error);
+    const why = existsSync(file) ? `it cannot be read: ${cause}` : "there is no such file";
+    throw AtollError.invalid("tls", `tls.${option} is ${file}, and ${why}`);
+  }
 }
 
 const HEALTH_TIMEOUT_MS = 1_000;

@@ -88,6 +88,32 @@ describe("a cluster that serves over TLS", () => {
     await expect.poll(() => db.register("b").get("k"), { timeout: 20_000 }).toMatchObject({ value: 1 });
   });
 
+  it("is not tried with files that do not belong together, and says which one is wrong", async () => {
+    const folder = await mkdtemp(join(tmpdir(), "atoll-tls-"));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    const another = await makeNodeCertificate(await makeAuthority("another", 1), ["127.0.0.1"], 1);
+    const [cert, key, otherKey] = [join(folder, "cert"), join(folder, "key"), join(folder, "other")];
+    await Promise.all([writeFile(cert, CERTIFICATE), writeFile(key, KEY), writeFile(otherKey, another.key)]);
+    const right = { caFile: cert, certFile: cert, keyFile: key };
+    const cases = [
+      [{ ...right, keyFile: otherKey }, "tls.keyFile is the key of another certificate than tls.certFile"],
+      [{ ...right, certFile: key }, "tls.certFile holds no certificate in PEM"],
+      [{ ...right, keyFile: cert }, "tls.keyFile holds no private key in PEM"],
+      [{ ...right, caFile: key }, "tls.caFile holds no certificate in PEM"],
+      [{ ...right, caFile: folder }, "it cannot be read: EISDIR"],
+      [
+        { cert: CERTIFICATE, key: Buffer.from(another.key) },
+        "tls.key is the key of another certificate than tls.cert",
+      ],
+    ] as const;
+    const { address } = (await FakeCluster.start({ eu: 1 }, 1)).node("eu-1");
+    for (const [tls, account] of cases)
+      await expect(connect({ endpoints: [address], tls })).rejects.toMatchObject({
+        ...{ code: "INVALID_ARGUMENT", metadata: { field: "tls" } },
+        message: expect.stringContaining(account),
+      });
+  });
+
   it("is not tried with an authority that is no certificate", async () => {
     const connecting = connect({ endpoints: ["127.0.0.1:7400"], tls: { ca: Buffer.from("no PEM") } });
     await expect(connecting).rejects.toMatchObject({ code: "INVALID_ARGUMENT", metadata: { field: "tls" } });
