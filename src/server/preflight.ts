@@ -1,6 +1,6 @@
 /**
  * Looks at a host before a node starts there, and says what would keep it from working: its data folder and disk, its ports, its
- * certificate, and whether it reaches the other members. Nothing is created or changed.
+ * certificate, the files that tokens are checked with, and whether it reaches the other members. Nothing is created or changed.
  */
 import { constants, existsSync } from "node:fs";
 import { access, stat, statfs } from "node:fs/promises";
@@ -11,16 +11,19 @@ import { dirname, join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { freeBytes } from "../runtime/node/index.js";
 import { takesConnections } from "../wire/index.js";
+import { readAdminToken } from "./access/admin-token.js";
+import { readIssuerKeys } from "./access/issuer-keys.js";
 import { tryPort } from "./bind-error.js";
 import { formatHostPort, parseHostPort } from "./config/addresses.js";
 import { certificateFaults, hostsOf } from "./config/certificate-faults.js";
+import { problemOf } from "./config/certificates.js";
 import { JOINED_FILE } from "./config/cluster-layout.js";
 import type { ServerConfig } from "./config/server-config.js";
 import { readTlsFiles, type TlsFiles } from "./config/tls.js";
 import { diskStateOf } from "./host/disk-watch.js";
 
 export interface Finding {
-  readonly subject: "data folder" | "disk" | "ports" | "certificate" | "members" | "clock";
+  readonly subject: "data folder" | "disk" | "ports" | "certificate" | "sign-in" | "members" | "clock";
   /** With a problem, the node does not start, or does not work. */
   readonly state: "ok" | "warning" | "problem";
   /** For people: what was found, and what helps. */
@@ -34,7 +37,14 @@ const MIB = 2 ** 20;
 
 /** Looks at everything at once. Never rejects. */
 export async function preflight(config: ServerConfig): Promise<readonly Finding[]> {
-  const parts = [folderFinding, diskFinding, portFindings, certificateFindings, memberFindings];
+  const parts = [
+    folderFinding,
+    diskFinding,
+    portFindings,
+    certificateFindings,
+    signInFindings,
+    memberFindings,
+  ];
   const findings = await Promise.all(parts.map((find) => find(config)));
   return findings.flat();
 }
@@ -90,27 +100,58 @@ async function certificateFindings(config: ServerConfig): Promise<readonly Findi
   if (tls === undefined) return [{ subject, state: "ok", message: "none: connections are not encrypted" }];
   const files = await readTlsFiles(tls).catch((error: Error) => error);
   if (files instanceof Error) return [{ subject, state: "problem", message: files.message }];
-  const faults = certificateFaults(files, tls.cert, hostsOf(config));
+  const problem = problemOf(files, tls);
+  const faults = problem === undefined ? certificateFaults(files, tls.cert, hostsOf(config)) : [problem];
   if (faults.length === 0) return [{ subject, state: "ok", message: `${tls.cert} is valid` }];
   return faults.map((message) => ({ subject, state: "problem", message }));
 }
 
-async function memberFindings(config: ServerConfig): Promise<readonly Finding[]> {
-  const { cluster, nodeId, peerAddresses, tls } = config;
-  if (cluster.kind === "single") return [];
-  if (cluster.kind === "join") {
-    const reached = await Promise.all(
-      cluster.addresses.map((address) => takesConnections(address, CONNECT_MS)),
+async function signInFindings({ auth: { adminTokenFile, jwt } }: ServerConfig): Promise<readonly Finding[]> {
+  const subject = "sign-in";
+  const look = (read: Promise<unknown>, ok: string, prefix: string): Promise<Finding> =>
+    read.then(
+      () => ({ subject, state: "ok", message: ok }),
+      ({ message }: Error) => ({ subject, state: "problem", message: `${prefix}${message}` }),
     );
-    const left = cluster.addresses.filter((_address, at) => reached[at] !== true).join(", ");
-    if (left === "") return [{ subject: "members", state: "ok", message: "the cluster to join is reached" }];
-    // A node that has joined before needs nobody for its start.
-    const isMember = existsSync(join(config.dataFolder, JOINED_FILE));
-    const state = isMember || reached.includes(true) ? "warning" : "problem";
-    return [{ subject: "members", state, message: `not reached: ${left}; see to addresses and firewalls` }];
-  }
-  const others = cluster.members.filter((member) => member.nodeId !== nodeId);
+  return await Promise.all([
+    ...(adminTokenFile === undefined
+      ? []
+      : [look(readAdminToken(adminTokenFile), `${adminTokenFile} has a token`, "")]),
+    ...(jwt === undefined ? [] : [look(readIssuerKeys(jwt.keys), `${jwt.keys} has keys`, "jwt.keys: ")]),
+  ]);
+}
+
+/** Undefined without TLS, and if the files cannot be used, which is a finding of its own. */
+async function usableTlsFiles({ tls }: ServerConfig): Promise<TlsFiles | undefined> {
   const files = tls && (await readTlsFiles(tls).catch(() => undefined));
+  return tls && files && problemOf(files, tls) === undefined ? files : undefined;
+}
+
+async function joinFinding(config: ServerConfig, addresses: readonly string[]): Promise<Finding> {
+  const files = await usableTlsFiles(config);
+  const found = await Promise.all(
+    addresses.map(async (address) => {
+      if (!(await takesConnections(address, CONNECT_MS))) return [address];
+      const fault = files && (await tlsFault(address, files));
+      return fault === undefined ? [] : [`${address} (no TLS connection with a peer port: ${fault})`];
+    }),
+  );
+  const left = found.flat();
+  if (left.length === 0)
+    return { subject: "members", state: "ok", message: "the cluster to join is reached" };
+  // A node that has joined before needs nobody for its start.
+  const isMember = existsSync(join(config.dataFolder, JOINED_FILE));
+  const state = isMember || left.length < addresses.length ? "warning" : "problem";
+  const causes = files === undefined ? "addresses and firewalls" : "addresses, firewalls and tls.ca";
+  return { subject: "members", state, message: `not reached: ${left.join(", ")}; see to ${causes}` };
+}
+
+async function memberFindings(config: ServerConfig): Promise<readonly Finding[]> {
+  const { cluster, nodeId, peerAddresses } = config;
+  if (cluster.kind === "single") return [];
+  if (cluster.kind === "join") return [await joinFinding(config, cluster.addresses)];
+  const others = cluster.members.filter((member) => member.nodeId !== nodeId);
+  const files = await usableTlsFiles(config);
   const strangers = Object.keys(peerAddresses).filter((peer) =>
     others.every(({ nodeId: id }) => id !== peer),
   );
@@ -183,7 +224,7 @@ function tlsFault(address: string, { ca, cert, key }: TlsFiles): Promise<string 
     const timer = setTimeout(() => end("it does not answer"), CONNECT_MS);
     // Who does not trust this node's certificate says so only after the handshake. Anybody else speaks first in HTTP/2.
     socket.once("data", () => end());
-    socket.on("error", ({ message }) => end(message));
+    socket.on("error", (error) => end("reason" in error ? String(error.reason) : error.message));
     socket.once("close", () => end("it hangs up"));
   });
 }

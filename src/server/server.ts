@@ -72,10 +72,11 @@ export class AtollServer {
   readonly #calls = new CallsInFlight();
   readonly #ended = new Signal<ServerEnd>();
   readonly #ports: Record<ListenerName, number>;
-  /** Placed once: it takes a while in a large cluster. */
   readonly #certificates: Certificates | undefined;
+  /** Placed once: it takes a while in a large cluster. */
   #layout: Layout | undefined;
   #peerAddresses: ServerConfig["peerAddresses"];
+  #signIn: SignIn | undefined;
   #admin: AdminHttp | undefined;
   #clients: ClientPort | undefined;
   #stopped: Promise<void> | undefined;
@@ -216,6 +217,7 @@ export class AtollServer {
         bytes: config.limits.userBytesPerSecond,
       }),
     });
+    this.#signIn = signIn;
     const { nodeId } = config;
     const pages = new Console({
       node: this.#host,
@@ -288,6 +290,7 @@ export class AtollServer {
     await this.#admin?.close();
     await this.#disk.close();
     this.#metrics.close();
+    this.#signIn?.close();
     this.#certificates?.close();
     this.#ended.fire({ kind: "stopped" });
   }

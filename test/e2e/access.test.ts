@@ -4,9 +4,10 @@ import { once } from "node:events";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { stringify } from "yaml";
 import { findFreeRange } from "../../cluster/index.js";
+import { connect } from "../../src/client/index.js";
 import { atoll, collect, failureIn, MAIN, type Outcome, temporaryFolder } from "./cli-fixture.js";
 
 const TERMS = { issuer: "https://id.example", audience: "orders-db" };
@@ -15,6 +16,7 @@ const TWO_DAYS_LATER = "data:text/javascript,const now=Date.now;Date.now=()=>now
 
 const folder = temporaryFolder();
 const certs = join(folder, "certs");
+const keys = join(folder, "keys.json");
 const issuer = await generateKeyPair("ES256");
 let endpoint: string;
 let settings: object;
@@ -25,8 +27,7 @@ let password: string;
 beforeAll(async () => {
   await expectDone(["certs", "init", "--dir", certs]);
   await expectDone(["certs", "node", "127.0.0.1", "--dir", certs]);
-  const keys = join(folder, "keys.json");
-  writeFileSync(keys, JSON.stringify({ keys: [{ ...(await exportJWK(issuer.publicKey)), alg: "ES256" }] }));
+  await writeKeys(issuer);
   const first = await findFreeRange(3);
   const [client = "", peer, admin] = [0, 1, 2].map((at) => `127.0.0.1:${first + at}`);
   endpoint = client;
@@ -46,6 +47,13 @@ afterAll(async () => {
   await stopNode();
   rmSync(folder, { recursive: true, force: true });
 });
+
+async function writeKeys(...pairs: (typeof issuer)[]): Promise<void> {
+  const set = await Promise.all(
+    pairs.map(async ({ publicKey }) => ({ ...(await exportJWK(publicKey)), alg: "ES256" })),
+  );
+  writeFileSync(keys, JSON.stringify({ keys: set }));
+}
 
 async function startNode(...execArgv: string[]): Promise<void> {
   const config = join(folder, "node.yaml");
@@ -121,21 +129,45 @@ it("gives a user a right and a token, and names the right that is missing", asyn
   });
 });
 
+function tokenOf(name: string, end: string, { privateKey } = issuer): Promise<string> {
+  return new SignJWT({ sub: name })
+    .setProtectedHeader({ alg: "ES256" })
+    .setIssuer(TERMS.issuer)
+    .setAudience(TERMS.audience)
+    .setExpirationTime(end)
+    .sign(privateKey);
+}
+
+it("ends the watch of a token whose key the operator takes out of the file", async () => {
+  await expectDone(["admin", "user", "add", "bob", "--without-password"], administrator());
+  await expectDone(["admin", "user", "grant", "bob", "read", "--bucket", "news"], administrator());
+  const leaked = await generateKeyPair("ES256");
+  await writeKeys(issuer, leaked);
+  const token = await tokenOf("bob", "1h", leaked);
+  const signIn = () => connect({ endpoints: [endpoint], tls: { caFile: join(certs, "ca.crt") }, token });
+  await using db = await vi.waitFor(signIn, { timeout: 60_000 });
+  const watch = db.register("news").watch();
+  const changes = watch[Symbol.asyncIterator]();
+  const first = changes.next();
+  await watch.ready();
+  await expectDone(["put", "k", "v", "--bucket", "news"], administrator());
+  expect((await first).value).toMatchObject({ key: "k" });
+  await writeKeys(issuer);
+  await expect(changes.next()).rejects.toMatchObject({ reason: "NOT_SIGNED_IN" });
+});
+
 it("takes tokens of the issuer that the configuration names, for users that it has", async () => {
   await expectDone(["admin", "user", "add", "ann", "--without-password"], administrator());
-  const tokenOf = (name: string, end: string) =>
-    new SignJWT({ sub: name })
-      .setProtectedHeader({ alg: "ES256" })
-      .setIssuer(TERMS.issuer)
-      .setAudience(TERMS.audience)
-      .setExpirationTime(end)
-      .sign(issuer.privateKey);
   expect((await expectDone(["admin", "whoami"], { ATOLL_TOKEN: await tokenOf("ann", "1h") })).stdout).toBe(
     "ann\n",
   );
-  for (const token of [await tokenOf("ann", "-1h"), await tokenOf("stranger", "1h")])
+  for (const [token, fault] of [
+    [await tokenOf("ann", "-1h"), "it has expired"],
+    [await tokenOf("stranger", "1h"), "it names nobody who is a user here"],
+  ] as const)
     expect(failureIn(await as({ ATOLL_TOKEN: token }, "admin", "whoami", "--json"))).toMatchObject({
       code: "UNAUTHENTICATED",
+      message: expect.stringContaining(`the token is refused, because ${fault}`),
     });
 });
 

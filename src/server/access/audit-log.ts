@@ -59,10 +59,11 @@ export class AuditLog implements JoinAudit {
       );
   }
 
-  signInFailed(user: string | undefined, address: string): void {
-    if (this.#isNews(`${user ?? ""} from ${address}`))
+  /** @param reason why a token of an issuer was refused */
+  signInFailed(user: string | undefined, address: string, reason?: string): void {
+    if (this.#isNews(`${user ?? ""} from ${address} ${reason ?? ""}`))
       this.#log.warn(
-        { audit: true, action: "sign-in", user: user ?? null, address },
+        { audit: true, action: "sign-in", user: user ?? null, address, ...(reason && { reason }) },
         "somebody could not sign in",
       );
   }
@@ -79,7 +80,8 @@ export class AuditLog implements JoinAudit {
   /** @param setting that names the file */
   secretsUnreadable(setting: string, error: unknown): void {
     const cause = error instanceof Error ? error.message : String(error);
-    this.#log.error({ setting, cause }, "a file that tokens are checked with cannot be used");
+    if (this.#isNews(`unreadable ${setting} ${cause}`))
+      this.#log.error({ setting, cause }, "a file that tokens are checked with cannot be used");
   }
 
   #isNews(name: string): boolean {

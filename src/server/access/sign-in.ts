@@ -54,12 +54,16 @@ export class SignIn {
     this.#parts = parts;
     this.#adminToken =
       config.adminTokenFile === undefined ? undefined : new AdminToken(config.adminTokenFile, audit);
-    this.#jwt = config.jwt && new JsonWebTokens(config.jwt);
+    this.#jwt = config.jwt && new JsonWebTokens(config.jwt, audit);
     this.#anybody = trustedCaller(undefined, limits.meterOf(undefined));
   }
 
   get isRequired(): boolean {
     return this.#parts.config.isRequired;
+  }
+
+  close(): void {
+    this.#jwt?.keys.close();
   }
 
   /** Where nothing has to be computed or read, the answer comes at once. Never rejects. */
@@ -120,15 +124,19 @@ export class SignIn {
     list: AccessList | undefined,
   ): Promise<Caller | Failure> {
     if (list === undefined) return USERS_UNKNOWN;
-    try {
-      const named = await tokens.userOf(token);
-      const user = named && list.user(named.user);
-      if (user === undefined) return this.#refused(named?.user, credentials);
-      return this.#signedIn(user, { kind: "jwt", endsAtMs: named?.endsAtMs ?? 0 });
-    } catch (error) {
-      this.#parts.audit.secretsUnreadable("jwt.keys", error);
-      return SECRETS_UNREADABLE;
-    }
+    const named = await tokens.userOf(token);
+    if (named === undefined) return SECRETS_UNREADABLE;
+    if ("fault" in named) return this.#tokenRefused(undefined, credentials, named.fault);
+    const user = list.user(named.user);
+    // The issuer has signed the token, so its holder may learn this.
+    if (user === undefined)
+      return this.#tokenRefused(named.user, credentials, "it names nobody who is a user here");
+    return this.#signedIn(user, { kind: "jwt", endsAtMs: named.endsAtMs, keyRefusal: named.keyRefusal });
+  }
+
+  #tokenRefused(name: string | undefined, { address }: Credentials, fault: string): Failure {
+    this.#parts.audit.signInFailed(name, address, fault);
+    return failure("NOT_SIGNED_IN", `the token is refused, because ${fault}; nothing was done`);
   }
 
   async #byAdminToken(token: string, credentials: Credentials): Promise<Caller | Failure> {

@@ -20,7 +20,7 @@ export type Proof =
   | { readonly kind: "token"; readonly id: string }
   | { readonly kind: "certificate" }
   /** A token of an issuer outside of the cluster. */
-  | { readonly kind: "jwt"; readonly endsAtMs: number };
+  | { readonly kind: "jwt"; readonly endsAtMs: number; keyRefusal(): Failure | undefined };
 
 interface UserCallerParts {
   readonly node: Present<"access">;
@@ -61,6 +61,8 @@ export class UserCaller implements Caller {
     if (list === undefined) return USERS_UNKNOWN;
     if (list !== this.#list || list.version !== this.#version) this.#look(list);
     if (this.#rights === undefined || this.#endsAtMs <= Date.now()) return SIGNED_OUT;
+    const keyRefusal = this.#proof.kind === "jwt" ? this.#proof.keyRefusal() : undefined;
+    if (keyRefusal !== undefined) return keyRefusal;
     if (this.#rights.allow(verb, scope)) return undefined;
     this.#audit.refused(this.user, verb, scope);
     return notAllowed(this.user, verb, scope);

@@ -195,7 +195,7 @@ function isSame(a: TlsFiles, b: TlsFiles): boolean {
 }
 
 /** Names the file that cannot be used, and says why. Undefined if all can be used together. */
-function problemOf({ ca, cert, clientCa, key }: TlsFiles, paths: TlsConfig): string | undefined {
+export function problemOf({ ca, cert, clientCa, key }: TlsFiles, paths: TlsConfig): string | undefined {
   const certificates = [
     [cert, paths.cert],
     [ca, paths.ca],

@@ -403,7 +403,7 @@ export const settingsSchema = z.strictObject({
       keys: path
         .optional()
         .describe(
-          "The issuer's public keys: a JSON Web Key Set, or keys in PEM. The file is read again when it changes.",
+          "The issuer's public keys: a JSON Web Key Set, or keys in PEM. The file is read again every second.",
         ),
       user_claim: z
         .string()

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createServer as createTlsServer } from "node:tls";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { findFreeRange } from "../../../cluster/index.js";
 import {
   type CertificatePair,
   makeAuthority,
@@ -106,6 +107,48 @@ describe("a host before a node starts there", () => {
     const found = await findingsOf({ node: "eu-1", cluster: { id: "c", members }, tls: files });
     const faults = found.filter((finding) => finding.includes("no TLS connection"));
     expect(faults.map((fault) => /with (eu-\d)/.exec(fault)?.[1])).toEqual(["eu-3", "eu-4"]);
+  });
+
+  it("names the files that a start would refuse, and keys of an issuer that are none", async () => {
+    const authority = await makeAuthority("ours", 1);
+    const own = await makeNodeCertificate(authority, ["127.0.0.1"], 1);
+    const at = await folder();
+    const tls = { cert: join(at, "node.crt"), key: join(at, "node.key"), ca: join(at, "ca.crt") };
+    const [admin_token_file, keys] = [join(at, "token"), join(at, "keys")];
+    const settings = { tls, admin_token_file, jwt: { issuer: "i", audience: "a", keys } };
+    await writeFile(tls.cert, own.cert);
+    await writeFile(tls.key, authority.key);
+    await writeFile(tls.ca, authority.cert);
+    await writeFile(keys, "https://id.example/keys");
+    expect(await findingsOf(settings)).toEqual([
+      `certificate: ${tls.key} is the key of another certificate than ${tls.cert}`,
+      expect.stringContaining("sign-in: admin_token_file: cannot be read"),
+      expect.stringContaining(`sign-in: jwt.keys: ${keys} holds no public key`),
+    ]);
+    await writeFile(tls.key, own.key);
+    await writeFile(admin_token_file, "sixteen-characters");
+    await writeFile(keys, authority.cert);
+    expect(await findingsOf(settings)).toEqual([]);
+  });
+
+  it("names a cluster to join that does not trust its certificate", async () => {
+    const [ours, theirs] = [await makeAuthority("ours", 1), await makeAuthority("theirs", 1)];
+    const own = await makeNodeCertificate(ours, ["127.0.0.1"], 1);
+    const at = await folder();
+    const tls = { cert: join(at, "node.crt"), key: join(at, "node.key"), ca: join(at, "ca.crt") };
+    await Promise.all([
+      writeFile(tls.cert, own.cert),
+      writeFile(tls.key, own.key),
+      writeFile(tls.ca, ours.cert),
+    ]);
+    const [trusting, distrustful] = [await tlsMember(own, ours.cert), await tlsMember(own, theirs.cert)];
+    const first = await findFreeRange(3);
+    const [client, peer, admin] = [0, 1, 2].map((step) => `127.0.0.1:${first + step}`);
+    const settings = { tls, region: "eu", listen: { client, peer, admin } };
+    expect(await findingsOf({ ...settings, join: trusting })).toEqual([]);
+    expect(await findingsOf({ ...settings, join: distrustful })).toEqual([
+      expect.stringContaining(`members: not reached: ${distrustful} (no TLS connection with a peer port: `),
+    ]);
   });
 
   it("says that the clock was compared", async () => {
