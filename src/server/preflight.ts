@@ -16,7 +16,7 @@ import { readIssuerKeys } from "./access/issuer-keys.js";
 import { tryPort } from "./bind-error.js";
 import { formatHostPort, parseHostPort } from "./config/addresses.js";
 import { certificateFaults, hostsOf } from "./config/certificate-faults.js";
-import { problemOf } from "./config/certificates.js";
+import { tlsFilesProblem } from "./config/certificates.js";
 import { JOINED_FILE } from "./config/cluster-layout.js";
 import type { ServerConfig } from "./config/server-config.js";
 import { readTlsFiles, type TlsFiles } from "./config/tls.js";
@@ -100,7 +100,7 @@ async function certificateFindings(config: ServerConfig): Promise<readonly Findi
   if (tls === undefined) return [{ subject, state: "ok", message: "none: connections are not encrypted" }];
   const files = await readTlsFiles(tls).catch((error: Error) => error);
   if (files instanceof Error) return [{ subject, state: "problem", message: files.message }];
-  const problem = problemOf(files, tls);
+  const problem = tlsFilesProblem(files, tls);
   const faults = problem === undefined ? certificateFaults(files, tls.cert, hostsOf(config)) : [problem];
   if (faults.length === 0) return [{ subject, state: "ok", message: `${tls.cert} is valid` }];
   return faults.map((message) => ({ subject, state: "problem", message }));
@@ -124,7 +124,7 @@ async function signInFindings({ auth: { adminTokenFile, jwt } }: ServerConfig): 
 /** Undefined without TLS, and if the files cannot be used, which is a finding of its own. */
 async function usableTlsFiles({ tls }: ServerConfig): Promise<TlsFiles | undefined> {
   const files = tls && (await readTlsFiles(tls).catch(() => undefined));
-  return tls && files && problemOf(files, tls) === undefined ? files : undefined;
+  return tls && files && tlsFilesProblem(files, tls) === undefined ? files : undefined;
 }
 
 async function joinFinding(config: ServerConfig, addresses: readonly string[]): Promise<Finding> {

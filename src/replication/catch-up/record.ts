@@ -62,7 +62,7 @@ export function sealCatchUp(partition: number, record: CatchUpRecord): Buffer {
   });
 }
 
-/** The record while a copy is under way. It only tells the next start that the copy did not end. */
+/** The record while a copy is under way. It tells the next start that the copy did not end, and whether it was the second one. */
 export function sealCopy(partition: number, isSecondCopy = false): Buffer {
   return sealCatchUp(partition, {
     begin: NOTHING,

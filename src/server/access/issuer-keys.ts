@@ -1,5 +1,5 @@
 /**
- * The public keys of the issuer of JSON Web Tokens. Their file is read every second, because a key that has leaked must stop to count
+ * The public keys of the issuer of JSON Web Tokens. Their file is read every second, because a key that has leaked must be revocable
  * without a restart, also for streams that are open.
  */
 import { createPublicKey, type JsonWebKey, type KeyObject } from "node:crypto";
@@ -13,7 +13,7 @@ const LOOK_MS = 1_000;
 const PEM = /-----BEGIN ((?:RSA )?PUBLIC KEY)-----[^-]+-----END \1-----/g;
 const KEY_SET = z.object({ keys: z.array(z.record(z.string(), z.unknown())) });
 
-/** By a text that is the same however a key is written. The same key may stand in a set twice, under two ids. */
+/** By the public key as SPKI in base64, which is the same for JWK and PEM. A set may list one key under several ids. */
 type Keys = ReadonlyMap<string, readonly JWTVerifyGetKey[]>;
 
 export class IssuerKeys {

@@ -80,7 +80,7 @@ export class Certificates implements experimental.CertificateProvider {
   /** Rejects with `ConfigError` if a file cannot be read, or if they do not belong together. */
   static async open(config: TlsConfig, log: Log): Promise<Certificates> {
     const files = await readTlsFiles(config);
-    const problem = problemOf(files, config);
+    const problem = tlsFilesProblem(files, config);
     if (problem !== undefined) throw new ConfigError([`tls: ${problem}`]);
     return new Certificates(config, files, log);
   }
@@ -152,7 +152,7 @@ export class Certificates implements experimental.CertificateProvider {
   async #read(): Promise<[files: TlsFiles | undefined, problem: string | undefined]> {
     try {
       const files = await readTlsFiles(this.#config);
-      return [files, problemOf(files, this.#config)];
+      return [files, tlsFilesProblem(files, this.#config)];
     } catch (error) {
       return [undefined, causeOf(error)];
     }
@@ -195,7 +195,7 @@ function isSame(a: TlsFiles, b: TlsFiles): boolean {
 }
 
 /** Names the file that cannot be used, and says why. Undefined if all can be used together. */
-export function problemOf({ ca, cert, clientCa, key }: TlsFiles, paths: TlsConfig): string | undefined {
+export function tlsFilesProblem({ ca, cert, clientCa, key }: TlsFiles, paths: TlsConfig): string | undefined {
   const certificates = [
     [cert, paths.cert],
     [ca, paths.ca],
