@@ -165,14 +165,14 @@ interface Blocker {
   readonly partitions: number;
 }
 
-/** A write of this node that no other member is known to hold. */
+/** A write on this node that no other member is known to hold. */
 export interface UnreplicatedWrite {
   readonly partition: number;
   readonly type: DataType;
   readonly bucket: string;
   readonly key: Buffer;
-  /** Which row of a set or a map it is; see `encodeRowKey`. Left out if the key has a single row. */
-  readonly element?: readonly Buffer[];
+  /** Which row of a set or a map it is; see `encodeRowKey`. Empty if the key has a single row. */
+  readonly element: readonly Buffer[];
   readonly dot: Dot;
   readonly hlc: Hlc;
   readonly state:

@@ -1,9 +1,9 @@
 /**
- * Finds the writes of this node that no other member is known to hold, for a node that was removed from the cluster. Members that
- * were removed with it do not count: they may be lost for good. Each of them tells its own writes.
+ * Finds the writes on this node that no other member is known to hold, for a node that was removed from the cluster. Members that
+ * were removed with it may be lost for good. So their copies do not count, and this node also tells the writes that they have made.
  *
  * The log says which dots there are, and the rows what they put, in their present state. Where the log does not reach down to
- * the first of these dots, or has lost some, all rows are read: whatever of ours lives in them, and is not known to live
+ * the first of these dots, or has lost some, all rows are read: whatever lives in them, and is not known to live
  * elsewhere, counts. So a write may be told twice, or though others have it; none that was acknowledged is left out,
  * unless another write that the others have took its place.
  *
@@ -59,6 +59,7 @@ class ReplicaCollection {
   readonly #shared: VersionVector;
   readonly #isNothingShared: boolean;
   readonly #incarnationOf: (member: number) => number;
+  readonly #isStaying: (member: number) => boolean;
   readonly #take: TakePage;
   readonly #done: Done;
   #page: UnreplicatedWrite[] = [];
@@ -69,6 +70,7 @@ class ReplicaCollection {
   constructor(node: StartedNode, replica: PartitionReplica, take: TakePage, done: Done) {
     this.#self = node.self.number;
     this.#incarnationOf = (member) => node.membership.incarnationOf(member);
+    this.#isStaying = (member) => node.isStaying(member);
     this.#replica = replica;
     this.#shared = heldByOthers(node, replica.partition);
     this.#isNothingShared = node.history.isSecond;
@@ -107,8 +109,9 @@ class ReplicaCollection {
   #isUnshared({ actor, counter }: Dot): boolean {
     if (this.#isNothingShared) return true;
     const member = actorMember(actor);
+    const isRemoved = member === this.#self || !this.#isStaying(member);
     // A member may have lost what it sent before a crash.
-    const mayBeLost = member === this.#self || actorIncarnation(actor) < this.#incarnationOf(member);
+    const mayBeLost = isRemoved || actorIncarnation(actor) < this.#incarnationOf(member);
     return mayBeLost && !this.#shared.covers(actor, counter) && !this.#replica.durableClock.isClosed(actor);
   }
 
@@ -147,8 +150,7 @@ class ReplicaCollection {
   #add(rowKey: RowKey, { actor, counter }: Dot, hlc: bigint, state: UnreplicatedWrite["state"]): void {
     const { bucket, element, key, type } = decodeRowKey(rowKey);
     const { partition } = this.#replica;
-    const write = { partition, type, bucket, key, dot: { actor, counter }, hlc, state };
-    this.#page.push(element.length === 0 ? write : { ...write, element });
+    this.#page.push({ partition, type, bucket, key, element, dot: { actor, counter }, hlc, state });
     this.#pageBytes += rowKey.length + (state.kind === "value" ? state.data.length : 0);
   }
 

@@ -1,5 +1,5 @@
 /** `admin quarantine` on files as a removed node leaves them. */
-import { rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { atoll, temporaryFolder } from "./cli-fixture.js";
@@ -43,5 +43,69 @@ describe("quarantine export", () => {
     const { code, stderr, stdout } = await atoll(["admin", "quarantine", "export", "--data", folder]);
     expect([code, stdout]).toEqual([0, '{"key":"new","value":"two"}\n']);
     expect(stderr).toBe("1 row, 1 expired by now\n");
+  });
+});
+
+describe("the quarantines of nodes that were removed together", () => {
+  /** A write is `partition key stamp value`. The value `-` stands for a delete, and `?` for a damaged row. */
+  function folderWith(name: string, type: string, ...writes: readonly string[]): string {
+    const lines = writes.map((write) => {
+      const [partition, key = "", stamp, value = ""] = write.split(" ");
+      const state = { "-": "deleted", "?": "damaged" }[value] ?? "value";
+      const fields = { partition: Number(partition), type, dot: `1.1:${stamp}`, stamp, state };
+      return `${JSON.stringify({ ...JSON.parse(line(key, "text", value)), ...fields })}\n`;
+    });
+    mkdirSync(join(folder, name));
+    if (lines.length > 0) writeFileSync(join(folder, name, "quarantine.jsonl"), lines.join(""));
+    return join(folder, name);
+  }
+
+  async function exported(type: string, ...folders: readonly string[]) {
+    const args = ["admin", "quarantine", "export", "--data", ...folders, "--type", type];
+    const { stderr, stdout } = await atoll(args);
+    const rows = stdout
+      .split("\n")
+      .flatMap((row) => (row === "" ? [] : [Object.values(JSON.parse(row)).join("=")]));
+    return { rows, stderr };
+  }
+
+  it("give the newest write of each register, in whichever order they are named", async () => {
+    const one = folderWith(
+      "one",
+      "register",
+      "0 a 10 new",
+      "2 b 1 old",
+      "2 gone 1 old",
+      "3 same 4 v",
+      "3 c 8 ?",
+    );
+    const two = folderWith(
+      "two",
+      "register",
+      "0 a 9 old",
+      "1 own 1 v",
+      "2 b 2 new",
+      "2 gone 2 -",
+      "3 same 4 v",
+      "3 c 7 v",
+    );
+    for (const folders of [
+      [one, two],
+      [two, one],
+    ]) {
+      const { rows, stderr } = await exported("register", ...folders);
+      expect(rows.sort()).toEqual(["a=new", "b=new", "c=v", "own=v", "same=v"]);
+      expect(stderr).toMatch(/^5 rows, 2 others left out/);
+    }
+  });
+
+  it("give each sibling once, and a folder without a file is named", async () => {
+    const one = folderWith("one", "multi", "0 k 1 x", "0 k 2 y");
+    const two = folderWith("two", "multi", "0 k 2 y", "0 k 3 z");
+    const none = folderWith("none", "multi");
+    expect(await exported("multi", one, none, two)).toEqual({
+      rows: ["k=x", "k=y", "k=z"],
+      stderr: `${none} has no quarantine file\n3 rows\n`,
+    });
   });
 });

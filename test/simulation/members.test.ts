@@ -292,7 +292,7 @@ describe("what only a removed member had", () => {
     cluster.stopAll();
   });
 
-  it("is found at each node of a region that was given up, though these had acknowledged it to each other", () => {
+  it("is found at each node of a region that was given up, whichever of them had coordinated it", () => {
     const cluster = kept({ nodesPerRegion: 2, partitions: 2 });
     const [level, lost] = [
       { consistency: { level: "LOCAL_QUORUM" } } as const,
@@ -313,7 +313,7 @@ describe("what only a removed member had", () => {
     cluster.healAll();
     const areOut = (): boolean => lost.every((at) => cluster.node(at).isRemoved && !cluster.node(at).isUp);
     cluster.waitUntil("they have ended", areOut, 20_000);
-    for (const at of lost) expect(quarantineOf(cluster, at)).toEqual([`by-${at} = v`]);
+    for (const at of lost) expect(quarantineOf(cluster, at)).toEqual(lost.map((by) => `by-${by} = v`).sort());
     cluster.stopAll();
   });
 

@@ -10,15 +10,15 @@ import { showInLine } from "../data/json-value.js";
 import { EXIT, printDocument } from "../failure.js";
 import { printPaced } from "../paced-output.js";
 import { counted, tableLines, wholeNumber } from "../table.js";
-import { quarantinedWrites, quarantineFiles } from "./quarantine-lines.js";
+import { mergedWrites, quarantinedWrites, quarantineFiles } from "./quarantine-lines.js";
 
 interface ListOptions {
-  readonly data: string;
+  readonly data: readonly string[];
   readonly json?: boolean;
 }
 
 interface ExportOptions {
-  readonly data: string;
+  readonly data: readonly string[];
   readonly bucket: string;
   readonly type: BucketType;
 }
@@ -42,7 +42,10 @@ With --json: {files: [{file, bucket, type, values, deletes, damaged, oldest, new
 const EXPORT_HELP = `
 Each line is {"key": …, "value": …}, as "import" reads it. Deletes, damaged rows, keys that are not text and values that cannot be
 decoded are left out and counted on stderr; the exit code is then 1. Values that have expired are left out, too. Imported values are
-new writes, so they replace what the cluster has, and expire as "import --ttl" says, else by the default of the bucket.`;
+new writes, so they replace what the cluster has, and expire as "import --ttl" says, else by the default of the bucket.
+
+Name the folders of all nodes that were removed together. A write that several of them have comes once, and of a register only the
+newest write counts.`;
 
 export function quarantineCommand(): Command {
   const command = new Command("quarantine").description(
@@ -51,7 +54,7 @@ export function quarantineCommand(): Command {
   command
     .command("list")
     .description("show how many writes of each bucket are in quarantine")
-    .requiredOption("--data <DIR>", "the removed node's data folder")
+    .requiredOption("--data <DIR...>", "the data folders of the removed nodes")
     .option("--json", "print one JSON document")
     .addHelpText("after", LIST_HELP)
     .action(async ({ data, json }: ListOptions) => {
@@ -62,7 +65,7 @@ export function quarantineCommand(): Command {
   command
     .command("export")
     .description("the values of one bucket as JSON lines on stdout")
-    .requiredOption("--data <DIR>", "the removed node's data folder")
+    .requiredOption("--data <DIR...>", "the data folders of the removed nodes")
     .option("--bucket <B>", "the bucket", "default")
     .addOption(new Option("--type <T>", "the type of its keys").choices(BUCKET_TYPES).default("register"))
     .addHelpText("after", EXPORT_HELP)
@@ -70,9 +73,9 @@ export function quarantineCommand(): Command {
   return command;
 }
 
-async function summarize(folder: string): Promise<Summary[]> {
+async function summarize(folders: readonly string[]): Promise<Summary[]> {
   const summaries = new Map<string, Summary>();
-  for (const file of await quarantineFiles(folder))
+  for (const file of await quarantineFiles(folders))
     for await (const { bucket, state, type, writtenAt } of quarantinedWrites(file)) {
       const id = JSON.stringify([file, bucket, type]);
       const counts = { values: 0, deletes: 0, damaged: 0 };
@@ -120,30 +123,32 @@ function summaryText(summaries: readonly Summary[]): string {
 async function exportValues({ data, bucket, type }: ExportOptions): Promise<void> {
   const codec = autoCodec<unknown>();
   let [rows, left, expired] = [0, 0, 0];
-  for (const file of await quarantineFiles(data))
-    for await (const write of quarantinedWrites(file)) {
-      if (write.bucket !== bucket || write.type !== type) continue;
-      if (write.state !== "value" || write.key === undefined) {
-        left++;
-        continue;
-      }
-      const { data: bytes, encoding, expiresAt, key } = write;
-      if (expiresAt !== undefined && Date.parse(expiresAt) <= Date.now()) {
-        expired++;
-        continue;
-      }
-      let row: string;
-      try {
-        row = formatRow({ key, value: codec.decode({ data: Buffer.from(bytes, "base64"), encoding }) });
-      } catch (error) {
-        const why = error instanceof Error ? error.message : String(error);
-        process.stderr.write(`the value of ${showInLine(key)} cannot be decoded as ${encoding}: ${why}\n`);
-        left++;
-        continue;
-      }
-      await printPaced(row);
-      rows++;
+  const writes = mergedWrites(
+    await quarantineFiles(data),
+    (write) => write.bucket === bucket && write.type === type,
+  );
+  for await (const write of writes) {
+    if (write.state !== "value" || write.key === undefined) {
+      left++;
+      continue;
     }
+    const { data: bytes, encoding, expiresAt, key } = write;
+    if (expiresAt !== undefined && Date.parse(expiresAt) <= Date.now()) {
+      expired++;
+      continue;
+    }
+    let row: string;
+    try {
+      row = formatRow({ key, value: codec.decode({ data: Buffer.from(bytes, "base64"), encoding }) });
+    } catch (error) {
+      const why = error instanceof Error ? error.message : String(error);
+      process.stderr.write(`the value of ${showInLine(key)} cannot be decoded as ${encoding}: ${why}\n`);
+      left++;
+      continue;
+    }
+    await printPaced(row);
+    rows++;
+  }
   const rest =
     left === 0 ? "" : `, ${counted(left, "other")} left out: "list" counts them, the file has them`;
   const over = expired === 0 ? "" : `, ${wholeNumber(expired)} expired by now`;

@@ -70,7 +70,7 @@ async function writeAll(path: string, nodeId: string, node: Pick<NodeApi, "unrep
 
 function lineOf(
   nodeId: string,
-  { bucket, dot, element = [], hlc, key, partition, state, type }: UnreplicatedWrite,
+  { bucket, dot, element, hlc, key, partition, state, type }: UnreplicatedWrite,
 ): object {
   return {
     node: nodeId,

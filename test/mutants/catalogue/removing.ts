@@ -34,8 +34,20 @@ export const REMOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/unreplicated.ts",
-        find: "const mayBeLost = member === this.#self ||",
-        replace: "const mayBeLost = member < 0 ||",
+        find: "const mayBeLost = isRemoved ||",
+        replace: "const mayBeLost = (isRemoved && member !== this.#self) ||",
+      },
+    ],
+  },
+  {
+    name: "quarantine-of-own-writes-only",
+    rule: "11",
+    why: "a member that was removed with this one saves its writes by itself",
+    edits: [
+      {
+        file: "src/node/unreplicated.ts",
+        find: "member === this.#self || !this.#isStaying(member);",
+        replace: "member === this.#self;",
       },
     ],
   },
@@ -46,8 +58,8 @@ export const REMOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/unreplicated.ts",
-        find: "element.length === 0 ? write :",
-        replace: "element.length >= 0 ? write :",
+        find: "key, element, dot:",
+        replace: "key, element: element.slice(0, 0), dot:",
       },
     ],
   },
@@ -58,8 +70,8 @@ export const REMOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/unreplicated.ts",
-        find: "const mayBeLost = member === this.#self ||",
-        replace: "const mayBeLost = actor === this.#actor ||",
+        find: "const mayBeLost = isRemoved ||",
+        replace: "const mayBeLost = (member === this.#self ? actor === this.#actor : isRemoved) ||",
       },
       {
         file: "src/node/unreplicated.ts",

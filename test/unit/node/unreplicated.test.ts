@@ -204,7 +204,9 @@ describe("the writes that only a removed node has", () => {
     const { actor, hlc } = fixture.put(register("k"), "v", undefined, 2 ** 45);
     const state = { kind: "value", encoding: 0, data: Buffer.from("v"), expiresAtMs: 2 ** 45 };
     const place = { partition: PARTITION, type: DataType.register, bucket: "b", key: Buffer.from("k") };
-    expect(collect(fixture).pages).toEqual([[{ ...place, dot: { actor, counter: 1 }, hlc, state }]]);
+    expect(collect(fixture).pages).toEqual([
+      [{ ...place, element: [], dot: { actor, counter: 1 }, hlc, state }],
+    ]);
   });
 
   it("make no page if there are none", () =>

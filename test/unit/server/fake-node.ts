@@ -320,7 +320,7 @@ export class FakeNode implements NodeApi {
   /** One delete. */
   unreplicated(...[take, done]: Parameters<NodeApi["unreplicated"]>): void {
     const dot = { actor: actorOf(1, 7), counter: 3 };
-    const at = { partition: 0, type: 1, bucket: "b", key: Buffer.from("k"), hlc: 1n } as const;
+    const at = { partition: 0, type: 1, bucket: "b", key: Buffer.from("k"), element: [], hlc: 1n } as const;
     take([{ ...at, dot, state: { kind: "deleted" } }], () => done(undefined));
   }
 

@@ -25,7 +25,7 @@ function check(story: Story, kept: readonly bigint[], isRemoved = true, lostDisk
   const quarantine = kept.map((hlc): UnreplicatedWrite => {
     const dot = { actor: actorOf(GONE, 1), counter: 1 };
     const key = Buffer.from(story.multi.name);
-    return { partition: 0, type: 2, bucket: "b", key, dot, hlc, state: { kind: "deleted" } };
+    return { partition: 0, type: 2, bucket: "b", key, element: [], dot, hlc, state: { kind: "deleted" } };
   });
   const budget = new DamageBudget(GONE);
   budget.destroyed(GONE, 50, lostDisk ? "seen" : "removed");
@@ -76,6 +76,7 @@ it("(a) whatever a removed node shows that no other disk ever had is in its quar
     type: DataType.register,
     bucket: "b",
     key: Buffer.from("k"),
+    element: [],
     dot,
     hlc: 7n,
     state,
