@@ -47,6 +47,8 @@ export interface AtollServerOptions {
   readonly buildNode?: NodeBuilder;
   /** Ends a start that still waits for the cluster that the node is to join, or reads its store. */
   readonly signal?: AbortSignal;
+  /** The data folder of the host, if the node is one of its cores, and the host has drawn the id of the cluster. See `claimCheck`. */
+  readonly foundingHostFolder?: string | undefined;
 }
 
 /** Why a server came to its end. */
@@ -146,7 +148,7 @@ export class AtollServer {
       asked,
       { credentials: credentials.peersDialled, adminToken },
       log,
-      options.signal,
+      options,
     ).catch((error: unknown) => {
       certificates?.close();
       throw error;
@@ -301,7 +303,7 @@ async function placeIn(
   config: ServerConfig,
   showing: Parameters<typeof joinCluster>[2],
   log: Log,
-  signal: AbortSignal | undefined,
+  { foundingHostFolder, signal }: AtollServerOptions,
 ): Promise<{
   readonly config: ServerConfig;
   readonly layoutAt: (ports: Readonly<Record<ListenerName, number>>) => Layout;
@@ -323,7 +325,7 @@ async function placeIn(
     return { config: joined, layoutAt: () => layout, members, claimOf: () => undefined };
   }
   const clusterId = await clusterIdOf(config);
-  const claimOf = await claimCheck(config, log);
+  const claimOf = await claimCheck(config, foundingHostFolder, log);
   const members = cluster.kind === "members" ? cluster.members : [];
   return { config, layoutAt: (ports) => layoutOf(config, cluster, clusterId, ports), members, claimOf };
 }

@@ -3,7 +3,7 @@
  * a node, or only watches over those that do. It is not part of the package's exports.
  */
 export { loadHost } from "./config/config.js";
-export { openCoresFolder } from "./config/cores-folder.js";
+export { noteCoreLeft, openCoresFolder } from "./config/cores-folder.js";
 export type { CoresConfig, HostConfig } from "./config/host-config.js";
 export { ConfigError, strayVariables } from "./config/layers.js";
 export type { ServerConfig } from "./config/server-config.js";

@@ -35,9 +35,10 @@ interface LayoutPlan {
   readonly moves: readonly Pick<Move, "partition" | "replicas">[];
 }
 
-/** A free id, as a cluster of its own would name its nodes. */
+/** A free id, as a cluster of its own would name its nodes. The node `eu-1-core-2` also takes `eu-1`, which is the name of its host. */
 function freeNodeId({ members, removed = [] }: Layout, region: string): string {
-  const taken = new Set([...members, ...removed].map(({ nodeId }) => nodeId));
+  const ids = [...members, ...removed].map(({ nodeId }) => nodeId);
+  const taken = new Set([...ids, ...ids.map((id) => id.replace(/-core-\d+$/, ""))]);
   for (let count = 1; ; count++) if (!taken.has(`${region}-${count}`)) return `${region}-${count}`;
 }
 

@@ -1,6 +1,6 @@
 /** One host with a node for each core, while it runs: nodes leave it, and it reads its files again. */
 import { existsSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
+import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { expect, it } from "vitest";
@@ -43,15 +43,18 @@ function serialAt(endpoint: string): Promise<string> {
   });
 }
 
-it("goes on without a core that has left the cluster, and ends with 0 when all have left", async () => {
-  const flags = ["--cores", "2", ...(await portsFor(2)), "--data", join(temporaryFolder(), "data")];
+/** A host with two cores, and another node that has joined it. */
+async function joinedHost() {
+  const data = join(temporaryFolder(), "data");
+  const flags = ["--cores", "2", ...(await portsFor(2)), "--data", data];
   const host = new NodeProcess(flags);
   const [first, second] = Host.parse(await host.document()).nodes;
   if (first === undefined || second === undefined) throw new Error("the host has two nodes");
-  const other = new NodeProcess([
+  const otherFlags = [
     ...["--join", first.peer, "--region", "local", "--host", "other"],
     ...["--data", join(temporaryFolder(), "data"), ...(await portsFor(1))],
-  ]);
+  ];
+  const other = new NodeProcess(otherFlags);
   const { endpoint, id } = await other.started();
   const change = async (...words: string[]): Promise<void> => {
     const plan = await atoll(["admin", "layout", ...words, "--json", "--endpoint", endpoint]);
@@ -61,7 +64,12 @@ it("goes on without a core that has left the cluster, and ends with 0 when all h
     });
   };
   await change("add", id);
+  return { change, data, endpoint, first, flags, host, id, other, otherFlags, second };
+}
 
+it("goes on without a core that has left the cluster, and ends with 0 when all have left", async () => {
+  const { change, first, flags, host, id, second } = await joinedHost();
+  expect([first.id, id]).toEqual(["local-1-core-1", "local-2"]);
   await change("remove", second.id);
   await until("the core to leave", () => (isAlive(second.pid) ? "it runs" : undefined), 90_000);
   expect(await atoll(["admin", "status", "--endpoint", first.endpoint])).toMatchObject({ code: 0 });
@@ -72,6 +80,60 @@ it("goes on without a core that has left the cluster, and ends with 0 when all h
   expect(Host.parse(await again.document()).nodes.map((node) => node.id)).toEqual([first.id]);
   await change("remove", first.id);
   expect(await again.exit()).toMatchObject({ code: 0 });
+});
+
+it("starts when the folder of a core that has left was deleted", async () => {
+  const { change, data, first, flags, host, second } = await joinedHost();
+  await change("remove", second.id);
+  await until("the core to leave", () => (isAlive(second.pid) ? "it runs" : undefined), 90_000);
+  await host.stop();
+  await rm(join(data, "core-2"), { recursive: true });
+
+  const again = new NodeProcess(flags);
+  expect(Host.parse(await again.document()).nodes.map((node) => node.id)).toEqual([first.id]);
+  expect(await atoll(["put", "k", "v", "--endpoint", first.endpoint])).toMatchObject({ code: 0 });
+  expect(await again.stop()).toMatchObject({ code: 0 });
+  expect(existsSync(join(data, "core-2"))).toBe(false);
+});
+
+it("ends when it was emptied and a member dials it, and is that member again with the id that it names", async () => {
+  const { data, endpoint, flags, host } = await joinedHost();
+  await host.stop();
+  await rm(data, { recursive: true });
+
+  const founder = await new NodeProcess(flags).exit();
+  const [, clusterId] = /start the host with ATOLL_CLUSTER_ID=(cluster-\w+)\. /.exec(founder.stderr) ?? [];
+  expect([founder.code, clusterId]).toEqual([1, expect.any(String)]);
+  const refused = await new NodeProcess(flags).exit();
+  expect([refused.code, refused.stderr]).toEqual([
+    1,
+    expect.stringContaining(`delete ${join(data, "founding")}`),
+  ]);
+
+  await rm(data, { recursive: true });
+  await new NodeProcess(flags, { ATOLL_CLUSTER_ID: clusterId ?? "" }).document();
+  const status = () => atoll(["admin", "status", "--endpoint", endpoint]);
+  await expect.poll(async () => (await status()).code, { timeout: 30_000 }).toBe(0);
+});
+
+it("lets each core save its writes when all were removed, and then fails", async () => {
+  const { data, endpoint, first, flags, host, other, otherFlags, second } = await joinedHost();
+  await other.stop();
+  const keys = Array.from({ length: 12 }, (_, at) => `k${at}`);
+  const puts = await Promise.all(keys.map((key) => atoll(["put", key, "v", "--endpoint", first.endpoint])));
+  const written = keys.filter((_, at) => puts[at]?.code === 0);
+  await host.stop();
+  new NodeProcess(otherFlags);
+  const giveUp = () =>
+    atoll(["admin", "remove-member", first.id, second.id, "--lost", "--yes", "--endpoint", endpoint]);
+  await expect.poll(async () => (await giveUp()).code, { timeout: 30_000 }).toBe(0);
+
+  const { code, stderr } = await new NodeProcess(flags).exit();
+  expect([code, stderr]).toEqual([1, expect.stringContaining("no node of this host is a member")]);
+  const folders = ["core-1", "core-2"].map((core) => join(data, core));
+  const { stdout } = await atoll(["admin", "quarantine", "export", "--data", ...folders]);
+  expect(written).not.toEqual([]);
+  for (const key of written) expect(stdout).toContain(`"${key}"`);
 });
 
 it("reads its certificates again on SIGHUP, at each core", async () => {

@@ -1,7 +1,7 @@
 /** The parent's handle on the process of one core. */
 import { type ChildProcess, fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { type CoreCommand, CoreEvent } from "./core-messages.js";
+import { type CoreCommand, CoreEvent, type CoreStart } from "./core-messages.js";
 import { relayLines } from "./relay-lines.js";
 
 const CORE_PROCESS = new URL("./core-process.js", import.meta.url);
@@ -16,6 +16,8 @@ export interface CoreEnd {
   readonly message: string;
   /** Its settings cannot be used. */
   readonly isMisuse: boolean;
+  /** The others have removed its node, which had not handed its data over, or does not know that it has. */
+  readonly isRemoved?: boolean | undefined;
   /** Its node has begun the cluster a second time. The other nodes of the host have most likely done so, too. */
   readonly isSecondHistory?: boolean | undefined;
 }
@@ -47,8 +49,7 @@ export class CoreChild {
   #last: Omit<CoreEnd, "isOrderly"> | undefined;
   #hasEnded = false;
 
-  /** @param settings of the node, complete and in the shape of the file */
-  constructor(id: string, settings: object, events: CoreEvents) {
+  constructor(id: string, start: CoreStart, events: CoreEvents) {
     this.id = id;
     this.#events = events;
     // Its id is for `ps`: the process is told everything else.
@@ -59,7 +60,7 @@ export class CoreChild {
     child.once("error", (error) => this.#over(error.message, false));
     // Not "exit": what it said last may still be on its way then.
     child.once("close", (code, signal) => this.#over(signal ?? `exit code ${code}`, code === 0));
-    this.#send({ kind: "start", settings });
+    this.#send({ kind: "start", ...start });
   }
 
   get pid(): number | undefined {
@@ -104,8 +105,8 @@ export class CoreChild {
     else if (event.kind === "waits") this.#waitsFor = event.reason;
     else if (event.kind === "signalled") this.#events.signalled();
     else if (event.kind === "failed") {
-      const { isMisuse, isSecondHistory, message } = event;
-      this.#last = { hasLeft: false, isMisuse, isSecondHistory, message };
+      const { isMisuse, isRemoved, isSecondHistory, message } = event;
+      this.#last = { hasLeft: false, isMisuse, isRemoved, isSecondHistory, message };
     } else if (event.kind === "left") this.#last = { hasLeft: true, isMisuse: false, message: event.message };
     else {
       this.#waitsFor = "";

@@ -1,11 +1,13 @@
 /**
  * Runs the nodes of one host as a unit: they start together and end together. When one ends unexpectedly, the others
- * are stopped in order, and none is restarted. One that was taken out of the cluster ends alone.
+ * are stopped in order, and none is restarted. One that has left the cluster or was removed from it ends alone: the others
+ * may be members still, or have to save their own writes.
  *
  * Each node holds data that no other node of the host has, so a host that runs only some of them would fail for some
  * of its keys. The supervisor sees the host end, and restarts it whole.
  */
 import { CoreChild, type CoreEnd } from "./core-child.js";
+import type { CoreStart } from "./core-messages.js";
 
 /** Longer than a node takes that abandons whatever does not end: then it hangs. */
 const STOP_LIMIT_MS = 30_000;
@@ -28,16 +30,18 @@ export class CoreGroup {
   #resolveEnded: (failure: GroupFailure | undefined) => void = () => {};
   #isStopping = false;
   #failure: GroupFailure | undefined;
+  /** The first node that was removed. The host fails with it if no member is left. */
+  #removed: GroupFailure | undefined;
   #limit: NodeJS.Timeout | undefined;
   #hearing: NodeJS.Timeout | undefined;
 
   /**
    * Starts them.
    *
-   * @param nodes their settings by id, complete and in the shape of the file
-   * @param left is told of each node that has left the cluster, and of each one of a second history but the first
+   * @param nodes by id
+   * @param left is told of each node that has left the cluster or was removed, and of each one of a second history but the first
    */
-  constructor(nodes: ReadonlyMap<string, object>, left: (nodeId: string, message: string) => void) {
+  constructor(nodes: ReadonlyMap<string, CoreStart>, left: (nodeId: string, message: string) => void) {
     this.#left = left;
     this.ready = new Promise((resolve) => {
       this.#resolveReady = resolve;
@@ -46,8 +50,8 @@ export class CoreGroup {
       this.#resolveEnded = resolve;
     });
     this.children = [...nodes].map(
-      ([id, settings]) =>
-        new CoreChild(id, settings, {
+      ([id, start]) =>
+        new CoreChild(id, start, {
           ready: () => this.#lookWhetherReady(),
           signalled: () => this.stop(),
           ended: (end) => this.#oneEnded(id, end),
@@ -81,7 +85,8 @@ export class CoreGroup {
   }
 
   #oneEnded(nodeId: string, end: CoreEnd): void {
-    if (end.hasLeft && end.isOrderly) {
+    if (end.isRemoved === true) this.#removed ??= { ...end, nodeId };
+    if (end.isRemoved === true || (end.hasLeft && end.isOrderly)) {
       this.#left(nodeId, end.message);
       this.#lookWhetherReady();
     } else if (end.isSecondHistory === true) {
@@ -95,6 +100,6 @@ export class CoreGroup {
     if (this.running.length > 0) return;
     clearTimeout(this.#limit);
     clearTimeout(this.#hearing);
-    this.#resolveEnded(this.#failure);
+    this.#resolveEnded(this.#failure ?? (this.#isStopping ? undefined : this.#removed));
   }
 }

@@ -3,14 +3,17 @@ import * as z from "zod";
 
 /** To the process. */
 export const CoreCommand = z.discriminatedUnion("kind", [
-  /** Settings in the shape of the file, of this node alone. */
-  z.object({ kind: z.literal("start"), settings: z.unknown() }),
+  /** See `CoreStart`. */
+  z.object({ kind: z.literal("start"), settings: z.unknown(), foundingHostFolder: z.string().optional() }),
   z.object({ kind: z.literal("stop") }),
   /** Read the certificates again, and reach peers there from now on: by id, if not at their own addresses. */
   z.object({ kind: z.literal("reread"), peerAddresses: z.record(z.string(), z.string()) }),
 ]);
 
 export type CoreCommand = z.infer<typeof CoreCommand>;
+
+/** The settings are those of this node alone, complete and in the shape of the file. For the folder, see `AtollServerOptions`. */
+export type CoreStart = Omit<Extract<CoreCommand, { kind: "start" }>, "kind">;
 
 /** From the process. */
 export const CoreEvent = z.discriminatedUnion("kind", [
@@ -29,6 +32,7 @@ export const CoreEvent = z.discriminatedUnion("kind", [
     kind: z.literal("failed"),
     message: z.string(),
     isMisuse: z.boolean(),
+    isRemoved: z.boolean().optional(),
     isSecondHistory: z.boolean().optional(),
   }),
 ]);

@@ -4,9 +4,10 @@
  */
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import { AtollServer, ConfigError, parseConfig } from "../../server/index.js";
+import { noteCoreLeft } from "../../server/settings.js";
 import { EXIT } from "../failure.js";
 import { tuneCollector } from "./collector.js";
-import { CoreCommand, type CoreEvent } from "./core-messages.js";
+import { CoreCommand, type CoreEvent, type CoreStart } from "./core-messages.js";
 import { untilReady } from "./readiness.js";
 
 /** Shorter than the parent waits before it kills. */
@@ -21,7 +22,7 @@ process.on("message", (message) => {
   const command = CoreCommand.parse(message);
   if (command.kind === "stop") void stop();
   else if (command.kind === "reread") void reread(command.peerAddresses);
-  else void run(command.settings);
+  else void run(command);
 });
 process.once("disconnect", () => void stop());
 // A terminal, and some service managers, send them to parent and children alike; when it has to be at once, the parent kills.
@@ -35,12 +36,12 @@ process.on("SIGHUP", () => void reread());
 // The parent passes on what is printed here, and may be gone.
 for (const output of [process.stdout, process.stderr]) output.on("error", () => {});
 
-async function run(settings: unknown): Promise<void> {
+async function run({ foundingHostFolder, settings }: CoreStart): Promise<void> {
   // As in a node that was started by itself: what gRPC would print, errors say.
   setLogVerbosity(logVerbosity.NONE);
   try {
     running = Promise.resolve().then(() =>
-      AtollServer.start(parseConfig(settings), { signal: stopping.signal }),
+      AtollServer.start(parseConfig(settings), { foundingHostFolder, signal: stopping.signal }),
     );
     const server = await running;
     tuneCollector();
@@ -50,6 +51,7 @@ async function run(settings: unknown): Promise<void> {
       await tell({ kind: "ready" });
     const end = await server.ended;
     if (end.kind === "stopped") return;
+    if (end.kind === "removed") await noteCoreLeft(server.config.dataFolder);
     const hasLeft = end.kind === "removed" && end.wasEmptied;
     await tell(
       hasLeft
@@ -58,6 +60,7 @@ async function run(settings: unknown): Promise<void> {
             kind: "failed",
             message: end.message,
             isMisuse: false,
+            isRemoved: end.kind === "removed",
             isSecondHistory: end.kind === "second-history",
           },
     );

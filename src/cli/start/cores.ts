@@ -26,7 +26,9 @@ export async function runCores(
   const settings = await openCoresFolder(config).catch((error: unknown) => {
     throw failed(error instanceof Error ? error.message : String(error));
   });
-  const group = new CoreGroup(new Map(settings.map((node) => [node.node ?? "", node])), (nodeId, message) =>
+  const foundingHostFolder = config.clusterId === undefined ? config.dataFolder : undefined;
+  const starts = new Map(settings.map((node) => [node.node ?? "", { settings: node, foundingHostFolder }]));
+  const group = new CoreGroup(starts, (nodeId, message) =>
     printLasting(`${nodeId}: ${message}\n`, process.stderr),
   );
   const signals = stopOnSignals(atOnceEnding(group), async () => group.stop());
@@ -65,7 +67,9 @@ function atOnceEnding(group: CoreGroup) {
   };
 }
 
-function explain({ isMisuse, message, nodeId }: GroupFailure): CommandFailure {
+function explain({ isMisuse, isRemoved, message, nodeId }: GroupFailure): CommandFailure {
+  if (isRemoved === true)
+    return failed(`no node of this host is a member of the cluster any more; ${nodeId}: ${message}`);
   const text = `${nodeId}: ${message}; the other nodes of this host are stopped, too`;
   return isMisuse ? usageError(text) : failed(text);
 }

@@ -6,6 +6,7 @@
  *     DATA/cores        4
  *     DATA/cluster-id   if the host is a cluster of its own
  *     DATA/core-1 …     what a node stores: see `runtime/node`
+ *     DATA/core-2.left  if that node is no member any more
  */
 import { existsSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
@@ -17,6 +18,7 @@ import type { CoresConfig } from "./host-config.js";
 import type { Settings } from "./schema.js";
 
 const CORES_FILE = "cores";
+const LEFT_SUFFIX = ".left";
 const FIRST_NODE = "core-1";
 /** What the folder of a single node has from its first start on. */
 const NODE_ENTRIES = ["store", "mark"];
@@ -24,6 +26,9 @@ const NODE_ENTRIES = ["store", "mark"];
 /**
  * Returns the complete settings of each node, and creates the folder at the first start. Rejects when the folder
  * belongs to a single node or to another number of cores; then nothing was changed.
+ *
+ * A node that is no member any more is left out once its folder is deleted. With an empty one, it would take the cluster for new, and take
+ * writes until it hears otherwise.
  */
 export async function openCoresFolder(config: CoresConfig): Promise<readonly Settings[]> {
   const { clusterId, dataFolder, isOwnCluster, nodes } = config;
@@ -36,7 +41,17 @@ export async function openCoresFolder(config: CoresConfig): Promise<readonly Set
     );
   if (clusterId !== undefined && isOwnCluster) await storeGivenClusterId(dataFolder, clusterId);
   const id = clusterId ?? (await keptClusterId(dataFolder));
-  return nodes.map((node) => ({ ...node, cluster: { ...node.cluster, id } }));
+  const kept = nodes.filter(({ data = "" }) => hasStore(data) || !existsSync(`${data}${LEFT_SUFFIX}`));
+  if (kept.length === 0)
+    throw new Error(
+      `no node of the data folder ${dataFolder} is a member of its cluster any more: take an empty folder`,
+    );
+  return kept.map((node) => ({ ...node, cluster: { ...node.cluster, id } }));
+}
+
+/** Notes that the node of a core is no member any more. Never rejects: the next start tries again. */
+export async function noteCoreLeft(coreFolder: string): Promise<void> {
+  await writeFile(`${coreFolder}${LEFT_SUFFIX}`, "", { flush: true }).catch(() => undefined);
 }
 
 /** Rejects when the folder belongs to a host with several cores, and not to a single node. */
@@ -48,8 +63,12 @@ export async function refuseCoresFolder(dataFolder: string): Promise<void> {
   );
 }
 
+function hasStore(folder: string): boolean {
+  return NODE_ENTRIES.some((name) => existsSync(join(folder, name)));
+}
+
 async function claim(dataFolder: string, cores: number): Promise<void> {
-  if (NODE_ENTRIES.some((name) => existsSync(join(dataFolder, name))))
+  if (hasStore(dataFolder))
     throw new Error(
       `the data folder ${dataFolder} is that of a single node: start it without --cores, or take an empty folder`,
     );

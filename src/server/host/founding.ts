@@ -2,7 +2,7 @@
  * Notices when a node founds a cluster by mistake. With neither a member list nor `--join`, an empty data folder makes it a cluster of
  * its own. If it had joined others and its disk was lost, that is wrong: clients that start anew could take the empty cluster for
  * the former one, and leave their writes there. The former members still dial its address, so the node ends when one does, and does
- * not start again before somebody has decided.
+ * not start again before somebody has decided. The nodes of a host with several cores found a cluster together, and share one file.
  */
 import { renameSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -22,34 +22,52 @@ const CLAIMED = "claimed by cluster ";
 /** Returns why a node that hears this peer has to end. Undefined if it may go on. */
 export type ClaimCheck = (hello: PeerHello, layout: Layout) => string | undefined;
 
-/** Rejects if the node has ended for this reason before. Call it once the folder has the id of the cluster. */
-export async function claimCheck({ cluster, dataFolder }: ServerConfig, log: Log): Promise<ClaimCheck> {
-  if (cluster.kind !== "single" || cluster.id !== undefined) return () => undefined;
-  const file = join(dataFolder, FOUNDING_FILE);
+/**
+ * Rejects if the node has ended for this reason before. Call it once the folder has the id of the cluster.
+ *
+ * @param hostFolder see `AtollServerOptions.foundingHostFolder`
+ */
+export async function claimCheck(
+  { cluster, dataFolder }: ServerConfig,
+  hostFolder: string | undefined,
+  log: Log,
+): Promise<ClaimCheck> {
+  const isAlone = cluster.kind === "single" && cluster.id === undefined;
+  if (!isAlone && hostFolder === undefined) return () => undefined;
+  const founders = cluster.kind === "members" ? cluster.members.length : 1;
+  const file = join(hostFolder ?? dataFolder, FOUNDING_FILE);
+  const explain = (claimant: string): string => reasonOf(claimant, file, hostFolder);
   const text = await readFile(file, "utf8").catch(() => "");
-  if (text.startsWith(CLAIMED)) throw new Error(reasonOf(text.slice(CLAIMED.length).trim(), file));
+  if (text.startsWith(CLAIMED)) throw new Error(explain(text.slice(CLAIMED.length).trim()));
   const foundedAtMs = Number.parseInt(text, 10);
   const isFounding = (): boolean => {
     const ageMs = Date.now() - foundedAtMs;
     return ageMs >= 0 && ageMs < FOUNDING_MS;
   };
   return ({ clusterId, nodeId }, layout) => {
-    if (clusterId === layout.clusterId || layout.members.length > 1 || !isFounding()) return undefined;
+    if (clusterId === layout.clusterId || !isFounding()) return undefined;
+    if (layout.members.some(({ number }) => number > founders)) return undefined;
     const claimant = `${clusterId} (${nodeId})`;
     try {
-      writeFileSync(`${file}.partial`, `${CLAIMED}${claimant}\n`);
-      renameSync(`${file}.partial`, file);
+      const partial = join(dataFolder, `${FOUNDING_FILE}.partial`);
+      writeFileSync(partial, `${CLAIMED}${claimant}\n`);
+      renameSync(partial, file);
     } catch (error) {
       log.error({ file, error: String(error) }, "the claim of another cluster could not be written");
     }
-    return reasonOf(claimant, file);
+    return explain(claimant);
   };
 }
 
-function reasonOf(claimant: string, file: string): string {
+/** @param claimant the id of the other cluster, and that of its node in brackets */
+function reasonOf(claimant: string, file: string, hostFolder: string | undefined): string {
+  const wayBack =
+    hostFolder === undefined
+      ? "empty the folder again, and start it with --join, the peer port of another member, and --node with its name"
+      : `empty ${hostFolder} again, and start the host with ATOLL_CLUSTER_ID=${claimant.slice(0, claimant.lastIndexOf(" ("))}`;
   return (
     `a node of cluster ${claimant} has a member at this node's address, and this one has founded a cluster of its own, because its data ` +
-    "folder was empty. If it is that member, empty the folder again, and start it with --join, the peer port of another member, and " +
-    `--node with its name. If it is to be a new cluster, or clients have written here meanwhile, delete ${file} and start it again`
+    `folder was empty. If it is that member, ${wayBack}. If it is to be a new cluster, or clients have written here meanwhile, ` +
+    `delete ${file} and start it again`
   );
 }

@@ -1,7 +1,11 @@
 import { mkdir, readdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import { openCoresFolder, refuseCoresFolder } from "../../../../src/server/config/cores-folder.js";
+import {
+  noteCoreLeft,
+  openCoresFolder,
+  refuseCoresFolder,
+} from "../../../../src/server/config/cores-folder.js";
 import { type CoresConfig, resolveHost } from "../../../../src/server/config/host-config.js";
 import { readSettings } from "../../../../src/server/config/layers.js";
 import { TemporaryFolders } from "../temporary-folders.js";
@@ -31,6 +35,19 @@ it("keeps the cluster id that the settings have at the first start", async () =>
   expect(node?.cluster?.id).toBe("mine");
   expect((await readdir(data)).sort()).toEqual(["cluster-id", "cores"]);
   expect(await openCoresFolder(host(data, 1))).toEqual([node]);
+});
+
+it("leaves out a core that has left, once its store is gone", async () => {
+  const data = await folders.make();
+  const started = async () => (await openCoresFolder(host(data, 2))).map(({ node }) => node);
+  await started();
+  await mkdir(join(data, "core-1", "store"), { recursive: true });
+  await noteCoreLeft(join(data, "core-1"));
+  expect(await started()).toEqual(["local-1-core-1", "local-1-core-2"]);
+  await rmdir(join(data, "core-1", "store"));
+  expect(await started()).toEqual(["local-1-core-2"]);
+  await noteCoreLeft(join(data, "core-2"));
+  await expect(started()).rejects.toThrow(`no node of the data folder ${data} is a member`);
 });
 
 it("is refused with another number of cores, and left as it was", async () => {
