@@ -1,3 +1,7 @@
+/** Certificates and keys in PEM, as nodes and clients read them from files. */
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { createSecureContext } from "node:tls";
+
 const JOINED = /(-----END [A-Z0-9 ]+-----)(?=-----BEGIN )/g;
 
 /**
@@ -8,4 +12,43 @@ export function separateBlocks(pem: Buffer): Buffer {
   const text = pem.toString("latin1");
   const separated = text.replace(JOINED, "$1\n");
   return separated === text ? pem : Buffer.from(separated, "latin1");
+}
+
+/** Whether the first block is one. TLS itself ignores an authority that it cannot read, and would then refuse everybody. */
+export function isCertificate(pem: Buffer): boolean {
+  try {
+    return new X509Certificate(pem).raw.length > 0;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Why a certificate cannot be shown with a key. Undefined if it can.
+ *
+ * @param names of the two options or files
+ */
+export function identityProblem(
+  cert: Buffer,
+  key: Buffer,
+  [certName, keyName]: readonly [string, string],
+): string | undefined {
+  if (!isCertificate(cert)) return `${certName} holds no certificate in PEM`;
+  try {
+    // TLS itself takes a key of another kind than the certificate's, and then shows no certificate.
+    if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
+      return `${keyName} is the key of another certificate than ${certName}`;
+  } catch (error) {
+    return `${keyName} holds no private key in PEM that can be read: ${causeOf(error)}`;
+  }
+  try {
+    createSecureContext({ cert, key });
+    return undefined;
+  } catch (error) {
+    return `TLS refuses ${certName} with ${keyName}: ${causeOf(error)}`;
+  }
+}
+
+function causeOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }

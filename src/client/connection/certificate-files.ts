@@ -2,10 +2,8 @@
  * The certificate files of a client. They are read again and again, so that renewed ones need no restart. Files that cannot be
  * used change nothing, because whoever renews them may not have written all of them yet.
  */
-import { createPrivateKey, X509Certificate } from "node:crypto";
-import { createSecureContext } from "node:tls";
 import { experimental } from "@grpc/grpc-js";
-import { separateBlocks } from "../../wire/index.js";
+import { identityProblem, isCertificate, separateBlocks } from "../../wire/index.js";
 
 /** Null: a file could not be read. */
 type Listener<Update> = (update: Update | null) => void;
@@ -72,52 +70,6 @@ function usableAuthorities(
 function usableIdentity(
   update: experimental.IdentityCertificateUpdate,
 ): experimental.IdentityCertificateUpdate | undefined {
-  const { certificate: cert, privateKey: key } = update;
-  try {
-    createSecureContext({ cert, key });
-    // TLS itself takes a key of another kind than the certificate's, and then shows no certificate.
-    return new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)) ? update : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-/** TLS itself ignores an authority that it cannot read, and would then refuse every node. */
-export function isCertificate(pem: Buffer): boolean {
-  try {
-    return new X509Certificate(pem).raw.length > 0;
-  } catch {
-    return false;
-  }
-}
-
-/**
- * Why TLS refuses a certificate with a key. Undefined if it takes them.
- *
- * @param names those of the two options
- */
-export function identityProblem(
-  cert: Buffer,
-  key: Buffer,
-  names: readonly [string, string],
-): string | undefined {
-  const [certName, keyName] = names;
-  try {
-    createSecureContext({ cert, key });
-    return undefined;
-  } catch (error) {
-    if (!isCertificate(cert)) return `${certName} holds no certificate in PEM`;
-    if (!isPrivateKey(key)) return `${keyName} holds no private key in PEM that can be read`;
-    if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
-      return `${keyName} is the key of another certificate than ${certName}`;
-    return `TLS refuses ${certName} with ${keyName}: ${error instanceof Error ? error.message : String(error)}`;
-  }
-}
-
-function isPrivateKey(pem: Buffer): boolean {
-  try {
-    return createPrivateKey(pem).type === "private";
-  } catch {
-    return false;
-  }
+  const problem = identityProblem(update.certificate, update.privateKey, ["tls.certFile", "tls.keyFile"]);
+  return problem === undefined ? update : undefined;
 }

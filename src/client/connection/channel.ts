@@ -10,11 +10,11 @@ import {
   Metadata,
   status,
 } from "@grpc/grpc-js";
-import { KvServiceClient, separateBlocks } from "../../wire/index.js";
+import { identityProblem, isCertificate, KvServiceClient, separateBlocks } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { checkOptions, optionNames } from "../options/option-names.js";
 import type { TlsOptions } from "../options/settings.js";
-import { CertificateFiles, identityProblem, isCertificate } from "./certificate-files.js";
+import { CertificateFiles } from "./certificate-files.js";
 
 const MIB = 1024 * 1024;
 

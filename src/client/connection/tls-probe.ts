@@ -9,8 +9,9 @@ import { AtollError } from "../errors/atoll-error.js";
 import { grpcText } from "../errors/attempt-failure.js";
 import { TransportFailure } from "./transport-failure.js";
 
-/** What grpc-js says of a server that ended the connection before it had sent anything. */
-const HUNG_UP = /^No connection established\. Last error: Failed to connect/;
+/** What grpc-js says of a server that ended the connection before it had sent anything. It is a reset if our bytes were still unread. */
+const HUNG_UP =
+  /^No connection established\. Last error: (?:Failed to connect|(?:read|write) (?:ECONNRESET|EPIPE))/;
 
 /** What `withAddress` recognises. */
 export const REQUIRES_TLS = "the server requires TLS";

@@ -3,10 +3,10 @@
  * new connections use it, and open ones go on. Files that cannot be used change nothing, because whoever renews them may
  * not have written all of them yet.
  */
-import { createPrivateKey, X509Certificate } from "node:crypto";
-import { createSecureContext } from "node:tls";
+import { X509Certificate } from "node:crypto";
 import type { experimental } from "@grpc/grpc-js";
 import type { Log } from "../../runtime/index.js";
+import { identityProblem, isCertificate } from "../../wire/index.js";
 import { ConfigError } from "./layers.js";
 import type { TlsConfig } from "./server-config.js";
 import { readTlsFiles, type TlsFiles } from "./tls.js";
@@ -196,34 +196,10 @@ function isSame(a: TlsFiles, b: TlsFiles): boolean {
 
 /** Names the file that cannot be used, and says why. Undefined if all can be used together. */
 export function tlsFilesProblem({ ca, cert, clientCa, key }: TlsFiles, paths: TlsConfig): string | undefined {
-  const certificates = [
-    [cert, paths.cert],
-    [ca, paths.ca],
-    [clientCa, paths.clientCa],
-  ] as const;
-  const unreadable = certificates.find(([pem]) => pem !== undefined && certificateIn(pem) === undefined);
-  if (unreadable !== undefined) return `${unreadable[1]} holds no certificate in PEM`;
-  try {
-    if (certificateIn(cert)?.checkPrivateKey(createPrivateKey(key)) === false)
-      return `${paths.key} is the key of another certificate than ${paths.cert}`;
-  } catch (error) {
-    return `${paths.key} holds no private key in PEM that can be read: ${causeOf(error)}`;
-  }
-  try {
-    createSecureContext({ ca, cert, key });
-    return undefined;
-  } catch (error) {
-    return `${paths.cert}, ${paths.key} and ${paths.ca} cannot be used together: ${causeOf(error)}`;
-  }
-}
-
-/** The first one. TLS itself ignores an authority that it cannot read, and would then refuse everybody. */
-function certificateIn(pem: Buffer): X509Certificate | undefined {
-  try {
-    return new X509Certificate(pem);
-  } catch {
-    return undefined;
-  }
+  if (!isCertificate(ca)) return `${paths.ca} holds no certificate in PEM`;
+  if (clientCa !== undefined && !isCertificate(clientCa))
+    return `${paths.clientCa} holds no certificate in PEM`;
+  return identityProblem(cert, key, [paths.cert, paths.key]);
 }
 
 function causeOf(error: unknown): string {
