@@ -35,7 +35,7 @@ export function clusterText(
   return [
     verdict,
     ...risks.slice(1).map((risk) => `         ${risk}`),
-    ...(isSafe ? spareLines(regions) : []),
+    ...(isSafe ? [...spareLines(regions), ...hostLines(regions)] : []),
     "",
     ...tableLines(
       COLUMNS,
@@ -56,6 +56,16 @@ function spareLines(regions: readonly RegionStatus[]): string[] {
   return [
     `      the loss of one node stops writes at LOCAL_QUORUM in ${names}; a region needs three copies on three nodes to go on without one`,
   ];
+}
+
+/** Three copies outlive the loss of a node, but not that of a host which keeps two of them. */
+function hostLines(regions: readonly RegionStatus[]): string[] {
+  return regions
+    .filter(({ copies, essentialHosts }) => copies >= 3 && essentialHosts.length > 0)
+    .map(
+      ({ essentialHosts, region }) =>
+        `      the loss of host ${essentialHosts.join(" or ")} stops writes at LOCAL_QUORUM in ${region}, because it keeps several copies of the same data; a region needs three hosts to go on without one`,
+    );
 }
 
 /** The node that was asked knows for whom its deletes wait. */

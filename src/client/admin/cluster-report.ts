@@ -49,6 +49,8 @@ export interface RegionStatus {
   readonly partitionsShort: number;
   /** That take no writes at `LOCAL_QUORUM`. */
   readonly partitionsWithoutQuorum: number;
+  /** The hosts whose loss stops writes at `LOCAL_QUORUM`. Empty from a node of an earlier version. */
+  readonly essentialHosts: readonly string[];
   readonly delays: readonly RegionDelay[];
 }
 

@@ -36,6 +36,8 @@ export interface Risk {
 
 export interface RegionState extends RegionCopies {
   readonly delays: readonly Delay[];
+  /** Without one of them, some partition has no quorum in the region. */
+  readonly essentialHosts: string[];
 }
 
 /** What a member tells of itself. Undefined if it cannot be reached, or is of an earlier version. */
@@ -68,7 +70,11 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...layout.members.flatMap((member) => memberRisks(member, parts)),
       ...delayRisks(parts),
     ],
-    regions: copies.map((each) => ({ ...each, delays: delaysInto(each.region, parts) })),
+    regions: copies.map((each) => ({
+      ...each,
+      delays: delaysInto(each.region, parts),
+      essentialHosts: essentialHostsIn(view, each.region),
+    })),
     members: layout.members.map(({ nodeId, region }) => ({
       nodeId,
       region,
@@ -120,6 +126,15 @@ function copiesIn(view: LayoutView, region: string, { alive, reports }: ClusterP
     else if (left === needed && left < replicas.length) counts.partitionsWithoutSpare++;
   }
   return { region, nodes: members.length, nodesAlive: here.size, copies, ...counts };
+}
+
+function essentialHostsIn(view: LayoutView, region: string): string[] {
+  const members = view.membersIn(region);
+  const partitions = Array.from({ length: view.layout.partitionCount }, (_, partition) => partition);
+  return [...new Set(members.map(({ host }) => host))].filter((lost) => {
+    const left = new Set(members.filter(({ host }) => host !== lost).map(({ number }) => number));
+    return partitions.some((partition) => !view.hasQuorum(partition, region, left));
+  });
 }
 
 function withoutVote(report: MemberReport | undefined): readonly number[] {

@@ -400,6 +400,11 @@ export const descriptor = `{
           "copies": {
            "type": "uint32",
            "id": 8
+          },
+          "essentialHosts": {
+           "rule": "repeated",
+           "type": "string",
+           "id": 9
           }
          }
         },

@@ -8,7 +8,7 @@ const DELETES: Risk = { kind: "deletes", region: "eu", nodeId: "eu-1", message: 
 
 function region(name: string, nodesAlive: number): RegionStatus {
   const counts = { partitions: 8, copies: 3, partitionsShort: 0, partitionsWithoutQuorum: 0 };
-  return { region: name, nodes: 3, nodesAlive, ...counts, delays: [] };
+  return { region: name, nodes: 3, nodesAlive, ...counts, essentialHosts: [], delays: [] };
 }
 
 function cluster(risks: readonly Risk[], ...regions: readonly RegionStatus[]): ClusterStatus {
@@ -76,6 +76,15 @@ it.each([
 ])("says of a safe region whether it cannot bear the loss of a node: %s", (_what, told, isSaid) => {
   const text = clusterText(cluster([], region("eu", 3), { ...region("us", 3), ...told }));
   expect(text.includes("the loss of one node stops writes at LOCAL_QUORUM in us;")).toBe(isSaid);
+});
+
+it("names a host that keeps most of three copies", () => {
+  const textWith = (copies: number) =>
+    clusterText(cluster([], region("eu", 3), { ...region("us", 3), copies, essentialHosts: ["h1"] }));
+  expect(textWith(3).match(/the loss of host .*?,/g)).toEqual([
+    "the loss of host h1 stops writes at LOCAL_QUORUM in us,",
+  ]);
+  expect(textWith(2)).not.toContain("host");
 });
 
 it("names the member that deletes wait for, where the node knows it", () => {

@@ -57,6 +57,15 @@ describe("the state of a cluster", () => {
     expect(status.risks).toMatchObject([{ kind: "RISK_KIND_DISK", nodeId: "eu-2" }]);
   });
 
+  it("names the hosts that a region cannot do without", () => {
+    const layout = layoutOf({ eu: 3, us: 3 });
+    const members = layout.members.map((member) =>
+      member.nodeId === "us-3" ? { ...member, host: "us-2" } : member,
+    );
+    const { regions } = statusOf({ ...layout, members });
+    expect(regions.map(({ essentialHosts }) => essentialHosts)).toEqual([[], ["us-2"]]);
+  });
+
   it("is safe with all replicas there", () => {
     const status = statusOf(layoutOf({ eu: 3, us: 3 }));
     expect(status.risks).toEqual([]);

@@ -23,6 +23,10 @@ export interface RegionStatus {
    * The fewest copies that the layout gives one of those partitions in the region. 0 from a node of an earlier version.
    */
   'copies'?: (number);
+  /**
+   * Hosts that keep so many copies of a partition that their loss stops writes at LOCAL_QUORUM in the region.
+   */
+  'essentialHosts'?: (string)[];
 }
 
 export interface RegionStatus__Output {
@@ -46,4 +50,8 @@ export interface RegionStatus__Output {
    * The fewest copies that the layout gives one of those partitions in the region. 0 from a node of an earlier version.
    */
   'copies': (number);
+  /**
+   * Hosts that keep so many copies of a partition that their loss stops writes at LOCAL_QUORUM in the region.
+   */
+  'essentialHosts': (string)[];
 }
