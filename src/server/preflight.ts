@@ -3,7 +3,7 @@
  * certificate, the files that tokens are checked with, and whether it reaches the other members. Nothing is created or changed.
  */
 import { constants, existsSync } from "node:fs";
-import { access, stat, statfs } from "node:fs/promises";
+import { access, readFile, stat, statfs } from "node:fs/promises";
 import { request } from "node:http";
 import { request as requestTls } from "node:https";
 import { isIP } from "node:net";
@@ -118,7 +118,16 @@ async function signInFindings({ auth: { adminTokenFile, jwt } }: ServerConfig): 
       ? []
       : [look(readAdminToken(adminTokenFile), `${adminTokenFile} has a token`, "")]),
     ...(jwt === undefined ? [] : [look(readIssuerKeys(jwt.keys), `${jwt.keys} has keys`, "jwt.keys: ")]),
+    ...(jwt === undefined ? [] : await privateKeyFindings(jwt.keys)),
   ]);
+}
+
+/** A node takes the public part of a private key, so nothing else shows this mistake. */
+async function privateKeyFindings(path: string): Promise<readonly Finding[]> {
+  const text = await readFile(path, "latin1").catch(() => "");
+  if (!/PRIVATE KEY-----|"d"\s*:/.test(text)) return [];
+  const message = `jwt.keys: ${path} holds a private key, with which anybody who reads it can make tokens: keep the public key alone there`;
+  return [{ subject: "sign-in", state: "warning", message }];
 }
 
 /** Undefined without TLS, and if the files cannot be used, which is a finding of its own. */
@@ -168,7 +177,7 @@ async function memberFindings(config: ServerConfig): Promise<readonly Finding[]>
     }),
   );
   const silent = found.filter((member) => !member.isReached).map((member) => member.nodeId);
-  return [
+  const summary: Finding =
     silent.length === 0
       ? {
           subject: "members",
@@ -180,10 +189,16 @@ async function memberFindings(config: ServerConfig): Promise<readonly Finding[]>
           subject: "members",
           state: "warning",
           message: `not reached, or not started yet: ${silent.join(", ")}`,
-        },
+        };
+  const isRefused = found.some((member) => member.tlsFault !== undefined);
+  return [
+    ...(isRefused && summary.state === "ok" ? [] : [summary]),
     ...found.flatMap(({ nodeId: peer, tlsFault: fault }): Finding[] => {
       if (fault === undefined) return [];
-      const message = `no TLS connection with ${peer} (${fault}): both certificates have to be of an authority that the other node has in tls.ca`;
+      const remedy = /expired/.test(fault)
+        ? "renew the certificate that has expired"
+        : "both certificates have to be of an authority that the other node has in tls.ca";
+      const message = `no TLS connection with ${peer} (${fault}): ${remedy}`;
       return [{ subject: "members", state: "problem", message }];
     }),
     ...strangers.map((peer): Finding => {

@@ -22,7 +22,7 @@ import { describeSelf, encodeReport } from "./admin/member-report.js";
 import { ServerMetrics } from "./admin/metrics.js";
 import { ClientPort } from "./client-port.js";
 import { formatHostPort, type HostPort } from "./config/addresses.js";
-import { certificateFaults, hostsOf } from "./config/certificate-faults.js";
+import { certificateFaults, hostsOf, trustNamesOf } from "./config/certificate-faults.js";
 import { Certificates } from "./config/certificates.js";
 import { clusterIdOf, layoutOf } from "./config/cluster-layout.js";
 import { refuseCoresFolder } from "./config/cores-folder.js";
@@ -270,6 +270,7 @@ export class AtollServer {
 
   /** What other members are told when an operator asks them about the cluster. */
   #describeSelf(): Buffer {
+    const files = this.#certificates?.files;
     return encodeReport(
       describeSelf({
         node: this.#host,
@@ -278,6 +279,10 @@ export class AtollServer {
         disk: this.#disk.usage,
         traffic: this.#metrics.traffic,
         certificateExpiresAtMs: this.#certificates?.expiresAtMs ?? 0,
+        trust: files && {
+          ...trustNamesOf(files),
+          certificateFaults: certificateFaults(files, "its certificate", hostsOf(this.config)),
+        },
         isSignInRequired: this.config.auth.isRequired,
       }),
     );

@@ -12,7 +12,7 @@ export {
 export type * as kv from "./kv-messages.js";
 export { nearestName } from "./nearest-name.js";
 export type * as peer from "./peer-messages.js";
-export { identityProblem, isCertificate, separateBlocks } from "./pem.js";
+export { identityProblem, isCertificate, isCutOff, separateBlocks } from "./pem.js";
 export { decodeStatusDetails, encodeStatusDetails, STATUS_DETAILS_KEY } from "./rich-error.js";
 export {
   AdminServiceClient,

@@ -14,6 +14,12 @@ export function separateBlocks(pem: Buffer): Buffer {
   return separated === text ? pem : Buffer.from(separated, "latin1");
 }
 
+/** Whether a block begins and does not end, as in a file that is still being written. TLS would ignore that block. */
+export function isCutOff(pem: Buffer | string): boolean {
+  const text = pem.toString("latin1");
+  return text.split("-----BEGIN ").length > text.split(/-----END [A-Z0-9 ]+-----/).length;
+}
+
 /** Whether the first block is one. TLS itself ignores an authority that it cannot read, and would then refuse everybody. */
 export function isCertificate(pem: Buffer): boolean {
   try {

@@ -156,6 +156,26 @@ it("ends the watch of a token whose key the operator takes out of the file", asy
   await expect(changes.next()).rejects.toMatchObject({ reason: "NOT_SIGNED_IN" });
 });
 
+it("goes on with a watch whose token was renewed, and ends one whose token has expired", async () => {
+  await expectDone(["admin", "user", "add", "cleo", "--without-password"], administrator());
+  await expectDone(["admin", "user", "grant", "cleo", "write", "--bucket", "feed"], administrator());
+  const [brief, lasting] = [await tokenOf("cleo", "8s"), await tokenOf("cleo", "1h")];
+  let present = brief;
+  const terms = { endpoints: [endpoint], tls: { caFile: join(certs, "ca.crt") } };
+  await using renewing = await connect({ ...terms, token: () => present });
+  await using fixed = await connect({ ...terms, token: brief });
+  const [kept, ended] = [renewing.register("feed").watch(), fixed.register("feed").watch()];
+  const [change, end] = [kept, ended].map((watch) => watch[Symbol.asyncIterator]().next());
+  await Promise.all([kept.ready(), ended.ready()]);
+  present = lasting;
+  await expect(end).rejects.toMatchObject({
+    reason: "NOT_SIGNED_IN",
+    message: expect.stringContaining("because it has expired"),
+  });
+  await renewing.register("feed").put("k", "v");
+  expect((await change)?.value).toMatchObject({ key: "k" });
+});
+
 it("takes tokens of the issuer that the configuration names, for users that it has", async () => {
   await expectDone(["admin", "user", "add", "ann", "--without-password"], administrator());
   expect((await expectDone(["admin", "whoami"], { ATOLL_TOKEN: await tokenOf("ann", "1h") })).stdout).toBe(

@@ -199,8 +199,10 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
   // The reader has closed the pipe, as `head` does.
   process.stdout.once("error", end);
   let timer: NodeJS.Timeout | undefined;
+  let hasBegun = false;
   try {
     await watch.ready();
+    hasBegun = true;
     if (flags.for !== undefined) timer = setTimeout(end, flags.for);
     let left = flags.limit ?? Number.POSITIVE_INFINITY;
     for await (const { change, shown } of changes) {
@@ -218,6 +220,7 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
     const error = AtollError.from(thrown);
     if (isJson) beginDocument();
     if (isJson) await printPaced(`${JSON.stringify(failureOf(error).document)}\n`);
+    else if (hasBegun && watch.token !== undefined) process.stderr.write(`token: ${watch.token}\n`);
     throw error;
   } finally {
     clearTimeout(timer);

@@ -14,6 +14,7 @@ export type RiskKind =
   | "lag"
   | "deletes"
   | "open-node"
+  | "no-link"
   | "unknown";
 
 /** Something that could cost data, or stop requests. */
@@ -108,6 +109,7 @@ const KINDS: Readonly<Record<admin.RiskKind__Output, RiskKind>> = {
   RISK_KIND_LAG: "lag",
   RISK_KIND_DELETES: "deletes",
   RISK_KIND_OPEN_NODE: "open-node",
+  RISK_KIND_NO_LINK: "no-link",
 };
 
 /** @internal */

@@ -124,6 +124,8 @@ async function nextReply(
   } catch (thrown) {
     if (thrown instanceof PageTimeout) return undefined;
     const error = AtollError.from(thrown);
+    // The next stream signs in with the present token, and fails if the program has not renewed it.
+    if (error.reason === "NOT_SIGNED_IN" && error.metadata.token === "expired") return undefined;
     const { scope } = attemptFailure(error);
     if (scope === "answer" || signal.aborted) throw error;
     dispatcher.refusedBy(header, partition, terms, scope);

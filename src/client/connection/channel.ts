@@ -14,6 +14,7 @@ import { identityProblem, isCertificate, KvServiceClient, separateBlocks } from 
 import { AtollError } from "../errors/atoll-error.js";
 import { checkOptions, optionNames } from "../options/option-names.js";
 import type { TlsOptions } from "../options/settings.js";
+import type { Authorization } from "../options/sign-in.js";
 import { CertificateFiles } from "./certificate-files.js";
 
 const MIB = 1024 * 1024;
@@ -49,18 +50,22 @@ const CHANNEL_OPTIONS = {
 /** A connection to one node, made at the first call and kept until closed. */
 export type KvStub = InstanceType<typeof KvServiceClient>;
 
-export function openKvStub(address: string, security: ChannelCredentials, authorization?: string): KvStub {
+export function openKvStub(
+  address: string,
+  security: ChannelCredentials,
+  authorization?: Authorization,
+): KvStub {
   return new KvServiceClient(address, security, channelOptions(authorization));
 }
 
-/** @param authorization the header that tells who the client is; undefined: it does not sign in */
-export function channelOptions(authorization: string | undefined): ClientOptions {
+/** @param authorization undefined if the client does not sign in */
+export function channelOptions(authorization: Authorization | undefined): ClientOptions {
   if (authorization === undefined) return CHANNEL_OPTIONS;
   return {
     ...CHANNEL_OPTIONS,
     // An interceptor would not do: calls that have one of their own leave out that of the channel.
     callInvocationTransformer: (call) => {
-      call.metadata.set("authorization", authorization);
+      call.metadata.set("authorization", authorization());
       return call;
     },
   };
@@ -78,7 +83,7 @@ export function closeStub(stub: Client): void {
 export interface ChannelTerms {
   readonly security: ChannelCredentials;
   /** See `channelOptions`. */
-  readonly authorization?: string | undefined;
+  readonly authorization?: Authorization | undefined;
   /** Requests share one stream to each node, of this cluster; undefined: each is a call of its own. */
   readonly pipelineTo: string | undefined;
 }

@@ -31,7 +31,7 @@ const EMPTY_FRAME_BYTES = 1;
 const IDLE_MS = 1_000;
 /**
  * Then the next operation opens another stream, on a newer connection if the node has asked for one, as nodes of earlier versions do: they
- * end old connections, with all that is out on them, a minute after they have said so.
+ * end old connections, with all that is out on them, a minute after they have said so. The new stream also signs in with a renewed token.
  */
 const AGE_MAX_MS = 30_000;
 

@@ -7,6 +7,7 @@ import { readFile } from "node:fs/promises";
 import type { JWTVerifyGetKey } from "jose";
 import * as z from "zod";
 import { textOfFile } from "../../codec/index.js";
+import { isCutOff } from "../../wire/index.js";
 import type { AuditLog } from "./audit-log.js";
 
 const LOOK_MS = 1_000;
@@ -74,6 +75,7 @@ async function textAt(path: string): Promise<string> {
 
 /** A set of keys in JSON, as issuers publish it, or public keys in PEM. An error quotes nothing, because a wrong file may hold a secret. */
 async function keysIn(text: string, path: string): Promise<Keys> {
+  if (isCutOff(text)) throw new Error(`${path} is cut off: a block of PEM has no end`);
   const { createLocalJWKSet } = await import("jose");
   const keys = new Map<string, JWTVerifyGetKey[]>();
   const add = (key: KeyObject | undefined, getKey: (key: KeyObject) => JWTVerifyGetKey): void => {

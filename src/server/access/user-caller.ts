@@ -60,7 +60,8 @@ export class UserCaller implements Caller {
     const list = this.#node.present.access;
     if (list === undefined) return USERS_UNKNOWN;
     if (list !== this.#list || list.version !== this.#version) this.#look(list);
-    if (this.#rights === undefined || this.#endsAtMs <= Date.now()) return SIGNED_OUT;
+    if (this.#rights === undefined) return SIGNED_OUT;
+    if (this.#endsAtMs <= Date.now()) return TOKEN_EXPIRED;
     const keyRefusal = this.#proof.kind === "jwt" ? this.#proof.keyRefusal() : undefined;
     if (keyRefusal !== undefined) return keyRefusal;
     if (this.#rights.allow(verb, scope)) return undefined;
@@ -92,16 +93,18 @@ function isInList(proof: Proof, user: User, list: AccessList): boolean {
 function notAllowed(user: string, verb: Verb, { bucket, prefix }: Scope): Failure {
   const needed = rightText({ verb, bucket, prefix: Buffer.alloc(0) });
   const where = bucket === "" ? "" : ` --bucket ${bucket}`;
-  if (bucket === SUBSCRIPTION_BUCKET)
+  // Whoever lists all subscriptions needs the right to the whole bucket.
+  if (bucket === SUBSCRIPTION_BUCKET && prefix.length > SUBSCRIPTION_TAG.length)
     return failure(
       "NOT_ALLOWED",
       `user ${user} lacks the right to ${needed}; nothing was done: who consumes a subscription also writes there, and an administrator can grant it with "atoll admin user grant ${user} write${where} --prefix ${SUBSCRIPTION_TAG}NAME/"`,
       { user, verb, bucket },
     );
-  const part = prefix.length === 0 ? "" : " --prefix …";
+  const isWhole = prefix.length === 0 || bucket === SUBSCRIPTION_BUCKET;
+  const part = isWhole ? "" : " --prefix …";
   return failure(
     "NOT_ALLOWED",
-    `user ${user} lacks the right to ${needed}${prefix.length === 0 ? "" : " at this key"}; nothing was done: an administrator can grant it with "atoll admin user grant ${user} ${verb}${where}${part}"`,
+    `user ${user} lacks the right to ${needed}${isWhole ? "" : " at this key"}; nothing was done: an administrator can grant it with "atoll admin user grant ${user} ${verb}${where}${part}"`,
     { user, verb, bucket },
   );
 }
@@ -113,4 +116,9 @@ export const USERS_UNKNOWN = failure(
 export const SIGNED_OUT = failure(
   "NOT_SIGNED_IN",
   "the user has been removed, or what it signed in with is no longer valid; nothing was done: connect again with other credentials",
+);
+const TOKEN_EXPIRED = failure(
+  "NOT_SIGNED_IN",
+  "the token is refused, because it has expired; nothing was done: sign in with a new one",
+  { token: "expired" },
 );

@@ -6,6 +6,7 @@
 import type { NodeState } from "../../node/index.js";
 import { type Layout, type LayoutView, type Member, viewOf } from "../../topology/index.js";
 import type { admin } from "../../wire/index.js";
+import { linkRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
 
 const SECOND_MS = 1_000;
@@ -68,7 +69,9 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...copies.flatMap((each) => removalRisks(each, view)),
       ...openNodeRisks(parts),
       ...layout.members.flatMap((member) => memberRisks(member, parts)),
+      ...trustRisks(parts),
       ...delayRisks(parts),
+      ...linkRisks(parts),
     ],
     regions: copies.map((each) => ({
       ...each,
@@ -318,6 +321,7 @@ function memberRisks({ nodeId, region }: Member, { maxClockDriftMs, nowMs, repor
         ? "the certificate has expired: renew it"
         : `the certificate expires in ${Math.floor(certificateDays)} days: renew it`,
     );
+  else for (const fault of report.certificateFaults) add("RISK_KIND_CERTIFICATE", fault);
   if (Math.abs(report.clockOffsetMs) > maxClockDriftMs / 2)
     add(
       "RISK_KIND_CLOCK",

@@ -33,6 +33,11 @@ const REPORT = z.object({
   p50Ms: amount,
   p99Ms: amount,
   certificateExpiresAtMs: amount,
+  /** Why others refuse its certificate, as far as it can tell by itself. */
+  certificateFaults: z.array(z.string()).max(16).catch([]),
+  /** See `trustNamesOf`. Both are empty without TLS. */
+  issuers: z.array(z.string()).max(1_000).catch([]),
+  authorities: z.array(z.string()).max(1_000).catch([]),
   /** Its setting. Undefined if its version does not tell. */
   auth: z.enum(["optional", "required"]).optional().catch(undefined),
   /** The ids of members that it hears: some may be cut off from whoever asks. */
@@ -53,6 +58,8 @@ interface SelfParts {
   readonly disk: DiskUsage;
   /** 0: it has none. */
   readonly certificateExpiresAtMs: number;
+  /** Undefined without TLS. */
+  readonly trust?: Pick<MemberReport, "certificateFaults" | "issuers" | "authorities"> | undefined;
   readonly isSignInRequired: boolean;
   readonly traffic: Traffic;
 }
@@ -64,6 +71,7 @@ export function describeSelf({
   node,
   region,
   traffic,
+  trust = { certificateFaults: [], issuers: [], authorities: [] },
   version,
 }: SelfParts): MemberReport {
   const status = node.status();
@@ -87,6 +95,7 @@ export function describeSelf({
     auditAgeMs: status.auditAgeMs ?? 0,
     clockOffsetMs: -medianOf([0, ...offsets]),
     certificateExpiresAtMs,
+    ...trust,
     auth: isSignInRequired ? "required" : "optional",
     ...traffic,
     hears: status.peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : [])),

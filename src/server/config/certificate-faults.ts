@@ -2,8 +2,9 @@
  * What is wrong with a node's certificate and its authorities, in words for its operator. A node starts all the same: who renews the files needs
  * no restart then. But without these words, only its peers and clients would say why they refuse it.
  */
-import { X509Certificate } from "node:crypto";
+import { createHash, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import { isCutOff } from "../../wire/index.js";
 import { parseHostPort } from "./addresses.js";
 import type { ServerConfig } from "./server-config.js";
 import { announcedAddress } from "./sole-node.js";
@@ -48,6 +49,8 @@ export function certificateFaults(
   const confusion = confusionAmong(authorities);
   if (distrust !== undefined) faults.push(`${file} ${distrust}`);
   else if (confusion !== undefined) faults.push(confusion);
+  if (isCutOff(ca))
+    faults.push("tls.ca is cut off: a block of PEM has no end, and its authority is not trusted");
   const missing = hosts.filter((host) => !isNamed(own, host));
   if (missing.length > 0)
     faults.push(`${file} does not name ${missing.join(", ")}, where others reach this node`);
@@ -56,6 +59,22 @@ export function certificateFaults(
     faults.push(`${file} is for servers only, and nodes show it as clients, too: it needs "clientAuth"`);
   if (!uses.includes(SERVER_USE)) faults.push(`${file} is for clients only: it needs "serverAuth"`);
   return faults;
+}
+
+/** Short hashes of names. A node cannot trust another one unless it has one of that one's issuers among its authorities. */
+interface TrustNames {
+  /** Who has signed the node's certificate, and each one of its chain. */
+  readonly issuers: string[];
+  readonly authorities: string[];
+}
+
+export function trustNamesOf({ ca, cert }: Pick<TlsFiles, "ca" | "cert">): TrustNames {
+  const hashOf = (name: string): string =>
+    createHash("sha256").update(name.toLowerCase()).digest("hex").slice(0, 12);
+  return {
+    issuers: certificatesIn(cert).map(({ issuer }) => hashOf(issuer ?? "")),
+    authorities: certificatesIn(ca).map(({ subject }) => hashOf(subject ?? "")),
+  };
 }
 
 /**

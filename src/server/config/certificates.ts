@@ -6,7 +6,7 @@
 import { X509Certificate } from "node:crypto";
 import type { experimental } from "@grpc/grpc-js";
 import type { Log } from "../../runtime/index.js";
-import { identityProblem, isCertificate } from "../../wire/index.js";
+import { identityProblem, isCertificate, isCutOff } from "../../wire/index.js";
 import { ConfigError } from "./layers.js";
 import type { TlsConfig } from "./server-config.js";
 import { readTlsFiles, type TlsFiles } from "./tls.js";
@@ -152,10 +152,18 @@ export class Certificates implements experimental.CertificateProvider {
   async #read(): Promise<[files: TlsFiles | undefined, problem: string | undefined]> {
     try {
       const files = await readTlsFiles(this.#config);
-      return [files, tlsFilesProblem(files, this.#config)];
+      return [files, tlsFilesProblem(files, this.#config) ?? this.#newCut(files)];
     } catch (error) {
       return [undefined, causeOf(error)];
     }
+  }
+
+  /** A node starts with a file that is cut off, and says so. But it does not give up a whole file for one. */
+  #newCut(files: TlsFiles): string | undefined {
+    const cut = (["cert", "ca", "clientCa"] as const).find(
+      (name) => isCutOff(files[name] ?? "") && !isCutOff(this.#files[name] ?? ""),
+    );
+    return cut && `${this.#config[cut]} is cut off: a block of PEM has no end`;
   }
 
   #take(files: TlsFiles): void {

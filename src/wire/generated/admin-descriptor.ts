@@ -343,7 +343,8 @@ export const descriptor = `{
           "RISK_KIND_CLOCK": 7,
           "RISK_KIND_LAG": 8,
           "RISK_KIND_DELETES": 9,
-          "RISK_KIND_OPEN_NODE": 10
+          "RISK_KIND_OPEN_NODE": 10,
+          "RISK_KIND_NO_LINK": 11
          }
         },
         "Risk": {

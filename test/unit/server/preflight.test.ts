@@ -129,6 +129,13 @@ describe("a host before a node starts there", () => {
     await writeFile(admin_token_file, "sixteen-characters");
     await writeFile(keys, authority.cert);
     expect(await findingsOf(settings)).toEqual([]);
+    await writeFile(keys, authority.key);
+    expect(await findingsOf(settings)).toEqual([expect.stringContaining(`${keys} holds a private key`)]);
+    for (const file of [keys, tls.ca]) await writeFile(file, authority.cert + own.cert.slice(0, 200));
+    expect(await findingsOf(settings)).toEqual([
+      expect.stringContaining("certificate: tls.ca is cut off"),
+      expect.stringContaining(`sign-in: jwt.keys: ${keys} is cut off`),
+    ]);
   });
 
   it("names a cluster to join that does not trust its certificate", async () => {

@@ -41,7 +41,7 @@ function statusOf(
   return clusterStateOf({
     layout,
     alive: new Set(alive),
-    reports: new Map(alive.map((nodeId) => [nodeId, { ...WELL, ...reports[nodeId] }])),
+    reports: new Map(alive.map((nodeId) => [nodeId, { ...WELL, hears: alive, ...reports[nodeId] }])),
     maxClockDriftMs: 500,
     nowMs: NOW_MS,
   });
@@ -55,6 +55,29 @@ describe("the state of a cluster", () => {
   it("names a node whose disk stands still", () => {
     const status = statusOf(layoutOf({ eu: 3 }), [], { "eu-2": { isDiskBehind: true } });
     expect(status.risks).toMatchObject([{ kind: "RISK_KIND_DISK", nodeId: "eu-2" }]);
+  });
+
+  it("names two nodes that run and do not hear each other", () => {
+    const layout = layoutOf({ eu: 3 });
+    const deaf = { hears: ["eu-1"] };
+    expect(statusOf(layout, [], { "eu-2": deaf }).risks).toEqual([]);
+    expect(statusOf(layout, [], { "eu-2": deaf, "eu-3": deaf }).risks).toMatchObject([
+      { kind: "RISK_KIND_NO_LINK", message: expect.stringMatching(/^no link between eu-2 and eu-3, though/) },
+    ]);
+  });
+
+  it("names a node that was forgotten in a change of the authority, while its links are still open", () => {
+    const renewed = { issuers: ["next"], authorities: ["next"] };
+    const forgotten = { issuers: ["old"], authorities: ["old", "next"] };
+    const reports = { "eu-1": renewed, "eu-2": forgotten, "eu-3": { ...forgotten, issuers: ["next"] } };
+    expect(statusOf(layoutOf({ eu: 4 }), [], reports).risks).toMatchObject([
+      { kind: "RISK_KIND_CERTIFICATE", message: expect.stringMatching(/^eu-2: tls.ca of eu-1 lacks/) },
+    ]);
+  });
+
+  it("passes on what a node has found wrong with its certificate", () => {
+    const status = statusOf(layoutOf({ eu: 3 }), [], { "eu-2": { certificateFaults: ["it is bad"] } });
+    expect(status.risks).toMatchObject([{ kind: "RISK_KIND_CERTIFICATE", message: "eu-2: it is bad" }]);
   });
 
   it("names the hosts that a region cannot do without", () => {

@@ -91,6 +91,14 @@ describe("the certificate files of a node", () => {
     expect(certificates.files.cert.equals(before.cert)).toBe(false);
   });
 
+  it("change nothing while a second authority is written in part", async () => {
+    const { certificates, config } = await open();
+    const before = certificates.files;
+    await writeFile(config.ca, Buffer.concat([before.ca, before.cert.subarray(0, 200)]));
+    await certificates.look();
+    expect(certificates.files).toBe(before);
+  });
+
   it("are said to end 30, 7 and 1 days ahead, and when they have, once each", async () => {
     const { certificates, lines } = await open();
     for (const days of [40, 29, 28, 6, 5, 0.5, 0.4, -1, -2])

@@ -23,7 +23,7 @@ export const RiskKind = {
    */
   RISK_KIND_DISK: 'RISK_KIND_DISK',
   /**
-   * A certificate has expired, or will soon.
+   * A certificate has expired or will soon, or members would refuse it.
    */
   RISK_KIND_CERTIFICATE: 'RISK_KIND_CERTIFICATE',
   /**
@@ -42,6 +42,10 @@ export const RiskKind = {
    * A node serves clients that have not signed in, while other nodes refuse them.
    */
   RISK_KIND_OPEN_NODE: 'RISK_KIND_OPEN_NODE',
+  /**
+   * Two members that are alive do not hear each other.
+   */
+  RISK_KIND_NO_LINK: 'RISK_KIND_NO_LINK',
 } as const;
 
 export type RiskKind =
@@ -73,7 +77,7 @@ export type RiskKind =
   | 'RISK_KIND_DISK'
   | 5
   /**
-   * A certificate has expired, or will soon.
+   * A certificate has expired or will soon, or members would refuse it.
    */
   | 'RISK_KIND_CERTIFICATE'
   | 6
@@ -97,5 +101,10 @@ export type RiskKind =
    */
   | 'RISK_KIND_OPEN_NODE'
   | 10
+  /**
+   * Two members that are alive do not hear each other.
+   */
+  | 'RISK_KIND_NO_LINK'
+  | 11
 
 export type RiskKind__Output = typeof RiskKind[keyof typeof RiskKind]

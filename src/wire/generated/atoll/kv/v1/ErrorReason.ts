@@ -94,7 +94,7 @@ export const ErrorReason = {
   ERROR_REASON_WRONG_CLUSTER: 'ERROR_REASON_WRONG_CLUSTER',
   /**
    * UNAUTHENTICATED: the cluster asks who the client is, and the client has not said so, or could not prove it. Nothing was
-   * done.
+   * done. The metadata has `token: expired` if the token of an open stream has ended: another stream may sign in with a new one.
    */
   ERROR_REASON_NOT_SIGNED_IN: 'ERROR_REASON_NOT_SIGNED_IN',
   /**
@@ -228,7 +228,7 @@ export type ErrorReason =
   | 21
   /**
    * UNAUTHENTICATED: the cluster asks who the client is, and the client has not said so, or could not prove it. Nothing was
-   * done.
+   * done. The metadata has `token: expired` if the token of an open stream has ended: another stream may sign in with a new one.
    */
   | 'ERROR_REASON_NOT_SIGNED_IN'
   | 22

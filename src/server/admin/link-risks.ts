@@ -1,0 +1,58 @@
+/**
+ * The risks that lie between two members. Both may be alive and well, so that neither tells of anything wrong. But they do not count for
+ * each other's quorums, and requests fail once a third member stops.
+ */
+import type { Layout } from "../../topology/index.js";
+import type { admin } from "../../wire/index.js";
+import type { MemberReport } from "./member-report.js";
+
+/** A message names so many nodes or pairs, and counts the rest. */
+const NAMED_MAX = 3;
+
+interface Members {
+  readonly layout: Layout;
+  readonly alive: ReadonlySet<string>;
+  readonly reports: ReadonlyMap<string, MemberReport>;
+}
+
+interface LinkRisk {
+  readonly kind: admin.RiskKind;
+  readonly message: string;
+  readonly region?: string;
+  readonly nodeId?: string;
+}
+
+/** A link outlasts a change of the certificates. So the distrust would otherwise show only at the next restart of either node. */
+export function trustRisks({ layout, reports }: Members): LinkRisk[] {
+  return layout.members.flatMap(({ nodeId, region }): LinkRisk[] => {
+    const issuers = reports.get(nodeId)?.issuers ?? [];
+    const refusing = layout.members.flatMap(({ nodeId: other }) => {
+      const authorities = reports.get(other)?.authorities ?? [];
+      const isKnown = other !== nodeId && issuers.length > 0 && authorities.length > 0;
+      return isKnown && !issuers.some((issuer) => authorities.includes(issuer)) ? [other] : [];
+    });
+    if (refusing.length === 0) return [];
+    const message = `${nodeId}: tls.ca of ${someOf(refusing)} lacks the authority of its certificate, so a link that ends is not made again: add that authority there, or give this node another certificate`;
+    return [{ kind: "RISK_KIND_CERTIFICATE", region, nodeId, message }];
+  });
+}
+
+/** Two members have no link if neither hears the other. It is enough that one of them tells so. */
+export function linkRisks({ alive, layout, reports }: Members): LinkRisk[] {
+  const ids = layout.members.map(({ nodeId }) => nodeId).filter((nodeId) => alive.has(nodeId));
+  const hears = (one: string, other: string): boolean | undefined => reports.get(one)?.hears.includes(other);
+  const pairs = ids.flatMap((one, at) =>
+    ids.slice(at + 1).flatMap((other) => {
+      const told = [hears(one, other), hears(other, one)];
+      return told.includes(false) && !told.includes(true) ? [`${one} and ${other}`] : [];
+    }),
+  );
+  if (pairs.length === 0) return [];
+  const message = `no link between ${someOf(pairs)}, though these nodes run: restart no other node now; "atoll admin status" at one of them says why`;
+  return [{ kind: "RISK_KIND_NO_LINK", message }];
+}
+
+function someOf(names: readonly string[]): string {
+  const rest = names.length - NAMED_MAX;
+  return `${names.slice(0, NAMED_MAX).join(", ")}${rest > 0 ? ` (and ${rest} more)` : ""}`;
+}
