@@ -9,8 +9,7 @@ export async function confirmRemoval(name: string): Promise<void> {
 
 /** Throws unless the person types this word. */
 export async function confirmTyped(question: string, word: string): Promise<void> {
-  if (!process.stdin.isTTY)
-    throw usageError("this cannot be undone: confirm with --yes, or run the command in a terminal");
+  requireTerminal();
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C closes it, and leaves the question without an answer.
   const closed = new AbortController();
@@ -21,4 +20,10 @@ export async function confirmTyped(question: string, word: string): Promise<void
   } finally {
     terminal.close();
   }
+}
+
+/** Throws if nobody can be asked. */
+export function requireTerminal(): void {
+  if (!process.stdin.isTTY)
+    throw usageError("this cannot be undone: confirm with --yes, or run the command in a terminal");
 }

@@ -130,8 +130,7 @@ it("lets each core save its writes when all were removed, and then fails", async
 
   const { code, stderr } = await new NodeProcess(flags).exit();
   expect([code, stderr]).toEqual([1, expect.stringContaining("no node of this host is a member")]);
-  const folders = ["core-1", "core-2"].map((core) => join(data, core));
-  const { stdout } = await atoll(["admin", "quarantine", "export", "--data", ...folders]);
+  const { stdout } = await atoll(["admin", "quarantine", "export", "--data", data]);
   expect(written).not.toEqual([]);
   for (const key of written) expect(stdout).toContain(`"${key}"`);
 });

@@ -5,12 +5,13 @@ import { type AdminClient, AtollError, type LayoutEdit, type LayoutReport } from
 import { MAX_CAPACITY, MAX_MBPS, MAX_REPLICAS_PER_REGION } from "../../topology/index.js";
 import { ANY_NODE, addEndpointOptions, type EndpointOptions, LAYOUT_TIMEOUT_MS } from "../client-options.js";
 import { failureOf, withAnyAdmin } from "../client-session.js";
-import { confirmRemoval } from "../confirm-removal.js";
+import { requireTerminal } from "../confirm-removal.js";
 import { CommandFailure, failed, printDocument, usageError } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
+import { type RemovalOptions, removeDead } from "./dead-removal.js";
 import { adding, checkNames, replacing } from "./layout-edits.js";
-import { differencesFrom, hasEmptyPlan, isUnderWay, type LayoutGoal } from "./layout-outcome.js";
+import { abandonedOf, differencesFrom, hasEmptyPlan, isUnderWay, type LayoutGoal } from "./layout-outcome.js";
 import { awaitedText, layoutText } from "./layout-text.js";
 
 /** A busy node may miss a look at the move. */
@@ -53,11 +54,6 @@ interface ShowOptions extends EndpointOptions {
 
 interface AddOptions extends EndpointOptions {
   readonly capacity?: number;
-}
-
-interface LostOptions extends EndpointOptions {
-  readonly lost?: boolean;
-  readonly yes?: boolean;
 }
 
 interface ApplyOptions extends EndpointOptions {
@@ -120,7 +116,7 @@ export function layoutCommand(): Command {
     .argument("<REGION...>", "their names")
     .option("--lost", "they are gone for good: remove their nodes at once, with what only they have")
     .option("--yes", "with --lost: do not ask")
-    .action((regions: string[], options: LostOptions) =>
+    .action((regions: string[], options: RemovalOptions) =>
       options.lost === true
         ? giveUp(regions, options)
         : plan(options, (layout) => ({ leaving: regions.flatMap((region) => nodesIn(layout, region)) })),
@@ -155,7 +151,7 @@ export function layoutCommand(): Command {
     (options: EndpointOptions) =>
       change(
         options,
-        (admin) => admin.layout.abort({ timeoutMs: options.timeout }),
+        (admin) => abort(admin, options),
         "the change is ended; `atoll admin layout` shows the capacities now, what is still handed over, and what is still planned",
       ),
   );
@@ -215,18 +211,33 @@ async function dropEmptyPlan(admin: AdminClient, version: number, options: Endpo
 }
 
 /** Removes all nodes of regions that are lost, in one step: none of them counts among those that have to agree. */
-async function giveUp(regions: readonly string[], options: LostOptions): Promise<void> {
+async function giveUp(regions: readonly string[], options: RemovalOptions): Promise<void> {
   const names = regions.join(" ");
-  if (options.yes !== true) await confirmRemoval(names);
+  if (options.yes !== true) requireTerminal();
   await change(
     options,
     async (admin) => {
       const layout = await describe(admin, options);
       const nodes = regions.flatMap((region) => nodesIn(layout, region));
-      return await admin.layout.giveUp(nodes, { timeoutMs: options.timeout });
+      return await removeDead(admin, names, options, () =>
+        admin.layout.giveUp(nodes, { timeoutMs: options.timeout }),
+      );
     },
     `given up: ${names}`,
   );
+}
+
+/** Former replicas hand their data over after an abort, too. If one of them is away, the next change has to wait for it. */
+async function abort(
+  admin: AdminClient,
+  options: EndpointOptions,
+): Promise<{ readonly layoutVersion: number }> {
+  const changed = await admin.layout.abort({ timeoutMs: options.timeout });
+  // The abort is made, whether or not the node answers again.
+  const awaited = await describe(admin, options).then(awaitedText, () => "");
+  if (awaited !== "")
+    process.stderr.write(`what has moved is still to be handed over, and waits for ${awaited}\n`);
+  return changed;
 }
 
 /** Whoever reverts during a move may mean to end that. */
@@ -323,6 +334,8 @@ async function moved(
         process.stderr.write(`waits for ${awaited}\n`);
       }
       toldOf = awaited;
+      const abandoned = awaited === "" || planned === undefined ? [] : abandonedOf(planned, last);
+      if (abandoned.length > 0) throw notAsPlanned(abandoned);
       const { both, copy, leave } = last.moving;
       total = Math.max(total, both + copy + leave);
       // A partition has taken over two of its three steps when its next replicas serve alone.

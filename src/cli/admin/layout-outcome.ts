@@ -21,6 +21,11 @@ export function differencesFrom(plan: LayoutGoal, { members, replicasPerRegion }
   return differences;
 }
 
+/** What will not be as planned, even once all that is under way is done. Members that are still to leave count as gone. */
+export function abandonedOf(plan: LayoutGoal, layout: LayoutReport): string[] {
+  return differencesFrom(plan, { ...layout, members: layout.members.filter(({ isLeaving }) => !isLeaving) });
+}
+
 /** Whether partitions move, or members wait to leave. */
 export function isUnderWay({ members, moving }: LayoutReport): boolean {
   return moving.copy + moving.both + moving.leave > 0 || members.some(({ isLeaving }) => isLeaving);

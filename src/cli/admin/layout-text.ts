@@ -64,6 +64,9 @@ export function layoutText(layout: LayoutReport, isAll = false): string {
   const cannotLeave = members
     .filter(({ isAlive, nodeId }) => !isAlive && planned.get(nodeId)?.isLeaving === true)
     .map(({ nodeId }) => nodeId);
+  const cannotReceive = members
+    .filter(({ isAlive, nodeId }) => !isAlive && (planned.get(nodeId)?.partitionsReceived ?? 0) > 0)
+    .map(({ nodeId }) => nodeId);
   const fields = fieldLines([
     ["layout", `${version}, with ${counted(partitionCount, "partition")}`],
     ["copies", `${next(replicasPerRegion, plan?.replicasPerRegion)} in each region${fewerText(layout)}`],
@@ -76,6 +79,9 @@ export function layoutText(layout: LayoutReport, isAll = false): string {
     ...(cannotLeave.length === 0
       ? []
       : [["cannot leave", `${cannotLeave.join(", ")}: away (${ifDead(members, cannotLeave)})`] as const]),
+    ...(cannotReceive.length === 0
+      ? []
+      : [["would wait for", `${cannotReceive.join(", ")}: away, and is to get data`] as const]),
   ]);
   const blocks = [
     fields,

@@ -1,20 +1,10 @@
 /** `atoll admin remove-member`: removes a dead member from the cluster for good, after a confirmation. */
 import { Command } from "commander";
-import {
-  addEndpointOptions,
-  type EndpointOptions,
-  LAYOUT_TIMEOUT_MS,
-  ONE_NODE,
-  singleEndpointOf,
-} from "../client-options.js";
+import { addEndpointOptions, LAYOUT_TIMEOUT_MS, ONE_NODE, singleEndpointOf } from "../client-options.js";
 import { withAdmin } from "../client-session.js";
-import { confirmRemoval } from "../confirm-removal.js";
+import { requireTerminal } from "../confirm-removal.js";
 import { printDocument, usageError } from "../failure.js";
-
-interface RemoveOptions extends EndpointOptions {
-  readonly lost?: boolean;
-  readonly yes?: boolean;
-}
+import { type RemovalOptions, removeDead } from "./dead-removal.js";
 
 const REMOVE_HELP = `
 NODE must be dead for good. Data that only it has is lost to the cluster, and its member number is never used again. If it comes
@@ -34,16 +24,18 @@ export function removeMemberCommand(): Command {
     .option("--lost", "also where half of the members or more are lost")
     .option("--yes", "do not ask")
     .addHelpText("after", REMOVE_HELP)
-    .action(async (nodeIds: readonly string[], options: RemoveOptions) => {
+    .action(async (nodeIds: readonly string[], options: RemovalOptions) => {
       const endpoint = singleEndpointOf(options);
       const [nodeId = "", ...more] = nodeIds;
       if (more.length > 0 && options.lost !== true)
         throw usageError("remove one member after the other, or say with --lost that all of them are lost");
       const names = nodeIds.join(" ");
-      if (options.yes !== true) await confirmRemoval(names);
+      if (options.yes !== true) requireTerminal();
       const limits = { timeoutMs: options.timeout };
       const { layoutVersion } = await withAdmin(endpoint, options, (admin) =>
-        options.lost === true ? admin.layout.giveUp(nodeIds, limits) : admin.removeMember(nodeId, limits),
+        removeDead(admin, names, options, () =>
+          options.lost === true ? admin.layout.giveUp(nodeIds, limits) : admin.removeMember(nodeId, limits),
+        ),
       );
       if (options.json === true) return printDocument({ layoutVersion });
       process.stdout.write(

@@ -45,8 +45,16 @@ export function defineStatus(
         const cluster = options.check === true ? await firstToTell(endpoints, options) : undefined;
         if (cluster !== undefined && options.json !== true)
           process.stdout.write(`${clusterText(cluster)}\n\n`);
-        await askEach(options, (admin) => admin.status(limits), cluster === undefined ? {} : { cluster });
-        if (cluster?.isSafe === false) process.exitCode = EXIT.failed;
+        const nodes: NodeStatus[] = [];
+        const ask = async (admin: AdminClient): Promise<NodeStatus> => {
+          const node = await admin.status(limits);
+          nodes.push(node);
+          return node;
+        };
+        await askEach(options, ask, cluster === undefined ? {} : { cluster });
+        const split = splitAmong(nodes);
+        if (split !== undefined) process.stderr.write(`${split}\n`);
+        if (cluster !== undefined && (!cluster.isSafe || split !== undefined)) process.exitCode = EXIT.failed;
         // Nobody could tell. If nobody answered, the exit code says that already.
         else if (options.check === true && cluster === undefined) process.exitCode ??= EXIT.failed;
         return;
@@ -62,6 +70,26 @@ export function defineStatus(
       }
       if (options.check === true && cluster?.isSafe !== true) process.exitCode = EXIT.failed;
     });
+}
+
+/**
+ * Names two nodes of one cluster id that are missing in each other's layouts. Each side takes itself for the whole cluster, so only
+ * somebody who asks both can tell. A node that is starting knows no peers yet.
+ */
+export function splitAmong(
+  nodes: readonly Pick<NodeStatus, "clusterId" | "layoutVersion" | "nodeId" | "peers" | "state">[],
+): string | undefined {
+  const started = nodes.filter(({ layoutVersion, state }) => layoutVersion > 0 && state !== "recovering");
+  const lacks = (one: (typeof nodes)[number], other: typeof one): boolean =>
+    one.nodeId !== other.nodeId && one.peers.every(({ nodeId }) => nodeId !== other.nodeId);
+  for (const one of started) {
+    const other = started.find(
+      (each) => each.clusterId === one.clusterId && lacks(one, each) && lacks(each, one),
+    );
+    if (other !== undefined)
+      return `AT RISK: ${[one.nodeId, other.nodeId].sort().join(" and ")} have the same cluster id, and neither has the other as a member: they are two clusters that share no writes. Keep one of them, as docs/operating.md says under "Two sides have given each other up"`;
+  }
+  return undefined;
 }
 
 /** The state of the cluster, from the first of the nodes that answers and knows it. */

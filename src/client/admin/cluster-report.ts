@@ -15,6 +15,7 @@ export type RiskKind =
   | "deletes"
   | "open-node"
   | "no-link"
+  | "move-stalled"
   | "unknown";
 
 /** Something that could cost data, or stop requests. */
@@ -110,6 +111,7 @@ const KINDS: Readonly<Record<admin.RiskKind__Output, RiskKind>> = {
   RISK_KIND_DELETES: "deletes",
   RISK_KIND_OPEN_NODE: "open-node",
   RISK_KIND_NO_LINK: "no-link",
+  RISK_KIND_MOVE_STALLED: "move-stalled",
 };
 
 /** @internal */

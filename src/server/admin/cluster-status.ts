@@ -4,7 +4,7 @@
  */
 
 import type { NodeState } from "../../node/index.js";
-import { type Layout, type LayoutView, type Member, viewOf } from "../../topology/index.js";
+import { awaitedMembers, type Layout, type LayoutView, type Member, viewOf } from "../../topology/index.js";
 import type { admin } from "../../wire/index.js";
 import { linkRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
@@ -72,6 +72,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...trustRisks(parts),
       ...delayRisks(parts),
       ...linkRisks(parts),
+      ...moveRisks(view, alive),
     ],
     regions: copies.map((each) => ({
       ...each,
@@ -115,18 +116,20 @@ function copiesIn(view: LayoutView, region: string, { alive, reports }: ClusterP
   const counts = { partitions: 0, partitionsShort: 0, partitionsWithoutQuorum: 0, partitionsWithoutSpare: 0 };
   let copies = 0;
   for (let partition = 0; partition < view.layout.partitionCount; partition++) {
-    const replicas = view
-      .replicasIn(partition, region)
-      .filter((member) => !view.isNewcomer(partition, member));
-    if (replicas.length === 0) continue;
+    // A quorum is counted in each of these sets. Members that still copy the partition, or only hand it over, are in none.
+    const sets = view.levelSets(partition).flatMap((set) => {
+      const replicas = set.get(region) ?? [];
+      return replicas.length === 0 ? [] : [replicas];
+    });
+    if (sets.length === 0) continue;
     const voting = hereFor(partition);
-    const left = replicas.filter((member) => voting.has(member)).length;
-    const needed = Math.floor(replicas.length / 2) + 1;
-    copies = copies === 0 ? replicas.length : Math.min(copies, replicas.length);
+    const leftOf = (set: readonly number[]): number => set.filter((member) => voting.has(member)).length;
+    const short = sets.filter((set) => leftOf(set) < set.length);
+    copies = Math.min(...(copies === 0 ? [] : [copies]), ...sets.map(({ length }) => length));
     counts.partitions++;
-    if (left < replicas.length) counts.partitionsShort++;
+    if (short.length > 0) counts.partitionsShort++;
     if (!view.hasQuorum(partition, region, voting)) counts.partitionsWithoutQuorum++;
-    else if (left === needed && left < replicas.length) counts.partitionsWithoutSpare++;
+    else if (short.some((set) => leftOf(set) - 1 <= set.length / 2)) counts.partitionsWithoutSpare++;
   }
   return { region, nodes: members.length, nodesAlive: here.size, copies, ...counts };
 }
@@ -154,7 +157,7 @@ function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
   );
   let [none, one, isMeantSo] = [0, 0, true];
   for (let partition = 0; partition < partitionCount; partition++) {
-    const replicas = view.replicaSet(partition).filter((member) => !view.isNewcomer(partition, member));
+    const replicas = view.replicaSet(partition).filter((member) => view.isVoter(partition, member));
     const left = replicas.filter((member) => here.get(member)?.has(partition) === false).length;
     if (left === 0) none++;
     if (left === 1) one++;
@@ -283,6 +286,15 @@ function removalRisks({ partitions, partitionsShort, region }: RegionCopies, vie
       message: `${region}: data has ${fewest} of ${replicasPerRegion} copies since a node was removed, and the loss of another one may stop writes at LOCAL_QUORUM: add a node, or plan \`atoll admin layout replicas ${fewest}\` if that is meant`,
     },
   ];
+}
+
+/** A change that waits for a member does not end by itself, and no other one can begin. */
+function moveRisks(view: LayoutView, alive: ReadonlySet<string>): Risk[] {
+  const idOf = (member: number): string => view.memberByNumber(member)?.nodeId ?? "";
+  const awaited = [...awaitedMembers(view, (member) => alive.has(idOf(member)))].map(idOf);
+  if (awaited.length === 0) return [];
+  const message = `a change of the layout stands still, because it waits for ${awaited.join(", ")}: "atoll admin layout" says what helps`;
+  return [{ kind: "RISK_KIND_MOVE_STALLED", message }];
 }
 
 /** Every node forwards requests, so one that asks nobody to sign in opens all data. */

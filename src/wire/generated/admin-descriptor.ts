@@ -344,7 +344,8 @@ export const descriptor = `{
           "RISK_KIND_LAG": 8,
           "RISK_KIND_DELETES": 9,
           "RISK_KIND_OPEN_NODE": 10,
-          "RISK_KIND_NO_LINK": 11
+          "RISK_KIND_NO_LINK": 11,
+          "RISK_KIND_MOVE_STALLED": 12
          }
         },
         "Risk": {

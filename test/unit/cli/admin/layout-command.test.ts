@@ -199,6 +199,14 @@ describe("layout wait", () => {
       message: expect.stringMatching(/not complete: n4 has capacity 1, not 0$/),
     });
   });
+
+  it("fails after an abort whose handover waits for a node that is away", async () => {
+    const leaving = applyChange(stageChange(FOUR, { leaving: ["n4"] }));
+    const takenOver = [1, 2].reduce((layout) => advanceMoves(layout, () => true) ?? layout, leaving);
+    await expect(waited(takenOver, takenOver, abortChange(takenOver))).rejects.toMatchObject({
+      message: expect.stringMatching(/not complete: n4 is still a member$/),
+    });
+  });
 });
 
 it("a revert during a move names the command that ends the move", async () => {

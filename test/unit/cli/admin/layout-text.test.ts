@@ -184,6 +184,15 @@ it("says before a plan is applied that a node which is away cannot leave", () =>
   expect(lineFor(false)).toMatch(/eu-3: away .*remove-member/);
 });
 
+it("says before a plan is applied that a node which is to get data is away", () => {
+  const { plan, ...rest } = oneOfThreeLeaves(false);
+  const members =
+    plan?.members.map((member) => ({ ...member, isLeaving: false, partitionsReceived: 9 })) ?? [];
+  expect(linesOf({ ...rest, plan: plan && { ...plan, members } })).toContain(
+    "would wait for eu-3: away, and is to get data",
+  );
+});
+
 it("says how to give a region up if none of its nodes is there", () => {
   const { members = [], ...rest } = oneOfThreeLeaves(false);
   const alone = members.map((member) => (member.nodeId === "eu-3" ? { ...member, region: "us" } : member));

@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { clusterStateOf } from "../../../../src/server/admin/cluster-status.js";
 import { decodeReport, encodeReport, type MemberReport } from "../../../../src/server/admin/member-report.js";
 import {
+  advanceMoves,
   applyChange,
   createLayout,
   type Layout,
@@ -150,13 +151,29 @@ describe("the state of a cluster", () => {
     expect(kindsOf(statusOf(two))).toEqual(["RISK_KIND_ONE_COPY"]);
     const copying = applyChange(stageChange(two, { capacities: new Map([["eu-2", 1]]) }));
     expect(kindsOf(statusOf(copying))).toEqual(["RISK_KIND_ONE_COPY"]);
-    expect(kindsOf(statusOf(copying, ["eu-2"]))).toEqual(["RISK_KIND_ONE_COPY"]);
+    expect(kindsOf(statusOf(copying, ["eu-2"]))).toEqual(["RISK_KIND_ONE_COPY", "RISK_KIND_MOVE_STALLED"]);
     const elsewhere = withMember(
       layoutOf({ eu: 3 }),
       { ...place, ...at, region: "us", nodeId: "us-1" },
       undefined,
     );
     expect(kindsOf(statusOf(elsewhere, ["us-1"]))).toEqual([]);
+  });
+
+  it("counts the spare copies of a partition that moves in each set that a quorum needs", () => {
+    const place = { region: "eu", zone: "z", host: "h", nodeId: "eu-4" };
+    const at = { clientAddress: "h:1", peerAddress: "h:2", adminAddress: "h:3" };
+    const four = withMember(layoutOf({ eu: 3 }), { ...place, ...at }, undefined);
+    const copying = applyChange(stageChange(four, { leaving: ["eu-3"], capacities: new Map([["eu-4", 1]]) }));
+    const both = advanceMoves(copying, () => true) ?? copying;
+    const leaving = advanceMoves(both, () => true) ?? both;
+    const without = (layout: Layout, ...away: string[]) =>
+      kindsOf(statusOf(layout, away)).map((kind) => String(kind).replace("RISK_KIND_", ""));
+    expect(without(both, "eu-3")).toContain("NO_SPARE");
+    expect(without(both, "eu-3", "eu-4")).toContain("NO_SPARE");
+    expect(without(leaving)).toEqual([]);
+    expect(without(leaving, "eu-3")).toEqual(["MOVE_STALLED"]);
+    expect(without(leaving, "eu-2", "eu-3")).toEqual(["NO_SPARE", "MOVE_STALLED"]);
   });
 
   it("does not count a node that is being filled again as a copy", () => {

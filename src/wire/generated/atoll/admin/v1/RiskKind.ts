@@ -46,6 +46,10 @@ export const RiskKind = {
    * Two members that are alive do not hear each other.
    */
   RISK_KIND_NO_LINK: 'RISK_KIND_NO_LINK',
+  /**
+   * A change of the layout waits for a member that is away.
+   */
+  RISK_KIND_MOVE_STALLED: 'RISK_KIND_MOVE_STALLED',
 } as const;
 
 export type RiskKind =
@@ -106,5 +110,10 @@ export type RiskKind =
    */
   | 'RISK_KIND_NO_LINK'
   | 11
+  /**
+   * A change of the layout waits for a member that is away.
+   */
+  | 'RISK_KIND_MOVE_STALLED'
+  | 12
 
 export type RiskKind__Output = typeof RiskKind[keyof typeof RiskKind]

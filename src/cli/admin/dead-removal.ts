@@ -1,0 +1,55 @@
+/** Removes dead members, and tells the operator what else that does: it may lose partitions, and it may end a change of the layout. */
+import { type AdminClient, AtollError, type LayoutReport } from "../../client/index.js";
+import type { EndpointOptions } from "../client-options.js";
+import { confirmRemoval } from "../confirm-removal.js";
+import { differencesFrom, isUnderWay } from "./layout-outcome.js";
+
+export interface RemovalOptions extends EndpointOptions {
+  readonly lost?: boolean;
+  readonly yes?: boolean;
+}
+
+const NO_COPY =
+  "warning: the nodes that are left have no complete copy of some partitions. Once the others are removed, keys will be missing, and " +
+  '"atoll admin status" will not say so. Keep their disks: a removed node that starts again saves its writes to a quarantine file.';
+
+/**
+ * Asks for a confirmation, unless the options have one, and then calls `remove`.
+ *
+ * @param names what the operator has to type
+ */
+export async function removeDead<Result>(
+  admin: AdminClient,
+  names: string,
+  { timeout: timeoutMs, yes }: RemovalOptions,
+  remove: () => Promise<Result>,
+): Promise<Result> {
+  const describe = (): Promise<LayoutReport | undefined> =>
+    admin.layout.describe({ timeoutMs }).catch(unlessTold);
+  const [cluster, before] = await Promise.all([admin.cluster({ timeoutMs }).catch(unlessTold), describe()]);
+  if (cluster?.risks.some(({ kind }) => kind === "no-copy") === true) process.stderr.write(`${NO_COPY}\n`);
+  if (yes !== true) await confirmRemoval(names);
+  const result = await remove();
+  const undone = before !== undefined && isUnderWay(before) ? undoneOf(before, await describe()) : [];
+  if (undone.length > 0)
+    process.stderr.write(
+      `The removal has ended the change that was under way: ${undone.join(", ")}. Plan again what is left of it.\n`,
+    );
+  return result;
+}
+
+/** What the change was to do for the members that stay, and will not do any more. */
+function undoneOf(before: LayoutReport, after: LayoutReport | undefined): string[] {
+  if (after === undefined) return [];
+  const staying = new Set(after.members.filter(({ isLeaving }) => !isLeaving).map(({ nodeId }) => nodeId));
+  return differencesFrom(
+    { ...before, members: before.members.filter(({ nodeId }) => staying.has(nodeId)) },
+    after,
+  );
+}
+
+/** The removal does not depend on these reports, which nodes of earlier versions do not have. It says by itself what is wrong. */
+function unlessTold(error: unknown): undefined {
+  if (error instanceof AtollError) return undefined;
+  throw error;
+}

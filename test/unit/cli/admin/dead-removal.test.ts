@@ -1,0 +1,50 @@
+/** What the operator is told around the removal of a dead member. */
+import { expect, it, onTestFinished, vi } from "vitest";
+import { removeDead } from "../../../../src/cli/admin/dead-removal.js";
+import { type AdminClient, AtollError } from "../../../../src/client/index.js";
+
+/** With these capacities, by node. */
+function layoutOf(capacities: Readonly<Record<string, number>>, copy: number) {
+  const members = Object.entries(capacities).map(([nodeId, capacity]) => ({
+    nodeId,
+    capacity,
+    isLeaving: false,
+  }));
+  return { members, replicasPerRegion: 3, moving: { copy, both: 0, leave: 0 } };
+}
+
+/** Resolves with all that was said, in its order. */
+async function removal(cluster: () => Promise<object>, before: object, after: object): Promise<string[]> {
+  const said: string[] = [];
+  vi.spyOn(process.stderr, "write").mockImplementation((text) => said.push(String(text)) > 0);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const describe = async () => (said.includes("removed") ? after : before);
+  const admin = { cluster, layout: { describe } } as unknown as AdminClient;
+  await removeDead(admin, "dead", { yes: true, timeout: 1_000 }, async () => said.push("removed"));
+  return said;
+}
+
+const withRisk = (kind: string) => async () => ({ risks: [{ kind }] });
+const STILL = layoutOf({ old: 1, dead: 1 }, 0);
+
+it("warns first if the nodes that are left lack partitions", async () => {
+  expect(await removal(withRisk("no-copy"), STILL, STILL)).toEqual([
+    expect.stringContaining("keys will be missing"),
+    "removed",
+  ]);
+  expect(await removal(withRisk("no-quorum"), STILL, STILL)).toEqual(["removed"]);
+});
+
+it("names what is undone of a change, and says nothing of one that goes on", async () => {
+  const moving = layoutOf({ old: 1, fresh: 1, dead: 1 }, 4);
+  expect(await removal(withRisk("no-spare"), moving, layoutOf({ old: 1, fresh: 0 }, 0))).toEqual([
+    "removed",
+    expect.stringContaining("ended the change that was under way: fresh has capacity 0, not 1."),
+  ]);
+  expect(await removal(withRisk("no-spare"), moving, layoutOf({ old: 1, fresh: 1 }, 4))).toEqual(["removed"]);
+});
+
+it("removes through a node that cannot tell of the cluster", async () => {
+  const unknown = new AtollError({ code: "UNIMPLEMENTED", reason: undefined, message: "no such call" });
+  expect(await removal(() => Promise.reject(unknown), STILL, STILL)).toEqual(["removed"]);
+});
