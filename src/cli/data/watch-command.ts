@@ -100,6 +100,7 @@ interface Feed<Item> extends AsyncIterable<Item> {
   ready(): Promise<void>;
   return(): Promise<unknown>;
   readonly token?: string | undefined;
+  readonly cutSinceMs?: number | undefined;
 }
 
 type Follow = <Shown extends object>(bucket: Keyed<Shown>) => Feed<Change<Shown, Uint8Array> & Acknowledged>;
@@ -200,6 +201,7 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
   process.stdout.once("error", end);
   let timer: NodeJS.Timeout | undefined;
   let hasBegun = false;
+  const cutTimer = tellOfCuts(watch);
   try {
     await watch.ready();
     hasBegun = true;
@@ -224,10 +226,28 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
     throw error;
   } finally {
     clearTimeout(timer);
+    clearInterval(cutTimer);
     signals.close();
     process.stdout.off("error", end);
     await watch.return();
   }
+}
+
+/** A shorter cut is a restart of a node, or a change to another one. */
+const CUT_TOLD_MS = 10_000;
+
+/** A watch tries again for ever, and would look like one of a quiet bucket. */
+function tellOfCuts(watch: Opened["watch"]): NodeJS.Timeout {
+  let wasCut = false;
+  return setInterval(() => {
+    const isCut = Date.now() - (watch.cutSinceMs ?? Number.POSITIVE_INFINITY) >= CUT_TOLD_MS;
+    if (isCut && !wasCut)
+      process.stderr.write(
+        "no node serves the watch, and it keeps trying; if all nodes were replaced, start it again with another --endpoint\n",
+      );
+    else if (wasCut && !isCut) process.stderr.write("the watch goes on\n");
+    wasCut = isCut;
+  }, 1_000).unref();
 }
 
 function documentOf({ dots, hlc, initial, key, kind }: AnyChange, { document }: Shown): string {

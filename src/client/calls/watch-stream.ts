@@ -67,6 +67,7 @@ export async function* watchReplies(
       let reply: WatchReply | undefined = opened.page;
       for (; reply !== undefined; reply = await nextReply(calls, partition, terms, opened, options.signal)) {
         failures = 0;
+        calls.dispatcher.streamAnswered(reply.header);
         const changes = reply.changes.filter((change) => known.isNews(change));
         yield { ...reply, changes };
         if (reply.resumeToken.length === 0) continue;

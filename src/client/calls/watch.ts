@@ -144,7 +144,10 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
     return this.#reached.resumeToken.length === 0 ? undefined : encodeStart(this.#reached);
   }
 
-  /** @internal Since when no node has served the watch, in milliseconds since 1970. Undefined while one does. */
+  /**
+   * Since when no node has served the watch, in milliseconds since 1970. Undefined while one does. The watch tries again for as long as the
+   * program waits, so this is how a program can tell a quiet bucket from a cluster that is out of reach.
+   */
   get cutSinceMs(): number | undefined {
     return this.#connection.cutSinceMs;
   }

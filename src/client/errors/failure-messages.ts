@@ -90,6 +90,7 @@ export function noCandidates(): AtollError {
   return new AtollError({
     code: "UNAVAILABLE",
     reason: undefined,
-    message: "the cluster has no node for this key in the regions that this client may ask",
+    message:
+      "the cluster has no node for this key in the regions that this client may ask: if its region was removed, connect with another region, or without regionOnly",
   });
 }

@@ -11,6 +11,8 @@ import { type Route, RoutingTable } from "./routing-table.js";
 const REFRESH_PAUSE_MS = 250;
 /** The shortest time between two looks for members that may have moved. Each fetches a whole layout. */
 const LOOK_PAUSE_MS = 2_000;
+/** A client that has had no reply for so long asks whether its layout is the present one. The answer is a header alone if it is. */
+const QUIET_MS = 5_000;
 
 /**
  * The cluster as this client knows it: the newest layout seen, and one handle for each of its nodes. Replies tell the
@@ -18,17 +20,25 @@ const LOOK_PAUSE_MS = 2_000;
  * next for as long as they keep their address.
  *
  * Members can move while the layout keeps its version, and then nobody tells. So a member that cannot be reached is looked for.
+ *
+ * A client that gets no replies asks now and then. Otherwise all nodes that it knows could leave before it has heard of a new one.
  */
 export class ClusterView {
   readonly #homeRegion: string;
   readonly #channel: ChannelTerms;
   readonly #source: LayoutSource;
   readonly #closing = new AbortController();
+  readonly #quietTimer: NodeJS.Timeout;
   #nodes = new Map<string, NodeHandle>();
   #table: RoutingTable;
   #refreshing: Promise<void> | undefined;
   #refreshedAtMs = Number.NEGATIVE_INFINITY;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
+  /** Who has answered last, so that there is a connection to it. */
+  #lastNode: NodeHandle | undefined;
+  #isQuiet = true;
+  /** Each refusal counts as a failed sign-in of the user. So the client does not ask by itself again until a call has succeeded. */
+  #isSignedOut = false;
 
   /**
    * The region has to be there at first. If it is removed later, the client goes on in the others.
@@ -47,11 +57,12 @@ export class ClusterView {
     this.#homeRegion = homeRegion;
     this.#table = this.#adopt(layout);
     const { regions } = this.#table;
-    if (regions.includes(homeRegion)) return;
-    throw AtollError.invalid(
-      "region",
-      `the cluster has no region "${homeRegion}"; it has: ${regions.join(", ")}`,
-    );
+    if (!regions.includes(homeRegion))
+      throw AtollError.invalid(
+        "region",
+        `the cluster has no region "${homeRegion}"; it has: ${regions.join(", ")}`,
+      );
+    this.#quietTimer = setInterval(() => this.#askIfQuiet(), QUIET_MS).unref();
   }
 
   get region(): string {
@@ -87,6 +98,9 @@ export class ClusterView {
   noticed(header: kv.ReplyHeader__Output | null, node: NodeHandle): void {
     if (header === null) return;
     node.isCatchingUp = header.catchingUp;
+    this.#lastNode = node;
+    this.#isQuiet = false;
+    this.#isSignedOut = false;
     if (header.layoutVersion === this.#table.versionText) return;
     if (BigInt(header.layoutVersion) > this.#table.version) this.refresh(node);
   }
@@ -104,8 +118,16 @@ export class ClusterView {
   /** Closes every connection. Idempotent. */
   async close(): Promise<void> {
     this.#closing.abort();
+    clearInterval(this.#quietTimer);
     await this.#refreshing;
     for (const node of this.#nodes.values()) node.close();
+  }
+
+  #askIfQuiet(): void {
+    const last = this.#lastNode;
+    const isUsable = last !== undefined && !last.isAvoided && this.#nodes.get(last.nodeId) === last;
+    if (this.#isQuiet && !this.#isSignedOut) this.refresh(isUsable ? last : undefined);
+    this.#isQuiet = true;
   }
 
   async #refresh(first: NodeHandle | undefined): Promise<void> {
@@ -123,8 +145,9 @@ export class ClusterView {
       if (layout?.clusterId !== clusterId) return;
       if (BigInt(layout.version) > version) this.#table = this.#adopt(layout);
       else if (BigInt(layout.version) === version) await this.#follow(layout);
-    } catch {
+    } catch (thrown) {
       // The layout at hand still serves; the next reply that tells of a newer one asks again.
+      this.#isSignedOut = AtollError.from(thrown).reason === "NOT_SIGNED_IN";
     }
   }
 

@@ -157,6 +157,12 @@ export class Dispatcher {
     if (header !== null) this.#served(header, partition, terms);
   }
 
+  /** Takes note of a later reply of a stream, which may tell of a newer layout. */
+  streamAnswered(header: kv.ReplyHeader__Output | null): void {
+    const node = this.#view.nodeOf(header?.nodeId ?? "");
+    if (node !== undefined) this.#view.noticed(header, node);
+  }
+
   /** Takes note of a refusal that came inside an answer, of one item of a batch or one page of a stream. */
   refusedBy(
     header: kv.ReplyHeader__Output | null,

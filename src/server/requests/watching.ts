@@ -87,6 +87,7 @@ class WatchWriter implements WatchListener {
   #timer: NodeJS.Timeout | undefined;
   #sentMoves = 0;
   #sentAtMs = 0;
+  #sentLayout: kv.ReplyHeader["layoutVersion"];
 
   constructor(
     stream: WatchStream,
@@ -119,7 +120,10 @@ class WatchWriter implements WatchListener {
       const refusal = this.#mayNot();
       if (refusal !== undefined) return this.failed(refusal);
       const isIdle = this.#stream.writableLength === 0;
-      if (isIdle && this.#isTokenDue) this.#write(this.#headers.current(), [], true);
+      const header = this.#headers.current();
+      // The client has to hear of new members before this node leaves.
+      const isOtherLayout = header.layoutVersion !== this.#sentLayout;
+      if (isIdle && (this.#isTokenDue || isOtherLayout)) this.#write(header, [], true);
     }, PERIOD_MS);
   }
 
@@ -150,6 +154,7 @@ class WatchWriter implements WatchListener {
   ): void {
     if (this.#handle === undefined || this.#stream.cancelled) return;
     if (hasToken) [this.#sentMoves, this.#sentAtMs] = [this.#handle.tokenVersion, performance.now()];
+    this.#sentLayout = header.layoutVersion;
     const resumeToken = hasToken ? Buffer.concat([this.#handle.token(), this.#mark]) : NO_TOKEN;
     this.#stream.write({ header, changes: changes.map(encodeChange), resumeToken }, left);
   }
