@@ -68,6 +68,8 @@ export type NodeEnd =
       readonly message: string;
       /** An operator had it emptied first, so that the others have all that it held. */
       readonly wasEmptied: boolean;
+      /** The host could not save what only this node has. */
+      readonly isUnsaved?: boolean;
     };
 
 /** Of `removeMember`: the version of the layout without the member, or why nothing was done. */
@@ -174,6 +176,11 @@ export interface UnreplicatedWrite {
   /** Which row of a set or a map it is; see `encodeRowKey`. Empty if the key has a single row. */
   readonly element: readonly Buffer[];
   readonly dot: Dot;
+  /**
+   * The dots of the partition that this node has applied and no other member is known to hold: those above `after`, up to `last`. One of
+   * them that this node does not tell was replaced. Only the first write of a partition has this, and none if the replica is in doubt.
+   */
+  readonly covers?: readonly { readonly after: number; readonly last: Dot }[];
   readonly hlc: Hlc;
   readonly state:
     | {

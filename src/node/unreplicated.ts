@@ -64,6 +64,7 @@ class ReplicaCollection {
   readonly #done: Done;
   #page: UnreplicatedWrite[] = [];
   #pageBytes = 0;
+  #isFirst = true;
   /** Of the log entries that there must be, those not found. */
   #missing = 0;
 
@@ -115,6 +116,12 @@ class ReplicaCollection {
     return mayBeLost && !this.#shared.covers(actor, counter) && !this.#replica.durableClock.isClosed(actor);
   }
 
+  #unsharedRanges(): NonNullable<UnreplicatedWrite["covers"]> {
+    return this.#replica.durableClock.dots
+      .filter((last) => this.#isUnshared(last))
+      .map((last) => ({ after: this.#isNothingShared ? 0 : this.#shared.counterOf(last.actor), last }));
+  }
+
   #readLog(actor: Actor, done: () => void): void {
     const first = this.#shared.counterOf(actor);
     const last = this.#replica.durableClock.counterOf(actor);
@@ -149,8 +156,12 @@ class ReplicaCollection {
 
   #add(rowKey: RowKey, { actor, counter }: Dot, hlc: bigint, state: UnreplicatedWrite["state"]): void {
     const { bucket, element, key, type } = decodeRowKey(rowKey);
-    const { partition } = this.#replica;
-    this.#page.push({ partition, type, bucket, key, element, dot: { actor, counter }, hlc, state });
+    const { doubt, partition } = this.#replica;
+    const write = { partition, type, bucket, key, element, dot: { actor, counter }, hlc, state };
+    this.#page.push(
+      this.#isFirst && doubt === undefined ? { ...write, covers: this.#unsharedRanges() } : write,
+    );
+    this.#isFirst = false;
     this.#pageBytes += rowKey.length + (state.kind === "value" ? state.data.length : 0);
   }
 

@@ -97,6 +97,7 @@ export class AtollServer {
     this.#host = new NodeHost({
       log,
       slowFromMs: config.log.slowFromMs,
+      isRejoining: config.isRejoining,
       rescue: (node, why) => rescue(config, node, why, log),
       onOver: (end) => this.#ended.fire(end),
       build: async (minimumIncarnation, onEnd) => {
@@ -363,7 +364,7 @@ async function rescue(
   } catch (error) {
     const cause = error instanceof Error ? error.message : String(error);
     const advice = `the writes that no other member is known to have could not be saved to ${dataFolder} (${cause}): they are still in the store, so make room if the disk is full, and start the node again`;
-    return { isNothingLost: false, advice };
+    return { isNothingLost: false, hasFailed: true, advice };
   }
 }
 

@@ -47,12 +47,19 @@ describe("quarantine export", () => {
 });
 
 describe("the quarantines of nodes that were removed together", () => {
-  /** A write is `partition key stamp value`. The value `-` stands for a delete, and `?` for a damaged row. */
+  /** A write is `partition key stamp value`. The value `-` stands for a delete, and `?` for a damaged row. Two more words are the counters that the file covers. */
   function folderWith(name: string, type: string, ...writes: readonly string[]): string {
     const lines = writes.map((write) => {
-      const [partition, key = "", stamp, value = ""] = write.split(" ");
+      const [partition, key = "", stamp, value = "", after, last] = write.split(" ");
       const state = { "-": "deleted", "?": "damaged" }[value] ?? "value";
-      const fields = { partition: Number(partition), type, dot: `1.1:${stamp}`, stamp, state };
+      const fields = {
+        partition: Number(partition),
+        type,
+        dot: `1.1:${stamp}`,
+        stamp,
+        state,
+        covers: last && [{ after: Number(after), last: `1.1:${last}` }],
+      };
       return `${JSON.stringify({ ...JSON.parse(line(key, "text", value)), ...fields })}\n`;
     });
     mkdirSync(join(folder, name));
@@ -96,6 +103,38 @@ describe("the quarantines of nodes that were removed together", () => {
       const { rows, stderr } = await exported("register", ...folders);
       expect(rows.sort()).toEqual(["a=new", "b=new", "c=v", "own=v", "same=v"]);
       expect(stderr).toMatch(/^5 rows, 2 others left out/);
+    }
+  });
+
+  it("give no sibling that one of the nodes has seen replaced", async () => {
+    const stale = folderWith("stale", "multi", "0 k 1 a 0 2", "0 k 2 b", "1 other 1 kept 0 1");
+    const fresh = folderWith("fresh", "multi", "0 k 3 late 0 3");
+    expect((await exported("multi", stale, fresh)).rows).toEqual(["k=late", "other=kept"]);
+  });
+
+  it("give what one of them left out because the other was a member then", async () => {
+    const early = folderWith("early", "multi", "0 k 2 b 1 2");
+    const late = folderWith("late", "multi", "0 k 1 a 0 1");
+    expect((await exported("multi", early, late)).rows).toEqual(["k=b", "k=a"]);
+  });
+
+  it("give their lines as one list, in which a removal counts more than what it has removed", async () => {
+    const stale = folderWith("stale", "set", "0 k 1 added 0 1");
+    const fresh = folderWith("fresh", "set", "0 k 1 - 0 2", "0 k 2 -");
+    for (const folders of [
+      [stale, fresh],
+      [fresh, stale],
+    ]) {
+      const { stdout } = await atoll(["admin", "quarantine", "lines", "--data", ...folders]);
+      expect(
+        stdout
+          .trim()
+          .split("\n")
+          .map((each) => JSON.parse(each)),
+      ).toMatchObject([
+        { dot: "1.1:1", state: "deleted" },
+        { dot: "1.1:2", state: "deleted" },
+      ]);
     }
   });
 

@@ -97,12 +97,12 @@ it("starts when the folder of a core that has left was deleted", async () => {
 });
 
 it("ends when it was emptied and a member dials it, and is that member again with the id that it names", async () => {
-  const { data, endpoint, flags, host } = await joinedHost();
+  const { data, endpoint, first, flags, host, other, otherFlags } = await joinedHost();
   await host.stop();
   await rm(data, { recursive: true });
 
   const founder = await new NodeProcess(flags).exit();
-  const [, clusterId] = /start the host with ATOLL_CLUSTER_ID=(cluster-\w+)\. /.exec(founder.stderr) ?? [];
+  const [, clusterId] = /start the host with --rejoin (cluster-\w+)\. /.exec(founder.stderr) ?? [];
   expect([founder.code, clusterId]).toEqual([1, expect.any(String)]);
   const refused = await new NodeProcess(flags).exit();
   expect([refused.code, refused.stderr]).toEqual([
@@ -111,7 +111,14 @@ it("ends when it was emptied and a member dials it, and is that member again wit
   ]);
 
   await rm(data, { recursive: true });
-  await new NodeProcess(flags, { ATOLL_CLUSTER_ID: clusterId ?? "" }).document();
+  await other.stop();
+  const again = new NodeProcess([...flags, "--rejoin", clusterId ?? ""]);
+  const early = (...words: string[]) => atoll([...words, "--timeout", "1000", "--endpoint", first.endpoint]);
+  const told = async () => (await early("admin", "status")).stdout;
+  await expect.poll(told, { timeout: 30_000 }).toContain("waits for another member");
+  expect((await early("put", "k", "v")).code).not.toBe(0);
+  new NodeProcess(otherFlags);
+  await again.document();
   const status = () => atoll(["admin", "status", "--endpoint", endpoint]);
   await expect.poll(async () => (await status()).code, { timeout: 30_000 }).toBe(0);
 });

@@ -41,7 +41,7 @@ that the setting is off, or that its description says what holds without it.`;
 /** The settings by section, in the order in which somebody who sets up a node comes to them. */
 const SECTIONS: readonly (readonly [title: string, paths: RegExp])[] = [
   ["The node", /^(?:node|region|zone|host|cores|data|listen\..*|announce|insecure)$/],
-  ["The cluster", /^(?:join|cluster\.(?!members\[\]).*|peer_addresses)$/],
+  ["The cluster", /^(?:join|rejoin|cluster\.(?!members\[\]).*|peer_addresses)$/],
   ["Members", /^cluster\.members\[\]\./],
   ["Certificates and users", /^(?:tls\..*|auth|admin_token_file|jwt\..*)$/],
   ["Durability, clocks and retries", /^(?:fsync.*|max_clock_drift_ms|request_id_window_ms|log_window_ms)$/],

@@ -10,7 +10,8 @@ import { showInLine } from "../data/json-value.js";
 import { EXIT, printDocument } from "../failure.js";
 import { printPaced } from "../paced-output.js";
 import { counted, tableLines, wholeNumber } from "../table.js";
-import { mergedWrites, quarantinedWrites, quarantineFiles } from "./quarantine-lines.js";
+import { quarantinedWrites, quarantineFiles } from "./quarantine-lines.js";
+import { mergedWrites } from "./quarantine-merge.js";
 
 interface ListOptions {
   readonly data: readonly string[];
@@ -42,10 +43,14 @@ With --json: {files: [{file, bucket, type, values, deletes, damaged, oldest, new
 const EXPORT_HELP = `
 Each line is {"key": …, "value": …}, as "import" reads it. Deletes, damaged rows, keys that are not text and values that cannot be
 decoded are left out and counted on stderr; the exit code is then 1. Values that have expired are left out, too. Imported values are
-new writes, so they replace what the cluster has, and expire as "import --ttl" says, else by the default of the bucket.
+new writes: they replace the value of a register, and stand beside those of a multi. They expire as "import --ttl" says, else by the default of the bucket.
 
-Name the folders of all nodes that were removed together. A write that several of them have comes once, and of a register only the
-newest write counts.`;
+Name the folders of all nodes that were removed together. A write that several of them have comes once, and one that was replaced at
+any of them is left out.`;
+
+const LINES_HELP = `
+Prints the lines of the files as one list, for a program of your own: all buckets and types, deletes included. A write that several
+nodes have comes once, and one that was replaced at any of them is left out.`;
 
 export function quarantineCommand(): Command {
   const command = new Command("quarantine").description(
@@ -70,6 +75,15 @@ export function quarantineCommand(): Command {
     .addOption(new Option("--type <T>", "the type of its keys").choices(BUCKET_TYPES).default("register"))
     .addHelpText("after", EXPORT_HELP)
     .action(exportValues);
+  command
+    .command("lines")
+    .description("all writes as JSON lines on stdout, as the files have them")
+    .requiredOption("--data <DIR...>", "the data folders of the removed nodes")
+    .addHelpText("after", LINES_HELP)
+    .action(async ({ data }: ListOptions) => {
+      for await (const { covers: _, ...write } of mergedWrites(await quarantineFiles(data), () => true))
+        await printPaced(`${JSON.stringify(write)}\n`);
+    });
   return command;
 }
 

@@ -22,22 +22,23 @@ const common = {
   keyHex: z.string().optional(),
   type: z.string(),
   dot: z.string(),
+  covers: z.array(z.object({ after: z.number(), last: z.string() })).optional(),
   stamp: z.string().regex(/^\d+$/),
   writtenAt: z.string(),
 };
 
 const Line = z.discriminatedUnion("state", [
-  z.object({
+  z.looseObject({
     ...common,
     state: z.literal("value"),
     encoding: z.enum(["bytes", "text", "msgpack", "json"]),
     data: z.base64(),
     expiresAt: z.string().optional(),
   }),
-  z.object({ ...common, state: z.enum(["deleted", "damaged"]) }),
+  z.looseObject({ ...common, state: z.enum(["deleted", "damaged"]) }),
 ]);
 
-type QuarantinedWrite = z.infer<typeof Line>;
+export type QuarantinedWrite = z.infer<typeof Line>;
 
 /** Those of each folder, oldest first. Throws `CommandFailure` when there is none at all, and names a folder without one otherwise. */
 export async function quarantineFiles(folders: readonly string[]): Promise<readonly string[]> {
@@ -48,7 +49,7 @@ export async function quarantineFiles(folders: readonly string[]): Promise<reado
   if (lacking.length === folders.length)
     throw failed(
       lacking.join("; "),
-      "A node that was removed from its cluster leaves one in its data folder, if it has writes that no other has.",
+      "A node that was removed from its cluster leaves one in its data folder, if it has writes that no other has. It writes the file when it hears of its removal, so start it once where it reaches a member.",
     );
   for (const line of lacking) process.stderr.write(`${line}\n`);
   return files.flat();
@@ -86,47 +87,4 @@ export async function* quarantinedWrites(file: string): AsyncGenerator<Quarantin
     if (!line.success) throw fault(z.prettifyError(line.error));
     yield line.data;
   }
-}
-
-/**
- * The writes of several files as one list. Nodes that were removed together have many of the same writes, and some may have missed the
- * newest one of a key. So each write comes once, and of a register only the one with the highest stamp.
- *
- * A node writes its partitions in ascending order, so only one partition is in memory at a time.
- */
-export async function* mergedWrites(
-  files: readonly string[],
-  isWanted: (write: QuarantinedWrite) => boolean,
-): AsyncGenerator<QuarantinedWrite> {
-  const readers = files.map(quarantinedWrites);
-  try {
-    const heads: (QuarantinedWrite | undefined)[] = [];
-    for (const reader of readers) heads.push(await nextOf(reader));
-    while (heads.some((head) => head !== undefined)) {
-      const partition = Math.min(...heads.map((head) => head?.partition ?? Number.POSITIVE_INFINITY));
-      const writes = new Map<string, QuarantinedWrite>();
-      for (const [at, reader] of readers.entries())
-        for (let head = heads[at]; head?.partition === partition; head = heads[at]) {
-          if (isWanted(head)) keepNewest(writes, head);
-          heads[at] = await nextOf(reader);
-        }
-      yield* writes.values();
-    }
-  } finally {
-    for (const reader of readers) await reader.return(undefined);
-  }
-}
-
-async function nextOf(reader: AsyncGenerator<QuarantinedWrite>): Promise<QuarantinedWrite | undefined> {
-  const next = await reader.next();
-  return next.done === true ? undefined : next.value;
-}
-
-/** A damaged row replaces nothing, because nobody knows what it held. */
-function keepNewest(writes: Map<string, QuarantinedWrite>, write: QuarantinedWrite): void {
-  const { bucket, dot, key, keyHex, stamp, state, type } = write;
-  const isReplacing = type === "register" && state !== "damaged";
-  const id = JSON.stringify([bucket, type, key, keyHex, ...(isReplacing ? [] : [dot, stamp, state])]);
-  const kept = writes.get(id);
-  if (kept === undefined || BigInt(kept.stamp) < BigInt(stamp)) writes.set(id, write);
 }

@@ -42,19 +42,11 @@ export function defineStatus(
       const [endpoint, ...more] = endpoints;
       const limits = { timeoutMs: options.timeout };
       if (endpoint === undefined || more.length > 0) {
-        const cluster = options.check === true ? await firstToTell(endpoints, options) : undefined;
+        const cluster = options.check === true ? await checkedAcross(endpoints, options) : undefined;
         if (cluster !== undefined && options.json !== true)
           process.stdout.write(`${clusterText(cluster)}\n\n`);
-        const nodes: NodeStatus[] = [];
-        const ask = async (admin: AdminClient): Promise<NodeStatus> => {
-          const node = await admin.status(limits);
-          nodes.push(node);
-          return node;
-        };
-        await askEach(options, ask, cluster === undefined ? {} : { cluster });
-        const split = splitAmong(nodes);
-        if (split !== undefined) process.stderr.write(`${split}\n`);
-        if (cluster !== undefined && (!cluster.isSafe || split !== undefined)) process.exitCode = EXIT.failed;
+        await askEach(options, (admin) => admin.status(limits), cluster === undefined ? {} : { cluster });
+        if (cluster?.isSafe === false) process.exitCode = EXIT.failed;
         // Nobody could tell. If nobody answered, the exit code says that already.
         else if (options.check === true && cluster === undefined) process.exitCode ??= EXIT.failed;
         return;
@@ -72,6 +64,28 @@ export function defineStatus(
     });
 }
 
+/** The state of the cluster, with a split among these nodes as its worst risk. */
+async function checkedAcross(
+  endpoints: readonly string[],
+  options: EndpointOptions,
+): Promise<ClusterStatus | undefined> {
+  const statusAt = (endpoint: string): Promise<NodeStatus[]> =>
+    withAdmin(endpoint, options, async (admin) => [await admin.status({ timeoutMs: options.timeout })]).catch(
+      () => [],
+    );
+  const [cluster, ...nodes] = await Promise.all([
+    firstToTell(endpoints, options),
+    ...endpoints.map(statusAt),
+  ]);
+  const message = splitAmong(nodes.flat());
+  if (cluster === undefined || message === undefined) return cluster;
+  return {
+    ...cluster,
+    isSafe: false,
+    risks: [{ kind: "no-link", region: "", nodeId: "", message }, ...cluster.risks],
+  };
+}
+
 /**
  * Names two nodes of one cluster id that are missing in each other's layouts. Each side takes itself for the whole cluster, so only
  * somebody who asks both can tell. A node that is starting knows no peers yet.
@@ -87,7 +101,7 @@ export function splitAmong(
       (each) => each.clusterId === one.clusterId && lacks(one, each) && lacks(each, one),
     );
     if (other !== undefined)
-      return `AT RISK: ${[one.nodeId, other.nodeId].sort().join(" and ")} have the same cluster id, and neither has the other as a member: they are two clusters that share no writes. Keep one of them, as docs/operating.md says under "Two sides have given each other up"`;
+      return `${[one.nodeId, other.nodeId].sort().join(" and ")} have the same cluster id, and neither has the other as a member: they are two clusters that share no writes. Keep one of them, as docs/operating.md says under "Two sides have given each other up"`;
   }
   return undefined;
 }

@@ -51,7 +51,7 @@ async function run({ foundingHostFolder, settings }: CoreStart): Promise<void> {
       await tell({ kind: "ready" });
     const end = await server.ended;
     if (end.kind === "stopped") return;
-    if (end.kind === "removed") await noteCoreLeft(server.config.dataFolder);
+    if (end.kind === "removed" && end.isUnsaved !== true) await noteCoreLeft(server.config.dataFolder);
     const hasLeft = end.kind === "removed" && end.wasEmptied;
     await tell(
       hasLeft

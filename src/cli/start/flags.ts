@@ -12,6 +12,7 @@ export interface StartFlags {
   readonly zone?: string;
   readonly host?: string;
   readonly join?: string;
+  readonly rejoin?: string;
   readonly cores?: number;
   readonly data?: string;
   readonly client?: string;
@@ -33,6 +34,10 @@ export function startFlags(name: string): Command {
     .option(
       "--join <HOST:PORT>",
       "become a member of the cluster in which a node has this peer port, and wait to be given data",
+    )
+    .option(
+      "--rejoin <CLUSTER>",
+      "for a first node or host that has lost its disk: wait for the other members of the cluster with this id",
     )
     .option("--cores <N>", "run N nodes on this host, each a process with ports of its own", anyWholeNumber)
     .option("--data <DIR>", "where the data is (default ./data)")

@@ -27,8 +27,7 @@ const NODE_ENTRIES = ["store", "mark"];
  * Returns the complete settings of each node, and creates the folder at the first start. Rejects when the folder
  * belongs to a single node or to another number of cores; then nothing was changed.
  *
- * A node that is no member any more is left out once its folder is deleted. With an empty one, it would take the cluster for new, and take
- * writes until it hears otherwise.
+ * A node that is no member any more is left out. No member dials it, so it might never hear of its removal again, and take writes.
  */
 export async function openCoresFolder(config: CoresConfig): Promise<readonly Settings[]> {
   const { clusterId, dataFolder, isOwnCluster, nodes } = config;
@@ -41,15 +40,15 @@ export async function openCoresFolder(config: CoresConfig): Promise<readonly Set
     );
   if (clusterId !== undefined && isOwnCluster) await storeGivenClusterId(dataFolder, clusterId);
   const id = clusterId ?? (await keptClusterId(dataFolder));
-  const kept = nodes.filter(({ data = "" }) => hasStore(data) || !existsSync(`${data}${LEFT_SUFFIX}`));
+  const kept = nodes.filter(({ data = "" }) => !existsSync(`${data}${LEFT_SUFFIX}`));
   if (kept.length === 0)
     throw new Error(
-      `no node of the data folder ${dataFolder} is a member of its cluster any more: take an empty folder`,
+      `no node of the data folder ${dataFolder} is a member of its cluster any more: see with "atoll admin quarantine list --data ${dataFolder}" whether they have left writes, and take an empty folder`,
     );
   return kept.map((node) => ({ ...node, cluster: { ...node.cluster, id } }));
 }
 
-/** Notes that the node of a core is no member any more. Never rejects: the next start tries again. */
+/** Notes that the node of a core is no member any more, and has saved what only it had. Never rejects: the next start tries again. */
 export async function noteCoreLeft(coreFolder: string): Promise<void> {
   await writeFile(`${coreFolder}${LEFT_SUFFIX}`, "", { flush: true }).catch(() => undefined);
 }
@@ -63,12 +62,8 @@ export async function refuseCoresFolder(dataFolder: string): Promise<void> {
   );
 }
 
-function hasStore(folder: string): boolean {
-  return NODE_ENTRIES.some((name) => existsSync(join(folder, name)));
-}
-
 async function claim(dataFolder: string, cores: number): Promise<void> {
-  if (hasStore(dataFolder))
+  if (NODE_ENTRIES.some((name) => existsSync(join(dataFolder, name))))
     throw new Error(
       `the data folder ${dataFolder} is that of a single node: start it without --cores, or take an empty folder`,
     );

@@ -39,16 +39,18 @@ const ID_TO_COME = "to-come";
 
 /** Throws `ConfigError`. */
 export function resolveHost(settings: Settings): HostConfig {
+  if (settings.rejoin !== undefined && settings.cluster?.members !== undefined)
+    throw new ConfigError(["rejoin: a node of a member list knows whom to ask; leave rejoin out"]);
   const entry = coresEntryOf(settings);
   if (entry === undefined) return { kind: "node", config: resolveConfig(settings) };
   if (settings.join !== undefined)
     throw new ConfigError([
       "join: several nodes of one host cannot join a cluster by one command; leave cores out, and start each of them with --join, " +
-        "and with a data folder and ports of its own. If this host began the cluster and has lost its disk, leave join out, and set " +
-        "cluster.id (ATOLL_CLUSTER_ID) to the id of the cluster",
+        "and with a data folder and ports of its own. If this host began the cluster and has lost its disk, leave join out, and give " +
+        "--rejoin the id of the cluster",
     ]);
   const members = settings.cluster?.members ?? [entry];
-  const clusterId = settings.cluster?.id;
+  const clusterId = settings.cluster?.id ?? settings.rejoin;
   const isOwnCluster = settings.cluster?.members === undefined;
   const id = clusterId ?? (isOwnCluster ? ID_TO_COME : undefined);
   const cluster = { ...settings.cluster, id, members };

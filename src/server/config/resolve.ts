@@ -31,6 +31,7 @@ export function resolveConfig(settings: Settings): ServerConfig {
     listen,
     announce: settings.announce,
     cluster: clusterOf(settings, members, listen, report),
+    isRejoining: settings.rejoin !== undefined,
     peerAddresses: settings.peer_addresses ?? {},
     fsync: settings.fsync ?? DEFAULTS.fsync,
     fsyncIntervalMs: settings.fsync_interval_ms ?? DEFAULTS.fsync_interval_ms,
@@ -116,8 +117,12 @@ function clusterOf(
   listen: Readonly<Record<ListenerName, HostPort>>,
   report: Report,
 ): ClusterConfig {
-  const cluster = settings.cluster ?? {};
+  const { rejoin } = settings;
+  const cluster = { ...settings.cluster, id: settings.cluster?.id ?? rejoin };
+  if (rejoin !== undefined && rejoin !== cluster.id)
+    report(`rejoin: ${rejoin}, but cluster.id is ${cluster.id}`);
   if (settings.join !== undefined) {
+    if (rejoin !== undefined) report("rejoin: a node that joins asks a member by itself; leave rejoin out");
     if (members !== undefined)
       report("join: a node that joins a cluster gets the members from there; leave cluster.members out");
     if (settings.region === undefined)

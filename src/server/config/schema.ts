@@ -226,6 +226,11 @@ export const settingsSchema = z.strictObject({
     .describe(
       "Addresses of members of a running cluster, their ports for nodes or for clients. At its first start the node becomes a member there, and waits until it is [given data](operating.md#grow-and-shrink). It needs no member list.",
     ),
+  rejoin: id
+    .optional()
+    .describe(
+      "The id of the cluster, for a first node or host that others have joined, and that has [lost its disk](operating.md#replace-a-node-or-its-disk). It takes no requests until one of the other members has connected.",
+    ),
   cores: whole(1, HIGHEST_CORES)
     .optional()
     .describe(

@@ -61,8 +61,8 @@ export function withoutMajority(address: string, details: string): string | unde
   return (
     `the member at ${address} has answered, but too few members are up to take a node in (${details}). Start those that are away. If they ` +
     'are lost, give them up together, and this node with them if it was a member: "atoll admin remove-member NODE… --lost". Then join ' +
-    "anew. Only the nodes of a first host with --cores need no --join: start that host as at first, on an empty folder, and set " +
-    'ATOLL_CLUSTER_ID to the id of the cluster, which "atoll admin status" shows'
+    "anew. Only the first node or host needs no --join: start it as at first, on an empty folder, and give " +
+    '--rejoin the id of the cluster, which "atoll admin status" shows'
   );
 }
 

@@ -38,6 +38,8 @@ import { SlowOperations } from "./slow-operations.js";
 export interface Rescue {
   /** There are none. */
   readonly isNothingLost: boolean;
+  /** They could not be saved, so the node has to be started again. */
+  readonly hasFailed?: boolean;
   readonly advice: string;
 }
 
@@ -46,6 +48,11 @@ interface NodeHostParts {
   readonly log: Log;
   /** Operations that take so long are logged. 0: none is. */
   readonly slowFromMs: number;
+  /**
+   * A node that has lost its disk takes the cluster for new until a member connects. Clients know its address, and would find no keys
+   * there, and leave writes. With this, the services get no node until it has a later layout than the first.
+   */
+  readonly isRejoining?: boolean;
   /**
    * The node was removed, or is of a second history: takes out what only it has, before it is closed. Resolves with what to tell its
    * operator; never rejects.
@@ -88,6 +95,9 @@ const LONGEST_PAUSE_MS = 5_000;
 const WELL_AFTER_MS = 10_000;
 const HAS_LEFT =
   "it has left the cluster, and the other members have all that it held; to join again, start with an empty data folder and --join";
+
+const REJOINING =
+  "this node waits for another member of the cluster to connect; if none does, start one, and check the id given to --rejoin and the node's addresses";
 
 /** Before the first node. */
 const NO_LAYOUT: Layout = {
@@ -188,14 +198,19 @@ export class NodeHost implements HostedNode {
   }
 
   get present(): FrontApi {
-    if (this.#node !== undefined) return this.#node;
+    const node = this.#serving;
+    if (node !== undefined) return node;
     const { reason, message } = this.#whyAbsent();
     return new AbsentNode(reason, message);
   }
 
   /** The layout as this node knows it; version 0 before the first node has started. */
   get layout(): Layout {
-    return this.#node?.layout ?? this.#lastLayout;
+    return this.#serving?.layout ?? this.#lastLayout;
+  }
+
+  get #serving(): NodeApi | undefined {
+    return this.#parts.isRejoining === true && this.#node?.layout.version === 1 ? undefined : this.#node;
   }
 
   execute(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
@@ -222,7 +237,7 @@ export class NodeHost implements HostedNode {
   }
 
   status(): NodeStatus {
-    const status = this.#node?.status();
+    const status = this.#serving?.status();
     const { reason, message } = this.#whyAbsent();
     if (status !== undefined)
       return this.#isDraining
@@ -238,7 +253,8 @@ export class NodeHost implements HostedNode {
   }
 
   #whyAbsent(): Absence {
-    return this.#isDraining ? { reason: "DRAINING", message: "this node is shutting down" } : this.#absence;
+    if (this.#isDraining) return { reason: "DRAINING", message: "this node is shutting down" };
+    return this.#node === undefined ? this.#absence : { reason: "NOT_READY", message: REJOINING };
   }
 
   /** Serves from this node until it ends; then it is gone at once, not when the loop gets round to it. */
@@ -300,10 +316,10 @@ export class NodeHost implements HostedNode {
   }
 
   async #rescued(life: NodeLife, end: RescuedEnd): Promise<NodeEnd> {
-    const { advice, isNothingLost } = await this.#parts.rescue(life.node, end.kind);
+    const { advice, hasFailed = false, isNothingLost } = await this.#parts.rescue(life.node, end.kind);
     if (end.kind === "second-history") return { ...end, message: `${end.message}; ${advice}` };
     if (end.wasEmptied && isNothingLost) return { ...end, message: HAS_LEFT };
-    return { ...end, wasEmptied: false, message: `${end.message}; ${advice}` };
+    return { ...end, wasEmptied: false, isUnsaved: hasFailed, message: `${end.message}; ${advice}` };
   }
 
   /** Tries until a node is open; undefined when the host was stopped meanwhile, or the identity refused. */

@@ -7,7 +7,7 @@
  *
  * `state` is value, deleted or damaged; only a value has `encoding`, its bytes as base64 in `data`, and `expiresAt` if it expires.
  * A row of a set also has `member`. A row of a map has `path`, the type of its `leaf`, and `member` if that is a set. Bytes that are no text
- * stand in `memberHex` and `pathHex` instead.
+ * stand in `memberHex` and `pathHex` instead. The first line of a partition may have `covers`: see `UnreplicatedWrite`.
  */
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
@@ -70,7 +70,7 @@ async function writeAll(path: string, nodeId: string, node: Pick<NodeApi, "unrep
 
 function lineOf(
   nodeId: string,
-  { bucket, dot, element, hlc, key, partition, state, type }: UnreplicatedWrite,
+  { bucket, covers, dot, element, hlc, key, partition, state, type }: UnreplicatedWrite,
 ): object {
   return {
     node: nodeId,
@@ -80,6 +80,9 @@ function lineOf(
     type: nameOf(DataType, type),
     ...(type === DataType.map ? placeInMap(element) : textOrHex("member", element[0])),
     dot: formatDot(dot),
+    ...(covers === undefined
+      ? {}
+      : { covers: covers.map(({ after, last }) => ({ after, last: formatDot(last) })) }),
     stamp: String(hlc),
     writtenAt: new Date(hlcWallMs(hlc)).toISOString(),
     state: state.kind,

@@ -205,7 +205,26 @@ describe("the writes that only a removed node has", () => {
     const state = { kind: "value", encoding: 0, data: Buffer.from("v"), expiresAtMs: 2 ** 45 };
     const place = { partition: PARTITION, type: DataType.register, bucket: "b", key: Buffer.from("k") };
     expect(collect(fixture).pages).toEqual([
-      [{ ...place, element: [], dot: { actor, counter: 1 }, hlc, state }],
+      [
+        {
+          ...place,
+          element: [],
+          dot: { actor, counter: 1 },
+          covers: [{ after: 0, last: { actor, counter: 1 } }],
+          hlc,
+          state,
+        },
+      ],
+    ]);
+  });
+
+  it("say with the first one which dots they cover, and not those that another member holds", () => {
+    const fixture = fixtureWith("shared", "a", "b");
+    const { actor } = fixture;
+    const writes = collect(fixture, { held: clockOf([actor, 1]) }).pages.flat();
+    expect(writes.map(({ covers }) => covers)).toEqual([
+      [{ after: 1, last: { actor, counter: 3 } }],
+      undefined,
     ]);
   });
 
@@ -264,7 +283,10 @@ describe("the writes that only a removed node has", () => {
     fixture.replica.join(register("unmarked"), { live: [dot], context: Context.ofDots([dot]) });
     vi.spyOn(fixture.replica.aheadRows, "list").mockImplementation((_after, done) => done([]));
     fixture.replica.setDoubt(newDoubt("regressed"));
-    expect(collect(fixture).told).toEqual(["unmarked: value", "done"]);
+    const { pages, told } = collect(fixture);
+    expect(told).toEqual(["unmarked: value", "done"]);
+    // Its clock may cover writes that it has lost.
+    expect(pages[0]?.[0]).not.toHaveProperty("covers");
   });
 
   it("are looked for in all rows if those that are ahead cannot be listed", () => {

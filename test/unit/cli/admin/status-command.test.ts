@@ -9,7 +9,7 @@ function node(nodeId: string, peers: readonly string[], told: Partial<NodeStatus
 
 it("names two nodes that have given each other up", () => {
   const nodes = [node("eu-1", ["eu-2"]), node("eu-2", ["eu-1"]), node("us-1", [])];
-  expect(splitAmong(nodes)).toMatch(/^AT RISK: eu-1 and us-1 have the same cluster id/);
+  expect(splitAmong(nodes)).toMatch(/^eu-1 and us-1 have the same cluster id/);
 });
 
 it.each([

@@ -76,6 +76,7 @@ describe("settings", () => {
   it("need nothing: a node alone, on loopback, with the documented defaults", () => {
     expect(parseConfig({})).toEqual({
       nodeId: "local-1",
+      isRejoining: false,
       dataFolder: "./data",
       listen: {
         client: { host: "127.0.0.1", port: 7400 },

@@ -37,14 +37,12 @@ it("keeps the cluster id that the settings have at the first start", async () =>
   expect(await openCoresFolder(host(data, 1))).toEqual([node]);
 });
 
-it("leaves out a core that has left, once its store is gone", async () => {
+it("leaves out a core that has left", async () => {
   const data = await folders.make();
   const started = async () => (await openCoresFolder(host(data, 2))).map(({ node }) => node);
   await started();
   await mkdir(join(data, "core-1", "store"), { recursive: true });
   await noteCoreLeft(join(data, "core-1"));
-  expect(await started()).toEqual(["local-1-core-1", "local-1-core-2"]);
-  await rmdir(join(data, "core-1", "store"));
   expect(await started()).toEqual(["local-1-core-2"]);
   await noteCoreLeft(join(data, "core-2"));
   await expect(started()).rejects.toThrow(`no node of the data folder ${data} is a member`);

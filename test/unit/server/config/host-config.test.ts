@@ -283,3 +283,11 @@ describe("wrong settings of cores", () => {
     );
   });
 });
+
+it.each([
+  [{ cluster: THREE, node: "web-1" }, "a node of a member list knows whom to ask"],
+  [{ join: "127.0.0.1:7501", region: "eu" }, "a node that joins asks a member by itself"],
+  [{ cluster: { id: "other" }, cores: 2 }, "but cluster.id is other"],
+])("rejoin is refused beside %j", (settings, why) => {
+  expect(problemsOf({ ...settings, rejoin: "c1" })).toEqual([expect.stringContaining(why)]);
+});

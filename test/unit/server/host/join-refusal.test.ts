@@ -18,7 +18,7 @@ it.each([
 
 it("says that a member has answered where too few have voted, and how a first host comes back", () => {
   const details = "no majority of the members has agreed to the next layout in time";
-  expect(withoutMajority("a:1", details)).toMatch(/^the member at a:1 has answered, .* ATOLL_CLUSTER_ID/);
+  expect(withoutMajority("a:1", details)).toMatch(/^the member at a:1 has answered, .* --rejoin/);
   expect(withoutMajority("a:1", "Deadline exceeded")).toBeUndefined();
 });
 
