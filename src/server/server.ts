@@ -24,7 +24,7 @@ import { ClientPort } from "./client-port.js";
 import { formatHostPort, type HostPort } from "./config/addresses.js";
 import { certificateFaults, hostsOf, trustNamesOf } from "./config/certificate-faults.js";
 import { Certificates } from "./config/certificates.js";
-import { clusterIdOf, layoutOf } from "./config/cluster-layout.js";
+import { clusterIdOf, keptRejoining, layoutOf } from "./config/cluster-layout.js";
 import { refuseCoresFolder } from "./config/cores-folder.js";
 import { exposures } from "./config/exposure.js";
 import type { ListenerName, ServerConfig } from "./config/server-config.js";
@@ -330,10 +330,16 @@ async function placeIn(
     const joined = { ...config, nodeId, cluster: { ...cluster, region } };
     return { config: joined, layoutAt: () => layout, members, claimOf: () => undefined };
   }
+  const isRejoining = await keptRejoining(config);
   const clusterId = await clusterIdOf(config);
   const claimOf = await claimCheck(config, foundingHostFolder, log);
   const members = cluster.kind === "members" ? cluster.members : [];
-  return { config, layoutAt: (ports) => layoutOf(config, cluster, clusterId, ports), members, claimOf };
+  return {
+    config: { ...config, isRejoining },
+    layoutAt: (ports) => layoutOf(config, cluster, clusterId, ports),
+    members,
+    claimOf,
+  };
 }
 
 /** Saves what only this node has, and says where it is. */
@@ -345,8 +351,8 @@ async function rescue(
 ): Promise<Rescue> {
   const rejoin =
     why === "removed"
-      ? "to use this machine again, start a node with an empty data folder and --join"
-      : `move ${dataFolder} aside, start the node again while other members run, keep clients away until it has their layout, and then import what you want to keep`;
+      ? "members that are away count, too, so keep the folder until they are back, and start this node again if one of them is removed; to use this machine again, start a node with an empty data folder and --join"
+      : `move ${dataFolder} aside (with --cores, the folder of the whole host), start the node again while other members run, with --rejoin and the id of the cluster unless it has a member list, and then import what you want to keep`;
   try {
     const { file, writes } = await writeQuarantine(dataFolder, nodeId, node);
     if (writes === 0 && why === "second-history")

@@ -112,9 +112,15 @@ it("ends when it was emptied and a member dials it, and is that member again wit
 
   await rm(data, { recursive: true });
   await other.stop();
-  const again = new NodeProcess([...flags, "--rejoin", clusterId ?? ""]);
+  const waiting = new NodeProcess([...flags, "--rejoin", clusterId ?? ""]);
   const early = (...words: string[]) => atoll([...words, "--timeout", "1000", "--endpoint", first.endpoint]);
   const told = async () => (await early("admin", "status")).stdout;
+  await expect.poll(told, { timeout: 30_000 }).toContain("waits for another member");
+  await waiting.stop();
+  const mistaken = await new NodeProcess([...flags, "--rejoin", "other"]).exit();
+  expect(mistaken.stderr).toContain(`was begun with --rejoin ${clusterId}, and not with other`);
+  // The folder remembers that it waits.
+  const again = new NodeProcess(flags);
   await expect.poll(told, { timeout: 30_000 }).toContain("waits for another member");
   expect((await early("put", "k", "v")).code).not.toBe(0);
   new NodeProcess(otherFlags);

@@ -45,12 +45,12 @@ Each line is {"key": …, "value": …}, as "import" reads it. Deletes, damaged 
 decoded are left out and counted on stderr; the exit code is then 1. Values that have expired are left out, too. Imported values are
 new writes: they replace the value of a register, and stand beside those of a multi. They expire as "import --ttl" says, else by the default of the bucket.
 
-Name the folders of all nodes that were removed together. A write that several of them have comes once, and one that was replaced at
-any of them is left out.`;
+Name the folders of all nodes that were removed together. A write that several of them have comes once, and one that another write in
+these files has replaced is left out.`;
 
 const LINES_HELP = `
 Prints the lines of the files as one list, for a program of your own: all buckets and types, deletes included. A write that several
-nodes have comes once, and one that was replaced at any of them is left out.`;
+nodes have comes once, and one that another write in these files has replaced is left out.`;
 
 export function quarantineCommand(): Command {
   const command = new Command("quarantine").description(

@@ -18,6 +18,28 @@ const ID_FILE = "cluster-id";
 export const FOUNDING_FILE = "founding";
 /** Of a node that joined a cluster. */
 export const JOINED_FILE = "joined-layout";
+/** Has the id that the node was given with `--rejoin`. */
+const REJOIN_FILE = "rejoin";
+
+/**
+ * Whether the node waits for the other members, by its configuration or by an earlier start. A service manager may start it again
+ * without the option. Rejects if the folder was begun for another cluster.
+ */
+export async function keptRejoining({ cluster, dataFolder, isRejoining }: ServerConfig): Promise<boolean> {
+  const file = join(dataFolder, REJOIN_FILE);
+  if (!existsSync(file)) {
+    if (!isRejoining || isUsed(dataFolder)) return isRejoining;
+    await createFolder(dataFolder);
+    await writeFile(file, `${cluster.id}\n`, { flush: true });
+    return true;
+  }
+  const kept = (await readFile(file, "utf8")).trim();
+  if (isRejoining && kept !== "" && kept !== cluster.id)
+    throw new Error(
+      `${dataFolder} was begun with --rejoin ${kept}, and not with ${cluster.id}; nothing was changed: if the first id was mistyped, empty the data folder, and start again`,
+    );
+  return true;
+}
 
 /** The configured id of the cluster, or else the one in the data folder. It may create the folder. */
 export async function clusterIdOf({ cluster, dataFolder }: ServerConfig): Promise<string> {

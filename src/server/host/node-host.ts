@@ -97,7 +97,7 @@ const HAS_LEFT =
   "it has left the cluster, and the other members have all that it held; to join again, start with an empty data folder and --join";
 
 const REJOINING =
-  "this node waits for another member of the cluster to connect; if none does, start one, and check the id given to --rejoin and the node's addresses";
+  'this node waits for another member of the cluster to connect; if one runs, its "atoll admin status" says why it has no link: the id given to --rejoin, and the addresses, region, name, cores and partitions have to be as before, and the data folder has to be emptied before one of them is changed';
 
 /** Before the first node. */
 const NO_LAYOUT: Layout = {
