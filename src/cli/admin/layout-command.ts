@@ -236,7 +236,9 @@ async function abort(
   // The abort is made, whether or not the node answers again.
   const awaited = await describe(admin, options).then(awaitedText, () => "");
   if (awaited !== "")
-    process.stderr.write(`what has moved is still to be handed over, and waits for ${awaited}\n`);
+    process.stderr.write(
+      `nodes that give up a partition still hand its data over, and that waits for ${awaited}\n`,
+    );
   return changed;
 }
 

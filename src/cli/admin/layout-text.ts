@@ -122,7 +122,7 @@ function movingText({ both, copy, leave }: LayoutReport["moving"]): string {
   const steps = [
     [copy, "copy their data"],
     [both, "are served by old and new nodes"],
-    [leave, "are served by the new nodes"],
+    [leave, "wait for a handover"],
   ] as const;
   const parts = steps.filter(([count]) => count > 0).map(([count, what]) => `${wholeNumber(count)} ${what}`);
   return `${counted(copy + both + leave, "partition")}: ${parts.join(", ")}`;

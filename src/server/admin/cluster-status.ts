@@ -4,8 +4,9 @@
  */
 
 import type { NodeState } from "../../node/index.js";
-import { awaitedMembers, type Layout, type LayoutView, type Member, viewOf } from "../../topology/index.js";
+import { type Layout, type LayoutView, type Member, viewOf } from "../../topology/index.js";
 import type { admin } from "../../wire/index.js";
+import { awaitedIds } from "./awaited-members.js";
 import { linkRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
 
@@ -72,7 +73,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...trustRisks(parts),
       ...delayRisks(parts),
       ...linkRisks(parts),
-      ...moveRisks(view, alive),
+      ...moveRisks(view, parts),
     ],
     regions: copies.map((each) => ({
       ...each,
@@ -289,9 +290,8 @@ function removalRisks({ partitions, partitionsShort, region }: RegionCopies, vie
 }
 
 /** A change that waits for a member does not end by itself, and no other one can begin. */
-function moveRisks(view: LayoutView, alive: ReadonlySet<string>): Risk[] {
-  const idOf = (member: number): string => view.memberByNumber(member)?.nodeId ?? "";
-  const awaited = [...awaitedMembers(view, (member) => alive.has(idOf(member)))].map(idOf);
+function moveRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
+  const awaited = awaitedIds(view, alive, reports);
   if (awaited.length === 0) return [];
   const message = `a change of the layout stands still, because it waits for ${awaited.join(", ")}: "atoll admin layout" says what helps`;
   return [{ kind: "RISK_KIND_MOVE_STALLED", message }];

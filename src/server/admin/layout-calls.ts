@@ -1,15 +1,9 @@
 /** What operators see of the layout, and how they change it. */
 import type { LayoutRequest, NodeApi } from "../../node/index.js";
 import { type Failure, failure } from "../../replication/index.js";
-import {
-  awaitedMembers,
-  type Layout,
-  LayoutError,
-  type Member,
-  planOf,
-  viewOf,
-} from "../../topology/index.js";
+import { type Layout, LayoutError, type Member, planOf, viewOf } from "../../topology/index.js";
 import type { admin } from "../../wire/index.js";
+import { awaitedIds } from "./awaited-members.js";
 import type { MemberReport } from "./member-report.js";
 import type { MoveProgress } from "./move-meter.js";
 import { changeOf, flowsOf } from "./replica-changes.js";
@@ -51,9 +45,9 @@ export function describeLayout(
   const isFull = ({ nodeId, number }: Member): boolean =>
     reports.get(nodeId)?.diskState === "low" &&
     moves.some(({ partition }) => view.isNewcomer(partition, number));
-  const awaited = awaitedMembers(view, (member) => alive.has(view.memberByNumber(member)?.nodeId ?? ""));
+  const awaited = new Set(awaitedIds(view, alive, reports));
   const waitsFor = members
-    .filter((member) => awaited.has(member.number) || isFull(member))
+    .filter((member) => awaited.has(member.nodeId) || isFull(member))
     .map(({ nodeId }) => nodeId);
   return {
     version,

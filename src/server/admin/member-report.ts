@@ -25,6 +25,11 @@ const REPORT = z.object({
   dataBytes: amount,
   hintsPending: amount,
   oldestHintMs: amount,
+  /** Copies of sloppy writes that it keeps, by the member that they are for. */
+  copiesHeld: z
+    .array(z.object({ nodeId: z.string(), count: amount }))
+    .max(1_000)
+    .catch([]),
   deletesBlockedMs: amount,
   auditAgeMs: amount,
   clockOffsetMs: z.number().catch(0),
@@ -91,6 +96,7 @@ export function describeSelf({
     dataBytes: disk.storeBytes,
     hintsPending: hints.reduce((sum, { pending }) => sum + pending, 0),
     oldestHintMs: Math.max(0, ...hints.map(({ oldestAgeMs }) => oldestAgeMs)),
+    copiesHeld: hints.flatMap(({ copiesHeld: count, nodeId }) => (count === 0 ? [] : [{ nodeId, count }])),
     deletesBlockedMs: Math.max(0, ...status.purgeBlockers.map(({ blockingMs }) => blockingMs)),
     auditAgeMs: status.auditAgeMs ?? 0,
     clockOffsetMs: -medianOf([0, ...offsets]),

@@ -220,6 +220,11 @@ export class MetricsRegistry {
     this.#gauge("atoll_hints_pending", "Writes that the node keeps for peers that are away.", () =>
       node.present.hints().reduce((sum, { pending }) => sum + pending, 0),
     );
+    this.#gauge(
+      "atoll_fallback_copies",
+      "Copies of sloppy writes that the node keeps for other members.",
+      () => node.present.hints().reduce((sum, { copiesHeld }) => sum + copiesHeld, 0),
+    );
     this.#gauge("atoll_hints_oldest_seconds", "For how long the first of these peers has been away.", () =>
       Math.max(0, ...node.present.hints().map(({ oldestAgeMs }) => oldestAgeMs / 1_000)),
     );

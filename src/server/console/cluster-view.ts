@@ -1,6 +1,8 @@
 /** The state of the cluster as HTML: the verdict, the regions on a map with the delays between them, and each node. */
+
 import type { Layout } from "../../topology/index.js";
 import type { ClusterState, MemberState, RegionState, Risk } from "../admin/cluster-status.js";
+import type { MemberReport } from "../admin/member-report.js";
 import { type Html, html, NOTHING } from "./html.js";
 import { MAP, placesOf } from "./world.js";
 
@@ -113,7 +115,7 @@ function nodeRow({ isAlive, nodeId, region, report }: MemberState): Html {
     `${report.partitionsHeld}${catching}`,
     size(report.dataBytes),
     report.diskTotalBytes === 0 ? "-" : size(report.diskFreeBytes),
-    report.hintsPending === 0 ? "-" : `${report.hintsPending} writes`,
+    keptText(report),
     report.version,
   ];
   return html`<tr>${name}<td class="${state === "ready" ? "" : "bad"}">${state}</td>${cells.map((cell) => html`<td>${cell}</td>`)}</tr>`;
@@ -136,4 +138,10 @@ function duration(ms: number): string {
 
 function size(bytes: number): string {
   return bytes < GIB ? `${(bytes / MIB).toFixed(1)} MiB` : `${(bytes / GIB).toFixed(1)} GiB`;
+}
+
+/** Hints, and copies of sloppy writes. */
+function keptText({ copiesHeld, hintsPending }: MemberReport): string {
+  const writes = copiesHeld.reduce((sum, { count }) => sum + count, hintsPending);
+  return writes === 0 ? "-" : `${writes} writes`;
 }

@@ -124,7 +124,7 @@ it("says why a plan cannot be applied, and how far a move is", () => {
   };
   expect(linesOf({ plan })).toContain("planned it cannot be applied: nobody is left");
   const lines = linesOf({ moving: { copy: 3, both: 0, leave: 1 }, maxMbps: 2_000 });
-  expect(lines).toContain("moving 4 partitions: 3 copy their data, 1 are served by the new nodes");
+  expect(lines).toContain("moving 4 partitions: 3 copy their data, 1 wait for a handover");
   expect(lines).toContain("pace at most 2,000 Mbit/s into each node");
 });
 

@@ -160,6 +160,16 @@ describe("the state of a cluster", () => {
     expect(kindsOf(statusOf(elsewhere, ["us-1"]))).toEqual([]);
   });
 
+  it("says that a node cannot leave while it keeps sloppy writes for one that is away", () => {
+    const leaving = { ...layoutOf({ eu: 5 }), leaving: [5] };
+    const stalled = (away: string[], keeper: string) =>
+      statusOf(leaving, away, { [keeper]: { copiesHeld: [{ nodeId: "eu-4", count: 80 }] } })
+        .risks.filter(({ kind }) => kind === "RISK_KIND_MOVE_STALLED")
+        .map(({ message }) => message);
+    expect(stalled(["eu-4"], "eu-5")).toEqual([expect.stringContaining("waits for eu-4")]);
+    expect([stalled(["eu-4"], "eu-1"), stalled([], "eu-5")]).toEqual([[], []]);
+  });
+
   it("counts the spare copies of a partition that moves in each set that a quorum needs", () => {
     const place = { region: "eu", zone: "z", host: "h", nodeId: "eu-4" };
     const at = { clientAddress: "h:1", peerAddress: "h:2", adminAddress: "h:3" };
