@@ -3,7 +3,6 @@
  * at what these tell of themselves.
  */
 
-import type { NodeState } from "../../node/index.js";
 import { type Layout, type LayoutView, type Member, viewOf } from "../../topology/index.js";
 import type { admin } from "../../wire/index.js";
 import { awaitedIds } from "./awaited-members.js";
@@ -135,13 +134,14 @@ function copiesIn(view: LayoutView, region: string, { alive, reports }: ClusterP
   return { region, nodes: members.length, nodesAlive: here.size, copies, ...counts };
 }
 
+/** Those that keep half of a set or more. Partitions that are held alike share their sets, which are looked at once. */
 function essentialHostsIn(view: LayoutView, region: string): string[] {
-  const members = view.membersIn(region);
-  const partitions = Array.from({ length: view.layout.partitionCount }, (_, partition) => partition);
-  return [...new Set(members.map(({ host }) => host))].filter((lost) => {
-    const left = new Set(members.filter(({ host }) => host !== lost).map(({ number }) => number));
-    return partitions.some((partition) => !view.hasQuorum(partition, region, left));
+  const all = Array.from({ length: view.layout.partitionCount }, (_, partition) => view.levelSets(partition));
+  const essential = [...new Set(all)].flat().flatMap((set) => {
+    const hosts = (set.get(region) ?? []).map((member) => view.memberByNumber(member)?.host ?? "");
+    return hosts.filter((host) => 2 * hosts.filter((each) => each === host).length >= hosts.length);
   });
+  return [...new Set(essential)].sort();
 }
 
 function withoutVote(report: MemberReport | undefined): readonly number[] {
@@ -384,47 +384,4 @@ function delayRisks(parts: ClusterParts): Risk[] {
       return [{ kind: "RISK_KIND_LAG", region, message }];
     }),
   );
-}
-
-/** As operators' clients get it. */
-export function encodeClusterState(state: ClusterState): admin.GetClusterStatusResponse {
-  const { layoutVersion, members, regions, risks } = state;
-  return {
-    risks: [...risks],
-    regions: regions.map((region) => ({
-      ...region,
-      delays: region.delays.map((delay) => ({ ...delay, silentMs: Math.round(delay.silentMs) })),
-    })),
-    members: members.map(({ report, ...member }) => ({ ...member, ...(report && encodeReport(report)) })),
-    layoutVersion,
-  };
-}
-
-const STATES: Readonly<Record<NodeState, admin.NodeState>> = {
-  JOINING: "NODE_STATE_JOINING",
-  READY: "NODE_STATE_READY",
-  CATCHING_UP: "NODE_STATE_CATCHING_UP",
-  DRAINING: "NODE_STATE_DRAINING",
-  RECOVERING: "NODE_STATE_RECOVERING",
-};
-
-/** These fields of a report are integers for clients. */
-const WHOLE_AMOUNTS = [
-  "partitionsHeld",
-  "partitionsCatchingUp",
-  "diskTotalBytes",
-  "diskFreeBytes",
-  "dataBytes",
-  "hintsPending",
-  "oldestHintMs",
-  "deletesBlockedMs",
-  "auditAgeMs",
-  "certificateExpiresAtMs",
-  "operationsPerSecond",
-] as const satisfies readonly (keyof MemberReport & keyof admin.MemberStatus)[];
-
-function encodeReport(report: MemberReport): Omit<admin.MemberStatus, "nodeId" | "region" | "isAlive"> {
-  const { clockOffsetMs, p50Ms, p99Ms, state, version } = report;
-  const whole = Object.fromEntries(WHOLE_AMOUNTS.map((name) => [name, Math.round(report[name])]));
-  return { ...whole, clockOffsetMs, p50Ms, p99Ms, version, state: STATES[state] };
 }

@@ -40,7 +40,8 @@ export function trustRisks({ layout, reports }: Members): LinkRisk[] {
 /** Two members have no link if neither hears the other. It is enough that one of them tells so. */
 export function linkRisks({ alive, layout, reports }: Members): LinkRisk[] {
   const ids = layout.members.map(({ nodeId }) => nodeId).filter((nodeId) => alive.has(nodeId));
-  const hears = (one: string, other: string): boolean | undefined => reports.get(one)?.hears.includes(other);
+  const heard = new Map([...reports].map(([nodeId, report]) => [nodeId, new Set(report.hears)]));
+  const hears = (one: string, other: string): boolean | undefined => heard.get(one)?.has(other);
   const pairs = ids.flatMap((one, at) =>
     ids.slice(at + 1).flatMap((other) => {
       const told = [hears(one, other), hears(other, one)];

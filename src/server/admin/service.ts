@@ -17,7 +17,7 @@ import { accessCalls } from "./access-calls.js";
 import { BackupTurns } from "./backup-turns.js";
 import { bucketCalls } from "./bucket-calls.js";
 import { askCluster, askReports } from "./cluster-reports.js";
-import { encodeClusterState } from "./cluster-status.js";
+import { encodeClusterState } from "./cluster-status-encoding.js";
 import { listConflicts } from "./conflict-listing.js";
 import { describeLayout, layoutRequestOf } from "./layout-calls.js";
 import type { MoveMeter } from "./move-meter.js";
