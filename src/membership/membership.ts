@@ -44,8 +44,9 @@ interface MembershipEvents {
    * This node was removed from the cluster.
    *
    * @param staying those known to be members still
+   * @param areAll whether all others are removed. The first release does not say who its members are.
    */
-  removed(message: string, staying: ReadonlySet<number>): void;
+  removed(message: string, staying: ReadonlySet<number>, areAll: boolean): void;
 }
 
 interface MembershipSettings {
@@ -274,7 +275,7 @@ export class Membership {
   }
 
   #removed(peer: number, reason: string, named: ReadonlySet<number> | undefined): void {
-    this.#events.removed(refusalText(reason), named ?? this.#likelyToStay(peer));
+    this.#events.removed(refusalText(reason), named ?? this.#likelyToStay(peer), named !== undefined);
   }
 
   /** A region is lost as a whole. So where the refusal names nobody, the other regions stay, and who refuses. */

@@ -122,6 +122,7 @@ export class StartedNode {
   #view: LayoutView;
   /** Once this node was removed: those known to be members still. */
   #staying: ReadonlySet<number> | undefined;
+  #knowsAllStaying = false;
   #isOver = false;
   #hasFailed = false;
   /** Batches written from now on carry the sketches. */
@@ -341,6 +342,11 @@ export class StartedNode {
     return this.#staying?.has(member) !== false;
   }
 
+  /** Whether this node has heard for certain that a member is removed, too. */
+  isRemoved(member: number): boolean {
+    return this.#knowsAllStaying && !this.isStaying(member);
+  }
+
   replicaPeers(partition: number): ReplicaPeers {
     const sets = this.view.levelSets(partition);
     const known = this.#neighbourhoods.get(sets);
@@ -456,8 +462,9 @@ export class StartedNode {
         incarnationBehind: (knownIncarnation, message) =>
           this.#endWith({ kind: "incarnation-behind", message, knownIncarnation }),
         identityRefused: (message) => this.#endWith({ kind: "identity-refused", message }),
-        removed: (message, staying) => {
+        removed: (message, staying, areAll) => {
           this.#staying = staying;
+          this.#knowsAllStaying = areAll;
           const { layout } = this.view;
           // One that never held data may hear of its leaving only now.
           const wasEmptied =

@@ -59,7 +59,7 @@ class ReplicaCollection {
   readonly #shared: VersionVector;
   readonly #isNothingShared: boolean;
   readonly #incarnationOf: (member: number) => number;
-  readonly #isStaying: (member: number) => boolean;
+  readonly #isRemoved: (member: number) => boolean;
   readonly #take: TakePage;
   readonly #done: Done;
   #page: UnreplicatedWrite[] = [];
@@ -71,7 +71,7 @@ class ReplicaCollection {
   constructor(node: StartedNode, replica: PartitionReplica, take: TakePage, done: Done) {
     this.#self = node.self.number;
     this.#incarnationOf = (member) => node.membership.incarnationOf(member);
-    this.#isStaying = (member) => node.isStaying(member);
+    this.#isRemoved = (member) => node.isRemoved(member);
     this.#replica = replica;
     this.#shared = heldByOthers(node, replica.partition);
     this.#isNothingShared = node.history.isSecond;
@@ -110,7 +110,7 @@ class ReplicaCollection {
   #isUnshared({ actor, counter }: Dot): boolean {
     if (this.#isNothingShared) return true;
     const member = actorMember(actor);
-    const isRemoved = member === this.#self || !this.#isStaying(member);
+    const isRemoved = member === this.#self || this.#isRemoved(member);
     // A member may have lost what it sent before a crash.
     const mayBeLost = isRemoved || actorIncarnation(actor) < this.#incarnationOf(member);
     return mayBeLost && !this.#shared.covers(actor, counter) && !this.#replica.durableClock.isClosed(actor);

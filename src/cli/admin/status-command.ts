@@ -21,6 +21,9 @@ had been asked alone. With --check, the first one that answers tells of the whol
 With --json: the node's document with {cluster: {isSafe, risks, regions, members}}; with several endpoints {nodes: [{endpoint, ...}]},
 with {endpoint, error} for a node that did not answer, and with --check {nodes, cluster}.`;
 
+const CANNOT_TELL =
+  "this node cannot say whether the cluster is safe, because it is starting or is of the first release: ask another node, or name several with --endpoint";
+
 /**
  * Adds the verb to its command.
  *
@@ -60,6 +63,7 @@ export function defineStatus(
         const parts = [...(cluster === undefined ? [] : [clusterText(cluster, node)]), statusText(node)];
         process.stdout.write(`${parts.join("\n\n")}\n`);
       }
+      if (options.check === true && cluster === undefined) process.stderr.write(`${CANNOT_TELL}\n`);
       if (options.check === true && cluster?.isSafe !== true) process.exitCode = EXIT.failed;
     });
 }

@@ -46,7 +46,7 @@ export const REMOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/unreplicated.ts",
-        find: "member === this.#self || !this.#isStaying(member);",
+        find: "member === this.#self || this.#isRemoved(member);",
         replace: "member === this.#self;",
       },
     ],

@@ -294,18 +294,21 @@ describe("a refusal of this node", () => {
   it("by a later layout removes it at once, and says who stays", () => {
     const f = new MembershipFixture().link(3);
     f.membership.refused(2, "REMOVED 2 node n1 was removed; members: 2, 7.");
-    expect(f.events).toEqual([["removed", "node n1 was removed", new Set([2, 7])]]);
+    expect(f.events).toEqual([["removed", "node n1 was removed", new Set([2, 7]), true]]);
   });
 
   it("that names no members counts on the peer that refuses, and on the other regions", () => {
     const f = new MembershipFixture(["eu", "eu", "eu", "us", "us", "ap"]);
     f.membership.refused(3, "REMOVED 2 node n1 was removed");
-    expect(f.events).toEqual([["removed", "node n1 was removed", new Set([3, 4, 5, 6])]]);
+    expect(f.events).toEqual([["removed", "node n1 was removed", new Set([3, 4, 5, 6]), false]]);
   });
 
   it.each([
     [IN_USE, ["identityRefused", IN_USE]],
-    ["REMOVED 1 node n1 was removed; members: 2, 3.", ["removed", "node n1 was removed", new Set([2, 3])]],
+    [
+      "REMOVED 1 node n1 was removed; members: 2, 3.",
+      ["removed", "node n1 was removed", new Set([2, 3]), true],
+    ],
   ])("is believed only when it has lasted: %s", (reason, event) => {
     const f = new MembershipFixture();
     f.membership.refused(2, reason);

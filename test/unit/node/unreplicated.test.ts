@@ -135,7 +135,7 @@ it("also has a write that no clock tells of, because its author has lost its dis
   lab.runFor(100);
   const node = {
     ...{ replicas: new Map([[0, replica]]), self: environment.self, view: lab.view, replicator },
-    ...{ membership: { incarnationOf: () => 2 }, isStaying: () => true },
+    ...{ membership: { incarnationOf: () => 2 }, isStaying: () => true, isRemoved: () => false },
     history: { isSecond: false },
   } as unknown as StartedNode;
   const keys: string[] = [];
@@ -177,6 +177,7 @@ describe("the writes that only a removed node has", () => {
     const node = {
       ...{ replicas: new Map([[PARTITION, replica]]), self: { number: 1 }, isStaying: () => isStaying },
       history: { isSecond: false },
+      isRemoved: () => false,
       view: { layout: { replicaSets: { [PARTITION]: [1, 2] } } },
       replicator: { peerClocks: { get: clockAt } },
       membership: { incarnationOf: () => incarnation },
