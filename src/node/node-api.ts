@@ -177,8 +177,8 @@ export interface UnreplicatedWrite {
   readonly element: readonly Buffer[];
   readonly dot: Dot;
   /**
-   * The dots of the partition that this node has applied and no other member is known to hold: those above `after`, up to `last`. One of
-   * them that this node does not tell was replaced. Only the first write of a partition has this, and none if the replica is in doubt.
+   * The dots of the partition that this node has applied and no other member is known to hold: those above `after`, up to `last`. A value
+   * among them that this node does not tell was replaced or removed. Only the first write of a partition has this, and none if the replica is in doubt.
    */
   readonly covers?: readonly { readonly after: number; readonly last: Dot }[];
   readonly hlc: Hlc;

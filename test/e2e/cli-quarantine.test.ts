@@ -138,6 +138,22 @@ describe("the quarantines of nodes that were removed together", () => {
     }
   });
 
+  it("keep a removal that one of them could not list, and drop one whose row was written again", async () => {
+    const fromLog = folderWith("log", "multi", "0 gone 1 - 0 2", "0 back 2 -");
+    // A node whose log does not reach back reads its rows, and a removal leaves none.
+    const fromRows = folderWith("rows", "multi", "0 back 3 again 0 3");
+    const { stdout } = await atoll(["admin", "quarantine", "lines", "--data", fromLog, fromRows]);
+    expect(
+      stdout
+        .trim()
+        .split("\n")
+        .map((each) => JSON.parse(each)),
+    ).toMatchObject([
+      { key: "gone", state: "deleted" },
+      { key: "back", state: "value" },
+    ]);
+  });
+
   it("give each sibling once, and a folder without a file is named", async () => {
     const one = folderWith("one", "multi", "0 k 1 x", "0 k 2 y");
     const two = folderWith("two", "multi", "0 k 2 y", "0 k 3 z");

@@ -7,10 +7,11 @@ import { type QuarantinedWrite, quarantinedWrites } from "./quarantine-lines.js"
 /** What one file says of one partition. */
 interface Part {
   readonly writes: QuarantinedWrite[];
-  /** By actor, the counters that the node had applied, and took for its own to save. */
+  /** By actor, the counters that the node had applied and that no member was known to hold. */
   readonly covered: Map<string, { readonly after: number; readonly last: number }>;
-  /** The dots of all its lines. */
+  /** The dots and the rows of all its lines. */
   readonly dots: Set<string>;
+  readonly rows: Set<string>;
 }
 
 /** A node writes its partitions in ascending order, so only one partition is in memory at a time. */
@@ -26,7 +27,7 @@ export async function* mergedWrites(
       const partition = Math.min(...heads.map((head) => head?.partition ?? Number.POSITIVE_INFINITY));
       const parts: Part[] = [];
       for (const [at, reader] of readers.entries()) {
-        const part: Part = { writes: [], covered: new Map(), dots: new Set() };
+        const part: Part = { writes: [], covered: new Map(), dots: new Set(), rows: new Set() };
         parts.push(part);
         for (let head = heads[at]; head?.partition === partition; head = heads[at]) {
           note(part, head);
@@ -46,9 +47,10 @@ async function nextOf(reader: AsyncGenerator<QuarantinedWrite>): Promise<Quarant
   return next.done === true ? undefined : next.value;
 }
 
-function note({ covered, dots }: Part, { covers = [], dot }: QuarantinedWrite): void {
-  dots.add(dot);
-  for (const { after, last } of covers) {
+function note({ covered, dots, rows }: Part, write: QuarantinedWrite): void {
+  dots.add(write.dot);
+  rows.add(rowOf(write));
+  for (const { after, last } of write.covers ?? []) {
     const [actor, counter] = actorAndCounter(last);
     covered.set(actor, { after, last: counter });
   }
@@ -57,7 +59,7 @@ function note({ covered, dots }: Part, { covers = [], dot }: QuarantinedWrite): 
 function merged(parts: readonly Part[]): Iterable<QuarantinedWrite> {
   const kept = new Map<string, QuarantinedWrite>();
   for (const write of parts.flatMap(({ writes }) => writes)) {
-    if (parts.some((part) => knowsReplaced(part, write.dot))) continue;
+    if (parts.some((part) => knowsReplaced(part, write))) continue;
     const id = identityOf(write);
     const other = kept.get(id);
     if (other === undefined || isLater(write, other)) kept.set(id, write);
@@ -65,20 +67,39 @@ function merged(parts: readonly Part[]): Iterable<QuarantinedWrite> {
   return kept.values();
 }
 
-/** The node would have told the write if another one had not replaced it. */
-function knowsReplaced({ covered, dots }: Part, dot: string): boolean {
+/**
+ * The node would have listed the write if another one had not replaced it. This does not hold for a removal, which a node lists only
+ * while its log has it. So a removal is replaced only if the node lists a write of the same row.
+ */
+function knowsReplaced({ covered, dots, rows }: Part, write: QuarantinedWrite): boolean {
+  const { dot, state } = write;
+  if (state === "deleted" && !rows.has(rowOf(write))) return false;
   const [actor, counter] = actorAndCounter(dot);
   const range = covered.get(actor);
   return range !== undefined && counter > range.after && counter <= range.last && !dots.has(dot);
 }
 
 /** A register keeps one write. A damaged row replaces nothing, because nobody knows what it held. */
-function identityOf({ bucket, dot, key, keyHex, state, type }: QuarantinedWrite): string {
-  const isDamaged = state === "damaged";
-  return JSON.stringify([bucket, type, key, keyHex, isDamaged, type === "register" && !isDamaged ? "" : dot]);
+function identityOf(write: QuarantinedWrite): string {
+  if (write.state === "damaged") return `damaged ${write.dot}`;
+  return write.type === "register" ? rowOf(write) : `${rowOf(write)} ${write.dot}`;
 }
 
-/** A node tells a write as deleted if it has also applied the removal of its value. */
+function rowOf({
+  bucket,
+  key,
+  keyHex,
+  leaf,
+  member,
+  memberHex,
+  path,
+  pathHex,
+  type,
+}: QuarantinedWrite): string {
+  return JSON.stringify([bucket, type, key, keyHex, path, pathHex, leaf, member, memberHex]);
+}
+
+/** A node lists a write as deleted if it has also applied the removal of its value. */
 function isLater(write: QuarantinedWrite, other: QuarantinedWrite): boolean {
   return write.dot === other.dot ? write.state === "deleted" : BigInt(write.stamp) > BigInt(other.stamp);
 }
