@@ -68,8 +68,6 @@ export type NodeEnd =
       readonly message: string;
       /** An operator had it emptied first, so that the others have all that it held. */
       readonly wasEmptied: boolean;
-      /** The host could not save what only this node has. */
-      readonly isUnsaved?: boolean;
     };
 
 /** Of `removeMember`: the version of the layout without the member, or why nothing was done. */

@@ -9,8 +9,7 @@ import { openLines, textLines } from "../data/text-lines.js";
 import { failed } from "../failure.js";
 
 const NAME = /^quarantine(?:-(\d{1,9}))?\.jsonl$/;
-/** The folder of a host with `--cores` has this file, and a folder for each of its nodes. */
-const CORES_FILE = "cores";
+/** The folder of a host with `--cores` has such a folder for each of its nodes. */
 const CORE = /^core-\d+$/;
 
 const common = {
@@ -67,7 +66,7 @@ async function filesIn(folder: string): Promise<readonly string[]> {
     return match === null ? [] : [{ name, number: Number(match[1] ?? 1) }];
   });
   const own = numbered.sort((a, b) => a.number - b.number).map(({ name }) => join(folder, name));
-  const cores = names.includes(CORES_FILE) ? names.filter((name) => CORE.test(name)).sort() : [];
+  const cores = names.filter((name) => CORE.test(name)).sort();
   const ofCores = await Promise.all(cores.map((core) => filesIn(join(folder, core))));
   return [...own, ...ofCores.flat()];
 }

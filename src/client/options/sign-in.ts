@@ -23,21 +23,26 @@ export function authorizationOf({ password, token, user }: SignInOptions): Autho
     throw AtollError.invalid("token", "token is given beside a user: a token names its user itself");
   if ((user === undefined) !== (password === undefined))
     throw AtollError.invalid("user", "user and password belong together: give both, or none");
-  if (token !== undefined) return bearerOf(typeof token === "function" ? token : () => token);
+  if (typeof token === "function") return renewedBearer(token);
+  if (token !== undefined) return fixed(`Bearer ${checkedToken(token)}`);
   if (user === undefined || password === undefined) return undefined;
   const name = checked("user", user);
   if (name.includes(":"))
     throw AtollError.invalid("user", "user contains a colon, which no name of a user has");
-  const header = `Basic ${Buffer.from(`${name}:${checked("password", password)}`).toString("base64")}`;
+  return fixed(`Basic ${Buffer.from(`${name}:${checked("password", password)}`).toString("base64")}`);
+}
+
+function fixed(header: string): Authorization {
   return () => header;
 }
 
 /** The first token is asked for at once, so that a wrong one fails `connect`. */
-function bearerOf(presentToken: () => string): Authorization {
+function renewedBearer(presentToken: () => string): Authorization {
   let token = checkedToken(presentToken());
   return () => {
     try {
-      token = checkedToken(presentToken());
+      const present = presentToken();
+      if (present !== token) token = checkedToken(present);
     } catch {
       // The last token may still be valid. Once it has expired, the nodes say so.
     }

@@ -4,8 +4,8 @@
  */
 
 import { type Layout, type LayoutView, type Member, viewOf } from "../../topology/index.js";
-import type { admin } from "../../wire/index.js";
 import { awaitedIds } from "./awaited-members.js";
+import type { ClusterParts, Risk } from "./cluster-parts.js";
 import { linkRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
 
@@ -17,23 +17,6 @@ const CERTIFICATE_DAYS_MIN = 7;
 const DELAY_MS_MAX = 30 * SECOND_MS;
 /** Deletes wait while a member is restarted or upgraded. */
 const DELETES_BLOCKED_MS_MAX = DAY_MS;
-
-interface ClusterParts {
-  readonly layout: Layout;
-  /** The ids of members that some member hears which can be asked. */
-  readonly alive: ReadonlySet<string>;
-  readonly reports: ReadonlyMap<string, MemberReport>;
-  /** The most that a clock may be wrong. */
-  readonly maxClockDriftMs: number;
-  readonly nowMs: number;
-}
-
-export interface Risk {
-  readonly kind: admin.RiskKind;
-  readonly message: string;
-  readonly region?: string;
-  readonly nodeId?: string;
-}
 
 export interface RegionState extends RegionCopies {
   readonly delays: readonly Delay[];

@@ -2,29 +2,14 @@
  * The risks that lie between two members. Both may be alive and well, so that neither tells of anything wrong. But they do not count for
  * each other's quorums, and requests fail once a third member stops.
  */
-import type { Layout } from "../../topology/index.js";
-import type { admin } from "../../wire/index.js";
-import type { MemberReport } from "./member-report.js";
+import type { ClusterParts, Risk } from "./cluster-parts.js";
 
 /** A message names so many nodes or pairs, and counts the rest. */
 const NAMED_MAX = 3;
 
-interface Members {
-  readonly layout: Layout;
-  readonly alive: ReadonlySet<string>;
-  readonly reports: ReadonlyMap<string, MemberReport>;
-}
-
-interface LinkRisk {
-  readonly kind: admin.RiskKind;
-  readonly message: string;
-  readonly region?: string;
-  readonly nodeId?: string;
-}
-
 /** A link outlasts a change of the certificates. So the distrust would otherwise show only at the next restart of either node. */
-export function trustRisks({ layout, reports }: Members): LinkRisk[] {
-  return layout.members.flatMap(({ nodeId, region }): LinkRisk[] => {
+export function trustRisks({ layout, reports }: ClusterParts): Risk[] {
+  return layout.members.flatMap(({ nodeId, region }): Risk[] => {
     const issuers = reports.get(nodeId)?.issuers ?? [];
     const refusing = layout.members.flatMap(({ nodeId: other }) => {
       const authorities = reports.get(other)?.authorities ?? [];
@@ -38,7 +23,7 @@ export function trustRisks({ layout, reports }: Members): LinkRisk[] {
 }
 
 /** Two members have no link if neither hears the other. It is enough that one of them tells so. */
-export function linkRisks({ alive, layout, reports }: Members): LinkRisk[] {
+export function linkRisks({ alive, layout, reports }: ClusterParts): Risk[] {
   const ids = layout.members.map(({ nodeId }) => nodeId).filter((nodeId) => alive.has(nodeId));
   const heard = new Map([...reports].map(([nodeId, report]) => [nodeId, new Set(report.hears)]));
   const hears = (one: string, other: string): boolean | undefined => heard.get(one)?.has(other);

@@ -1,7 +1,8 @@
 /** The state of the cluster as HTML: the verdict, the regions on a map with the delays between them, and each node. */
 
 import type { Layout } from "../../topology/index.js";
-import type { ClusterState, MemberState, RegionState, Risk } from "../admin/cluster-status.js";
+import type { Risk } from "../admin/cluster-parts.js";
+import type { ClusterState, MemberState, RegionState } from "../admin/cluster-status.js";
 import type { MemberReport } from "../admin/member-report.js";
 import { type Html, html, NOTHING } from "./html.js";
 import { MAP, placesOf } from "./world.js";

@@ -69,7 +69,10 @@ interface NodeHostParts {
 export type FinalEnd = Extract<NodeEnd, { readonly kind: "identity-refused" }> | RescuedEnd;
 
 /** The node may have writes that no member will get from it. */
-export type RescuedEnd = Extract<NodeEnd, { readonly kind: "removed" | "second-history" }>;
+export type RescuedEnd = Extract<NodeEnd, { readonly kind: "removed" | "second-history" }> & {
+  /** The quarantine could not be written. */
+  readonly isUnsaved?: boolean;
+};
 
 /** A part of the server takes this if it needs only some calls of the present node. */
 export interface Present<Call extends keyof FrontApi> {
@@ -315,7 +318,7 @@ export class NodeHost implements HostedNode {
     }
   }
 
-  async #rescued(life: NodeLife, end: RescuedEnd): Promise<NodeEnd> {
+  async #rescued(life: NodeLife, end: RescuedEnd): Promise<RescuedEnd> {
     const { advice, hasFailed = false, isNothingLost } = await this.#parts.rescue(life.node, end.kind);
     if (end.kind === "second-history") return { ...end, message: `${end.message}; ${advice}` };
     if (end.wasEmptied && isNothingLost) return { ...end, message: HAS_LEFT };

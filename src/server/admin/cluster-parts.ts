@@ -1,0 +1,21 @@
+/** What the checks for risks are given, and what they find. */
+import type { Layout } from "../../topology/index.js";
+import type { admin } from "../../wire/index.js";
+import type { MemberReport } from "./member-report.js";
+
+export interface ClusterParts {
+  readonly layout: Layout;
+  /** The ids of members that some member hears which can be asked. */
+  readonly alive: ReadonlySet<string>;
+  readonly reports: ReadonlyMap<string, MemberReport>;
+  /** The most that a clock may be wrong. */
+  readonly maxClockDriftMs: number;
+  readonly nowMs: number;
+}
+
+export interface Risk {
+  readonly kind: admin.RiskKind;
+  readonly message: string;
+  readonly region?: string;
+  readonly nodeId?: string;
+}
