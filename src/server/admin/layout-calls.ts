@@ -3,10 +3,10 @@ import type { LayoutRequest, NodeApi } from "../../node/index.js";
 import { type Failure, failure } from "../../replication/index.js";
 import { type Layout, LayoutError, type Member, planOf, viewOf } from "../../topology/index.js";
 import type { admin } from "../../wire/index.js";
-import { awaitedIds } from "./awaited-members.js";
-import type { MemberReport } from "./member-report.js";
 import type { MoveProgress } from "./move-meter.js";
 import { changeOf, flowsOf } from "./replica-changes.js";
+import { awaitedIds } from "./status/awaited-members.js";
+import type { MemberReport } from "./status/member-report.js";
 
 const STEPS = { copy: "MOVE_STEP_COPY", both: "MOVE_STEP_BOTH", leave: "MOVE_STEP_LEAVE" } as const;
 

@@ -16,13 +16,13 @@ import {
 import { accessCalls } from "./access-calls.js";
 import { BackupTurns } from "./backup-turns.js";
 import { bucketCalls } from "./bucket-calls.js";
-import { askCluster, askReports } from "./cluster-reports.js";
-import { encodeClusterState } from "./cluster-status-encoding.js";
 import { listConflicts } from "./conflict-listing.js";
 import { describeLayout, layoutRequestOf } from "./layout-calls.js";
 import type { MoveMeter } from "./move-meter.js";
 import { readPartition } from "./partition-reading.js";
 import { repairCall } from "./repair-call.js";
+import { askCluster, askReports } from "./status/cluster-reports.js";
+import { encodeClusterState } from "./status/encoding.js";
 
 export interface AdminServiceParts {
   readonly node: HostedNode;

@@ -1,9 +1,9 @@
 /** The state of the cluster as HTML: the verdict, the regions on a map with the delays between them, and each node. */
 
 import type { Layout } from "../../topology/index.js";
-import type { Risk } from "../admin/cluster-parts.js";
-import type { ClusterState, MemberState, RegionState } from "../admin/cluster-status.js";
-import type { MemberReport } from "../admin/member-report.js";
+import type { ClusterState, MemberState, RegionState } from "../admin/status/cluster-status.js";
+import type { MemberReport } from "../admin/status/member-report.js";
+import type { Risk } from "../admin/status/risk.js";
 import { type Html, html, NOTHING } from "./html.js";
 import { MAP, placesOf } from "./world.js";
 

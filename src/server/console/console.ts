@@ -3,8 +3,8 @@
  * bucket does not see its keys here either.
  */
 import { DataType } from "../../crdt/index.js";
-import { askCluster } from "../admin/cluster-reports.js";
 import type { Page } from "../admin/http.js";
+import { askCluster } from "../admin/status/cluster-reports.js";
 import type { HostedNode } from "../host/node-host.js";
 import { type Caller, refusalOf } from "../requests/caller.js";
 import { isFailure } from "../requests/failure.js";

@@ -1,7 +1,7 @@
 /** What a request to change the layout asks of the node, and what operators see of a change. */
 import { describe, expect, it } from "vitest";
 import { describeLayout, layoutRequestOf } from "../../../../src/server/admin/layout-calls.js";
-import type { MemberReport } from "../../../../src/server/admin/member-report.js";
+import type { MemberReport } from "../../../../src/server/admin/status/member-report.js";
 import {
   applyChange,
   createLayout,

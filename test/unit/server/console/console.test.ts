@@ -4,7 +4,7 @@ import { actorOf, hlcAt } from "../../../../src/causality/index.js";
 import { encodeRowKey, mapElement, type RowKey } from "../../../../src/codec/index.js";
 import { DataType, type LiveDot } from "../../../../src/crdt/index.js";
 import type { ReplicaCopy } from "../../../../src/node/index.js";
-import { describeSelf, encodeReport } from "../../../../src/server/admin/member-report.js";
+import { describeSelf, encodeReport } from "../../../../src/server/admin/status/member-report.js";
 import { Console } from "../../../../src/server/console/console.js";
 import { trustedCaller } from "../../../../src/server/requests/caller.js";
 import { FakeNode, fakeLayout, hosted } from "../fake-node.js";

@@ -1,6 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { clusterStateOf } from "../../../../src/server/admin/cluster-status.js";
-import { decodeReport, encodeReport, type MemberReport } from "../../../../src/server/admin/member-report.js";
+import { clusterStateOf } from "../../../../../src/server/admin/status/cluster-status.js";
+import {
+  decodeReport,
+  encodeReport,
+  type MemberReport,
+} from "../../../../../src/server/admin/status/member-report.js";
 import {
   advanceMoves,
   applyChange,
@@ -9,7 +13,7 @@ import {
   removeMember,
   stageChange,
   withMember,
-} from "../../../../src/topology/index.js";
+} from "../../../../../src/topology/index.js";
 
 const NOW_MS = 1_800_000_000_000;
 const DAY_MS = 86_400_000;

@@ -3,9 +3,9 @@
  * version may have more or fewer fields: what is missing is unknown, and the rest is ignored.
  */
 import * as z from "zod";
-import type { DiskUsage } from "../host/disk-watch.js";
-import type { HostedNode } from "../host/node-host.js";
-import type { Traffic } from "./traffic-meter.js";
+import type { DiskUsage } from "../../host/disk-watch.js";
+import type { HostedNode } from "../../host/node-host.js";
+import type { Traffic } from "../traffic-meter.js";
 
 const amount = z.number().nonnegative().catch(0);
 

@@ -2,7 +2,7 @@
  * The risks that lie between two members. Both may be alive and well, so that neither tells of anything wrong. But they do not count for
  * each other's quorums, and requests fail once a third member stops.
  */
-import type { ClusterParts, Risk } from "./cluster-parts.js";
+import type { ClusterParts, Risk } from "./risk.js";
 
 /** A message names so many nodes or pairs, and counts the rest. */
 const NAMED_MAX = 3;

@@ -1,6 +1,6 @@
 /** The state of the cluster as the clients of operators get it. */
-import type { NodeState } from "../../node/index.js";
-import type { admin } from "../../wire/index.js";
+import type { NodeState } from "../../../node/index.js";
+import type { admin } from "../../../wire/index.js";
 import type { ClusterState } from "./cluster-status.js";
 import type { MemberReport } from "./member-report.js";
 

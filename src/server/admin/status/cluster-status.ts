@@ -3,11 +3,11 @@
  * at what these tell of themselves.
  */
 
-import { type Layout, type LayoutView, type Member, viewOf } from "../../topology/index.js";
+import { type Layout, type LayoutView, type Member, viewOf } from "../../../topology/index.js";
 import { awaitedIds } from "./awaited-members.js";
-import type { ClusterParts, Risk } from "./cluster-parts.js";
 import { linkRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
+import type { ClusterParts, Risk } from "./risk.js";
 
 const SECOND_MS = 1_000;
 const DAY_MS = 24 * 3_600 * SECOND_MS;

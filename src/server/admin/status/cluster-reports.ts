@@ -1,6 +1,6 @@
 /** Asks all members about themselves, for whoever shows the whole cluster. */
-import { type Failure, failure } from "../../replication/index.js";
-import type { HostedNode } from "../host/node-host.js";
+import { type Failure, failure } from "../../../replication/index.js";
+import type { HostedNode } from "../../host/node-host.js";
 import { type ClusterState, clusterStateOf } from "./cluster-status.js";
 import { decodeReport, type MemberReport } from "./member-report.js";
 

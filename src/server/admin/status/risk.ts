@@ -1,6 +1,6 @@
 /** What the checks for risks are given, and what they find. */
-import type { Layout } from "../../topology/index.js";
-import type { admin } from "../../wire/index.js";
+import type { Layout } from "../../../topology/index.js";
+import type { admin } from "../../../wire/index.js";
 import type { MemberReport } from "./member-report.js";
 
 export interface ClusterParts {

@@ -1,5 +1,5 @@
 /** For which members that are away a change of the layout waits, by the layout and by what the others tell. */
-import { awaitedMembers, type LayoutView } from "../../topology/index.js";
+import { awaitedMembers, type LayoutView } from "../../../topology/index.js";
 import type { MemberReport } from "./member-report.js";
 
 /** Their ids. A member that is to leave also stays until those are back for which it keeps sloppy writes. */
