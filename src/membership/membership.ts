@@ -44,9 +44,9 @@ interface MembershipEvents {
    * This node was removed from the cluster.
    *
    * @param staying those known to be members still
-   * @param areAll whether all others are removed. The first release does not say who its members are.
+   * @param isComplete whether `staying` names all members. The first release does not say who its members are.
    */
-  removed(message: string, staying: ReadonlySet<number>, areAll: boolean): void;
+  removed(message: string, staying: ReadonlySet<number>, isComplete: boolean): void;
 }
 
 interface MembershipSettings {

@@ -122,7 +122,7 @@ export class StartedNode {
   #view: LayoutView;
   /** Once this node was removed: those known to be members still. */
   #staying: ReadonlySet<number> | undefined;
-  #knowsAllStaying = false;
+  #isStayingComplete = false;
   #isOver = false;
   #hasFailed = false;
   /** Batches written from now on carry the sketches. */
@@ -344,7 +344,7 @@ export class StartedNode {
 
   /** Whether this node has heard for certain that a member is removed, too. */
   isRemoved(member: number): boolean {
-    return this.#knowsAllStaying && !this.isStaying(member);
+    return this.#isStayingComplete && !this.isStaying(member);
   }
 
   replicaPeers(partition: number): ReplicaPeers {
@@ -462,9 +462,9 @@ export class StartedNode {
         incarnationBehind: (knownIncarnation, message) =>
           this.#endWith({ kind: "incarnation-behind", message, knownIncarnation }),
         identityRefused: (message) => this.#endWith({ kind: "identity-refused", message }),
-        removed: (message, staying, areAll) => {
+        removed: (message, staying, isComplete) => {
           this.#staying = staying;
-          this.#knowsAllStaying = areAll;
+          this.#isStayingComplete = isComplete;
           const { layout } = this.view;
           // One that never held data may hear of its leaving only now.
           const wasEmptied =

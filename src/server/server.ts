@@ -351,7 +351,7 @@ async function rescue(
 ): Promise<Rescue> {
   const rejoin =
     why === "removed"
-      ? "members that are away count, too, so keep the folder until they are back, and start this node again if one of them is removed; to use this machine again, start a node with an empty data folder and --join"
+      ? "a copy on a member that is away counts as held, so keep this folder until that member is back, and start this node again if that member is removed; to use this machine again, start a node with an empty data folder and --join"
       : `move ${dataFolder} aside (with --cores, the folder of the whole host), start the node again while other members run, with --rejoin and the id of the cluster unless it has a member list, and then import what you want to keep`;
   try {
     const { file, writes } = await writeQuarantine(dataFolder, nodeId, node);

@@ -25,21 +25,25 @@ export async function removeDead<Result>(
   remove: () => Promise<Result>,
 ): Promise<Result> {
   const describe = (): Promise<LayoutReport | undefined> =>
-    admin.layout.describe({ timeoutMs }).catch(unlessTold);
-  const [cluster, before] = await Promise.all([admin.cluster({ timeoutMs }).catch(unlessTold), describe()]);
+    admin.layout.describe({ timeoutMs }).catch(withoutReport);
+  const [cluster, before] = await Promise.all([
+    admin.cluster({ timeoutMs }).catch(withoutReport),
+    describe(),
+  ]);
   if (cluster?.risks.some(({ kind }) => kind === "no-copy") === true) process.stderr.write(`${NO_COPY}\n`);
   if (yes !== true) await confirmRemoval(names);
   const result = await remove();
-  const undone = before !== undefined && isUnderWay(before) ? undoneOf(before, await describe()) : [];
-  if (undone.length > 0)
+  const cancelled =
+    before !== undefined && isUnderWay(before) ? cancelledSteps(before, await describe()) : [];
+  if (cancelled.length > 0)
     process.stderr.write(
-      `The removal has ended the change that was under way: ${undone.join(", ")}. Plan again what is left of it.\n`,
+      `The removal has ended the change that was under way: ${cancelled.join(", ")}. Plan again what is left of it.\n`,
     );
   return result;
 }
 
 /** What the change was to do for the members that stay, and will not do any more. */
-function undoneOf(before: LayoutReport, after: LayoutReport | undefined): string[] {
+function cancelledSteps(before: LayoutReport, after: LayoutReport | undefined): string[] {
   if (after === undefined) return [];
   const staying = new Set(after.members.filter(({ isLeaving }) => !isLeaving).map(({ nodeId }) => nodeId));
   return differencesFrom(
@@ -48,8 +52,8 @@ function undoneOf(before: LayoutReport, after: LayoutReport | undefined): string
   );
 }
 
-/** The removal does not depend on these reports, which nodes of earlier versions do not have. It says by itself what is wrong. */
-function unlessTold(error: unknown): undefined {
+/** Nodes of earlier versions do not have these reports, so the removal goes on without them. If the node is away, the removal fails next. */
+function withoutReport(error: unknown): undefined {
   if (error instanceof AtollError) return undefined;
   throw error;
 }

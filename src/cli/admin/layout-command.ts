@@ -236,9 +236,7 @@ async function abort(
   // The abort is made, whether or not the node answers again.
   const awaited = await describe(admin, options).then(awaitedText, () => "");
   if (awaited !== "")
-    process.stderr.write(
-      `nodes that give up a partition still hand its data over, and that waits for ${awaited}\n`,
-    );
+    process.stderr.write(`the handover of partitions is not over: it waits for ${awaited}\n`);
   return changed;
 }
 

@@ -201,7 +201,7 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
   process.stdout.once("error", end);
   let timer: NodeJS.Timeout | undefined;
   let hasBegun = false;
-  const cutTimer = tellOfCuts(watch);
+  const cutTimer = warnWhenCutOff(watch);
   try {
     await watch.ready();
     hasBegun = true;
@@ -234,13 +234,13 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
 }
 
 /** A shorter cut is a restart of a node, or a change to another one. */
-const CUT_TOLD_MS = 10_000;
+const CUT_WARNING_MS = 10_000;
 
 /** A watch tries again for ever, and would look like one of a quiet bucket. */
-function tellOfCuts(watch: Opened["watch"]): NodeJS.Timeout {
+function warnWhenCutOff(watch: Opened["watch"]): NodeJS.Timeout {
   let wasCut = false;
   return setInterval(() => {
-    const isCut = Date.now() - (watch.cutSinceMs ?? Number.POSITIVE_INFINITY) >= CUT_TOLD_MS;
+    const isCut = Date.now() - (watch.cutSinceMs ?? Number.POSITIVE_INFINITY) >= CUT_WARNING_MS;
     if (isCut && !wasCut)
       process.stderr.write(
         "no node serves the watch, and it keeps trying; if all nodes were replaced, start it again with another --endpoint\n",

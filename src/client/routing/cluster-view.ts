@@ -34,7 +34,7 @@ export class ClusterView {
   #refreshing: Promise<void> | undefined;
   #refreshedAtMs = Number.NEGATIVE_INFINITY;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
-  /** Who has answered last, so that there is a connection to it. */
+  /** The node that answered last. A quiet client asks this one, so that it needs no new connection. */
   #lastNode: NodeHandle | undefined;
   #isQuiet = true;
   /** Each refusal counts as a failed sign-in of the user. So the client does not ask by itself again until a call has succeeded. */

@@ -1,6 +1,7 @@
 /**
  * What is wrong with a node's certificate and its authorities, in words for its operator. A node starts all the same: who renews the files needs
- * no restart then. But without these words, only its peers and clients would say why they refuse it.
+ * no restart then. But without these words, only its peers and clients would say why they refuse it. The names of issuers let
+ * the status of the cluster find the faults that show only between two nodes.
  */
 import { createHash, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";

@@ -152,14 +152,14 @@ export class Certificates implements experimental.CertificateProvider {
   async #read(): Promise<[files: TlsFiles | undefined, problem: string | undefined]> {
     try {
       const files = await readTlsFiles(this.#config);
-      return [files, tlsFilesProblem(files, this.#config) ?? this.#newCut(files)];
+      return [files, tlsFilesProblem(files, this.#config) ?? this.#truncation(files)];
     } catch (error) {
       return [undefined, causeOf(error)];
     }
   }
 
-  /** A node starts with a file that is cut off, and says so. But it does not give up a whole file for one. */
-  #newCut(files: TlsFiles): string | undefined {
+  /** Names a file that was complete and is now cut off. The node keeps the complete one. */
+  #truncation(files: TlsFiles): string | undefined {
     const cut = (["cert", "ca", "clientCa"] as const).find(
       (name) => isCutOff(files[name] ?? "") && !isCutOff(this.#files[name] ?? ""),
     );

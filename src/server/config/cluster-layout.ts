@@ -1,6 +1,7 @@
 /**
  * The cluster layout that a configuration describes. A node without a member list is a cluster of its own. It draws the
- * cluster's id at its first start and keeps it in the data folder, because all data there belongs to that cluster.
+ * cluster's id at its first start and keeps it in the data folder, because all data there belongs to that cluster. The folder also
+ * remembers whether the node has founded that cluster, or waits to rejoin it.
  */
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";

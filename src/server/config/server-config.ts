@@ -77,7 +77,7 @@ export interface ServerConfig {
   readonly listen: Readonly<Record<ListenerName, HostPort>>;
   /** The host under which others reach a node without a member list. Undefined: the one that it listens on. */
   readonly announce: string | undefined;
-  /** The cluster is not new, whatever the data folder says. The node serves nobody with the first layout. */
+  /** The node has lost its disk. It takes no requests until another member has sent it the present layout. */
   readonly isRejoining: boolean;
   readonly cluster: ClusterConfig;
   /** Where this node dials a member, by node id, if that is not the member's own address. */

@@ -64,7 +64,7 @@ function folderFault(layout: Layout, request: peer.JoinRequest__Output): string 
   if (!hasStore || number !== 0 || layout.members.some((member) => member.nodeId === nodeId))
     return undefined;
   return layout.removed?.some((member) => member.nodeId === nodeId) === true
-    ? `${nodeId} has been removed from the cluster, and its data folder cannot come back; nothing was done: start the node without --join, and it saves what only it has, or give a new node an empty folder. If it has given this side up in turn, it goes on as a cluster of its own instead: back that one up first`
+    ? `${nodeId} has been removed from the cluster, and its data folder cannot come back; nothing was done: start the node without --join, and it saves what only it has, or give a new node an empty folder. If its side has given up this one, too, it saves nothing, and goes on as a separate cluster: back that cluster up`
     : `the data folder of the node is that of a member, and no member is named ${nodeId}; nothing was done: give --node the name that belongs to the folder, or give a new node an empty one`;
 }
 

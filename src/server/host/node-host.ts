@@ -100,7 +100,8 @@ const HAS_LEFT =
   "it has left the cluster, and the other members have all that it held; to join again, start with an empty data folder and --join";
 
 const REJOINING =
-  'this node waits for another member of the cluster to connect; if one runs, its "atoll admin status" says why it has no link: the id given to --rejoin, and the addresses, region, name, cores and partitions have to be as before, and the data folder has to be emptied before one of them is changed';
+  'this node waits for another member of the cluster to connect. If one runs, "atoll admin status" at that member says why it has no link. ' +
+  "The cluster id, addresses, region, name, cores and partitions have to be as before; empty the data folder before you correct one";
 
 /** Before the first node. */
 const NO_LAYOUT: Layout = {
