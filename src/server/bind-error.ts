@@ -1,7 +1,7 @@
 /** Ports that cannot be opened. The error says which of the three ports it was, and what to do. */
 import { createServer } from "node:net";
 import { formatHostPort, type HostPort } from "./config/addresses.js";
-import type { ListenerName } from "./config/server-config.js";
+import type { ListenerName, ServerConfig } from "./config/server-config.js";
 
 /** A listener that could not be opened. */
 export class BindError extends Error {
@@ -21,6 +21,14 @@ export function tryPort({ host, port }: HostPort): Promise<NodeJS.ErrnoException
     server.once("error", done);
     server.listen(port, host, () => server.close(() => done(undefined)));
   });
+}
+
+/** Rejects with `BindError` if one of the ports of a node cannot be opened. */
+export async function checkPorts({ listen }: Pick<ServerConfig, "listen">): Promise<void> {
+  for (const name of ["admin", "client", "peer"] as const) {
+    const error = await tryPort(listen[name]);
+    if (error !== undefined) throw new BindError(name, listen[name], error);
+  }
 }
 
 function explain(message: string, listener: ListenerName, { host, port }: HostPort): string {

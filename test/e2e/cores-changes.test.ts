@@ -4,21 +4,11 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { expect, it } from "vitest";
-import { z } from "zod";
-import { findFreeRange } from "../../cluster/index.js";
 import { makeAuthority, makeNodeCertificate } from "../../src/cli/certs/authority.js";
 import { atoll } from "./cli-fixture.js";
+import { Host, portsFor } from "./support/cores-host.js";
 import { configFile, NodeProcess, temporaryFolder } from "./support/node-process.js";
 import { until } from "./support/polling.js";
-
-const Node = z.object({ id: z.string(), endpoint: z.string(), peer: z.string(), pid: z.number() });
-const Host = z.object({ nodes: z.array(Node) });
-
-/** Ports that are free for so many nodes, and stay the same at each start. */
-async function portsFor(nodes: number): Promise<string[]> {
-  const first = await findFreeRange(3 * nodes);
-  return ["client", "peer", "admin"].flatMap((name, at) => [`--${name}`, `127.0.0.1:${first + at}`]);
-}
 
 function isAlive(pid: number): boolean {
   try {

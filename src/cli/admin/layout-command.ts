@@ -10,7 +10,7 @@ import { CommandFailure, failed, printDocument, usageError } from "../failure.js
 import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
 import { type RemovalOptions, removeDead } from "./dead-removal.js";
-import { adding, checkNames, replacing } from "./layout-edits.js";
+import { adding, checkNames, nodesNamed, replacing } from "./layout-edits.js";
 import { abandonedOf, differencesFrom, hasEmptyPlan, isUnderWay, type LayoutGoal } from "./layout-outcome.js";
 import { awaitedText, layoutText } from "./layout-text.js";
 
@@ -85,19 +85,24 @@ export function layoutCommand(): Command {
   });
 
   verb(command, "add", "plan data for nodes that hold none")
-    .argument("<NODE...>", "their ids")
+    .argument("<NODE...>", "their ids; the name of a host with cores stands for all its nodes")
     .option(
       "--capacity <N>",
       "how much they take, compared with the others (default: 1, or what they have already)",
       capacity,
     )
     .action((nodes: string[], options: AddOptions) =>
-      plan(options, (layout) => adding(layout, nodes, options.capacity)),
+      plan(options, (layout) => adding(layout, nodesNamed(layout, nodes), options.capacity)),
     );
 
   verb(command, "remove", "plan to empty nodes, which then leave the cluster")
-    .argument("<NODE...>", "their ids; for a dead node, use `atoll admin remove-member`")
-    .action((nodes: string[], options: EndpointOptions) => plan(options, () => ({ leaving: nodes })));
+    .argument(
+      "<NODE...>",
+      "their ids, or names of hosts with cores; for a dead node, use `atoll admin remove-member`",
+    )
+    .action((nodes: string[], options: EndpointOptions) =>
+      plan(options, (layout) => ({ leaving: nodesNamed(layout, nodes) })),
+    );
 
   verb(command, "replace", "plan to put a node in the place of another one, which leaves")
     .argument("<OLD>", "the node that leaves")
@@ -123,10 +128,10 @@ export function layoutCommand(): Command {
     );
 
   verb(command, "capacity", "plan how much a node takes, compared with the others")
-    .argument("<NODE>", "its id")
+    .argument("<NODE>", "its id, or the name of a host with cores for each of its nodes")
     .argument("<N>", "0 to 1,000; 0 empties the node, which stays a member", capacity)
     .action((node: string, size: number, options: EndpointOptions) =>
-      plan(options, () => ({ capacities: { [node]: size } })),
+      plan(options, (layout) => adding(layout, nodesNamed(layout, [node]), size)),
     );
 
   verb(command, "replicas", "plan how many copies of the data each region has")

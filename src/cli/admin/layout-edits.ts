@@ -2,6 +2,15 @@
 import type { LayoutEdit, LayoutReport } from "../../client/index.js";
 import { usageError } from "../failure.js";
 
+/** The name of a host with cores stands for all its nodes, unless a member has that very name. Other names stay as they are. */
+export function nodesNamed({ members }: LayoutReport, names: readonly string[]): string[] {
+  const ids = members.map(({ nodeId }) => nodeId);
+  return names.flatMap((name) => {
+    const cores = ids.filter((id) => id.replace(/-core-\d+$/, "") === name);
+    return ids.includes(name) || cores.length === 0 ? [name] : cores;
+  });
+}
+
 /** A script that runs again must not move data away from a node that somebody has given a larger capacity. */
 export function adding(layout: LayoutReport, nodes: readonly string[], given?: number): LayoutEdit {
   const capacities = nodes.map((node) => [node, given ?? capacityOf(layout, node) ?? 1]);
@@ -16,6 +25,10 @@ export function replacing(layout: LayoutReport, old: string, next: string): Layo
   const [leaving, coming] = [old, next].map((node) => layout.members.find(({ nodeId }) => nodeId === node));
   const refusal = (why: string): Error =>
     usageError(`${next} cannot take the place of ${old}: ${why}. Nothing was planned`);
+  if ([old, next].some((name) => nodesNamed(layout, [name])[0] !== name))
+    throw refusal(
+      `a host with cores is not replaced as one; plan \`layout add ${next}\` and \`layout remove ${old}\``,
+    );
   if (old === next) throw refusal("it is the same node");
   if (leaving !== undefined && coming !== undefined) {
     if (leaving.region !== coming.region)

@@ -10,7 +10,7 @@ import { tuneCollector } from "./collector.js";
 import { explainStart, readConfig, type StartFlags, startFlags } from "./flags.js";
 import { onHangup } from "./hangup.js";
 import { printLasting } from "./lasting-output.js";
-import { untilReady } from "./readiness.js";
+import { emptyHintFor, untilReady } from "./readiness.js";
 
 /** The command, to be added to a program. */
 export function startCommand(): Command {
@@ -124,6 +124,5 @@ function lineOf(server: AtollServer): string {
 
 /** A further line for a node that is ready, if it waits for data. */
 function emptyHint(server: AtollServer): string {
-  if (server.status().partitionsHeld > 0) return "";
-  return `\nit holds no data; to change that: atoll admin layout add ${server.config.nodeId}, then atoll admin layout apply`;
+  return server.status().partitionsHeld > 0 ? "" : `\n${emptyHintFor(server.config.nodeId)}`;
 }

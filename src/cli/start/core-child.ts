@@ -30,6 +30,8 @@ interface CoreAddresses {
 }
 
 interface CoreEvents {
+  /** Its node is a member, and its ports are open. */
+  listens(): void;
   /** It takes requests. */
   ready(): void;
   /** It was sent a signal to stop. */
@@ -41,16 +43,20 @@ interface CoreEvents {
 export class CoreChild {
   readonly id: string;
   readonly #child: ChildProcess;
+  readonly #start: CoreStart;
   readonly #events: CoreEvents;
   #addresses: CoreAddresses | undefined;
   /** Why it does not take requests yet; empty when it does. */
-  #waitsFor = "it is starting";
+  #waitsFor = "it joins after the cores before it";
+  #isEmpty = false;
   /** What it said of its end. */
   #last: Omit<CoreEnd, "isOrderly"> | undefined;
   #hasEnded = false;
 
+  /** Starts the process. Its node waits for `start`. */
   constructor(id: string, start: CoreStart, events: CoreEvents) {
     this.id = id;
+    this.#start = start;
     this.#events = events;
     // Its id is for `ps`: the process is told everything else.
     const child = fork(fileURLToPath(CORE_PROCESS), [id], { stdio: ["ignore", "pipe", "pipe", "ipc"] });
@@ -60,7 +66,6 @@ export class CoreChild {
     child.once("error", (error) => this.#over(error.message, false));
     // Not "exit": what it said last may still be on its way then.
     child.once("close", (code, signal) => this.#over(signal ?? `exit code ${code}`, code === 0));
-    this.#send({ kind: "start", ...start });
   }
 
   get pid(): number | undefined {
@@ -78,6 +83,17 @@ export class CoreChild {
 
   get hasEnded(): boolean {
     return this.#hasEnded;
+  }
+
+  /** Whether its node held no partition when it became ready. */
+  get isEmpty(): boolean {
+    return this.#isEmpty;
+  }
+
+  /** Starts its node. */
+  start(): void {
+    this.#waitsFor = "it is starting";
+    this.#send({ kind: "start", ...this.#start });
   }
 
   /** It reads its certificates again, and reaches peers there from now on. */
@@ -101,8 +117,10 @@ export class CoreChild {
   }
 
   #hear(event: CoreEvent): void {
-    if (event.kind === "listens") this.#addresses = event;
-    else if (event.kind === "waits") this.#waitsFor = event.reason;
+    if (event.kind === "listens") {
+      this.#addresses = event;
+      this.#events.listens();
+    } else if (event.kind === "waits") this.#waitsFor = event.reason;
     else if (event.kind === "signalled") this.#events.signalled();
     else if (event.kind === "failed") {
       const { isMisuse, isRemoved, isSecondHistory, message } = event;
@@ -110,6 +128,7 @@ export class CoreChild {
     } else if (event.kind === "left") this.#last = { hasLeft: true, isMisuse: false, message: event.message };
     else {
       this.#waitsFor = "";
+      this.#isEmpty = event.isEmpty;
       this.#events.ready();
     }
   }

@@ -5,6 +5,9 @@
  *
  * Each node holds data that no other node of the host has, so a host that runs only some of them would fail for some
  * of its keys. The supervisor sees the host end, and restarts it whole.
+ *
+ * Nodes that are new to a cluster join it one after the other. Each has to vote on the next one, and the first refusal ends the host
+ * before the others have become members.
  */
 import { CoreChild, type CoreEnd } from "./core-child.js";
 import type { CoreStart } from "./core-messages.js";
@@ -26,6 +29,8 @@ export class CoreGroup {
   /** Resolves when no process is left; with the first failure when there was one. */
   readonly ended: Promise<GroupFailure | undefined>;
   readonly #left: (nodeId: string, message: string) => void;
+  /** The newcomers that do not listen yet. Only the first of them has been started. */
+  readonly #joining: CoreChild[];
   #resolveReady: () => void = () => {};
   #resolveEnded: (failure: GroupFailure | undefined) => void = () => {};
   #isStopping = false;
@@ -39,9 +44,14 @@ export class CoreGroup {
    * Starts them.
    *
    * @param nodes by id
+   * @param newcomers the ids of those that still have to join
    * @param left is told of each node that has left the cluster or was removed, and of each one of a second history but the first
    */
-  constructor(nodes: ReadonlyMap<string, CoreStart>, left: (nodeId: string, message: string) => void) {
+  constructor(
+    nodes: ReadonlyMap<string, CoreStart>,
+    newcomers: ReadonlySet<string>,
+    left: (nodeId: string, message: string) => void,
+  ) {
     this.#left = left;
     this.ready = new Promise((resolve) => {
       this.#resolveReady = resolve;
@@ -52,11 +62,14 @@ export class CoreGroup {
     this.children = [...nodes].map(
       ([id, start]) =>
         new CoreChild(id, start, {
+          listens: () => this.#joinAfter(id),
           ready: () => this.#lookWhetherReady(),
           signalled: () => this.stop(),
           ended: (end) => this.#oneEnded(id, end),
         }),
     );
+    this.#joining = this.children.filter(({ id }) => newcomers.has(id));
+    for (const child of this.children) if (this.#joining.indexOf(child) <= 0) child.start();
   }
 
   /** The nodes that have not ended. */
@@ -77,6 +90,13 @@ export class CoreGroup {
     for (const child of this.children) child.kill();
   }
 
+  /** Starts the next newcomer, if it has waited for this node. */
+  #joinAfter(nodeId: string): void {
+    if (this.#isStopping || this.#joining[0]?.id !== nodeId) return;
+    this.#joining.shift();
+    this.#joining.at(0)?.start();
+  }
+
   #lookWhetherReady(): void {
     const { running } = this;
     const isWell = !this.#isStopping && this.#failure === undefined;
@@ -88,6 +108,7 @@ export class CoreGroup {
     if (end.isRemoved === true) this.#removed ??= { ...end, nodeId };
     if (end.isRemoved === true || (end.hasLeft && end.isOrderly)) {
       this.#left(nodeId, end.message);
+      this.#joinAfter(nodeId);
       this.#lookWhetherReady();
     } else if (end.isSecondHistory === true) {
       if (this.#failure === undefined) this.#failure = { ...end, nodeId };

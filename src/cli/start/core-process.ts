@@ -48,7 +48,7 @@ async function run({ foundingHostFolder, settings }: CoreStart): Promise<void> {
     const { client: endpoint, peer, admin } = server.addresses;
     await tell({ kind: "listens", endpoint, peer, admin });
     if (await untilReady(server, (reason) => void tell({ kind: "waits", reason })))
-      await tell({ kind: "ready" });
+      await tell({ kind: "ready", isEmpty: server.status().partitionsHeld === 0 });
     const end = await server.ended;
     if (end.kind === "stopped") return;
     if (end.kind === "removed" && end.isUnsaved !== true) await noteCoreLeft(server.config.dataFolder);

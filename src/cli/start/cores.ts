@@ -2,13 +2,21 @@
  * `atoll start --cores`: the nodes of one host, each in a process of its own, in the foreground until a signal stops
  * them.
  */
-import { type CoresConfig, type HostConfig, openCoresFolder } from "../../server/settings.js";
+import {
+  type CoresConfig,
+  checkPorts,
+  type HostConfig,
+  hasCoreJoined,
+  openCoresFolder,
+  parseConfig,
+} from "../../server/settings.js";
 import { beginDocument, type CommandFailure, EXIT, type ExitCode, failed, usageError } from "../failure.js";
 import { stopOnSignals } from "../stop-on-signals.js";
 import type { CoreChild } from "./core-child.js";
 import { CoreGroup, type GroupFailure } from "./core-group.js";
 import { onHangup } from "./hangup.js";
 import { printLasting } from "./lasting-output.js";
+import { emptyHintFor } from "./readiness.js";
 
 /** After this time without readiness, the command says what the nodes wait for. */
 const PATIENCE_MS = 10_000;
@@ -23,14 +31,9 @@ export async function runCores(
   isJson: boolean,
   reread: () => Promise<HostConfig>,
 ): Promise<ExitCode> {
-  const settings = await openCoresFolder(config).catch((error: unknown) => {
+  const group = await startGroup(config).catch((error: unknown) => {
     throw failed(error instanceof Error ? error.message : String(error));
   });
-  const foundingHostFolder = config.clusterId === undefined ? config.dataFolder : undefined;
-  const starts = new Map(settings.map((node) => [node.node ?? "", { settings: node, foundingHostFolder }]));
-  const group = new CoreGroup(starts, (nodeId, message) =>
-    printLasting(`${nodeId}: ${message}\n`, process.stderr),
-  );
   const signals = stopOnSignals(atOnceEnding(group), async () => group.stop());
   const unheed = onHangup(async () => {
     const host = await reread();
@@ -53,6 +56,20 @@ export async function runCores(
     signals.close();
     unheed();
   }
+}
+
+async function startGroup(config: CoresConfig): Promise<CoreGroup> {
+  const { clusterId, dataFolder, membership } = config;
+  const nodes = await openCoresFolder(config);
+  // The members that a host leaves behind when it ends half way could take the majority from a small cluster.
+  if (membership === "join") for (const node of nodes) await checkPorts(parseConfig(node));
+  const newcomers = membership === "join" ? nodes.filter((node) => !hasCoreJoined(node)) : [];
+  const foundingHostFolder = membership === "own" && clusterId === undefined ? dataFolder : undefined;
+  return new CoreGroup(
+    new Map(nodes.map((settings) => [settings.node ?? "", { settings, foundingHostFolder }])),
+    new Set(newcomers.map(({ node = "" }) => node)),
+    (nodeId, message) => printLasting(`${nodeId}: ${message}\n`, process.stderr),
+  );
 }
 
 /** This process, which does not end at once without its children. */
@@ -91,7 +108,8 @@ function textOf({ id }: CoresConfig, children: readonly CoreChild[]): string {
       `  ${nodeId} on ${addresses?.endpoint} (peers ${addresses?.peer}, admin ${addresses?.admin}, pid ${pid})`,
   );
   const nodes = children.length === 1 ? "one node" : `${children.length} nodes`;
-  return [`${id} takes requests with ${nodes} (pid ${process.pid})`, ...lines].join("\n");
+  const hint = children.every(({ isEmpty }) => isEmpty) ? [emptyHintFor(id)] : [];
+  return [`${id} takes requests with ${nodes} (pid ${process.pid})`, ...lines, ...hint].join("\n");
 }
 
 function waitingText(children: readonly CoreChild[]): string {

@@ -27,7 +27,7 @@ export interface StartFlags {
 export function startFlags(name: string): Command {
   return new Command(name)
     .option("--config <FILE>", "settings, as YAML or .json; flags and ATOLL_ variables win over it")
-    .option("--node <ID>", "which member this node is")
+    .option("--node <ID>", "which member this node is; with --cores, the name of the host")
     .option("--region <REGION>", "the region of a node that is a cluster of its own, or joins one")
     .option("--zone <ZONE>", "its zone")
     .option("--host <HOST>", "its host")

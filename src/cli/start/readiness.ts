@@ -32,3 +32,8 @@ export async function untilReady(
   }
   return false;
 }
+
+/** The line for a node or a host that is ready, and waits for data. */
+export function emptyHintFor(name: string): string {
+  return `it holds no data; to change that: atoll admin layout add ${name}, then atoll admin layout apply`;
+}

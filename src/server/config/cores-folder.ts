@@ -4,7 +4,7 @@
  * nodes, some of the data would be out of reach.
  *
  *     DATA/cores        4
- *     DATA/cluster-id   if the host is a cluster of its own
+ *     DATA/cluster-id   if the host has begun its cluster
  *     DATA/core-1 …     what a node stores: see `runtime/node`
  *     DATA/core-2.left  if that node is no member any more
  */
@@ -13,7 +13,13 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
 import { cannotRead } from "../../runtime/node/index.js";
-import { createFolder, keptClusterId, storeGivenClusterId } from "./cluster-layout.js";
+import {
+  clusterIdInFolder,
+  createFolder,
+  JOINED_FILE,
+  keptClusterId,
+  storeGivenClusterId,
+} from "./cluster-layout.js";
 import type { CoresConfig } from "./host-config.js";
 import type { Settings } from "./schema.js";
 
@@ -30,7 +36,7 @@ const NODE_ENTRIES = ["store", "mark"];
  * A node that is no member any more is left out. No member dials it, so it might never hear of its removal again, and take writes.
  */
 export async function openCoresFolder(config: CoresConfig): Promise<readonly Settings[]> {
-  const { clusterId, dataFolder, isOwnCluster, nodes } = config;
+  const { dataFolder, nodes } = config;
   const made = await readCores(dataFolder);
   if (made === undefined) await claim(dataFolder, nodes.length);
   else if (made !== nodes.length)
@@ -38,14 +44,18 @@ export async function openCoresFolder(config: CoresConfig): Promise<readonly Set
       `the data folder ${dataFolder} was made with ${made} cores, not ${nodes.length}: start it with --cores ${made}, ` +
         "or take an empty folder; the number of cores of a folder cannot be changed",
     );
-  if (clusterId !== undefined && isOwnCluster) await storeGivenClusterId(dataFolder, clusterId);
-  const id = clusterId ?? (await keptClusterId(dataFolder));
+  const id = await clusterIdOfHost(config);
   const kept = nodes.filter(({ data = "" }) => !existsSync(`${data}${LEFT_SUFFIX}`));
   if (kept.length === 0)
     throw new Error(
       `no node of the data folder ${dataFolder} is a member of its cluster any more: see with "atoll admin quarantine list --data ${dataFolder}" whether they have left writes, and take an empty folder`,
     );
   return kept.map((node) => ({ ...node, cluster: { ...node.cluster, id } }));
+}
+
+/** Whether the node of this core has joined a cluster at an earlier start. */
+export function hasCoreJoined({ data = "" }: Settings): boolean {
+  return existsSync(join(data, JOINED_FILE));
 }
 
 /** Notes that the node of a core is no member any more, and has saved what only it had. Never rejects: the next start tries again. */
@@ -60,6 +70,20 @@ export async function refuseCoresFolder(dataFolder: string): Promise<void> {
   throw new Error(
     `the data folder ${dataFolder} is that of a host with ${made} cores: start it with --cores ${made}, or take another folder`,
   );
+}
+
+/** Undefined for a host that joins and has not begun a cluster itself: each of its nodes keeps the id that it is told. */
+async function clusterIdOfHost(config: CoresConfig): Promise<string | undefined> {
+  const { clusterId, dataFolder, membership, nodes } = config;
+  if (membership === "list") return clusterId;
+  if (membership === "join") return clusterId ?? (await clusterIdInFolder(dataFolder));
+  if (nodes.some(hasCoreJoined))
+    throw new Error(
+      `the nodes of ${dataFolder} have joined a cluster; nothing was changed: start the host with --join, the address of a member on another host, and --node with its name`,
+    );
+  if (clusterId === undefined) return await keptClusterId(dataFolder);
+  await storeGivenClusterId(dataFolder, clusterId);
+  return clusterId;
 }
 
 async function claim(dataFolder: string, cores: number): Promise<void> {

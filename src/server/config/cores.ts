@@ -63,10 +63,14 @@ const ID_LENGTH_MAX = 63;
 
 function problemsOf(member: MemberSettings, cores: number, pathOf: (key: string) => string): string[] {
   const problems = LISTENERS.flatMap((name) => portProblem(member[name], cores, pathOf(name)) ?? []);
-  const lastId = coreIdOf(member.id, cores);
-  if (lastId.length > ID_LENGTH_MAX)
-    problems.push(`${pathOf("id")}: too long: ${lastId} has over ${ID_LENGTH_MAX} characters`);
-  return problems;
+  return problems.concat(coreIdProblem(member.id, cores, pathOf("id")) ?? []);
+}
+
+/** Says why the name of a host does not make an id for each core. Undefined when it does. */
+export function coreIdProblem(hostId: string, cores: number, path: string): string | undefined {
+  const lastId = coreIdOf(hostId, cores);
+  if (lastId.length <= ID_LENGTH_MAX) return undefined;
+  return `${path}: too long: ${lastId} has over ${ID_LENGTH_MAX} characters`;
 }
 
 /** Says why there are not enough ports above this address for all cores. Undefined when there are. */

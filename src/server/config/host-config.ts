@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { type HostPort, isWildcard, parseHostPort } from "./addresses.js";
-import { coreIdOf, coreName, PORT_STEP, portProblem, portsAbove } from "./cores.js";
+import { coreIdOf, coreIdProblem, coreName, PORT_STEP, portProblem, portsAbove } from "./cores.js";
 import { DEFAULTS } from "./defaults.js";
 import { ConfigError } from "./layers.js";
 import { resolveConfig } from "./resolve.js";
@@ -22,12 +22,12 @@ export interface CoresConfig {
   readonly id: string;
   /** The folder of the host. Each core has its own folder in it. */
   readonly dataFolder: string;
-  /** Undefined when the settings name none. The id is then drawn at the first start and kept in the data folder. */
+  /** Undefined when the settings name none. The id is then drawn at the first start, or told by a member, and kept in the data folder. */
   readonly clusterId: string | undefined;
-  /** Whether the settings have no member list. */
-  readonly isOwnCluster: boolean;
+  /** Where its nodes get the members from: they are a cluster by themselves, the settings list them, or they ask a member. */
+  readonly membership: "own" | "list" | "join";
   /**
-   * The checked settings of each node, in the shape of the file. Where `clusterId` is undefined, they hold a
+   * The checked settings of each node, in the shape of the file. If the host is to draw the id of its cluster, they hold a
    * placeholder for it, which `openCoresFolder` replaces.
    */
   readonly nodes: readonly Settings[];
@@ -43,36 +43,45 @@ export function resolveHost(settings: Settings): HostConfig {
     throw new ConfigError(["rejoin: a node of a member list knows whom to ask; leave rejoin out"]);
   const entry = coresEntryOf(settings);
   if (entry === undefined) return { kind: "node", config: resolveConfig(settings) };
-  if (settings.join !== undefined)
+  const { announce, cores: _cores, ...shared } = settings;
+  const membership = membershipOf(settings);
+  if (membership === "join" && settings.node === undefined)
     throw new ConfigError([
-      "join: several nodes of one host cannot join a cluster by one command; leave cores out, and start each of them with --join, " +
-        "and with a data folder and ports of its own. If this host began the cluster and has lost its disk, leave join out, and give " +
-        "--rejoin the id of the cluster",
+      "node: give a host that joins with cores a name (--node NAME); its nodes are NAME-core-1, NAME-core-2 and so on",
     ]);
-  const members = settings.cluster?.members ?? [entry];
   const clusterId = settings.cluster?.id ?? settings.rejoin;
-  const isOwnCluster = settings.cluster?.members === undefined;
-  const id = clusterId ?? (isOwnCluster ? ID_TO_COME : undefined);
-  const cluster = { ...settings.cluster, id, members };
   const dataFolder = settings.data ?? DEFAULTS.data;
-  checkListen(settings, entry);
+  const cluster = {
+    own: { ...settings.cluster, id: clusterId ?? ID_TO_COME, members: [entry] },
+    list: settings.cluster,
+    join: settings.cluster,
+  }[membership];
   // Otherwise, the node would listen where its entry says that others reach it.
-  const listen = isOwnCluster ? { ...DEFAULTS.listen, ...settings.listen } : settings.listen;
-  const nodes = Array.from({ length: entry.cores }, (_, at): Settings => {
-    const { announce, cores: _cores, ...shared } = settings;
-    return {
+  const listen = membership === "list" ? settings.listen : { ...DEFAULTS.listen, ...settings.listen };
+  checkListen(settings, entry);
+  // No member list checks the name of such a host.
+  const idProblem = membership === "join" ? coreIdProblem(entry.id, entry.cores, "node") : undefined;
+  if (idProblem !== undefined) throw new ConfigError([idProblem]);
+  const nodes = Array.from(
+    { length: entry.cores },
+    (_, at): Settings => ({
       ...shared,
       // The entry of a host that is a cluster of its own names it already.
-      ...(isOwnCluster || announce === undefined ? {} : { announce }),
+      ...(membership === "own" || announce === undefined ? {} : { announce }),
       cluster,
       node: coreIdOf(entry.id, at + 1),
       data: join(dataFolder, coreName(at + 1)),
       listen: listenAbove(listen, at),
-    };
-  });
+    }),
+  );
   // This stops at the first node that has problems, so a mistake that all nodes share is reported once.
   for (const node of nodes) resolveConfig(node);
-  return { kind: "cores", id: entry.id, dataFolder, clusterId, isOwnCluster, nodes };
+  return { kind: "cores", id: entry.id, dataFolder, clusterId, membership, nodes };
+}
+
+function membershipOf(settings: Settings): CoresConfig["membership"] {
+  if (settings.cluster?.members !== undefined) return "list";
+  return settings.join === undefined ? "own" : "join";
 }
 
 interface CoresEntry extends MemberSettings {
@@ -98,7 +107,7 @@ function coresEntryOf(settings: Settings): CoresEntry | undefined {
   return entry === undefined || listed === undefined ? undefined : { ...entry, cores: listed };
 }
 
-/** Makes the member entry of a host that is a cluster of its own. */
+/** Makes the member entry of a host without a member list. */
 function soleEntryOf(settings: Settings, cores: number): CoresEntry {
   const announced = (name: ListenerName): string => {
     const address = parseHostPort(settings.listen?.[name] ?? DEFAULTS.listen[name]);

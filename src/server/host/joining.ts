@@ -11,7 +11,7 @@ import type { Log } from "../../runtime/index.js";
 import { cannotRead, NodeDisk } from "../../runtime/node/index.js";
 import { decodeLayout, type Layout, type Member, tellsOfRemoval } from "../../topology/index.js";
 import { KvServiceClient, type kv, PeerServiceClient, type peer } from "../../wire/index.js";
-import { BindError, tryPort } from "../bind-error.js";
+import { checkPorts } from "../bind-error.js";
 import { clusterIdInFolder, createFolder, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
@@ -72,13 +72,6 @@ function memberOf(joined: Joined | undefined): Member | undefined {
 function addressesOf({ announce, listen }: ServerConfig): Addresses {
   const at = (name: ListenerName): string => announcedAddress(listen[name], announce);
   return { clientAddress: at("client"), peerAddress: at("peer"), adminAddress: at("admin") };
-}
-
-async function checkPorts({ listen }: ServerConfig): Promise<void> {
-  for (const name of ["admin", "client", "peer"] as const) {
-    const error = await tryPort(listen[name]);
-    if (error !== undefined) throw new BindError(name, listen[name], error);
-  }
 }
 
 /** @param known what the node was told when it last asked */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { replacing } from "../../../../src/cli/admin/layout-edits.js";
+import { nodesNamed, replacing } from "../../../../src/cli/admin/layout-edits.js";
 import type { LayoutReport } from "../../../../src/client/index.js";
 
 const CAPACITIES = { "eu-1": 2, "eu-2": 1, "eu-3": 0, "us-1": 0 };
@@ -40,5 +40,26 @@ describe("the replacement of a node", () => {
 
   it("by one that is to replace another node is refused", () => {
     expect(() => replacing(layoutOf(REPLACED), "eu-2", "eu-3")).toThrow("data is planned for it already");
+  });
+});
+
+describe("the name of a host with cores", () => {
+  const ids = ["web-core-1", "web-core-12", "web-2-core-1", "db", "db-core-1"];
+  const layout = { members: ids.map((nodeId) => ({ nodeId })) } as unknown as LayoutReport;
+
+  it.each([
+    [["web"], ["web-core-1", "web-core-12"]],
+    [
+      ["web-2", "web-core-1"],
+      ["web-2-core-1", "web-core-1"],
+    ],
+    [["db"], ["db"]],
+    [["we"], ["we"]],
+  ])("%j stands for %j", (names, nodes) => {
+    expect(nodesNamed(layout, names)).toEqual(nodes);
+  });
+
+  it("is refused in a replacement, with the two commands that do it", () => {
+    expect(() => replacing(layout, "db", "web")).toThrow("plan `layout add web` and `layout remove db`");
   });
 });

@@ -291,3 +291,33 @@ it.each([
 ])("rejoin is refused beside %j", (settings, why) => {
   expect(problemsOf({ ...settings, rejoin: "c1" })).toEqual([expect.stringContaining(why)]);
 });
+
+describe("a host that joins", () => {
+  const JOINS = { join: "127.0.0.1:7501", region: "eu", node: "web-2", cores: 2, data: "/d" };
+
+  it("runs a node for each core that joins by itself, all on one host", () => {
+    const nodes = coresOf({ ...JOINS, host: "h2", announce: "web-2.example" }).nodes.map(parseConfig);
+    const cluster = { kind: "join", addresses: [JOINS.join], region: "eu", host: "h2" };
+    expect(nodes).toMatchObject(
+      [1, 2].map((core) => ({
+        nodeId: `web-2-core-${core}`,
+        dataFolder: join("/d", `core-${core}`),
+        announce: "web-2.example",
+        listen: { peer: { port: 7398 + 3 * core } },
+        cluster,
+      })),
+    );
+  });
+
+  it.each([
+    [{ node: undefined }, "give a host that joins with cores a name"],
+    [{ node: "n".repeat(56), cores: 10 }, "node: too long"],
+    [{ region: undefined }, "say in which region"],
+    [{ rejoin: "c1" }, "leave rejoin out"],
+    [{ listen: { peer: "127.0.0.1:7403" } }, "is the client port of core 2"],
+    [{ listen: { admin: "127.0.0.1:0" } }, "must name the port"],
+    [{ node: "web-1", cluster: THREE }, "leave cluster.members out"],
+  ])("is refused with %j", (changes, why) => {
+    expect(problemsOf({ ...JOINS, ...changes })).toEqual([expect.stringContaining(why)]);
+  });
+});
