@@ -336,6 +336,24 @@ describe("what only a removed member had", () => {
     cluster.stopAll();
   });
 
+  it("leaves out what the others had confirmed some seconds before a crash", () => {
+    const cluster = kept({ nodesPerRegion: 2, partitions: 2 });
+    for (let second = 0; second < 20; second++) {
+      cluster.put("us-1", `k${second}`, "shared", ALL);
+      cluster.runFor(1_000);
+    }
+    cluster.runFor(5_000);
+    const node = cluster.node("us-1");
+    cluster.kill(node);
+    cluster.runFor(10_000);
+    expect(refusalOf(remove(cluster, "eu-1", "us-1"))).toBe("none");
+    cluster.runFor(2_000);
+    cluster.start(node);
+    cluster.waitUntil("it has ended", () => node.isRemoved && !node.isUp, 20_000);
+    expect(quarantineOf(cluster, "us-1")).toEqual([]);
+    cluster.stopAll();
+  });
+
   it("is told page by page", () => {
     const cluster = kept({ nodesPerRegion: 2, partitions: 1 });
     returned(cluster, () => {

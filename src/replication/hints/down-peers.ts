@@ -18,8 +18,11 @@ import { type HintCounts, HintLedger } from "./ledger.js";
 import { type Absence, type PeerRecord, peerKey, sealPeer } from "./peer-record.js";
 
 const ROUND_MS = 1_000;
-/** Interval at which the clocks of peers are stored. After a crash, at most the hints of this interval are counted again. */
-const SAVE_MS = 30_000;
+/**
+ * Interval at which the clocks of peers are stored. After a crash, the hints of this interval are counted again, and a node that was
+ * removed meanwhile puts its writes of this interval into quarantine, although the cluster has them.
+ */
+const SAVE_MS = 5_000;
 /** Links come up in this time after a start: until then nobody who was never seen counts as lost. */
 const START_GRACE_MS = 10_000;
 /** Weight of the last round in the average rate of deliveries. */

@@ -52,6 +52,18 @@ export const REMOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "quarantine-of-half-a-minute",
+    rule: "11",
+    why: "the clocks of peers only count hints, so they need not be stored often",
+    edits: [
+      {
+        file: "src/replication/hints/down-peers.ts",
+        find: "const SAVE_MS = 5_000;",
+        replace: "const SAVE_MS = 30_000;",
+      },
+    ],
+  },
+  {
     name: "quarantine-without-members",
     rule: "11",
     why: "bucket and key say which row a write is about",
