@@ -64,7 +64,7 @@ const SEVERAL_NODES = "client port of a node; repeat the option, or separate add
 /** What `--endpoint` is for a command that asks one node alone. */
 export const ONE_NODE = "client port of the node to ask";
 /** What it is for a command that any node can answer. */
-export const ANY_NODE = "client port of any node; of several, the first that can be reached is asked";
+export const ANY_NODE = "client port of any node; of several, the first that answers is asked";
 
 /** Adds `--endpoint`, `--timeout`, the flags of TLS and of signing in, `--cluster` and `--json`. */
 export function addEndpointOptions(

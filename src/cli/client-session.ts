@@ -21,7 +21,7 @@ import {
 import { inCommandTerms } from "./data/command-terms.js";
 import { openBucket, type ValueBucket } from "./data/value-bucket.js";
 import { CommandFailure, EXIT, type ExitCode } from "./failure.js";
-import { firstThatListens } from "./first-that-listens.js";
+import { firstThatAnswers } from "./first-that-answers.js";
 import { openWithNotice } from "./refusal-notice.js";
 
 /** A cluster that does not answer by then is not there, however long its requests may take. */
@@ -99,12 +99,18 @@ export function withAdmin<Result>(
   });
 }
 
-/** Asks the first of the nodes that can be reached. */
+/** Asks the first of the nodes that answers. */
 export async function withAnyAdmin<Result>(
   options: EndpointOptions,
   work: (admin: AdminClient) => Promise<Result>,
 ): Promise<Result> {
-  return withAdmin(await firstThatListens(endpointsOf(options)), options, work);
+  const endpoint = await translated(options, () =>
+    firstThatAnswers(endpointsOf(options), async (asked, timeoutMs) => {
+      await using admin = connectAdmin(asked, await tlsOf(options), signInOf(options));
+      await admin.status({ timeoutMs });
+    }),
+  );
+  return withAdmin(endpoint, options, work);
 }
 
 async function translated<Result>(options: EndpointOptions, work: () => Promise<Result>): Promise<Result> {
