@@ -75,9 +75,9 @@ describe("operations in flight", () => {
 
 /**
  * The audit asks one peer after another, and is told that nothing differs. Clocks and views are repeated every half
- * minute, because any message about them may have been lost.
+ * minute, because any message about them may have been lost. Nothing is written, so no batches are told.
  */
-const QUIET = ["audit-reply", "audit-request", "batches", "clock", "heartbeat", "view"];
+const QUIET = ["audit-reply", "audit-request", "clock", "heartbeat", "view"];
 const REPEAT_MS = 30_000;
 const PARTITIONS = 4;
 
@@ -98,7 +98,8 @@ describe("a quiet cluster", () => {
           () => undefined,
         );
     cluster.converge();
-    cluster.runFor(6_000);
+    // The last that a node writes is what its peers hold.
+    cluster.runFor(REPEAT_MS);
     types.clear();
     for (let i = 0; i < 60; i++)
       for (const type of ["register", "multi"] as const)

@@ -111,7 +111,9 @@ describe("the lag of reclaiming", () => {
     cluster.execute(cluster.node("eu-1"), write("register", "v", TTL_MS), { consistency: ALL });
     cluster.kill(cluster.node("us-1"));
     expect(run(TTL_MS + 60_000)).toBeGreaterThan(55_000);
-    cluster.start(cluster.node("us-1"));
+    const returned = cluster.node("us-1");
+    cluster.start(returned);
+    cluster.waitUntil("it is ready", () => returned.api.status().state === "READY");
     cluster.waitUntil("it is reclaimed", () => kept(cluster) === 0);
     cluster.runFor(1_000);
     expect(lagMs()).toBe(0);

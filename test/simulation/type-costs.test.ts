@@ -6,9 +6,9 @@ const FEW = 10;
 const MANY = 3_000;
 const KEY = "k";
 const PEER_BYTES_MAX = 300;
-/** Of each of three replicas: a pointer and a request id; with the row and the clocks, as often as they are written. */
+/** Of each of three replicas: a pointer and a request id; with the row, its own clocks and those of its two peers. */
 const LOG_BYTES_MAX = 3 * 150;
-const STORED_BYTES_MAX = 3 * 450;
+const STORED_BYTES_MAX = 3 * 550;
 /** What is promised. It is not 1: counters of dots grow by a byte, and a clock is told or written once more or less. */
 const BYTES_RATIO_MAX = 1.5;
 const PAGE_ROWS = 10;
