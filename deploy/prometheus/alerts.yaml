@@ -17,17 +17,25 @@ groups:
           summary: "{{ $labels.instance }} takes no requests"
           runbook: docs/alerts.md#atollnodenotready
       - alert: AtollNoQuorum
-        expr: atoll_can_write == 0 and atoll_ready == 1
+        expr: (atoll_can_write == 0 or atoll_partitions_without_quorum > 0) and atoll_ready == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} does not take all writes at LOCAL_QUORUM"
           runbook: docs/alerts.md#atollnoquorum
+      - alert: AtollDataUnreachable
+        expr: min by (region) (atoll_partitions_unreachable and atoll_ready == 1) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "no node of {{ $labels.region }} reaches a copy of {{ $value }} partitions"
+          runbook: docs/alerts.md#atolldataunreachable
       - alert: AtollRequestsFail
+        # A longer window would keep the rate up, and let the alert begin, after a short outage has ended.
         expr: >-
-          sum by (region) (rate(atoll_operations_total{outcome=~"quorum_unavailable|quorum_timeout|maybe_applied|storage_failed|row_damaged|internal"}[5m]))
-          / sum by (region) (rate(atoll_operations_total[5m])) > 0.01
-        for: 5m
+          sum by (region) (rate(atoll_operations_total{outcome=~"quorum_unavailable|quorum_timeout|maybe_applied|storage_failed|row_damaged|internal"}[2m]))
+          / sum by (region) (rate(atoll_operations_total[2m])) > 0.01
+        for: 3m
         labels: { severity: critical }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests in {{ $labels.region }} fail"
@@ -55,15 +63,23 @@ groups:
           summary: "no node reaches {{ $labels.peer }}"
           runbook: docs/alerts.md#atollpeeraway
       - alert: AtollRegionCutOff
-        # Not of a region and itself: a node may be the only one that is left there.
+        # Not of a region and itself: a node may be the only one that is left there. Nor of regions that hold no data.
         expr: >-
           max by (region, peer_region) (atoll_peer_alive) == 0
           unless on (region, peer_region) label_replace(atoll_peer_alive, "peer_region", "$1", "region", "(.+)")
+          unless on (region, peer_region) sum by (region, peer_region) (atoll_peer_partitions) == 0
+          unless on (region) sum by (region) (atoll_partitions_held) == 0
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: "no node of {{ $labels.region }} hears one of {{ $labels.peer_region }}"
           runbook: docs/alerts.md#atollregioncutoff
+      - alert: AtollMoveStalled
+        expr: min(atoll_move_since_step_seconds and atoll_partitions_moving > 0) > 1800
+        labels: { severity: warning }
+        annotations:
+          summary: "no partition has ended a step of its move for {{ $value | humanizeDuration }}"
+          runbook: docs/alerts.md#atollmovestalled
       - alert: AtollHintsExpireSoon
         expr: atoll_hints_oldest_seconds > 7200
         labels: { severity: warning }

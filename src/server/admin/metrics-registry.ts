@@ -6,12 +6,14 @@ import type { IntervalHistogram } from "node:perf_hooks";
 import { AggregatorRegistry, Counter, Gauge, Registry } from "prom-client";
 import { NO_COUNTS, type NodeStatus } from "../../node/index.js";
 import { LAG_BOUNDS_MS } from "../../replication/index.js";
+import { viewOf } from "../../topology/index.js";
 import type { Certificates } from "../config/certificates.js";
 import type { DiskWatch } from "../host/disk-watch.js";
 import type { HostedNode } from "../host/node-host.js";
 import { isServing } from "./health.js";
 import { defineMoveGauges } from "./move-gauges.js";
 import type { MoveMeter } from "./move-meter.js";
+import { defineReachGauges } from "./reach-gauges.js";
 import type { RequestDurations } from "./request-durations.js";
 import { SubscriptionGauges } from "./subscription-gauges.js";
 
@@ -56,6 +58,7 @@ export class MetricsRegistry {
       "1 when the node takes all writes at LOCAL_QUORUM in all its partitions.",
       () => (node.status().writeProblem === "" ? 1 : 0),
     );
+    defineReachGauges(node, counts.region, this.#registry);
     const { certificates } = counts;
     if (certificates !== undefined)
       this.#gauge(
@@ -281,6 +284,11 @@ export class MetricsRegistry {
     this.#perPeer(Gauge, "atoll_peer_alive", "1 when the peer hears us and we hear it.", (peer) =>
       peer.isAlive ? 1 : 0,
     );
+    this.#perPeer(Gauge, "atoll_peer_partitions", "Partitions that the peer holds by the layout.", (peer) => {
+      const view = viewOf(this.#node.layout);
+      const member = view.memberById(peer.nodeId);
+      return member === undefined ? 0 : view.partitionsOf(member.number).length;
+    });
     this.#perPeer(
       Gauge,
       "atoll_peer_queue_bytes",

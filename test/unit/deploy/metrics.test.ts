@@ -1,4 +1,5 @@
 /** Alerts and the dashboard are worth nothing once they ask for metrics that no node has. */
+import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -8,6 +9,7 @@ import { ServerMetrics } from "../../../src/server/admin/metrics.js";
 import { FakeNode, fakeLayout, hosted } from "../server/fake-node.js";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
+const HAS_PROMTOOL = spawnSync("promtool", ["--version"]).status === 0;
 const Rules = z.object({
   groups: z.array(
     z.object({
@@ -53,6 +55,12 @@ describe("what operators look at", () => {
     const names = new Set(asked.flatMap((expr) => expr.match(/atoll_\w+/g) ?? []));
     expect(names.size).toBeGreaterThan(20);
     expect([...names].filter((name) => !known.has(name))).toEqual([]);
+  });
+
+  it.runIf(HAS_PROMTOOL)("raises the alerts of the recorded cases, and no others", () => {
+    const cases = join(import.meta.dirname, "alerts.promtool.yaml");
+    const { status, stderr, stdout } = spawnSync("promtool", ["test", "rules", cases], { encoding: "utf8" });
+    expect(status, stdout + stderr).toBe(0);
   });
 
   it("has a section in the manual for each alert, and no other", () => {
