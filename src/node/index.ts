@@ -26,5 +26,6 @@ export type {
 } from "./node-api.js";
 export { NO_CATCH_UP, NO_COUNTS } from "./node-api.js";
 export { AbsentNode } from "./node-front.js";
+export { NodeStartError } from "./node-start-error.js";
 export type { KeyCopies, ReplicaCopy } from "./replica-copies.js";
 export { emptyStatus } from "./report.js";

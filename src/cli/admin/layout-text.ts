@@ -69,7 +69,7 @@ export function layoutText(layout: LayoutReport, isAll = false): string {
     .map(({ nodeId }) => nodeId);
   const fields = fieldLines([
     ["layout", `${version}, with ${counted(partitionCount, "partition")}`],
-    ["copies", `${next(replicasPerRegion, plan?.replicasPerRegion)} in each region${fewerText(layout)}`],
+    ["copies", `${next(replicasPerRegion, plannedCopies(layout))} in each region${fewerText(layout)}`],
     ["moving", movingText(moving)],
     ...(progress === undefined ? [] : progressFields(progress)),
     ...(maxMbps === 0 ? [] : [["pace", `at most ${wholeNumber(maxMbps)} Mbit/s into each node`] as const]),
@@ -104,13 +104,19 @@ export function awaitedText({ members, waitsFor }: LayoutReport): string {
   ].join("; ");
 }
 
+/** A plan that cannot be applied tells no number of copies. */
+function plannedCopies({ plan, replicasPerRegion }: LayoutReport): number {
+  return plan?.problem === "" ? plan.replicasPerRegion : replicasPerRegion;
+}
+
 /** Names the regions that have too few nodes for the copies, or will have once the plan is applied. */
-function fewerText({ members, partitionCount, plan, replicasPerRegion }: LayoutReport): string {
+function fewerText(layout: LayoutReport): string {
+  const { members, partitionCount, plan } = layout;
   const planned = new Map(plan?.members.map(({ nodeId, partitions }) => [nodeId, partitions]));
   const held = new Map<string, number>();
   for (const { nodeId, partitions, region } of members)
     held.set(region, (held.get(region) ?? 0) + (planned.get(nodeId) ?? partitions));
-  const wanted = (plan?.replicasPerRegion ?? replicasPerRegion) * partitionCount;
+  const wanted = plannedCopies(layout) * partitionCount;
   // A moving partition is counted at its former and its next nodes, so only whole multiples of the partitions are copies.
   const fewer = [...held].filter(([, count]) => count > 0 && count < wanted && count % partitionCount === 0);
   const names = fewer.map(([region, count]) => `${count / partitionCount} in ${region}`);
@@ -201,5 +207,5 @@ function ifDead(members: LayoutReport["members"], away: readonly string[]): stri
   const lost = members.find(({ nodeId, region }) => away.includes(nodeId) && !alive.has(region));
   const node = away.length === 1 ? away[0] : "NODE";
   const command = lost === undefined ? `remove-member ${node}` : `layout remove-region ${lost.region} --lost`;
-  return `start it again, or if it is gone for good: atoll admin ${command}`;
+  return `start it again or read its log, or if it is gone for good: atoll admin ${command}`;
 }

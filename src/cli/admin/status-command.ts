@@ -22,7 +22,7 @@ With --json: the node's document with {cluster: {isSafe, risks, regions, members
 with {endpoint, error} for a node that did not answer, and with --check {nodes, cluster}.`;
 
 const CANNOT_TELL =
-  "this node cannot say whether the cluster is safe, because it is starting or is of the first release: ask another node, or name several with --endpoint";
+  "this node cannot say whether the cluster is safe, because it is starting, has a store that failed, or is of the first release: ask another node, or name several with --endpoint";
 
 /**
  * Adds the verb to its command.

@@ -4,7 +4,7 @@ import type { admin, kv } from "../../wire/index.js";
 import type { AuditLog } from "../access/audit-log.js";
 import type { HostedNode } from "../host/node-host.js";
 import { bucketProblem } from "../requests/address-decoding.js";
-import { internalFailure } from "../requests/failure.js";
+import { reportFailure } from "../requests/failure.js";
 import type { UnaryWork } from "../requests/unary-call.js";
 
 interface BucketCallParts {
@@ -21,7 +21,7 @@ export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
   return {
     ListBuckets: (_request, _remainingMs, answer) =>
       node.present.bucketContents((error, found) => {
-        if (error !== undefined) return answer(internalFailure(error));
+        if (error !== undefined) return answer(reportFailure(error));
         const settings = node.present.access?.bucketSettings() ?? new Map();
         const names = new Set([...found.map(({ bucket }) => bucket), ...settings.keys()]);
         answer({

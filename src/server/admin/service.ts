@@ -4,7 +4,7 @@ import { type admin, adminService } from "../../wire/index.js";
 import type { AuditLog } from "../access/audit-log.js";
 import type { HostedNode } from "../host/node-host.js";
 import type { Limits } from "../limits.js";
-import { internalFailure, isFailure } from "../requests/failure.js";
+import { isFailure, reportFailure } from "../requests/failure.js";
 import type { Identity } from "../requests/reply-header.js";
 import { streamCall } from "../requests/stream-call.js";
 import {
@@ -109,7 +109,7 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
       (request, _remainingMs, answer) => {
         node.present.digest((error, report) => {
           if (report === undefined) {
-            answer(internalFailure(error ?? "the digest is missing"));
+            answer(reportFailure(error ?? "the digest is missing"));
             return;
           }
           const partitions = request.isSummaryOnly ? {} : Object.fromEntries(report.partitions);

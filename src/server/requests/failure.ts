@@ -4,7 +4,9 @@
  */
 import { Metadata, type StatusObject, status } from "@grpc/grpc-js";
 import { clusterFingerprint } from "../../codec/index.js";
+import { NodeStartError } from "../../node/index.js";
 import { type Failure, type FailureReason, failure } from "../../replication/index.js";
+import { StoreError } from "../../runtime/index.js";
 import type { Layout } from "../../topology/index.js";
 import { encodeStatusDetails, type kv, STATUS_DETAILS_KEY, statusMessage } from "../../wire/index.js";
 
@@ -96,6 +98,14 @@ export function tokenProblem(
     "WRONG_CLUSTER",
     `the ${token} is of another cluster than this node, which is of cluster "${clusterId}"; nothing was done: ${remedy}, or connect to the cluster that gave it out`,
   );
+}
+
+/** The failure of a report that reads the store. A disk that fails, or a store that is not open, is no defect of the server. */
+export function reportFailure(error: unknown): Failure {
+  if (error instanceof StoreError)
+    return failure("STORAGE_FAILED", `the store cannot be read: ${error.message}`);
+  if (error instanceof NodeStartError) return failure("NOT_READY", error.message);
+  return internalFailure(error);
 }
 
 /** INTERNAL: a defect of the server. */

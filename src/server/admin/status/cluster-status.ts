@@ -45,6 +45,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
   const view = viewOf(layout);
   const regions = [...new Set(layout.members.map(({ region }) => region))];
   const copies = regions.map((region) => copiesIn(view, region, parts));
+  const holding = copies.flatMap(({ partitions, region }) => (partitions === 0 ? [] : [region]));
   return {
     risks: [
       ...copyRisks(view, parts),
@@ -53,7 +54,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...openNodeRisks(parts),
       ...layout.members.flatMap((member) => memberRisks(member, parts)),
       ...trustRisks(parts),
-      ...delayRisks(parts),
+      ...delayRisks(holding, parts),
       ...linkRisks(parts),
       ...moveRisks(view, parts),
     ],
@@ -161,7 +162,7 @@ function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
     risks.push({
       kind: "RISK_KIND_ONE_COPY",
       message: isMeantSo
-        ? `all data has a single copy: a lost disk loses it. ${moreCopies(view.layout, alive)}`
+        ? `${one === partitionCount ? "all data" : `the data of ${one} of ${partitionCount} partitions`} has a single copy: a lost disk loses it. ${moreCopies(view.layout, alive)}`
         : `${one} of ${partitionCount} partitions have one copy left: ${advice}`,
     });
   return risks;
@@ -354,12 +355,12 @@ function delaysInto(region: string, { layout, reports }: ClusterParts): Delay[] 
   return [...worst.values()].sort((one, other) => (one.region < other.region ? -1 : 1));
 }
 
-function delayRisks(parts: ClusterParts): Risk[] {
-  const regions = [...new Set(parts.layout.members.map(({ region }) => region))];
+/** @param regions those that hold data: no writes are expected from any other region, or in it */
+function delayRisks(regions: readonly string[], parts: ClusterParts): Risk[] {
   return regions.flatMap((region) =>
     delaysInto(region, parts).flatMap((delay): Risk[] => {
       const seconds = Math.round(Math.max(delay.delayMs, delay.silentMs) / SECOND_MS);
-      if (seconds * SECOND_MS <= DELAY_MS_MAX) return [];
+      if (seconds * SECOND_MS <= DELAY_MS_MAX || !regions.includes(delay.region)) return [];
       const message =
         delay.silentMs > DELAY_MS_MAX
           ? `${region}: nothing has come from ${delay.region} for ${seconds} s`

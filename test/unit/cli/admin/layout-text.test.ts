@@ -115,7 +115,7 @@ it.each([
 
 it("says why a plan cannot be applied, and how far a move is", () => {
   const plan = {
-    replicasPerRegion: 1,
+    replicasPerRegion: 0,
     members: [],
     partitionsMoved: 0,
     problem: "nobody is left",
@@ -123,6 +123,7 @@ it("says why a plan cannot be applied, and how far a move is", () => {
     flows: [],
   };
   expect(linesOf({ plan })).toContain("planned it cannot be applied: nobody is left");
+  expect(linesOf({ plan })).toContain("copies 1 in each region");
   const lines = linesOf({ moving: { copy: 3, both: 0, leave: 1 }, maxMbps: 2_000 });
   expect(lines).toContain("moving 4 partitions: 3 copy their data, 1 wait for a handover");
   expect(lines).toContain("pace at most 2,000 Mbit/s into each node");

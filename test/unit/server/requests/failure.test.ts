@@ -2,7 +2,8 @@ import { readFileSync } from "node:fs";
 import { status } from "@grpc/grpc-js";
 import { describe, expect, it } from "vitest";
 import type { Failure, FailureReason } from "../../../../src/replication/index.js";
-import { badRequest, toItemError, toStatus } from "../../../../src/server/requests/failure.js";
+import { StoreError } from "../../../../src/runtime/index.js";
+import { badRequest, reportFailure, toItemError, toStatus } from "../../../../src/server/requests/failure.js";
 import { decodeStatusDetails, STATUS_DETAILS_KEY } from "../../../../src/wire/index.js";
 
 const REASONS: Readonly<Record<FailureReason, true>> = {
@@ -75,4 +76,9 @@ describe("failures on the wire", () => {
     expect(() => encodeURI(given.details)).not.toThrow();
     expect(given.details.length).toBeLessThanOrEqual(1_000);
   });
+});
+
+it("blames the disk, and not the server, for a report that the store fails", () => {
+  expect(reportFailure(new StoreError("IO", "no space")).reason).toBe("STORAGE_FAILED");
+  expect(reportFailure(new TypeError("x is undefined")).reason).toBe("INTERNAL");
 });

@@ -229,6 +229,19 @@ describe("the state of a cluster", () => {
     expect([risks, regions[0]?.delays]).toEqual([[], [{ region: "eu", delayMs: 5, silentMs: 0 }]]);
   });
 
+  it("expects no writes from a region that holds no data", () => {
+    const { members, ...rest } = layoutOf({ eu: 3, ap: 1 });
+    const waiting = members.map((member) => (member.region === "ap" ? { ...member, capacity: 0 } : member));
+    const silent = { delays: [{ region: "ap", delayMs: 0, silentMs: 90_000 }] };
+    const reports = { "eu-1": silent, "eu-2": silent, "eu-3": silent };
+    expect(statusOf(createLayout({ ...rest, members: waiting }), ["ap-1"], reports).risks).toEqual([]);
+  });
+
+  it("does not call data a single copy that has none in reach", () => {
+    const { risks } = statusOf(createLayout({ ...layoutOf({ eu: 2 }), replicasPerRegion: 1 }), ["eu-2"]);
+    expect(risks[1]?.message).toMatch(/^the data of 4 of 8 partitions has a single copy/);
+  });
+
   it("says that a single node keeps a single copy", () => {
     const { risks } = statusOf(layoutOf({ eu: 1 }));
     expect(risks).toMatchObject([{ kind: "RISK_KIND_ONE_COPY" }]);
