@@ -1,5 +1,6 @@
 import { AtollClient } from "./client.js";
 import { channelSecurity } from "./connection/channel.js";
+import { ownExpiryOf } from "./connection/own-expiry.js";
 import { wireConsistency } from "./options/consistency.js";
 import { CONNECT_OPTIONS, checkOptions } from "./options/option-names.js";
 import {
@@ -45,7 +46,11 @@ export async function openCluster(options: ConnectOptions): Promise<OpenCluster>
   checkOptions(options, CONNECT_OPTIONS);
   const endpoints = checkEndpoints(options.endpoints);
   const policy = balancingPolicy(checkBalancing(options.balancing ?? "layout"), Math.random);
-  const terms = { security: channelSecurity(options.tls), authorization: authorizationOf(options) };
+  const terms = {
+    security: channelSecurity(options.tls),
+    authorization: authorizationOf(options),
+    ownExpiry: ownExpiryOf(options.tls),
+  };
   wireConsistency(options.consistency);
   const defaults = {
     consistency: options.consistency,

@@ -18,6 +18,7 @@ import { AtollServer, parseConfig } from "../../src/server/index.js";
 import { SILENT } from "../unit/server/server-fixture.js";
 
 const TOKEN = "the-token-of-the-administrator";
+const PORTS = ["client", "peer", "admin"];
 const HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3"];
 
 let folder: string;
@@ -106,6 +107,46 @@ it("lets who has a certificate be the user that it names", async () => {
   // The time may be up before the next attempt is refused as well.
   expect(refused).toMatchObject({ code: expect.stringMatching(/^(UNAVAILABLE|DEADLINE_EXCEEDED)$/) });
 });
+
+it("names an expired certificate of the client as the cause, also to a program that runs", async () => {
+  const config = parseConfig({
+    data: join(folder, "alone"),
+    listen: Object.fromEntries((await findFreePorts(3)).map((port, at) => [PORTS[at], `127.0.0.1:${port}`])),
+    tls: {
+      ...{ cert: join(folder, "0.crt"), key: join(folder, "0.key"), ca: join(folder, "ca.crt") },
+      client_ca: join(folder, "client-ca.crt"),
+    },
+  });
+  let server = await AtollServer.start(config, { log: SILENT });
+  onTestFinished(() => server.stop());
+  const endpoints = [server.addresses.client];
+  const tls = {
+    caFile: join(folder, "ca.crt"),
+    certFile: join(folder, "shop.crt"),
+    keyFile: join(folder, "shop.key"),
+  };
+  const put = async (days: number): Promise<void> => {
+    const { cert, key } = await makeClientCertificate(clients, "shop", days);
+    await Promise.all([writeFile(tls.certFile, cert), writeFile(tls.keyFile, key)]);
+  };
+  await put(1);
+  await using running = await connect({ endpoints, tls, timeoutMs: 1_000 });
+  await put(-0.001);
+  const expired = /the certificate of the client \(tls.cert\) has expired on \d{4}-/;
+  await using admin = connectAdmin(server.addresses.client, tls);
+  await expect(admin.status()).rejects.toThrow(expired);
+  await expect(connect({ endpoints, tls })).rejects.toThrow(expired);
+  // The program reads its files every ten seconds, and shows them when it connects anew.
+  const failure = async (): Promise<string> => {
+    await server.stop();
+    server = await AtollServer.start(config, { log: SILENT });
+    return await running
+      .register("b")
+      .get("k")
+      .then(() => "", String);
+  };
+  await expect.poll(failure, { timeout: 40_000, interval: 1_000 }).toMatch(expired);
+}, 60_000);
 
 it("shows no key on the admin port to who has no certificate, where nobody has to sign in", async () => {
   const listen = { client: "127.0.0.1:0", peer: "127.0.0.1:0", admin: "127.0.0.1:0" };

@@ -5,6 +5,7 @@
 import type { ClientUnaryCall, CallOptions as GrpcCallOptions, requestCallback } from "@grpc/grpc-js";
 import { AdminServiceClient, type admin } from "../../wire/index.js";
 import { channelOptions, channelSecurity, closeStub } from "../connection/channel.js";
+import { type OwnExpiry, ownExpiryOf } from "../connection/own-expiry.js";
 import { withTlsTold } from "../connection/tls-probe.js";
 import { withAddress } from "../connection/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
@@ -61,6 +62,7 @@ const CONFLICT_OPTIONS = optionNames<AdminConflictOptions>({
 export class AdminClient implements AsyncDisposable {
   readonly #endpoint: string;
   readonly #usesTls: boolean;
+  readonly #ownExpiry: OwnExpiry;
   readonly #stub: InstanceType<typeof AdminServiceClient>;
   /** The users of the cluster, their rights and their tokens. */
   readonly access: AccessAdmin;
@@ -73,6 +75,7 @@ export class AdminClient implements AsyncDisposable {
   constructor(endpoint: string, tls: TlsOptions | undefined, signIn: SignInOptions) {
     this.#endpoint = endpoint;
     this.#usesTls = tls !== undefined;
+    this.#ownExpiry = ownExpiryOf(tls);
     this.#stub = new AdminServiceClient(
       endpoint,
       channelSecurity(tls),
@@ -287,7 +290,7 @@ export class AdminClient implements AsyncDisposable {
   async #told(thrown: unknown): Promise<AtollError> {
     const error = AtollError.from(thrown);
     const told = AtollError.from(await withTlsTold(error, this.#endpoint, this.#usesTls));
-    return withAddress(told, this.#endpoint);
+    return withAddress(told, this.#endpoint, this.#ownExpiry);
   }
 }
 

@@ -16,6 +16,7 @@ import { checkOptions, optionNames } from "../options/option-names.js";
 import type { TlsOptions } from "../options/settings.js";
 import type { Authorization } from "../options/sign-in.js";
 import { CertificateFiles } from "./certificate-files.js";
+import type { OwnExpiry } from "./own-expiry.js";
 
 const MIB = 1024 * 1024;
 
@@ -84,6 +85,7 @@ export interface ChannelTerms {
   readonly security: ChannelCredentials;
   /** See `channelOptions`. */
   readonly authorization?: Authorization | undefined;
+  readonly ownExpiry?: OwnExpiry | undefined;
   /** Requests share one stream to each node, of this cluster; undefined: each is a call of its own. */
   readonly pipelineTo: string | undefined;
 }

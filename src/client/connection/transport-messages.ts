@@ -6,23 +6,31 @@
 import { AtollError } from "../errors/atoll-error.js";
 import { grpcText } from "../errors/attempt-failure.js";
 import { RECEIVE_BYTES_MAX } from "./channel.js";
+import type { OwnExpiry } from "./own-expiry.js";
 import { DISTRUSTS_CLIENT, REQUIRES_TLS } from "./tls-probe.js";
 
 /** The options that say whom to trust, and who the client is; the command line has flags for them. */
 const CA = "tls.ca";
 const CERT = "tls.cert";
+/** How it looks when a node refuses the certificate of a new connection. */
+const HUNG_UP = new RegExp(`Last error: (?:${DISTRUSTS_CLIENT}|Failed to connect|.*(?:ECONNRESET|EPIPE))`);
 
 /**
  * The same failure, told of `address`; unchanged when that adds nothing. The cause keeps what gRPC said. The metadata's `field`
  * says what to put right, where waiting mends nothing: `endpoint` or `tls`.
  */
-export function withAddress(error: AtollError, address: string): AtollError {
+export function withAddress(error: AtollError, address: string, ownExpiry?: OwnExpiry): AtollError {
   const account = accountOf(error, address);
   if (account === undefined) return error;
   const { code, reason, maybeApplied, cause } = error;
   const { field } = account;
   const metadata = field === undefined ? error.metadata : { ...error.metadata, field };
-  return new AtollError({ code, reason, message: account.message, metadata, maybeApplied, cause });
+  const expiry = HUNG_UP.test(grpcText(error) ?? "") ? ownExpiry?.() : undefined;
+  const message =
+    expiry === undefined
+      ? account.message
+      : `${address} has hung up, and the certificate of the client (${CERT}) has expired on ${expiry.toISOString().slice(0, 10)}: renew it`;
+  return new AtollError({ code, reason, message, metadata, maybeApplied, cause });
 }
 
 /** Of an error that `withAddress` has told: no attempt at this address can do better. */
@@ -65,7 +73,7 @@ const TLS_PROBLEMS: readonly (readonly [RegExp, Account])[] = [
   [
     new RegExp(DISTRUSTS_CLIENT),
     (address) =>
-      `the server on ${address} does not trust the certificate of the client (${CERT}): use one of the authority that its settings name for clients`,
+      `the server on ${address} does not trust the certificate of the client (${CERT}): use one of the authority that its settings name for clients, and check that this authority has not expired`,
   ],
   [
     /certificate required/,
@@ -79,7 +87,7 @@ const TLS_PROBLEMS: readonly (readonly [RegExp, Account])[] = [
   [
     /certificate (has expired|is not yet valid)/,
     (address, [, state]) =>
-      `the certificate of the server on ${address} ${state}: renew it, or set the clock of this machine right`,
+      `the certificate of the server on ${address} ${state}, or that of its authority (${CA}): renew it, or set the clock of this machine right`,
   ],
   [
     /does not match certificate's altnames: (.*?)\.? Resolution note|does not match certificate's altnames: (.*)/,

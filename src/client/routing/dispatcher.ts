@@ -4,7 +4,6 @@
  */
 import { type kv, presentTrace } from "../../wire/index.js";
 import type { CallTerms } from "../connection/call-terms.js";
-import { withAddress } from "../connection/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure } from "../errors/attempt-failure.js";
 import { type Consistency, wireConsistency } from "../options/consistency.js";
@@ -198,7 +197,7 @@ export class Dispatcher {
     const { scope } = attemptFailure(error);
     if (scope === "answer" || !this.mayRetry(terms)) {
       const node = this.#view.nodeOf(header?.nodeId ?? "");
-      throw node === undefined ? error : withAddress(error, node.address);
+      throw node?.explain(error) ?? error;
     }
     this.refusedBy(header, partition, terms, scope);
   }

@@ -5,7 +5,7 @@ import type { SharedTimer, Waiting } from "../../runtime/index.js";
 import { inTrace, type TraceContext } from "../../wire/index.js";
 import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCalls } from "../connection/node-calls.js";
 import { notGreeted } from "../connection/transport-failure.js";
-import { isWrongAddress, withAddress } from "../connection/transport-messages.js";
+import { isWrongAddress } from "../connection/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure, concernsOneNode, settlesFirstAttempt } from "../errors/attempt-failure.js";
 import {
@@ -315,7 +315,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
   }
 
   #failed({ isRetry, node, startedAtMs }: Attempt, thrown: AtollError): void {
-    const error = withAddress(thrown, node.address);
+    const error = node.explain(thrown);
     const { scope, mayHaveArrived } = attemptFailure(error);
     if (mayHaveArrived) {
       this.#mayHaveArrived = true;

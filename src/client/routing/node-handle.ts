@@ -3,6 +3,7 @@ import { type ChannelTerms, checkHealth, closeStub, type KvStub, openKvStub } fr
 import type { NodeCalls } from "../connection/node-calls.js";
 import { NodeLevel } from "../connection/node-level.js";
 import { PipelinedCalls } from "../connection/pipelined-calls.js";
+import { withAddress } from "../connection/transport-messages.js";
 import { unaryCalls } from "../connection/unary-calls.js";
 import { WatchConnections } from "../connection/watch-connections.js";
 import { AtollError } from "../errors/atoll-error.js";
@@ -51,6 +52,11 @@ export class NodeHandle implements Candidate {
     this.address = address;
     this.#terms = terms;
     this.#stillAway = stillAway;
+  }
+
+  /** A failure of a call to this node, with a message that says what happened here. */
+  explain(error: AtollError): AtollError {
+    return withAddress(error, this.address, this.#terms.ownExpiry);
   }
 
   get inFlight(): number {
