@@ -123,6 +123,12 @@ groups:
         annotations:
           summary: "the certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook: docs/alerts.md#atollcertificateexpires
+      - alert: AtollAuthorityExpires
+        expr: min by (setting) (atoll_authority_expires_timestamp_seconds) - time() < 30 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "the authority in {{ $labels.setting }} expires in {{ $value | humanizeDuration }}"
+          runbook: docs/alerts.md#atollauthorityexpires
       - alert: AtollClockWrong
         expr: min by (peer) (abs(atoll_peer_clock_offset_seconds) and atoll_peer_alive == 1) > 0.25
         for: 5m

@@ -181,7 +181,8 @@ export class AccessList {
         if (user === undefined) return noUser(change.user);
         const name = nameOfRight(user, change.right);
         if (change.kind === "grant") grants.grant(name, "", author);
-        else if (!grants.revoke(name, author)) return `user ${change.user} does not have exactly this right`;
+        else if (!grants.revoke(name, author))
+          return `user ${change.user} does not have exactly this right; "atoll admin user list" shows its rights`;
         return undefined;
       }
       case "add-token": {

@@ -10,12 +10,12 @@ import { isIP } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { freeBytes } from "../runtime/node/index.js";
-import { takesConnections } from "../wire/index.js";
+import { greetTls, takesConnections } from "../wire/index.js";
 import { readAdminToken } from "./access/admin-token.js";
 import { readIssuerKeys } from "./access/issuer-keys.js";
 import { tryPort } from "./bind-error.js";
 import { formatHostPort, parseHostPort } from "./config/addresses.js";
-import { certificateFaults, hostsOf } from "./config/certificate-faults.js";
+import { authorityEnds, authorityWarning, certificateFaults, hostsOf } from "./config/certificate-faults.js";
 import { tlsFilesProblem } from "./config/certificates.js";
 import { JOINED_FILE } from "./config/cluster-layout.js";
 import type { ServerConfig } from "./config/server-config.js";
@@ -33,6 +33,8 @@ export interface Finding {
 const CONNECT_MS = 2_000;
 /** HTTP tells the time in whole seconds. */
 const CLOCK_MS_MAX = 2_000;
+/** A new authority has to reach all nodes and clients. */
+const AUTHORITY_DAYS_MIN = 30;
 const MIB = 2 ** 20;
 
 /** Looks at everything at once. Never rejects. */
@@ -102,8 +104,16 @@ async function certificateFindings(config: ServerConfig): Promise<readonly Findi
   if (files instanceof Error) return [{ subject, state: "problem", message: files.message }];
   const problem = tlsFilesProblem(files, tls);
   const faults = problem === undefined ? certificateFaults(files, tls.cert, hostsOf(config)) : [problem];
-  if (faults.length === 0) return [{ subject, state: "ok", message: `${tls.cert} is valid` }];
-  return faults.map((message) => ({ subject, state: "problem", message }));
+  if (faults.length > 0) return faults.map((message) => ({ subject, state: "problem", message }));
+  return [
+    { subject, state: "ok", message: `${tls.cert} is valid` },
+    ...authorityEnds(files).flatMap((end): Finding[] => {
+      const message = authorityWarning(end, AUTHORITY_DAYS_MIN, Date.now());
+      return message === undefined
+        ? []
+        : [{ subject, state: end.atMs <= Date.now() ? "problem" : "warning", message }];
+    }),
+  ];
 }
 
 async function signInFindings({ auth: { adminTokenFile, jwt } }: ServerConfig): Promise<readonly Finding[]> {
@@ -141,6 +151,8 @@ async function joinFinding(config: ServerConfig, addresses: readonly string[]): 
   const found = await Promise.all(
     addresses.map(async (address) => {
       if (!(await takesConnections(address, CONNECT_MS))) return [address];
+      if (config.tls === undefined && (await greetTls(address, false)) !== "nothing")
+        return [`${address} (it requires TLS: set "tls" for this node, too)`];
       const fault = files && (await tlsFault(address, files));
       return fault === undefined ? [] : [`${address} (no TLS connection with a peer port: ${fault})`];
     }),
@@ -188,7 +200,7 @@ async function memberFindings(config: ServerConfig): Promise<readonly Finding[]>
       : {
           subject: "members",
           state: "warning",
-          message: `not reached, or not started yet: ${silent.join(", ")}`,
+          message: `not reached, not started yet, or removed since: ${silent.join(", ")}`,
         };
   const isRefused = found.some((member) => member.tlsFault !== undefined);
   return [
@@ -197,7 +209,7 @@ async function memberFindings(config: ServerConfig): Promise<readonly Finding[]>
       if (fault === undefined) return [];
       const remedy = /expired/.test(fault)
         ? "renew the certificate that has expired"
-        : "both certificates have to be of an authority that the other node has in tls.ca";
+        : "both certificates have to be valid, and of an authority that the other node has in tls.ca";
       const message = `no TLS connection with ${peer} (${fault}): ${remedy}`;
       return [{ subject: "members", state: "problem", message }];
     }),

@@ -22,7 +22,7 @@ import { ServerMetrics } from "./admin/metrics.js";
 import { describeSelf, encodeReport } from "./admin/status/member-report.js";
 import { ClientPort } from "./client-port.js";
 import { formatHostPort, type HostPort } from "./config/addresses.js";
-import { certificateFaults, hostsOf, trustNamesOf } from "./config/certificate-faults.js";
+import { certificateFaults, hostsOf } from "./config/certificate-faults.js";
 import { Certificates } from "./config/certificates.js";
 import { clusterIdOf, keptRejoining, layoutOf } from "./config/cluster-layout.js";
 import { refuseCoresFolder } from "./config/cores-folder.js";
@@ -271,7 +271,6 @@ export class AtollServer {
 
   /** What other members are told when an operator asks them about the cluster. */
   #describeSelf(): Buffer {
-    const files = this.#certificates?.files;
     return encodeReport(
       describeSelf({
         node: this.#host,
@@ -279,11 +278,8 @@ export class AtollServer {
         version: PACKAGE_VERSION,
         disk: this.#disk.usage,
         traffic: this.#metrics.traffic,
-        certificateExpiresAtMs: this.#certificates?.expiresAtMs ?? 0,
-        trust: files && {
-          ...trustNamesOf(files),
-          certificateFaults: certificateFaults(files, "its certificate", hostsOf(this.config)),
-        },
+        certificates: this.#certificates,
+        hosts: hostsOf(this.config),
         isSignInRequired: this.config.auth.isRequired,
       }),
     );

@@ -1,5 +1,5 @@
 /** Two nodes whose authority is replaced by another one while they run, and who is let in at their ports meanwhile. */
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { get } from "node:https";
 import { tmpdir } from "node:os";
@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { connect } from "node:tls";
 import { credentials } from "@grpc/grpc-js";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { findFreePorts } from "../../cluster/free-ports.js";
 import { statusText } from "../../src/cli/admin/text.js";
 import { type CertificatePair, makeAuthority, makeNodeCertificate } from "../../src/cli/certs/authority.js";
@@ -160,5 +160,22 @@ it("say when their certificates end", async () => {
   expect(Math.round((certificateExpiresAtMs - Date.now()) / DAY_MS)).toBe(5);
   expect(await metricsOf(admin)).toContain(
     `\natoll_certificate_expires_timestamp_seconds ${certificateExpiresAtMs / 1_000}\n`,
+  );
+});
+
+it("are at risk while their files would not let them start, and tell when their authority ends", async () => {
+  const { admin, client } = server(0).addresses;
+  await using operator = connectAdmin(client, { ca: Buffer.from(`${former.cert}\n${next.cert}`) });
+  const ends = /^atoll_authority_expires_timestamp_seconds\{setting="tls.ca"\} (\d+)$/m.exec(
+    await metricsOf(admin),
+  );
+  expect(Math.round((Number(ends?.[1]) * 1_000 - Date.now()) / DAY_MS)).toBe(9);
+  const inUse = await readFile(join(folder, "0.crt"));
+  onTestFinished(() => writeFile(join(folder, "0.crt"), inUse));
+  await writeFile(join(folder, "0.crt"), (await makeNodeCertificate(next, ["127.0.0.1"], 30)).cert);
+  await server(0).readCertificates();
+  const { risks } = await operator.cluster({ timeoutMs: 30_000 });
+  expect(risks.map(({ message }) => message).join("\n")).toMatch(
+    /^eu-1: do not restart it before its certificate files are mended: .*is the key of another certificate/m,
   );
 });

@@ -31,6 +31,7 @@ const AUTHORITY = "ca";
 const CLIENT_AUTHORITY = "client-ca";
 const AUTHORITY_DAYS = 3_650;
 const NODE_DAYS = 365;
+const DAY_MS = 86_400_000;
 const DAYS_MAX = 36_500;
 
 interface CertsOptions {
@@ -121,8 +122,13 @@ function newName(name: string): string {
 
 async function makeNode(names: readonly string[], { days, dir, json }: CertsOptions): Promise<void> {
   const paths = pathsOf(dir, fileNameOf(names[0] ?? ""));
-  await writePair(paths, await makeNodeCertificate(await readAuthority(dir, AUTHORITY), names, days));
+  await writePair(paths, await makeNodeCertificate(await readAuthority(dir, AUTHORITY, days), names, days));
   tellNode(dir, paths, names, json);
+  const ofClients = pathsOf(dir, CLIENT_AUTHORITY).cert;
+  if (json !== true && existsSync(ofClients))
+    process.stderr.write(
+      `if the other nodes have client_ca: ${ofClients} in their tls, give it to this one, too\n`,
+    );
 }
 
 async function makeClient(name: string, { days, dir, json }: CertsOptions): Promise<void> {
@@ -131,7 +137,10 @@ async function makeClient(name: string, { days, dir, json }: CertsOptions): Prom
   if (!existsSync(authority.cert))
     await writePair(authority, await makeAuthority(newName("AtollDB client authority"), AUTHORITY_DAYS));
   const paths = pathsOf(dir, fileNameOf(name));
-  await writePair(paths, await makeClientCertificate(await readAuthority(dir, CLIENT_AUTHORITY), name, days));
+  await writePair(
+    paths,
+    await makeClientCertificate(await readAuthority(dir, CLIENT_AUTHORITY, days), name, days),
+  );
   tellClient(dir, paths, json);
   if (json === true) return;
   // On stderr, so that the flags on stdout can be used as they are.
@@ -152,12 +161,12 @@ async function renew(name: string, { days, dir, json }: CertsOptions): Promise<v
         "for a while: put both certificates into the file that they have as ca",
     );
   if (!isOfNode(old)) {
-    const authority = await readAuthority(dir, CLIENT_AUTHORITY);
+    const authority = await readAuthority(dir, CLIENT_AUTHORITY, days);
     await replacePair(paths, await makeClientCertificate(authority, commonNameOf(old), days));
     return tellClient(dir, paths, json);
   }
   const names = namesIn(old);
-  await replacePair(paths, await makeNodeCertificate(await readAuthority(dir, AUTHORITY), names, days));
+  await replacePair(paths, await makeNodeCertificate(await readAuthority(dir, AUTHORITY, days), names, days));
   tellNode(dir, paths, names, json);
 }
 
@@ -182,7 +191,8 @@ function tellClient(dir: string, { cert, key }: CertificatePair, isJson: boolean
   process.stdout.write(`--cert ${cert} --cert-key ${key}\n`);
 }
 
-async function readAuthority(dir: string, name: string): Promise<CertificatePair> {
+/** Warns if it expires before a certificate that is to be valid for so many days. */
+async function readAuthority(dir: string, name: string, days: number): Promise<CertificatePair> {
   const { cert, key } = pathsOf(dir, name);
   const verb = name === AUTHORITY ? "init" : "client";
   const advice = `"atoll certs ${verb} --dir ${dir}" makes this authority if it has no files yet`;
@@ -193,6 +203,11 @@ async function readAuthority(dir: string, name: string): Promise<CertificatePair
     throw failed(
       `${key} belongs to no certificate in ${cert}`,
       "put back the two files that were made together",
+    );
+  const endMs = Date.parse(certificatesIn(authority.cert)[0]?.validTo ?? "");
+  if (endMs < Date.now() + (days - 1) * DAY_MS)
+    process.stderr.write(
+      `warning: ${cert} is valid only until ${new Date(endMs).toISOString().slice(0, 10)}, and so is all that it signs\n`,
     );
   return authority;
 }

@@ -27,7 +27,7 @@ interface RequestCounts {
   readonly items: Readonly<Record<string, number>>;
   readonly moves: MoveMeter;
   /** Undefined without TLS. */
-  readonly certificates: Pick<Certificates, "expiresAtMs"> | undefined;
+  readonly certificates: Pick<Certificates, "authorityEnds" | "expiresAtMs"> | undefined;
   readonly region: string;
   readonly disk: Pick<DiskWatch, "usage">;
 }
@@ -59,13 +59,7 @@ export class MetricsRegistry {
       () => (node.status().writeProblem === "" ? 1 : 0),
     );
     defineReachGauges(node, counts.region, this.#registry);
-    const { certificates } = counts;
-    if (certificates !== undefined)
-      this.#gauge(
-        "atoll_certificate_expires_timestamp_seconds",
-        "When the node's certificate expires, in seconds since 1970. Only with TLS.",
-        () => certificates.expiresAtMs / 1_000,
-      );
+    if (counts.certificates !== undefined) this.#defineCertificates(counts.certificates);
     const { disk } = counts;
     this.#gauge(
       "atoll_disk_total_bytes",
@@ -214,6 +208,24 @@ export class MetricsRegistry {
         set("0.99", delay.percentile(99));
         set("1", delay.max);
         delay.reset();
+      },
+    });
+  }
+
+  #defineCertificates(certificates: NonNullable<RequestCounts["certificates"]>): void {
+    this.#gauge(
+      "atoll_certificate_expires_timestamp_seconds",
+      "When the node's certificate expires, in seconds since 1970. Only with TLS.",
+      () => certificates.expiresAtMs / 1_000,
+    );
+    new Gauge({
+      name: "atoll_authority_expires_timestamp_seconds",
+      help: "When the authority of the node's certificate, or that of clients, expires. Only with TLS.",
+      labelNames: ["setting"],
+      registers: [this.#registry],
+      collect() {
+        this.reset();
+        for (const { atMs, setting } of certificates.authorityEnds) this.set({ setting }, atMs / 1_000);
       },
     });
   }

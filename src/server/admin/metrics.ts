@@ -22,7 +22,7 @@ const LAYOUT_SAMPLE_MS = 250;
 interface Surroundings {
   readonly region: string;
   /** Undefined without TLS. */
-  readonly certificates: Pick<Certificates, "expiresAtMs"> | undefined;
+  readonly certificates: Pick<Certificates, "authorityEnds" | "expiresAtMs"> | undefined;
   readonly disk: Pick<DiskWatch, "usage">;
 }
 

@@ -11,6 +11,7 @@ import type { ServerConfig } from "./server-config.js";
 import { announcedAddress } from "./sole-node.js";
 import type { TlsFiles } from "./tls.js";
 
+const DAY_MS = 86_400_000;
 const CLIENT_USE = "1.3.6.1.5.5.7.3.2";
 const SERVER_USE = "1.3.6.1.5.5.7.3.1";
 /** The extension "subject key identifier", by its number in RFC 5280 and as DER has it. */
@@ -60,6 +61,50 @@ export function certificateFaults(
     faults.push(`${file} is for servers only, and nodes show it as clients, too: it needs "clientAuth"`);
   if (!uses.includes(SERVER_USE)) faults.push(`${file} is for clients only: it needs "serverAuth"`);
   return faults;
+}
+
+/** When the authority that a setting names expires. */
+export interface AuthorityEnd {
+  readonly setting: "tls.ca" | "tls.client_ca";
+  readonly atMs: number;
+}
+
+/**
+ * The certificates of an authority expire with it, whatever their own dates say. While one authority replaces another, the file has
+ * both. For the node it counts which of them has signed its certificate, and for clients the one that lasts longest.
+ */
+export function authorityEnds({
+  ca,
+  cert,
+  clientCa,
+}: Pick<TlsFiles, "ca" | "cert" | "clientCa">): AuthorityEnd[] {
+  const endOf = ({ validTo }: X509Certificate): number => Date.parse(validTo);
+  const [own, ...chain] = certificatesIn(cert);
+  const left = new Set([...certificatesIn(ca), ...chain]);
+  const path: number[] = [];
+  for (let signed = own; signed !== undefined; ) {
+    const issuers = [...left].filter((each) => signed?.checkIssued(each));
+    for (const issuer of issuers) left.delete(issuer);
+    signed = issuers.toSorted((one, other) => endOf(other) - endOf(one))[0];
+    if (signed !== undefined) path.push(endOf(signed));
+  }
+  const ofClients = certificatesIn(clientCa ?? Buffer.alloc(0)).map(endOf);
+  const ends = [
+    { setting: "tls.ca", atMs: Math.min(...path) },
+    { setting: "tls.client_ca", atMs: Math.max(...ofClients) },
+  ] as const;
+  return ends.filter(({ atMs }) => Number.isFinite(atMs));
+}
+
+/** Undefined while the authority has this many days left. */
+export function authorityWarning(
+  { atMs, setting }: AuthorityEnd,
+  daysMin: number,
+  nowMs: number,
+): string | undefined {
+  if (atMs - nowMs >= daysMin * DAY_MS) return undefined;
+  const date = new Date(atMs).toISOString().slice(0, 10);
+  return `the authority in ${setting} ${atMs <= nowMs ? "has expired" : "expires"} on ${date}, and all its certificates with it: change the authority`;
 }
 
 /** Short hashes of names. A node cannot trust another one unless it has one of that one's issuers among its authorities. */

@@ -7,6 +7,7 @@ import { X509Certificate } from "node:crypto";
 import type { experimental } from "@grpc/grpc-js";
 import type { Log } from "../../runtime/index.js";
 import { identityProblem, isCertificate, isCutOff } from "../../wire/index.js";
+import { type AuthorityEnd, authorityEnds } from "./certificate-faults.js";
 import { ConfigError } from "./layers.js";
 import type { TlsConfig } from "./server-config.js";
 import { readTlsFiles, type TlsFiles } from "./tls.js";
@@ -61,7 +62,6 @@ export class Certificates implements experimental.CertificateProvider {
   #files: TlsFiles;
   #expiresAtMs = 0;
   #warnedDays = Number.POSITIVE_INFINITY;
-  /** Why the files could not be used when they were last looked at. */
   #problem: string | undefined;
   /** Until then, the same problem is not told again. */
   #silentUntilMs = 0;
@@ -92,6 +92,16 @@ export class Certificates implements experimental.CertificateProvider {
   /** When the certificate expires, in milliseconds since 1970. */
   get expiresAtMs(): number {
     return this.#expiresAtMs;
+  }
+
+  /** Of the files that are in use. */
+  get authorityEnds(): readonly AuthorityEnd[] {
+    return authorityEnds(this.#files);
+  }
+
+  /** Why the files could not be used when they were last looked at. */
+  get problem(): string | undefined {
+    return this.#problem;
   }
 
   /** Looks whether the files have changed. Never rejects. */

@@ -34,7 +34,7 @@ const { panels } = Dashboard.parse(JSON.parse(read("deploy/grafana/atolldb.json"
 async function emitted(): Promise<Set<string>> {
   const metrics = new ServerMetrics(hosted(new FakeNode(fakeLayout(), 0, () => undefined)), {
     region: "eu-west",
-    certificates: { expiresAtMs: 1 },
+    certificates: { expiresAtMs: 1, authorityEnds: [] },
     disk: { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, state: "well" } },
   });
   onTestFinished(() => metrics.close());

@@ -83,12 +83,12 @@ describe("a host before a node starts there", () => {
     expect(found).toContainEqual(
       expect.stringContaining("peer_addresses.eu-4: is not among cluster.members"),
     );
-    expect(found).toContain("members: not reached, or not started yet: eu-2");
+    expect(found).toContain("members: not reached, not started yet, or removed since: eu-2");
     expect(found).toContain("clock: this clock differs by seconds from eu-3: see to the time services");
   });
 
   it("names members that do not trust its certificate, or whose certificate it does not trust", async () => {
-    const [ours, theirs] = [await makeAuthority("ours", 1), await makeAuthority("theirs", 1)];
+    const [ours, theirs] = [await makeAuthority("ours", 90), await makeAuthority("theirs", 90)];
     const [own, other] = [
       await makeNodeCertificate(ours, ["127.0.0.1"], 1),
       await makeNodeCertificate(theirs, ["127.0.0.1"], 1),
@@ -110,7 +110,7 @@ describe("a host before a node starts there", () => {
   });
 
   it("names the files that a start would refuse, and keys of an issuer that are none", async () => {
-    const authority = await makeAuthority("ours", 1);
+    const authority = await makeAuthority("ours", 90);
     const own = await makeNodeCertificate(authority, ["127.0.0.1"], 1);
     const at = await folder();
     const tls = { cert: join(at, "node.crt"), key: join(at, "node.key"), ca: join(at, "ca.crt") };
@@ -139,7 +139,7 @@ describe("a host before a node starts there", () => {
   });
 
   it("names a cluster to join that does not trust its certificate", async () => {
-    const [ours, theirs] = [await makeAuthority("ours", 1), await makeAuthority("theirs", 1)];
+    const [ours, theirs] = [await makeAuthority("ours", 90), await makeAuthority("theirs", 90)];
     const own = await makeNodeCertificate(ours, ["127.0.0.1"], 1);
     const at = await folder();
     const tls = { cert: join(at, "node.crt"), key: join(at, "node.key"), ca: join(at, "ca.crt") };
@@ -155,6 +155,22 @@ describe("a host before a node starts there", () => {
     expect(await findingsOf({ ...settings, join: trusting })).toEqual([]);
     expect(await findingsOf({ ...settings, join: distrustful })).toEqual([
       expect.stringContaining(`members: not reached: ${distrustful} (no TLS connection with a peer port: `),
+    ]);
+    expect(await findingsOf({ ...settings, tls: undefined, join: trusting })).toEqual([
+      expect.stringContaining(`${trusting} (it requires TLS`),
+    ]);
+  });
+
+  it("names an authority that expires within a month, or has expired", async () => {
+    const [nodes, clients] = [await makeAuthority("nodes", 20), await makeAuthority("clients", -0.01)];
+    const own = await makeNodeCertificate(nodes, ["127.0.0.1"], 365);
+    const at = await folder();
+    const files = Object.entries({ ...own, ca: nodes.cert, client_ca: clients.cert });
+    await Promise.all(files.map(([name, pem]) => writeFile(join(at, name), pem)));
+    const tls = Object.fromEntries(files.map(([name]) => [name, join(at, name)]));
+    expect(await findingsOf({ tls })).toEqual([
+      expect.stringContaining("the authority in tls.ca expires on"),
+      expect.stringContaining("the authority in tls.client_ca has expired on"),
     ]);
   });
 

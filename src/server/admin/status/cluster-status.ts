@@ -4,6 +4,7 @@
  */
 
 import { type Layout, type LayoutView, type Member, viewOf } from "../../../topology/index.js";
+import { authorityWarning } from "../../config/certificate-faults.js";
 import { awaitedIds } from "./awaited-members.js";
 import { linkRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
@@ -281,17 +282,30 @@ function moveRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
   return [{ kind: "RISK_KIND_MOVE_STALLED", message }];
 }
 
-/** Every node forwards requests, so one that asks nobody to sign in opens all data. */
+/** What lets a node refuse strangers, and what it means if the node lacks it while others have it. */
+const GUARDS = [
+  {
+    field: "auth",
+    lack: 'anybody can read and change all data through this node, while others require users: set "auth: required"',
+  },
+  {
+    field: "clientCertificates",
+    lack: 'this node admits clients without a certificate, while others require one: set "tls.client_ca"',
+  },
+] as const;
+
+/** Every node forwards requests, so one that is less guarded than the others opens all data. */
 function openNodeRisks({ layout, reports }: ClusterParts): Risk[] {
-  const having = (auth: MemberReport["auth"]): Member[] =>
-    layout.members.filter(({ nodeId }) => reports.get(nodeId)?.auth === auth);
-  if (having("required").length === 0) return [];
-  return having("optional").map(({ nodeId, region }) => ({
-    kind: "RISK_KIND_OPEN_NODE",
-    region,
-    nodeId,
-    message: `${nodeId}: anybody can read and change all data through this node, while others require users: set "auth: required" there, and restart it`,
-  }));
+  return GUARDS.flatMap(({ field, lack }) => {
+    const settingOf = ({ nodeId }: Member): string | undefined => reports.get(nodeId)?.[field];
+    if (!layout.members.some((member) => settingOf(member) === "required")) return [];
+    return layout.members
+      .filter((member) => settingOf(member) === "optional")
+      .map(({ nodeId, region }): Risk => {
+        const message = `${nodeId}: ${lack} there, and restart it`;
+        return { kind: "RISK_KIND_OPEN_NODE", region, nodeId, message };
+      });
+  });
 }
 
 function memberRisks({ nodeId, region }: Member, { maxClockDriftMs, nowMs, reports }: ClusterParts): Risk[] {
@@ -317,7 +331,13 @@ function memberRisks({ nodeId, region }: Member, { maxClockDriftMs, nowMs, repor
         ? "the certificate has expired: renew it"
         : `the certificate expires in ${Math.floor(certificateDays)} days: renew it`,
     );
-  else for (const fault of report.certificateFaults) add("RISK_KIND_CERTIFICATE", fault);
+  // An expired certificate is among the faults, too.
+  if (report.certificateExpiresAtMs === 0 || certificateDays >= 0)
+    for (const fault of report.certificateFaults) add("RISK_KIND_CERTIFICATE", fault);
+  for (const end of report.authorityEnds) {
+    const warning = authorityWarning(end, CERTIFICATE_DAYS_MIN, nowMs);
+    if (warning !== undefined) add("RISK_KIND_CERTIFICATE", warning);
+  }
   if (Math.abs(report.clockOffsetMs) > maxClockDriftMs / 2)
     add(
       "RISK_KIND_CLOCK",

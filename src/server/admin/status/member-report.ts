@@ -3,6 +3,8 @@
  * version may have more or fewer fields: what is missing is unknown, and the rest is ignored.
  */
 import * as z from "zod";
+import { certificateFaults, trustNamesOf } from "../../config/certificate-faults.js";
+import type { Certificates } from "../../config/certificates.js";
 import type { DiskUsage } from "../../host/disk-watch.js";
 import type { HostedNode } from "../../host/node-host.js";
 import type { Traffic } from "../traffic-meter.js";
@@ -40,6 +42,12 @@ const REPORT = z.object({
   certificateExpiresAtMs: amount,
   /** Why others refuse its certificate, as far as it can tell by itself. */
   certificateFaults: z.array(z.string()).max(16).catch([]),
+  authorityEnds: z
+    .array(z.object({ setting: z.enum(["tls.ca", "tls.client_ca"]), atMs: amount }))
+    .max(2)
+    .catch([]),
+  /** Whether it has `tls.client_ca`. Undefined if its version does not tell. */
+  clientCertificates: z.enum(["optional", "required"]).optional().catch(undefined),
   /** See `trustNamesOf`. Both are empty without TLS. */
   issuers: z.array(z.string()).max(1_000).catch([]),
   authorities: z.array(z.string()).max(1_000).catch([]),
@@ -56,27 +64,29 @@ const REPORT = z.object({
 
 export type MemberReport = z.infer<typeof REPORT>;
 
+type OwnCertificates = Pick<Certificates, "authorityEnds" | "expiresAtMs" | "files" | "problem">;
+
 interface SelfParts {
   readonly node: Pick<HostedNode, "present" | "status">;
   readonly region: string;
   readonly version: string;
   readonly disk: DiskUsage;
-  /** 0: it has none. */
-  readonly certificateExpiresAtMs: number;
   /** Undefined without TLS. */
-  readonly trust?: Pick<MemberReport, "certificateFaults" | "issuers" | "authorities"> | undefined;
+  readonly certificates: OwnCertificates | undefined;
+  /** At which others reach the node. */
+  readonly hosts: readonly string[];
   readonly isSignInRequired: boolean;
   readonly traffic: Traffic;
 }
 
 export function describeSelf({
-  certificateExpiresAtMs,
+  certificates,
   disk,
+  hosts,
   isSignInRequired,
   node,
   region,
   traffic,
-  trust = { certificateFaults: [], issuers: [], authorities: [] },
   version,
 }: SelfParts): MemberReport {
   const status = node.status();
@@ -100,13 +110,25 @@ export function describeSelf({
     deletesBlockedMs: Math.max(0, ...status.purgeBlockers.map(({ blockingMs }) => blockingMs)),
     auditAgeMs: status.auditAgeMs ?? 0,
     clockOffsetMs: -medianOf([0, ...offsets]),
-    certificateExpiresAtMs,
-    ...trust,
+    certificateExpiresAtMs: certificates?.expiresAtMs ?? 0,
+    certificateFaults: certificates === undefined ? [] : faultsOf(certificates, hosts),
+    authorityEnds: [...(certificates?.authorityEnds ?? [])],
+    ...(certificates === undefined ? { issuers: [], authorities: [] } : trustNamesOf(certificates.files)),
+    clientCertificates: certificates?.files.clientCa === undefined ? "optional" : "required",
     auth: isSignInRequired ? "required" : "optional",
     ...traffic,
     hears: status.peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : [])),
     delays: delaysOf(node, region),
   };
+}
+
+function faultsOf({ files, problem }: OwnCertificates, hosts: readonly string[]): string[] {
+  return [
+    ...certificateFaults(files, "its certificate", hosts),
+    ...(problem === undefined
+      ? []
+      : [`do not restart it before its certificate files are mended: ${problem}`]),
+  ];
 }
 
 export function encodeReport(report: MemberReport): Buffer {

@@ -51,6 +51,14 @@ describe("atoll certs", () => {
     expect(statSync(join(folder, "eu-1.example.key")).mode & 0o077).toBe(0);
   });
 
+  it("warns of an authority that ends before the certificate, and reminds of client_ca", async () => {
+    await certs("init", "--days", "10");
+    await certs("client", "shop");
+    const { code, err } = await certs("node", "eu-1.example");
+    expect(code).toBe(0);
+    expect(err).toMatch(/ca.crt is valid only until \d{4}-.*\n.*client_ca/);
+  });
+
   it("renews a certificate for the same names", async () => {
     await certs("init");
     await certs("node", "eu-1.example", "10.0.0.1", "::1");

@@ -10,7 +10,7 @@ import {
   makeClientCertificate,
   makeNodeCertificate,
 } from "../../../../src/cli/certs/authority.js";
-import { certificateFaults } from "../../../../src/server/config/certificate-faults.js";
+import { authorityEnds, certificateFaults } from "../../../../src/server/config/certificate-faults.js";
 import { peerCheck } from "../../../../src/server/host/peer-certificate.js";
 import { fakeLayout } from "../fake-node.js";
 import { SILENT } from "../server-fixture.js";
@@ -42,6 +42,21 @@ it("tells what others will refuse about a certificate", async () => {
     'is for servers only, and nodes show it as clients, too: it needs "clientAuth"',
   );
   expect(faults("nothing", authority.cert, [])).toContain("holds no certificate");
+});
+
+it("tells when the authority ends that has signed the certificate, and the last one of clients", async () => {
+  const [early, late] = [await makeAuthority("early", 3), await makeAuthority("late", 50)];
+  const both = Buffer.from(`${early.cert}\n${late.cert}`);
+  const daysOf = async (signer: CertificatePair, clientCa?: Buffer): Promise<unknown[]> => {
+    const cert = Buffer.from((await makeNodeCertificate(signer, ["127.0.0.1"], 365)).cert);
+    const ends = authorityEnds({ ca: both, cert, clientCa });
+    return ends.map(({ atMs, setting }) => [setting, Math.round((atMs - Date.now()) / DAY_MS)]);
+  };
+  expect(await daysOf(late)).toEqual([["tls.ca", 50]]);
+  expect(await daysOf(early, both)).toEqual([
+    ["tls.ca", 3],
+    ["tls.client_ca", 50],
+  ]);
 });
 
 it("finds the authority of a certificate as TLS does, by name", async () => {

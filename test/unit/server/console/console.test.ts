@@ -40,7 +40,8 @@ function openConsole(copies: readonly ReplicaCopy[] = [], showsKeysToUsersOnly =
     region: "eu-west",
     version: "1.2.3",
     disk,
-    certificateExpiresAtMs: 0,
+    certificates: undefined,
+    hosts: [],
     isSignInRequired: false,
     traffic,
   };

@@ -310,6 +310,25 @@ describe("the state of a cluster", () => {
     expect(risksOf({ "eu-1": open, "eu-2": open })).toEqual([]);
   });
 
+  it("names the nodes that admit clients without a certificate, if another one does not", () => {
+    const open = { clientCertificates: "optional" } as const;
+    const reports = { "eu-1": { clientCertificates: "required" }, "eu-2": open } as const;
+    expect(statusOf(layoutOf({ eu: 3 }), [], reports).risks).toMatchObject([
+      { kind: "RISK_KIND_OPEN_NODE", nodeId: "eu-2", message: expect.stringContaining("tls.client_ca") },
+    ]);
+    expect(statusOf(layoutOf({ eu: 3 }), [], { "eu-1": open, "eu-2": open }).risks).toEqual([]);
+  });
+
+  it("names an authority that expires within a week", () => {
+    const authorityEnds = [
+      { setting: "tls.ca", atMs: NOW_MS + 8 * DAY_MS } as const,
+      { setting: "tls.client_ca", atMs: NOW_MS + 6 * DAY_MS } as const,
+    ];
+    expect(statusOf(layoutOf({ eu: 3 }), [], { "eu-2": { authorityEnds } }).risks).toMatchObject([
+      { message: expect.stringMatching(/^eu-2: the authority in tls.client_ca expires on /) },
+    ]);
+  });
+
   it("is silent about certificates and clocks that are well", () => {
     const well = { certificateExpiresAtMs: NOW_MS + 30 * DAY_MS, clockOffsetMs: 3 };
     expect(statusOf(layoutOf({ eu: 3 }), [], { "eu-2": well }).risks).toEqual([]);

@@ -39,7 +39,7 @@ export const RiskKind = {
    */
   RISK_KIND_DELETES: 'RISK_KIND_DELETES',
   /**
-   * A node serves clients that have not signed in, while other nodes refuse them.
+   * A node serves clients that have not signed in or have no certificate, while other nodes refuse them.
    */
   RISK_KIND_OPEN_NODE: 'RISK_KIND_OPEN_NODE',
   /**
@@ -101,7 +101,7 @@ export type RiskKind =
   | 'RISK_KIND_DELETES'
   | 9
   /**
-   * A node serves clients that have not signed in, while other nodes refuse them.
+   * A node serves clients that have not signed in or have no certificate, while other nodes refuse them.
    */
   | 'RISK_KIND_OPEN_NODE'
   | 10
