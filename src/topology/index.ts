@@ -19,6 +19,7 @@ export {
   abortChange,
   advanceMoves,
   applyChange,
+  hostIdOf,
   type LayoutEdit,
   letGo,
   type Newcomer,

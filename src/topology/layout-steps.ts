@@ -35,10 +35,15 @@ interface LayoutPlan {
   readonly moves: readonly Pick<Move, "partition" | "replicas">[];
 }
 
+/** The name of the host if the node runs on one of its cores, as `web` for `web-core-2`. Otherwise the node's own id. */
+export function hostIdOf(nodeId: string): string {
+  return nodeId.replace(/-core-\d+$/, "");
+}
+
 /** A free id, as a cluster of its own would name its nodes. The node `eu-1-core-2` also takes `eu-1`, which is the name of its host. */
 function freeNodeId({ members, removed = [] }: Layout, region: string): string {
   const ids = [...members, ...removed].map(({ nodeId }) => nodeId);
-  const taken = new Set([...ids, ...ids.map((id) => id.replace(/-core-\d+$/, ""))]);
+  const taken = new Set([...ids, ...ids.map(hostIdOf)]);
   for (let count = 1; ; count++) if (!taken.has(`${region}-${count}`)) return `${region}-${count}`;
 }
 
@@ -55,9 +60,14 @@ export function withMember(previous: Layout, newcomer: Newcomer, number: number 
     );
   if (known !== undefined && known.region !== newcomer.region)
     throw new LayoutError(`${nodeId} is a member of region ${known.region}, and not of ${newcomer.region}`);
+  if (known === undefined) refuseAmbiguous(previous, nodeId);
   const resident = previous.members.find(
     (each) => each !== known && each.peerAddress === newcomer.peerAddress,
   );
+  if (resident !== undefined && known !== undefined && hostIdOf(resident.nodeId) === hostIdOf(nodeId))
+    throw new LayoutError(
+      `the new address ${newcomer.peerAddress} of ${nodeId} is the former one of ${resident.nodeId}; give the host its former ports, or ports that none of its cores had`,
+    );
   if (resident !== undefined && known !== undefined)
     throw new LayoutError(
       `this node is ${nodeId}, by its data folder or its --node, and the address ${newcomer.peerAddress} is that of ${resident.nodeId}; start each of the two with its own folder and ports`,
@@ -72,6 +82,21 @@ export function withMember(previous: Layout, newcomer: Newcomer, number: number 
       : { ...known, ...newcomer };
   const others = previous.members.filter((each) => each !== known);
   return following(previous, { members: readMembers([...others, member]) });
+}
+
+/** Operators name a single node and a host with cores in the same way, so no name may stand for both. */
+function refuseAmbiguous({ members }: Layout, nodeId: string): void {
+  const host = hostIdOf(nodeId);
+  const ids = members.map((member) => member.nodeId);
+  if (ids.includes(host))
+    throw new LayoutError(
+      `${host} is a member already, and has no cores; give this host another name (--node)`,
+    );
+  const cores = ids.filter((id) => hostIdOf(id) === nodeId).length;
+  if (cores > 0)
+    throw new LayoutError(
+      `${nodeId} is the name of a host with cores; to take its place, start with --cores ${cores} on an empty data folder. Otherwise give this node another name (--node)`,
+    );
 }
 
 /** Whether a node that comes back hears by this refusal of `withMember` that it was removed. */

@@ -96,3 +96,27 @@ it("lets the first host come back by --join, at other addresses and with an empt
     await again.stop();
   }
 });
+
+it("keeps its name, warns of cores that it no longer runs, and is removed by its name once it is dead", async () => {
+  const { data, endpoint, joining } = await firstHost();
+  const third = [...joining, "--node", "third", "--host", "h3", "--data", join(temporaryFolder(), "data")];
+  await new NodeProcess([...third, ...(await portsFor(1))]).document();
+  const ports = await portsFor(2);
+  const web = new NodeProcess([...joining, "--cores", "2", ...ports]);
+  await web.document();
+  await web.stop();
+  const mistyped = await new NodeProcess([...joining, "--node", "wbe", "--cores", "2", ...ports]).exit();
+  expect([mistyped.code, mistyped.stderr]).toEqual([
+    1,
+    expect.stringContaining("is the data folder of web-core-"),
+  ]);
+
+  await rm(data, { recursive: true });
+  const smaller = new NodeProcess([...joining, "--cores", "1", ...ports]);
+  await smaller.document();
+  expect((await smaller.stop()).stderr).toContain("does not run web-core-2");
+  const removal = async () =>
+    (await atoll(["admin", "remove-member", "web", "--yes", "--endpoint", endpoint])).code;
+  await expect.poll(removal, { timeout: 60_000 }).toBe(0);
+  expect(Object.keys(await partitionsAt(endpoint))).toEqual(["local-1-core-1", "local-1-core-2", "third"]);
+});

@@ -17,12 +17,13 @@ const NO_COPY =
  * Asks for a confirmation, unless the options have one, and then calls `remove`.
  *
  * @param names what the operator has to type
+ * @param remove is given the present layout, if the node tells it
  */
 export async function removeDead<Result>(
   admin: AdminClient,
   names: string,
   { timeout: timeoutMs, yes }: RemovalOptions,
-  remove: () => Promise<Result>,
+  remove: (layout: LayoutReport | undefined) => Promise<Result>,
 ): Promise<Result> {
   const describe = (): Promise<LayoutReport | undefined> =>
     admin.layout.describe({ timeoutMs }).catch(withoutReport);
@@ -32,7 +33,7 @@ export async function removeDead<Result>(
   ]);
   if (cluster?.risks.some(({ kind }) => kind === "no-copy") === true) process.stderr.write(`${NO_COPY}\n`);
   if (yes !== true) await confirmRemoval(names);
-  const result = await remove();
+  const result = await remove(before);
   const cancelled =
     before !== undefined && isUnderWay(before) ? cancelledSteps(before, await describe()) : [];
   if (cancelled.length > 0)

@@ -1,12 +1,13 @@
 /** Turns the words of an operator into an edit of the layout, where that depends on what the layout has already. */
 import type { LayoutEdit, LayoutReport } from "../../client/index.js";
+import { hostIdOf } from "../../topology/index.js";
 import { usageError } from "../failure.js";
 
 /** The name of a host with cores stands for all its nodes, unless a member has that very name. Other names stay as they are. */
 export function nodesNamed({ members }: LayoutReport, names: readonly string[]): string[] {
   const ids = members.map(({ nodeId }) => nodeId);
   return names.flatMap((name) => {
-    const cores = ids.filter((id) => id.replace(/-core-\d+$/, "") === name);
+    const cores = ids.filter((id) => hostIdOf(id) === name);
     return ids.includes(name) || cores.length === 0 ? [name] : cores;
   });
 }

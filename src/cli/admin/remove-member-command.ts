@@ -1,10 +1,12 @@
 /** `atoll admin remove-member`: removes a dead member from the cluster for good, after a confirmation. */
 import { Command } from "commander";
+import type { AdminCallOptions, AdminClient } from "../../client/index.js";
 import { addEndpointOptions, LAYOUT_TIMEOUT_MS, ONE_NODE, singleEndpointOf } from "../client-options.js";
 import { withAdmin } from "../client-session.js";
 import { requireTerminal } from "../confirm-removal.js";
 import { printDocument, usageError } from "../failure.js";
 import { type RemovalOptions, removeDead } from "./dead-removal.js";
+import { nodesNamed } from "./layout-edits.js";
 
 const REMOVE_HELP = `
 NODE must be dead for good. Data that only it has is lost to the cluster, and its member number is never used again. If it comes
@@ -17,7 +19,10 @@ export function removeMemberCommand(): Command {
   return addEndpointOptions(
     new Command("remove-member")
       .description("remove a dead member from the cluster permanently")
-      .argument("<NODE...>", "its id; with --lost, those of all that are lost"),
+      .argument(
+        "<NODE...>",
+        "its id, or the name of a host with cores; with --lost, those of all that are lost",
+      ),
     LAYOUT_TIMEOUT_MS,
     ONE_NODE,
   )
@@ -26,16 +31,19 @@ export function removeMemberCommand(): Command {
     .addHelpText("after", REMOVE_HELP)
     .action(async (nodeIds: readonly string[], options: RemovalOptions) => {
       const endpoint = singleEndpointOf(options);
-      const [nodeId = "", ...more] = nodeIds;
+      const more = nodeIds.slice(1);
       if (more.length > 0 && options.lost !== true)
         throw usageError("remove one member after the other, or say with --lost that all of them are lost");
       const names = nodeIds.join(" ");
       if (options.yes !== true) requireTerminal();
       const limits = { timeoutMs: options.timeout };
       const { layoutVersion } = await withAdmin(endpoint, options, (admin) =>
-        removeDead(admin, names, options, () =>
-          options.lost === true ? admin.layout.giveUp(nodeIds, limits) : admin.removeMember(nodeId, limits),
-        ),
+        removeDead(admin, names, options, (layout) => {
+          const named = layout === undefined ? nodeIds : nodesNamed(layout, nodeIds);
+          return options.lost === true
+            ? admin.layout.giveUp(named, limits)
+            : removeInTurn(admin, named, limits);
+        }),
       );
       if (options.json === true) return printDocument({ layoutVersion });
       process.stdout.write(
@@ -43,4 +51,15 @@ export function removeMemberCommand(): Command {
           "Leave lists of members in configuration files as they are: the nodes go by the layout in their data folders.\n",
       );
     });
+}
+
+/** The nodes of a host are removed one after the other. If that fails half way, the same command removes the rest. */
+async function removeInTurn(
+  admin: AdminClient,
+  nodeIds: readonly string[],
+  limits: AdminCallOptions,
+): Promise<{ readonly layoutVersion: number }> {
+  let layoutVersion = 0;
+  for (const nodeId of nodeIds) ({ layoutVersion } = await admin.removeMember(nodeId, limits));
+  return { layoutVersion };
 }

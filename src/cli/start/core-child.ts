@@ -49,6 +49,7 @@ export class CoreChild {
   /** Why it does not take requests yet; empty when it does. */
   #waitsFor = "it joins after the cores before it";
   #isEmpty = false;
+  #peers: readonly string[] = [];
   /** What it said of its end. */
   #last: Omit<CoreEnd, "isOrderly"> | undefined;
   #hasEnded = false;
@@ -90,6 +91,11 @@ export class CoreChild {
     return this.#isEmpty;
   }
 
+  /** The other members, when its node became ready. */
+  get peers(): readonly string[] {
+    return this.#peers;
+  }
+
   /** Starts its node. */
   start(): void {
     this.#waitsFor = "it is starting";
@@ -129,6 +135,7 @@ export class CoreChild {
     else {
       this.#waitsFor = "";
       this.#isEmpty = event.isEmpty;
+      this.#peers = event.peers;
       this.#events.ready();
     }
   }

@@ -21,8 +21,8 @@ export const CoreEvent = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("listens"), endpoint: z.string(), peer: z.string(), admin: z.string() }),
   /** It does not take requests yet; told again when the reason changes. */
   z.object({ kind: z.literal("waits"), reason: z.string() }),
-  /** It takes requests. It is empty if it holds no partition. */
-  z.object({ kind: z.literal("ready"), isEmpty: z.boolean() }),
+  /** It takes requests. It is empty if it holds no partition. Its peers are the ids of all other members. */
+  z.object({ kind: z.literal("ready"), isEmpty: z.boolean(), peers: z.array(z.string()) }),
   /** Somebody sent it a signal to stop: that is meant for the host. */
   z.object({ kind: z.literal("signalled") }),
   /** Its node has left the cluster in order, and it ends now. */

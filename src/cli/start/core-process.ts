@@ -47,8 +47,10 @@ async function run({ foundingHostFolder, settings }: CoreStart): Promise<void> {
     tuneCollector();
     const { client: endpoint, peer, admin } = server.addresses;
     await tell({ kind: "listens", endpoint, peer, admin });
-    if (await untilReady(server, (reason) => void tell({ kind: "waits", reason })))
-      await tell({ kind: "ready", isEmpty: server.status().partitionsHeld === 0 });
+    if (await untilReady(server, (reason) => void tell({ kind: "waits", reason }))) {
+      const { partitionsHeld, peers } = server.status();
+      await tell({ kind: "ready", isEmpty: partitionsHeld === 0, peers: peers.map(({ nodeId }) => nodeId) });
+    }
     const end = await server.ended;
     if (end.kind === "stopped") return;
     if (end.kind === "removed" && end.isUnsaved !== true) await noteCoreLeft(server.config.dataFolder);

@@ -10,6 +10,7 @@ import {
   openCoresFolder,
   parseConfig,
 } from "../../server/settings.js";
+import { hostIdOf } from "../../topology/index.js";
 import { beginDocument, type CommandFailure, EXIT, type ExitCode, failed, usageError } from "../failure.js";
 import { stopOnSignals } from "../stop-on-signals.js";
 import type { CoreChild } from "./core-child.js";
@@ -47,6 +48,7 @@ export async function runCores(
       if (isJson) beginDocument();
       const { running } = group;
       printLasting(`${isJson ? JSON.stringify(documentOf(config, running)) : textOf(config, running)}\n`);
+      warnOfMissingCores(config, running);
     });
     const failure = await group.ended;
     if (failure !== undefined) throw explain(failure);
@@ -110,6 +112,19 @@ function textOf({ id }: CoresConfig, children: readonly CoreChild[]): string {
   const nodes = children.length === 1 ? "one node" : `${children.length} nodes`;
   const hint = children.every(({ isEmpty }) => isEmpty) ? [emptyHintFor(id)] : [];
   return [`${id} takes requests with ${nodes} (pid ${process.pid})`, ...lines, ...hint].join("\n");
+}
+
+/** A host that has lost its disk may come back with fewer cores than the cluster knows of it. Nobody would start the others. */
+function warnOfMissingCores({ id, nodes }: CoresConfig, children: readonly CoreChild[]): void {
+  const missing = [...new Set(children.flatMap(({ peers }) => peers))].filter(
+    (peer) => peer !== id && hostIdOf(peer) === id && nodes.every(({ node }) => node !== peer),
+  );
+  if (missing.length === 0) return;
+  printLasting(
+    `warning: this host has fewer cores than before, and does not run ${missing.join(", ")}: remove each of these with "atoll admin remove-member", ` +
+      "or start the host with its former --cores on an empty folder\n",
+    process.stderr,
+  );
 }
 
 function waitingText(children: readonly CoreChild[]): string {

@@ -228,7 +228,7 @@ export class WriteCoordinator {
           return write.done(
             failure(
               "MAYBE_APPLIED",
-              "whether this request id was applied before is not known, because a replica cannot be asked; nothing was done now: try again later with the same id",
+              "an earlier attempt with this request id may have been applied, and the replica that would know cannot be asked; read before you write again, or try again later with the same id",
             ),
           );
       }

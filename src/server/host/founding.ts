@@ -64,7 +64,7 @@ function reasonOf(claimant: string, file: string, hostFolder: string | undefined
   const wayBack =
     hostFolder === undefined
       ? "empty the folder again, and start it with --join, the peer port of another member, and --node with its name"
-      : `empty ${hostFolder} again, and start the host with --rejoin ${claimant.slice(0, claimant.lastIndexOf(" ("))}`;
+      : `empty ${hostFolder} again, and start it with --join, the peer port of a member on another host, and --node with its name. If it was the first host and the others have no majority, start the host with --rejoin ${claimant.slice(0, claimant.lastIndexOf(" ("))}`;
   return (
     `a node of cluster ${claimant} has a member at this node's address, and this one has founded a cluster of its own, because its data ` +
     `folder was empty. If it is that member, ${wayBack}. If it is to be a new cluster, or clients have written here meanwhile, ` +

@@ -48,6 +48,10 @@ export async function joinCluster(
   await createFolder(config.dataFolder);
   const file = join(config.dataFolder, JOINED_FILE);
   const known = await keptLayout(file);
+  if (known !== undefined && ![known.nodeId, ""].includes(config.nodeId))
+    throw new Error(
+      `${config.dataFolder} is the data folder of ${known.nodeId}, and not of ${config.nodeId}; nothing was changed: correct --node or --data`,
+    );
   const own = memberOf(known);
   if (known !== undefined && own !== undefined && isAt(own, addressesOf(config))) return known;
   // The request changes the cluster, so a node that could not start afterwards must not make it.

@@ -101,7 +101,7 @@ const HAS_LEFT =
 
 const REJOINING =
   'this node waits for another member of the cluster to connect. If one runs, "atoll admin status" at that member says why it has no link. ' +
-  "The cluster id, addresses, region, name, cores and partitions have to be as before; empty the data folder before you correct one";
+  "The cluster id, addresses, region, name, cores and partitions have to be as before; empty the data folder before you correct one. A host that had joined needs --join, and not --rejoin";
 
 /** Before the first node. */
 const NO_LAYOUT: Layout = {

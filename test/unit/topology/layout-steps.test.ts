@@ -105,6 +105,15 @@ describe("a newcomer", () => {
     const swapped = { ...newcomer("n3"), peerAddress: layout.members[1]?.peerAddress ?? "" };
     expect(() => withMember(layout, swapped, 3)).toThrow(/^this node is n3, .* is that of n2; start each/);
   });
+
+  it("takes no name that would stand for a single node and for a host with cores", () => {
+    expect(() => withMember(layoutOf(3), newcomer("n2-core-1"), undefined)).toThrow("n2 is a member already");
+    const cores = ["web-core-1", "web-core-2"].map((nodeId) => newcomer(nodeId));
+    const layout = cores.reduce<Layout>((each, core) => withMember(each, core, undefined), layoutOf(3));
+    expect(() => withMember(layout, newcomer("web"), undefined)).toThrow("start with --cores 2");
+    const shifted = { ...newcomer("web-core-2"), nodeId: "web-core-1" };
+    expect(() => withMember(layout, shifted, 4)).toThrow("ports that none of its cores had");
+  });
 });
 
 describe("a plan", () => {
