@@ -237,7 +237,7 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
 const CUT_WARNING_MS = 10_000;
 
 /** A watch tries again for ever, and would look like one of a quiet bucket. */
-function warnWhenCutOff(watch: Opened["watch"]): NodeJS.Timeout {
+export function warnWhenCutOff(watch: Pick<Opened["watch"], "cutSinceMs">): NodeJS.Timeout {
   let wasCut = false;
   return setInterval(() => {
     const isCut = Date.now() - (watch.cutSinceMs ?? Number.POSITIVE_INFINITY) >= CUT_WARNING_MS;

@@ -16,6 +16,7 @@ it("shows counters from the start, and labels under names that no scrape overwri
   for (const line of [
     "atoll_rows_damaged_total 0",
     "atoll_hints_expired_total 0",
+    "atoll_fallback_copies 3",
     "atoll_scan_rows_total 0",
     "atoll_ready 1",
     "atoll_can_write 0",

@@ -1,0 +1,27 @@
+import { expect, it, onTestFinished, vi } from "vitest";
+import { warnWhenCutOff } from "../../../../src/cli/data/watch-command.js";
+
+it("says once that a watch has been cut off for ten seconds, and once that it goes on", () => {
+  vi.useFakeTimers();
+  const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  const watch: { cutSinceMs: number | undefined } = { cutSinceMs: undefined };
+  const timer = warnWhenCutOff(watch);
+  onTestFinished(() => {
+    clearInterval(timer);
+    write.mockRestore();
+    vi.useRealTimers();
+  });
+  const saidAfter = (cutMs: number): string[] => {
+    write.mockClear();
+    watch.cutSinceMs = Date.now();
+    vi.advanceTimersByTime(cutMs);
+    watch.cutSinceMs = undefined;
+    vi.advanceTimersByTime(5_000);
+    return write.mock.calls.map(([text]) => String(text));
+  };
+  expect(saidAfter(9_000)).toEqual([]);
+  expect(saidAfter(60_000)).toEqual([
+    expect.stringContaining("no node serves the watch"),
+    "the watch goes on\n",
+  ]);
+});
