@@ -7,7 +7,7 @@ import { X509Certificate } from "node:crypto";
 import type { experimental } from "@grpc/grpc-js";
 import type { Log } from "../../runtime/index.js";
 import { identityProblem, isCertificate, isCutOff } from "../../wire/index.js";
-import { type AuthorityEnd, authorityEnds } from "./certificate-faults.js";
+import { type AuthorityEnd, authorityEnds, authorityWarning } from "./certificate-faults.js";
 import { ConfigError } from "./layers.js";
 import type { TlsConfig } from "./server-config.js";
 import { readTlsFiles, type TlsFiles } from "./tls.js";
@@ -61,7 +61,9 @@ export class Certificates implements experimental.CertificateProvider {
   readonly clientAuthority: ClientAuthority | undefined;
   #files: TlsFiles;
   #expiresAtMs = 0;
-  #warnedDays = Number.POSITIVE_INFINITY;
+  #authorityEnds: readonly AuthorityEnd[] = [];
+  /** For each setting, the fewest of `WARNED_DAYS` that the log has warned of. */
+  readonly #warnedDays = new Map<string, number>();
   #problem: string | undefined;
   /** Until then, the same problem is not told again. */
   #silentUntilMs = 0;
@@ -96,7 +98,7 @@ export class Certificates implements experimental.CertificateProvider {
 
   /** Of the files that are in use. */
   get authorityEnds(): readonly AuthorityEnd[] {
-    return authorityEnds(this.#files);
+    return this.#authorityEnds;
   }
 
   /** Why the files could not be used when they were last looked at. */
@@ -127,6 +129,7 @@ export class Certificates implements experimental.CertificateProvider {
     } else if (problem !== this.#problem) this.#silentUntilMs = 0;
     this.#problem = problem;
     this.#warnOfExpiry(nowMs);
+    this.#warnOfAuthorities(nowMs);
   }
 
   onChange(listener: (files: TlsFiles) => void): void {
@@ -179,18 +182,35 @@ export class Certificates implements experimental.CertificateProvider {
   #take(files: TlsFiles): void {
     this.#files = files;
     this.#expiresAtMs = Date.parse(new X509Certificate(files.cert).validTo);
-    this.#warnedDays = Number.POSITIVE_INFINITY;
+    this.#authorityEnds = authorityEnds(files);
+    this.#warnedDays.clear();
     if (files.clientCa !== undefined) this.clientAuthority?.take(files.clientCa);
     for (const listener of this.#caListeners) listener({ caCertificate: files.ca });
     for (const listener of this.#identityListeners) listener(this.#identity);
     for (const listener of this.#listeners) listener(files);
   }
 
-  #warnOfExpiry(nowMs: number): void {
-    const leftMs = this.#expiresAtMs - nowMs;
+  /** Returns the days to warn of, once for each. Undefined if no warning is due. */
+  #takeDueDays(setting: string, leftMs: number): number | undefined {
     const days = WARNED_DAYS.findLast((each) => leftMs <= each * DAY_MS);
-    if (days === undefined || days >= this.#warnedDays) return;
-    this.#warnedDays = days;
+    if (days === undefined || days >= (this.#warnedDays.get(setting) ?? Number.POSITIVE_INFINITY))
+      return undefined;
+    this.#warnedDays.set(setting, days);
+    return days;
+  }
+
+  #warnOfAuthorities(nowMs: number): void {
+    for (const end of this.#authorityEnds) {
+      const days = this.#takeDueDays(end.setting, end.atMs - nowMs);
+      const warning = authorityWarning(end, WARNED_DAYS[0] + 1, nowMs);
+      if (days === undefined || warning === undefined) continue;
+      this.#log[days === 0 ? "error" : "warn"]({ expiresAt: new Date(end.atMs).toISOString() }, warning);
+    }
+  }
+
+  #warnOfExpiry(nowMs: number): void {
+    const days = this.#takeDueDays("tls.cert", this.#expiresAtMs - nowMs);
+    if (days === undefined) return;
     const expiresAt = new Date(this.#expiresAtMs).toISOString();
     if (days === 0)
       this.#log.error(

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it } from "vitest";
+import { makeAuthority, makeNodeCertificate } from "../../../../src/cli/certs/authority.js";
 import { Certificates } from "../../../../src/server/config/certificates.js";
 import { makeCredentials } from "../../../../src/server/config/tls.js";
 import { SILENT } from "../server-fixture.js";
@@ -103,8 +104,21 @@ describe("the certificate files of a node", () => {
     const { certificates, lines } = await open();
     for (const days of [40, 29, 28, 6, 5, 0.5, 0.4, -1, -2])
       await certificates.look(certificates.expiresAtMs - days * DAY_MS);
-    expect(lines.map(({ level }) => level)).toEqual(["warn", "warn", "warn", "error"]);
-    expect(lines[0]?.message).toContain("expires in 30 days or less");
+    const ofNode = lines.filter(({ message }) => message.startsWith("the node's certificate"));
+    expect(ofNode.map(({ level }) => level)).toEqual(["warn", "warn", "warn", "error"]);
+    expect(ofNode[0]?.message).toContain("expires in 30 days or less");
+  });
+
+  it("are said to end with their authority, although the node's certificate lasts longer", async () => {
+    const { certificates, config, lines } = await open();
+    const authority = await makeAuthority("short", 40);
+    const { cert, key } = await makeNodeCertificate(authority, ["127.0.0.1"], 365);
+    await writeFile(config.ca, authority.cert);
+    await writeFile(config.cert, cert);
+    await writeFile(config.key, key);
+    for (const day of [0, 11, 12, 34, 39.5, 41, 42]) await certificates.look(Date.now() + day * DAY_MS);
+    expect(lines.map(({ level }) => level)).toEqual(["info", "warn", "warn", "warn", "error"]);
+    expect(lines.at(-1)?.message).toContain("the authority in tls.ca has expired");
   });
 
   it("are refused at the start, by name, if they do not belong together or hold something else", async () => {
