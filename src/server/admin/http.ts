@@ -55,6 +55,9 @@ const HANDSHAKE_TIMEOUT_MS = 5_000;
 const MAX_CONNECTIONS = 256;
 const MAX_REQUESTS_PER_CONNECTION = 10_000;
 
+/** Each has a header line of its own. Chromium does not ask for a password if both stand in one. */
+const CHALLENGES = ['Basic realm="AtollDB"', "Bearer"];
+
 const PATHS = ["/", "/livez", "/readyz", "/startupz", "/metrics", "/console"] as const;
 type Path = (typeof PATHS)[number];
 /** Nobody has to sign in for these. */
@@ -125,7 +128,7 @@ export class AdminHttp {
         "cache-control": "no-store",
         ...page.headers,
         ...(page.code === 405 ? { allow: "GET, HEAD" } : {}),
-        ...(page.code === 401 ? { "www-authenticate": 'Basic realm="AtollDB", Bearer' } : {}),
+        ...(page.code === 401 ? { "www-authenticate": CHALLENGES } : {}),
       });
       response.end(request.method === "HEAD" ? undefined : page.body);
     } catch (error) {

@@ -1,5 +1,6 @@
 /** The admin port: whom it waits for, and what it makes of an address. */
 import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -38,6 +39,15 @@ describe("the time that somebody may be connected who says nothing", () => {
     onTestFinished(() => fixture.close());
     await ended(await connectInSilence(fixture));
   });
+});
+
+it("names each way to sign in on a header line of its own, as browsers need it", async () => {
+  const fixture = await ServerFixture.start({ auth: "required" });
+  onTestFinished(() => fixture.close());
+  const request = get(`http://${fixture.server.addresses.admin}/console`, { agent: false });
+  const [response]: IncomingMessage[] = await once(request, "response");
+  response?.resume();
+  expect(response?.headersDistinct["www-authenticate"]).toEqual(['Basic realm="AtollDB"', "Bearer"]);
 });
 
 it("a question mark may be part of a key that the console is asked for", async () => {
