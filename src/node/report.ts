@@ -144,7 +144,7 @@ function writeProblemOf(node: StartedNode): string {
     if (isInDoubt) doubting.add(member);
     return !isInDoubt;
   });
-  if (lacking === 0) return diskProblemOf(node);
+  if (lacking === 0) return forwardingProblemOf(node) ?? diskProblemOf(node);
   const namesOf = (isMeant: (member: number) => boolean): string =>
     view
       .membersIn(self.region)
@@ -153,6 +153,30 @@ function writeProblemOf(node: StartedNode): string {
   const away = namesOf((member) => member !== self.number && !membership.isAlive(member));
   const filling = doubting.size === 0 ? "" : `; being filled: ${namesOf((member) => doubting.has(member))}`;
   return `${lacking} of ${replicas.size} partitions have too few replicas for LOCAL_QUORUM; not reached: ${away}${filling}`;
+}
+
+/**
+ * The node forwards the writes of partitions that it does not hold. They go to a replica of its own region if one is alive, and else to
+ * another region. Undefined if a quorum is alive there for each of them.
+ */
+function forwardingProblemOf(node: StartedNode): string | undefined {
+  const { membership, replicas, self, view } = node;
+  const { members, partitionCount } = view.layout;
+  const alive = members.filter(({ number }) => number === self.number || membership.isAlive(number));
+  if (alive.length === members.length) return undefined;
+  const reached = new Set(alive.map(({ number }) => number));
+  let lacking = 0;
+  for (let partition = 0; partition < partitionCount; partition++) {
+    if (replicas.has(partition)) continue;
+    const isServedIn = (region: string): boolean =>
+      view
+        .replicasIn(partition, region)
+        .some((member) => reached.has(member) && view.isVoter(partition, member));
+    const regions = isServedIn(self.region) ? [self.region] : view.regions.filter(isServedIn);
+    if (!regions.some((region) => view.hasQuorum(partition, region, reached))) lacking++;
+  }
+  if (lacking === 0) return undefined;
+  return `${lacking} partitions that this node does not hold have too few replicas for LOCAL_QUORUM${notReached(node)}`;
 }
 
 /** Who asks whether a node can write wants to store something, so values count, and not the deletes that go on. */

@@ -26,6 +26,24 @@ describe("a node that reaches too few replicas for a write at the default level"
     cluster.stopAll();
   });
 
+  it("says so if that holds only for partitions whose writes it forwards", () => {
+    const shape = { regions: ["eu", "us"], nodesPerRegion: 2, replicas: 1, partitions: 4 };
+    const cluster = SimulatedCluster.ready(shape);
+    const node = cluster.node("eu-1");
+    const countRefused = (): number =>
+      [..."abcdefghijkl"].filter((key) => cluster.execute(node, putOf(key, "v")).kind === "failed").length;
+    cluster.kill(cluster.node("eu-2"));
+    cluster.runFor(10_000);
+    expect([node.api.status().writeProblem, countRefused()]).toEqual(["", 0]);
+    for (const nodeId of ["us-1", "us-2"]) cluster.kill(cluster.node(nodeId));
+    cluster.runFor(10_000);
+    expect(countRefused()).toBeGreaterThan(0);
+    expect(node.api.status().writeProblem).toBe(
+      "2 partitions that this node does not hold have too few replicas for LOCAL_QUORUM; not reached: eu-2, us-1, us-2",
+    );
+    cluster.stopAll();
+  });
+
   it("says so when its clock is off", () => {
     const cluster = SimulatedCluster.ready({
       regions: ["eu"],
