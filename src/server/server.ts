@@ -280,7 +280,7 @@ export class AtollServer {
         traffic: this.#metrics.traffic,
         certificates: this.#certificates,
         hosts: hostsOf(this.config),
-        isSignInRequired: this.config.auth.isRequired,
+        auth: this.config.auth,
       }),
     );
   }

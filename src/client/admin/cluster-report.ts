@@ -16,6 +16,8 @@ export type RiskKind =
   | "open-node"
   | "no-link"
   | "move-stalled"
+  | "sign-in"
+  | "partial-region"
   | "unknown";
 
 /** Something that could cost data, or stop requests. */
@@ -112,6 +114,8 @@ const KINDS: Readonly<Record<admin.RiskKind__Output, RiskKind>> = {
   RISK_KIND_OPEN_NODE: "open-node",
   RISK_KIND_NO_LINK: "no-link",
   RISK_KIND_MOVE_STALLED: "move-stalled",
+  RISK_KIND_SIGN_IN: "sign-in",
+  RISK_KIND_PARTIAL_REGION: "partial-region",
 };
 
 /** @internal */

@@ -140,7 +140,11 @@ export class SignIn {
   }
 
   async #byAdminToken(token: string, credentials: Credentials): Promise<Caller | Failure> {
-    return (await this.#adminToken?.callerOf(token)) ?? this.#refused(undefined, credentials);
+    const caller = await this.#adminToken?.callerOf(token);
+    if (caller !== undefined) return caller;
+    return JWT.test(token)
+      ? this.#tokenRefused(undefined, credentials, 'it is a JWT, and this node has no settings "jwt"')
+      : this.#refused(undefined, credentials);
   }
 
   async #byPassword(

@@ -345,7 +345,9 @@ export const descriptor = `{
           "RISK_KIND_DELETES": 9,
           "RISK_KIND_OPEN_NODE": 10,
           "RISK_KIND_NO_LINK": 11,
-          "RISK_KIND_MOVE_STALLED": 12
+          "RISK_KIND_MOVE_STALLED": 12,
+          "RISK_KIND_SIGN_IN": 13,
+          "RISK_KIND_PARTIAL_REGION": 14
          }
         },
         "Risk": {

@@ -9,6 +9,7 @@ import { awaitedIds } from "./awaited-members.js";
 import { linkRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
 import type { ClusterParts, Risk } from "./risk.js";
+import { signInRisks } from "./sign-in-risks.js";
 
 const SECOND_MS = 1_000;
 const DAY_MS = 24 * 3_600 * SECOND_MS;
@@ -52,7 +53,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...copyRisks(view, parts),
       ...copies.flatMap((each) => quorumRisks(each, layout, parts)),
       ...copies.flatMap((each) => removalRisks(each, view)),
-      ...openNodeRisks(parts),
+      ...signInRisks(parts),
       ...layout.members.flatMap((member) => memberRisks(member, parts)),
       ...trustRisks(parts),
       ...delayRisks(holding, parts),
@@ -256,6 +257,14 @@ function removalRisks({ partitions, partitionsShort, region }: RegionCopies, vie
   );
   const fewest = counts.reduce((least, count) => Math.min(least, count));
   const able = members.filter((member) => member.region === region && member.capacity !== 0).length;
+  if (fewest === 0 && able === 0)
+    return [
+      {
+        kind: "RISK_KIND_PARTIAL_REGION",
+        region,
+        message: `${region} holds only ${partitions} of ${partitionCount} partitions, as after a change that was aborted, and needs other regions for the rest: plan \`atoll admin layout add-region ${region}\` or \`remove-region ${region}\`, and apply it`,
+      },
+    ];
   if (fewest < Math.min(able, replicasPerRegion))
     return [
       {
@@ -280,32 +289,6 @@ function moveRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
   if (awaited.length === 0) return [];
   const message = `a change of the layout stands still, because it waits for ${awaited.join(", ")}: "atoll admin layout" says what helps`;
   return [{ kind: "RISK_KIND_MOVE_STALLED", message }];
-}
-
-/** What lets a node refuse strangers, and what it means if the node lacks it while others have it. */
-const GUARDS = [
-  {
-    field: "auth",
-    lack: 'anybody can read and change all data through this node, while others require users: set "auth: required"',
-  },
-  {
-    field: "clientCertificates",
-    lack: 'this node admits clients without a certificate, while others require one: set "tls.client_ca"',
-  },
-] as const;
-
-/** Every node forwards requests, so one that is less guarded than the others opens all data. */
-function openNodeRisks({ layout, reports }: ClusterParts): Risk[] {
-  return GUARDS.flatMap(({ field, lack }) => {
-    const settingOf = ({ nodeId }: Member): string | undefined => reports.get(nodeId)?.[field];
-    if (!layout.members.some((member) => settingOf(member) === "required")) return [];
-    return layout.members
-      .filter((member) => settingOf(member) === "optional")
-      .map(({ nodeId, region }): Risk => {
-        const message = `${nodeId}: ${lack} there, and restart it`;
-        return { kind: "RISK_KIND_OPEN_NODE", region, nodeId, message };
-      });
-  });
 }
 
 function memberRisks({ nodeId, region }: Member, { maxClockDriftMs, nowMs, reports }: ClusterParts): Risk[] {

@@ -5,6 +5,7 @@
 import * as z from "zod";
 import { certificateFaults, trustNamesOf } from "../../config/certificate-faults.js";
 import type { Certificates } from "../../config/certificates.js";
+import type { AuthConfig } from "../../config/server-config.js";
 import type { DiskUsage } from "../../host/disk-watch.js";
 import type { HostedNode } from "../../host/node-host.js";
 import type { Traffic } from "../traffic-meter.js";
@@ -53,6 +54,8 @@ const REPORT = z.object({
   authorities: z.array(z.string()).max(1_000).catch([]),
   /** Its setting. Undefined if its version does not tell. */
   auth: z.enum(["optional", "required"]).optional().catch(undefined),
+  /** Whether it has the settings `jwt`. Undefined if its version does not tell. */
+  takesJwts: z.boolean().optional().catch(undefined),
   /** The ids of members that it hears: some may be cut off from whoever asks. */
   hears: z.array(z.string()).max(1_000).catch([]),
   /** How late the writes of each region arrived in the last minute, at most. */
@@ -75,15 +78,15 @@ interface SelfParts {
   readonly certificates: OwnCertificates | undefined;
   /** At which others reach the node. */
   readonly hosts: readonly string[];
-  readonly isSignInRequired: boolean;
+  readonly auth: AuthConfig;
   readonly traffic: Traffic;
 }
 
 export function describeSelf({
+  auth,
   certificates,
   disk,
   hosts,
-  isSignInRequired,
   node,
   region,
   traffic,
@@ -115,7 +118,8 @@ export function describeSelf({
     authorityEnds: [...(certificates?.authorityEnds ?? [])],
     ...(certificates === undefined ? { issuers: [], authorities: [] } : trustNamesOf(certificates.files)),
     clientCertificates: certificates?.files.clientCa === undefined ? "optional" : "required",
-    auth: isSignInRequired ? "required" : "optional",
+    auth: auth.isRequired ? "required" : "optional",
+    takesJwts: auth.jwt !== undefined,
     ...traffic,
     hears: status.peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : [])),
     delays: delaysOf(node, region),

@@ -63,6 +63,12 @@ describe("a server where everybody has to sign in", () => {
     for (const path of ["/", "/metrics"]) expect((await fixture.http(path)).status).toBe(401);
   });
 
+  it("says that it has no settings for a JWT", async () => {
+    await expect(accessOf({ token: "header.claims.signature" }).users()).rejects.toThrow(
+      'this node has no settings "jwt"',
+    );
+  });
+
   it("lets a user do what its rights say, by password and by token", async () => {
     const access = administrator();
     await access.addUser("ann", "correct horse");

@@ -42,7 +42,7 @@ function openConsole(copies: readonly ReplicaCopy[] = [], showsKeysToUsersOnly =
     disk,
     certificates: undefined,
     hosts: [],
-    isSignInRequired: false,
+    auth: { isRequired: false, adminTokenFile: undefined, jwt: undefined },
     traffic,
   };
   node.memberReports.set("eu-west-1", encodeReport(describeSelf(self)));

@@ -130,6 +130,21 @@ describe("the state of a cluster", () => {
     expect(aborted.risks[0]?.message).toContain("has 2 of 3 copies, as after a change that was aborted");
   });
 
+  it("names a region that an aborted change has left with a part of the data", () => {
+    const whole = layoutOf({ eu: 3, us: 1 });
+    const partial: Layout = {
+      ...whole,
+      members: whole.members.map((member) => (member.region === "us" ? { ...member, capacity: 0 } : member)),
+      replicaSets: whole.replicaSets.map((set, at) => set.filter((member) => member !== 4 || at < 2)),
+    };
+    expect(statusOf(partial).risks).toMatchObject([
+      {
+        kind: "RISK_KIND_PARTIAL_REGION",
+        message: expect.stringContaining("us holds only 2 of 8 partitions"),
+      },
+    ]);
+  });
+
   it("says that a region has fewer copies once a dead node was removed, and not where there never were more", () => {
     const removed = removeMember(layoutOf({ eu: 3, us: 1 }), "eu-3");
     expect(statusOf(removed).risks).toMatchObject([{ kind: "RISK_KIND_NO_SPARE", region: "eu" }]);
@@ -308,6 +323,14 @@ describe("the state of a cluster", () => {
       { kind: "RISK_KIND_OPEN_NODE", nodeId: "eu-2" },
     ]);
     expect(risksOf({ "eu-1": open, "eu-2": open })).toEqual([]);
+  });
+
+  it("names a node that refuses the JWTs of its region, and lets regions differ", () => {
+    const [takes, refuses] = [{ takesJwts: true }, { takesJwts: false }];
+    const reports = { "eu-1": takes, "eu-2": refuses, "us-1": refuses };
+    expect(statusOf(layoutOf({ eu: 3, us: 1 }), [], reports).risks).toMatchObject([
+      { kind: "RISK_KIND_SIGN_IN", nodeId: "eu-2" },
+    ]);
   });
 
   it("names the nodes that admit clients without a certificate, if another one does not", () => {

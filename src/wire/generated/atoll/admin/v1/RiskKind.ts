@@ -50,6 +50,14 @@ export const RiskKind = {
    * A change of the layout waits for a member that is away.
    */
   RISK_KIND_MOVE_STALLED: 'RISK_KIND_MOVE_STALLED',
+  /**
+   * A node refuses tokens that other nodes of its region accept.
+   */
+  RISK_KIND_SIGN_IN: 'RISK_KIND_SIGN_IN',
+  /**
+   * A region holds a part of the partitions only, and no change is under way.
+   */
+  RISK_KIND_PARTIAL_REGION: 'RISK_KIND_PARTIAL_REGION',
 } as const;
 
 export type RiskKind =
@@ -115,5 +123,15 @@ export type RiskKind =
    */
   | 'RISK_KIND_MOVE_STALLED'
   | 12
+  /**
+   * A node refuses tokens that other nodes of its region accept.
+   */
+  | 'RISK_KIND_SIGN_IN'
+  | 13
+  /**
+   * A region holds a part of the partitions only, and no change is under way.
+   */
+  | 'RISK_KIND_PARTIAL_REGION'
+  | 14
 
 export type RiskKind__Output = typeof RiskKind[keyof typeof RiskKind]
