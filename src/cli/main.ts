@@ -3,9 +3,10 @@
 import { EXIT } from "./failure.js";
 import { runProgram } from "./program.js";
 
-// The reader of our output may have closed the pipe (`atoll export … | head`): exit without a message.
+// The reader of our output may have closed the pipe (`atoll export … | head`): exit without a message. Any other
+// failure, such as a full disk, is named.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
-  if (error.code !== "EPIPE") throw error;
+  if (error.code !== "EPIPE") process.stderr.write(`error: the output cannot be written: ${error.message}\n`);
   process.exit(EXIT.failed);
 });
 

@@ -49,7 +49,8 @@ ${FOLLOW_HELP}`;
 const VERIFY_HELP = `
 Reads all files, and names those that are missing or damaged. A backup made with --since is checked without the earlier ones; of a
 folder with several backups, all are checked, and whether one is missing that another builds on.
-With --json: {folder, id, rows, bytes, damaged: [{file, message}]}, with the id of the last one. Exits with 1 when anything is damaged.`;
+With --json: {folder, id, rows, bytes, damaged: [{file, message}], unfinished: [folder]}, with the id of the last one. Backups that are
+under way or were interrupted are named, and not checked. Exits with 1 when anything is damaged.`;
 
 const LIST_HELP = `
 Shows what a backup holds, or lists the backups in a folder, and which moments \`atoll restore --at\` can go back to. It needs no key:
@@ -195,8 +196,9 @@ async function baseOf(since: string, folder: string, key: Buffer | undefined): P
 async function verify(path: string, options: LookFlags): Promise<void> {
   const key = options.keyFile === undefined ? undefined : await readKeyFile(options.keyFile);
   const verified = await runLong(false, (run) => verifyBackups(path, key, run));
-  const { bytes, damaged, id, isIncrement, isOne, rows } = verified;
-  if (options.json === true) printDocument({ folder: path, id, rows, bytes, damaged });
+  const { bytes, damaged, id, isIncrement, isOne, rows, unfinished } = verified;
+  tellOfUnfinished(unfinished);
+  if (options.json === true) printDocument({ folder: path, id, rows, bytes, damaged, unfinished });
   else if (damaged.length === 0) {
     process.stdout.write(`${path} is whole: ${counted(rows, "row")}, ${sizeText(bytes)}\n`);
     if (isOne && isIncrement)
@@ -207,8 +209,16 @@ async function verify(path: string, options: LookFlags): Promise<void> {
   if (damaged.length > 0) process.exitCode = EXIT.failed;
 }
 
+function tellOfUnfinished(folders: readonly string[]): void {
+  for (const folder of folders)
+    process.stderr.write(
+      `left out: ${folder} is unfinished; unless it is under way, run its \`atoll backup create\` again, or remove it\n`,
+    );
+}
+
 async function list(path: string, options: LookFlags): Promise<void> {
-  const { backups, followed, lost } = await backupsIn(path);
+  const { backups, followed, lost, unfinished } = await backupsIn(path);
+  tellOfUnfinished(unfinished);
   for (const { message } of lost) process.stderr.write(`left out: ${message}\n`);
   for (const folder of followed)
     process.stderr.write(`left out: ${folder} is kept current; see: atoll backup list ${folder}\n`);

@@ -27,6 +27,8 @@ interface FoundBackups {
   readonly lost: readonly LostBackup[];
   /** Folders in it with a backup that is kept current. Each is looked into by itself. */
   readonly followed: readonly string[];
+  /** Folders with a backup that is under way, or was interrupted. Those of a backup that is kept current are left out. */
+  readonly unfinished: readonly string[];
 }
 
 /** File systems make it beside the backups, and only their administrator may read it. */
@@ -34,8 +36,10 @@ const LOST_AND_FOUND = "lost+found";
 
 export async function backupsIn(path: string): Promise<FoundBackups> {
   const names = await new BackupFolder(path).names();
+  const none = { backups: [], lost: [], followed: [], unfinished: [] };
   if (names.includes(MANIFEST))
-    return { backups: [listed(path, await peekManifest(new BackupFolder(path)))], lost: [], followed: [] };
+    return { ...none, backups: [listed(path, await peekManifest(new BackupFolder(path)))] };
+  const unfinished = names.includes(PROGRESS) ? [path] : [];
   const found: ListedBackup[] = [];
   const lost: LostBackup[] = [];
   const followed: string[] = [];
@@ -47,7 +51,11 @@ export async function backupsIn(path: string): Promise<FoundBackups> {
       const manifest = await manifestIn(folder);
       if (typeof manifest === "string") lost.push({ folder, message: manifest });
       else if (manifest !== undefined) found.push(listed(folder, manifest));
-      else if (inside === undefined && (await isFollowed(folder))) followed.push(folder);
+      else if (inside === undefined) {
+        const files = await new BackupFolder(folder).names().catch((): string[] => []);
+        if (files.some(isGeneration)) followed.push(folder);
+        else if (files.includes(PROGRESS)) unfinished.push(folder);
+      }
     }
   }
   const replaced = new Set(
@@ -58,12 +66,7 @@ export async function backupsIn(path: string): Promise<FoundBackups> {
   const backups = found
     .filter(({ folder }) => !replaced.has(join(folder)))
     .sort((a, b) => (a.manifest.startedAt < b.manifest.startedAt ? -1 : 1));
-  return { backups, lost: lost.filter(({ folder }) => !replaced.has(join(folder))), followed };
-}
-
-async function isFollowed(path: string): Promise<boolean> {
-  const names = await new BackupFolder(path).names().catch(() => []);
-  return names.some(isGeneration);
+  return { backups, lost: lost.filter(({ folder }) => !replaced.has(join(folder))), followed, unfinished };
 }
 
 /**

@@ -18,8 +18,9 @@ import {
   type Step,
 } from "./chain-rows.js";
 import { allOrFirstFailure } from "./create-backup.js";
-import type { OpenBackup, RowType } from "./manifest.js";
+import type { OpenBackup } from "./manifest.js";
 import { ProgressLog, readEntries, readLog } from "./progress-log.js";
+import { bucketsFilledBy, firstEmptied, firstKeysFound } from "./restored-buckets.js";
 import { bytesDone } from "./row-garbage.js";
 import { RowIdentities } from "./row-identities.js";
 import type { RowSelection } from "./row-selection.js";
@@ -51,6 +52,8 @@ export interface RestoreOptions {
   readonly signal: AbortSignal;
   /** Rows of this run, and the share of the whole that is done. */
   readonly onProgress: (rows: number, fraction: number) => void;
+  /** The restore goes on after an interruption, before which so many rows were written. */
+  readonly onResumed?: (rows: number) => void;
 }
 
 /** All of it, with what was done before an interruption. */
@@ -86,9 +89,11 @@ const StepLine = z.object({
   expired: z.number(),
   refused: z.number(),
   damaged: z.string().nullable(),
+  /** The buckets that hold keys for good since this line, and did not by the lines before. */
+  filled: z.array(z.string()).optional(),
 });
 type StepLine = z.infer<typeof StepLine>;
-type Counts = Pick<StepLine, "written" | "expired" | "refused">;
+type Counts = Pick<StepLine, "written" | "expired" | "refused" | "filled">;
 const NOTHING: Counts = { written: 0, expired: 0, refused: 0 };
 
 /** @throws CommandFailure, or AtollError when the cluster fails; the same restore can go on from there */
@@ -102,7 +107,10 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreOut
   const { head, isResumed, lines, log: begun } = await beginOrGoOn(options);
   await using log = begun;
   const run = new Restore(options, head, lines, log);
-  if (isResumed) run.doubt(partitions);
+  if (isResumed) {
+    run.doubt(partitions);
+    options.onResumed?.(run.outcome.written);
+  }
   run.bytesTotal = partitions.reduce((sum, { steps }) => sum + bytesOf(steps), 0);
   const queue = partitions.values();
   const worker = async (): Promise<void> => {
@@ -149,6 +157,12 @@ async function beginOrGoOn(options: RestoreOptions): Promise<Run> {
         `${file} says that a part of this backup is restored, and the cluster holds nothing of it`,
         "If the cluster was set up anew since then, remove that file, and the restore begins anew.",
       );
+    const emptied = await firstEmptied(options, new Set(lines.flatMap(({ filled = [] }) => filled)));
+    if (emptied !== undefined)
+      throw failed(
+        `${file} says that a part of ${emptied} is restored, and the cluster holds nothing of it`,
+        "Drop the other restored buckets, too, and remove that file: the restore then begins anew.",
+      );
     const log = await ProgressLog.begin(progress.files, progress.name, seal, [head, ...lines]);
     return { head, isResumed: true, lines, log };
   }
@@ -164,31 +178,6 @@ async function beginOrGoOn(options: RestoreOptions): Promise<Run> {
     );
   const log = await ProgressLog.begin(progress.files, progress.name, seal, [fresh]);
   return { head: fresh, isResumed: false, lines: [], log };
-}
-
-const WIRE_TYPE = {
-  register: "DATA_TYPE_REGISTER",
-  multi: "DATA_TYPE_MULTI",
-  counter: "DATA_TYPE_COUNTER",
-  flag: "DATA_TYPE_FLAG",
-  set: "DATA_TYPE_SET",
-  map: "DATA_TYPE_MAP",
-} as const satisfies Readonly<Record<RowType, string>>;
-
-/** Says which place holds some keys already, of those that the backup has rows for. */
-async function firstKeysFound(options: RestoreOptions): Promise<string | undefined> {
-  const { chain, client, selection, signal, timeoutMs } = options;
-  const counts = chain.flatMap(({ manifest }) => manifest.buckets);
-  const asked = new Set<string>();
-  for (const { bucket, type } of counts) {
-    const place = selection.placeOf({ bucket });
-    const name = `${type} ${place?.bucket}`;
-    if (place === undefined || asked.has(name)) continue;
-    asked.add(name);
-    if (await client.holdsKeys(WIRE_TYPE[type], place.bucket, place.prefix, { signal, timeoutMs }))
-      return `the ${type} bucket "${place.bucket}" holds ${place.prefix.length === 0 ? "data" : `keys that begin with "${place.prefix.toString()}"`}`;
-  }
-  return undefined;
 }
 
 /** How much of a piece is done. */
@@ -223,6 +212,7 @@ class Restore {
   readonly #signal: AbortSignal;
   readonly #refusals: RowRefusal[] = [];
   readonly #damaged = new Set<string>();
+  readonly #filled = new Set<string>();
   readonly #sum = { written: 0, expired: 0, refused: 0 };
   #rowsOfRun = 0;
   #bytesDone = 0;
@@ -346,11 +336,15 @@ class Restore {
     const { expired, refused, written } = await client.restore(rows, terms);
     this.#refusals.push(...refused.slice(0, REFUSALS_KEPT_MAX - this.#refusals.length));
     this.#rowsOfRun += written;
-    return { written, expired, refused: refused.reduce((sum, refusal) => sum + refusal.rows, 0) };
+    const counts = { written, expired, refused: refused.reduce((sum, refusal) => sum + refusal.rows, 0) };
+    const filled =
+      refused.length > 0 ? [] : [...bucketsFilledBy(rows)].filter((name) => !this.#filled.has(name));
+    return filled.length === 0 ? counts : { ...counts, filled };
   }
 
-  #did({ damaged, expired, partition, refused, rows, steps, written }: StepLine): void {
+  #did({ damaged, expired, filled = [], partition, refused, rows, steps, written }: StepLine): void {
     this.#done.set(partition, { steps, rows });
+    for (const name of filled) this.#filled.add(name);
     this.#sum.written += written;
     this.#sum.expired += expired;
     this.#sum.refused += refused;

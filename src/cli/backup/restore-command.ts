@@ -140,6 +140,12 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
           : await restoreBackup({
               client,
               isDamageSkipped: options.skipDamaged ?? false,
+              onResumed: (rows) => {
+                run.clearProgress();
+                process.stderr.write(
+                  `Goes on with the restore that ${noted} tells of. Its first ${counted(rows, "row")} are not written again, even if they were deleted since.\n`,
+                );
+              },
               ...shared,
             }),
       );

@@ -14,6 +14,8 @@ interface Verified {
   readonly rows: number;
   readonly bytes: number;
   readonly damaged: readonly FileDamage[];
+  /** Folders with backups that are not checked, because they have not ended. */
+  readonly unfinished: readonly string[];
   /** The folder is a backup itself, and does not hold some. */
   readonly isOne: boolean;
   /** A restore also needs earlier ones. */
@@ -71,7 +73,7 @@ export async function verifyBackups(
     sum.bytes += bytes;
     sum.isIncrement ||= manifest.parts.some(({ holds }) => holds === "changes");
   }
-  return { ...sum, damaged, isOne };
+  return { ...sum, damaged, unfinished: found?.unfinished ?? [], isOne };
 }
 
 async function damageOf(

@@ -342,6 +342,28 @@ describe("an interruption", () => {
     },
   );
 
+  test("of a restore: it says how much was done, and does not go on without a bucket that was dropped", async () => {
+    const files = new MemoryFiles();
+    await createBackup(options(filled(), files));
+    const chain = [await openBackup(files, undefined)];
+    const progress = { files: new MemoryFiles("home"), name: "backup.restore" };
+    const fresh = new FakeBackupCluster("new");
+    fresh.before = failingAt(40, "restore");
+    await expect(restoreBackup(restoring(fresh, chain, { progress }))).rejects.toThrow("killed");
+    const holdsKeys = fresh.holdsKeys.bind(fresh);
+    fresh.holdsKeys = async (type, ...place) =>
+      type !== "DATA_TYPE_COUNTER" && (await holdsKeys(type, ...place));
+    await expect(restoreBackup(restoring(fresh, chain, { progress }))).rejects.toThrow(
+      /a part of the counter bucket .* is restored, and the cluster holds nothing of it/,
+    );
+    fresh.holdsKeys = holdsKeys;
+    fresh.before = () => {};
+    const told: number[] = [];
+    await restoreBackup(restoring(fresh, chain, { progress, onResumed: (rows) => told.push(rows) }));
+    expect(told).toHaveLength(1);
+    expect(told[0]).toBeGreaterThan(0);
+  });
+
   test("of a restore: a cluster that was set up anew since then is not taken for the old one", async () => {
     const files = new MemoryFiles();
     await createBackup(options(filled(), files));

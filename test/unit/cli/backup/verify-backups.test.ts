@@ -54,7 +54,11 @@ test("backups that are whole are found whole, beside some that are being made an
   mkdirSync(join(home, "lost+found"));
   writeFileSync(join(home, "lost+found", "segment-00001.atoll"), "a part");
   symlinkSync("loop", join(home, "loop"));
-  expect(await verifyBackups(home, undefined, RUN)).toMatchObject({ damaged: [], isIncrement: true });
+  expect(await verifyBackups(home, undefined, RUN)).toMatchObject({
+    damaged: [],
+    unfinished: [`${home}/begun`],
+    isIncrement: true,
+  });
   expect((await datedBackupsIn(home)).map(({ folder }) => folder)).toEqual(
     DAYS.map((day) => `${home}/${day}`),
   );
