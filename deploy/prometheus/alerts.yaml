@@ -112,7 +112,7 @@ groups:
           summary: "{{ $labels.instance }} has found damaged rows or files"
           runbook: docs/alerts.md#atollrowsdamaged
       - alert: AtollRowsLost
-        expr: increase(atoll_rows_lost_total[1h]) > 0
+        expr: increase(atoll_rows_lost_total[1h]) > 0 or increase(atoll_sole_copies_damaged_total[1h]) > 0
         labels: { severity: critical }
         annotations:
           summary: "writes were lost that only {{ $labels.instance }} had"

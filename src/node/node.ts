@@ -138,7 +138,7 @@ export class StartedNode {
     this.self = opened.self;
     this.incarnation = opened.incarnation;
     this.#count = new BatchCount(runtime.disk.mark, opened);
-    if (opened.salvagedIn === opened.incarnation) this.counters.add("stores_repaired");
+    if (opened.salvagedIn === opened.incarnation) this.#countRepair();
     const { catchUps, left, logAges, peers } = opened;
     this.#stored = { catchUps, left, logAges, peers };
     this.operations = new OperationsInFlight(settings.maxOperationsInFlight);
@@ -570,6 +570,20 @@ export class StartedNode {
     this.counters.add("commits");
     this.#count.noteDurable();
     this.#guard(() => this.#count.writeMark(false));
+  }
+
+  /** The repair has dropped whatever was damaged. Only partitions with another replica get it back. */
+  #countRepair(): void {
+    const view = this.#view;
+    const alone = view
+      .partitionsOf(this.self.number)
+      .filter((partition) =>
+        view
+          .replicaSet(partition)
+          .every((member) => member === this.self.number || !view.isVoter(partition, member)),
+      );
+    this.counters.add("stores_repaired");
+    if (alone.length > 0) this.counters.add("sole_copies_damaged", alone.length);
   }
 
   #storageFailed(error: StoreError): void {

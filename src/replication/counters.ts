@@ -40,6 +40,7 @@ export const COUNTER_NAMES = [
   "rows_reclaimed",
   "rows_repaired",
   "sketches_corrected",
+  "sole_copies_damaged",
   "stores_regressed",
   "stores_repaired",
   "tombstones_purged",

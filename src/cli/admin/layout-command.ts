@@ -12,7 +12,7 @@ import { ProgressBar } from "../progress-bar.js";
 import { type RemovalOptions, removeDead } from "./dead-removal.js";
 import { adding, checkNames, nodesNamed, replacing } from "./layout-edits.js";
 import { abandonedOf, differencesFrom, hasEmptyPlan, isUnderWay, type LayoutGoal } from "./layout-outcome.js";
-import { awaitedText, layoutText } from "./layout-text.js";
+import { awaitedText, layoutText, roomText } from "./layout-text.js";
 
 /** A busy node may miss a look at the move. */
 const FAILURES_MAX = 4;
@@ -27,7 +27,7 @@ A change is planned first. Nothing moves before it is applied:
 
 With --json: {version, partitionCount, replicasPerRegion, members: [{nodeId, region, zone, host, capacity, isAlive, isLeaving,
 partitions, dataBytes}], plan: {replicasPerRegion, partitionsMoved, estimatedMs, problem, members: [{nodeId, capacity, isLeaving,
-partitions, partitionsReceived, bytesReceived}], flows: [{from, to, partitions, bytes}]}, moving: {copy, both, leave},
+partitions, partitionsReceived, bytesReceived, bytesLacking}], flows: [{from, to, partitions, bytes}]}, moving: {copy, both, leave},
 progress: {partitions, partitionsDone, partitionsPerSecond, leftMs, sinceStepMs}, moves: [{partition, step, from: [nodeId],
 to: [nodeId]}], waitsFor: [nodeId], maxMbps}. plan is left out if nothing is planned, progress if nothing moves, and a figure of
 progress if it is unknown. A flow has an empty from for new copies, and an empty to for dropped ones. maxMbps is 0 if only the
@@ -60,6 +60,7 @@ interface ApplyOptions extends EndpointOptions {
   /** commander keeps what --version means for itself. */
   readonly only?: number;
   readonly maxMbps?: number;
+  readonly force?: boolean;
   readonly wait: boolean;
 }
 
@@ -145,6 +146,7 @@ export function layoutCommand(): Command {
       "megabits that each node may take in during a second while the data moves (default: what its configuration allows)",
       wholeNumberIn(1, MAX_MBPS, ", in megabits a second"),
     )
+    .option("--force", "begin although a disk seems too small for what its node is to get")
     .option("--no-wait", "return once the move has begun")
     .action((options: ApplyOptions) => apply(options));
 
@@ -275,6 +277,12 @@ function apply(options: ApplyOptions): Promise<void> {
   const { maxMbps, only, timeout: timeoutMs } = options;
   const begin = async (admin: AdminClient): Promise<LayoutGoal | undefined> => {
     const { plan: planned, version } = await describe(admin, options);
+    const cramped = options.force === true ? "" : roomText(planned);
+    if (cramped !== "")
+      throw failed(
+        `${cramped}; nothing was begun`,
+        "Make room, or plan less for it with `atoll admin layout capacity`. If the estimate is wrong, add --force.",
+      );
     // Of no other version, so that it is known what was applied.
     await admin.layout.apply({
       timeoutMs,

@@ -67,6 +67,7 @@ export function layoutText(layout: LayoutReport, isAll = false): string {
   const cannotReceive = members
     .filter(({ isAlive, nodeId }) => !isAlive && (planned.get(nodeId)?.partitionsReceived ?? 0) > 0)
     .map(({ nodeId }) => nodeId);
+  const cramped = roomText(plan);
   const fields = fieldLines([
     ["layout", `${version}, with ${counted(partitionCount, "partition")}`],
     ["copies", `${next(replicasPerRegion, plannedCopies(layout))} in each region${fewerText(layout)}`],
@@ -76,6 +77,7 @@ export function layoutText(layout: LayoutReport, isAll = false): string {
     ...(awaited === "" ? [] : [["waits for", awaited] as const]),
     ["planned", planText(layout)],
     ...(plan === undefined || plan.estimatedMs === 0 ? [] : [["takes", timeText(plan)] as const]),
+    ...(cramped === "" ? [] : [["does not fit", cramped] as const]),
     ...(cannotLeave.length === 0
       ? []
       : [["cannot leave", `${cannotLeave.join(", ")}: away (${ifDead(members, cannotLeave)})`] as const]),
@@ -102,6 +104,17 @@ export function awaitedText({ members, waitsFor }: LayoutReport): string {
     ...(away.length === 0 ? [] : [`${away.join(", ")}: away (${ifDead(members, away)})`]),
     ...(full.length === 0 ? [] : [`${full.join(", ")}: the disk is nearly full`]),
   ].join("; ");
+}
+
+/** Names the nodes whose disks are too small for what they are to get. Empty if there is none. */
+export function roomText(plan: LayoutPlan | undefined): string {
+  return (plan?.members ?? [])
+    .filter(({ bytesLacking }) => bytesLacking > 0)
+    .map(
+      ({ bytesLacking, bytesReceived, nodeId }) =>
+        `${nodeId} is to get about ${sizeText(bytesReceived)}, and its disk lacks room for ${sizeText(bytesLacking)} of it`,
+    )
+    .join("; ");
 }
 
 /** A plan that cannot be applied tells no number of copies. */
@@ -207,5 +220,5 @@ function ifDead(members: LayoutReport["members"], away: readonly string[]): stri
   const lost = members.find(({ nodeId, region }) => away.includes(nodeId) && !alive.has(region));
   const node = away.length === 1 ? away[0] : "NODE";
   const command = lost === undefined ? `remove-member ${node}` : `layout remove-region ${lost.region} --lost`;
-  return `start it again or read its log, or if it is gone for good: atoll admin ${command}`;
+  return `start it again, or read its log, which may tell of a full disk; if it is gone for good: atoll admin ${command}`;
 }

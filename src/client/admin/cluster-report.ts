@@ -18,6 +18,7 @@ export type RiskKind =
   | "move-stalled"
   | "sign-in"
   | "partial-region"
+  | "data-lost"
   | "unknown";
 
 /** Something that could cost data, or stop requests. */
@@ -116,6 +117,7 @@ const KINDS: Readonly<Record<admin.RiskKind__Output, RiskKind>> = {
   RISK_KIND_MOVE_STALLED: "move-stalled",
   RISK_KIND_SIGN_IN: "sign-in",
   RISK_KIND_PARTIAL_REGION: "partial-region",
+  RISK_KIND_DATA_LOST: "data-lost",
 };
 
 /** @internal */

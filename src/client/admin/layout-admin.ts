@@ -38,6 +38,8 @@ export interface PlannedMember
   readonly partitionsReceived: number;
   /** About how much data that is; 0 if nobody knows. */
   readonly bytesReceived: number;
+  /** About how much room its disk lacks for that; 0 if the data fits, or nobody knows. */
+  readonly bytesLacking: number;
 }
 
 /** The partitions in which one node is to take the place of another one of its region. It may fetch their data from any replica. */
@@ -191,6 +193,7 @@ export class LayoutAdmin {
               members: plan.members.map((member) => ({
                 ...member,
                 bytesReceived: Number(member.bytesReceived),
+                bytesLacking: Number(member.bytesLacking),
               })),
               flows: plan.flows.map((flow) => ({ ...flow, bytes: Number(flow.bytes) })),
             },

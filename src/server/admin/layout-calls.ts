@@ -60,7 +60,7 @@ export function describeLayout(
       partitions: view.partitionsOf(number).length,
       dataBytes: reports.get(nodeId)?.dataBytes ?? 0,
     })),
-    ...(layout.staged === undefined ? {} : { plan: describePlan(layout, partitionBytesOf(reports)) }),
+    ...(layout.staged === undefined ? {} : { plan: describePlan(layout, reports) }),
     moving: describeMoves(layout),
     waitsFor,
     maxMbps,
@@ -105,7 +105,15 @@ function partitionBytesOf(reports: ReadonlyMap<string, MemberReport>): number {
   return partitions === 0 ? 0 : bytes / partitions;
 }
 
-function describePlan(layout: Layout, partitionBytes: number): admin.LayoutPlan {
+/** What a node gives away makes no room in time: it keeps that until the new replicas have it. */
+function bytesLacking(report: MemberReport | undefined, bytesReceived: number): number {
+  return report === undefined || report.diskTotalBytes === 0
+    ? 0
+    : Math.max(0, bytesReceived - report.diskFreeBytes);
+}
+
+function describePlan(layout: Layout, reports: ReadonlyMap<string, MemberReport>): admin.LayoutPlan {
+  const partitionBytes = partitionBytesOf(reports);
   try {
     const { members, moves, replicasPerRegion } = planOf(layout);
     const next = new Map(moves.map(({ partition, replicas }) => [partition, replicas]));
@@ -116,13 +124,15 @@ function describePlan(layout: Layout, partitionBytes: number): admin.LayoutPlan 
         ({ partition, replicas }) =>
           replicas.includes(number) && layout.replicaSets[partition]?.includes(number) !== true,
       ).length;
+      const bytesReceived = Math.round(received * partitionBytes);
       return {
         nodeId,
         capacity,
         isLeaving: leaving.includes(number),
         partitions: sets.filter((set) => set.includes(number)).length,
         partitionsReceived: received,
-        bytesReceived: Math.round(received * partitionBytes),
+        bytesReceived,
+        bytesLacking: bytesLacking(reports.get(nodeId), bytesReceived),
       };
     });
     const most = Math.max(0, ...planned.map(({ bytesReceived }) => bytesReceived));

@@ -347,7 +347,8 @@ export const descriptor = `{
           "RISK_KIND_NO_LINK": 11,
           "RISK_KIND_MOVE_STALLED": 12,
           "RISK_KIND_SIGN_IN": 13,
-          "RISK_KIND_PARTIAL_REGION": 14
+          "RISK_KIND_PARTIAL_REGION": 14,
+          "RISK_KIND_DATA_LOST": 15
          }
         },
         "Risk": {
@@ -1055,6 +1056,10 @@ export const descriptor = `{
           "bytesReceived": {
            "type": "uint64",
            "id": 6
+          },
+          "bytesLacking": {
+           "type": "uint64",
+           "id": 7
           }
          }
         },

@@ -2,6 +2,7 @@
 import { Server, ServerCredentials, type ServiceError, type sendUnaryData, status } from "@grpc/grpc-js";
 import { onTestFinished } from "vitest";
 import { describeLayout, layoutRequestOf } from "../../../src/server/admin/layout-calls.js";
+import type { MemberReport } from "../../../src/server/admin/status/member-report.js";
 import {
   type Layout,
   type LayoutEdit,
@@ -40,6 +41,18 @@ export function nodeThatAppliesNothing(asked: unknown[]): Promise<string> {
       asked.push(action);
       return action === "LAYOUT_ACTION_APPLY" ? { code: status.FAILED_PRECONDITION, details: "no" } : null;
     },
+  );
+}
+
+/** Of a cluster with these reports of its members, which refuses every change. */
+export function nodeThatHasHeard(
+  layout: Layout,
+  reports: ReadonlyMap<string, MemberReport>,
+): Promise<string> {
+  return nodeWithLayout(
+    "n1",
+    () => describeLayout({ layout, status: () => ({ peers: [] }) as never }, "n1", reports),
+    () => ({ code: status.FAILED_PRECONDITION, details: "the node was asked" }),
   );
 }
 

@@ -171,6 +171,18 @@ describe("a node that starts", () => {
     expect(f.dialled?.map(({ address }) => address)).toEqual(["moved.test:2", member(3).peerAddress]);
   });
 
+  it.each([
+    [1, 4],
+    [2, 0],
+  ])("of %i nodes counts %i partitions whose only copy a repair may have cut", (nodes, count) => {
+    const [folder, layout] = [new FolderFixture(), layoutWith(members(nodes), 3, 4)];
+    new StartedFixture(layout, folder).stop();
+    folder.repair();
+    const f = new StartedFixture(layout, folder);
+    f.stop();
+    expect(f.node.counters.get("sole_copies_damaged")).toBe(count);
+  });
+
   it("counts a repair of its store in the life that salvages it, and in no other", () => {
     const folder = new FolderFixture();
     const repairs = (): number => {

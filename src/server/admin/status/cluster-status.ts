@@ -50,6 +50,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
   const holding = copies.flatMap(({ partitions, region }) => (partitions === 0 ? [] : [region]));
   return {
     risks: [
+      ...layout.members.flatMap((member) => lossRisks(member, parts)),
       ...copyRisks(view, parts),
       ...copies.flatMap((each) => quorumRisks(each, layout, parts)),
       ...copies.flatMap((each) => removalRisks(each, view)),
@@ -132,6 +133,18 @@ function essentialHostsIn(view: LayoutView, region: string): string[] {
 
 function withoutVote(report: MemberReport | undefined): readonly number[] {
   return report === undefined ? [] : [...report.partitionsEmpty, ...report.partitionsInDoubt];
+}
+
+/** Nothing else shows such a loss: the copies that are made afterwards are equal, and complete. */
+function lossRisks({ nodeId, region }: Member, { reports }: ClusterParts): Risk[] {
+  const { rowsLost = 0, soleCopiesDamaged = 0 } = reports.get(nodeId) ?? {};
+  if (rowsLost + soleCopiesDamaged === 0) return [];
+  const what =
+    soleCopiesDamaged > 0
+      ? `damaged files were set aside, and ${soleCopiesDamaged} partitions had no other copy, so keys may be lost`
+      : `${rowsLost} damaged rows held writes that no other replica had, and its log names them`;
+  const message = `${nodeId}: ${what}: restore them from a backup. This is said until the node is restarted`;
+  return [{ kind: "RISK_KIND_DATA_LOST", region, nodeId, message }];
 }
 
 /** Keys are lost with their last copy, wherever that is. What a node is still being filled with is no copy yet. */
@@ -324,7 +337,9 @@ function memberRisks({ nodeId, region }: Member, { maxClockDriftMs, nowMs, repor
   if (Math.abs(report.clockOffsetMs) > maxClockDriftMs / 2)
     add(
       "RISK_KIND_CLOCK",
-      `the clock is wrong by ${Math.round(report.clockOffsetMs)} ms, and ${maxClockDriftMs} ms stop its writes: see to its time service`,
+      report.hears.length === 1
+        ? `the clock differs by ${Math.abs(Math.round(report.clockOffsetMs))} ms from that of ${report.hears[0]}, and no third node tells which one is wrong: see to the time services of both`
+        : `the clock is wrong by ${Math.round(report.clockOffsetMs)} ms, and ${maxClockDriftMs} ms stop its writes: see to its time service`,
     );
   if (report.deletesBlockedMs > DELETES_BLOCKED_MS_MAX)
     add(
@@ -360,9 +375,14 @@ function delaysInto(region: string, { layout, reports }: ClusterParts): Delay[] 
 
 /** @param regions those that hold data: no writes are expected from any other region, or in it */
 function delayRisks(regions: readonly string[], parts: ClusterParts): Risk[] {
+  // A delay is measured between two clocks, so one that is wrong makes writes look late.
+  const clocksOffMs = Math.max(
+    0,
+    ...[...parts.reports.values()].map(({ clockOffsetMs }) => Math.abs(clockOffsetMs)),
+  );
   return regions.flatMap((region) =>
     delaysInto(region, parts).flatMap((delay): Risk[] => {
-      const seconds = Math.round(Math.max(delay.delayMs, delay.silentMs) / SECOND_MS);
+      const seconds = Math.round(Math.max(delay.delayMs - clocksOffMs, delay.silentMs) / SECOND_MS);
       if (seconds * SECOND_MS <= DELAY_MS_MAX || !regions.includes(delay.region)) return [];
       const message =
         delay.silentMs > DELAY_MS_MAX

@@ -25,6 +25,9 @@ const REPORT = z.object({
   diskFreeBytes: amount,
   diskState: z.enum(["well", "filling", "low"]).catch("well"),
   isDiskBehind: z.boolean().catch(false),
+  /** Since its process started: damaged rows with writes that nobody else had, and partitions whose only copy was in a damaged store. */
+  rowsLost: amount,
+  soleCopiesDamaged: amount,
   dataBytes: amount,
   hintsPending: amount,
   oldestHintMs: amount,
@@ -70,7 +73,7 @@ export type MemberReport = z.infer<typeof REPORT>;
 type OwnCertificates = Pick<Certificates, "authorityEnds" | "expiresAtMs" | "files" | "problem">;
 
 interface SelfParts {
-  readonly node: Pick<HostedNode, "present" | "status">;
+  readonly node: Pick<HostedNode, "counters" | "present" | "status">;
   readonly region: string;
   readonly version: string;
   readonly disk: DiskUsage;
@@ -94,6 +97,7 @@ export function describeSelf({
 }: SelfParts): MemberReport {
   const status = node.status();
   const hints = node.present.hints();
+  const { rows_lost: rowsLost = 0, sole_copies_damaged: soleCopiesDamaged = 0 } = node.counters();
   const offsets = status.peers.flatMap(({ clockOffsetMs, isAlive }) => (isAlive ? [clockOffsetMs] : []));
   return {
     version,
@@ -106,6 +110,8 @@ export function describeSelf({
     diskFreeBytes: disk.freeBytes,
     diskState: disk.state,
     isDiskBehind: status.isDiskBehind ?? false,
+    rowsLost,
+    soleCopiesDamaged,
     dataBytes: disk.storeBytes,
     hintsPending: hints.reduce((sum, { pending }) => sum + pending, 0),
     oldestHintMs: Math.max(0, ...hints.map(({ oldestAgeMs }) => oldestAgeMs)),

@@ -2,6 +2,11 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { layoutCommand } from "../../../../src/cli/admin/layout-command.js";
 import { removeMemberCommand } from "../../../../src/cli/admin/remove-member-command.js";
 import {
+  decodeReport,
+  encodeReport,
+  type MemberReport,
+} from "../../../../src/server/admin/status/member-report.js";
+import {
   abortChange,
   advanceMoves,
   applyChange,
@@ -13,6 +18,7 @@ import {
   nodeOfEndedChange,
   nodeThatFallsSilent,
   nodeThatGoesThrough,
+  nodeThatHasHeard,
   nodeThatKeepsPlans,
   nodeThatTakesPlans,
 } from "../../cluster/ended-change.js";
@@ -53,6 +59,26 @@ it.each([
     exitCode: 2,
     message: expect.stringMatching(/n9.*; the (members|regions) are /),
   });
+});
+
+it("applies a plan that does not fit on a disk only with --force", async () => {
+  const reportWith = (diskFreeBytes: number): MemberReport => {
+    const told = { dataBytes: 6 * 2 ** 20, partitionsHeld: 6, diskTotalBytes: 2 ** 30, diskFreeBytes };
+    return decodeReport(encodeReport(told as MemberReport)) as MemberReport;
+  };
+  const endpoint = await nodeThatHasHeard(
+    stageChange(FOUR, { leaving: ["n4"] }),
+    new Map([
+      ["n1", reportWith(2 ** 29)],
+      ["n2", reportWith(2 ** 19)],
+    ]),
+  );
+  const apply = (...words: string[]) =>
+    layoutCommand().parseAsync(["apply", ...words, "--endpoint", endpoint], { from: "user" });
+  await expect(apply()).rejects.toThrow(
+    /^n2 is to get about 2.0 MiB, and its disk lacks room for 1.5 MiB of it; nothing/,
+  );
+  await expect(apply("--force")).rejects.toThrow("the node was asked");
 });
 
 it.each(["0", "1.5", "-3", "1000001", "fast"])(

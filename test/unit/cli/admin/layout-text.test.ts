@@ -50,6 +50,7 @@ it("shows a plan beside what is there, with the command that begins it", () => {
           partitions: 0,
           partitionsReceived: 0,
           bytesReceived: 0,
+          bytesLacking: 0,
         },
         {
           nodeId: "eu-2",
@@ -58,6 +59,7 @@ it("shows a plan beside what is there, with the command that begins it", () => {
           partitions: 256,
           partitionsReceived: 256,
           bytesReceived: 3 * 2 ** 30,
+          bytesLacking: 0,
         },
       ],
       partitionsMoved: 256,
@@ -158,6 +160,7 @@ function oneOfThreeLeaves(isAlive: boolean): Partial<typeof LAYOUT> {
     partitions: 0,
     partitionsReceived: 0,
     bytesReceived: 0,
+    bytesLacking: 0,
   };
   const plan = {
     replicasPerRegion: 3,

@@ -62,6 +62,13 @@ describe("the state of a cluster", () => {
     expect(status.risks).toMatchObject([{ kind: "RISK_KIND_DISK", nodeId: "eu-2" }]);
   });
 
+  it("blames neither of two clocks that differ", () => {
+    const reports = { "eu-1": { clockOffsetMs: -600_000, hears: ["eu-2"] } };
+    expect(statusOf(layoutOf({ eu: 2 }), [], reports).risks).toMatchObject([
+      { kind: "RISK_KIND_CLOCK", message: expect.stringContaining("differs by 600000 ms from that of eu-2") },
+    ]);
+  });
+
   it("names two nodes that run and do not hear each other", () => {
     const layout = layoutOf({ eu: 3 });
     const deaf = { hears: ["eu-1"] };
@@ -307,6 +314,16 @@ describe("the state of a cluster", () => {
     ],
     ["one that has ended", { certificateExpiresAtMs: NOW_MS - 1 }, "RISK_KIND_CERTIFICATE"],
     ["a wrong clock", { clockOffsetMs: -300 }, "RISK_KIND_CLOCK"],
+    ["lost rows", { rowsLost: 3 }, "RISK_KIND_DATA_LOST"],
+    ["damage in the only copy", { soleCopiesDamaged: 8 }, "RISK_KIND_DATA_LOST"],
+    [
+      "a clock that is ahead, and does not take that for a delay",
+      {
+        clockOffsetMs: 600_000,
+        delays: [{ region: "eu", delayMs: 602_000, silentMs: 0 }] as MemberReport["delays"],
+      },
+      "RISK_KIND_CLOCK",
+    ],
     ["deletes that wait", { deletesBlockedMs: 3 * DAY_MS }, "RISK_KIND_DELETES"],
   ] as const)("names the node with %s", (_what, report, kind) => {
     const { risks } = statusOf(layoutOf({ eu: 3 }), [], { "eu-2": report });

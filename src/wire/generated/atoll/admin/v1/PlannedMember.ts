@@ -12,6 +12,10 @@ export interface PlannedMember {
    */
   'partitionsReceived'?: (number);
   'bytesReceived'?: (number | string | Long);
+  /**
+   * About how much room its disk lacks for that. 0: the data fits, or the node has not told of its disk.
+   */
+  'bytesLacking'?: (number | string | Long);
 }
 
 export interface PlannedMember__Output {
@@ -24,4 +28,8 @@ export interface PlannedMember__Output {
    */
   'partitionsReceived': (number);
   'bytesReceived': (string);
+  /**
+   * About how much room its disk lacks for that. 0: the data fits, or the node has not told of its disk.
+   */
+  'bytesLacking': (string);
 }

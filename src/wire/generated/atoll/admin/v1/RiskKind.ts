@@ -58,6 +58,10 @@ export const RiskKind = {
    * A region holds a part of the partitions only, and no change is under way.
    */
   RISK_KIND_PARTIAL_REGION: 'RISK_KIND_PARTIAL_REGION',
+  /**
+   * Since its start, a node has found damage in data of which there was no other copy.
+   */
+  RISK_KIND_DATA_LOST: 'RISK_KIND_DATA_LOST',
 } as const;
 
 export type RiskKind =
@@ -133,5 +137,10 @@ export type RiskKind =
    */
   | 'RISK_KIND_PARTIAL_REGION'
   | 14
+  /**
+   * Since its start, a node has found damage in data of which there was no other copy.
+   */
+  | 'RISK_KIND_DATA_LOST'
+  | 15
 
 export type RiskKind__Output = typeof RiskKind[keyof typeof RiskKind]
