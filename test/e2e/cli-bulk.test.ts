@@ -86,6 +86,18 @@ describe("an import", () => {
     expect((await node.run(["get", "k2", "--bucket", "stdin"])).stdout).toBe("299\n");
   });
 
+  it("with --if-absent fills the gaps, and leaves the values that are there", async () => {
+    const bucket = ["--bucket", "gaps"];
+    await node.run(["put", "k2", "newer", ...bucket]);
+    const outcome = await node.run(["import", file("gaps.jsonl", rows(300)), "--if-absent", ...bucket]);
+    expect(outcome).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^299 rows in .*, 1 had a value already\n$/),
+    });
+    expect((await node.run(["get", "k2", ...bucket])).stdout).toContain("newer");
+    expect((await node.run(["get", "k3", ...bucket])).stdout).toBe('{"n":3}\n');
+  });
+
   it("with --ttl lasts as long as that says, and refuses numbers that it would round", async () => {
     const stdin = '{"key":"a","value":1}\n{"key":"b","value":12345678901234567890}\n';
     const args = ["import", "-", "--bucket", "lasting", "--ttl", "1h"];

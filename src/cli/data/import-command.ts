@@ -10,26 +10,29 @@ import { counted, wholeNumber } from "../table.js";
 import { addTtlOption, type LifetimeOptions, lifetimeOf } from "./lifetime.js";
 import { type ImportOutcome, RowImporter } from "./row-importer.js";
 import { openLines, textLines } from "./text-lines.js";
+import type { ValueBucket } from "./value-bucket.js";
 
 const IMPORT_HELP = `
 A line is {"key": "u42", "value": {"name": "Ada"}}. Bytes are {"$bytes": "<base64>"}, as "get --json" prints them. An integer
 beyond 2^53 must be written {"$bigint": "<decimal>"}: a number that would be rounded is refused.
 The file is UTF-8 or UTF-16. If two lines have the same key, the later one wins; a multi keeps both. A line that cannot be
 imported is left out: the first 20 are reported with their numbers, and the exit code is 1.
-With --json: {rows, failed, seconds, rowsPerSecond, errors: [{line, message}], stoppedAtLine}.`;
+With --if-absent, a key that has a value keeps it, so only the first line of a key is imported. A key that was deleted has none.
+With --json: {rows, failed, seconds, rowsPerSecond, errors: [{line, message}], stoppedAtLine}, and with --if-absent also skipped.`;
 
-type ImportFlags = ClusterOptions & LifetimeOptions;
+type ImportFlags = ClusterOptions & LifetimeOptions & { readonly ifAbsent?: boolean };
 
 export function importCommand(): Command {
   const command = new Command("import")
     .description("Write many keys from a file of JSON lines, or from stdin.")
     .argument("<FILE>", "the file; - is stdin")
+    .option("--if-absent", "write only keys that have no value")
     .addHelpText("after", IMPORT_HELP);
   return addTtlOption(addClusterOptions(command, BULK_TIMEOUT_MS)).action(
     async (file: string, options: ImportFlags) => {
       const startedAtMs = performance.now();
       const outcome = await importFile(file, options);
-      summarize(outcome, (performance.now() - startedAtMs) / 1_000, options.json === true);
+      summarize(outcome, (performance.now() - startedAtMs) / 1_000, options);
     },
   );
 }
@@ -45,7 +48,7 @@ async function importFile(file: string, options: ImportFlags): Promise<ImportOut
   try {
     return await withBucket(options, (bucket) =>
       RowImporter.run(textLines(chunks), {
-        bucket,
+        bucket: options.ifAbsent === true ? whereAbsent(bucket) : bucket,
         lifetime: lifetimeOf(options),
         signal: interrupted.signal,
         onProgress: (rows, bytes) =>
@@ -58,15 +61,35 @@ async function importFile(file: string, options: ImportFlags): Promise<ImportOut
   }
 }
 
-function summarize({ rows, problems, stopped }: ImportOutcome, seconds: number, isJson: boolean): void {
+/** A batch takes no conditions, so each row is a put of its own. They share the frames of a pipeline. */
+function whereAbsent(bucket: ValueBucket): Pick<ValueBucket, "putMany"> {
+  return {
+    putMany: (entries, lifetime) =>
+      Promise.all(
+        entries.map(({ key, value }) =>
+          bucket.put(key, value, { ...lifetime, ifAbsent: true }).then(
+            (result) => ({ key, ok: true, result }) as const,
+            (thrown: unknown) => ({ key, ok: false, error: AtollError.from(thrown) }) as const,
+          ),
+        ),
+      ),
+  };
+}
+
+function summarize(
+  { rows, problems, skipped, stopped }: ImportOutcome,
+  seconds: number,
+  { ifAbsent, json }: ImportFlags,
+): void {
   const rowsPerSecond = Math.round(rows / seconds);
   for (const line of problems.lines()) process.stderr.write(`${line}\n`);
   if (stopped !== undefined) {
     process.stderr.write(`stopped at line ${stopped.line}: ${stopText(stopped.cause)}\n`);
   }
-  if (isJson) {
+  if (json === true) {
     printDocument({
       rows,
+      ...(ifAbsent === true ? { skipped } : {}),
       failed: problems.count,
       seconds: Number(seconds.toFixed(3)),
       rowsPerSecond,
@@ -74,9 +97,10 @@ function summarize({ rows, problems, stopped }: ImportOutcome, seconds: number, 
       stoppedAtLine: stopped?.line ?? null,
     });
   } else {
+    const kept = skipped === 0 ? "" : `, ${wholeNumber(skipped)} had a value already`;
     const bad = problems.count === 0 ? "" : `, ${wholeNumber(problems.count)} failed`;
     process.stdout.write(
-      `${counted(rows, "row")} in ${seconds.toFixed(1)} s, ${wholeNumber(rowsPerSecond)} rows/s${bad}\n`,
+      `${counted(rows, "row")} in ${seconds.toFixed(1)} s, ${wholeNumber(rowsPerSecond)} rows/s${kept}${bad}\n`,
     );
   }
   if (stopped?.cause instanceof AtollError) process.exitCode = EXIT.unavailable;

@@ -38,6 +38,8 @@ type StopCause = AtollError | "interrupted" | { readonly unreadable: unknown };
 
 export interface ImportOutcome {
   readonly rows: number;
+  /** Rows whose condition was not met. They are no failures. */
+  readonly skipped: number;
   readonly problems: LineProblems;
   /** Why it ended before the file did, and the last line that it looked at. */
   readonly stopped: { readonly cause: StopCause; readonly line: number } | undefined;
@@ -59,6 +61,7 @@ export class RowImporter {
   /** Batches that may be in flight. */
   #window = 1;
   #rows = 0;
+  #skipped = 0;
   /** Of the file, behind the batches that are done. */
   #bytes = 0;
   /** Of the cluster, with no success between. */
@@ -95,6 +98,7 @@ export class RowImporter {
     const cause = this.#stopCause;
     return {
       rows: this.#rows,
+      skipped: this.#skipped,
       problems: this.#problems,
       stopped: cause === undefined ? undefined : { cause, line: last },
     };
@@ -169,6 +173,7 @@ export class RowImporter {
       for (const [at, row] of pending.entries()) {
         const result = results[at];
         if (result?.ok !== false) this.#written();
+        else if (result.error.reason === "CONDITION_FAILED") this.#skip();
         else if (isOverLimit(result.error)) {
           refusal = result.error;
           heldUp.push(row);
@@ -206,6 +211,12 @@ export class RowImporter {
   #written(): void {
     this.#waits.succeeded();
     this.#rows += 1;
+    this.#failuresInARow = 0;
+  }
+
+  #skip(): void {
+    this.#waits.succeeded();
+    this.#skipped += 1;
     this.#failuresInARow = 0;
   }
 
