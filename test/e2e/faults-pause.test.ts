@@ -11,6 +11,20 @@ const PAUSED = "us-east-2";
 /** What a call may take by default. */
 const TIMEOUT_MS = 5_000;
 
+it("does not apply a write after its pause whose client had given up before", async () => {
+  const cluster = await TestCluster.start({ regions: REGIONS, nodesPerRegion: 1 });
+  const [node] = cluster.local.nodes;
+  const notes = (await cluster.client("us-east")).register<string>("notes");
+  await notes.put("k", "first");
+  await cluster.local.pause(node?.id ?? "");
+  const late = notes.put("k", "given up", { timeoutMs: 1_500 });
+  await expect(late).rejects.toMatchObject({ maybeApplied: true });
+  await cluster.local.resume(node?.id ?? "");
+  // This one follows the other on the same stream, and is repeated if the node refuses it, too.
+  await notes.put("other", "v");
+  expect((await notes.get("k")).value).toBe("first");
+});
+
 it("keeps serving beside a paused node, which catches up afterwards", async () => {
   const cluster = await TestCluster.start({ regions: REGIONS, nodesPerRegion: 3 });
   const clients = await Promise.all(REGIONS.map((region) => cluster.client(region)));
