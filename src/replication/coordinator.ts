@@ -216,7 +216,8 @@ export class Coordinator {
 
   /**
    * To the nearest live replica. If that one will not coordinate, to the next; if it is lost before it answered, to the
-   * next as a retry. `refusal` is why we do not coordinate it ourselves, though we hold the key.
+   * next as a retry. If it reaches too few replicas, only to the others of its region, because a level means the same there.
+   * `refusal` is why we do not coordinate it ourselves, though we hold the key.
    */
   #forward(
     operation: Operation,
@@ -226,7 +227,7 @@ export class Coordinator {
     done: (outcome: Outcome) => void,
   ): void {
     const { clock, timers, calls, counters, liveness } = this.#environment;
-    const candidates = this.#forwardCandidates(partition, options.session);
+    let candidates = this.#forwardCandidates(partition, options.session);
     const deadlineMs = clock.monotonicMs() + options.timeoutMs;
     let wasSent = false;
     let lastRefusal = refusal;
@@ -271,13 +272,21 @@ export class Coordinator {
           const outcome = outcomeOf(reply.body);
           if (wasSent && isWrite(operation) && isUnasked(outcome))
             return done(forwardLost(operation, undefined));
-          if (!isRefusal(outcome)) return done(outcome);
+          if (outcome.kind === "failed" && outcome.reason === "QUORUM_UNAVAILABLE")
+            candidates = this.#neighboursOf(member, candidates);
+          else if (!isRefusal(outcome)) return done(outcome);
           lastRefusal = outcome;
           tryNext();
         },
       );
     };
     tryNext();
+  }
+
+  #neighboursOf(member: number, among: readonly number[]): number[] {
+    const { view } = this.#environment;
+    const region = view.memberByNumber(member)?.region;
+    return among.filter((other) => view.memberByNumber(other)?.region === region);
   }
 
   #forwardCandidates(partition: number, session: VersionVector | undefined): number[] {

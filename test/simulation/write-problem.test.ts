@@ -44,6 +44,29 @@ describe("a node that reaches too few replicas for a write at the default level"
     cluster.stopAll();
   });
 
+  it("is passed over by a node that forwards writes, while the other replicas have a quorum", () => {
+    const cluster = SimulatedCluster.ready({
+      regions: ["eu"],
+      nodesPerRegion: 4,
+      waiting: ["eu-4"],
+      partitions: 1,
+    });
+    const replicas = ["eu-1", "eu-2", "eu-3"];
+    for (const alone of replicas) {
+      for (const other of replicas.filter((each) => each !== alone)) cluster.cut(alone, other);
+      cluster.runFor(10_000);
+      expect(cluster.node("eu-4").api.status().writeProblem).toBe("");
+      // Which replica is the nearest changes with the round trips.
+      for (let second = 0; second < 10; second++) {
+        expect(cluster.put("eu-4", "k", alone)).toMatchObject({ kind: "written" });
+        cluster.runFor(1_000);
+      }
+      cluster.healAll();
+      cluster.runFor(10_000);
+    }
+    cluster.stopAll();
+  });
+
   it("says so when its clock is off", () => {
     const cluster = SimulatedCluster.ready({
       regions: ["eu"],
