@@ -1,6 +1,12 @@
 /** Changes who holds the data of a running cluster, and waits until it has moved. */
 import { setTimeout as delay } from "node:timers/promises";
-import { AtollError, connectAdmin, type LayoutEdit, type LayoutReport } from "../src/client/index.js";
+import {
+  type AdminClient,
+  AtollError,
+  connectAdmin,
+  type LayoutEdit,
+  type LayoutReport,
+} from "../src/client/index.js";
 import { ClusterError } from "./cluster-error.js";
 import { movePollMs } from "./polling.js";
 
@@ -8,6 +14,8 @@ import { movePollMs } from "./polling.js";
 const STILL_MS = 120_000;
 /** The nodes are asked what they fetch only when nothing was seen to move for so long. */
 const ASK_NODES_AFTER_MS = 10_000;
+/** The node that is asked may be paused for a moment. */
+const LOOKS_MAX = 4;
 
 /**
  * Rejects with `FAILED` if the cluster refuses the change, if somebody else ends it, or if nothing moves any more, and when `signal`
@@ -37,7 +45,7 @@ export async function moveData(
     const begunAtMs = performance.now();
     for (let changedAtMs = begunAtMs; left > 0; ) {
       await delay(movePollMs(performance.now() - begunAtMs), undefined, { signal });
-      const layout = await admin.layout.describe({ signal });
+      const layout = await lookAtMove(admin, signal);
       const { both, copy, leave } = layout.moving;
       // Each partition has three steps before it, and each member that leaves has one.
       const leaving = layout.members.filter(({ isLeaving }) => isLeaving).length;
@@ -66,6 +74,22 @@ export async function moveData(
     );
   } finally {
     await admin.close();
+  }
+}
+
+async function lookAtMove(admin: AdminClient, signal: AbortSignal): Promise<LayoutReport> {
+  for (let look = 1; ; look++) {
+    try {
+      return await admin.layout.describe({ signal });
+    } catch (error) {
+      if (!(error instanceof AtollError)) throw error;
+      if (look === LOOKS_MAX || signal.aborted)
+        throw new ClusterError(
+          "FAILED",
+          `the data has begun to move, and its end could not be waited for: ${error.message}; see: atoll admin layout`,
+          error,
+        );
+    }
   }
 }
 

@@ -1,6 +1,11 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { moveData } from "../../../cluster/move-data.js";
-import { nodeOfEndedChange, nodeThatAppliesNothing, nodeThatCopies } from "./ended-change.js";
+import {
+  nodeOfEndedChange,
+  nodeThatAppliesNothing,
+  nodeThatCopies,
+  nodeThatFallsSilent,
+} from "./ended-change.js";
 
 it.each([{ capacities: { n2: 1 } }, { leaving: ["n1"] }])(
   "a change that somebody ends is not taken for done: %o",
@@ -17,6 +22,12 @@ it("a plan that is refused is taken back, and the next change does not carry it 
   const node = await nodeThatAppliesNothing(asked);
   await expect(moveData(node, [], { leaving: ["n1"] })).rejects.toMatchObject({ code: "FAILED" });
   expect(asked).toEqual(["LAYOUT_ACTION_PLAN", "LAYOUT_ACTION_APPLY", "LAYOUT_ACTION_REVERT"]);
+});
+
+it("a move whose node stops answering is not said to have changed nothing", async () => {
+  await expect(moveData(await nodeThatFallsSilent("n2"), [], { leaving: ["n1"] })).rejects.toThrow(
+    "the data has begun to move",
+  );
 });
 
 describe("a move that finishes no step for minutes", () => {
