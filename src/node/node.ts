@@ -138,7 +138,9 @@ export class StartedNode {
     this.self = opened.self;
     this.incarnation = opened.incarnation;
     this.#count = new BatchCount(runtime.disk.mark, opened);
-    if (opened.salvagedIn === opened.incarnation) this.#countRepair();
+    const isRepaired = opened.salvagedIn === opened.incarnation;
+    if (isRepaired) this.counters.add("stores_repaired");
+    if (isRepaired || opened.hasLostBatches) this.#countSoleCopies();
     const { catchUps, left, logAges, peers } = opened;
     this.#stored = { catchUps, left, logAges, peers };
     this.operations = new OperationsInFlight(settings.maxOperationsInFlight);
@@ -572,8 +574,8 @@ export class StartedNode {
     this.#guard(() => this.#count.writeMark(false));
   }
 
-  /** The repair has dropped whatever was damaged. Only partitions with another replica get it back. */
-  #countRepair(): void {
+  /** The store has lost data. Only partitions with another replica get it back. */
+  #countSoleCopies(): void {
     const view = this.#view;
     const alone = view
       .partitionsOf(this.self.number)
@@ -582,7 +584,6 @@ export class StartedNode {
           .replicaSet(partition)
           .every((member) => member === this.self.number || !view.isVoter(partition, member)),
       );
-    this.counters.add("stores_repaired");
     if (alone.length > 0) this.counters.add("sole_copies_damaged", alone.length);
   }
 

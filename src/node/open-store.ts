@@ -78,6 +78,8 @@ export interface OpenedStore extends StoredEntries, StoredWitness {
   readonly batches: number;
   /** See `Mark`. */
   readonly salvagedIn: number;
+  /** The store lacks batches that it had, although none of its files was found damaged. */
+  readonly hasLostBatches: boolean;
   readonly hlc: Hlc;
   readonly access: AccessList;
   /** What this member has promised about the next layout. */
@@ -257,6 +259,11 @@ function prepare(runtime: Runtime, plan: FormedPlan, store: Store, hasHoles: boo
       { batches: progress.batches, mark: mark?.batches },
       "the store is older than its mark, or its mark is lost; the node catches up before it votes in reads again",
     );
+  if (found === undefined && mark !== undefined && !hasHoles)
+    runtime.log.warn(
+      {},
+      "the data folder has been used, and its store is empty; the node has only what other replicas give it",
+    );
   const incarnation = nextIncarnation(runtime, plan, progress, mark);
   const opened: ReadStore = {
     store,
@@ -265,6 +272,7 @@ function prepare(runtime: Runtime, plan: FormedPlan, store: Store, hasHoles: boo
     incarnation,
     batches: progress.batches,
     salvagedIn: hasHoles ? incarnation : (mark?.salvagedIn ?? 0),
+    hasLostBatches: hasRegressed && mark !== undefined,
     hlc: progress.hlc,
     access: readAccess(runtime, store),
     featureLevel,

@@ -10,7 +10,7 @@ import {
 } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
 import type { RemovalOutcome } from "../../../src/node/index.js";
-import { decodeMark } from "../../../src/node/mark.js";
+import { decodeMark, encodeMark } from "../../../src/node/mark.js";
 import { statusOf } from "../../../src/node/report.js";
 import { WITNESS_KEY } from "../../../src/replication/index.js";
 import { StoreError } from "../../../src/runtime/index.js";
@@ -181,6 +181,16 @@ describe("a node that starts", () => {
     const f = new StartedFixture(layout, folder);
     f.stop();
     expect(f.node.counters.get("sole_copies_damaged")).toBe(count);
+  });
+
+  it("counts the only copy of a partition if the store is older than its mark", () => {
+    const folder = new FolderFixture();
+    new StartedFixture(undefined, folder).stop();
+    const mark = { incarnation: 1, batches: 1_000, salvagedIn: 0, wasStoppedCleanly: false };
+    folder.runtime.disk.mark.write(encodeMark(mark));
+    const f = new StartedFixture(undefined, folder);
+    f.stop();
+    expect(f.node.counters.get("sole_copies_damaged")).toBe(1);
   });
 
   it("counts a repair of its store in the life that salvages it, and in no other", () => {
