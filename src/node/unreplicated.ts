@@ -7,7 +7,8 @@
  * elsewhere, counts. So a write may be told twice, or though others have it; none that was acknowledged is left out,
  * unless another write that the others have took its place.
  *
- * The cluster has nothing of a second history (rule 26). So a node that has ended for one tells all that lives in its rows.
+ * The cluster has nothing of a second history (rule 26), and nothing of a partition whose replicas were all removed. In both cases the
+ * node tells all that lives in its rows, also what is old or has moved here from members that stay.
  */
 import { type Actor, actorIncarnation, actorMember, type Dot, VersionVector } from "../causality/index.js";
 import { decodeRowKey, type LogEntry, type RowKey } from "../codec/index.js";
@@ -58,6 +59,7 @@ class ReplicaCollection {
   readonly #replica: PartitionReplica;
   readonly #shared: VersionVector;
   readonly #isNothingShared: boolean;
+  readonly #replicaSet: readonly number[];
   readonly #incarnationOf: (member: number) => number;
   readonly #isRemoved: (member: number) => boolean;
   readonly #take: TakePage;
@@ -74,7 +76,9 @@ class ReplicaCollection {
     this.#isRemoved = (member) => node.isRemoved(member);
     this.#replica = replica;
     this.#shared = heldByOthers(node, replica.partition);
-    this.#isNothingShared = node.history.isSecond;
+    this.#replicaSet = node.view.layout.replicaSets[replica.partition] ?? [];
+    const isLastCopy = this.#replicaSet.every((member) => member === this.#self || node.isRemoved(member));
+    this.#isNothingShared = node.history.isSecond || isLastCopy;
     this.#take = take;
     this.#done = done;
   }
@@ -111,8 +115,9 @@ class ReplicaCollection {
     if (this.#isNothingShared) return true;
     const member = actorMember(actor);
     const isRemoved = member === this.#self || this.#isRemoved(member);
-    // A member may have lost what it sent before a crash.
-    const mayBeLost = isRemoved || actorIncarnation(actor) < this.#incarnationOf(member);
+    // A member may have lost what it sent before a crash. One that has handed the partition over has dropped its copy.
+    const hasDropped = !this.#replicaSet.includes(member);
+    const mayBeLost = isRemoved || hasDropped || actorIncarnation(actor) < this.#incarnationOf(member);
     return mayBeLost && !this.#shared.covers(actor, counter) && !this.#replica.durableClock.isClosed(actor);
   }
 

@@ -2,7 +2,9 @@
 import { describe, expect, it } from "vitest";
 import type { RemovalOutcome } from "../../src/node/index.js";
 import { NodeKeeper, putOf, type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
+import { viewOf } from "../../src/topology/index.js";
 import { copiesHeld, rowsOf, tombstones } from "./inspected.js";
+import { move } from "./moving.js";
 
 type Options = Parameters<typeof SimulatedCluster.ready>[0];
 
@@ -351,6 +353,32 @@ describe("what only a removed member had", () => {
     cluster.start(node);
     cluster.waitUntil("it has ended", () => node.isRemoved && !node.isUp, 20_000);
     expect(quarantineOf(cluster, "us-1")).toEqual([]);
+    cluster.stopAll();
+  });
+
+  it("is all that it held of partitions that had no other copy, whoever wrote it and however long ago", () => {
+    const cluster = kept({ regions: ["eu"], nodesPerRegion: 3, replicas: 1, partitions: 8 });
+    const keys = Array.from({ length: 30 }, (_, at) => `k${at}`);
+    cluster.runFor(5_000);
+    for (const key of keys) expect(cluster.put("eu-1", key, "v").kind).toBe("written");
+    const node = cluster.node("eu-3");
+    // Its first incarnation is closed after this.
+    cluster.stop(node);
+    cluster.start(node);
+    cluster.runFor(30_000);
+    const written = keys.filter((key) => cluster.replicasOf(key).includes("eu-3"));
+    move(cluster, "eu-1", { "eu-2": 0 });
+    cluster.runFor(60_000);
+    const view = viewOf(node.api.layout);
+    const held = keys.filter((key) => view.isReplica(cluster.partitionOf(key), node.member.number));
+    expect([written.length > 0, held.length > written.length]).toEqual([true, true]);
+    cluster.kill(node);
+    cluster.runFor(10_000);
+    expect(refusalOf(remove(cluster, "eu-1", "eu-3"))).toBe("none");
+    cluster.runFor(2_000);
+    cluster.start(node);
+    cluster.waitUntil("it has ended", () => node.isRemoved && !node.isUp, 20_000);
+    expect(quarantineOf(cluster, "eu-3")).toEqual(held.map((key) => `${key} = v`).sort());
     cluster.stopAll();
   });
 

@@ -21,6 +21,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },
   "one-fallback-for-all": { file: "test/unit/replication/hints/write-fallbacks.test.ts" },
   "quarantine-of-own-writes-only": { file: "test/simulation/members.test.ts" },
+  "quarantine-without-the-last-copy": { file: "test/simulation/members.test.ts" },
+  "quarantine-without-what-has-moved": { file: "test/unit/node/unreplicated.test.ts" },
   "quarantine-of-half-a-minute": { file: "test/simulation/members.test.ts" },
   "quarantine-without-members": { file: "test/unit/node/unreplicated.test.ts" },
   "copies-not-reported": { file: "test/simulation/sloppy.test.ts" },

@@ -52,6 +52,30 @@ export const REMOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "quarantine-without-the-last-copy",
+    rule: "11",
+    why: "the author of a write has it, and all replicas have what is closed",
+    edits: [
+      {
+        file: "src/node/unreplicated.ts",
+        find: "node.history.isSecond || isLastCopy;",
+        replace: "node.history.isSecond;",
+      },
+    ],
+  },
+  {
+    name: "quarantine-without-what-has-moved",
+    rule: "11",
+    why: "a member that stays has its own writes",
+    edits: [
+      {
+        file: "src/node/unreplicated.ts",
+        find: "!this.#replicaSet.includes(member);",
+        replace: "false;",
+      },
+    ],
+  },
+  {
     name: "quarantine-of-half-a-minute",
     rule: "11",
     why: "the clocks of peers only count hints, so they need not be stored often",

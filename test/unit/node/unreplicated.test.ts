@@ -268,6 +268,21 @@ describe("the writes that only a removed node has", () => {
     expect(collect(fixture, { incarnation }).told).toEqual(told);
   });
 
+  it.each([
+    [0, ["theirs: value", "done"]],
+    [1, ["done"]],
+  ])(
+    "have those of a member that has handed the partition over, unless a replica holds them (%i)",
+    (count, told) => {
+      const fixture = new ReplicaFixture();
+      const author = new ReplicaFixture(fixture.world, 3);
+      fixture.replica.apply(author.put(register("theirs")));
+      expect(
+        collect(fixture, { held: count === 0 ? clockOf() : clockOf([author.actor, count]) }).told,
+      ).toEqual(told);
+    },
+  );
+
   it("are found in the rows if the log has lost them", () => {
     const fixture = fixtureWith("shared", "b", "a");
     vi.spyOn(fixture.replica.log, "read").mockReturnValue(undefined);
