@@ -220,7 +220,10 @@ test("a create and a restore that are killed go on", async () => {
 
   const fresh = await node(KILLED_PARTITIONS);
   await killed(["restore", path, "--endpoint", fresh.single.endpoint], `${path}.restore`, 20);
-  expectDone(await fresh.single.run(["restore", path]));
+  expect(await fresh.single.run(["restore", path])).toMatchObject({
+    code: 0,
+    stderr: expect.stringMatching(/^Goes on with the restore [^\n]+ are not written again[^\n]+\n$/),
+  });
   expectSame(await shownTypes(fresh.db), await shownTypes(db));
   expect(existsSync(`${path}.restore`)).toBe(false);
 

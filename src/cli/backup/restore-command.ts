@@ -143,7 +143,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
               onResumed: (rows) => {
                 run.clearProgress();
                 process.stderr.write(
-                  `Goes on with the restore that ${noted} tells of. Its first ${counted(rows, "row")} are not written again, even if they were deleted since.\n`,
+                  `Goes on with the restore that ${noted} tells of. Rows that it has written (${wholeNumber(rows)}) are not written again, even if they were deleted since.\n`,
                 );
               },
               ...shared,

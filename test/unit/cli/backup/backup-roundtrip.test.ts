@@ -342,7 +342,7 @@ describe("an interruption", () => {
     },
   );
 
-  test("of a restore: it says how much was done, and does not go on without a bucket that was dropped", async () => {
+  async function interruptedRestore() {
     const files = new MemoryFiles();
     await createBackup(options(filled(), files));
     const chain = [await openBackup(files, undefined)];
@@ -350,6 +350,11 @@ describe("an interruption", () => {
     const fresh = new FakeBackupCluster("new");
     fresh.before = failingAt(40, "restore");
     await expect(restoreBackup(restoring(fresh, chain, { progress }))).rejects.toThrow("killed");
+    return { chain, fresh, progress };
+  }
+
+  test("of a restore: it says how much was done, and does not go on without a bucket that was dropped", async () => {
+    const { chain, fresh, progress } = await interruptedRestore();
     const holdsKeys = fresh.holdsKeys.bind(fresh);
     fresh.holdsKeys = async (type, ...place) =>
       type !== "DATA_TYPE_COUNTER" && (await holdsKeys(type, ...place));
@@ -365,13 +370,7 @@ describe("an interruption", () => {
   });
 
   test("of a restore: a cluster that was set up anew since then is not taken for the old one", async () => {
-    const files = new MemoryFiles();
-    await createBackup(options(filled(), files));
-    const chain = [await openBackup(files, undefined)];
-    const progress = { files: new MemoryFiles("home"), name: "backup.restore" };
-    const fresh = new FakeBackupCluster("new");
-    fresh.before = failingAt(40, "restore");
-    await expect(restoreBackup(restoring(fresh, chain, { progress }))).rejects.toThrow("killed");
+    const { chain, progress } = await interruptedRestore();
     const anew = new FakeBackupCluster("new");
     await expect(restoreBackup(restoring(anew, chain, { progress }))).rejects.toThrow("holds nothing of it");
   });
