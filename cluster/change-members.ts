@@ -56,11 +56,26 @@ export async function addNodes(
   const otherPorts = otherPortsFor(folder, cluster);
   const started = await startProcesses(folder, cluster, { nodes: added, programs, otherPorts, signal });
   const failure = startFailure(started, folder, cluster);
-  if (failure !== undefined) throw failure;
+  if (failure !== undefined) throw withoutData(failure, added, staying);
   onStarted?.();
   const capacities = Object.fromEntries(added.map(({ id }) => [id, 1]));
   await moveData(staying.client, clientsOf(cluster), { capacities }, signal);
   return cluster;
+}
+
+/** A node that is started later joins the cluster, and gets no data by itself. */
+function withoutData(
+  failure: ClusterError,
+  added: readonly ClusterNode[],
+  { client }: ClusterNode,
+): ClusterError {
+  const steps = [...added.map(({ id }) => `add ${id}`), "apply"].map(
+    (step) => `  atoll admin layout ${step} --endpoint ${client}`,
+  );
+  return new ClusterError(
+    failure.code,
+    `${failure.message}\nNo data was moved. Once the new nodes run, give them their share:\n${steps.join("\n")}`,
+  );
 }
 
 /** Empties nodes, and takes them out of the cluster with their folders. Resolves with the cluster as it is then. */
@@ -76,6 +91,11 @@ export async function removeNodes(
   const ids = await memberIds(staying.client);
   const members = leaving.filter(({ id }) => ids.has(id));
   const absent = stopped.find((node) => members.includes(node));
+  if (absent !== undefined && (await findProcess(folder.node(absent.id))) !== undefined)
+    throw new ClusterError(
+      "INVALID",
+      `${absent.id} is paused, so it cannot hand over its data. Resume it first: atoll cluster resume ${absent.id} --data ${folder.path}`,
+    );
   if (absent !== undefined)
     throw new ClusterError(
       "INVALID",
@@ -105,15 +125,21 @@ export async function removeNodes(
   return remaining;
 }
 
-/** A running node that stays, and those of the leaving ones that do not run. */
+/** The running node that stays and has the fewest links cut, and those of the leaving ones that do not run. */
 async function runningApart(
   folder: ClusterFolder,
-  { nodes }: ClusterFile,
+  { links, nodes }: ClusterFile,
   leaving: readonly ClusterNode[],
 ): Promise<{ readonly staying: ClusterNode; readonly stopped: readonly ClusterNode[] }> {
   const processes = await Promise.all(nodes.map(({ id }) => findProcess(folder.node(id))));
   const isRunning = (node: ClusterNode): boolean => processes[nodes.indexOf(node)]?.isPaused === false;
-  const staying = nodes.find((node) => isRunning(node) && !leaving.includes(node));
+  // A links process that is gone has no cuts.
+  const cuts = links === null ? [] : await new LinksControl(endpointOf(links.control)).cuts().catch(() => []);
+  const cutsOf = ({ id }: ClusterNode): number =>
+    cuts.filter(({ from, to }) => from === id || to === id).length;
+  const [staying] = nodes
+    .filter((node) => isRunning(node) && !leaving.includes(node))
+    .sort((one, other) => cutsOf(one) - cutsOf(other));
   if (leaving.length === nodes.length)
     throw new ClusterError(
       "INVALID",

@@ -43,7 +43,12 @@ export function otherPortsFor({ path }: ClusterFolder, { temporary }: ClusterFil
 }
 
 /** What became of a node that is no member any more, and of what only it has. */
-export function removalNote({ name, layoutVersion, hasEnded }: RemovedNode, folder: ClusterFolder): string {
+export function removalNote(
+  { name, layoutVersion, hasEnded, hasLeft }: RemovedNode,
+  folder: ClusterFolder,
+): string {
+  if (hasLeft === true)
+    return `${name} has handed over all its data and has left the cluster, by layout ${layoutVersion}.`;
   const { data } = folder.node(name);
   const state = hasEnded
     ? "The other members refused it, so it has stopped."

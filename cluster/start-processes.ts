@@ -42,6 +42,8 @@ interface StartRequest {
 export interface RemovedNode extends NotReady {
   /** Of the first layout without it. */
   readonly layoutVersion: number;
+  /** It was leaving, and has ended after its handover. */
+  readonly hasLeft?: boolean;
 }
 
 export interface StartResult {
@@ -107,7 +109,7 @@ async function awaitRemoved(
     if (layoutVersion === undefined) return [];
     const hasEnded = await waitUntilEnded(one, REFUSED_TIMEOUT_MS);
     const why = hasEnded ? `ended with ${one.process.ending}` : "runs still: it has not heard a peer";
-    return { ...notReady(one, why), layoutVersion };
+    return { ...notReady(one, why), layoutVersion, hasLeft: one.process.ending === "exit code 0" };
   });
   return (await Promise.all(removed)).flat();
 }
