@@ -81,6 +81,8 @@ export class Coordinator {
   execute(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
     const { live, self, view } = this.#environment;
     if (view.isAboutToLeave(self.number)) return done(ABOUT_TO_LEAVE);
+    const tooLate = this.#pauseRefusal(operation, options);
+    if (tooLate !== undefined) return done(tooLate);
     this.#execute(operation, bounded(options), true, live.timed(done));
   }
 
@@ -89,7 +91,22 @@ export class Coordinator {
    * again.
    */
   executeForwarded(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
+    const tooLate = this.#pauseRefusal(operation, options);
+    if (tooLate !== undefined) return done(tooLate);
     this.#execute(operation, bounded(options), false, this.#environment.live.timed(done));
+  }
+
+  /**
+   * A deadline counts from when the request is read. After a pause, a write whose client has given up long ago would get a new stamp, and
+   * replace what that client has written since.
+   */
+  #pauseRefusal(operation: Operation, { timeoutMs }: OperationOptions): Failure | undefined {
+    const unreadMs = isWrite(operation) ? (this.#environment.clock.unreadMs?.() ?? 0) : 0;
+    if (unreadMs === 0 || unreadMs < timeoutMs) return undefined;
+    return failure(
+      "NOT_READY",
+      `this node has stood still for ${Math.round(unreadMs)} ms, and the write may have waited for longer than it allows; nothing was done, try again`,
+    );
   }
 
   #execute(

@@ -10,4 +10,5 @@ export { NodeClock } from "./node-clock.js";
 export { NodeDisk } from "./node-disk.js";
 export { NodeRandom } from "./node-random.js";
 export { NodeTimers } from "./node-timers.js";
+export { PauseWatchingClock } from "./pause-watching-clock.js";
 export { cannotRead } from "./store-files.js";

@@ -11,10 +11,10 @@ import type { Log } from "../../runtime/index.js";
 import {
   GrpcTransport,
   limitsFor,
-  NodeClock,
   NodeDisk,
   NodeRandom,
   NodeTimers,
+  PauseWatchingClock,
 } from "../../runtime/node/index.js";
 import type { Layout } from "../../topology/index.js";
 import { BindError } from "../bind-error.js";
@@ -84,8 +84,9 @@ export function realNodes(
       await closed(transport);
       throw new BindError("peer", listen, error);
     });
+    const clock = new PauseWatchingClock();
     try {
-      const [clock, timers, random] = [new NodeClock(), new NodeTimers(), new NodeRandom()];
+      const [timers, random] = [new NodeTimers(), new NodeRandom()];
       const disk = new NodeDisk(config.dataFolder, log);
       const runtime = { clock, timers, random, disk, transport, log };
       const layout = layoutAt(peerPort);
@@ -100,9 +101,13 @@ export function realNodes(
         log,
       });
       // A node that could not start leaves its transport to us.
-      const release = () => closed(transport).finally(() => disk.close());
+      const release = () => {
+        clock.close();
+        return closed(transport).finally(() => disk.close());
+      };
       return { node, peerPort, release };
     } catch (error) {
+      clock.close();
       await closed(transport);
       throw error;
     }

@@ -20,7 +20,6 @@ import {
 } from "../../node/index.js";
 import {
   type FailureReason,
-  isWrite,
   type Operation,
   type OperationOptions,
   type Outcome,
@@ -32,7 +31,6 @@ import { presentTrace } from "../../wire/index.js";
 import { type BuildNode, NodeLife, type Opening } from "./node-life.js";
 import { traceOperation } from "./operation-spans.js";
 import { OperationTally } from "./operation-tally.js";
-import { PauseWatch } from "./pause-watch.js";
 import { endsWithin, Signal } from "./signal.js";
 import { SlowOperations } from "./slow-operations.js";
 
@@ -127,7 +125,6 @@ export class NodeHost implements HostedNode {
   readonly operations = new OperationTally();
   readonly #parts: NodeHostParts;
   readonly #slow: SlowOperations;
-  readonly #pauses = new PauseWatch();
   readonly #stopping = new Signal<undefined>();
   #node: NodeApi | undefined;
   /** The next one, while it opens its store: it says what takes long. */
@@ -202,7 +199,6 @@ export class NodeHost implements HostedNode {
     this.drain();
     this.#stopping.fire(undefined);
     await this.#keeping;
-    this.#pauses.stop();
   }
 
   get present(): FrontApi {
@@ -232,8 +228,6 @@ export class NodeHost implements HostedNode {
       if (traced !== undefined) traceOperation(traced, operation, outcome, times, this.layout);
       done(outcome);
     };
-    const tooLate = this.#pauses.refusal(options.timeoutMs, startedAtMs);
-    if (tooLate !== undefined && isWrite(operation)) return answer(tooLate);
     // Each field is named, because spreading an object takes longer than the rest of this function.
     const { consistency, isOrdered, isRetry, isSloppy, requestId, session, timeoutMs } = options;
     const noted = { consistency, timeoutMs, requestId, isRetry, isSloppy, isOrdered, session, waits };
@@ -270,7 +264,6 @@ export class NodeHost implements HostedNode {
   /** Serves from this node until it ends; then it is gone at once, not when the loop gets round to it. */
   #adopt(life: NodeLife): void {
     this.#node = life.node;
-    this.#pauses.start();
     life.node.setDiskLow(this.#isDiskLow);
     if (this.#peerAddresses !== undefined) life.node.reachPeersAt(this.#peerAddresses);
     if (this.#isDraining) life.node.drain();

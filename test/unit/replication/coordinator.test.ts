@@ -34,6 +34,27 @@ it("leaves a write in doubt that a lost replica may have applied, though the oth
   expect(write.outcome).toMatchObject({ reason: "MAYBE_APPLIED" });
 });
 
+it.each(["a client", "another node"])(
+  "refuses after a pause the writes from %s that allow less time",
+  (from) => {
+    const lab = new Lab({ eu: 2 }, 1, 1);
+    const [replica = 0] = lab.view.replicaSet(0);
+    const asked = from === "a client" ? replica : 3 - replica;
+    lab.node(replica).environment.clock.unreadMs = () => 2_000;
+    const begun = [
+      lab.begin(asked, putOf("k", "late"), { timeoutMs: 1_000 }),
+      lab.begin(asked, getOf("k"), { timeoutMs: 1_000 }),
+      lab.begin(asked, putOf("k", "in time"), { timeoutMs: 5_000 }),
+    ];
+    lab.runFor(100);
+    expect(begun.map(({ outcome }) => outcome)).toMatchObject([
+      { reason: "NOT_READY" },
+      { kind: "read" },
+      { kind: "written" },
+    ]);
+  },
+);
+
 it("asks the replica first that is known to have what the session has seen, also if it is further away", () => {
   const lab = new Lab({ eu: 4 }, 1, 3);
   const replicas = [...lab.view.replicaSet(0)].sort();
