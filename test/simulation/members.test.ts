@@ -4,7 +4,7 @@ import type { RemovalOutcome } from "../../src/node/index.js";
 import { NodeKeeper, putOf, type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import { viewOf } from "../../src/topology/index.js";
 import { copiesHeld, rowsOf, tombstones } from "./inspected.js";
-import { move } from "./moving.js";
+import { change, move } from "./moving.js";
 
 type Options = Parameters<typeof SimulatedCluster.ready>[0];
 
@@ -253,6 +253,22 @@ describe("removing a member", () => {
     for (const at of ["eu-1", "ap-1"]) cluster.node(at).api.removeMember("us-2", () => undefined);
     cluster.waitUntil("all have it", () => isSettled(staying(cluster, "us-2"), 2));
     expect(cluster.log.filter((line) => line.includes("two changes were made at once"))).toEqual([]);
+    cluster.stopAll();
+  });
+});
+
+describe("an emptied node whose peers are given up before it was filled", () => {
+  it("takes writes without another restart", () => {
+    const cluster = kept({ regions: ["eu"], nodesPerRegion: 3, partitions: 2 });
+    cluster.put("eu-1", "k", "v", ALL);
+    for (const nodeId of ["eu-2", "eu-3"]) cluster.kill(cluster.node(nodeId));
+    const node = cluster.node("eu-1");
+    cluster.wipe(node);
+    cluster.start(node);
+    cluster.runFor(15_000);
+    expect(change(cluster, "eu-1", { kind: "give-up", nodeIds: ["eu-2", "eu-3"] }).kind).toBe("changed");
+    cluster.runFor(15_000);
+    expect(cluster.put("eu-1", "k", "w")).toMatchObject({ kind: "written" });
     cluster.stopAll();
   });
 });

@@ -329,6 +329,8 @@ export class AntiEntropy {
     const replica = this.#environment.replica(partition);
     if (replica === undefined) return;
     const { local, others } = this.#environment.replicaPeers(partition);
+    if (others.length === 0 && replica.doubt !== undefined)
+      return this.#doubts.noteAlone(replica, () => this.#clockGossip.sendToAllPeers(partition));
     const clockOf = (member: number): VersionVector => {
       const clock = this.#peerClocks.get(partition, member);
       const own = minted.entries().filter(([actor]) => actorMember(actor) === member);

@@ -80,6 +80,11 @@ export class DoubtResolver {
     this.#endIfSettled(replica, over);
   }
 
+  /** Call it for a replica whose last peer was removed. It has nobody to hear, as if it had been opened without peers. */
+  noteAlone(replica: PartitionReplica, over: () => void): void {
+    if (!replica.rows.isCopying) this.#endIfSettled(replica, over);
+  }
+
   #endIfSettled(replica: PartitionReplica, over: () => void): void {
     const { partition } = replica;
     if (!this.#isSettled(replica)) return;
