@@ -138,11 +138,11 @@ class Node extends NodeFront implements NodeApi {
     return this.#started === undefined ? undefined : inspect(this.#started);
   }
 
-  unreplicated(...[take, done]: Parameters<NodeApi["unreplicated"]>): void {
+  unreplicated(...[take, done, isAll]: Parameters<NodeApi["unreplicated"]>): void {
     const started = this.#started;
     if (started === undefined) return done(this.noStore);
     started.whenSettled((error) => {
-      if (error === undefined) collectUnreplicated(started, take, done);
+      if (error === undefined) collectUnreplicated(started, take, done, isAll);
       else done(error);
     });
   }

@@ -402,10 +402,13 @@ export interface NodeApi {
   /**
    * Between its end as `removed` and `stop`: tells the writes of this node that no other member is known to hold, page by
    * page; the next one comes after `next`.
+   *
+   * @param isAll whether to tell every row instead
    */
   unreplicated(
     take: (writes: readonly UnreplicatedWrite[], next: () => void) => void,
     done: (error: Error | undefined) => void,
+    isAll?: boolean,
   ): void;
   /** Scans what it has on disk, page by page. */
   inspectRows(done: RowsInspected): void;

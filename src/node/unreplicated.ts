@@ -8,7 +8,8 @@
  * unless another write that the others have took its place.
  *
  * The cluster has nothing of a second history (rule 26), and nothing of a partition whose replicas were all removed. In both cases the
- * node tells all that lives in its rows, also what is old or has moved here from members that stay.
+ * node tells all that lives in its rows, also what is old or has moved here from members that stay. An operator can ask for that, too:
+ * the node does not know of a replica that has lost its disk since they last met.
  */
 import { type Actor, actorIncarnation, actorMember, type Dot, VersionVector } from "../causality/index.js";
 import { decodeRowKey, type LogEntry, type RowKey } from "../codec/index.js";
@@ -26,12 +27,13 @@ const PAGE_WRITES = 500;
 type TakePage = (writes: readonly UnreplicatedWrite[], next: () => void) => void;
 type Done = (error: Error | undefined) => void;
 
-export function collectUnreplicated(node: StartedNode, take: TakePage, done: Done): void {
+/** @param isAll whether to tell every row, whatever the others are known to hold */
+export function collectUnreplicated(node: StartedNode, take: TakePage, done: Done, isAll = false): void {
   const queue = [...node.replicas.values()].sort((a, b) => a.partition - b.partition);
   const next: Done = (error) => {
     const replica = error === undefined ? queue.shift() : undefined;
     if (replica === undefined) return done(error);
-    new ReplicaCollection(node, replica, take, next).start();
+    new ReplicaCollection(node, replica, isAll, take, next).start();
   };
   next(undefined);
 }
@@ -69,8 +71,10 @@ class ReplicaCollection {
   #isFirst = true;
   /** Of the log entries that there must be, those not found. */
   #missing = 0;
+  /** The logs have told all other dots, so the rows are read only for those of closed incarnations, and those ahead. */
+  #isLogWhole = false;
 
-  constructor(node: StartedNode, replica: PartitionReplica, take: TakePage, done: Done) {
+  constructor(node: StartedNode, replica: PartitionReplica, isAll: boolean, take: TakePage, done: Done) {
     this.#self = node.self.number;
     this.#incarnationOf = (member) => node.membership.incarnationOf(member);
     this.#isRemoved = (member) => node.isRemoved(member);
@@ -78,7 +82,7 @@ class ReplicaCollection {
     this.#shared = heldByOthers(node, replica.partition);
     this.#replicaSet = node.view.layout.replicaSets[replica.partition] ?? [];
     const isLastCopy = this.#replicaSet.every((member) => member === this.#self || node.isRemoved(member));
-    this.#isNothingShared = node.history.isSecond || isLastCopy;
+    this.#isNothingShared = isAll || node.history.isSecond || isLastCopy;
     this.#take = take;
     this.#done = done;
   }
@@ -98,14 +102,17 @@ class ReplicaCollection {
   }
 
   #readLogs(): void {
-    const actors = this.#replica.durableClock
-      .entries()
-      .flatMap(([actor, counter]) => (this.#isUnshared({ actor, counter }) ? [actor] : []));
+    const clock = this.#replica.durableClock;
+    const actors = clock.dots.flatMap((last) =>
+      this.#isUnshared(last) && !clock.isClosed(last.actor) ? [last.actor] : [],
+    );
     const next = (): void => {
       const actor = actors.shift();
       if (actor !== undefined) return this.#readLog(actor, next);
       // In doubt the clock, and so the log, tells less than the rows.
-      if (this.#missing > 0 || this.#replica.doubt !== undefined) this.#readRows(undefined);
+      this.#isLogWhole = this.#missing === 0 && this.#replica.doubt === undefined;
+      // A replica that is still being filled lacks closed incarnations, too.
+      if (!this.#isLogWhole || !this.#shared.includesClosed(clock)) this.#readRows(undefined);
       else this.#readAhead(undefined);
     };
     next();
@@ -118,7 +125,7 @@ class ReplicaCollection {
     // A member may have lost what it sent before a crash. One that has handed the partition over has dropped its copy.
     const hasDropped = !this.#replicaSet.includes(member);
     const mayBeLost = isRemoved || hasDropped || actorIncarnation(actor) < this.#incarnationOf(member);
-    return mayBeLost && !this.#shared.covers(actor, counter) && !this.#replica.durableClock.isClosed(actor);
+    return mayBeLost && !this.#shared.covers(actor, counter);
   }
 
   #unsharedRanges(): NonNullable<UnreplicatedWrite["covers"]> {
@@ -208,8 +215,11 @@ class ReplicaCollection {
   }
 
   #addRow(rowKey: RowKey): void {
+    const clock = this.#replica.durableClock;
+    const isTold = ({ actor, counter }: Dot): boolean =>
+      this.#isLogWhole && !clock.isClosed(actor) && counter <= clock.counterOf(actor);
     for (const dot of this.#replica.rows.readDurable(rowKey).live)
-      if (this.#isUnshared(dot)) this.#addLive(rowKey, dot);
+      if (this.#isUnshared(dot) && !isTold(dot)) this.#addLive(rowKey, dot);
   }
 
   /** Hands full pages over on the way. */

@@ -35,7 +35,7 @@ import { type ClaimCheck, claimCheck } from "./host/founding.js";
 import { joinCluster } from "./host/joining.js";
 import { type NodeBuilder, realNodes } from "./host/node-builder.js";
 import { type FinalEnd, NodeHost, type Rescue, type RescuedEnd } from "./host/node-host.js";
-import { writeQuarantine } from "./host/quarantine-file.js";
+import { QUARANTINE_ALL, writeQuarantine } from "./host/quarantine-file.js";
 import { Signal } from "./host/signal.js";
 import { CallsInFlight } from "./requests/unary-call.js";
 import { openLog } from "./server-log.js";
@@ -347,7 +347,7 @@ async function rescue(
 ): Promise<Rescue> {
   const rejoin =
     why === "removed"
-      ? "a copy on a member that is away counts as held, so keep this folder until that member is back, and start this node again if that member is removed; to use this machine again, start a node with an empty data folder and --join"
+      ? `a copy on a member that is away counts as held, so keep this folder until that member is back, and start this node again if that member is removed; if a member has lost its disk since this node ran, create the file ${QUARANTINE_ALL} in this folder and start the node again, which saves every row; to use this machine again, start a node with an empty data folder and --join`
       : `move ${dataFolder} aside (with --cores, the folder of the whole host), start the node again while other members run, with --rejoin and the id of the cluster unless it has a member list, and then import what you want to keep`;
   try {
     const { file, writes } = await writeQuarantine(dataFolder, nodeId, node);

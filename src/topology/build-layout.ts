@@ -137,7 +137,9 @@ export function giveUpMembers(previous: Layout, nodeIds: readonly string[]): Lay
     set.length > 0 ? set : (next.get(partition) ?? []).filter((number) => isMember(left, number)),
   );
   if (left.members.every(({ capacity }) => capacity === 0) || replicaSets.some((set) => set.length === 0))
-    throw new LayoutError("no member would be left that holds data");
+    throw new LayoutError(
+      "no member would be left that holds data of every partition: bring a lost node back, or restore a backup into a new cluster",
+    );
   const removed = left.removed?.map((removal) =>
     removal.layoutVersion > previous.version ? { ...removal, layoutVersion: version } : removal,
   );

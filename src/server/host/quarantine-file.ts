@@ -9,9 +9,10 @@
  * A row of a set also has `member`. A row of a map has `path`, the type of its `leaf`, and `member` if that is a set. Bytes that are no text
  * stand in `memberHex` and `pathHex` instead. The first line of a partition may have `covers`: see `UnreplicatedWrite`.
  */
+
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
+import { createReadStream, existsSync } from "node:fs";
 import { open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { formatDot, hlcWallMs } from "../../causality/index.js";
@@ -20,6 +21,8 @@ import { DataType, ValueEncoding } from "../../crdt/index.js";
 import type { NodeApi, UnreplicatedWrite } from "../../node/index.js";
 
 const NAME = /^quarantine(?:-(\d{1,9}))?\.jsonl$/;
+/** An operator makes this file to have every row saved. */
+export const QUARANTINE_ALL = "quarantine-all";
 const PARTIAL = "quarantine.partial";
 
 interface Quarantine {
@@ -35,7 +38,7 @@ export async function writeQuarantine(
   node: Pick<NodeApi, "unreplicated">,
 ): Promise<Quarantine> {
   const partial = join(folder, PARTIAL);
-  const writes = await writeAll(partial, nodeId, node);
+  const writes = await writeAll(partial, nodeId, node, existsSync(join(folder, QUARANTINE_ALL)));
   const before = await lastQuarantine(folder);
   const isKnown = before !== undefined && (await isSame(partial, join(folder, before.name)));
   if (writes === 0 || isKnown) {
@@ -49,7 +52,12 @@ export async function writeQuarantine(
   return { file, writes };
 }
 
-async function writeAll(path: string, nodeId: string, node: Pick<NodeApi, "unreplicated">): Promise<number> {
+async function writeAll(
+  path: string,
+  nodeId: string,
+  node: Pick<NodeApi, "unreplicated">,
+  isAll: boolean,
+): Promise<number> {
   const file = await open(path, "w");
   let count = 0;
   try {
@@ -59,7 +67,7 @@ async function writeAll(path: string, nodeId: string, node: Pick<NodeApi, "unrep
         const lines = writes.map((write) => `${JSON.stringify(lineOf(nodeId, write))}\n`).join("");
         file.appendFile(lines).then(next, reject);
       };
-      node.unreplicated(take, (error) => (error === undefined ? resolve() : reject(error)));
+      node.unreplicated(take, (error) => (error === undefined ? resolve() : reject(error)), isAll);
     });
     await file.sync();
   } finally {

@@ -76,6 +76,19 @@ export const REMOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "quarantine-without-closed-lives",
+    rule: "11",
+    why: "every replica has what is closed, also one that is being filled",
+    edits: [
+      {
+        file: "src/node/unreplicated.ts",
+        find: "return mayBeLost && !this.#shared.covers(actor, counter);",
+        replace:
+          "return mayBeLost && !this.#shared.covers(actor, counter) && !this.#replica.durableClock.isClosed(actor);",
+      },
+    ],
+  },
+  {
     name: "quarantine-of-half-a-minute",
     rule: "11",
     why: "the clocks of peers only count hints, so they need not be stored often",

@@ -19,7 +19,7 @@ const ONE = { consistency: { level: "ONE" } } as const;
 const PAGES_MAX = 10;
 
 /** The keys of the writes that only eu-1 has, and "done" at the end. */
-function keysTold(cluster: SimulatedCluster): readonly string[] {
+function keysTold(cluster: SimulatedCluster, isAll = false): readonly string[] {
   const told: string[] = [];
   cluster.node("eu-1").api.unreplicated(
     (writes, next) => {
@@ -27,6 +27,7 @@ function keysTold(cluster: SimulatedCluster): readonly string[] {
       next();
     },
     () => told.push("done"),
+    isAll,
   );
   cluster.runFor(1_000);
   return told;
@@ -78,6 +79,14 @@ it("leaves out what another member has", () => {
   cluster.isolate("eu-1");
   cluster.put("eu-1", "own", "v", ONE);
   expect(keysTold(cluster)).toEqual(["own", "done"]);
+  cluster.stopAll();
+});
+
+it("is every row if the operator asks for that", () => {
+  const cluster = SimulatedCluster.ready({ partitions: 1 });
+  cluster.put("eu-1", "shared", "v", { consistency: { level: "ALL" } });
+  cluster.runFor(5_000);
+  expect(keysTold(cluster, true)).toEqual(["shared", "done"]);
   cluster.stopAll();
 });
 
@@ -262,10 +271,21 @@ describe("the writes that only a removed node has", () => {
     ["have those of a member's former life", 2, false, ["theirs: value", "done"]],
     ["leave out those of a life that is closed", 2, true, ["done"]],
   ])("%s", (_what, incarnation, isClosed, told) => {
+    const held = clockOf();
     const fixture = new ReplicaFixture();
     fixture.replica.apply(new ReplicaFixture(fixture.world, 2).put(register("theirs")));
-    if (isClosed) fixture.replica.closeActors(2, 1);
-    expect(collect(fixture, { incarnation }).told).toEqual(told);
+    if (isClosed) {
+      fixture.replica.closeActors(2, 1);
+      held.join(fixture.replica.clock);
+    }
+    expect(collect(fixture, { held, incarnation }).told).toEqual(told);
+  });
+
+  it("have those of a life that is closed if the replica that stays is still being filled", () => {
+    const fixture = new ReplicaFixture();
+    fixture.replica.apply(new ReplicaFixture(fixture.world, 2).put(register("old")));
+    fixture.replica.closeActors(2, 1);
+    expect(collect(fixture, { incarnation: 2 }).told).toEqual(["old: value", "done"]);
   });
 
   it.each([
