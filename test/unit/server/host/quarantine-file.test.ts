@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -39,4 +39,21 @@ it.each<[string, DataType, Buffer[], object]>([
   });
   const { key, leaf, member, memberHex, path, pathHex } = JSON.parse(await readFile(file, "utf8"));
   expect({ key, leaf, member, memberHex, path, pathHex }).toEqual({ key: "k", ...place });
+});
+
+it("asks for every row once an operator has made the file for that", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "atoll-quarantine-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const asked: unknown[] = [];
+  const save = () =>
+    writeQuarantine(folder, "eu-1", {
+      unreplicated: (_take, done, isAll) => {
+        asked.push(isAll);
+        done(undefined);
+      },
+    });
+  await save();
+  await writeFile(join(folder, "quarantine-all"), "");
+  await save();
+  expect(asked).toEqual([false, true]);
 });
