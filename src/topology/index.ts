@@ -6,6 +6,7 @@ export {
   EPOCH_NUMBERS,
   EPOCH_VERSIONS,
   giveUpMembers,
+  hasTakenOver,
   nextMemberNumber,
   removeMember,
 } from "./build-layout.js";

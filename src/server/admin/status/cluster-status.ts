@@ -3,7 +3,7 @@
  * at what these tell of themselves.
  */
 
-import { type Layout, type LayoutView, type Member, viewOf } from "../../../topology/index.js";
+import { hasTakenOver, type Layout, type LayoutView, type Member, viewOf } from "../../../topology/index.js";
 import { authorityWarning } from "../../config/certificate-faults.js";
 import { awaitedIds } from "./awaited-members.js";
 import { linkRisks, trustRisks } from "./link-risks.js";
@@ -261,9 +261,9 @@ function quorumRisks(
  * node was probably meant to have no more.
  */
 function removalRisks({ partitions, partitionsShort, region }: RegionCopies, view: LayoutView): Risk[] {
-  const { members, moves, partitionCount, removed = [], replicasPerRegion } = view.layout;
+  const { members, partitionCount, removed = [], replicasPerRegion } = view.layout;
   const hasLost = removed.some(({ nodeId }) => nodeId.replace(/-\d+$/, "") === region);
-  if (partitions === 0 || partitionsShort > 0 || moves !== undefined) return [];
+  if (partitions === 0 || partitionsShort > 0 || !hasTakenOver(view.layout)) return [];
   const counts = Array.from(
     { length: partitionCount },
     (_, partition) => view.replicasIn(partition, region).length,

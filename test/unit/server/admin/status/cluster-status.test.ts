@@ -150,6 +150,16 @@ describe("the state of a cluster", () => {
         message: expect.stringContaining("us holds only 2 of 8 partitions"),
       },
     ]);
+    const handingOver: Layout = {
+      ...partial,
+      moves: [{ partition: 2, step: "leave", since: 1, replicas: [4] }],
+    };
+    expect(statusOf(handingOver).risks).toMatchObject([{ kind: "RISK_KIND_PARTIAL_REGION" }]);
+    const copying: Layout = {
+      ...partial,
+      moves: [{ partition: 0, step: "copy", since: 1, replicas: [1, 2, 3] }],
+    };
+    expect(statusOf(copying).risks).toEqual([]);
   });
 
   it("says that a region has fewer copies once a dead node was removed, and not where there never were more", () => {
