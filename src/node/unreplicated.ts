@@ -10,10 +10,19 @@
  * The cluster has nothing of a second history (rule 26), and nothing of a partition whose replicas were all removed. In both cases the
  * node tells all that lives in its rows, also what is old or has moved here from members that stay. An operator can ask for that, too:
  * the node does not know of a replica that has lost its disk since they last met.
+ *
+ * The copies of sloppy writes that the node keeps as a fallback count, too: their coordinator may have been the only replica that had them.
  */
-import { type Actor, actorIncarnation, actorMember, type Dot, VersionVector } from "../causality/index.js";
-import { decodeRowKey, type LogEntry, type RowKey } from "../codec/index.js";
-import type { LiveDot } from "../crdt/index.js";
+import {
+  type Actor,
+  actorIncarnation,
+  actorMember,
+  type Dot,
+  formatDot,
+  VersionVector,
+} from "../causality/index.js";
+import { type Delta, decodeRowKey, type LogEntry, type RowKey } from "../codec/index.js";
+import type { LiveDot, Payload } from "../crdt/index.js";
 import type { PartitionReplica } from "../replica/index.js";
 import { StoreError } from "../runtime/index.js";
 import type { StartedNode } from "./node.js";
@@ -23,19 +32,85 @@ const SCAN_ROWS = 500;
 /** A page of writes is handed over once it is as large. */
 const PAGE_BYTES = 1024 * 1024;
 const PAGE_WRITES = 500;
+/** Copies are in memory already, so their pages only bound what is written at once. */
+const PAGE_COPIES = 16;
 
 type TakePage = (writes: readonly UnreplicatedWrite[], next: () => void) => void;
 type Done = (error: Error | undefined) => void;
 
 /** @param isAll whether to tell every row, whatever the others are known to hold */
 export function collectUnreplicated(node: StartedNode, take: TakePage, done: Done, isAll = false): void {
-  const queue = [...node.replicas.values()].sort((a, b) => a.partition - b.partition);
+  let copies: ReadonlyMap<number, UnreplicatedWrite[]>;
+  try {
+    copies = unsharedCopies(node, isAll);
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    return done(error);
+  }
+  const queue = [...new Set([...node.replicas.keys(), ...copies.keys()])].sort((a, b) => a - b);
   const next: Done = (error) => {
-    const replica = error === undefined ? queue.shift() : undefined;
-    if (replica === undefined) return done(error);
-    new ReplicaCollection(node, replica, isAll, take, next).start();
+    const partition = error === undefined ? queue[0] : undefined;
+    if (partition === undefined) return done(error);
+    const page = copies.get(partition)?.splice(0, PAGE_COPIES) ?? [];
+    if (page.length > 0) return take(page, () => next(undefined));
+    queue.shift();
+    const replica = node.replicas.get(partition);
+    if (replica === undefined) next(undefined);
+    else new ReplicaCollection(node, replica, isAll, take, next).start();
   };
   next(undefined);
+}
+
+/** By partition. A write comes once, for however many replicas it is kept, and not at all if a later copy has replaced it. */
+function unsharedCopies(node: StartedNode, isAll: boolean): Map<number, UnreplicatedWrite[]> {
+  const deltas = node.replicator.copies.readAll();
+  const idOf = (partition: number, dot: Dot): string => `${partition} ${formatDot(dot)}`;
+  const passed = new Set(
+    deltas.flatMap(({ partition, replaced }) => replaced.map((dot) => idOf(partition, dot))),
+  );
+  const byPartition = new Map<number, UnreplicatedWrite[]>();
+  for (const delta of deltas) {
+    const { actor, counter, hlc, partition, payload, rowKey } = delta;
+    const id = idOf(partition, delta);
+    if (passed.has(id) || !isCopyNeeded(node, delta, isAll)) continue;
+    passed.add(id);
+    const writes = byPartition.get(partition) ?? [];
+    byPartition.set(partition, writes);
+    writes.push(writeOf(partition, rowKey, { actor, counter }, hlc, stateOf(payload)));
+  }
+  return byPartition;
+}
+
+/** If this node has become a replica and has applied the write, its rows tell what has become of it. */
+function isCopyNeeded(node: StartedNode, { actor, counter, partition }: Delta, isAll: boolean): boolean {
+  if (node.replicas.get(partition)?.durableClock.covers(actor, counter) === true) return false;
+  return isAll || node.history.isSecond || mayAuthorLack(node, partition, actor);
+}
+
+/** A member may have lost what it sent before a crash. One that has handed the partition over has dropped its copy. */
+function mayAuthorLack(node: StartedNode, partition: number, actor: Actor): boolean {
+  const member = actorMember(actor);
+  const isRemoved = member === node.self.number || node.isRemoved(member);
+  const hasDropped = node.view.layout.replicaSets[partition]?.includes(member) !== true;
+  return isRemoved || hasDropped || actorIncarnation(actor) < node.membership.incarnationOf(member);
+}
+
+/** @param payload undefined for a removal */
+function stateOf(payload: Payload | undefined): UnreplicatedWrite["state"] {
+  if (payload === undefined || payload.isTombstone) return { kind: "deleted" };
+  const { encoding, data, expiresAtMs } = payload;
+  return { kind: "value", encoding, data, expiresAtMs };
+}
+
+function writeOf(
+  partition: number,
+  rowKey: RowKey,
+  { actor, counter }: Dot,
+  hlc: bigint,
+  state: UnreplicatedWrite["state"],
+): UnreplicatedWrite {
+  const { bucket, element, key, type } = decodeRowKey(rowKey);
+  return { partition, type, bucket, key, element, dot: { actor, counter }, hlc, state };
 }
 
 /**
@@ -57,13 +132,10 @@ export function countUnconfirmed(node: StartedNode): number {
 }
 
 class ReplicaCollection {
-  readonly #self: number;
+  readonly #node: StartedNode;
   readonly #replica: PartitionReplica;
   readonly #shared: VersionVector;
   readonly #isNothingShared: boolean;
-  readonly #replicaSet: readonly number[];
-  readonly #incarnationOf: (member: number) => number;
-  readonly #isRemoved: (member: number) => boolean;
   readonly #take: TakePage;
   readonly #done: Done;
   #page: UnreplicatedWrite[] = [];
@@ -75,13 +147,11 @@ class ReplicaCollection {
   #isLogWhole = false;
 
   constructor(node: StartedNode, replica: PartitionReplica, isAll: boolean, take: TakePage, done: Done) {
-    this.#self = node.self.number;
-    this.#incarnationOf = (member) => node.membership.incarnationOf(member);
-    this.#isRemoved = (member) => node.isRemoved(member);
+    this.#node = node;
     this.#replica = replica;
     this.#shared = heldByOthers(node, replica.partition);
-    this.#replicaSet = node.view.layout.replicaSets[replica.partition] ?? [];
-    const isLastCopy = this.#replicaSet.every((member) => member === this.#self || node.isRemoved(member));
+    const replicaSet = node.view.layout.replicaSets[replica.partition] ?? [];
+    const isLastCopy = replicaSet.every((member) => member === node.self.number || node.isRemoved(member));
     this.#isNothingShared = isAll || node.history.isSecond || isLastCopy;
     this.#take = take;
     this.#done = done;
@@ -120,11 +190,7 @@ class ReplicaCollection {
 
   #isUnshared({ actor, counter }: Dot): boolean {
     if (this.#isNothingShared) return true;
-    const member = actorMember(actor);
-    const isRemoved = member === this.#self || this.#isRemoved(member);
-    // A member may have lost what it sent before a crash. One that has handed the partition over has dropped its copy.
-    const hasDropped = !this.#replicaSet.includes(member);
-    const mayBeLost = isRemoved || hasDropped || actorIncarnation(actor) < this.#incarnationOf(member);
+    const mayBeLost = mayAuthorLack(this.#node, this.#replica.partition, actor);
     return mayBeLost && !this.#shared.covers(actor, counter);
   }
 
@@ -159,17 +225,12 @@ class ReplicaCollection {
   }
 
   #addLive(rowKey: RowKey, dot: LiveDot): void {
-    const { hlc, isTombstone, encoding, data, expiresAtMs } = dot.payload;
-    const state = isTombstone
-      ? ({ kind: "deleted" } as const)
-      : ({ kind: "value", encoding, data, expiresAtMs } as const);
-    this.#add(rowKey, dot, hlc, state);
+    this.#add(rowKey, dot, dot.payload.hlc, stateOf(dot.payload));
   }
 
-  #add(rowKey: RowKey, { actor, counter }: Dot, hlc: bigint, state: UnreplicatedWrite["state"]): void {
-    const { bucket, element, key, type } = decodeRowKey(rowKey);
+  #add(rowKey: RowKey, dot: Dot, hlc: bigint, state: UnreplicatedWrite["state"]): void {
     const { doubt, partition } = this.#replica;
-    const write = { partition, type, bucket, key, element, dot: { actor, counter }, hlc, state };
+    const write = writeOf(partition, rowKey, dot, hlc, state);
     this.#page.push(
       this.#isFirst && doubt === undefined ? { ...write, covers: this.#unsharedRanges() } : write,
     );

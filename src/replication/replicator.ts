@@ -79,6 +79,7 @@ export class Replicator {
   readonly sessions: Sessions;
   readonly lag = new LagTracker();
   readonly peerClocks = new PeerClocks();
+  readonly copies: FallbackCopies;
   readonly stability: Stability;
   readonly watches: Watches;
   readonly partitionReads: PartitionReads;
@@ -111,7 +112,6 @@ export class Replicator {
   readonly #trimming: LogTrimming;
   readonly #scrubber: Scrubber;
   readonly #audit: Audit;
-  readonly #copies: FallbackCopies;
   readonly #fallback: Fallback;
   #repair: Repair | undefined;
 
@@ -159,9 +159,9 @@ export class Replicator {
     this.#owedRows = new OwedRows(environment, (peer, partition) =>
       this.#clockGossip.tellPaid(peer, partition),
     );
-    this.#copies = new FallbackCopies(environment.commit, settings.fallbackBytesMax, stored.copies);
+    this.copies = new FallbackCopies(environment.commit, settings.fallbackBytesMax, stored.copies);
     this.#fences = new RequestFences(environment.commit, stored.fences);
-    this.#fallback = new Fallback(environment, this.#views, this.#clockGossip, this.#copies);
+    this.#fallback = new Fallback(environment, this.#views, this.#clockGossip, this.copies);
     this.#antiEntropy = new AntiEntropy(environment, {
       peerClocks: this.peerClocks,
       catchUp: this.catchUp,
@@ -225,7 +225,7 @@ export class Replicator {
       ranges_waiting: this.#ranges.fill,
       ...this.watches.fills(),
       partition_reads: this.partitionReads.fill,
-      fallback_bytes: this.#copies.fill,
+      fallback_bytes: this.copies.fill,
       pending_writes: { size: this.#writes.inFlight, max: undefined },
     };
   }
@@ -241,7 +241,7 @@ export class Replicator {
   }
 
   hints(): PeerHints[] {
-    return this.downPeers.report((member) => this.#copies.countFor(member));
+    return this.downPeers.report((member) => this.copies.countFor(member));
   }
 
   /** @param stored what the store has of when this node ended: of its peers, and of catch-ups under way */

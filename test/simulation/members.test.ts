@@ -335,6 +335,44 @@ describe("what only a removed member had", () => {
     cluster.stopAll();
   });
 
+  it("is found at a fallback, as far as no later copy has replaced it, if the coordinator of sloppy writes is lost", () => {
+    const cluster = kept({ regions: ["eu", "us"], nodesPerRegion: 3, replicas: 2, partitions: 1 });
+    const lost = ["us-1", "us-2", "us-3"];
+    const [coordinator = "", home = ""] = cluster.replicasOf("k").filter((id) => lost.includes(id));
+    const fallback = cluster.node(lost.find((id) => id !== coordinator && id !== home) ?? "");
+    cluster.cutRegions("us", "eu");
+    cluster.kill(cluster.node(home));
+    cluster.runFor(5_000);
+    for (const put of [putOf("k", "old"), putOf("k", "new"), putOf("other", "v")])
+      expect(cluster.execute(cluster.node(coordinator), put, { isSloppy: true })).toMatchObject({
+        fallbackAcks: 1,
+      });
+    cluster.kill(cluster.node(coordinator));
+    cluster.node("eu-1").api.changeLayout({ kind: "give-up", nodeIds: lost }, () => undefined);
+    cluster.runFor(10_000);
+    cluster.healAll();
+    cluster.waitUntil("it has ended", () => fallback.isRemoved && !fallback.isUp, 20_000);
+    expect(quarantineOf(cluster, fallback.member.nodeId)).toEqual(["k = new", "other = v"]);
+    cluster.stopAll();
+  });
+
+  it("has no copy of a sloppy write whose coordinator stays", () => {
+    const cluster = kept({ regions: ["eu"], nodesPerRegion: 5, replicas: 2, partitions: 1 });
+    const [coordinator = "", home = ""] = cluster.replicasOf("k");
+    cluster.kill(cluster.node(home));
+    cluster.runFor(5_000);
+    cluster.execute(cluster.node(coordinator), putOf("k", "v"), { isSloppy: true });
+    const fallback = cluster.nodes.find(({ member }) => cluster.counter(member.nodeId, "fallback_held") > 0);
+    if (fallback === undefined) throw new Error("no node holds a copy");
+    cluster.kill(fallback);
+    cluster.runFor(5_000);
+    expect(refusalOf(remove(cluster, coordinator, fallback.member.nodeId))).toBe("none");
+    cluster.start(fallback);
+    cluster.waitUntil("it has ended", () => fallback.isRemoved && !fallback.isUp, 20_000);
+    expect(quarantineOf(cluster, fallback.member.nodeId)).toEqual([]);
+    cluster.stopAll();
+  });
+
   it("is found after a crash, which loses what was known of the others, and though the log was cut", () => {
     const settings = { requestIdWindowMs: 1_000, maxHintWindowMs: 20_000 };
     const cluster = kept({ nodesPerRegion: 2, partitions: 2, settings });

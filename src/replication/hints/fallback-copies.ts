@@ -90,6 +90,12 @@ export class FallbackCopies {
     }
   }
 
+  /** All copies that are not damaged. Throws `StoreError`. */
+  readAll(): Delta[] {
+    const keys = [...this.#byHome.values()].flatMap((copies) => [...copies.keys()]);
+    return keys.map((key) => this.read(key)).filter((copy) => copy !== "damaged");
+  }
+
   /** Its home does not take it yet: a home is filled partition by partition. The others come first from now on. */
   putOff(key: StoreKey): void {
     const copies = this.#byHome.get(copyAddressOf(key).home);

@@ -24,6 +24,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "quarantine-without-the-last-copy": { file: "test/simulation/members.test.ts" },
   "quarantine-without-what-has-moved": { file: "test/unit/node/unreplicated.test.ts" },
   "quarantine-without-closed-lives": { file: "test/unit/node/unreplicated.test.ts" },
+  "quarantine-without-sloppy-copies": { file: "test/simulation/members.test.ts" },
   "quarantine-of-half-a-minute": { file: "test/simulation/members.test.ts" },
   "quarantine-without-members": { file: "test/unit/node/unreplicated.test.ts" },
   "copies-not-reported": { file: "test/simulation/sloppy.test.ts" },

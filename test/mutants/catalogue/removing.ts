@@ -34,8 +34,8 @@ export const REMOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/unreplicated.ts",
-        find: "const mayBeLost = isRemoved ||",
-        replace: "const mayBeLost = (isRemoved && member !== this.#self) ||",
+        find: "return isRemoved ||",
+        replace: "return (isRemoved && member !== node.self.number) ||",
       },
     ],
   },
@@ -46,8 +46,8 @@ export const REMOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/unreplicated.ts",
-        find: "member === this.#self || this.#isRemoved(member);",
-        replace: "member === this.#self;",
+        find: "const isRemoved = member === node.self.number || node.isRemoved(member);",
+        replace: "const isRemoved = member === node.self.number;",
       },
     ],
   },
@@ -70,7 +70,7 @@ export const REMOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/unreplicated.ts",
-        find: "!this.#replicaSet.includes(member);",
+        find: "node.view.layout.replicaSets[partition]?.includes(member) !== true;",
         replace: "false;",
       },
     ],
@@ -119,24 +119,21 @@ export const REMOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/unreplicated.ts",
-        find: "const mayBeLost = isRemoved ||",
-        replace: "const mayBeLost = (member === this.#self ? actor === this.#actor : isRemoved) ||",
-      },
-      {
-        file: "src/node/unreplicated.ts",
-        find: "    this.#self = node.self.number;\n",
+        find: "return isRemoved ||",
         replace:
-          "    this.#self = node.self.number;\n    this.#actor = actorOf(node.self.number, node.incarnation);\n",
+          "return (member === node.self.number ? actorIncarnation(actor) === node.incarnation : isRemoved) ||",
       },
+    ],
+  },
+  {
+    name: "quarantine-without-sloppy-copies",
+    rule: "15",
+    why: "the coordinator of a sloppy write has it, too",
+    edits: [
       {
         file: "src/node/unreplicated.ts",
-        find: "  readonly #self: number;\n",
-        replace: "  readonly #self: number;\n  readonly #actor: Actor;\n",
-      },
-      {
-        file: "src/node/unreplicated.ts",
-        find: "import { type Actor, actorIncarnation, actorMember,",
-        replace: "import { type Actor, actorIncarnation, actorMember, actorOf,",
+        find: "node.history.isSecond || mayAuthorLack(node, partition, actor);",
+        replace: "node.history.isSecond;",
       },
     ],
   },

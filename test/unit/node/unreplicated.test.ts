@@ -188,7 +188,7 @@ describe("the writes that only a removed node has", () => {
       history: { isSecond: false },
       isRemoved: () => false,
       view: { layout: { replicaSets: { [PARTITION]: [1, 2] } } },
-      replicator: { peerClocks: { get: clockAt } },
+      replicator: { peerClocks: { get: clockAt }, copies: { readAll: () => [] } },
       membership: { incarnationOf: () => incarnation },
     } as unknown as StartedNode;
     const pages: (readonly UnreplicatedWrite[])[] = [];
