@@ -6,7 +6,7 @@
  *     DATA/cores        4
  *     DATA/cluster-id   if the host has begun its cluster
  *     DATA/core-1 …     what a node stores: see `runtime/node`
- *     DATA/core-2.left  if that node is no member any more
+ *     DATA/core-2.left  if that node is no member any more. It says whether the node has saved every row
  */
 import { existsSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
@@ -23,6 +23,8 @@ import {
 import type { CoresConfig } from "./host-config.js";
 import type { Settings } from "./schema.js";
 
+/** An operator makes this file in the folder of a removed node to have every row saved. */
+export const QUARANTINE_ALL = "quarantine-all";
 const CORES_FILE = "cores";
 const LEFT_SUFFIX = ".left";
 const FIRST_NODE = "core-1";
@@ -34,6 +36,7 @@ const NODE_ENTRIES = ["store", "mark"];
  * belongs to a single node or to another number of cores; then nothing was changed.
  *
  * A node that is no member any more is left out. No member dials it, so it might never hear of its removal again, and take writes.
+ * It runs once more if an operator has since asked it to save every row.
  */
 export async function openCoresFolder(config: CoresConfig): Promise<readonly Settings[]> {
   const { dataFolder, nodes } = config;
@@ -45,12 +48,20 @@ export async function openCoresFolder(config: CoresConfig): Promise<readonly Set
         "or take an empty folder; the number of cores of a folder cannot be changed",
     );
   const id = await clusterIdOfHost(config);
-  const kept = nodes.filter(({ data = "" }) => !existsSync(`${data}${LEFT_SUFFIX}`));
+  const areDone = await Promise.all(nodes.map(({ data = "" }) => isDone(data)));
+  const kept = nodes.filter((_, at) => areDone[at] === false);
   if (kept.length === 0)
     throw new Error(
       `no node of the data folder ${dataFolder} is a member of its cluster any more: see with "atoll admin quarantine list --data ${dataFolder}" whether they have left writes, and take an empty folder`,
     );
   return kept.map((node) => ({ ...node, cluster: { ...node.cluster, id } }));
+}
+
+async function isDone(coreFolder: string): Promise<boolean> {
+  const left = `${coreFolder}${LEFT_SUFFIX}`;
+  if (!existsSync(left)) return false;
+  if (!existsSync(join(coreFolder, QUARANTINE_ALL))) return true;
+  return (await readFile(left, "utf8").catch(() => "")) === QUARANTINE_ALL;
 }
 
 /** Whether the node of this core has joined a cluster at an earlier start. */
@@ -60,7 +71,8 @@ export function hasCoreJoined({ data = "" }: Settings): boolean {
 
 /** Notes that the node of a core is no member any more, and has saved what only it had. Never rejects: the next start tries again. */
 export async function noteCoreLeft(coreFolder: string): Promise<void> {
-  await writeFile(`${coreFolder}${LEFT_SUFFIX}`, "", { flush: true }).catch(() => undefined);
+  const saved = existsSync(join(coreFolder, QUARANTINE_ALL)) ? QUARANTINE_ALL : "";
+  await writeFile(`${coreFolder}${LEFT_SUFFIX}`, saved, { flush: true }).catch(() => undefined);
 }
 
 /** Rejects when the folder belongs to a host with several cores, and not to a single node. */

@@ -19,10 +19,9 @@ import { formatDot, hlcWallMs } from "../../causality/index.js";
 import { leafOf } from "../../codec/index.js";
 import { DataType, ValueEncoding } from "../../crdt/index.js";
 import type { NodeApi, UnreplicatedWrite } from "../../node/index.js";
+import { QUARANTINE_ALL } from "../config/cores-folder.js";
 
 const NAME = /^quarantine(?:-(\d{1,9}))?\.jsonl$/;
-/** An operator makes this file to have every row saved. */
-export const QUARANTINE_ALL = "quarantine-all";
 const PARTIAL = "quarantine.partial";
 
 interface Quarantine {
