@@ -19,6 +19,7 @@ import {
   tlsOf,
 } from "./client-options.js";
 import { inCommandTerms } from "./data/command-terms.js";
+import { exactCodec } from "./data/exact-codec.js";
 import { openBucket, type ValueBucket } from "./data/value-bucket.js";
 import { CommandFailure, EXIT, type ExitCode } from "./failure.js";
 import { firstThatAnswers } from "./first-that-answers.js";
@@ -27,12 +28,12 @@ import { openWithNotice } from "./refusal-notice.js";
 /** A cluster that does not answer by then is not there, however long its requests may take. */
 const CONNECT_TIMEOUT_MS_MAX = 10_000;
 
-/** Connects to the cluster, works on the bucket that the options name, and closes the connection. */
+/** Connects to the cluster, works on the bucket that the options name, and closes the connection. Values are those of `exactCodec`. */
 export function withBucket<Result>(
   options: ClusterOptions,
   work: (bucket: ValueBucket) => Promise<Result>,
 ): Promise<Result> {
-  return withClient(options, (client) => work(openBucket(client, options.type, options.bucket)));
+  return withClient(options, (client) => work(openBucket(client, options.type, options.bucket, exactCodec)));
 }
 
 /** Connects to the cluster, works with it, and closes the connection. */

@@ -14,3 +14,4 @@ export { countRefusal, type RowToRestore } from "./admin/row-requests.js";
 export type { RestoreOptions, RowRefusal, RowsRestored } from "./admin/row-writes.js";
 export { isOverLimit, LimitWaits } from "./calls/limit-waits.js";
 export type { AddressedKey } from "./values/key.js";
+export { isAutoEncoded } from "./values/value-codec.js";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
-import { connect } from "../../src/client/index.js";
+import { type Codec, connect, type EncodedValue } from "../../src/client/index.js";
 import { atoll, collect, failureIn, SingleNode, spawnAtoll, temporaryFolder } from "./cli-fixture.js";
 
 const Imported = z.strictObject({
@@ -96,6 +96,36 @@ describe("an import", () => {
     });
     expect((await node.run(["get", "k2", ...bucket])).stdout).toContain("newer");
     expect((await node.run(["get", "k3", ...bucket])).stdout).toBe('{"n":3}\n');
+  });
+
+  it("with --if-absent gives a multi all siblings of a key that it lacks", async () => {
+    const bucket = ["--bucket", "carts", "--type", "multi"];
+    await node.run(["put", "held", "own", ...bucket]);
+    const lines = ["held", "lacking"].flatMap((key) =>
+      ["a", "b"].map((value) => JSON.stringify({ key, value })),
+    );
+    await node.run(["import", file("carts.jsonl", lines), "--if-absent", ...bucket]);
+    expect((await node.run(["export", ...bucket])).stdout.trim().split("\n").sort()).toEqual([
+      '{"key":"held","value":"own"}',
+      ...lines.slice(2),
+    ]);
+  });
+
+  it("of an export stores the bytes and encodings that other codecs have written", async () => {
+    const codec: Codec<EncodedValue> = { encode: (stored) => stored, decode: (stored) => stored };
+    const values: Record<string, EncodedValue> = {
+      price: { encoding: "json", data: Buffer.from("49") },
+      id: { encoding: "json", data: Buffer.from('{ "id": 1234567890123456789 }') },
+      numbered: { encoding: "msgpack", data: Buffer.from("8101ca3f800000", "hex") },
+    };
+    await using db = await connect({ endpoints: [node.endpoint] });
+    await db
+      .register("foreign", { codec })
+      .putMany(Object.entries(values).map(([key, value]) => ({ key, value })));
+    const { stdout: stdin } = await node.run(["export", "--bucket", "foreign"]);
+    expect((await node.run(["import", "-", "--bucket", "foreign-copy"], { stdin })).code).toBe(0);
+    for (const [key, value] of Object.entries(values))
+      expect((await db.register("foreign-copy", { codec }).get(key)).value).toEqual(value);
   });
 
   it("with --ttl lasts as long as that says, and refuses numbers that it would round", async () => {

@@ -29,7 +29,7 @@ describe("quarantine export", () => {
     const lines = [line("a", "text", "one"), line("b", "msgpack", "\xc1"), line("c", "json", '{"n":3}')];
     writeFileSync(join(folder, "quarantine.jsonl"), lines.join(""));
     const { code, stderr, stdout } = await atoll(["admin", "quarantine", "export", "--data", folder]);
-    expect(stdout).toBe('{"key":"a","value":"one"}\n{"key":"c","value":{"n":3}}\n');
+    expect(stdout).toBe('{"key":"a","value":"one"}\n{"key":"c","value":{"n":3},"encoding":"json"}\n');
     expect(stderr).toMatch(/^the value of b cannot be decoded as msgpack: .+\n2 rows, 1 other left out/);
     expect(code).toBe(1);
   });
@@ -42,7 +42,12 @@ describe("quarantine export", () => {
     writeFileSync(join(folder, "quarantine.jsonl"), lines.join(""));
     const { code, stderr, stdout } = await atoll(["admin", "quarantine", "export", "--data", folder]);
     expect([code, stdout]).toEqual([0, '{"key":"new","value":"two"}\n']);
-    expect(stderr).toBe("1 row, 1 expired by now\n");
+    expect(stderr.split("\n")).toEqual([
+      "1 row, 1 expired by now",
+      expect.stringContaining("may still have what the expired values had replaced"),
+      "an import drops the expiry time of 1 row: give it --ttl",
+      "",
+    ]);
   });
 });
 
@@ -110,6 +115,11 @@ describe("the quarantines of nodes that were removed together", () => {
     const stale = folderWith("stale", "multi", "0 k 1 a 0 2", "0 k 2 b", "1 other 1 kept 0 1");
     const fresh = folderWith("fresh", "multi", "0 k 3 late 0 3");
     expect((await exported("multi", stale, fresh)).rows).toEqual(["k=late", "other=kept"]);
+  });
+
+  it("give the siblings of a key one after the other", async () => {
+    const one = folderWith("one", "multi", "0 k 1 a", "0 other 2 b", "0 k 3 c");
+    expect((await exported("multi", one)).rows).toEqual(["k=a", "k=c", "other=b"]);
   });
 
   it("give what one of them left out because the other was a member then", async () => {

@@ -3,8 +3,8 @@
  * what to keep.
  */
 import { Command, Option } from "commander";
-import { autoCodec } from "../../client/index.js";
 import { BUCKET_TYPES, type BucketType } from "../client-options.js";
+import { exactCodec } from "../data/exact-codec.js";
 import { formatRow } from "../data/json-row.js";
 import { showInLine } from "../data/json-value.js";
 import { EXIT, printDocument } from "../failure.js";
@@ -135,8 +135,7 @@ function summaryText(summaries: readonly Summary[]): string {
 }
 
 async function exportValues({ data, bucket, type }: ExportOptions): Promise<void> {
-  const codec = autoCodec<unknown>();
-  let [rows, left, expired] = [0, 0, 0];
+  let [rows, left, expired, expiring] = [0, 0, 0, 0];
   const writes = mergedWrites(
     await quarantineFiles(data),
     (write) => write.bucket === bucket && write.type === type,
@@ -153,7 +152,7 @@ async function exportValues({ data, bucket, type }: ExportOptions): Promise<void
     }
     let row: string;
     try {
-      row = formatRow({ key, value: codec.decode({ data: Buffer.from(bytes, "base64"), encoding }) });
+      row = formatRow({ key, value: exactCodec.decode({ data: Buffer.from(bytes, "base64"), encoding }) });
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
       process.stderr.write(`the value of ${showInLine(key)} cannot be decoded as ${encoding}: ${why}\n`);
@@ -162,11 +161,18 @@ async function exportValues({ data, bucket, type }: ExportOptions): Promise<void
     }
     await printPaced(row);
     rows++;
+    if (expiresAt !== undefined) expiring++;
   }
   const rest =
     left === 0 ? "" : `, ${counted(left, "other")} left out: "list" counts them, the file has them`;
   const over = expired === 0 ? "" : `, ${wholeNumber(expired)} expired by now`;
   process.stderr.write(`${counted(rows, "row")}${over}${rest}\n`);
+  if (expired > 0)
+    process.stderr.write(
+      'the cluster may still have what the expired values had replaced: "lines" has their keys\n',
+    );
+  if (expiring > 0)
+    process.stderr.write(`an import drops the expiry time of ${counted(expiring, "row")}: give it --ttl\n`);
   if (rows + left + expired === 0)
     process.stderr.write(
       `the quarantine has no ${type} in bucket ${bucket}: "list" shows its buckets and their types\n`,

@@ -56,6 +56,7 @@ function note({ covered, dots, rows }: Part, write: QuarantinedWrite): void {
   }
 }
 
+/** The writes of a row follow each other, because `import --if-absent` takes only such siblings. */
 function merged(parts: readonly Part[]): Iterable<QuarantinedWrite> {
   const kept = new Map<string, QuarantinedWrite>();
   for (const write of parts.flatMap(({ writes }) => writes)) {
@@ -64,7 +65,12 @@ function merged(parts: readonly Part[]): Iterable<QuarantinedWrite> {
     const other = kept.get(id);
     if (other === undefined || isLater(write, other)) kept.set(id, write);
   }
-  return kept.values();
+  const byRow = new Map<string, QuarantinedWrite[]>();
+  for (const write of kept.values()) {
+    const row = rowOf(write);
+    byRow.set(row, [...(byRow.get(row) ?? []), write]);
+  }
+  return [...byRow.values()].flat();
 }
 
 /**

@@ -30,7 +30,8 @@ const EXPORT_HELP = `
 Each line is {"key": …, "value": …}, as "import" reads it; a multi gives one line for each of its values. Without --keys, all
 keys of the bucket are exported in order. Keys that are not UTF-8 cannot be written this way and count as failed. Keys from
 --keys that do not exist, with or without the blanks around them, are skipped and counted. Expiry times are not exported:
-imported values expire as "import --ttl" says, else by the default of the bucket.
+imported values expire as "import --ttl" says, else by the default of the bucket. A value that the default codec of the SDK has not
+written, such as JSON, also has the fields "encoding" and, if needed, "data", with which "import" stores the same bytes.
 With --json: {rows, missing, failed, seconds, errors: [{line, message}]}, where line is a line of the --keys file, or without
 --keys a line of the export.`;
 

@@ -1,7 +1,12 @@
 /** `atoll import`: writes many keys from a file of JSON lines. */
 import { Command } from "commander";
-import { AtollError } from "../../client/index.js";
-import { addClusterOptions, BULK_TIMEOUT_MS, type ClusterOptions } from "../client-options.js";
+import { AtollError, type Entry, type Key, type Lifetime, type PutResult } from "../../client/index.js";
+import {
+  addClusterOptions,
+  BULK_TIMEOUT_MS,
+  type BucketType,
+  type ClusterOptions,
+} from "../client-options.js";
 import { failureOf, withBucket } from "../client-session.js";
 import { EXIT, printDocument } from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
@@ -15,10 +20,16 @@ import type { ValueBucket } from "./value-bucket.js";
 const IMPORT_HELP = `
 A line is {"key": "u42", "value": {"name": "Ada"}}. Bytes are {"$bytes": "<base64>"}, as "get --json" prints them. An integer
 beyond 2^53 must be written {"$bigint": "<decimal>"}: a number that would be rounded is refused.
+With "encoding": "json", the value is stored as JSON text. "export" adds this field, and the stored bytes as "data", where a value
+would otherwise be stored differently. If you change such a value, its "data" is ignored.
 The file is UTF-8 or UTF-16. If two lines have the same key, the later one wins; a multi keeps both. A line that cannot be
 imported is left out: the first 20 are reported with their numbers, and the exit code is 1.
-With --if-absent, a key that has a value keeps it, so only the first line of a key is imported. A key that was deleted has none.
+With --if-absent, a key that has a value keeps it, so only the first line of a key is imported. A multi also gets the lines of that key
+that follow directly, as siblings. A key that was deleted has no value.
 With --json: {rows, failed, seconds, rowsPerSecond, errors: [{line, message}], stoppedAtLine}, and with --if-absent also skipped.`;
+
+/** It is more than the rows that are in flight at once. */
+const BEGUN_KEYS_MAX = 4_096;
 
 type ImportFlags = ClusterOptions & LifetimeOptions & { readonly ifAbsent?: boolean };
 
@@ -48,7 +59,7 @@ async function importFile(file: string, options: ImportFlags): Promise<ImportOut
   try {
     return await withBucket(options, (bucket) =>
       RowImporter.run(textLines(chunks), {
-        bucket: options.ifAbsent === true ? whereAbsent(bucket) : bucket,
+        bucket: options.ifAbsent === true ? whereAbsent(bucket, options.type) : bucket,
         lifetime: lifetimeOf(options),
         signal: interrupted.signal,
         onProgress: (rows, bytes) =>
@@ -62,14 +73,25 @@ async function importFile(file: string, options: ImportFlags): Promise<ImportOut
 }
 
 /** A batch takes no conditions, so each row is a put of its own. They share the frames of a pipeline. */
-function whereAbsent(bucket: ValueBucket): Pick<ValueBucket, "putMany"> {
+function whereAbsent(bucket: ValueBucket, type: BucketType): Pick<ValueBucket, "putMany"> {
+  /** The latest keys of a multi that this import has begun, oldest first. Their further values are siblings. */
+  const begun = new Set<Key>();
+  const put = async ({ key, value }: Entry<unknown>, lifetime: Lifetime | undefined): Promise<PutResult> => {
+    const result = await bucket.put(key, value, { ...lifetime, ifAbsent: !begun.has(key) });
+    if (type === "multi") begun.add(key);
+    for (const oldest of begun) {
+      if (begun.size <= BEGUN_KEYS_MAX) break;
+      begun.delete(oldest);
+    }
+    return result;
+  };
   return {
     putMany: (entries, lifetime) =>
       Promise.all(
-        entries.map(({ key, value }) =>
-          bucket.put(key, value, { ...lifetime, ifAbsent: true }).then(
-            (result) => ({ key, ok: true, result }) as const,
-            (thrown: unknown) => ({ key, ok: false, error: AtollError.from(thrown) }) as const,
+        entries.map((entry) =>
+          put(entry, lifetime).then(
+            (result) => ({ key: entry.key, ok: true, result }) as const,
+            (thrown: unknown) => ({ key: entry.key, ok: false, error: AtollError.from(thrown) }) as const,
           ),
         ),
       ),

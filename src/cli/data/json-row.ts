@@ -1,11 +1,20 @@
-/** One key and its value as a JSON line, for `import` and `export`. */
+/**
+ * One key and its value as a JSON line, for `import` and `export`. The line of a `ForeignValue` also names its `encoding`, and has its
+ * bytes in `data` unless they are the plain JSON text of the value.
+ */
+import { isDeepStrictEqual } from "node:util";
+import { autoCodec, type EncodedValue } from "../../client/index.js";
+import { ForeignValue } from "./exact-codec.js";
 import { parseExactJson } from "./exact-json.js";
-import { fromJson, toJson } from "./json-value.js";
+import { fromJson, parseBase64, toJson } from "./json-value.js";
 
 export interface JsonRow {
   readonly key: string;
+  /** For `exactCodec`. */
   readonly value: unknown;
 }
+
+const FIELDS = new Set(["key", "value", "encoding", "data"]);
 
 /** Throws `TypeError` that says what is wrong with the line. */
 export function parseRow(line: string): JsonRow {
@@ -17,9 +26,45 @@ export function parseRow(line: string): JsonRow {
   if (!("key" in row) || typeof row.key !== "string") throw new TypeError('has no "key" that is a string');
   if (row.key === "") throw new TypeError('has an empty "key"');
   if (!("value" in row)) throw new TypeError('has no "value"');
-  const stray = Object.keys(row).find((name) => name !== "key" && name !== "value");
+  const stray = Object.keys(row).find((name) => !FIELDS.has(name));
   if (stray !== undefined) throw new TypeError(`has ${JSON.stringify(stray)} beside "key" and "value"`);
-  return { key: row.key, value: fromJson(row.value) };
+  const value = fromJson(row.value);
+  const stored = storedFormOf(value, row);
+  return { key: row.key, value: stored === undefined ? value : new ForeignValue(value, stored) };
+}
+
+/** Undefined: the default codec stores the value. A script may have changed the value of an exported line, so `data` counts only if it fits. */
+function storedFormOf(value: unknown, row: object): EncodedValue | undefined {
+  if (!("encoding" in row)) {
+    if ("data" in row) throw new TypeError('has "data" without an "encoding"');
+    return undefined;
+  }
+  const { encoding } = row;
+  if (encoding !== "json" && encoding !== "msgpack")
+    throw new TypeError('has an "encoding" that is neither "json" nor "msgpack"');
+  if ("data" in row) {
+    const data = typeof row.data === "string" ? parseBase64(row.data) : undefined;
+    if (data === undefined) throw new TypeError('has "data" that is not base64');
+    if (isDeepStrictEqual(toJson(decoded({ data, encoding })), toJson(value))) return { data, encoding };
+  }
+  if (encoding === "msgpack") return undefined;
+  const data = jsonTextOf(value);
+  if (data === undefined) throw new TypeError('has the "encoding" json, and a value that JSON cannot hold');
+  return { data, encoding };
+}
+
+function decoded(stored: EncodedValue): unknown {
+  try {
+    return autoCodec().decode(stored);
+  } catch {
+    throw new TypeError(`has "data" that is no ${stored.encoding}`);
+  }
+}
+
+/** Undefined if the text would be read as another value, as for bytes, dates and bigints. */
+function jsonTextOf(value: unknown): Buffer | undefined {
+  const text = JSON.stringify(value, (_, each: unknown) => (typeof each === "bigint" ? null : each));
+  return isDeepStrictEqual(JSON.parse(text), value) ? Buffer.from(text) : undefined;
 }
 
 /** Spreadsheets and scripts write "Key" or "key ": such a row lacks what it seems to have. */
@@ -32,7 +77,17 @@ function refuseOtherSpelling(row: object): void {
 }
 
 export function formatRow({ key, value }: JsonRow): string {
-  return `${JSON.stringify({ key, value: toJson(value) })}\n`;
+  const fields = value instanceof ForeignValue ? foreignFields(value) : { value: toJson(value) };
+  return `${JSON.stringify({ key, ...fields })}\n`;
+}
+
+function foreignFields({ stored: { data, encoding }, value }: ForeignValue): object {
+  const isPlain = encoding === "json" && jsonTextOf(value)?.equals(data) === true;
+  return {
+    value: toJson(value),
+    encoding,
+    ...(isPlain ? {} : { data: Buffer.from(data).toString("base64") }),
+  };
 }
 
 /** Of a JSON document over several lines, as most programs save it. */

@@ -3,6 +3,7 @@ import type {
   AtollError,
   BatchResult,
   Buckets,
+  Codec,
   Entry,
   Key,
   Lifetime,
@@ -45,9 +46,15 @@ export interface ValueBucket {
 }
 
 /** @param buckets of a client, or of a session of it */
-export function openBucket(buckets: Buckets, type: BucketType, bucket: string): ValueBucket {
+export function openBucket(
+  buckets: Buckets,
+  type: BucketType,
+  bucket: string,
+  codec?: Codec<unknown>,
+): ValueBucket {
+  const withCodec = codec === undefined ? {} : { codec };
   if (type === "multi") {
-    const multi = buckets.multi(bucket);
+    const multi = buckets.multi(bucket, withCodec);
     return {
       get: (key) => multi.get(key),
       getMany: (keys) => multi.getMany(keys),
@@ -57,7 +64,7 @@ export function openBucket(buckets: Buckets, type: BucketType, bucket: string): 
       delete: (key, options) => multi.delete(key, options),
     };
   }
-  const register = buckets.register(bucket);
+  const register = buckets.register(bucket, withCodec);
   return {
     get: async (key) => readOf(await register.get(key)),
     getMany: async (keys) =>

@@ -28,15 +28,18 @@ export interface Codec<T> {
   decode(stored: EncodedValue): T;
 }
 
-const packr = new Packr({
+const PACKING = {
   useRecords: false,
   mapsAsObjects: true,
   useBigIntExtension: true,
   int64AsType: "bigint",
   copyBuffers: true,
-  // Without it, an object has 65,535 fields at most.
-  variableMapSize: true,
-});
+} as const;
+
+// Without `variableMapSize`, an object has 65,535 fields at most.
+const packr = new Packr({ ...PACKING, variableMapSize: true });
+/** The first release gave each object a length of two bytes. */
+const firstReleasePackr = new Packr(PACKING);
 
 /**
  * The codec of a bucket that names none: a `Uint8Array` is stored as it is, a string as UTF-8 text, and everything else
@@ -50,6 +53,20 @@ export function autoCodec<T>(): Codec<T> {
 
 export function isAutoCodec<T>(codec: Codec<T>): boolean {
   return codec.decode === decodeAuto;
+}
+
+/** Whether the default codec, of any release, stores the value as these bytes. */
+export function isAutoEncoded(value: unknown, { data, encoding }: EncodedValue): boolean {
+  if (encoding === "bytes" || encoding === "text") return true;
+  if (encoding === "json") return false;
+  try {
+    const own = encodeAuto(value);
+    const isStored = (bytes: Uint8Array): boolean => Buffer.compare(bytes, data) === 0;
+    return own.encoding === encoding && (isStored(own.data) || isStored(firstReleasePackr.pack(value)));
+  } catch {
+    // The codec refuses the value, so another program has written it.
+    return false;
+  }
 }
 
 function encodeAuto(value: unknown): EncodedValue {

@@ -1,5 +1,7 @@
 import { describe, expect, it } from "vitest";
+import { exactCodec } from "../../../../src/cli/data/exact-codec.js";
 import { formatRow, parseRow } from "../../../../src/cli/data/json-row.js";
+import type { Encoding } from "../../../../src/client/index.js";
 
 describe("a row of an import", () => {
   it("is a key and any value", () => {
@@ -23,6 +25,12 @@ describe("a row of an import", () => {
     ['{"Key":"k","value":1}', /^has "Key", which has to be "key"$/],
     ['{"key":"k"," value":1}', /^has " value", which has to be "value"$/],
     ['{"key":"k","value":1,"ttl":5}', /^has "ttl" beside "key" and "value"$/],
+    ['{"key":"k","value":1,"data":"MQ=="}', /^has "data" without an "encoding"$/],
+    ['{"key":"k","value":1,"encoding":"xml"}', /^has an "encoding" that is neither/],
+    ['{"key":"k","value":1,"encoding":"json","data":"?"}', /^has "data" that is not base64$/],
+    ['{"key":"k","value":1,"encoding":"json","data":"ew=="}', /^has "data" that is no json$/],
+    ['{"key":"k","value":[{"$bigint":"1"}],"encoding":"json"}', /a value that JSON cannot hold$/],
+    ['{"key":"k","value":{"$bytes":"AQ=="},"encoding":"json"}', /a value that JSON cannot hold$/],
     ['{"key":"k","value":12345678901234567890}', /^the number 12345678901234567890 would be rounded to /],
     ['{"key":"k","value":{"$bytes":"?"}}', /^\$bytes does not hold base64$/],
   ])("is refused when it is %s", (line, message) => {
@@ -38,5 +46,41 @@ describe("a row of an import", () => {
     const line = formatRow(row);
     expect(line.indexOf("\n")).toBe(line.length - 1);
     expect(parseRow(line)).toEqual(row);
+  });
+});
+
+describe("the line of a stored value", () => {
+  const lineOf = (encoding: Encoding, data: Buffer): string =>
+    formatRow({ key: "k", value: exactCodec.decode({ encoding, data }) });
+  const storedBy = (line: string): [Encoding, Buffer] => {
+    const { data, encoding } = exactCodec.encode(parseRow(line).value);
+    return [encoding, Buffer.from(data)];
+  };
+
+  it.each([
+    ["JSON", "json", Buffer.from('{"a":[1]}')],
+    ["JSON with blanks and a long number", "json", Buffer.from('{ "a": 1234567890123456789 }')],
+    ["JSON with numbers that JavaScript cannot write", "json", Buffer.from("[-0,1e999]")],
+    ["JSON that looks like a mark", "json", Buffer.from('{"$bytes":"x"}')],
+    ["a string in MessagePack", "msgpack", Buffer.from("a161", "hex")],
+    ["MessagePack with an integer key", "msgpack", Buffer.from("810102", "hex")],
+    ["a timestamp with nanoseconds", "msgpack", Buffer.from("d7ff0000000400000001", "hex")],
+    ["text with a byte order mark", "text", Buffer.from("\uFEFFa")],
+  ] as const)("brings back the bytes of %s", (_, encoding, data) => {
+    expect(storedBy(lineOf(encoding, data))).toEqual([encoding, data]);
+  });
+
+  it.each([
+    ["this release", "81a16101"],
+    ["the first release", "de0001a16101"],
+  ])("has only key and value if the default codec of %s has written it", (_, hex) => {
+    expect(lineOf("msgpack", Buffer.from(hex, "hex"))).toBe('{"key":"k","value":{"a":1}}\n');
+  });
+
+  it("stores a value that a script has changed, and not the former bytes", () => {
+    const changed = lineOf("json", Buffer.from('{ "a": 1 }')).replace('"a":1', '"a":2');
+    expect(storedBy(changed)).toEqual(["json", Buffer.from('{"a":2}')]);
+    const packed = lineOf("msgpack", Buffer.from("ca3f800000", "hex")).replace('"value":1', '"value":2');
+    expect(storedBy(packed)).toEqual(["msgpack", Buffer.of(2)]);
   });
 });
