@@ -52,15 +52,16 @@ function salvageRows(
   done: (error?: Error) => void,
 ): void {
   const { from, to } = rowRange(partition, after);
+  const rows = { from: bytesOf(from), to: bytesOf(to) };
   let snapshot: StoreSnapshot;
   try {
     // Only snapshots have pages that are bounded in bytes. Each page has its own, so that the disk keeps no rows that were replaced.
-    snapshot = store.snapshot();
+    snapshot = store.snapshot([rows]);
   } catch (error) {
     if (error instanceof StoreError) return done(error);
     throw error;
   }
-  snapshot.scan({ from: bytesOf(from), to: bytesOf(to) }, PAGE, (error, { entries, isLast }) => {
+  snapshot.scan(rows, PAGE, (error, { entries, isLast }) => {
     snapshot.close();
     const [last] = entries.at(-1) ?? [];
     if (error !== undefined || last === undefined) return done(error);

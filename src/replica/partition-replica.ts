@@ -355,9 +355,7 @@ export class PartitionReplica {
 
   /** Calls back with a snapshot of this replica as it is on disk. There is no call if the disk fails first. */
   snapshot(done: (snapshot: PartitionSnapshot) => void): void {
-    this.#environment.commit.snapshot((stored) =>
-      done(new PartitionSnapshot(this.partition, stored, this.forgotten, this)),
-    );
+    PartitionSnapshot.take(this.#environment.commit, this, done);
   }
 
   /**

@@ -5,7 +5,7 @@
 import { type Dot, VersionVector } from "../causality/index.js";
 import {
   type ByteWriter,
-  type openRecord,
+  type LogEntry,
   openUnlessDamaged,
   type PartitionRecord,
   type RowKey,
@@ -24,6 +24,7 @@ import {
   bytesOf,
   type DurableSnapshot,
   dotOfLogKey,
+  type GroupCommit,
   logKey,
   partitionKey,
   requestKey,
@@ -34,12 +35,14 @@ import {
   type StoreKey,
 } from "../storage/index.js";
 import type { ForgottenActors } from "./forgotten-actors.js";
-import type { LogView, PartitionLog } from "./log/partition-log.js";
+import type { ListedChunk, LogView, PartitionLog } from "./log/partition-log.js";
 
 /** A page of chunks is smaller than one of rows, because an entry is smaller than a row, and takes the receiver nearly as long. */
 const CHUNKS_PART = 1 / 4;
 /** How much of the log is read at a time. Each entry takes some microseconds. */
 const LOG_PAGE_ENTRIES = 512;
+/** The entries of an actor that writes seldom lie in a chunk each. */
+const LOG_PAGE_BYTES = 256 * 1024;
 
 /** A row of the snapshot. If `damagedAt` is set, its record could not be read. */
 export interface SnapshotRow {
@@ -47,6 +50,15 @@ export interface SnapshotRow {
   readonly row: Row;
 }
 
+/** What a snapshot needs of its replica. */
+interface Source {
+  readonly partition: number;
+  readonly forgotten: ForgottenActors;
+  readonly floor: VersionVector;
+  readonly log: PartitionLog;
+}
+
+/** No method calls back if the disk fails first, or if the snapshot is closed. */
 export class PartitionSnapshot {
   readonly partition: number;
   /** Undefined if the replica has stored nothing yet, or if the record is damaged. */
@@ -54,28 +66,32 @@ export class PartitionSnapshot {
   readonly #stored: DurableSnapshot;
   readonly #forgotten: ForgottenActors;
   readonly #log: LogView;
+  /** The records that the log may read now. */
+  readonly #logRecords = new Map<StoreKey, Buffer | undefined>();
 
-  /** Throws `StoreError`. @param forgotten the actors that the replica has forgotten */
-  constructor(
-    partition: number,
+  static take(commit: GroupCommit, source: Source, done: (snapshot: PartitionSnapshot) => void): void {
+    const { log, partition } = source;
+    commit.snapshot([rowRange(partition), log.entryRange], (stored) =>
+      done(new PartitionSnapshot(source, stored, commit.readDurable(partitionKey(partition)))),
+    );
+  }
+
+  private constructor(
+    { floor, forgotten, log, partition }: Source,
     stored: DurableSnapshot,
-    forgotten: ForgottenActors,
-    { floor, log }: { readonly floor: VersionVector; readonly log: PartitionLog },
+    record: Buffer | undefined,
   ) {
     this.partition = partition;
-    this.#log = log.durable((key) => stored.read(key));
+    this.#log = log.durable((key) => this.#logRecords.get(key));
     this.#stored = stored;
     this.#forgotten = forgotten;
-    this.record = this.#open(partitionKey(partition), readPartition);
+    this.record = record && openUnlessDamaged(partitionKey(partition), record, readPartition);
     // The log may be trimmed already by a batch that is not on the disk yet.
     for (const [actor, counter] of this.record === undefined ? [] : floor.entries())
       if (!this.record?.floor.isClosed(actor)) this.record?.floor.raise(actor, counter);
   }
 
-  /**
-   * Reads a page of the rows in a range that have a record, in order, and tells whether the range has no more. See
-   * `DurableSnapshot.scan`.
-   */
+  /** Reads a page of the rows in a range that have a record, in order, and tells whether the range has no more. */
   rows(
     range: RowKeyRange,
     most: PageLimits,
@@ -91,16 +107,17 @@ export class PartitionSnapshot {
     });
   }
 
-  /** See `DurableSnapshot`. */
-  guarded(task: () => void): void {
-    this.#stored.guarded(task);
-  }
-
-  /** Throws `StoreError`, so call it inside `guarded` or a callback of `rows`. */
-  row(rowKey: RowKey): SnapshotRow {
-    const key = rowStoreKey(this.partition, rowKey);
-    const record = this.#stored.read(key);
-    return { rowKey, row: record === undefined ? ABSENT_ROW : this.#rowOf(key, record) };
+  /** Reads these rows, or the first ones if they reach `bytesMax`. */
+  rowsAt(rowKeys: readonly RowKey[], bytesMax: number, done: (rows: readonly SnapshotRow[]) => void): void {
+    const keys = rowKeys.map((rowKey) => rowStoreKey(this.partition, rowKey));
+    this.#stored.read(keys, bytesMax, (records) =>
+      done(
+        keys.slice(0, records.length).map((key, at) => {
+          const record = records[at];
+          return { rowKey: rowKeyOf(key), row: record === undefined ? ABSENT_ROW : this.#rowOf(key, record) };
+        }),
+      ),
+    );
   }
 
   /**
@@ -116,27 +133,23 @@ export class PartitionSnapshot {
 
   /**
    * The rows that an actor's dots changed, from the counter `first` on. There is one entry for each dot, and at most a
-   * page of them. Undefined if a dot is missing in the log or cannot be read. See `DurableSnapshot.later`.
+   * page of them. Undefined if a dot is missing in the log or cannot be read.
    */
   rowsWritten(
     { actor, counter: end }: Dot,
     first: number,
     done: (rowKeys: readonly RowKey[] | undefined) => void,
   ): void {
-    this.#stored.later(() => {
-      const rowKeys: RowKey[] = [];
-      for (let counter = first; counter <= end && rowKeys.length < LOG_PAGE_ENTRIES; counter++) {
-        const entry = this.#log.read(actor, counter);
-        if (entry === undefined) return done(undefined);
-        rowKeys.push(entry.rowKey);
-      }
-      done(rowKeys);
-    });
+    const length = Math.min(LOG_PAGE_ENTRIES, end - first + 1);
+    const dots = Array.from({ length }, (_, at) => ({ actor, counter: first + at }));
+    this.#readEntries(dots, (entries) =>
+      done(entries.every((entry) => entry !== undefined) ? entries.map(({ rowKey }) => rowKey) : undefined),
+    );
   }
 
   /**
    * Reads a page of what a copy of the partition consists of, after a key, and tells whether it was the last: the log, then the
-   * rows. See `DurableSnapshot`.
+   * rows.
    *
    * @param logAs what the receiver can read. Earlier versions take single entries, and the first ones need an index of the request
    *   ids beside them
@@ -150,12 +163,15 @@ export class PartitionSnapshot {
     const rows = bytesOf(rowRange(this.partition));
     if (after !== undefined && after.compare(rows.from) >= 0)
       return this.#stored.scanBytes({ ...rows, from: Buffer.concat([after, NEXT]) }, most, done);
-    this.#stored.later(() => {
-      const chunks = logAs === "chunks" ? this.#chunkPage(after, most) : undefined;
-      const logged = chunks ?? this.#entryPage(after, most, logAs === "entries and index");
-      if (logged.length > 0) done(logged, false);
+    const onPage: OnLogPage = (page, passed) => {
+      if (page.length > 0) done(page, false);
+      else if (passed !== undefined) this.stored(Buffer.from(passed, "latin1"), most, logAs, done);
       else this.#stored.scanBytes(rows, most, done);
-    });
+    };
+    const key = after?.toString("latin1") as StoreKey | undefined;
+    const chunks = logAs === "chunks" ? this.#log.chunksAfter(key && addressOfChunk(key).number) : undefined;
+    if (chunks !== undefined) this.#chunkPage(chunks, most, onPage);
+    else this.#entryPage(key && dotOfLogKey(key), most, logAs === "entries and index", onPage);
   }
 
   /** Further calls do nothing. */
@@ -163,51 +179,74 @@ export class PartitionSnapshot {
     this.#stored.close();
   }
 
-  /** Undefined if this disk has no chunks. */
-  #chunkPage(after: Buffer | undefined, most: PageLimits): StoredEntry[] | undefined {
-    const from = after && addressOfChunk(after.toString("latin1") as StoreKey).number;
-    const chunks = this.#log.chunksAfter(from);
-    if (chunks === undefined) return undefined;
-    const page: StoredEntry[] = [];
-    let bytes = 0;
-    for (const [key, record] of chunks) {
-      page.push([Buffer.from(key, "latin1"), record]);
-      bytes += key.length + record.length;
-      if (page.length >= most.entries || bytes >= most.bytes * CHUNKS_PART) break;
-    }
-    return page;
+  #chunkPage(chunks: Iterable<ListedChunk>, most: PageLimits, done: OnLogPage): void {
+    const listed = firstOf(chunks, most.entries);
+    const keys = listed.flatMap(({ key, record }) => (record === undefined ? [key] : []));
+    this.#stored.read(keys, most.bytes * CHUNKS_PART, (records) => {
+      const bytes = records.reduce((sum, record) => sum + (record?.length ?? 0), 0);
+      const read = bytes < most.bytes * CHUNKS_PART ? listed : listed.slice(0, records.length);
+      const page = read.flatMap(({ key, record: inMemory }, at): StoredEntry[] => {
+        const record = inMemory ?? records[at];
+        return record === undefined ? [] : [[Buffer.from(key, "latin1"), record]];
+      });
+      done(page, read.at(-1)?.key);
+    });
   }
 
   /** Log entries as they are between nodes. A page ends with a log entry, because the next one goes on after that. */
-  #entryPage(after: Buffer | undefined, most: PageLimits, hasIndex: boolean): StoredEntry[] {
-    const page: StoredEntry[] = [];
-    let bytes = 0;
-    const add = (key: StoreKey, write: (writer: ByteWriter) => void): void => {
-      const record = sealRecord(key, write);
-      page.push([Buffer.from(key, "latin1"), record]);
-      bytes += key.length + record.length;
-    };
-    const from = after && dotOfLogKey(after.toString("latin1") as StoreKey);
-    for (const { actor, counter, entry } of this.#log.dotsAfter(from)) {
-      const { following, hlc, isLostInPart, requestId } = entry;
-      if (hasIndex && requestId !== undefined && isLostInPart !== true)
-        add(requestKey(this.partition, requestId), (writer) =>
-          writeRequestRecord(writer, { actor, counter: counter + following, hlc }),
-        );
-      add(logKey(this.partition, actor, counter), (writer) => writeLogEntry(writer, entry));
-      if (page.length >= most.entries || bytes >= most.bytes) break;
-    }
-    return page;
+  #entryPage(after: Dot | undefined, most: PageLimits, hasIndex: boolean, done: OnLogPage): void {
+    const dots = firstOf(this.#log.dotsAfter(after), most.entries);
+    this.#readEntries(dots, (entries) => {
+      const page: StoredEntry[] = [];
+      let bytes = 0;
+      let passed: StoreKey | undefined;
+      const add = (key: StoreKey, write: (writer: ByteWriter) => void): void => {
+        const record = sealRecord(key, write);
+        page.push([Buffer.from(key, "latin1"), record]);
+        bytes += key.length + record.length;
+      };
+      for (const [at, { actor, counter }] of dots.slice(0, entries.length).entries()) {
+        const entry = entries[at];
+        passed = logKey(this.partition, actor, counter);
+        if (entry === undefined) continue;
+        const { following, hlc, isLostInPart, requestId } = entry;
+        if (hasIndex && requestId !== undefined && isLostInPart !== true)
+          add(requestKey(this.partition, requestId), (writer) =>
+            writeRequestRecord(writer, { actor, counter: counter + following, hlc }),
+          );
+        add(passed, (writer) => writeLogEntry(writer, entry));
+        if (page.length >= most.entries || bytes >= most.bytes) break;
+      }
+      done(page, passed);
+    });
+  }
+
+  /** Calls back with the log entries of the dots, or of the first ones. An entry is undefined if it is missing or cannot be read. */
+  #readEntries(dots: readonly Dot[], done: (entries: readonly (LogEntry | undefined)[]) => void): void {
+    const keyOfDot = dots.map((dot) => this.#log.keyOf(dot));
+    const keys = [...new Set(keyOfDot)].filter((key) => key !== undefined);
+    this.#stored.read(keys, LOG_PAGE_BYTES, (records) => {
+      for (const [at, key] of keys.slice(0, records.length).entries()) this.#logRecords.set(key, records[at]);
+      const unread = keys[records.length];
+      const readable = unread === undefined ? dots : dots.slice(0, keyOfDot.indexOf(unread));
+      const entries = readable.map(({ actor, counter }) => this.#log.read(actor, counter));
+      this.#logRecords.clear();
+      done(entries);
+    });
   }
 
   #rowOf(key: StoreKey, record: Buffer): Row {
     return openUnlessDamaged(key, record, readRow) ?? damagedRow(this.record?.clock ?? new VersionVector());
   }
+}
 
-  #open<T>(key: StoreKey, body: Parameters<typeof openRecord<T>>[2]): T | undefined {
-    const record = this.#stored.read(key);
-    return record === undefined ? undefined : openUnlessDamaged(key, record, body);
-  }
+/** A page of the log may be empty although the log goes on. `passed` is the last key that was looked at, and undefined at the end. */
+type OnLogPage = (page: readonly StoredEntry[], passed: StoreKey | undefined) => void;
+
+function firstOf<Item>(items: Iterable<Item>, count: number): Item[] {
+  const first: Item[] = [];
+  for (const item of items) if (first.push(item) >= count) break;
+  return first;
 }
 
 /** A key with it appended is the next one. */

@@ -23,22 +23,33 @@ export interface Store {
    */
   clear(range: KeyRange, done: (error: StoreError | undefined) => void): void;
   /**
-   * The store as it is now, whatever is written later. A batch in flight is in it whole or not at all. Throws `StoreError`.
+   * These ranges as they are now, whatever is written later. A batch in flight is in it whole or not at all. Throws `StoreError`.
    */
-  snapshot(): StoreSnapshot;
+  snapshot(ranges: readonly KeyRange[]): StoreSnapshot;
   /** Closes it, and its snapshots; calls back when nothing more will touch the disk. Idempotent. */
   close(done: () => void): void;
 }
 
-/** A store as it was at one moment. The disk keeps what was overwritten since until the snapshot is closed. */
+/**
+ * Ranges of a store as they were at one moment. The disk keeps the files of that moment until the snapshot is closed. Each read stays within
+ * one of the ranges, and never calls back before it returns.
+ */
 export interface StoreSnapshot {
-  /** Throws `StoreError`. */
-  get(key: Uint8Array): Buffer | undefined;
+  /** Reads the values of the keys, and stops after the one with which they reach `bytesMax`. Keys in ascending order cost least. */
+  read(
+    keys: readonly Uint8Array[],
+    bytesMax: number,
+    done: (error: StoreError | undefined, values: readonly (Buffer | undefined)[]) => void,
+  ): void;
   /**
-   * Reads a page of `range`, in order. It ends with the entry that reaches one of the limits, or with the range. Never calls
-   * back before it returns.
+   * Reads a page of `range`, forwards. It ends with the entry that reaches one of the limits, or with the range. A disk that fails may
+   * show only at the last page, and the pages before it are then worthless.
    */
-  scan(range: KeyRange, most: PageLimits, done: (error: StoreError | undefined, page: Page) => void): void;
+  scan(
+    range: Pick<KeyRange, "from" | "to">,
+    most: PageLimits,
+    done: (error: StoreError | undefined, page: Page) => void,
+  ): void;
   /** Later reads fail. Idempotent. */
   close(): void;
 }

@@ -4,7 +4,7 @@ import type { StoreKey, StoreKeyRange } from "./store-keys.js";
 
 /** The part of the group commit that its snapshots use. */
 interface SnapshotOwner {
-  /** Called when a scan finds that the disk is broken. */
+  /** Called when a read finds that the disk is broken. */
   failed(error: StoreError): void;
   /** Runs a task that reads, and so may find that the disk is broken. */
   guarded(task: () => void): void;
@@ -22,21 +22,18 @@ export class DurableSnapshot {
     this.#owner = owner;
   }
 
-  /** Runs a task that reads. If it finds that the disk is broken, the node ends. */
-  guarded(task: () => void): void {
-    this.#owner.guarded(task);
-  }
-
-  /** Like `guarded`, once others have had their turn. Never runs if the snapshot is closed by then. */
-  later(task: () => void): void {
-    this.#owner.later(() => {
-      if (!this.#isClosed) task();
-    });
-  }
-
-  /** Throws `StoreError`, so call it inside `guarded` or a callback of `scanBytes`. */
-  read(key: StoreKey): Buffer | undefined {
-    return this.#snapshot.get(Buffer.from(key, "latin1"));
+  /**
+   * Calls back with the records of the keys, or of the first ones if these reach `bytesMax`; see `StoreSnapshot`. Others have their turn
+   * first, also if there is no key. There is no call if the disk fails first, or if the snapshot is closed.
+   */
+  read(
+    keys: readonly StoreKey[],
+    bytesMax: number,
+    done: (records: readonly (Buffer | undefined)[]) => void,
+  ): void {
+    if (keys.length === 0) return this.#owner.later(() => this.#answer(undefined, () => done([])));
+    const bytes = keys.map((key) => Buffer.from(key, "latin1"));
+    this.#snapshot.read(bytes, bytesMax, (error, records) => this.#answer(error, () => done(records)));
   }
 
   /**
@@ -48,16 +45,20 @@ export class DurableSnapshot {
     most: PageLimits,
     done: (entries: readonly Entry[], isLast: boolean) => void,
   ): void {
-    this.#snapshot.scan(range, most, (error, { entries, isLast }) => {
-      if (error !== undefined) return this.#owner.failed(error);
-      this.#owner.guarded(() => done(entries, isLast));
-    });
+    this.#snapshot.scan(range, most, (error, { entries, isLast }) =>
+      this.#answer(error, () => done(entries, isLast)),
+    );
   }
 
   /** Further calls do nothing. */
   close(): void {
     this.#isClosed = true;
     this.#snapshot.close();
+  }
+
+  #answer(error: StoreError | undefined, done: () => void): void {
+    if (error !== undefined) this.#owner.failed(error);
+    else if (!this.#isClosed) this.#owner.guarded(done);
   }
 }
 

@@ -289,17 +289,17 @@ export class GroupCommit {
   }
 
   /**
-   * Calls back with a snapshot of what is durable. There is no call if the disk fails first. The snapshot is taken when
+   * Calls back with a snapshot of what is durable in some ranges. There is no call if the disk fails first. The snapshot is taken when
    * no batch is on its way to the disk, because the store might already show such a batch.
    */
-  snapshot(done: (snapshot: DurableSnapshot) => void): void {
+  snapshot(ranges: readonly StoreKeyRange[], done: (snapshot: DurableSnapshot) => void): void {
     const take = (): void => {
       const owner = {
         failed: this.#readFailed.bind(this),
         guarded: this.#guarded.bind(this),
         later: (task: () => void) => void this.#timers.after(0, () => this.#guarded(task)),
       };
-      done(new DurableSnapshot(this.#store.snapshot(), owner));
+      done(new DurableSnapshot(this.#store.snapshot(ranges.map(bytesOf)), owner));
     };
     if (this.#inFlight === undefined) this.#guarded(take);
     else this.#inFlight.waiting.push(take);

@@ -27,6 +27,7 @@ export {
   formerLogRange,
   journalKey,
   journalRange,
+  logEntryRange,
   logKey,
   logRanges,
   markedRowRanges,

@@ -253,6 +253,11 @@ export function logRanges(partition: number, isFormer: boolean): readonly StoreK
   return kinds.map((kind) => partitionRange(kind, partition, undefined));
 }
 
+/** The part of `logRanges` that has the entries themselves. */
+export function logEntryRange(partition: number, isFormer: boolean): StoreKeyRange {
+  return partitionRange(isFormer ? "l" : "k", partition, undefined);
+}
+
 /** The row key inside a row's or a mark's store key. */
 export function rowKeyOf(key: StoreKey): RowKey {
   return key.slice(3) as string as RowKey;

@@ -25,6 +25,7 @@ import {
   chunkHeadKey,
   chunkKey,
   type GroupCommit,
+  logEntryRange,
   logRanges,
   type StoreKeyRange,
 } from "../../storage/index.js";
@@ -103,6 +104,10 @@ export class DotLog implements PartitionLog {
 
   get entryBytes(): number {
     return ENTRY_BYTES + this.#rowKeyBytes;
+  }
+
+  get entryRange(): StoreKeyRange {
+    return logEntryRange(this.#partition, false);
   }
 
   get hasLostRequests(): boolean {

@@ -16,7 +16,14 @@ import {
   writeRequestRecord,
 } from "../../codec/index.js";
 import { knob } from "../../runtime/index.js";
-import { type GroupCommit, logKey, logRanges, requestKey, type StoreKeyRange } from "../../storage/index.js";
+import {
+  type GroupCommit,
+  logEntryRange,
+  logKey,
+  logRanges,
+  requestKey,
+  type StoreKeyRange,
+} from "../../storage/index.js";
 import { type LogView, type PartitionLog, partsOfRequest, type ReadRecord } from "./partition-log.js";
 
 const UNREADABLE = Buffer.alloc(1);
@@ -52,6 +59,10 @@ export class FormerLog implements PartitionLog {
     return this.#entryBytes;
   }
 
+  get entryRange(): StoreKeyRange {
+    return logEntryRange(this.#partition, true);
+  }
+
   add(actor: Actor, counter: number, entry: LogEntry): void {
     const key = logKey(this.#partition, actor, counter);
     const record = sealRecord(key, (writer) => writeLogEntry(writer, entry));
@@ -76,10 +87,10 @@ export class FormerLog implements PartitionLog {
     return readEntry(this.#partition, { actor, counter }, (key) => this.#commit.readPending(key));
   }
 
-  countersAfter(actor: Actor, above: number): Iterable<number> {
-    const hasRecord = (counter: number): boolean =>
-      this.#commit.readPending(logKey(this.#partition, actor, counter)) !== undefined;
-    return countersAfter(hasRecord, this.#bounds, actor, above);
+  /** An entry that cannot be read counts, too. */
+  *countersAfter(actor: Actor, above: number): Generator<number> {
+    for (const counter of countersAfter(this.#bounds, actor, above))
+      if (this.#commit.readPending(logKey(this.#partition, actor, counter)) !== undefined) yield counter;
   }
 
   findRequest(requestId: string): RequestRecord | "damaged" | undefined {
@@ -122,23 +133,18 @@ export class FormerLog implements PartitionLog {
   durable(readRecord: ReadRecord): LogView {
     const partition = this.#partition;
     const bounds = { clock: this.#bounds.clock.copy(), floor: this.#bounds.floor.copy() };
-    const view: LogView = {
+    return {
+      keyOf: ({ actor, counter }) => logKey(partition, actor, counter),
       read: (actor, counter) => readEntry(partition, { actor, counter }, readRecord),
       *dotsAfter(after) {
         for (const [actor] of bounds.clock.entries()) {
           if (after !== undefined && actor < after.actor) continue;
-          const above = after?.actor === actor ? after.counter : 0;
-          const hasRecord = (counter: number): boolean =>
-            readRecord(logKey(partition, actor, counter)) !== undefined;
-          for (const counter of countersAfter(hasRecord, bounds, actor, above)) {
-            const entry = view.read(actor, counter);
-            if (entry !== undefined) yield { partition, actor, counter, entry } satisfies LoggedDot;
-          }
+          for (const counter of countersAfter(bounds, actor, after?.actor === actor ? after.counter : 0))
+            yield { actor, counter };
         }
       },
       chunksAfter: () => undefined,
     };
-    return view;
   }
 
   clear(): readonly StoreKeyRange[] {
@@ -159,16 +165,10 @@ export class FormerLog implements PartitionLog {
   }
 }
 
-/** An entry that cannot be read counts, too. */
-function* countersAfter(
-  hasRecord: (counter: number) => boolean,
-  { clock, floor }: Bounds,
-  actor: Actor,
-  above: number,
-): Generator<number> {
+/** The counters that may have an entry. */
+function* countersAfter({ clock, floor }: Bounds, actor: Actor, above: number): Generator<number> {
   const last = clock.counterOf(actor);
-  for (let counter = Math.max(above, floor.counterOf(actor)) + 1; counter <= last; counter++)
-    if (hasRecord(counter)) yield counter;
+  for (let counter = Math.max(above, floor.counterOf(actor)) + 1; counter <= last; counter++) yield counter;
 }
 
 function readEntry(partition: number, { actor, counter }: Dot, readRecord: ReadRecord): LogEntry | undefined {

@@ -15,7 +15,7 @@ import {
   writeLoggedDots,
 } from "../../codec/index.js";
 import { chunkKey, type StoreKey } from "../../storage/index.js";
-import type { LogView, ReadRecord } from "./partition-log.js";
+import type { ListedChunk, LogView, ReadRecord } from "./partition-log.js";
 
 /** A chunk on the disk. */
 export interface LogChunk {
@@ -138,6 +138,11 @@ export class LogContents implements LogView {
     return undefined;
   }
 
+  keyOf({ actor, counter }: Dot): StoreKey | undefined {
+    const chunk = this.chunkOf(actor, counter);
+    return chunk && chunkKey(this.#partition, chunk.number);
+  }
+
   read(actor: Actor, counter: number): LogEntry | undefined {
     const dots = this.#tail.get(actor)?.dots ?? [];
     const inTail = dots[placeOf(dots, counter)];
@@ -162,18 +167,16 @@ export class LogContents implements LogView {
     return this.#open.dots;
   }
 
-  *dotsAfter(after: Dot | undefined): Generator<LoggedDot> {
+  *dotsAfter(after: Dot | undefined): Generator<Dot> {
     const actors = new Set([...this.#tail.keys(), ...this.#located.keys()]);
     for (const actor of [...actors].sort((a, b) => a - b)) {
       if (after !== undefined && actor < after.actor) continue;
-      for (const counter of this.countersAfter(actor, after?.actor === actor ? after.counter : 0)) {
-        const entry = this.read(actor, counter);
-        if (entry !== undefined) yield { partition: this.#partition, actor, counter, entry };
-      }
+      for (const counter of this.countersAfter(actor, after?.actor === actor ? after.counter : 0))
+        yield { actor, counter };
     }
   }
 
-  chunksAfter(after = 0): Iterable<readonly [key: StoreKey, record: Buffer]> | undefined {
+  chunksAfter(after = 0): Iterable<ListedChunk> | undefined {
     const isLong = ({ runs }: LogChunk): boolean =>
       runs.reduce((sum, { first, last }) => sum + last - first + 1, 0) > SENT_ENTRIES_MAX;
     if (this.#tailSize > SENT_ENTRIES_MAX || [...this.#chunks.values()].some(isLong)) return undefined;
@@ -181,15 +184,12 @@ export class LogContents implements LogView {
   }
 
   /** The tail is the last chunk, with a number that no chunk on the disk has. */
-  *#chunksAfter(after: number): Generator<readonly [key: StoreKey, record: Buffer]> {
-    for (const { number } of this.#chunks.values()) {
-      const key = chunkKey(this.#partition, number);
-      const record = number > after ? this.#readRecord(key) : undefined;
-      if (record !== undefined) yield [key, record];
-    }
+  *#chunksAfter(after: number): Generator<ListedChunk> {
+    for (const { number } of this.#chunks.values())
+      if (number > after) yield { key: chunkKey(this.#partition, number) };
     if (this.#tailSize === 0 || this.#end <= after) return;
     const key = chunkKey(this.#partition, this.#end);
-    yield [key, sealRecord(key, (writer) => writeLoggedDots(writer, this.tailDots()))];
+    yield { key, record: sealRecord(key, (writer) => writeLoggedDots(writer, this.tailDots())) };
   }
 
   /** The counters above this one for which there is an entry of the actor, in order. */

@@ -13,21 +13,31 @@ interface Trimmed {
   readonly isDone: boolean;
 }
 
-/** A log as it was at one moment. */
+/** A chunk under the key that it has on the disk. The one of the latest entries is in memory, and comes with its record. */
+export interface ListedChunk {
+  readonly key: StoreKey;
+  readonly record?: Buffer;
+}
+
+/** A log as it was at one moment. Only `read` needs records of the disk, and `keyOf` says beforehand which. */
 export interface LogView {
+  /** The key of the record that has the entry of a dot. Undefined if the entry is in memory, or is known not to be there. */
+  keyOf(dot: Dot): StoreKey | undefined;
   read(actor: Actor, counter: number): LogEntry | undefined;
-  /** By actor and counter. With `after`, only the dots after that one. */
-  dotsAfter(after: Dot | undefined): Iterable<LoggedDot>;
+  /** The dots that may have an entry, by actor and counter. With `after`, only the dots after that one. */
+  dotsAfter(after: Dot | undefined): Iterable<Dot>;
   /**
-   * All entries as chunks, in the order of their numbers, each under the key that it has on the disk. With `after`, only those with a
-   * higher number. Undefined if this disk keeps its logs in another way, or if a chunk is too long for a frame.
+   * All entries as chunks, in the order of their numbers. With `after`, only those with a higher number. Undefined if this disk keeps its
+   * logs in another way, or if a chunk is too long for a frame.
    */
-  chunksAfter(after: number | undefined): Iterable<readonly [key: StoreKey, record: Buffer]> | undefined;
+  chunksAfter(after: number | undefined): Iterable<ListedChunk> | undefined;
 }
 
 export interface PartitionLog {
   /** The bytes that an entry takes on disk. This is the mean of the latest entries. */
   readonly entryBytes: number;
+  /** Where the store has the records that a `LogView` reads. */
+  readonly entryRange: StoreKeyRange;
   /** Whether a request that is not in the log may have been in it, because a part of the log is damaged. */
   readonly hasLostRequests: boolean;
   /** Adds an entry to the batch of this turn. If the dot is in the log already, the entry is the same. */

@@ -71,7 +71,7 @@ export class PartitionRead {
     this.#waiting = done;
     const rest = this.#rest;
     if (rest.kind === "all") this.#readOn(rest.ranges);
-    else this.#parts.snapshot.guarded(() => this.#readChanged(rest.rowKeys));
+    else this.#readChanged(rest.rowKeys);
   }
 
   /** Whoever waits for a page hears why none comes. */
@@ -101,17 +101,12 @@ export class PartitionRead {
   }
 
   #readChanged(rowKeys: readonly RowKey[]): void {
-    const rows: SnapshotRow[] = [];
-    let bytes = 0;
-    for (const rowKey of rowKeys) {
-      const found = this.#parts.snapshot.row(rowKey);
-      rows.push(found);
-      for (const { payload } of found.row.live) bytes += payload.data.length;
-      if (rows.length >= knob("backup-page-rows", PAGE_ROWS) || bytes >= PAGE_BYTES) break;
-    }
-    const left = rowKeys.slice(rows.length);
-    this.#rest = { kind: "changed", rowKeys: left };
-    this.#show(rows, left.length === 0);
+    const page = rowKeys.slice(0, knob("backup-page-rows", PAGE_ROWS));
+    this.#parts.snapshot.rowsAt(page, PAGE_BYTES, (rows) => {
+      const left = rowKeys.slice(rows.length);
+      this.#rest = { kind: "changed", rowKeys: left };
+      this.#show(rows, left.length === 0);
+    });
   }
 
   #show(found: readonly SnapshotRow[], isLast: boolean): void {

@@ -16,6 +16,7 @@ import {
 } from "../store.js";
 import { asBuffer, bytesOfKey, type LevelDatabase } from "./level-database.js";
 import { toStoreError } from "./level-error.js";
+import { atThisMoment } from "./level-moment.js";
 import { LevelSnapshot } from "./level-snapshot.js";
 
 /** How much one trip to LevelDB's thread brings back: enough to make trips rare, little enough to copy in a turn. */
@@ -117,13 +118,13 @@ export class LevelStore implements Store {
     );
   }
 
-  snapshot(): StoreSnapshot {
+  snapshot(ranges: readonly KeyRange[]): StoreSnapshot {
     if (this.#refusal !== undefined) throw this.#refusal;
     const refusal = (): StoreError | undefined => this.#refusal;
     const failed = (error: unknown): StoreError =>
       this.#notedRead(toStoreError(error, "cannot read a snapshot of the store"));
     try {
-      return new LevelSnapshot(this.#database, {
+      return new LevelSnapshot(this.#database, ranges, {
         get refusal() {
           return refusal();
         },
@@ -195,7 +196,9 @@ export class LevelStore implements Store {
       limit,
       highWaterMarkBytes: SCAN_CHUNK_BYTES,
     };
-    const iterator = this.#database.iterator(options);
+    const iterator = atThisMoment(this.#database, (snapshot) =>
+      this.#database.iterator({ ...options, snapshot }),
+    );
     try {
       while (entries.length < limit) {
         const chunk = await iterator.nextv(limit - entries.length);
@@ -259,7 +262,8 @@ export class LevelStore implements Store {
       while (from !== undefined) {
         const problem = this.#refusal ?? this.#failure;
         if (problem !== undefined) throw problem;
-        await this.#database.clear({ gte: asBuffer(from), lt: asBuffer(range.to), limit: CLEARED_AT_ONCE });
+        const part = { gte: asBuffer(from), lt: asBuffer(range.to), limit: CLEARED_AT_ONCE };
+        await atThisMoment(this.#database, (snapshot) => this.#database.clear({ ...part, snapshot }));
         // The next part begins here, and not at the first key: LevelDB would have to pass all that was removed.
         const [left] = await this.#scan({ from, to: range.to, keysOnly: true }, 1);
         from = left?.[0];

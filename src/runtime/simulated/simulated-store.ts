@@ -143,10 +143,16 @@ export class SimulatedStore implements Store {
     clearLater();
   }
 
-  snapshot(): StoreSnapshot {
+  snapshot(ranges: readonly KeyRange[]): StoreSnapshot {
     const refusal = this.#refusal;
     if (refusal !== undefined) throw refusal;
-    return new SimulatedSnapshot(this.#contents.bytes, this.#model, this.#process, () => this.#refusal);
+    return new SimulatedSnapshot(
+      this.#contents.bytes,
+      ranges,
+      this.#model,
+      this.#process,
+      () => this.#refusal,
+    );
   }
 
   close(done: () => void): void {

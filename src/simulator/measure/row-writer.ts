@@ -72,7 +72,11 @@ const NULL_STORE: Store = {
   write: (_changes, _sync, done) => done(undefined),
   clear: (_range, done) => done(undefined),
   snapshot: () => ({
-    get: () => undefined,
+    read: (keys, _bytesMax, done) =>
+      done(
+        undefined,
+        keys.map(() => undefined),
+      ),
     scan: (_range, _most, done) => done(undefined, { entries: [], isLast: true }),
     close: () => undefined,
   }),

@@ -127,7 +127,7 @@ export class FolderFixture {
         this.#later(sync ? "write and flush" : "write", () => store.write(changes, sync, done), done);
       },
       clear: (range, done) => this.#later("clear", () => store.clear(range, done), done),
-      snapshot: () => this.#atOnce("snapshot", () => this.#snapshot(store.snapshot())),
+      snapshot: (ranges) => this.#atOnce("snapshot", () => this.#snapshot(store.snapshot(ranges))),
       close: (done) => {
         this.unclosed.delete(store);
         store.close(done);
@@ -138,7 +138,12 @@ export class FolderFixture {
   #snapshot(snapshot: StoreSnapshot): StoreSnapshot {
     this.unclosed.add(snapshot);
     return {
-      get: (key) => this.#atOnce("snapshot get", () => snapshot.get(key)),
+      read: (keys, bytesMax, done) =>
+        this.#later(
+          "snapshot read",
+          () => snapshot.read(keys, bytesMax, done),
+          (error) => done(error, []),
+        ),
       scan: (range, most, done) =>
         this.#later(
           "snapshot scan",

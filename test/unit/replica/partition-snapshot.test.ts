@@ -52,8 +52,13 @@ describe("a snapshot of a replica", () => {
     f.put(rowKeyOf("later"));
     f.settle();
     expect(snapshot.record?.clock.entries()).toEqual([[f.actor, 3]]);
-    expect(snapshot.row(K1)).toMatchObject({ rowKey: K1, row: { live: before, damagedAt: undefined } });
-    expect(snapshot.row(rowKeyOf("later")).row).toMatchObject({ live: [], damagedAt: undefined });
+    const rowsAt = (bytesMax: number) =>
+      answerOf<readonly SnapshotRow[]>(f, (done) => snapshot.rowsAt([K1, rowKeyOf("later")], bytesMax, done));
+    expect(rowsAt(1_000)).toMatchObject([
+      { rowKey: K1, row: { live: before, damagedAt: undefined } },
+      { row: { live: [], damagedAt: undefined } },
+    ]);
+    expect(rowsAt(1)).toHaveLength(1);
   });
 
   it("shows a row whose record cannot be read as damaged, among the others of a range", () => {

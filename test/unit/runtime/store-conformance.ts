@@ -91,6 +91,18 @@ export function describeStore(name: string, makeFixture: () => Promise<StoreFixt
       );
     }
 
+    function read(
+      snapshot: StoreSnapshot,
+      keys: readonly string[],
+      bytesMax = 1_000,
+    ): Promise<(string | undefined)[]> {
+      return settled((resolve, reject) =>
+        snapshot.read(keys.map(bytes), bytesMax, (error, values) =>
+          error === undefined ? resolve(values.map((value) => value?.toString())) : reject(error),
+        ),
+      );
+    }
+
     test("takes a string for the bytes of its code units", async () => {
       const [one, other] = [Buffer.from("1"), Buffer.from("2")];
       await write([
@@ -350,22 +362,17 @@ export function describeStore(name: string, makeFixture: () => Promise<StoreFixt
 
     test("a snapshot shows the store as it was when it was taken", async () => {
       await write([put("a", "1"), put("b", "1"), put("c", "1")]);
-      const snapshot = store.snapshot();
+      const snapshot = store.snapshot([EVERYTHING]);
       await write([put("a", "2"), remove("b"), put("d", "2")]);
-      expect(["a", "b", "d"].map((key) => snapshot.get(bytes(key))?.toString())).toEqual([
-        "1",
-        "1",
-        undefined,
-      ]);
+      expect(await read(snapshot, ["a", "b", "d"])).toEqual(["1", "1", undefined]);
       expect(await page(snapshot, EVERYTHING)).toEqual(["a,1", "b,1", "c,1"]);
-      expect(await page(snapshot, { ...range("a", "c"), reverse: true })).toEqual(["b,1", "a,1"]);
       expect(await scannedKeys(EVERYTHING)).toEqual(["a", "c", "d"]);
       snapshot.close();
     });
 
     test("a page of a snapshot ends with the entry that fills it", async () => {
       await write(["a", "b", "c", "d"].map((key) => put(key, "12345")));
-      const snapshot = store.snapshot();
+      const snapshot = store.snapshot([EVERYTHING]);
       const [a, b, c, d] = ["a,12345", "b,12345", "c,12345", "d,12345"];
       expect(await page(snapshot, EVERYTHING, { entries: 3 })).toEqual([a, b, c, "more"]);
       expect(await page(snapshot, EVERYTHING, { bytes: 1 })).toEqual([a, "more"]);
@@ -382,13 +389,8 @@ export function describeStore(name: string, makeFixture: () => Promise<StoreFixt
       await write(keys.map((key) => put(key, "1")));
       const limits = [{ entries: 1 }, { entries: 2 }, { bytes: 1 }, { bytes: 4 }, { entries: 3, bytes: 5 }];
       for (const most of limits)
-        for (const between of [
-          undefined,
-          EVERYTHING,
-          range("b\x00", "z"),
-          { ...EVERYTHING, reverse: true },
-        ]) {
-          const snapshot = store.snapshot();
+        for (const between of [undefined, EVERYTHING, range("b\x00", "z")]) {
+          const snapshot = store.snapshot([EVERYTHING]);
           const found: string[] = [];
           for (let from = "a", isLast = false; !isLast; ) {
             const entries = await page(snapshot, range(from, "e"), most);
@@ -403,20 +405,68 @@ export function describeStore(name: string, makeFixture: () => Promise<StoreFixt
         }
     });
 
+    test("a snapshot reads each of its ranges, and refuses other keys", async () => {
+      await write(["a", "b", "c", "d"].map((key) => put(key, "12")));
+      const snapshot = store.snapshot([range("a", "b"), range("c", "e")]);
+      await write([remove("a"), remove("c")]);
+      expect(
+        await Promise.all([
+          read(snapshot, ["d", "c"], 2),
+          page(snapshot, range("a", "b")),
+          read(snapshot, ["c"]),
+        ]),
+      ).toEqual([["12"], ["a,12"], ["12"]]);
+      await expect(read(snapshot, ["bb"])).rejects.toThrow(RangeError);
+      await expect(page(snapshot, range("a", "e"))).rejects.toThrow(RangeError);
+      snapshot.close();
+    });
+
+    test("a snapshot answers as a sorted map does, in whichever order it is read", async () => {
+      const keys = Array.from({ length: 200 }, (_, at) => `k${String(at).padStart(3, "0")}`);
+      const held = keys.filter((_, at) => at % 3 === 0 || (at > 50 && at < 120));
+      await write([put("a", "1"), put("z", "1"), ...held.map((key) => put(key, key))]);
+      const key = fc.constantFrom(...keys, "k", "k999");
+      const step = fc.oneof(
+        fc.array(key, { minLength: 1, maxLength: 6 }),
+        fc.array(key, { minLength: 1, maxLength: 40 }).map((some) => some.sort()),
+        fc.record({ from: key, to: key, entries: fc.integer({ min: 1, max: 50 }) }),
+      );
+      await fc.assert(
+        fc.asyncProperty(fc.array(step), async (steps) => {
+          const snapshot = store.snapshot([range("k", "l")]);
+          for (const each of steps) {
+            if (Array.isArray(each)) {
+              expect(await read(snapshot, each)).toEqual(
+                each.map((one) => held.find((other) => other === one)),
+              );
+              continue;
+            }
+            const { entries, from, to } = each;
+            const within = held.filter((one) => one >= from && one < to).slice(0, entries);
+            expect(await page(snapshot, range(from, to), { entries })).toEqual([
+              ...within.map((one) => `${one},${one}`),
+              ...(within.length === entries ? ["more"] : []),
+            ]);
+          }
+          snapshot.close();
+        }),
+      );
+    });
+
     test("a snapshot answers CLOSED once it or its store is closed", async () => {
       await write([put("a", "1")]);
-      const [closed, open] = [store.snapshot(), store.snapshot()];
+      const [closed, open] = [store.snapshot([EVERYTHING]), store.snapshot([EVERYTHING])];
       closed.close();
       closed.close();
       const check = async (snapshot: StoreSnapshot): Promise<void> => {
-        expect(() => snapshot.get(bytes("a"))).toThrowError(expect.objectContaining({ code: "CLOSED" }));
+        await expect(read(snapshot, ["a"])).rejects.toMatchObject({ code: "CLOSED" });
         await expect(page(snapshot, EVERYTHING)).rejects.toMatchObject({ code: "CLOSED" });
       };
       await check(closed);
-      expect(open.get(bytes("a"))).toEqual(bytes("1"));
+      expect(await read(open, ["a"])).toEqual(["1"]);
       await close(store);
       await check(open);
-      expect(() => store.snapshot()).toThrowError(expect.objectContaining({ code: "CLOSED" }));
+      expect(() => store.snapshot([EVERYTHING])).toThrowError(expect.objectContaining({ code: "CLOSED" }));
       open.close();
     });
 

@@ -4,7 +4,8 @@ import { bytesOf, type DurableSnapshot, GroupCommit } from "../../../src/storage
 import { FolderFixture } from "../node/folder-fixture.js";
 import { key } from "./commit-fixture.js";
 
-const ROWS = bytesOf({ from: key("r"), to: key("s") });
+const RANGE = { from: key("r"), to: key("s") };
+const ROWS = bytesOf(RANGE);
 const TWO = { entries: 2, bytes: 1_000 };
 
 /** Runs a test with a snapshot of three rows, and with the failures that its group commit reports. */
@@ -26,7 +27,7 @@ function withSnapshot(
         onFailed: (error) => failures.push(error),
       },
     );
-    test(f.outcomeOf<[DurableSnapshot]>((done) => commit.snapshot(done))[0], f, failures);
+    test(f.outcomeOf<[DurableSnapshot]>((done) => commit.snapshot([RANGE], done))[0], f, failures);
   });
 }
 
@@ -59,29 +60,44 @@ it.each([
   },
 );
 
-it.each<[string, (snapshot: DurableSnapshot, task: () => void) => void]>([
-  ["a guarded task", (snapshot, task) => snapshot.guarded(task)],
-  ["a later task", (snapshot, task) => snapshot.later(task)],
-  ["the reader of a page", (snapshot, task) => snapshot.scanBytes(ROWS, TWO, task)],
-])("reports a read that fails in %s", (_where, run) => {
+it("gives no records where the read fails, and reports the failure", () => {
   withSnapshot((snapshot, f, failures) => {
-    f.failsAt = (step) => step === "snapshot get";
-    run(snapshot, () => snapshot.read(key("ra")));
+    f.failsAt = (step) => step === "snapshot read";
+    snapshot.read([key("ra")], 1, () => expect.unreachable());
     f.runFor(100);
     expect(failures).toEqual([f.failure]);
   });
 });
 
-it("runs a later task unless it is closed by then, and gives the store's snapshot back", () => {
-  withSnapshot((snapshot, f) => {
-    const ran: string[] = [];
-    snapshot.later(() => ran.push("open"));
-    expect(ran).toEqual([]);
-    f.runFor(10);
-    snapshot.later(() => ran.push("closed"));
-    const before = f.unclosed.size;
-    snapshot.close();
-    f.runFor(10);
-    expect([ran, f.unclosed.size]).toEqual([["open"], before - 1]);
+const READS: [string, (snapshot: DurableSnapshot, done: () => void) => void][] = [
+  ["no keys", (snapshot, done) => snapshot.read([], 1, done)],
+  ["keys", (snapshot, done) => snapshot.read([key("ra")], 1, done)],
+  ["a page", (snapshot, done) => snapshot.scanBytes(ROWS, TWO, done)],
+];
+
+it.each(READS)("reports a failure of the disk that the reader of %s meets", (_what, read) => {
+  withSnapshot((snapshot, f, failures) => {
+    read(snapshot, () => {
+      throw f.failure;
+    });
+    f.runFor(100);
+    expect(failures).toEqual([f.failure]);
   });
 });
+
+it.each(READS)(
+  "answers a read of %s later, unless it is closed by then, and gives the store's snapshot back",
+  (_what, read) => {
+    withSnapshot((snapshot, f) => {
+      const ran: string[] = [];
+      read(snapshot, () => ran.push("open"));
+      expect(ran).toEqual([]);
+      f.runFor(100);
+      read(snapshot, () => ran.push("closed"));
+      const before = f.unclosed.size;
+      snapshot.close();
+      f.runFor(100);
+      expect([ran, f.unclosed.size]).toEqual([["open"], before - 1]);
+    });
+  },
+);

@@ -198,7 +198,9 @@ describe("a group commit", () => {
     f.store.plant("ra", "0");
     const shown: (string | undefined)[] = [];
     const take = (): void =>
-      f.commit.snapshot((snapshot) => shown.push(snapshot.read(key("ra"))?.toString()));
+      f.commit.snapshot([{ from: key("r"), to: key("s") }], (snapshot) =>
+        snapshot.read([key("ra")], 1, ([record]) => shown.push(record?.toString())),
+      );
     f.write("ra", "1");
     take();
     expect(shown).toEqual(["0"]);

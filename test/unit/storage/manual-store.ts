@@ -117,7 +117,11 @@ export class ManualStore implements Store {
   snapshot(): StoreSnapshot {
     const contents = new Map(this.#contents);
     return {
-      get: (key) => contents.get(Buffer.from(key).toString("latin1")),
+      read: (keys, _bytesMax, done) =>
+        done(
+          undefined,
+          keys.map((key) => contents.get(Buffer.from(key).toString("latin1"))),
+        ),
       scan: () => {
         throw new Error("storage reads only single keys of this snapshot");
       },

@@ -223,7 +223,7 @@ describe("a log", () => {
     f.put(rowKeyOf("b"));
     const durable = f.replica.log.durable((key) => f.commit.readDurable(key));
     expect([durable.read(actor, 1)?.rowKey, durable.read(actor, 2)]).toEqual([rowKeyOf("a"), undefined]);
-    expect([...durable.dotsAfter(undefined)]).toMatchObject([{ partition: PARTITION, actor, counter: 1 }]);
+    expect([...durable.dotsAfter(undefined)]).toEqual([{ actor, counter: 1 }]);
     expect(f.replica.log.read(actor, 2)?.rowKey).toBe(rowKeyOf("b"));
   });
 });

@@ -82,16 +82,20 @@ describe("the contents of a log", () => {
     expect([contents.read(B, 7)?.rowKey, contents.tailSize]).toEqual([rowKeyOf("again"), 5]);
   });
 
-  it("list their dots by actor and counter after a given one, without those of a chunk that is gone", () => {
+  it("list their dots by actor and counter after a given one, and read no chunk for that", () => {
     const log = new Log();
     log.addChunk(10, B, [1, 2]);
     log.addChunk(20, B, [3]);
-    log.records.delete(chunkKey(PARTITION, 20));
     for (const each of [logged(C, 1), logged(A, 2), logged(B, 4)]) log.contents.add(each);
     const dotsAfter = (last?: Dot) =>
       [...log.contents.dotsAfter(last)].map(({ actor, counter }) => dot(actor, counter));
-    expect(dotsAfter()).toEqual([dot(A, 2), dot(B, 1), dot(B, 2), dot(B, 4), dot(C, 1)]);
-    expect(dotsAfter(dot(B, 1))).toEqual([dot(B, 2), dot(B, 4), dot(C, 1)]);
+    expect(dotsAfter()).toEqual([dot(A, 2), dot(B, 1), dot(B, 2), dot(B, 3), dot(B, 4), dot(C, 1)]);
+    expect(dotsAfter(dot(B, 1))).toEqual([dot(B, 2), dot(B, 3), dot(B, 4), dot(C, 1)]);
+    expect([3, 4].map((counter) => log.contents.keyOf(dot(B, counter)))).toEqual([
+      chunkKey(PARTITION, 20),
+      undefined,
+    ]);
+    expect(log.reads).toEqual([]);
     expect(log.contents.tailDots()).toMatchObject([dot(A, 2), dot(B, 4), dot(C, 1)]);
   });
 
@@ -138,7 +142,7 @@ describe("the contents of a log", () => {
     log.contents.add(logged(B, 16, 31));
     const view = log.contents.before(31, log.readRecord);
     const sent = (after: number | undefined) =>
-      [...(view.chunksAfter(after) ?? [])].map(([key, record]) => [
+      [...(view.chunksAfter(after) ?? [])].map(({ key, record = log.records.get(key) ?? Buffer.of() }) => [
         addressOfChunk(key).number,
         openRecord(key, record, readLoggedDots).map(({ counter }) => counter),
       ]);

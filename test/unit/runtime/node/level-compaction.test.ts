@@ -1,0 +1,72 @@
+/** The fault of LevelDB that `level-iterators.ts` describes, with compactions that the test chooses. */
+import { randomBytes } from "node:crypto";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { Level } from "level";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { LevelStore } from "../../../../src/runtime/node/index.js";
+
+const EVERYTHING = { from: Buffer.from("a"), to: Buffer.from("z") };
+const VERSIONS = 6;
+
+let folder: string;
+let database: Level<Buffer, Buffer>;
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), "atoll-compaction-"));
+  database = new Level(join(folder, "store"), { keyEncoding: "buffer", valueEncoding: "buffer" });
+  await database.open();
+});
+
+afterEach(async () => {
+  await database.close();
+  await rm(folder, { recursive: true });
+});
+
+async function openStore(): Promise<LevelStore> {
+  const store = await promisify(LevelStore.open)(database);
+  if (store === undefined) throw new Error("the store did not open");
+  return store;
+}
+
+/** LevelDB first writes what it has in memory to a table. */
+function compact(from: string, to = from): Promise<void> {
+  return Reflect.apply(Reflect.get(database, "compactRange"), database, [Buffer.from(from), Buffer.from(to)]);
+}
+
+/** Leaves `a` and `x` in level 2, and `b` and the values of `k` in level 1. These fill two tables if LevelDB keeps them all. */
+async function overwriteOften(): Promise<void> {
+  for (const keys of [["a"], ["x"], ["b", "k", "x"]]) {
+    for (const key of keys) await database.put(Buffer.from(key), Buffer.of(0));
+    await compact("z");
+  }
+  for (let version = 1; version <= VERSIONS; version++)
+    await database.put(Buffer.from("k"), Buffer.concat([Buffer.of(version), randomBytes(600_000)]));
+  await compact("k");
+}
+
+/** Moves the first table of level 1 down. */
+async function versionAfterCompaction(): Promise<number | undefined> {
+  await compact("a", "b");
+  return database.getSync(Buffer.from("k"))?.[0];
+}
+
+it("brings an old value back if LevelDB has a snapshot of its own", async () => {
+  const snapshot = database.snapshot();
+  await overwriteOften();
+  await snapshot.close();
+  expect(await versionAfterCompaction()).toBeLessThan(VERSIONS);
+});
+
+it("keeps the newest value beside a snapshot of the store, which still shows its moment", async () => {
+  const store = await openStore();
+  await database.put(Buffer.from("a"), Buffer.from("before"));
+  const snapshot = store.snapshot([EVERYTHING]);
+  await overwriteOften();
+  expect(await versionAfterCompaction()).toBe(VERSIONS);
+  const page = await promisify(snapshot.scan.bind(snapshot))(EVERYTHING, { entries: 9, bytes: 99 });
+  expect(page.entries.map(String)).toEqual(["a,before"]);
+  snapshot.close();
+});
