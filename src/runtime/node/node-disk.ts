@@ -18,6 +18,7 @@ import { findLogDamage } from "./level-log.js";
 import type { FoundManifest } from "./level-manifest.js";
 import { findNeeds, removeStrayTables, type StoreNeeds, takeBackLost } from "./level-needs.js";
 import { checkUnused, compactAll, repairStore } from "./level-repair.js";
+import { rewriteSplitKeys } from "./level-split-keys.js";
 import { LevelStore } from "./level-store.js";
 import { findDamagedTable, TableCheck, tablesIn } from "./level-tables.js";
 import { makeFolder } from "./make-folder.js";
@@ -147,7 +148,7 @@ export class NodeDisk implements Disk {
     }
     const isWhole = found.kind === "none" || (found.kind === "whole" && found.isCurrent);
     if (isWhole && !wasDue && !(await this.#hasDamagedTable())) {
-      const opened = await this.#openLevel();
+      const opened = await this.#openLevel(found);
       if (opened instanceof LevelStore) return { store: opened, wasRepaired: damage !== undefined };
       if (opened.code !== "CORRUPT") throw opened;
     }
@@ -239,7 +240,7 @@ export class NodeDisk implements Disk {
     this.#markRepairDue();
     this.#begin("the store is repaired: all its tables are read");
     const plan = { folder: this.#storeFolder, aside: this.#aside, found, log: this.#log };
-    const store = await this.#openLevel(await repairStore(plan));
+    const store = await this.#openLevel(found, await repairStore(plan));
     if (store instanceof LevelStore) return store;
     if (store.code !== "CORRUPT" || found.kind !== "whole") throw store;
     // LevelDB does not believe the MANIFEST.
@@ -253,7 +254,7 @@ export class NodeDisk implements Disk {
   }
 
   /** @param isDisordered what it reads may be old before all was compacted */
-  async #openLevel(isDisordered = false): Promise<LevelStore | StoreError> {
+  async #openLevel(found: FoundManifest, isDisordered = false): Promise<LevelStore | StoreError> {
     const wasUnchecked = existsSync(this.#uncheckedMarker);
     createDurably(this.#uncheckedMarker);
     const database = new Level<Buffer, Buffer>(this.#storeFolder, LEVEL_OPTIONS);
@@ -287,6 +288,12 @@ export class NodeDisk implements Disk {
     if (store instanceof StoreError) {
       if (!wasUnchecked) forgetMarker();
       return store;
+    }
+    try {
+      if (found.kind === "whole") await rewriteSplitKeys(store, found.manifest.tables);
+    } catch (error) {
+      await new Promise<void>((resolve) => store.close(resolve));
+      throw error;
     }
     if (isDisordered) await this.#compact(database, store);
     check.start({

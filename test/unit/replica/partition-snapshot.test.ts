@@ -115,6 +115,25 @@ describe("a snapshot of a replica", () => {
     },
   );
 
+  it("names the rows of a stretch of the log in parts, if its chunks are large", () => {
+    const f = new ReplicaFixture();
+    const rowKeys = Array.from({ length: 100 }, (_, at) => rowKeyOf(String(at).padEnd(4_000)));
+    withKnobs({ "log-chunk-entries": 1 }, () => {
+      for (const rowKey of rowKeys) {
+        f.put(rowKey);
+        f.settle();
+      }
+    });
+    const snapshot = snapshotOf(f);
+    const from = (first: number) =>
+      answerOf<readonly RowKey[] | undefined>(f, (done) =>
+        snapshot.rowsWritten(dot(f.actor, 100), first, done),
+      ) ?? [];
+    const { length } = from(1);
+    expect(length).toBeLessThan(100);
+    expect([...from(1), ...from(length + 1)]).toEqual(rowKeys);
+  });
+
   it("answers nothing once it is closed", () => {
     const f = withRows();
     const snapshot = snapshotOf(f);
@@ -139,6 +158,13 @@ describe("the pages of a copy", () => {
       expect(pagesOf(f, { ...AMPLE, entries: 2 }, logAs).map(kindsOf)).toEqual(kinds);
     },
   );
+
+  it("go on after a part of the log of which nothing can be read", () => {
+    const f = withRows(true);
+    const { actor } = f;
+    for (const counter of [1, 2]) f.rot(logKey(PARTITION, actor, counter));
+    expect(pagesOf(f, { ...AMPLE, entries: 2 }, "entries").map(kindsOf)).toEqual(["l", "rr", "r"]);
+  });
 
   it("end with the log entry that reaches the limit of bytes", () => {
     const f = withRows();

@@ -1,12 +1,13 @@
-/** The fault of LevelDB that `level-iterators.ts` describes, with compactions that the test chooses. */
+/** The fault of LevelDB that `level-moment.ts` describes, with compactions that the test chooses. */
 import { randomBytes } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { Level } from "level";
-import { afterEach, beforeEach, expect, it } from "vitest";
-import { LevelStore } from "../../../../src/runtime/node/index.js";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { LevelStore, NodeDisk } from "../../../../src/runtime/node/index.js";
+import { SILENT } from "../../server/server-fixture.js";
 
 const EVERYTHING = { from: Buffer.from("a"), to: Buffer.from("z") };
 const VERSIONS = 6;
@@ -37,13 +38,14 @@ function compact(from: string, to = from): Promise<void> {
 }
 
 /** Leaves `a` and `x` in level 2, and `b` and the values of `k` in level 1. These fill two tables if LevelDB keeps them all. */
-async function overwriteOften(): Promise<void> {
+async function overwriteOften(isDeleted = false): Promise<void> {
   for (const keys of [["a"], ["x"], ["b", "k", "x"]]) {
     for (const key of keys) await database.put(Buffer.from(key), Buffer.of(0));
     await compact("z");
   }
   for (let version = 1; version <= VERSIONS; version++)
     await database.put(Buffer.from("k"), Buffer.concat([Buffer.of(version), randomBytes(600_000)]));
+  if (isDeleted) await database.del(Buffer.from("k"));
   await compact("k");
 }
 
@@ -69,4 +71,55 @@ it("keeps the newest value beside a snapshot of the store, which still shows its
   const page = await promisify(snapshot.scan.bind(snapshot))(EVERYTHING, { entries: 9, bytes: 99 });
   expect(page.entries.map(String)).toEqual(["a,before"]);
   snapshot.close();
+});
+
+it("leaves no snapshot open while it scans or clears", async () => {
+  const store = await openStore();
+  const [iterator, clear] = [vi.spyOn(database, "iterator"), vi.spyOn(database, "clear")];
+  const reading = [
+    promisify(store.scan.bind(store))(EVERYTHING, 1),
+    promisify(store.clear.bind(store))(EVERYTHING),
+  ];
+  // Without a snapshot in the options, `level` would make one.
+  const snapshots = [iterator, clear].map(({ mock }) => mock.calls[0]?.[0].snapshot);
+  for (const snapshot of snapshots)
+    expect(() => Object.getPrototypeOf(snapshot).ref.call(snapshot)).toThrow("Snapshot is not open");
+  await Promise.all(reading);
+});
+
+it.each([
+  [false, VERSIONS],
+  [true, undefined],
+])("mends a store in which an earlier version has split a key (deleted: %s)", async (isDeleted, version) => {
+  const snapshot = database.snapshot();
+  await overwriteOften(isDeleted);
+  await snapshot.close();
+  await database.close();
+  const disk = new NodeDisk(folder, SILENT);
+  const store = await promisify(disk.openStore.bind(disk))();
+  await new Promise<void>((resolve) => store?.close(resolve));
+  disk.close();
+  await database.open();
+  expect(await versionAfterCompaction()).toBe(version);
+  await compact("a", "z");
+  expect(database.getSync(Buffer.from("k"))?.[0]).toBe(version);
+});
+
+it("fails a read of a snapshot that has skipped a table, and does not call its keys absent", async () => {
+  // The second table has more entries than are read ahead.
+  for (const keys of [["b"], Array.from({ length: 100 }, (_, at) => `k${at}`)]) {
+    for (const key of keys) await database.put(Buffer.from(key), Buffer.of(1));
+    await compact("z");
+  }
+  await database.close();
+  await database.open();
+  const [first = ""] = (await readdir(database.location)).filter((name) => name.endsWith(".ldb")).sort();
+  await rm(join(database.location, first));
+  const store = await openStore();
+  const [read, scanned] = [store.snapshot([EVERYTHING]), store.snapshot([EVERYTHING])];
+  await expect(promisify(read.read.bind(read))([Buffer.from("b")], 99)).rejects.toMatchObject({ code: "IO" });
+  const beforeK = { ...EVERYTHING, to: Buffer.from("c") };
+  await expect(
+    promisify(scanned.scan.bind(scanned))(beforeK, { entries: 1, bytes: 99 }),
+  ).rejects.toMatchObject({ code: "IO" });
 });
