@@ -1,6 +1,6 @@
 /**
- * Which buckets there are, and about how much is in them. Small buckets are counted. Of large ones, some partitions are counted, and the
- * others taken to be alike, since keys are spread by their hash.
+ * Which buckets there are, and about how much is in them. Small buckets are counted. Of the partitions in which a bucket is large, some are
+ * counted, and the others taken to be alike, since keys are spread by their hash. Rows are taken to be as large as those that were read.
  */
 import { decodeRowKey, type RowKey, rowKeysOfBucket, rowKeyType } from "../codec/index.js";
 import type { DataType } from "../crdt/index.js";
@@ -29,11 +29,11 @@ export interface BucketContents {
 interface Found {
   readonly bucket: string;
   readonly type: DataType;
+  /** At first without those of `largeIn`. */
   rows: number;
-  bytes: number;
-  isLarge: boolean;
-  /** Only some of its values were read. */
-  isSampled: boolean;
+  readonly largeIn: PartitionReplica[];
+  readRows: number;
+  readBytes: number;
 }
 
 const EVERYTHING = { prefix: Buffer.alloc(0), start: Buffer.alloc(0), end: undefined };
@@ -48,14 +48,15 @@ export function bucketContents(
   const walk = (at: number): void => {
     const replica = replicas[at];
     if (replica === undefined || found.size >= BUCKETS_MAX)
-      return estimate([...found.values()].filter(({ isLarge }) => isLarge));
+      return estimate([...found.values()].filter(({ largeIn }) => largeIn.length > 0));
     findIn(replica, undefined, found, (error) => (error === undefined ? walk(at + 1) : done(error, [])));
   };
   const answer = (): void => {
     const share = replicas.length === 0 ? 1 : partitionCount / replicas.length;
-    const contents = [...found.values()].map(({ bucket, bytes, isLarge, isSampled, rows, type }) => ({
-      ...{ bucket, type, rows: Math.round(rows * share), bytes: Math.round(bytes * share) },
-      isEstimated: isLarge || isSampled || share !== 1,
+    const contents = [...found.values()].map(({ bucket, largeIn, readBytes, readRows, rows, type }) => ({
+      ...{ bucket, type, rows: Math.round(rows * share) },
+      bytes: Math.round((readBytes * rows * share) / Math.max(1, readRows)),
+      isEstimated: largeIn.length > 0 || readRows < rows || share !== 1,
     }));
     done(
       undefined,
@@ -65,7 +66,7 @@ export function bucketContents(
   const estimate = (large: Found[]): void => {
     const next = large.pop();
     if (next === undefined) return answer();
-    sample(replicas, next, (error) => (error === undefined ? estimate(large) : done(error, [])));
+    sample(next, (error) => (error === undefined ? estimate(large) : done(error, [])));
   };
   walk(0);
 }
@@ -84,38 +85,32 @@ function findIn(
     replica.rows.scanWithin(range, COUNTED_ROWS, "durable", (failure, rowKeys) => {
       if (failure !== undefined) return done(failure);
       const name = `${type}/${bucket}`;
-      const known = found.get(name) ?? { bucket, type, rows: 0, bytes: 0, isLarge: false, isSampled: false };
+      const known = found.get(name) ?? { bucket, type, rows: 0, largeIn: [], readRows: 0, readBytes: 0 };
       found.set(name, known);
-      known.rows += rowKeys.length;
+      if (rowKeys.length === COUNTED_ROWS) known.largeIn.push(replica);
+      else known.rows += rowKeys.length;
       try {
-        const { bytes, isAll } = bytesOf(replica, rowKeys);
-        known.bytes += bytes;
-        known.isSampled ||= !isAll;
+        readSome(replica, rowKeys, known);
       } catch (unreadable) {
         // The caller hears of it, and the node ends for it.
         if (unreadable instanceof StoreError) done(unreadable);
         throw unreadable;
       }
-      known.isLarge ||= rowKeys.length === COUNTED_ROWS;
       if (found.size >= BUCKETS_MAX) done(undefined);
       else findIn(replica, range.to, found, done);
     });
   });
 }
 
-function sample(
-  replicas: readonly PartitionReplica[],
-  bucket: Found,
-  done: (error: Error | undefined) => void,
-): void {
+/** Adds the rows of the partitions in which the bucket is large. */
+function sample(bucket: Found, done: (error: Error | undefined) => void): void {
+  const replicas = bucket.largeIn;
   const range = rowKeysOfBucket(bucket.type, bucket.bucket, EVERYTHING, false);
-  const meanBytes = bucket.bytes / Math.max(1, bucket.rows);
   let [rows, counted] = [0, 0];
   const next = (from: RowKey): void => {
     const replica = replicas[counted];
     if (replica === undefined || (from === range.from && rows >= SAMPLED_ROWS)) {
-      bucket.rows = (rows * replicas.length) / Math.max(1, counted);
-      bucket.bytes = bucket.rows * meanBytes;
+      bucket.rows += (rows * replicas.length) / Math.max(1, counted);
       return done(undefined);
     }
     replica.rows.scanWithin({ ...range, from }, PAGE_ROWS, "durable", (error, rowKeys) => {
@@ -130,17 +125,13 @@ function sample(
   next(range.from);
 }
 
-/** Large rows are taken to be alike once some were read: live requests wait for that long. */
-function bytesOf(
-  replica: PartitionReplica,
-  rowKeys: readonly RowKey[],
-): { readonly bytes: number; readonly isAll: boolean } {
-  let [bytes, read] = [0, 0];
+/** Stops early at large rows, because live requests wait for it. */
+function readSome(replica: PartitionReplica, rowKeys: readonly RowKey[], bucket: Found): void {
+  const before = bucket.readBytes;
   for (const rowKey of rowKeys) {
-    if (bytes >= READ_BYTES) break;
-    read++;
+    if (bucket.readBytes - before >= READ_BYTES) return;
+    bucket.readRows++;
     for (const { payload } of replica.rows.readDurable(rowKey).live)
-      bytes += rowKey.length + payload.data.length;
+      bucket.readBytes += rowKey.length + payload.data.length;
   }
-  return { bytes: (bytes * rowKeys.length) / Math.max(1, read), isAll: read === rowKeys.length };
 }

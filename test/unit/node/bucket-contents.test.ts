@@ -116,6 +116,19 @@ describe("the contents of buckets", () => {
     expect(disk.rowsListed).toBeLessThan(180_000);
   });
 
+  it("of a bucket that is large in one partition, as with one large set, do not count it for the others", () => {
+    const disk = new ListedRows();
+    const replicas = [disk.replica(keysOf("a", 25_000)), disk.replica(keysOf("a", 3)), disk.replica([])];
+    expect(told(disk, replicas)).toEqual(once(bucket("a", 25_003, true)));
+  });
+
+  it("weigh a large value like any other that was read, and not by the rows of its partition", () => {
+    const disk = new ListedRows();
+    const small = Array(20).fill(disk.replica(keysOf("a", 50)));
+    const [answer] = told(disk, [disk.replica(keysOf("a", 50), 1_000_000), ...small]);
+    expect(answer?.contents[0]?.bytes).toBeLessThan(2_000_000);
+  });
+
   it("of a bucket with large values are estimated from the first of them", () => {
     const disk = new ListedRows();
     const replicas = [disk.replica(keysOf("a", 40), 200_000), disk.replica(keysOf("a", 1), 200_000)];
