@@ -166,6 +166,18 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "snapshot-left-open",
+    rule: "snapshots",
+    why: "a snapshot of LevelDB costs nothing but room on the disk",
+    edits: [
+      {
+        file: "src/runtime/node/level-moment.ts",
+        find: "    snapshot.close().catch(doNothing);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "backup-of-what-is-under-way",
     rule: "1, backups",
     why: "a snapshot of the store is one moment, so it may be taken at any",
