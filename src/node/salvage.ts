@@ -9,7 +9,14 @@ import { Context, VersionVector } from "../causality/index.js";
 import { openUnlessDamaged, type RowKey, readRow, sealRecord, writeRow } from "../codec/index.js";
 import { newDoubt } from "../replica/index.js";
 import { catchUpKey } from "../replication/index.js";
-import { type Change, type Entry, type Store, StoreError, type StoreSnapshot } from "../runtime/index.js";
+import {
+  type Change,
+  type Entry,
+  type KeyRange,
+  type Store,
+  StoreError,
+  type StoreSnapshot,
+} from "../runtime/index.js";
 import { aheadKey, rowKeyOf, rowRange, type StoreKey, sketchKey } from "../storage/index.js";
 import { lossIn } from "./stored-logs.js";
 import { partitionChange } from "./stored-state.js";
@@ -61,7 +68,7 @@ function salvageRows(
     if (error instanceof StoreError) return done(error);
     throw error;
   }
-  snapshot.scan(rows, PAGE, (error, { entries, isLast }) => {
+  readPage(snapshot, rows, (error, { entries, isLast }) => {
     snapshot.close();
     const [last] = entries.at(-1) ?? [];
     if (error !== undefined || last === undefined) return done(error);
@@ -73,6 +80,17 @@ function salvageRows(
         salvageRows(store, partition, rowKeyOf(last.toString("latin1") as StoreKey), done);
       },
     );
+  });
+}
+
+function readPage(
+  snapshot: StoreSnapshot,
+  range: KeyRange,
+  done: Parameters<StoreSnapshot["scan"]>[2],
+): void {
+  snapshot.scan(range, PAGE, (error, page) => {
+    if (error !== undefined) done(error, page);
+    else snapshot.verify((fault) => done(fault, page));
   });
 }
 

@@ -174,6 +174,11 @@ export class PartitionSnapshot {
     else this.#entryPage(key && dotOfLogKey(key), most, logAs === "entries and index", onPage);
   }
 
+  /** Calls back if all that was read is right, which is not sure before. Nothing can be read afterwards. */
+  verify(done: () => void): void {
+    this.#stored.verify(done);
+  }
+
   /** Further calls do nothing. */
   close(): void {
     this.#stored.close();

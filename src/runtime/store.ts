@@ -32,7 +32,8 @@ export interface Store {
 
 /**
  * Ranges of a store as they were at one moment. The disk keeps the files of that moment until the snapshot is closed. Each read stays within
- * one of the ranges, and never calls back before it returns.
+ * one of the ranges, and never calls back before it returns. A read may pass over a file that it cannot read, so nothing that was read
+ * counts before `verify` has succeeded.
  */
 export interface StoreSnapshot {
   /** Reads the values of the keys, and stops after the one with which they reach `bytesMax`. Keys in ascending order cost least. */
@@ -41,15 +42,14 @@ export interface StoreSnapshot {
     bytesMax: number,
     done: (error: StoreError | undefined, values: readonly (Buffer | undefined)[]) => void,
   ): void;
-  /**
-   * Reads a page of `range`, forwards. It ends with the entry that reaches one of the limits, or with the range. A disk that fails may
-   * show only at the last page, and the pages before it are then worthless.
-   */
+  /** Reads a page of `range`, forwards. It ends with the entry that reaches one of the limits, or with the range. */
   scan(
     range: Pick<KeyRange, "from" | "to">,
     most: PageLimits,
     done: (error: StoreError | undefined, page: Page) => void,
   ): void;
+  /** Fails if a read has passed over something. Otherwise it closes the snapshot. */
+  verify(done: (error: StoreError | undefined) => void): void;
   /** Later reads fail. Idempotent. */
   close(): void;
 }

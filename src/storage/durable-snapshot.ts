@@ -50,6 +50,11 @@ export class DurableSnapshot {
     );
   }
 
+  /** Calls back if all that was read is right; see `StoreSnapshot`. Nothing can be read afterwards. */
+  verify(done: () => void): void {
+    this.#snapshot.verify((error) => this.#answer(error, done));
+  }
+
   /** Further calls do nothing. */
   close(): void {
     this.#isClosed = true;

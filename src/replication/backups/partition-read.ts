@@ -121,7 +121,9 @@ export class PartitionRead {
       const isDeleted = !isShown(reading);
       if (!isDeleted || !this.isComplete) rows.push({ rowKey, reading, isDeleted });
     }
-    this.#answer({ kind: "page", rows, isLast });
+    const answer = (): void => this.#answer({ kind: "page", rows, isLast });
+    if (isLast) this.#parts.snapshot.verify(answer);
+    else answer();
   }
 
   #answer(page: PartitionPage | Failure): void {

@@ -21,6 +21,8 @@ interface Served {
   timer: Timer;
   /** The link to the peer has broken since its last request. */
   isInterrupted: boolean;
+  /** It is kept for a repeated request, because the snapshot cannot be read once it is verified. */
+  lastPage?: CatchUpPage["body"];
 }
 
 export class ServedCopies {
@@ -94,6 +96,10 @@ export class ServedCopies {
       this.#end(name);
       return void answer(refused("the source has nothing, or was in doubt"));
     }
+    const finish = (page: CatchUpPage["body"]): void => {
+      if (answer(page) && this.#served.get(name) === served) this.#end(name);
+    };
+    if (served.lastPage !== undefined) return finish(served.lastPage);
     const part = this.#environment.live.isPresent ? PART_BESIDE_LIVE : 1;
     const most = { entries: knob("copy-page-entries", PAGE_ENTRIES * part), bytes: this.#pageBytes * part };
     const features = this.#environment.liveness.featuresOf(from);
@@ -105,7 +111,11 @@ export class ServedCopies {
           : "entries and index";
     served.snapshot.stored(after, most, logAs, (entries, isLast) => {
       const page = { kind: "copy", target: record.clock, floor: record.floor, entries, isLast } as const;
-      if (answer(page) && isLast && this.#served.get(name) === served) this.#end(name);
+      if (!isLast) return void answer(page);
+      served.snapshot.verify(() => {
+        served.lastPage = page;
+        finish(page);
+      });
     });
   }
 

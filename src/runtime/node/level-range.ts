@@ -4,34 +4,30 @@
  *
  * The methods reject with what the database throws. Call one at a time.
  */
-import type { AbstractIterator, AbstractSnapshot } from "abstract-level";
+import type { AbstractSnapshot } from "abstract-level";
 import type { Entry, KeyRange, Page, PageLimits } from "../store.js";
-import { asBuffer, type LevelDatabase } from "./level-database.js";
+import type { LevelDatabase } from "./level-database.js";
+import { LevelIterator } from "./level-iterator.js";
 
-/** How much one trip to LevelDB's thread brings back. */
-const TRIP_BYTES = 256 * 1024;
-/** Keys that are asked for one by one often lie close together, and a trip costs about as much as so many entries. */
+/** Keys that are asked for one by one often lie close together, and a trip to LevelDB's thread costs about as much as so many entries. */
 const READ_AHEAD = 32;
 
 const ZERO = Buffer.of(0);
-const HIGHEST = Buffer.alloc(16, 0xff);
 
 export class LevelRange {
-  readonly from: Buffer;
-  readonly to: Buffer;
-  readonly #iterator: AbstractIterator<LevelDatabase, Buffer, Buffer>;
+  readonly from: Uint8Array;
+  readonly to: Uint8Array;
+  readonly #iterator: LevelIterator;
   /** All entries from `#position` on that the iterator has passed. */
   #ahead: readonly Entry[] = [];
   #position: Uint8Array;
-  /** The iterator has reached the end of the range, and has found no fault. */
   #isAtEnd = false;
 
   constructor(database: LevelDatabase, { from, to }: KeyRange, snapshot: AbstractSnapshot) {
-    this.from = asBuffer(from);
-    this.to = asBuffer(to);
+    this.from = from;
+    this.to = to;
     this.#position = from;
-    const options = { gte: this.from, lt: this.to, highWaterMarkBytes: TRIP_BYTES, snapshot };
-    this.#iterator = database.iterator(options);
+    this.#iterator = new LevelIterator(database, { from, to }, snapshot);
   }
 
   /** See `StoreSnapshot`. */
@@ -48,7 +44,6 @@ export class LevelRange {
       bytes += value?.length ?? 0;
       if (bytes >= bytesMax) break;
     }
-    await this.#checkForFaults();
     return values;
   }
 
@@ -69,10 +64,13 @@ export class LevelRange {
       }
       this.#pass(taken);
       if (bytes >= most.bytes || entries.length >= most.entries) return { entries, isLast: false };
-      if (this.#isDrained) continue;
-      await this.#checkForFaults();
-      return { entries, isLast: true };
+      if (!this.#isDrained) return { entries, isLast: true };
     }
+  }
+
+  /** See `StoreSnapshot`. */
+  verify(): Promise<void> {
+    return this.#iterator.verify();
   }
 
   /** A read under way ends first. */
@@ -86,7 +84,7 @@ export class LevelRange {
   }
 
   async #fill(count: number): Promise<void> {
-    this.#ahead = await this.#iterator.nextv(count);
+    this.#ahead = await this.#iterator.next(count);
     this.#isAtEnd = this.#ahead.length === 0;
   }
 
@@ -97,7 +95,7 @@ export class LevelRange {
     this.#ahead = this.#ahead.slice(count);
   }
 
-  /** A seek blocks the thread until LevelDB has passed all deleted keys after this one, so it is left out wherever that is possible. */
+  /** A seek can block for long, so it is left out wherever the entries that were read ahead tell enough. */
   #moveTo(key: Uint8Array): void {
     const order = Buffer.compare(key, this.#position);
     if (order === 0) return;
@@ -105,18 +103,7 @@ export class LevelRange {
     this.#ahead = order > 0 ? this.#ahead.slice(countBelow(this.#ahead, key)) : [];
     if (order > 0 && !this.#isDrained) return;
     this.#isAtEnd = false;
-    this.#iterator.seek(asBuffer(key));
-  }
-
-  /** An iterator skips a table that it cannot read, and says so only at the end of its range. Until then, what it gave may be wrong. */
-  async #checkForFaults(): Promise<void> {
-    if (this.#isAtEnd) return;
-    const nearEnd = shortlyBefore(this.to);
-    if (nearEnd.compare(this.#position) > 0) this.#moveTo(nearEnd);
-    while (!this.#isAtEnd) {
-      this.#pass(this.#ahead.length);
-      await this.#fill(READ_AHEAD);
-    }
+    this.#iterator.seek(key);
   }
 }
 
@@ -124,10 +111,4 @@ export class LevelRange {
 function countBelow(entries: readonly Entry[], key: Uint8Array): number {
   if ((entries.at(-1)?.[0].compare(key) ?? -1) < 0) return entries.length;
   return entries.findIndex(([each]) => each.compare(key) >= 0);
-}
-
-/** A lower key, such that hardly any lies between the two. */
-function shortlyBefore(key: Buffer): Buffer {
-  const [start, last = 0] = [key.subarray(0, -1), key.at(-1)];
-  return last === 0 ? start : Buffer.concat([start, Buffer.of(last - 1), HIGHEST]);
 }

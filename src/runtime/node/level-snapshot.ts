@@ -38,6 +38,14 @@ export class LevelSnapshot implements StoreSnapshot {
     this.#inTurn(() => range.scan(part, most), NO_PAGE, done);
   }
 
+  verify(done: (error: StoreError | undefined) => void): void {
+    const verify = async (): Promise<void> => {
+      await Promise.all(this.#ranges.map((range) => range.verify()));
+      this.close();
+    };
+    this.#inTurn(verify, undefined, (error) => done(error));
+  }
+
   close(): void {
     this.#isOpen = false;
     for (const range of this.#ranges) range.close();

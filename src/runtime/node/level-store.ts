@@ -16,11 +16,9 @@ import {
 } from "../store.js";
 import { asBuffer, bytesOfKey, type LevelDatabase } from "./level-database.js";
 import { toStoreError } from "./level-error.js";
+import { LevelIterator } from "./level-iterator.js";
 import { atThisMoment } from "./level-moment.js";
 import { LevelSnapshot } from "./level-snapshot.js";
-
-/** How much one trip to LevelDB's thread brings back: enough to make trips rare, little enough to copy in a turn. */
-const SCAN_CHUNK_BYTES = 256 * 1024;
 
 const NO_KEY = Buffer.alloc(0);
 const NO_VALUE = Buffer.alloc(0);
@@ -188,27 +186,21 @@ export class LevelStore implements Store {
     if (limit <= 0 || Buffer.compare(range.from, range.to) >= 0) {
       return entries;
     }
-    const options = {
-      gte: asBuffer(range.from),
-      lt: asBuffer(range.to),
-      reverse: range.reverse === true,
-      values: range.keysOnly !== true,
-      limit,
-      highWaterMarkBytes: SCAN_CHUNK_BYTES,
-    };
-    const iterator = atThisMoment(this.#database, (snapshot) =>
-      this.#database.iterator({ ...options, snapshot }),
+    const iterator = atThisMoment(
+      this.#database,
+      (snapshot) => new LevelIterator(this.#database, range, snapshot),
     );
     try {
       while (entries.length < limit) {
-        const chunk = await iterator.nextv(limit - entries.length);
+        const chunk = await iterator.next(limit - entries.length);
         if (chunk.length === 0) {
-          break;
+          return entries;
         }
         for (const entry of chunk) {
-          entries.push(options.values ? entry : [entry[0], NO_VALUE]);
+          entries.push(range.keysOnly === true ? [entry[0], NO_VALUE] : entry);
         }
       }
+      await iterator.verify();
     } finally {
       await iterator.close();
     }
@@ -239,6 +231,8 @@ export class LevelStore implements Store {
       // A range that is cleared meanwhile makes the next flush a whole one again.
       this.#hasUnflushed = !sync;
       await batch.write(options);
+      // A removal of a range may have failed meanwhile. What stands behind its torn record in the log is never read again.
+      if (this.#failure !== undefined) throw this.#failure;
       if (sync && hasUnflushed) await this.#events.flushLogs();
     } catch (error) {
       this.#failure = this.#noted(toStoreError(error, "cannot write to the store"));
@@ -263,7 +257,12 @@ export class LevelStore implements Store {
         const problem = this.#refusal ?? this.#failure;
         if (problem !== undefined) throw problem;
         const part = { gte: asBuffer(from), lt: asBuffer(range.to), limit: CLEARED_AT_ONCE };
-        await atThisMoment(this.#database, (snapshot) => this.#database.clear({ ...part, snapshot }));
+        await atThisMoment(this.#database, (snapshot) => this.#database.clear({ ...part, snapshot })).catch(
+          (error: unknown) => {
+            this.#failure ??= toStoreError(error, "cannot remove a range from the store");
+            throw this.#failure;
+          },
+        );
         // The next part begins here, and not at the first key: LevelDB would have to pass all that was removed.
         const [left] = await this.#scan({ from, to: range.to, keysOnly: true }, 1);
         from = left?.[0];

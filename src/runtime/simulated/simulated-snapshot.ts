@@ -65,6 +65,11 @@ export class SimulatedSnapshot implements StoreSnapshot {
     this.#answer({ entries, isLast: bytes < most.bytes && entries.length < most.entries }, NO_PAGE, done);
   }
 
+  verify(done: (error: StoreError | undefined) => void): void {
+    this.#answer(undefined, undefined, (error) => done(error));
+    this.close();
+  }
+
   close(): void {
     this.#isOpen = false;
   }

@@ -78,6 +78,7 @@ const NULL_STORE: Store = {
         keys.map(() => undefined),
       ),
     scan: (_range, _most, done) => done(undefined, { entries: [], isLast: true }),
+    verify: (done) => done(undefined),
     close: () => undefined,
   }),
   close: (done) => done(),

@@ -150,6 +150,7 @@ export class FolderFixture {
           () => snapshot.scan(range, most, done),
           (error) => done(error, { entries: [], isLast: true }),
         ),
+      verify: (done) => this.#later("snapshot verify", () => snapshot.verify(done), done),
       close: () => {
         this.unclosed.delete(snapshot);
         snapshot.close();

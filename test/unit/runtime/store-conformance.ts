@@ -453,6 +453,14 @@ export function describeStore(name: string, makeFixture: () => Promise<StoreFixt
       );
     });
 
+    test("a snapshot that is verified is closed", async () => {
+      await write([put("a", "1"), put("b", "1")]);
+      const snapshot = store.snapshot([range("a", "c"), range("x", "z")]);
+      await page(snapshot, range("a", "c"), { entries: 1 });
+      expect(await settled((resolve) => snapshot.verify(resolve))).toBeUndefined();
+      await expect(read(snapshot, ["b"])).rejects.toMatchObject({ code: "CLOSED" });
+    });
+
     test("a snapshot answers CLOSED once it or its store is closed", async () => {
       await write([put("a", "1")]);
       const [closed, open] = [store.snapshot([EVERYTHING]), store.snapshot([EVERYTHING])];

@@ -125,6 +125,7 @@ export class ManualStore implements Store {
       scan: () => {
         throw new Error("storage reads only single keys of this snapshot");
       },
+      verify: (done) => done(undefined),
       close: () => undefined,
     };
   }

@@ -1,6 +1,6 @@
 /** The fault of LevelDB that `level-moment.ts` describes, with compactions that the test chooses. */
 import { randomBytes } from "node:crypto";
-import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -103,23 +103,4 @@ it.each([
   expect(await versionAfterCompaction()).toBe(version);
   await compact("a", "z");
   expect(database.getSync(Buffer.from("k"))?.[0]).toBe(version);
-});
-
-it("fails a read of a snapshot that has skipped a table, and does not call its keys absent", async () => {
-  // The second table has more entries than are read ahead.
-  for (const keys of [["b"], Array.from({ length: 100 }, (_, at) => `k${at}`)]) {
-    for (const key of keys) await database.put(Buffer.from(key), Buffer.of(1));
-    await compact("z");
-  }
-  await database.close();
-  await database.open();
-  const [first = ""] = (await readdir(database.location)).filter((name) => name.endsWith(".ldb")).sort();
-  await rm(join(database.location, first));
-  const store = await openStore();
-  const [read, scanned] = [store.snapshot([EVERYTHING]), store.snapshot([EVERYTHING])];
-  await expect(promisify(read.read.bind(read))([Buffer.from("b")], 99)).rejects.toMatchObject({ code: "IO" });
-  const beforeK = { ...EVERYTHING, to: Buffer.from("c") };
-  await expect(
-    promisify(scanned.scan.bind(scanned))(beforeK, { entries: 1, bytes: 99 }),
-  ).rejects.toMatchObject({ code: "IO" });
 });

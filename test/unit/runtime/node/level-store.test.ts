@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { Level } from "level";
 import { MemoryLevel } from "memory-level";
 import { expect, test } from "vitest";
@@ -73,6 +74,22 @@ test.each([
   ["LOCKED", levelError("LEVEL_LOCKED", "IO error: lock /d/LOCK: already held by process")],
 ])("reports %s, and refuses every write after the failed one", async (code, failure) => {
   expect(await codeOf(failure)).toEqual([code, code]);
+});
+
+test("acknowledges no write after a removal of a range has failed, not even one that was under way", async () => {
+  const database = new MemoryLevel<Buffer, Buffer>(ENCODINGS);
+  const failure = levelError("LEVEL_IO_ERROR", "IO error: /d/000005.log: No space left on device");
+  const store = await promisify(LevelStore.open)(database);
+  if (store === undefined) throw new Error("the store did not open");
+  const write = () => promisify(store.write.bind(store))([{ key: "k", value: Buffer.of(1) }], true);
+  Object.assign(database, { clear: () => Promise.reject(failure) });
+  const clearing = promisify(store.clear.bind(store))({ from: Buffer.from("a"), to: Buffer.from("b") });
+  const outcomes = [
+    ...(await Promise.allSettled([clearing, write()])),
+    ...(await Promise.allSettled([write()])),
+  ];
+  expect(outcomes).toMatchObject(Array(3).fill({ reason: { code: "DISK_FULL" } }));
+  await database.close();
 });
 
 function levelError(code: string, message: string): Error {
