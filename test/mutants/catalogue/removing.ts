@@ -61,6 +61,11 @@ export const REMOVING: readonly Mutant[] = [
         find: "node.history.isSecond || isLastCopy;",
         replace: "node.history.isSecond;",
       },
+      {
+        file: "src/node/unreplicated.ts",
+        find: "!this.#isLogWhole || !this.#shared.includesClosed(clock)",
+        replace: "!this.#isLogWhole",
+      },
     ],
   },
   {

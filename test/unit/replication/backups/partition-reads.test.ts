@@ -1,10 +1,10 @@
 /** When a node reads a partition for a backup, what it waits for, and what it sends. */
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { actorOf, type VersionVector } from "../../../../src/causality/index.js";
 import { decodeRowKey, encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
-import type { PartitionSnapshot } from "../../../../src/replica/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
+import { PartitionSnapshot } from "../../../../src/replica/partition-snapshot.js";
 import { PartitionReads } from "../../../../src/replication/backups/partition-reads.js";
 import type {
   Failure,
@@ -251,6 +251,19 @@ describe("the pages of a partition", () => {
     remove(lab, 1, "a");
     expect(rowsOf(lab, open(lab, 1))).toEqual(["b=1"]);
   });
+});
+
+it("gives no last page before all that was read is verified", () => {
+  const lab = new Lab({ eu: 1 });
+  put(lab, 1, "a", "1");
+  const verify = vi.spyOn(PartitionSnapshot.prototype, "verify").mockImplementation(() => undefined);
+  onTestFinished(() => verify.mockRestore());
+  const pages: unknown[] = [];
+  open(lab, 1).next((page) => pages.push(page));
+  lab.runFor(1_000);
+  expect(pages).toEqual([]);
+  verify.mock.calls[0]?.[0]();
+  expect(pages).toMatchObject([{ kind: "page", isLast: true }]);
 });
 
 describe("the beginning of a read of a partition", () => {

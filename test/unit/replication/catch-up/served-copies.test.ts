@@ -26,6 +26,7 @@ function source(rows = 3) {
     });
   const copies = new ServedCopies(node.environment, 1);
   const answers: CatchUpBody[] = [];
+  const link = { hasRoom: true };
   const request = (from: number, session: number, before?: CatchUpBody): void => {
     const copy = { after: before?.kind === "copy" ? before.entries.at(-1)?.[0] : undefined };
     const rest = { target: undefined, position: clockAt(0), rows: undefined };
@@ -33,7 +34,7 @@ function source(rows = 3) {
       from,
       { type: "catch-up-request", partition: 0, session, copy, ...rest },
       replica,
-      (body) => answers.push(body) > 0,
+      (body) => answers.push(body) > 0 && link.hasRoom,
     );
   };
   /** Asks for the page after `before`, or for the first one. */
@@ -44,7 +45,7 @@ function source(rows = 3) {
     expect(answers).toHaveLength(1);
     return answers[0];
   };
-  return { ask, copies, node, open, replica, request };
+  return { answers, ask, copies, link, node, open, replica, request };
 }
 
 describe("the snapshot of a copy", () => {
@@ -57,6 +58,26 @@ describe("the snapshot of a copy", () => {
       page = ask(2, 1, page);
     }
     expect([page?.kind, open.size, node.host.armedTimers]).toEqual(["copy", 0, 0]);
+  });
+
+  it("gives its last page again if the link has dropped it", () => {
+    const { ask, link, open } = source();
+    link.hasRoom = false;
+    let [before, page]: (CatchUpBody | undefined)[] = [undefined, ask(2, 1)];
+    while (page?.kind === "copy" && !page.isLast) [before, page] = [page, ask(2, 1, page)];
+    link.hasRoom = true;
+    expect([ask(2, 1, before), open.size]).toEqual([page, 0]);
+  });
+
+  it("gives no last page before all that was read is verified", () => {
+    const { answers, ask, node, open, request } = source();
+    ask(2, 1);
+    for (const snapshot of open) Object.assign(snapshot, { verify: () => undefined });
+    for (let asked = 0; asked < 10; asked++) {
+      request(2, 1, answers.at(-1));
+      node.settle();
+    }
+    expect(answers.map((page) => page.kind === "copy" && page.isLast)).toEqual([false, false, false, false]);
   });
 
   it("gives each page the clock of its moment, whatever the source has written since", () => {
