@@ -13,3 +13,15 @@ export function asBuffer(bytes: Uint8Array): Buffer {
 export function bytesOfKey(key: Key): Buffer {
   return typeof key === "string" ? Buffer.from(key, "latin1") : asBuffer(key);
 }
+
+/** No key of a node begins with so many bytes 0xff: it begins with a letter. */
+export const BEHIND_ALL_KEYS = Buffer.alloc(16, 0xff);
+
+/**
+ * Has LevelDB write its memory to a table, merge the tables of a range, and delete those that nobody needs any more. Undefined if the
+ * database cannot do that: `level` offers it in Node, though its types are those of all platforms.
+ */
+export function compactRange(database: object, from: Buffer, to: Buffer): Promise<void> | undefined {
+  const method: unknown = Reflect.get(database, "compactRange");
+  return typeof method === "function" ? Reflect.apply(method, database, [from, to]) : undefined;
+}

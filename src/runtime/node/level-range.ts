@@ -74,9 +74,9 @@ export class LevelRange {
   }
 
   /** A read under way ends first. */
-  close(): void {
+  close(): Promise<void> {
     this.#ahead = [];
-    this.#iterator.close().catch(() => undefined);
+    return this.#iterator.close();
   }
 
   get #isDrained(): boolean {

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { Level } from "level";
 import type { Log } from "../log.js";
 import { StoreError } from "../store.js";
+import { BEHIND_ALL_KEYS, compactRange } from "./level-database.js";
 import { toStoreError } from "./level-error.js";
 import { type FoundManifest, type Manifest, numberOf, type Table, writeManifest } from "./level-manifest.js";
 import { isTableIntact, type Span, spanOf } from "./level-table.js";
@@ -91,8 +92,6 @@ function reportAside({ folder, aside, log }: RepairPlan, name: string): void {
   log.error({ path }, "a table of the store is damaged; it was set aside, and the store goes on without it");
 }
 
-/** No key of a node begins with so many bytes 0xff: it begins with a letter. */
-const BEHIND_ALL_KEYS = Buffer.alloc(16, 0xff);
 const PROGRESS_MS = 5_000;
 
 /**
@@ -105,9 +104,6 @@ export async function compactAll(
   folder: string,
   progress: (percent: number) => void,
 ): Promise<void> {
-  // `level` offers it in Node, though its types are those of all platforms.
-  const method: unknown = Reflect.get(database, "compactRange");
-  if (typeof method !== "function") throw new StoreError("IO", "this build of LevelDB cannot compact");
   const before = await tablesIn(folder);
   const bytesBefore = await bytesOf(folder, before);
   const look = async (): Promise<void> => {
@@ -117,7 +113,9 @@ export async function compactAll(
   // What cannot be told now may be the next time.
   const timer = setInterval(() => void look().catch(() => undefined), PROGRESS_MS).unref();
   try {
-    await Reflect.apply(method, database, [Buffer.alloc(0), BEHIND_ALL_KEYS]);
+    const compacting = compactRange(database, Buffer.alloc(0), BEHIND_ALL_KEYS);
+    if (compacting === undefined) throw new StoreError("IO", "this build of LevelDB cannot compact");
+    await compacting;
   } finally {
     clearInterval(timer);
   }

@@ -11,6 +11,8 @@ interface SnapshotOwner {
   readonly refusal: StoreError | undefined;
   /** A read failed with this. */
   failed(error: unknown): StoreError;
+  /** The snapshot keeps no table any more. */
+  closed(): void;
 }
 
 export class LevelSnapshot implements StoreSnapshot {
@@ -47,8 +49,9 @@ export class LevelSnapshot implements StoreSnapshot {
   }
 
   close(): void {
+    if (!this.#isOpen) return;
     this.#isOpen = false;
-    for (const range of this.#ranges) range.close();
+    void Promise.allSettled(this.#ranges.map((range) => range.close())).then(() => this.#owner.closed());
   }
 
   #inTurn<Result>(

@@ -14,7 +14,7 @@ import {
   StoreError,
   type StoreSnapshot,
 } from "../store.js";
-import { asBuffer, bytesOfKey, type LevelDatabase } from "./level-database.js";
+import { asBuffer, BEHIND_ALL_KEYS, bytesOfKey, compactRange, type LevelDatabase } from "./level-database.js";
 import { toStoreError } from "./level-error.js";
 import { LevelIterator } from "./level-iterator.js";
 import { atThisMoment } from "./level-moment.js";
@@ -49,6 +49,8 @@ const UNHEARD: StoreEvents = {
 
 /** Some tenths of a second on a slow disk. */
 const CLEARED_AT_ONCE = 20_000;
+/** With fewer bytes written during a snapshot, compactions have replaced few of its tables, or none. */
+const REPLACING_BYTES = 8 * 1024 * 1024;
 
 export class LevelStore implements Store {
   readonly #database: LevelDatabase;
@@ -61,6 +63,10 @@ export class LevelStore implements Store {
   #hasUnflushed = false;
   /** Ranges that are being cleared. */
   #clears = 0;
+  /** The bytes of all values that were written since the store was opened. */
+  #writtenBytes = 0;
+  /** Whether replaced tables are being deleted, and whether more have come since. */
+  #deleting: "no" | "yes" | "again" = "no";
   #closing: Promise<void> | undefined;
 
   private constructor(database: LevelDatabase, events: StoreEvents) {
@@ -121,12 +127,17 @@ export class LevelStore implements Store {
     const refusal = (): StoreError | undefined => this.#refusal;
     const failed = (error: unknown): StoreError =>
       this.#notedRead(toStoreError(error, "cannot read a snapshot of the store"));
+    const writtenBefore = this.#writtenBytes;
+    const closed = (): void => {
+      if (this.#writtenBytes - writtenBefore >= REPLACING_BYTES) void this.#deleteReplacedTables();
+    };
     try {
       return new LevelSnapshot(this.#database, ranges, {
         get refusal() {
           return refusal();
         },
         failed,
+        closed,
       });
     } catch (error) {
       throw failed(error);
@@ -221,6 +232,7 @@ export class LevelStore implements Store {
           batch.del(bytesOfKey(key));
         } else {
           batch.put(bytesOfKey(key), asBuffer(value));
+          this.#writtenBytes += value.length;
         }
       }
       if (changes.length === 0 && sync) {
@@ -271,6 +283,21 @@ export class LevelStore implements Store {
       this.#clears--;
       this.#hasUnflushed = true;
     }
+  }
+
+  /**
+   * LevelDB deletes tables only when it has made one. A node whose disk they have filled takes no values, so that would not happen by itself.
+   * Never rejects: if LevelDB fails here, it refuses the next write.
+   */
+  async #deleteReplacedTables(): Promise<void> {
+    const isUnderWay = this.#deleting !== "no";
+    this.#deleting = "again";
+    if (isUnderWay) return;
+    while (this.#deleting === "again" && this.#refusal === undefined && this.#failure === undefined) {
+      this.#deleting = "yes";
+      await compactRange(this.#database, BEHIND_ALL_KEYS, BEHIND_ALL_KEYS)?.catch(() => undefined);
+    }
+    this.#deleting = "no";
   }
 
   /** An empty batch never reaches LevelDB, and would flush nothing. This one does, and changes nothing. */

@@ -1,6 +1,6 @@
 /** The fault of LevelDB that `level-moment.ts` describes, with compactions that the test chooses. */
 import { randomBytes } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -103,4 +103,20 @@ it.each([
   expect(await versionAfterCompaction()).toBe(version);
   await compact("a", "z");
   expect(database.getSync(Buffer.from("k"))?.[0]).toBe(version);
+});
+
+it("deletes the tables that only a snapshot has kept once that is closed, without further writes", async () => {
+  const store = await openStore();
+  const overwrite = async (): Promise<void> => {
+    await promisify(store.write.bind(store))([{ key: "k", value: randomBytes(9_000_000) }], false);
+    await compact("k");
+  };
+  const tables = async () => (await readdir(database.location)).filter((name) => name.endsWith(".ldb"));
+  await overwrite();
+  const [kept = ""] = await tables();
+  const snapshot = store.snapshot([EVERYTHING]);
+  await overwrite();
+  expect(await tables()).toContain(kept);
+  snapshot.close();
+  await expect.poll(tables, { timeout: 10_000 }).not.toContain(kept);
 });
