@@ -102,7 +102,7 @@ class Node extends NodeFront implements NodeApi {
   }
 
   setDiskLow(isLow: boolean): void {
-    if (this.#started !== undefined) this.#started.replicator.room.isLow = isLow;
+    this.#started?.replicator.setDiskLow(isLow);
   }
 
   drain(): void {

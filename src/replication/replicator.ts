@@ -240,6 +240,12 @@ export class Replicator {
     return this.#audit.ageMs;
   }
 
+  /** The snapshots of slow copies keep replaced tables, and may be what has filled the disk. Those copies begin anew. */
+  setDiskLow(isLow: boolean): void {
+    if (isLow && !this.room.isLow) this.catchUp.closeSnapshots();
+    this.room.isLow = isLow;
+  }
+
   hints(): PeerHints[] {
     return this.downPeers.report((member) => this.copies.countFor(member));
   }

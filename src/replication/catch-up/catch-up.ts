@@ -276,6 +276,11 @@ export class CatchUp {
     this.#sender.serve(from, request);
   }
 
+  /** Ends the copies that this node serves. Their receivers hear of it when they ask for the next page. */
+  closeSnapshots(): void {
+    this.#sender.closeSnapshots();
+  }
+
   receive(from: number, page: CatchUpPage): void {
     const nowMs = this.#environment.clock.monotonicMs();
     this.#heardAtMs.set(from, nowMs);

@@ -68,6 +68,10 @@ export class CatchUpSender {
     this.#copies.close();
   }
 
+  closeSnapshots(): void {
+    this.#copies.close();
+  }
+
   /** Whether the peer has recently asked this node for pages, so that it lacks writes and is busy with them. */
   isCatchingUp(peer: number): boolean {
     const askedAtMs = this.#askedAtMs.get(peer);

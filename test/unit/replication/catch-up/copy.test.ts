@@ -242,6 +242,22 @@ describe("a copy of a partition", () => {
     expectOneCopy(lab);
   });
 
+  it("is given up if the disk of its source gets nearly full, and not if that was so before", () => {
+    const lab = withEmptyNode();
+    lab.node(2).replicator.setDiskLow(true);
+    withKnobs({ "copy-page-entries": 1 }, () => {
+      beginRows(lab);
+      lab.node(1).replicator.setDiskLow(true);
+      lab.runFor(10_000);
+      tellClock(lab, 2);
+      lab.world.time.runUntil(() => pagesOf(lab, 2).length >= 2, 10_000);
+      lab.node(2).replicator.setDiskLow(true);
+      lab.runFor(10_000);
+    });
+    expect([pagesOf(lab, 1).at(-1), new Set(pagesOf(lab, 2))]).toEqual(["refused", new Set(["copy"])]);
+    expectSame(lab, 2);
+  });
+
   it("is given up at once if its source has no snapshot any more", () => {
     const lab = withEmptyNode();
     withKnobs({ "copy-page-entries": 1 }, () => {
