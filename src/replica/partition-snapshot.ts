@@ -41,7 +41,7 @@ import type { ListedChunk, LogView, PartitionLog } from "./log/partition-log.js"
 const CHUNKS_PART = 1 / 4;
 /** How much of the log is read at a time. Each entry takes some microseconds. */
 const LOG_PAGE_ENTRIES = 512;
-/** The entries of an actor that writes seldom lie in a chunk each. */
+/** If an actor writes seldom, each of its entries lies in another chunk. */
 const LOG_PAGE_BYTES = 256 * 1024;
 
 /** A row of the snapshot. If `damagedAt` is set, its record could not be read. */
