@@ -48,7 +48,8 @@ export class LevelIterator {
     // A read that is aborted ends the iterator where it stands. `level` begins none once the signal is set, so it is set within the call.
     const read = Reflect.get(this.#iterator, "_nextv");
     Reflect.set(this.#iterator, "_nextv", (...words: readonly unknown[]) => {
-      this.#ending.abort();
+      // Without a reason, the signal makes an exception, which costs more than the read.
+      this.#ending.abort("verified");
       return Reflect.apply(read, this.#iterator, words);
     });
     await this.#iterator.nextv(1).catch((error: unknown) => {
