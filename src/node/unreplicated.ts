@@ -25,6 +25,7 @@ import { type Delta, decodeRowKey, type LogEntry, type RowKey } from "../codec/i
 import type { LiveDot, Payload } from "../crdt/index.js";
 import type { PartitionReplica } from "../replica/index.js";
 import { StoreError } from "../runtime/index.js";
+import { groupBy } from "../topology/index.js";
 import type { StartedNode } from "./node.js";
 import type { UnreplicatedWrite } from "./node-api.js";
 
@@ -65,20 +66,14 @@ export function collectUnreplicated(node: StartedNode, take: TakePage, done: Don
 function unsharedCopies(node: StartedNode, isAll: boolean): Map<number, UnreplicatedWrite[]> {
   const deltas = node.replicator.copies.readAll();
   const idOf = (partition: number, dot: Dot): string => `${partition} ${formatDot(dot)}`;
-  const passed = new Set(
+  const replaced = new Set(
     deltas.flatMap(({ partition, replaced }) => replaced.map((dot) => idOf(partition, dot))),
   );
-  const byPartition = new Map<number, UnreplicatedWrite[]>();
-  for (const delta of deltas) {
-    const { actor, counter, hlc, partition, payload, rowKey } = delta;
-    const id = idOf(partition, delta);
-    if (passed.has(id) || !isCopyNeeded(node, delta, isAll)) continue;
-    passed.add(id);
-    const writes = byPartition.get(partition) ?? [];
-    byPartition.set(partition, writes);
-    writes.push(writeOf(partition, rowKey, { actor, counter }, hlc, stateOf(payload)));
-  }
-  return byPartition;
+  const byId = new Map(deltas.map((delta) => [idOf(delta.partition, delta), delta]));
+  const writes = [...byId]
+    .filter(([id, delta]) => !replaced.has(id) && isCopyNeeded(node, delta, isAll))
+    .map(([, delta]) => writeOf(delta.partition, delta.rowKey, delta, delta.hlc, stateOf(delta.payload)));
+  return groupBy(writes, ({ partition }) => partition);
 }
 
 /** If this node has become a replica and has applied the write, its rows tell what has become of it. */

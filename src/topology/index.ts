@@ -12,6 +12,7 @@ export {
 } from "./build-layout.js";
 export { continueLayout, isJoinedAgain, readdressed, withListedAddresses } from "./continue-layout.js";
 export { decodeLayout, encodeLayout, layoutHash } from "./encode-layout.js";
+export { groupBy } from "./group-by.js";
 export type { Layout, Member, Move } from "./layout.js";
 export { hasSameReplicaSets, layoutDifferences } from "./layout-differences.js";
 export { LayoutError } from "./layout-error.js";
