@@ -12,7 +12,7 @@ export interface RemovalOptions extends EndpointOptions {
 const NO_COPY =
   "warning: the nodes that are left have no complete copy of some partitions. Once the others are removed, keys will be missing, and " +
   '"atoll admin status" will not say so. Keep their disks: a removed node that starts again saves its writes to a quarantine file. ' +
-  "Create an empty file quarantine-all in its data folder before that, because it may take a copy for complete that is not.";
+  "First create an empty file quarantine-all in its data folder, so that it also saves the rows that it believes other nodes have.";
 
 /**
  * Asks for a confirmation, unless the options have one, and then calls `remove`.

@@ -28,7 +28,7 @@ With --if-absent, a key that has a value keeps it, so only the first line of a k
 that follow directly, as siblings. A key that was deleted has no value.
 With --json: {rows, failed, seconds, rowsPerSecond, errors: [{line, message}], stoppedAtLine}, and with --if-absent also skipped.`;
 
-/** It is more than the rows that are in flight at once. */
+/** How many keys `whereAbsent` remembers. It must exceed the rows that are in flight at once, or a sibling could come too late. */
 const BEGUN_KEYS_MAX = 4_096;
 
 type ImportFlags = ClusterOptions & LifetimeOptions & { readonly ifAbsent?: boolean };

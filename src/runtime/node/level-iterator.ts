@@ -1,5 +1,5 @@
 /**
- * An iterator that can tell whether what it gave was right. LevelDB's skips a table that it cannot read, as when the process has no more
+ * An iterator that can tell whether what it gave was right. LevelDB skips a table that it cannot read, as when the process has no more
  * files, and then gives older values or none. `level` asks for such faults only when an iterator ends.
  *
  * The methods reject with what the database throws. Call one at a time.

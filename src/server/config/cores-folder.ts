@@ -48,8 +48,8 @@ export async function openCoresFolder(config: CoresConfig): Promise<readonly Set
         "or take an empty folder; the number of cores of a folder cannot be changed",
     );
   const id = await clusterIdOfHost(config);
-  const areDone = await Promise.all(nodes.map(({ data = "" }) => isDone(data)));
-  const kept = nodes.filter((_, at) => areDone[at] === false);
+  const haveLeft = await Promise.all(nodes.map(({ data = "" }) => hasLeftForGood(data)));
+  const kept = nodes.filter((_, at) => haveLeft[at] === false);
   if (kept.length === 0)
     throw new Error(
       `no node of the data folder ${dataFolder} is a member of its cluster any more: see with "atoll admin quarantine list --data ${dataFolder}" whether they have left writes, and take an empty folder`,
@@ -57,7 +57,8 @@ export async function openCoresFolder(config: CoresConfig): Promise<readonly Set
   return kept.map((node) => ({ ...node, cluster: { ...node.cluster, id } }));
 }
 
-async function isDone(coreFolder: string): Promise<boolean> {
+/** Whether the node has left, and has saved every row if an operator has asked for that. */
+async function hasLeftForGood(coreFolder: string): Promise<boolean> {
   const left = `${coreFolder}${LEFT_SUFFIX}`;
   if (!existsSync(left)) return false;
   if (!existsSync(join(coreFolder, QUARANTINE_ALL))) return true;
