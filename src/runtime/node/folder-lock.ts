@@ -8,7 +8,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { Level } from "level";
 import type { StoreError } from "../store.js";
-import { toStoreError } from "./level-error.js";
+import { toStoreError } from "./level/level-error.js";
 import { filesIn } from "./store-files.js";
 
 export class FolderLock {

@@ -13,7 +13,7 @@ import { dirname } from "node:path";
 import { crc32c } from "@node-rs/crc32";
 import type { MarkFile } from "../disk.js";
 import { StoreError } from "../store.js";
-import { toStoreError } from "./level-error.js";
+import { toStoreError } from "./level/level-error.js";
 import { makeFolder } from "./make-folder.js";
 import { cannotRead, isMissing } from "./store-files.js";
 

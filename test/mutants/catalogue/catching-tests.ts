@@ -16,7 +16,7 @@ const REGISTER_READ: CatchingTest = { file: "test/unit/replication/reads/registe
 /** By the name of the mutant. */
 export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "full-sync-without-absence": { file: "test/simulation/catch-up.test.ts" },
-  "snapshot-left-open": { file: "test/unit/runtime/node/level-compaction.test.ts" },
+  "snapshot-left-open": { file: "test/unit/runtime/node/level/level-compaction.test.ts" },
   "backup-of-what-is-under-way": { file: "test/unit/storage/group-commit.test.ts" },
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),

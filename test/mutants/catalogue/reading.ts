@@ -171,7 +171,7 @@ export const READING: readonly Mutant[] = [
     why: "a snapshot of LevelDB costs nothing but room on the disk",
     edits: [
       {
-        file: "src/runtime/node/level-moment.ts",
+        file: "src/runtime/node/level/level-moment.ts",
         find: "    snapshot.close().catch(doNothing);\n",
         replace: "",
       },

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { Store } from "../../../../src/runtime/index.js";
 import { NodeDisk } from "../../../../src/runtime/node/index.js";
-import { removeStrayTables } from "../../../../src/runtime/node/level-needs.js";
+import { removeStrayTables } from "../../../../src/runtime/node/level/level-needs.js";
 import { SILENT } from "../../server/server-fixture.js";
 
 const BATCHES = 60;

@@ -8,14 +8,14 @@
  */
 import { join } from "node:path";
 import { Level } from "level";
-import type { Log } from "../log.js";
-import { StoreError } from "../store.js";
+import type { Log } from "../../log.js";
+import { StoreError } from "../../store.js";
+import { bytesOf, copyAside, filesIn, setAside } from "../store-files.js";
 import { BEHIND_ALL_KEYS, compactRange } from "./level-database.js";
 import { toStoreError } from "./level-error.js";
 import { type FoundManifest, type Manifest, numberOf, type Table, writeManifest } from "./level-manifest.js";
 import { isTableIntact, type Span, spanOf } from "./level-table.js";
 import { AT_ONCE, tablesIn } from "./level-tables.js";
-import { bytesOf, copyAside, filesIn, setAside } from "./store-files.js";
 
 interface RepairPlan {
   /** Of the store. */

@@ -5,9 +5,9 @@ import { promisify } from "node:util";
 import { Level } from "level";
 import { MemoryLevel } from "memory-level";
 import { expect, test } from "vitest";
-import { StoreError } from "../../../../src/runtime/index.js";
-import { type LevelDatabase, LevelStore } from "../../../../src/runtime/node/index.js";
-import { describeStore } from "../store-conformance.js";
+import { StoreError } from "../../../../../src/runtime/index.js";
+import { type LevelDatabase, LevelStore } from "../../../../../src/runtime/node/index.js";
+import { describeStore } from "../../store-conformance.js";
 
 const ENCODINGS = { keyEncoding: "buffer", valueEncoding: "buffer" };
 

@@ -5,10 +5,10 @@
  * that a key is not there.
  */
 import { type FileHandle, open } from "node:fs/promises";
+import { cannotRead, isMissing } from "../store-files.js";
 import { maskedChecksum } from "./level-checksum.js";
 import { LevelCursor } from "./level-cursor.js";
 import { unpackSnappy } from "./snappy.js";
-import { cannotRead, isMissing } from "./store-files.js";
 
 /** At the end of each table: where the index of other blocks is, where that of data blocks is, padding, magic u64. */
 const FOOTER_BYTES = 48;

@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import type { Store } from "../../../../src/runtime/index.js";
-import { NodeDisk } from "../../../../src/runtime/node/index.js";
-import { SILENT } from "../../server/server-fixture.js";
+import type { Store } from "../../../../../src/runtime/index.js";
+import { NodeDisk } from "../../../../../src/runtime/node/index.js";
+import { SILENT } from "../../../server/server-fixture.js";
 
 const BLOCK_BYTES = 32 * 1024;
 const BATCHES = 400;

@@ -9,9 +9,9 @@
  * end of an older log that a power cut took while a newer log has gone on.
  */
 import { join } from "node:path";
+import { filesIn, readIfThere } from "../store-files.js";
 import { numberOf } from "./level-manifest.js";
 import { readRecords } from "./level-records.js";
-import { filesIn, readIfThere } from "./store-files.js";
 
 /** Of a batch: number of its first change u64, number of changes u32. */
 const BATCH_HEADER_BYTES = 12;

@@ -3,7 +3,7 @@
  * older value back, as `level-moment.ts` says. A newer write of the key hides both, and takes both away when it reaches their level.
  */
 import { promisify } from "node:util";
-import type { Store } from "../store.js";
+import type { Store } from "../../store.js";
 import type { Table } from "./level-manifest.js";
 
 /** LevelDB appends the number and the kind of the change to each key. */

@@ -4,8 +4,8 @@
  */
 import { accessSync, constants, existsSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { cannotRead, checkReadable, expectFile, filesIn, isMissing } from "../store-files.js";
 import { type FoundManifest, findManifest, numberOf } from "./level-manifest.js";
-import { cannotRead, checkReadable, expectFile, filesIn, isMissing } from "./store-files.js";
 
 export interface StoreNeeds {
   readonly found: FoundManifest;

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { Level } from "level";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { LevelStore, NodeDisk } from "../../../../src/runtime/node/index.js";
-import { SILENT } from "../../server/server-fixture.js";
+import { LevelStore, NodeDisk } from "../../../../../src/runtime/node/index.js";
+import { SILENT } from "../../../server/server-fixture.js";
 
 const EVERYTHING = { from: Buffer.from("a"), to: Buffer.from("z") };
 const VERSIONS = 6;

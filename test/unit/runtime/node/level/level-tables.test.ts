@@ -4,8 +4,8 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { Level } from "level";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { isTableIntact } from "../../../../src/runtime/node/level-table.js";
-import { findDamagedTable } from "../../../../src/runtime/node/level-tables.js";
+import { isTableIntact } from "../../../../../src/runtime/node/level/level-table.js";
+import { findDamagedTable } from "../../../../../src/runtime/node/level/level-tables.js";
 
 const FOOTER_BYTES = 48;
 const AT_ONCE = () => Promise.resolve();

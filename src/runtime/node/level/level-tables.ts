@@ -1,10 +1,10 @@
 /** Looks for tables that are damaged, missing or unreadable in the folder of a store, be it open or not. */
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { StoreError } from "../store.js";
+import { StoreError } from "../../store.js";
+import { filesIn } from "../store-files.js";
 import { findManifest, numberOf } from "./level-manifest.js";
 import { isTableIntact, type Pace } from "./level-table.js";
-import { filesIn } from "./store-files.js";
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 /** Until a check that could not be made is tried again. */

@@ -5,7 +5,7 @@
  * The methods reject with what the database throws. Call one at a time.
  */
 import type { AbstractIterator, AbstractSnapshot } from "abstract-level";
-import type { Entry, KeyRange } from "../store.js";
+import type { Entry, KeyRange } from "../../store.js";
 import { asBuffer, type LevelDatabase } from "./level-database.js";
 
 /** How much one trip to LevelDB's thread brings back: enough to make trips rare, little enough to copy in a turn. */

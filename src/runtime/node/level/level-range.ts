@@ -5,7 +5,7 @@
  * The methods reject with what the database throws. Call one at a time.
  */
 import type { AbstractSnapshot } from "abstract-level";
-import type { Entry, KeyRange, Page, PageLimits } from "../store.js";
+import type { Entry, KeyRange, Page, PageLimits } from "../../store.js";
 import type { LevelDatabase } from "./level-database.js";
 import { LevelIterator } from "./level-iterator.js";
 

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import type { AbstractLevel } from "abstract-level";
-import type { Key } from "../store.js";
+import type { Key } from "../../store.js";
 
 /** A database whose keys and values are buffers. */
 export type LevelDatabase = AbstractLevel<string | Buffer | Uint8Array, Buffer, Buffer>;

@@ -3,7 +3,7 @@
  * LevelDB reports most failures as text, and abstract-level wraps some of them twice, so the whole chain of causes
  * is read.
  */
-import { StoreError, type StoreErrorCode } from "../store.js";
+import { StoreError, type StoreErrorCode } from "../../store.js";
 
 const CLOSED_CODES: ReadonlySet<string | undefined> = new Set([
   "LEVEL_DATABASE_NOT_OPEN",

@@ -13,7 +13,7 @@ import {
   type Store,
   StoreError,
   type StoreSnapshot,
-} from "../store.js";
+} from "../../store.js";
 import { asBuffer, BEHIND_ALL_KEYS, bytesOfKey, compactRange, type LevelDatabase } from "./level-database.js";
 import { toStoreError } from "./level-error.js";
 import { LevelIterator } from "./level-iterator.js";

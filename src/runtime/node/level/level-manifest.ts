@@ -6,9 +6,9 @@
  * writes a MANIFEST of its own, which keeps the tables that are whole in the order in which LevelDB had them.
  */
 import { join } from "node:path";
+import { filesIn, readIfThere, replaceDurably } from "../store-files.js";
 import { LevelCursor } from "./level-cursor.js";
 import { logOf, readRecords } from "./level-records.js";
-import { filesIn, readIfThere, replaceDurably } from "./store-files.js";
 
 /** What a record of the MANIFEST says, by the number before it. 8 is not in use. */
 const COMPARATOR = 1;

@@ -1,6 +1,6 @@
 /** A snapshot of a LevelDB database. It has an iterator for each of its ranges, and no snapshot of LevelDB's own: see `level-moment.ts`. */
-import { NO_PAGE, rangeWith } from "../snapshot-reads.js";
-import { type KeyRange, type Page, type PageLimits, StoreError, type StoreSnapshot } from "../store.js";
+import { NO_PAGE, rangeWith } from "../../snapshot-reads.js";
+import { type KeyRange, type Page, type PageLimits, StoreError, type StoreSnapshot } from "../../store.js";
 import type { LevelDatabase } from "./level-database.js";
 import { atThisMoment } from "./level-moment.js";
 import { LevelRange } from "./level-range.js";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { Level } from "level";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { LevelStore } from "../../../../src/runtime/node/index.js";
+import { LevelStore } from "../../../../../src/runtime/node/index.js";
 
 const EVERYTHING = { from: Buffer.from("a"), to: Buffer.from("z") };
 
