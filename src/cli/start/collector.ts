@@ -1,5 +1,15 @@
 /** Sets V8's garbage collector up for a process that runs a node. */
-import { setFlagsFromString } from "node:v8";
+import { constants, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
+
+/** V8 would let the old generation grow by 300 %. Under a load of small values that is 80 MB more, and puts are hardly faster for it. */
+const USUAL_GROWTH_PERCENT = 60;
+/** V8 collects young buffers when 32 MB of them have piled up, and frees them a little later. This leaves room for that. */
+const BULK_ROOM_BYTES = 96 * 1024 * 1024;
+/** Three full collections within this time show that buffers fill the room. Small values take seconds for each one. */
+const BULK_BEGINS_MS = 1_500;
+/** After this time without a full collection, the next one leaves the usual room again. */
+const BULK_ENDS_MS = 5_000;
 
 /**
  * Call it once the node has started: after a change of its flags, V8 no longer uses the compiled code that comes with Node.js. The collector
@@ -10,6 +20,51 @@ export function tuneCollector(): void {
   setFlagsFromString("--no-allocation-site-pretenuring");
   // So little survives in the young generation that waking other threads for it costs more than they save.
   setFlagsFromString("--no-parallel-scavenge");
-  // V8 would let the old generation grow to four times what is alive in it. Under load that is 80 MB more, and puts are no faster for it.
-  setFlagsFromString("--heap-growing-percent=60");
+  const growth = new HeapGrowth(
+    (percent) => setFlagsFromString(`--heap-growing-percent=${percent}`),
+    () => getHeapStatistics().used_heap_size,
+  );
+  // An observer keeps no process alive.
+  new PerformanceObserver((list) => {
+    for (const entry of list.getEntries()) growth.noteCollection(entry.startTime, isFull(entry));
+  }).observe({ entryTypes: ["gc"] });
+}
+
+/**
+ * Decides how far the old generation may grow between two full collections. V8 counts all buffers against that room, even those that
+ * die young. Large values and copies of partitions would fill the usual room several times a second, and the node would spend more time in
+ * full collections than on its requests. So the room is larger while full collections are frequent.
+ */
+export class HeapGrowth {
+  readonly #setPercent: (percent: number) => void;
+  readonly #heapBytes: () => number;
+  #lastFullMs = Number.NEGATIVE_INFINITY;
+  #fullBeforeMs = Number.NEGATIVE_INFINITY;
+  #isBulk = false;
+
+  constructor(setPercent: (percent: number) => void, heapBytes: () => number) {
+    this.#setPercent = setPercent;
+    this.#heapBytes = heapBytes;
+    setPercent(USUAL_GROWTH_PERCENT);
+  }
+
+  noteCollection(atMs: number, isFull: boolean): void {
+    if (this.#isBulk && atMs - this.#lastFullMs >= BULK_ENDS_MS) {
+      this.#isBulk = false;
+      this.#setPercent(USUAL_GROWTH_PERCENT);
+    }
+    if (!isFull) return;
+    this.#isBulk ||= atMs - this.#fullBeforeMs < BULK_BEGINS_MS;
+    this.#fullBeforeMs = this.#lastFullMs;
+    this.#lastFullMs = atMs;
+    if (this.#isBulk)
+      this.#setPercent(
+        Math.max(USUAL_GROWTH_PERCENT, Math.round((100 * BULK_ROOM_BYTES) / this.#heapBytes())),
+      );
+  }
+}
+
+function isFull(entry: PerformanceEntry): boolean {
+  // The types of Node.js do not know the detail of a collection.
+  return Reflect.get(entry, "detail")?.kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 }
