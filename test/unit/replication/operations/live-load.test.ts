@@ -94,6 +94,21 @@ describe("the rest after a page", () => {
     expect(new Busy().learn(1_000, tookMs).copy(3_000, tookMs)).toBeLessThan(FIRST_REST / 2);
   });
 
+  it("grows beside slow operations although those of a second before the copy were as slow", () => {
+    const node = new Busy().learn(1_000).learn(25, () => SLOW_MS);
+    expect(node.copy(100, () => SLOW_MS)).toBeGreaterThan(FIRST_REST * 4);
+  });
+
+  it("grows beside slow operations although a burst of thousands came before the copy", () => {
+    const node = new Busy().learn(1_000);
+    const burst = Array.from({ length: 2_000 }, () => {
+      node.pass(1);
+      return node.load.timed(() => undefined);
+    });
+    for (const done of burst) done(undefined);
+    expect(node.copy(100, () => SLOW_MS)).toBeGreaterThan(FIRST_REST * 4);
+  });
+
   it("doubles once for one stall, however many operations it holds up", () => {
     const node = new Busy().learn(500);
     node.load.restAfterPage();
