@@ -39,7 +39,7 @@ export class Expirations {
     this.#commit = commit;
   }
 
-  /** No row expires before this time. Infinity if none expires at all. */
+  /** No row expires before this time. Infinity if none expires at all, and 0 before the first search. */
   get soonestMs(): number {
     return this.#soonestMs;
   }
@@ -80,16 +80,30 @@ export class Expirations {
     limit: number,
     done: (error: Error | undefined, expirations: readonly Expiration[]) => void,
   ): void {
+    this.#earliest(limit, (error, found) =>
+      done(
+        error,
+        found.filter(({ expiresAtMs }) => expiresAtMs <= nowMs),
+      ),
+    );
+  }
+
+  /** Reads `soonestMs` from the disk. It stays as it was if the disk fails. */
+  findSoonest(done: () => void): void {
+    this.#earliest(1, () => done());
+  }
+
+  #earliest(
+    limit: number,
+    done: (error: Error | undefined, expirations: readonly Expiration[]) => void,
+  ): void {
     const knownMs = this.#soonestMs;
     this.#soonestMs = Number.POSITIVE_INFINITY;
     this.#commit.scanKeys(expirationRange(this.#partition), limit, "pending", (error, keys) => {
       const found = keys.map(expirationOf);
       const firstMs = error === undefined ? (found[0]?.expiresAtMs ?? Number.POSITIVE_INFINITY) : knownMs;
       this.#soonestMs = Math.min(this.#soonestMs, firstMs);
-      done(
-        error,
-        found.filter(({ expiresAtMs }) => expiresAtMs <= nowMs),
-      );
+      done(error, found);
     });
   }
 }

@@ -48,6 +48,12 @@ export class ReclaimBacklog {
         return;
       }
       const { expirations } = replica.rows;
+      // The reclaimer does not search a replica that is being filled, so its time would stay unknown and cost a search in every round.
+      if (expirations.soonestMs === 0)
+        return expirations.findSoonest(() => {
+          if (expirations.soonestMs > 0 && expirations.soonestMs <= nowMs) queue.unshift(replica);
+          next();
+        });
       const isHeldUp = expirations.soonestMs <= nowMs - HELD_UP_MS;
       expirations.count(nowMs, ROWS_MAX - counted, (_error, count) => {
         counted += count;

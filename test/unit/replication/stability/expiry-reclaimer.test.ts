@@ -5,6 +5,7 @@ import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { DeltaSender } from "../../../../src/replication/deltas/sender.js";
 import { ExpiryReclaimer } from "../../../../src/replication/stability/expiry-reclaimer.js";
+import { expirationRange } from "../../../../src/storage/index.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
 import { write } from "../next-delta.js";
 import { ScriptedNode } from "../scripted-node.js";
@@ -113,7 +114,8 @@ describe("the removal of expired rows", () => {
   });
 
   it("begins no turn while the search of the last one goes on", () => {
-    const { member } = reclaimerOf(1);
+    const { expiring, member } = reclaimerOf(1);
+    expiring(0);
     const search = vi.spyOn(member.replica().rows.expirations, "due").mockImplementation(() => undefined);
     member.runFor(1_000);
     expect(search).toHaveBeenCalledTimes(1);
@@ -228,6 +230,16 @@ describe("the backlog", () => {
     member.clockDrift = "ahead";
     member.runFor(10_000);
     expect([reclaimer.backlog.rows, reclaimer.backlog.blockers]).toEqual([0, []]);
+  });
+
+  it("searches a replica that may remove nothing once, and not in every round", () => {
+    const { expiring, member, reclaimer } = reclaimerOf(1, 2);
+    member.clockDrift = "ahead";
+    expiring(0, 3, 1);
+    const scans = vi.spyOn(member.environment.commit, "scanKeys");
+    member.runFor(10_000);
+    expect(scans.mock.calls.filter(([{ from }]) => from === expirationRange(0).from)).toHaveLength(1);
+    expect(reclaimer.backlog.rows).toBe(3);
   });
 
   it("is counted now and then, once at a time, and only where rows have expired", () => {
