@@ -33,6 +33,8 @@ const HIGH_HALF = 1 - LOW_HALF;
 const LOOPED_CHARACTERS_MAX = 32;
 /** The same for a part of a buffer, for which native code needs a view. */
 const LOOPED_BYTES_MAX = 80;
+/** A few bytes mostly follow a long value. Without room for them, the buffer would be doubled and copied once more. */
+const TRAILER_BYTES = 64;
 
 /**
  * The class of the buffers that `subarray` makes. It takes half the time of `Buffer.from`, which first finds out what it was given.
@@ -246,7 +248,9 @@ export class ByteWriter {
 
   #reserve(bytes: number): void {
     if (this.#length + bytes <= this.#buffer.length) return;
-    const larger = Buffer.allocUnsafe(Math.max(this.#buffer.length * 2, this.#length + bytes));
+    const larger = Buffer.allocUnsafe(
+      Math.max(this.#buffer.length * 2, this.#length + bytes + TRAILER_BYTES),
+    );
     larger.set(this.#buffer.subarray(0, this.#length));
     this.#buffer = larger;
     this.#memory = undefined;
@@ -279,13 +283,22 @@ export function withScratch<T>(use: (writer: ByteWriter) => T): T {
 const SLAB_BYTES = 64 * 1024;
 /** With less room than this, the next buffer begins a new slab: a writer that outgrows its memory copies all of it. */
 const SLAB_ROOM_MIN = 2 * 1024;
+/** Room for the key, the dots and the stamps of a usual record or message. */
+const AROUND_VALUES_BYTES = 256;
 let slab: ByteWriter | undefined;
 
 /**
  * Returns the bytes that `write` writes. They share their memory with others, and keep all of it: what is kept for long
  * should be copied.
+ *
+ * @param valueBytes about how many of them are values. Long ones get memory of their own, because they would outgrow the slab
  */
-export function written(write: (writer: ByteWriter) => void): Buffer {
+export function written(write: (writer: ByteWriter) => void, valueBytes = 0): Buffer {
+  if (valueBytes > SLAB_ROOM_MIN) {
+    const own = new ByteWriter(valueBytes + AROUND_VALUES_BYTES);
+    write(own);
+    return own.take();
+  }
   const writer = slab ?? new ByteWriter(SLAB_BYTES);
   // A nested call gets a slab of its own.
   slab = undefined;
@@ -415,6 +428,11 @@ export class ByteReader {
     const part = new ByteReader(this.#buffer, this.#offset - length, this.#offset, this.#latestHlc);
     part.#whole = this.#whole;
     return part;
+  }
+
+  /** A reader of the remaining bytes that does not move this one. */
+  fork(): ByteReader {
+    return new ByteReader(this.#buffer, this.#offset, this.#end, this.#latestHlc);
   }
 
   /** Reads so many bytes as hexadecimal digits. */

@@ -10,10 +10,11 @@ import {
   writeLive,
   writeVector,
 } from "./causal.js";
-import type { CatchUpBody, CatchUpPage, CatchUpPointer, CatchUpRequest, StoredEntry } from "./messages.js";
+import type { CatchUpBody, CatchUpPage, CatchUpPointer, CatchUpRequest } from "./messages.js";
 import { readLogEntry, writeLogEntry } from "./record.js";
 import { checkedRowKey, type RowKey } from "./row-key.js";
 import type { RowSnapshot } from "./row-snapshot.js";
+import { StoredEntries } from "./stored-entries.js";
 
 export function writePageRequest(writer: ByteWriter, message: CatchUpRequest): void {
   writer.varint(message.partition);
@@ -90,11 +91,7 @@ export function writePage(writer: ByteWriter, message: CatchUpPage): void {
       writer.uint8(COPY);
       writeVector(writer, body.target);
       writeVector(writer, body.floor);
-      writer.varint(body.entries.length);
-      for (const [key, record] of body.entries) {
-        writer.bytes(key);
-        writer.bytes(record);
-      }
+      body.entries.write(writer);
       return writer.uint8(body.isLast ? 1 : 0);
   }
 }
@@ -116,7 +113,7 @@ function readPageBody(reader: ByteReader): CatchUpBody {
       kind: "copy",
       target,
       floor: readVector(reader),
-      entries: readEntries(reader),
+      entries: StoredEntries.read(reader),
       isLast: reader.uint8() === 1,
     };
   const clock = readVector(reader);
@@ -140,16 +137,6 @@ function readPageBody(reader: ByteReader): CatchUpBody {
       upTo: readOptionalRowKey(reader),
     };
   throw new CodecError(`catch-up page ${kind} is unknown`);
-}
-
-/** Two lengths. */
-const ENTRY_BYTES_MIN = 2;
-
-function readEntries(reader: ByteReader): StoredEntry[] {
-  const entries: StoredEntry[] = [];
-  for (let left = reader.count(ENTRY_BYTES_MIN); left > 0; left--)
-    entries.push([reader.bytes(), reader.bytes()]);
-  return entries;
 }
 
 /** dot 9, flags 1, stamp 8 */

@@ -150,7 +150,8 @@ export function frameOfOne(message: Message): Buffer {
 
 /** The bytes of a message, as `appendMessage` adds them to a frame. */
 export function encodeMessage(message: Message): Buffer {
-  return written((writer) => appendMessage(writer, message));
+  const valueBytes = message.type === "delta" ? message.delta.payload?.data.length : 0;
+  return written((writer) => appendMessage(writer, message), valueBytes);
 }
 
 /** The bytes that a message takes in a frame. */

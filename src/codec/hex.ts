@@ -15,6 +15,11 @@ export function latin1OfHex(digits: string): string {
   return String.fromCharCode(...bytes);
 }
 
+/** The character code of a digit from 0 to 15. */
+export function codeOfDigit(digit: number): number {
+  return "0123456789abcdef".charCodeAt(digit);
+}
+
 /** The codes of the letters have bit 6, and their lowest four bits begin with 1. */
 function digitOf(code: number): number {
   return (code & 0xf) + (code >>> 6) * 9;

@@ -53,6 +53,7 @@ export {
   type LogRun,
   PackedDot,
   readChunkHead,
+  readHeadOfDots,
   readLoggedDots,
   writeChunkHead,
   writeLoggedDots,
@@ -90,7 +91,6 @@ export type {
   ReadRequest,
   RepairOutcome,
   RepairRequest,
-  StoredEntry,
   ViewMessage,
   VoteReply,
   VoteRequest,
@@ -148,6 +148,7 @@ export {
 export { keyHash, rowName } from "./row-name.js";
 export type { RowSnapshot } from "./row-snapshot.js";
 export { clusterOfSession, decodeSession, encodeSession } from "./session-token.js";
+export { StoredEntries, type StoredEntry } from "./stored-entries.js";
 export {
   consumerKey,
   deletionKey,

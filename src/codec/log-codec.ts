@@ -4,6 +4,7 @@
  */
 import type { Actor, Dot } from "../causality/index.js";
 import { type ByteReader, ByteWriter } from "./bytes.js";
+import { codeOfDigit } from "./hex.js";
 import type { LogEntry } from "./record.js";
 import { checkedRowKey } from "./row-key.js";
 
@@ -32,6 +33,7 @@ const REQUEST_ID = 0x01;
 const SAME_ACTOR = 0x02;
 const IN_PART = 0x04;
 const REQUEST_ID_BYTES = 16;
+const STAMP_BYTES = 8;
 /** Flags, partition, counter, stamp, following and the length of the row key. */
 const ENTRY_BYTES_MIN = 13;
 const RUN_BYTES_MIN = 10;
@@ -162,17 +164,42 @@ export function readChunkHead(reader: ByteReader): ChunkHead {
 
 /** @param dots by actor and counter */
 export function headOf(dots: readonly LoggedDot[]): ChunkHead {
-  const runs: { readonly actor: Actor; readonly first: number; last: number }[] = [];
+  const runs: GrowingRun[] = [];
   const ids: number[] = [];
   for (const dot of dots) {
-    const { actor, counter } = dot;
-    const run = runs.at(-1);
-    if (run?.actor === actor && run.last === counter - 1) run.last = counter;
-    else runs.push({ actor, first: counter, last: counter });
+    extendRuns(runs, dot.actor, dot.counter);
     const id = fingerprintOfDot(dot);
     if (id !== undefined) ids.push(id);
   }
   return exactHead(runs, ids);
+}
+
+/** The same as `headOf(readLoggedDots(reader))`, without decoding the entries. Their row keys are checked when the chunk is read. */
+export function readHeadOfDots(reader: ByteReader): ChunkHead {
+  const runs: GrowingRun[] = [];
+  const ids: number[] = [];
+  let actor = 0 as Actor;
+  for (let left = reader.count(ENTRY_BYTES_MIN); left > 0; left--) {
+    const flags = reader.uint8();
+    reader.varint(); // The partition.
+    if ((flags & SAME_ACTOR) === 0) actor = reader.actor();
+    extendRuns(runs, actor, reader.varint());
+    reader.skip(STAMP_BYTES);
+    if ((flags & REQUEST_ID) !== 0) ids.push(readFingerprint(reader));
+    reader.varint(); // The number of following dots.
+    reader.skip(reader.varint());
+  }
+  return exactHead(runs, ids);
+}
+
+interface GrowingRun extends Omit<LogRun, "last"> {
+  last: number;
+}
+
+function extendRuns(runs: GrowingRun[], actor: Actor, counter: number): void {
+  const run = runs.at(-1);
+  if (run?.actor === actor && run.last === counter - 1) run.last = counter;
+  else runs.push({ actor, first: counter, last: counter });
 }
 
 /** Copies the runs, which stay in memory as long as their chunk. `push` leaves room for 17 items in an array, and a copy leaves none. */
@@ -190,6 +217,24 @@ export function fingerprintOfDot(dot: LoggedDot): number | undefined {
 /** 32 bits that two request ids hardly ever share, whoever draws them. */
 export function fingerprintOf(requestId: string): number {
   let hash = 0;
-  for (let at = 0; at < requestId.length; at++) hash = Math.imul(hash ^ requestId.charCodeAt(at), 0x01000193);
+  for (let at = 0; at < requestId.length; at++) hash = mixedIn(hash, requestId.charCodeAt(at));
+  return folded(hash);
+}
+
+/** Reads a request id, and returns its fingerprint. */
+function readFingerprint(reader: ByteReader): number {
+  let hash = 0;
+  for (let left = REQUEST_ID_BYTES; left > 0; left -= 4) {
+    const word = reader.uint32();
+    for (let shift = 28; shift >= 0; shift -= 4) hash = mixedIn(hash, codeOfDigit((word >>> shift) & 0xf));
+  }
+  return folded(hash);
+}
+
+function mixedIn(hash: number, code: number): number {
+  return Math.imul(hash ^ code, 0x01000193);
+}
+
+function folded(hash: number): number {
   return (hash ^ (hash >>> 15)) >>> 0;
 }

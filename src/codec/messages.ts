@@ -6,6 +6,7 @@ import type { ChangesReply, ChangesRequest } from "./changes-messages.js";
 import type { LogEntry } from "./record.js";
 import type { RowKey, RowKeyRange } from "./row-key.js";
 import type { RowSnapshot } from "./row-snapshot.js";
+import type { StoredEntries } from "./stored-entries.js";
 
 /** One mutation that is sent to the other replicas. */
 export interface Delta {
@@ -273,12 +274,9 @@ export interface CatchUpCopyPage {
   readonly target: VersionVector;
   /** The source's log was trimmed up to here. */
   readonly floor: VersionVector;
-  readonly entries: readonly StoredEntry[];
+  readonly entries: StoredEntries;
   readonly isLast: boolean;
 }
-
-/** A record with its store key. */
-export type StoredEntry = readonly [key: Buffer, record: Buffer];
 
 export interface CatchUpPointer {
   readonly actor: Actor;

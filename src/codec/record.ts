@@ -16,13 +16,13 @@ const CRC_BYTES = 4;
 /** The record fails its checksum, or it passes and cannot be decoded. */
 export class RecordDamagedError extends CodecError {}
 
-/** Makes the record of a store key. The key is a string of code units below 256. */
-export function sealRecord(key: string, writeBody: (writer: ByteWriter) => void): Buffer {
+/** Makes the record of a store key. The key is a string of code units below 256. @param valueBytes see `written` */
+export function sealRecord(key: string, writeBody: (writer: ByteWriter) => void, valueBytes = 0): Buffer {
   const record = written((writer) => {
     writer.uint8(RECORD_VERSION);
     writeBody(writer);
     writer.uint32(0);
-  });
+  }, valueBytes);
   const end = record.length - CRC_BYTES;
   record.writeUInt32BE(keyedChecksum(key, record, end), end);
   return record;

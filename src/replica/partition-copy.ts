@@ -7,19 +7,13 @@
  * doubt and coordinates nothing, drops live deltas, and refuses repairs. A copy that did not end is worth nothing and is
  * discarded.
  */
-import {
-  CodecError,
-  openRecord,
-  openUnlessDamaged,
-  readLogEntry,
-  readLoggedDots,
-  type StoredEntry,
-} from "../codec/index.js";
+import { CodecError, openRecord, readLogEntry, type StoredEntries } from "../codec/index.js";
 import {
   addressOfChunk,
   copiedRanges,
   dotOfLogKey,
   type GroupCommit,
+  isRowOf,
   markedRowRanges,
   type StoreKey,
 } from "../storage/index.js";
@@ -54,29 +48,22 @@ export class PartitionCopy {
    * Stores the next entries and returns how many of them are rows. Throws `CodecError` if one is damaged or no part of
    * this partition; the copy then has to be discarded.
    */
-  take(entries: readonly StoredEntry[]): number {
+  take(entries: StoredEntries): number {
     const prefixes = copiedRanges(this.#partition).map(({ from }) => from);
-    let prefix: StoreKey | undefined;
     let rows = 0;
-    for (const [bytes, record] of entries) {
-      const key = bytes.toString("latin1") as StoreKey;
-      if (prefix === undefined || !key.startsWith(prefix))
-        prefix = prefixes.find((each) => key.startsWith(each));
-      if (prefix === undefined) throw new CodecError("a copied entry is of another partition");
-      if (key.startsWith("r")) {
-        this.#rows.addCopied(key, record);
+    entries.each((text, record) => {
+      const key = text as StoreKey;
+      if (isRowOf(this.#partition, key)) {
+        this.#rows.noteCopied(key, record);
         rows++;
-      } else if (key.startsWith("k")) {
-        const { number } = addressOfChunk(key);
-        if (number > CHUNK_NUMBER_MAX) throw new CodecError(`no log has a chunk with the number ${number}`);
-        // If the source cannot read a part of its log, the copy lacks that part, too.
-        this.#log.addChunk(number, record, openUnlessDamaged(key, record, readLoggedDots) ?? []);
-      } else if (key.startsWith("l")) {
-        const { actor, counter } = dotOfLogKey(key);
-        this.#log.add(actor, counter, openRecord(key, record, readLogEntry));
-      }
-      // An earlier version also sends an index of the request ids. The log entries have them.
-    }
+      } else if (prefixes.some((prefix) => key.startsWith(prefix))) this.#addToLog(key, record);
+      else throw new CodecError("a copied entry is of another partition");
+    });
+    if (rows === entries.count) this.#commit.putRows(this.#partition, entries);
+    else if (rows > 0)
+      entries.each((key, record) => {
+        if (isRowOf(this.#partition, key as StoreKey)) this.#commit.put(key as StoreKey, record);
+      });
     return rows;
   }
 
@@ -90,6 +77,19 @@ export class PartitionCopy {
       this.#rows.isCopying = false;
       done();
     });
+  }
+
+  #addToLog(key: StoreKey, record: Buffer): void {
+    if (key.startsWith("k")) {
+      const { number } = addressOfChunk(key);
+      if (number > CHUNK_NUMBER_MAX) throw new CodecError(`no log has a chunk with the number ${number}`);
+      // If the source cannot read a part of its log, the copy lacks that part, too.
+      this.#log.addChunk(number, record);
+    } else if (key.startsWith("l")) {
+      const { actor, counter } = dotOfLogKey(key);
+      this.#log.add(actor, counter, openRecord(key, record, readLogEntry));
+    }
+    // An earlier version also sends an index of the request ids. The log entries have them.
   }
 }
 

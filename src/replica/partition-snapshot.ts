@@ -37,8 +37,6 @@ import {
 import type { ForgottenActors } from "./forgotten-actors.js";
 import type { ListedChunk, LogView, PartitionLog } from "./log/partition-log.js";
 
-/** A page of chunks is smaller than one of rows, because an entry is smaller than a row, and takes the receiver nearly as long. */
-const CHUNKS_PART = 1 / 4;
 /** How much of the log is read at a time. Each entry takes some microseconds. */
 const LOG_PAGE_ENTRIES = 512;
 /** If an actor writes seldom, each of its entries lies in another chunk. */
@@ -187,9 +185,9 @@ export class PartitionSnapshot {
   #chunkPage(chunks: Iterable<ListedChunk>, most: PageLimits, done: OnLogPage): void {
     const listed = firstOf(chunks, most.entries);
     const keys = listed.flatMap(({ key, record }) => (record === undefined ? [key] : []));
-    this.#stored.read(keys, most.bytes * CHUNKS_PART, (records) => {
+    this.#stored.read(keys, most.bytes, (records) => {
       const bytes = records.reduce((sum, record) => sum + (record?.length ?? 0), 0);
-      const read = bytes < most.bytes * CHUNKS_PART ? listed : listed.slice(0, records.length);
+      const read = bytes < most.bytes ? listed : listed.slice(0, records.length);
       const page = read.flatMap(({ key, record: inMemory }, at): StoredEntry[] => {
         const record = inMemory ?? records[at];
         return record === undefined ? [] : [[Buffer.from(key, "latin1"), record]];

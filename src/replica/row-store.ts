@@ -35,6 +35,7 @@ import {
 } from "../storage/index.js";
 import { Expirations, rowExpiryMs } from "./expirations.js";
 import type { PartitionSketch } from "./partition-sketch.js";
+import { rowBytes } from "./row-bytes.js";
 
 const EMPTY = Buffer.alloc(0);
 
@@ -167,7 +168,9 @@ export class RowStore {
   write(rowKey: RowKey, before: Row, after: Row): void {
     const key = rowStoreKey(this.#partition, rowKey);
     if (before.damagedAt !== undefined && after.damagedAt === undefined) this.#reportDamage(rowKey, "whole");
-    const record = isAbsent(after) ? undefined : sealRecord(key, (writer) => writeRow(writer, after));
+    const record = isAbsent(after)
+      ? undefined
+      : sealRecord(key, (writer) => writeRow(writer, after), rowBytes(after));
     this.#commit.write(key, record);
     this.#lastBatch = this.#commit.fillingBatch;
     if (before.live !== after.live) this.#sketch.replace(rowKey, before.live, after.live);
@@ -179,14 +182,13 @@ export class RowStore {
   }
 
   /**
-   * Stores the record of another replica for a row that is absent here. Throws `CodecError` if key or record is damaged, or
-   * if that replica had marked the row as damaged.
+   * Checks the record of another replica for a row that is absent here, and adds the row to the sketch and the marks. The caller stores the
+   * record in the batch of this turn. Throws `CodecError` if key or record is damaged, or if that replica had marked the row as damaged.
    */
-  addCopied(key: StoreKey, record: Buffer): void {
+  noteCopied(key: StoreKey, record: Buffer): void {
     const rowKey = checkedRowKey(rowKeyOf(key));
     const row = openRecord(key, record, readRow);
     if (row.damagedAt !== undefined) throw new RecordDamagedError("the source has marked the row as damaged");
-    this.#commit.put(key, record);
     this.#lastBatch = this.#commit.fillingBatch;
     this.#sketch.replace(rowKey, ABSENT_ROW.live, row.live);
     this.expirations.replace(rowKey, 0, rowExpiryMs(rowKey, row.live));

@@ -15,8 +15,8 @@ export { LinkedList, NumberMap } from "./in-flight.js";
 export { type DrawnKnobs, KNOBS, type Knob, knob, withKnobs } from "./knobs.js";
 export type { Log } from "./log.js";
 export { SharedTimer, type Waiting } from "./shared-timer.js";
-export type { Change, Entry, KeyRange, PageLimits, Store, StoreSnapshot } from "./store.js";
-export { StoreError } from "./store.js";
+export type { Change, Changes, Entry, KeyRange, PageLimits, Store, StoreSnapshot } from "./store.js";
+export { listChanges, StoreError } from "./store.js";
 export type { Timer, Timers } from "./timers.js";
 export type { PeerAddress, PeerHello, Transport, TransportHandler } from "./transport.js";
 

@@ -15,7 +15,7 @@ export interface Store {
    * it returns. After an error the outcome of the batch is unknown and the store must be closed and opened anew
    * (LevelDB refuses further writes once one failed). One write at a time: callers wait for the callback.
    */
-  write(changes: readonly Change[], sync: boolean, done: (error: StoreError | undefined) => void): void;
+  write(changes: Changes, sync: boolean, done: (error: StoreError | undefined) => void): void;
   /**
    * Removes every key of `range`, part by part, beside other writes and without a flush. A crash may leave a part of them, and
    * a power cut may bring some back until a later write with `sync`. Nobody may write to the range meanwhile. Never calls back
@@ -84,6 +84,17 @@ export type Key = Uint8Array | string;
 export interface Change {
   readonly key: Key;
   readonly value: Uint8Array | undefined;
+}
+
+/** The changes of a batch, such as an array of them. A store has taken them all when its `write` returns. */
+export interface Changes {
+  forEach(take: (change: Change) => void): void;
+}
+
+export function listChanges(changes: Changes): Change[] {
+  const list: Change[] = [];
+  changes.forEach((change) => void list.push(change));
+  return list;
 }
 
 export type StoreErrorCode =

@@ -11,11 +11,13 @@
  * The object then refuses everything and calls `onFailed` once. Its owner opens the store again under a new incarnation
  * (rule 2).
  */
-import { type Change, knob, type Store, StoreError, type Timer, type Timers } from "../runtime/index.js";
+import type { StoredEntries } from "../codec/index.js";
+import { knob, type Store, StoreError, type Timer, type Timers } from "../runtime/index.js";
+import { Batch } from "./batch.js";
 import { bytesOf, DurableSnapshot } from "./durable-snapshot.js";
 import { KeyScan } from "./key-scan.js";
 import { NOWHERE, RowCache } from "./row-cache.js";
-import type { StoreKey, StoreKeyRange } from "./store-keys.js";
+import { isRow, rowRange, type StoreKey, type StoreKeyRange } from "./store-keys.js";
 
 export type FsyncPolicy = "always" | "interval" | "never";
 
@@ -37,50 +39,9 @@ interface CommitHooks {
   onFailed(error: StoreError): void;
 }
 
-interface Write extends Change {
-  readonly key: StoreKey;
-  value: Buffer | undefined;
-  readonly before: Buffer | undefined;
-  /** Where the cache had the value from before. Undefined if nobody has read the key, which then need not be in the cache. */
-  readonly place: number | undefined;
-}
-
 interface Clear {
   readonly ranges: StoreKeyRange[];
   readonly done: () => void;
-}
-
-class Batch {
-  readonly writes = new Map<StoreKey, Write>();
-  /** The same, as the store takes them. */
-  readonly changes: Write[] = [];
-  /** The tasks of `whenUnderWay`, `firstWhenDurable` and `whenDurable`. */
-  readonly sending: (() => void)[] = [];
-  readonly first: (() => void)[] = [];
-  readonly waiting: (() => void)[] = [];
-  /** Of keys and values, with those from before. */
-  bytes = 0;
-
-  /** A map hashes the key even if it is empty, as it is on a node that only reads. */
-  writeOf(key: StoreKey): Write | undefined {
-    return this.changes.length === 0 ? undefined : this.writes.get(key);
-  }
-
-  add(write: Write): void {
-    this.writes.set(write.key, write);
-    this.changes.push(write);
-    this.bytes += write.key.length + sizeOf(write.before) + sizeOf(write.value);
-  }
-
-  /** Another value takes the place of one that was to be written. */
-  replace(write: Write, value: Buffer | undefined): void {
-    this.bytes += sizeOf(value) - sizeOf(write.value);
-    write.value = value;
-  }
-}
-
-function sizeOf(value: Buffer | undefined): number {
-  return value?.length ?? 0;
 }
 
 export class GroupCommit {
@@ -157,7 +118,7 @@ export class GroupCommit {
 
   /** The value after the last write of this node, durable or not. Throws `StoreError`. */
   readPending(key: StoreKey): Buffer | undefined {
-    const write = this.#filling.writes.get(key);
+    const write = this.#filling.writeOf(key);
     if (write !== undefined) return write.value;
     this.#readBefore(key);
     return this.#lastValue;
@@ -174,7 +135,7 @@ export class GroupCommit {
    * else. Throws `StoreError`.
    */
   readStored(key: StoreKey): Buffer | undefined {
-    const write = this.#filling.writes.get(key) ?? this.#inFlight?.writes.get(key);
+    const write = this.#filling.writeOf(key) ?? this.#inFlight?.writeOf(key);
     if (write !== undefined) return write.value;
     const value = this.#store.get(key);
     this.#cache.refresh(key, value);
@@ -203,7 +164,7 @@ export class GroupCommit {
 
   /** Adds a write to the batch of this turn. An undefined value removes the key. Throws `StoreError`. */
   write(key: StoreKey, value: Buffer | undefined): void {
-    const write = this.#filling.writes.get(key);
+    const write = this.#filling.writeOf(key);
     if (write !== undefined) this.#filling.replace(write, value);
     else {
       if (this.#lastKey !== key) this.#readBefore(key);
@@ -218,10 +179,15 @@ export class GroupCommit {
    * durable view while the batch is in flight, such as log entries, clocks and marks, or the rows of a copy.
    */
   put(key: StoreKey, value: Buffer | undefined): void {
-    const write = this.#filling.writes.get(key);
-    if (write !== undefined) this.#filling.replace(write, value);
-    else this.#filling.add({ key, value, before: undefined, place: undefined });
+    this.#filling.put(key, value);
     if (this.#lastKey === key) this.#forgetLast();
+    this.#schedule();
+  }
+
+  /** Like a `put` of each entry, at a fraction of the cost. All have to be rows of the partition. */
+  putRows(partition: number, rows: StoredEntries): void {
+    this.#filling.putRows(partition, rows);
+    this.#forgetLast();
     this.#schedule();
   }
 
@@ -262,13 +228,13 @@ export class GroupCommit {
    */
   whenUnderWay(task: () => void): void {
     if (this.#settings.fsync !== "always") return this.whenDurable(task);
-    if (this.#filling.writes.size > 0 || this.#isTouched) this.#filling.sending.push(task);
+    if (!this.#filling.isEmpty || this.#isTouched) this.#filling.sending.push(task);
     else this.#timers.endOfTurn(() => this.#guarded(task));
   }
 
   /** Runs `task` once everything written so far is durable. If the disk fails first, the task never runs. */
   whenDurable(task: () => void): void {
-    if (this.#filling.writes.size > 0 || this.#isTouched) this.#filling.waiting.push(task);
+    if (!this.#filling.isEmpty || this.#isTouched) this.#filling.waiting.push(task);
     else if (this.#inFlight !== undefined) this.#inFlight.waiting.push(task);
     else this.#timers.endOfTurn(() => this.#guarded(task));
   }
@@ -392,7 +358,7 @@ export class GroupCommit {
 
   #present(scan: KeyScan, view: "pending" | "durable"): StoreKey[] {
     for (const batch of [this.#inFlight, this.#filling])
-      for (const key of batch?.writes.keys() ?? []) scan.change(key);
+      for (const key of batch?.keysFor(scan.range) ?? []) scan.change(key);
     return scan.present(
       (key) => (view === "pending" ? this.readPending(key) : this.readDurable(key)) !== undefined,
     );
@@ -400,12 +366,13 @@ export class GroupCommit {
 
   /** Finds the value before the batch of this turn, and keeps it as the last one. */
   #readBefore(key: StoreKey): void {
-    const write = this.#inFlight?.writes.get(key);
+    const write = this.#inFlight?.writeOf(key);
     this.#lastValue = write === undefined ? this.#readStore(key) : write.value;
     this.#lastPlace = write === undefined && isRow(key) ? this.#cache.lastPlace : NOWHERE;
     this.#lastKey = key;
   }
 
+  /** Only rows are cached, because they are read again. Everything else hardly ever is, and would push rows out. */
   #readStore(key: StoreKey): Buffer | undefined {
     if (!isRow(key)) return this.#readUncached(key);
     const cached = this.#cache.get(key);
@@ -444,7 +411,7 @@ export class GroupCommit {
   #commit(): void {
     if (this.#inFlight !== undefined || this.#state === "failed" || this.#state === "closed") return;
     const isFlush = this.#isFlushDue || (this.#state === "closing" && this.#isUnsynced);
-    if (this.#filling.writes.size === 0 && !this.#isTouched && !isFlush) {
+    if (this.#filling.isEmpty && !this.#isTouched && !isFlush) {
       if (this.#state === "closing") this.#closeStore();
       return;
     }
@@ -457,26 +424,27 @@ export class GroupCommit {
     this.#inFlight = batch;
     const sync = this.#settings.fsync === "always" || isFlush;
     this.#isUnsynced = !sync;
-    this.#store.write(batch.changes, sync, (error) => this.#committed(batch, error));
+    this.#store.write(batch, sync, (error) => this.#committed(batch, error));
     for (const task of batch.sending) this.#guarded(task);
   }
 
   #committed(batch: Batch, error: StoreError | undefined): void {
     if (this.#state === "closed") return;
     if (error !== undefined) return this.#fail(error);
-    for (const { key, place, value } of batch.changes) {
+    for (const { key, place, value } of batch.writes) {
       if (isRow(key) && place === undefined) this.#cache.refresh(key, value);
       else if (isRow(key)) this.#cache.set(key, value, place);
       else if (this.#absent.size > 0) this.#absent.delete(key);
     }
-    for (const scan of this.#scans) for (const key of batch.writes.keys()) scan.change(key);
+    for (const partition of batch.packedPartitions) this.#cache.forget(rowRange(partition));
+    for (const scan of this.#scans) for (const key of batch.keysFor(scan.range)) scan.change(key);
     this.#inFlight = undefined;
     this.#isStanding = false;
     this.#durableBatches++;
     this.#hooks.afterCommit();
     for (const task of batch.first) this.#guarded(task);
     for (const task of batch.waiting) this.#guarded(task);
-    const hasMore = this.#filling.writes.size > 0 || this.#isTouched || this.#isFlushDue;
+    const hasMore = !this.#filling.isEmpty || this.#isTouched || this.#isFlushDue;
     if (hasMore || this.#state === "closing") this.#schedule();
   }
 
@@ -513,15 +481,6 @@ export class GroupCommit {
     });
   }
 }
-
-/**
- * Only rows are cached, because they are read again. Everything else hardly ever is, and would push rows out.
- */
-function isRow(key: StoreKey): boolean {
-  return key.charCodeAt(0) === ROW_KIND;
-}
-
-const ROW_KIND = "r".charCodeAt(0);
 
 /** A disk that keeps up never has so much to write at once. */
 const BEHIND_BYTES = 64 * 1024 * 1024;

@@ -25,6 +25,7 @@ export {
   fenceKey,
   fenceRange,
   formerLogRange,
+  isRowOf,
   journalKey,
   journalRange,
   logEntryRange,

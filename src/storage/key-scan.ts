@@ -7,7 +7,7 @@ import type { KeyRange } from "../runtime/index.js";
 import type { StoreKey, StoreKeyRange } from "./store-keys.js";
 
 export class KeyScan {
-  readonly #range: StoreKeyRange;
+  readonly range: StoreKeyRange;
   readonly #stored = new Set<StoreKey>();
   readonly #changed = new Set<StoreKey>();
   /** The last key up to which the store's keys are known. Undefined before its first answer. */
@@ -15,11 +15,11 @@ export class KeyScan {
   #isComplete = false;
 
   get #isReverse(): boolean {
-    return this.#range.isReverse === true;
+    return this.range.isReverse === true;
   }
 
   constructor(range: StoreKeyRange) {
-    this.#range = range;
+    this.range = range;
   }
 
   /** Whether the store has no more keys in the range. */
@@ -29,7 +29,7 @@ export class KeyScan {
 
   /** The range to ask the store for next. */
   get rest(): KeyRange {
-    const { from, to } = this.#range;
+    const { from, to } = this.range;
     const reached = this.#upTo;
     const bytes = (key: string): Buffer => Buffer.from(key, "latin1");
     if (this.#isReverse)
@@ -46,7 +46,7 @@ export class KeyScan {
 
   /** Notes a key that a batch changes or has changed. */
   change(key: StoreKey): void {
-    if (key >= this.#range.from && key < this.#range.to) this.#changed.add(key);
+    if (key >= this.range.from && key < this.range.to) this.#changed.add(key);
   }
 
   /** All keys with a value up to where the store has answered, in order. `hasValue` is called for changed keys only. */

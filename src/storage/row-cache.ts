@@ -80,7 +80,7 @@ class Slab {
     const length = this.#numbers.getInt32(start + RECORD_LENGTH_AT, true);
     if (length === ABSENT) return undefined;
     const record = new Uint8Array(this.#memory, this.#recordStart(start), length);
-    return written((writer) => writer.raw(record));
+    return written((writer) => writer.raw(record), length);
   }
 
   /** Replaces the record of an entry by one of the same length. Returns false if it has another length. */

@@ -219,6 +219,16 @@ export function partitionOfKey(key: StoreKey): number {
   return readUint16(key, 1);
 }
 
+const ROW_KIND = "r".charCodeAt(0);
+
+export function isRow(key: StoreKey): boolean {
+  return key.charCodeAt(0) === ROW_KIND;
+}
+
+export function isRowOf(partition: number, key: StoreKey): boolean {
+  return isRow(key) && key.length > 2 && partitionOfKey(key) === partition;
+}
+
 /** The dot inside a log entry's store key. */
 export function dotOfLogKey(key: StoreKey): Dot {
   return { actor: readUint64(key, 3) as Actor, counter: readUint64(key, 11) };

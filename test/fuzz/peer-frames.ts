@@ -12,6 +12,7 @@ import {
   type Message,
   PROTOCOL_VERSION,
   readFrame,
+  StoredEntries,
 } from "../../src/codec/index.js";
 import { DataType } from "../../src/crdt/index.js";
 import type { SeededRandom } from "../../src/runtime/simulated/index.js";
@@ -110,7 +111,16 @@ function samples(): Samples {
     "catch-up-page": [
       { ...page, body: { kind: "log", ...log } },
       { ...page, body: { kind: "rows", target, clock, floor: clock, rows, upTo: ROW } },
-      { ...page, body: { kind: "copy", target, floor: clock, entries: [[data, data]], isLast: false } },
+      {
+        ...page,
+        body: {
+          kind: "copy",
+          target,
+          floor: clock,
+          entries: StoredEntries.of([[data, data]]),
+          isLast: false,
+        },
+      },
     ],
     "read-request": [{ id, partition, rowKey: ROW, against: { clock, digest: 1n } }],
     "read-reply": [

@@ -13,9 +13,11 @@ import {
   headOf,
   type LogEntry,
   type LoggedDot,
+  openUnlessDamaged,
   PackedDot,
   type RequestRecord,
   type RowKey,
+  readHeadOfDots,
   sealRecord,
   writeChunkHead,
   writeLoggedDots,
@@ -30,8 +32,14 @@ import {
   type StoreKeyRange,
 } from "../../storage/index.js";
 import type { DotJournal } from "./dot-journal.js";
-import { type JournaledDot, type LogChunk, LogContents } from "./log-contents.js";
-import { type LogView, type PartitionLog, partsOfRequest, type ReadRecord } from "./partition-log.js";
+import { entriesIn, type JournaledDot, type LogChunk, LogContents } from "./log-contents.js";
+import {
+  dotsOfChunk,
+  type LogView,
+  type PartitionLog,
+  partsOfRequest,
+  type ReadRecord,
+} from "./partition-log.js";
 import { IdSet, RequestFilter } from "./request-filter.js";
 
 /** What the disk has of a log when its node starts. */
@@ -126,17 +134,19 @@ export class DotLog implements PartitionLog {
     this.#rowKeyBytes += (entry.rowKey.length - this.#rowKeyBytes) / 64;
   }
 
-  addChunk(number: number, record: Buffer, dots: readonly LoggedDot[]): void {
-    if (dots.length === 0) return;
-    const { ids, runs } = headOf(dots);
-    if (!this.#contents.canAppend({ number, runs })) {
-      for (const { actor, counter, entry } of dots) this.add(actor, counter, entry);
+  addChunk(number: number, record: Buffer): void {
+    const key = chunkKey(this.#partition, number);
+    const head = openUnlessDamaged(key, record, readHeadOfDots);
+    if (head === undefined || head.runs.length === 0) return;
+    if (!this.#contents.canAppend({ number, runs: head.runs })) {
+      for (const { actor, counter, entry } of dotsOfChunk(this.#partition, number, record))
+        this.add(actor, counter, entry);
       return;
     }
-    this.#commit.put(chunkKey(this.#partition, number), record);
-    this.#enterChunk(number, { ids, runs });
+    this.#commit.put(key, record);
+    this.#enterChunk(number, head);
     this.#journal.tookOver(number);
-    this.#rowKeyBytes = record.length / dots.length - ENTRY_BYTES;
+    this.#rowKeyBytes = record.length / entriesIn(head.runs) - ENTRY_BYTES;
   }
 
   read(actor: Actor, counter: number): LogEntry | undefined {
@@ -181,7 +191,7 @@ export class DotLog implements PartitionLog {
       if (++chunks > most) break;
       this.#removeChunk(chunk.number);
       this.#contents.removeChunk(chunk);
-      for (const { first, last } of chunk.runs) entries += last - first + 1;
+      entries += entriesIn(chunk.runs);
     }
     if (chunks > 0) this.#filter.forgetBefore(this.#contents.chunks.keys().next().value);
     return { upTo, entries: entries + this.#trimTail(isDue), isDone: chunks <= most };

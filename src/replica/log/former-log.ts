@@ -5,7 +5,6 @@
 import type { Actor, Dot, VersionVector } from "../../causality/index.js";
 import {
   type LogEntry,
-  type LoggedDot,
   openUnlessDamaged,
   type RequestRecord,
   type RowKey,
@@ -24,7 +23,13 @@ import {
   requestKey,
   type StoreKeyRange,
 } from "../../storage/index.js";
-import { type LogView, type PartitionLog, partsOfRequest, type ReadRecord } from "./partition-log.js";
+import {
+  dotsOfChunk,
+  type LogView,
+  type PartitionLog,
+  partsOfRequest,
+  type ReadRecord,
+} from "./partition-log.js";
 
 const UNREADABLE = Buffer.alloc(1);
 const ENTRY_BYTES_GUESS = 128;
@@ -78,8 +83,8 @@ export class FormerLog implements PartitionLog {
     );
   }
 
-  addChunk(_number: number, _record: Buffer, dots: readonly LoggedDot[]): void {
-    for (const { actor, counter, entry } of dots)
+  addChunk(number: number, record: Buffer): void {
+    for (const { actor, counter, entry } of dotsOfChunk(this.#partition, number, record))
       this.add(actor, counter, entry.isLostInPart === true ? { ...entry, requestId: undefined } : entry);
   }
 

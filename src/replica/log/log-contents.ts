@@ -177,8 +177,7 @@ export class LogContents implements LogView {
   }
 
   chunksAfter(after = 0): Iterable<ListedChunk> | undefined {
-    const isLong = ({ runs }: LogChunk): boolean =>
-      runs.reduce((sum, { first, last }) => sum + last - first + 1, 0) > SENT_ENTRIES_MAX;
+    const isLong = ({ runs }: LogChunk): boolean => entriesIn(runs) > SENT_ENTRIES_MAX;
     if (this.#tailSize > SENT_ENTRIES_MAX || [...this.#chunks.values()].some(isLong)) return undefined;
     return this.#chunksAfter(after);
   }
@@ -294,6 +293,10 @@ export class LogContents implements LogView {
     const record = this.#readRecord(key);
     return record && openUnlessDamaged(key, record, readLoggedDots);
   }
+}
+
+export function entriesIn(runs: readonly LogRun[]): number {
+  return runs.reduce((sum, { first, last }) => sum + last - first + 1, 0);
 }
 
 /** Where the counter is, or would be. Mostly there are no gaps, and its place follows from the first one. */

@@ -1,7 +1,14 @@
 /** What a replica asks of the log of its partition, however the disk has it. */
 import type { Actor, Dot, VersionVector } from "../../causality/index.js";
-import type { LogEntry, LoggedDot, RequestRecord, RowKey } from "../../codec/index.js";
-import type { StoreKey, StoreKeyRange } from "../../storage/index.js";
+import {
+  type LogEntry,
+  type LoggedDot,
+  openUnlessDamaged,
+  type RequestRecord,
+  type RowKey,
+  readLoggedDots,
+} from "../../codec/index.js";
+import { chunkKey, type StoreKey, type StoreKeyRange } from "../../storage/index.js";
 
 export type ReadRecord = (key: StoreKey) => Buffer | undefined;
 
@@ -42,8 +49,8 @@ export interface PartitionLog {
   readonly hasLostRequests: boolean;
   /** Adds an entry to the batch of this turn. If the dot is in the log already, the entry is the same. */
   add(actor: Actor, counter: number, entry: LogEntry): void;
-  /** Adds the entries of a chunk that another replica of the partition has under this number. */
-  addChunk(number: number, record: Buffer, dots: readonly LoggedDot[]): void;
+  /** Adds the entries of a chunk that another replica of the partition has under this number. A chunk that cannot be read adds none. */
+  addChunk(number: number, record: Buffer): void;
   /** The log entry of a dot. Undefined if it was trimmed or cannot be read. */
   read(actor: Actor, counter: number): LogEntry | undefined;
   /** The counters above this one for which there is an entry of the actor, in order. */
@@ -68,6 +75,11 @@ export interface PartitionLog {
   durable(readRecord: ReadRecord): LogView;
   /** Forgets everything, and returns where it is in the store. The caller removes that. */
   clear(): readonly StoreKeyRange[];
+}
+
+/** The entries of a chunk, or none if it is damaged. */
+export function dotsOfChunk(partition: number, number: number, record: Buffer): readonly LoggedDot[] {
+  return openUnlessDamaged(chunkKey(partition, number), record, readLoggedDots) ?? [];
 }
 
 /** The rows that a request wrote, as far as its log entries tell. `last` is the last dot that it made. */

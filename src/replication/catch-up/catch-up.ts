@@ -415,7 +415,7 @@ export class CatchUp {
       return this.#refused(session, error.message);
     }
     if (isLast) return this.#adopt(session, progress.target);
-    progress.copy = { after: entries.at(-1)?.[0] };
+    progress.copy = { after: entries.lastKey };
     this.#continue(session);
   }
 

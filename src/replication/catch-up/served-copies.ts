@@ -3,7 +3,7 @@
  * pages have to be of one moment. A snapshot that nobody asks for any more is closed, since the disk keeps what was
  * overwritten in the meantime.
  */
-import { type CatchUpPage, type CatchUpRequest, FEATURES } from "../../codec/index.js";
+import { type CatchUpPage, type CatchUpRequest, FEATURES, StoredEntries } from "../../codec/index.js";
 import type { PartitionReplica, PartitionSnapshot } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
@@ -12,8 +12,9 @@ const SNAPSHOTS_MAX = 128;
 /** With the lowest budget of bytes, a receiver of many partitions takes half a minute for the next page of each. */
 const UNUSED_MS = 120_000;
 /** Building or taking a page blocks the node for some milliseconds. Beside clients, a page has only a part of that size. */
-const PAGE_ENTRIES = 1_024;
-const PART_BESIDE_LIVE = 1 / 4;
+const PAGE_ENTRIES = 2_048;
+const PAGE_ENTRIES_BESIDE_LIVE = 256;
+const BYTES_PART_BESIDE_LIVE = 1 / 4;
 
 interface Served {
   readonly session: number;
@@ -100,8 +101,11 @@ export class ServedCopies {
       if (answer(page) && this.#served.get(name) === served) this.#end(name);
     };
     if (served.lastPage !== undefined) return finish(served.lastPage);
-    const part = this.#environment.live.isPresent ? PART_BESIDE_LIVE : 1;
-    const most = { entries: knob("copy-page-entries", PAGE_ENTRIES * part), bytes: this.#pageBytes * part };
+    const { isPresent } = this.#environment.live;
+    const most = {
+      entries: knob("copy-page-entries", isPresent ? PAGE_ENTRIES_BESIDE_LIVE : PAGE_ENTRIES),
+      bytes: this.#pageBytes * (isPresent ? BYTES_PART_BESIDE_LIVE : 1),
+    };
     const features = this.#environment.liveness.featuresOf(from);
     const logAs =
       features >= FEATURES.chunks
@@ -109,7 +113,8 @@ export class ServedCopies {
         : features >= FEATURES.journals
           ? "entries"
           : "entries and index";
-    served.snapshot.stored(after, most, logAs, (entries, isLast) => {
+    served.snapshot.stored(after, most, logAs, (read, isLast) => {
+      const entries = StoredEntries.of(read);
       const page = { kind: "copy", target: record.clock, floor: record.floor, entries, isLast } as const;
       if (!isLast) return void answer(page);
       served.snapshot.verify(() => {

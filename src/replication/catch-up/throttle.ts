@@ -90,8 +90,7 @@ export class CatchUpThrottle {
 /** About what a page brought over the link and to the disk. */
 export function bytesOf(page: CatchUpPage["body"]): number {
   if (page.kind === "refused" || page.kind === "below-floor") return 0;
-  if (page.kind === "copy")
-    return page.entries.reduce((sum, [key, record]) => sum + key.length + record.length, 0);
+  if (page.kind === "copy") return page.entries.bytes.length;
   let bytes = page.kind === "log" ? page.entries.length * POINTER_BYTES : 0;
   for (const { rowKey, live } of page.rows)
     bytes += live.reduce((sum, dot) => sum + dot.payload.data.length, rowKey.length + ROW_OVERHEAD_BYTES);

@@ -4,7 +4,7 @@
  * does: with an unknown outcome, and every later write with it.
  */
 import {
-  type Change,
+  type Changes,
   type Entry,
   type Key,
   type KeyRange,
@@ -96,7 +96,7 @@ export class SimulatedStore implements Store {
     );
   }
 
-  write(changes: readonly Change[], sync: boolean, done: (error: StoreError | undefined) => void): void {
+  write(changes: Changes, sync: boolean, done: (error: StoreError | undefined) => void): void {
     const refusal = this.#refusal ?? this.#failure;
     if (refusal !== undefined) {
       this.#process.endOfTurn(() => done(refusal));

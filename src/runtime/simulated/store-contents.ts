@@ -5,7 +5,7 @@
  * damaged log loses some batches, flushed or not, and goes on with those after them: LevelDB drops the rest of a block.
  * The node notices a loss in the middle; at the end it may look like a write that was cut off.
  */
-import type { Change } from "../store.js";
+import { type Changes, listChanges } from "../store.js";
 import { fromKey, OrderedBytes, toKey } from "./ordered-bytes.js";
 
 /** When a log becomes a table. LevelDB waits for 4 MiB; with less, short runs see it happen, too. */
@@ -34,8 +34,8 @@ interface Hole {
 /** An integer in [0, bound), by chance. */
 type Choose = (bound: number) => number;
 
-export function toBatch(changes: readonly Change[]): Batch {
-  return changes.map(({ key, value }) => ({
+export function toBatch(changes: Changes): Batch {
+  return listChanges(changes).map(({ key, value }) => ({
     key: toKey(key),
     value: value === undefined ? undefined : Buffer.from(value),
   }));

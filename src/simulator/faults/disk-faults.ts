@@ -171,7 +171,8 @@ function interruptCopy(stage: FaultStage, fault: PlannedFault): void {
 function isAmidRows(frame: Buffer): boolean {
   let isAmid = false;
   readMessagesOf(["catch-up-page"], frame, ({ body }) => {
-    isAmid ||= body.kind === "copy" && !body.isLast && body.entries.some(([key]) => ofKind("r")(key));
+    const key = body.kind === "copy" && !body.isLast ? body.entries.lastKey : undefined;
+    isAmid ||= key !== undefined && ofKind("r")(key);
   });
   return isAmid;
 }

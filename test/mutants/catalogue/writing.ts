@@ -34,7 +34,7 @@ export const WRITING: readonly Mutant[] = [
     edits: [
       {
         file: "src/storage/group-commit.ts",
-        find: "if (this.#filling.writes.size > 0 || this.#isTouched) this.#filling.waiting.push(task);\n    else if (this.#inFlight !== undefined) this.#inFlight.waiting.push(task);\n    else this.#timers.endOfTurn(() => this.#guarded(task));",
+        find: "if (!this.#filling.isEmpty || this.#isTouched) this.#filling.waiting.push(task);\n    else if (this.#inFlight !== undefined) this.#inFlight.waiting.push(task);\n    else this.#timers.endOfTurn(() => this.#guarded(task));",
         replace: "this.#timers.endOfTurn(task);",
       },
     ],

@@ -1,7 +1,7 @@
 /** One arbitrary for every message type; the compiler insists that none is missing. */
 import fc from "fast-check";
 import { INCARNATION_MAX } from "../../../src/causality/index.js";
-import type { Message } from "../../../src/codec/index.js";
+import { type Message, StoredEntries } from "../../../src/codec/index.js";
 import {
   anyActor,
   anyBytes,
@@ -75,7 +75,7 @@ export const anyPageBody = fc.oneof(
     kind: fc.constant("copy"),
     target: anyVector,
     floor: anyVector,
-    entries: fc.array(fc.tuple(anyBytes, anyBytes), { maxLength: 3 }),
+    entries: fc.array(fc.tuple(anyBytes, anyBytes), { maxLength: 3 }).map(StoredEntries.of),
     isLast: fc.boolean(),
   }),
 );

@@ -1,6 +1,13 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ByteReader, ByteWriter, CodecError, latin1OfHex, readVector } from "../../../src/codec/index.js";
+import {
+  ByteReader,
+  ByteWriter,
+  CodecError,
+  latin1OfHex,
+  readVector,
+  written as writtenInSlab,
+} from "../../../src/codec/index.js";
 import { anyActor, anyBytes, anyHlc, anyVarint } from "./arbitraries.js";
 
 fc.configureGlobal({ seed: 3002, numRuns: 300 });
@@ -144,5 +151,24 @@ describe("bytes", () => {
     expect([reader.uint8(), reader.uint8(), reader.remaining]).toEqual([2, 3, 0]);
     expect(() => reader.uint8()).toThrow(CodecError);
     expect(() => new ByteReader(Buffer.from("0000000000", "hex"), 0, 3).uint32()).toThrow(CodecError);
+  });
+});
+
+describe("a long value", () => {
+  const value = Buffer.alloc(20_000, 7);
+  const write = (writer: ByteWriter): void => {
+    writer.bytes(value);
+    writer.uint32(1);
+  };
+
+  it("does not make a writer double for the few bytes that follow it", () => {
+    const writer = new ByteWriter();
+    write(writer);
+    expect(writer.capacity).toBeLessThan(value.length * 1.1);
+  });
+
+  it("gets memory of its own size if it is announced, and is written whole if it is longer than announced", () => {
+    expect(writtenInSlab(write, value.length).buffer.byteLength).toBeLessThan(value.length * 1.1);
+    expect(writtenInSlab(write, value.length / 4).equals(written(write))).toBe(true);
   });
 });

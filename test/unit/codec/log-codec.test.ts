@@ -9,6 +9,7 @@ import {
   openRecord,
   PackedDot,
   readChunkHead,
+  readHeadOfDots,
   readLoggedDots,
   sealRecord,
   writeChunkHead,
@@ -81,6 +82,15 @@ it("says what is in a chunk", () => {
       );
       expect(named).toEqual(dots.map(({ actor, counter }) => `${actor}/${counter}`));
       expect(head.ids).toEqual(dots.flatMap(({ entry }) => entry.requestId ?? []).map(fingerprintOf));
+    }),
+  );
+});
+
+it("finds the same head in the bytes of a chunk as in its entries", () => {
+  fc.assert(
+    fc.property(fc.array(anyDot, { maxLength: 30 }), (dots) => {
+      const record = sealRecord(KEY, (writer) => writeLoggedDots(writer, dots));
+      expect(openRecord(KEY, record, readHeadOfDots)).toEqual(headOf(dots));
     }),
   );
 });

@@ -1,6 +1,11 @@
 /** The folder of a node on a simulated disk, whose records a test plants and whose every step it can make fail. */
-import type { Runtime, Store, StoreSnapshot } from "../../../src/runtime/index.js";
-import { StoreError } from "../../../src/runtime/index.js";
+import {
+  listChanges,
+  type Runtime,
+  type Store,
+  StoreError,
+  type StoreSnapshot,
+} from "../../../src/runtime/index.js";
 import { type SimulatedHost, SimulatedWorld } from "../../../src/runtime/simulated/index.js";
 import type { StoreKey } from "../../../src/storage/index.js";
 
@@ -123,7 +128,7 @@ export class FolderFixture {
           (error) => done(error, []),
         ),
       write: (changes, sync, done) => {
-        this.batches.push(changes.map(({ key }) => textOf(key)));
+        this.batches.push(listChanges(changes).map(({ key }) => textOf(key)));
         this.#later(sync ? "write and flush" : "write", () => store.write(changes, sync, done), done);
       },
       clear: (range, done) => this.#later("clear", () => store.clear(range, done), done),

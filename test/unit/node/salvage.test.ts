@@ -4,7 +4,7 @@ import { openRecord, readRow } from "../../../src/codec/index.js";
 import { salvage } from "../../../src/node/salvage.js";
 import { newDoubt } from "../../../src/replica/index.js";
 import { catchUpKey } from "../../../src/replication/index.js";
-import type { Store } from "../../../src/runtime/index.js";
+import { listChanges, type Store } from "../../../src/runtime/index.js";
 import { aheadKey, partitionKey, rowStoreKey, sketchKey } from "../../../src/storage/index.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "../replica/replica-fixture.js";
 import { FolderFixture, GARBAGE } from "./folder-fixture.js";
@@ -69,7 +69,7 @@ it("trusts the logs where only a clock is damaged", () => {
 });
 
 function bytesOf(changes: Parameters<Store["write"]>[0]): number {
-  return changes.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+  return listChanges(changes).reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
 }
 
 function salvageOf(f: FolderFixture, partitions: readonly number[]): Error | undefined {

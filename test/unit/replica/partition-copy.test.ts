@@ -3,6 +3,7 @@ import { actorOf, Context } from "../../../src/causality/index.js";
 import {
   CodecError,
   RecordDamagedError,
+  StoredEntries,
   type StoredEntry,
   sealRecord,
   writeRow,
@@ -110,7 +111,7 @@ describe("a copy", () => {
     const f = new ReplicaFixture();
     const rows = [rowStoreKey(PARTITION, KEPT), rowStoreKey(PARTITION, BRIEF)];
     const keys = [chunkKey(PARTITION, 3), requestKey(PARTITION, idOf(1)), ...rows];
-    expect(f.replica.copy.take(keys.map((key) => stored(key)))).toBe(2);
+    expect(f.replica.copy.take(StoredEntries.of(keys.map((key) => stored(key))))).toBe(2);
     expect(f.replica.rows.isDurable).toBe(false);
     f.settle();
     expect(keysOfKind(f, "ijklqr")).toEqual(rows.toSorted());
@@ -124,13 +125,15 @@ describe("a copy", () => {
     ["the record of the partition itself", partitionKey(PARTITION)],
   ])("refuses %s", (_name, key) => {
     const { copy } = new ReplicaFixture().replica;
-    expect(() => copy.take([stored(key)])).toThrow(new CodecError("a copied entry is of another partition"));
+    expect(() => copy.take(StoredEntries.of([stored(key)]))).toThrow(
+      new CodecError("a copied entry is of another partition"),
+    );
   });
 
   it("refuses a row that its source has marked as damaged", () => {
     const { copy } = new ReplicaFixture().replica;
     const entry = stored(rowStoreKey(PARTITION, KEPT), damagedRow(clockOf([B, 1])));
-    expect(() => copy.take([entry])).toThrow(RecordDamagedError);
+    expect(() => copy.take(StoredEntries.of([entry]))).toThrow(RecordDamagedError);
   });
 
   it.each<[string, Row, readonly boolean[]]>([
@@ -141,7 +144,7 @@ describe("a copy", () => {
     const { copy, rows } = new ReplicaFixture().replica;
     rows.mayHaveTombstones = false;
     rows.mayBeAhead = false;
-    copy.take([stored(rowStoreKey(PARTITION, REMOVED), row)]);
+    copy.take(StoredEntries.of([stored(rowStoreKey(PARTITION, REMOVED), row)]));
     expect([rows.mayHaveTombstones, rows.mayBeAhead]).toEqual(needs);
   });
 });

@@ -173,10 +173,11 @@ describe("the pages of a copy", () => {
     expect([firstPage(bytes), firstPage(bytes + 1)]).toEqual(["ll", "lll"]);
   });
 
-  it("of chunks stay well below the limit of bytes, because they take the receiver longer than rows", () => {
+  it("end with the chunk that reaches the limit of bytes", () => {
     const f = withKnobs({ "log-chunk-entries": 1 }, () => withRows());
-    const bytes = bytesOf(pagesOf(f, AMPLE, "chunks")[0]);
-    expect(pagesOf(f, { ...AMPLE, bytes }, "chunks").map(kindsOf)[0]).toBe("k");
+    const bytes = pagesOf(f, AMPLE, "chunks")[0]?.[0]?.[1].length ?? 0;
+    const firstPage = (most: number) => pagesOf(f, { ...AMPLE, bytes: most }, "chunks").map(kindsOf)[0];
+    expect([firstPage(bytes), firstPage(bytes + 1)]).toEqual(["k", "kk"]);
   });
 
   it("have an index that leads from a request id to the last dot of its write, unless that is lost in part", () => {

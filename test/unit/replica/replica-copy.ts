@@ -1,4 +1,5 @@
 import { expect } from "vitest";
+import { StoredEntries } from "../../../src/codec/index.js";
 import type { ReplicaFixture } from "./replica-fixture.js";
 
 /** Makes one replica a copy of another. */
@@ -9,7 +10,7 @@ export function copyAll(source: ReplicaFixture, target: ReplicaFixture, pageEntr
   source.replica.snapshot((snapshot) => {
     const take = (after: Buffer | undefined): void =>
       snapshot.stored(after, { entries: pageEntries, bytes: 10_000 }, "chunks", (entries, isLast) => {
-        target.replica.copy.take(entries);
+        target.replica.copy.take(StoredEntries.of(entries));
         target.settle();
         if (!isLast) return take(entries.at(-1)?.[0]);
         const { clock, floor } = snapshot.record ?? {};

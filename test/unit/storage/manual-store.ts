@@ -1,8 +1,10 @@
 /** A store and timers whose every callback a test fires by hand, so that it decides what happens in between. */
 import {
   type Change,
+  type Changes,
   type Entry,
   type KeyRange,
+  listChanges,
   type Store,
   StoreError,
   type StoreSnapshot,
@@ -68,9 +70,9 @@ export class ManualStore implements Store {
     scan?.done(error, error === undefined ? (scan.entries ?? this.#entries(scan.range, scan.limit)) : []);
   }
 
-  write(changes: readonly Change[], sync: boolean, done: (error: StoreError | undefined) => void): void {
+  write(changes: Changes, sync: boolean, done: (error: StoreError | undefined) => void): void {
     if (this.#write !== undefined) throw new Error("a second write began while one is in flight");
-    this.#write = { changes, sync, done };
+    this.#write = { changes: listChanges(changes), sync, done };
     this.syncs.push(sync);
   }
 

@@ -6,7 +6,7 @@
  * times as long for thirty rows.
  */
 import {
-  type Change,
+  type Changes,
   type Entry,
   type Key,
   type KeyRange,
@@ -108,7 +108,7 @@ export class LevelStore implements Store {
     );
   }
 
-  write(changes: readonly Change[], sync: boolean, done: (error: StoreError | undefined) => void): void {
+  write(changes: Changes, sync: boolean, done: (error: StoreError | undefined) => void): void {
     this.#write(changes, sync).then(
       () => done(undefined),
       (error: unknown) => done(toStoreError(error, "cannot write to the store")),
@@ -218,7 +218,7 @@ export class LevelStore implements Store {
     return entries;
   }
 
-  async #write(changes: readonly Change[], sync: boolean): Promise<void> {
+  async #write(changes: Changes, sync: boolean): Promise<void> {
     if (this.#refusal !== undefined) {
       throw this.#refusal;
     }
@@ -227,15 +227,15 @@ export class LevelStore implements Store {
     }
     try {
       const batch = this.#database.batch();
-      for (const { key, value } of changes) {
+      changes.forEach(({ key, value }) => {
         if (value === undefined) {
           batch.del(bytesOfKey(key));
         } else {
           batch.put(bytesOfKey(key), asBuffer(value));
           this.#writtenBytes += value.length;
         }
-      }
-      if (changes.length === 0 && sync) {
+      });
+      if (batch.length === 0 && sync) {
         this.#addNothing(batch);
       }
       const options = { sync };

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Actor, VersionVector } from "../../../../src/causality/index.js";
-import { sealRecord, writeLoggedDots } from "../../../../src/codec/index.js";
+import { StoredEntries, sealRecord, writeLoggedDots } from "../../../../src/codec/index.js";
 import { DotJournal } from "../../../../src/replica/index.js";
 import { DotLog } from "../../../../src/replica/log/dot-log.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
@@ -176,7 +176,9 @@ describe("a log", () => {
   it("does not take over a chunk whose number leaves no room for later ones", () => {
     const { replica } = new ReplicaFixture();
     const key = Buffer.from(chunkKey(PARTITION, 2 ** 53 - 1), "latin1");
-    expect(() => replica.copy.take([[key, Buffer.alloc(10)]])).toThrow("no log has a chunk with the number");
+    expect(() => replica.copy.take(StoredEntries.of([[key, Buffer.alloc(10)]]))).toThrow(
+      "no log has a chunk with the number",
+    );
   });
 
   it("forgets the request of a write that was lost, and leaves what others wrote beside it", () => {

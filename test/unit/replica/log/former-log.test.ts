@@ -1,8 +1,8 @@
 import { describe, expect, it, vi } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
-import type { LogEntry } from "../../../../src/codec/index.js";
+import { type LogEntry, sealRecord, writeLoggedDots } from "../../../../src/codec/index.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
-import { logKey, requestKey } from "../../../../src/storage/index.js";
+import { chunkKey, logKey, requestKey } from "../../../../src/storage/index.js";
 import { B, C, clockOf, dot } from "../../crdt/row-builders.js";
 import { PARTITION, type ReplicaFixture, rowKeyOf } from "../replica-fixture.js";
 import { idOf, keysOfKind, replicaOf } from "../replica-probes.js";
@@ -39,7 +39,7 @@ describe("a log of format 1", () => {
 
   it("takes over a chunk entry by entry, without the request ids of writes that are lost in part", () => {
     const { log } = replicaOf(1, true).replica;
-    log.addChunk(1, Buffer.alloc(0), [
+    const dots = [
       { partition: PARTITION, actor: B, counter: 1, entry: entry({ requestId: idOf(1) }) },
       {
         partition: PARTITION,
@@ -47,7 +47,11 @@ describe("a log of format 1", () => {
         counter: 2,
         entry: entry({ requestId: idOf(2), isLostInPart: true }),
       },
-    ]);
+    ];
+    log.addChunk(
+      1,
+      sealRecord(chunkKey(PARTITION, 1), (writer) => writeLoggedDots(writer, dots)),
+    );
     expect([log.read(B, 1), log.read(B, 2)]).toMatchObject([entry({ requestId: idOf(1) }), entry()]);
   });
 

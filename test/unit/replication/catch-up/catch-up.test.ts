@@ -7,6 +7,7 @@ import {
   type CatchUpRowPage,
   encodeRowKey,
   FEATURES,
+  StoredEntries,
   type StoredEntry,
 } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
@@ -167,7 +168,7 @@ function rowPage(
 }
 
 function copyPage(entries: readonly StoredEntry[], isLast: boolean): CatchUpBody {
-  return { kind: "copy", target: clockAt(2), floor: clockAt(1), entries, isLast };
+  return { kind: "copy", target: clockAt(2), floor: clockAt(1), entries: StoredEntries.of(entries), isLast };
 }
 
 /** The records of these rows, as the disk of a source has them. */

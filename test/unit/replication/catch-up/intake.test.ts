@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
-import type { CatchUpPage } from "../../../../src/codec/index.js";
+import { type CatchUpPage, StoredEntries } from "../../../../src/codec/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { CatchUpIntake } from "../../../../src/replication/catch-up/intake.js";
 import {
@@ -74,7 +74,13 @@ function pausesAfter(bytes: number, layout: Layout): readonly number[] {
   );
   const entries = [[Buffer.alloc(0), Buffer.alloc(bytes)]] as const;
   const clock = new VersionVector();
-  const body = { kind: "copy", target: clock, floor: clock, entries, isLast: false } as const;
+  const body = {
+    kind: "copy",
+    target: clock,
+    floor: clock,
+    entries: StoredEntries.of(entries),
+    isLast: false,
+  } as const;
   intake.add(2, { type: "catch-up-page", partition: 0, session: 1, hlc: 0n, body });
   const pausesMs = [intake.pauseBefore(0), intake.pauseBefore(0)];
   intake.close();

@@ -210,7 +210,7 @@ describe("a source of copies", () => {
     ask(partitions, { after: undefined });
     node.runFor(200);
     const [first] = pages();
-    if (first?.body.kind === "copy") ask(partitions, { after: first.body.entries.at(-1)?.[0] });
+    if (first?.body.kind === "copy") ask(partitions, { after: first.body.entries.lastKey });
     node.runFor(200);
     const before = pages();
     node.sent.length = 0;
@@ -228,7 +228,7 @@ describe("a source of copies", () => {
   it("sends smaller pages beside clients", () => {
     const [alone = 0, beside = 0] = [undefined, 1].map((rest) => {
       const body = asked(0, rest, 2_000).before.at(-1)?.body;
-      return body?.kind === "copy" ? body.entries.length : 0;
+      return body?.kind === "copy" ? body.entries.count : 0;
     });
     expect(beside).toBeGreaterThan(0);
     expect(alone).toBeGreaterThan(2 * beside);

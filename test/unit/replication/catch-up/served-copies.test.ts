@@ -28,7 +28,7 @@ function source(rows = 3) {
   const answers: CatchUpBody[] = [];
   const link = { hasRoom: true };
   const request = (from: number, session: number, before?: CatchUpBody): void => {
-    const copy = { after: before?.kind === "copy" ? before.entries.at(-1)?.[0] : undefined };
+    const copy = { after: before?.kind === "copy" ? before.entries.lastKey : undefined };
     const rest = { target: undefined, position: clockAt(0), rows: undefined };
     copies.serve(
       from,
@@ -153,7 +153,7 @@ it.each([
   const { ask, node } = source();
   node.features.set(2, features);
   const page = ask(2, 1);
-  expect(page?.kind === "copy" && page.entries[0]?.[0].toString("latin1", 0, 1)).toBe(prefix);
+  expect(page?.kind === "copy" && page.entries.firstKey?.toString("latin1", 0, 1)).toBe(prefix);
 });
 
 it.each([
@@ -165,5 +165,5 @@ it.each([
   node.settle();
   node.features.set(2, features);
   const page = ask(2, 1);
-  expect(page?.kind === "copy" && page.entries.length).toBe(records);
+  expect(page?.kind === "copy" && page.entries.count).toBe(records);
 });
