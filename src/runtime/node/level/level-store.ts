@@ -16,12 +16,11 @@ import {
 } from "../../store.js";
 import { asBuffer, BEHIND_ALL_KEYS, bytesOfKey, compactRange, type LevelDatabase } from "./level-database.js";
 import { toStoreError } from "./level-error.js";
-import { LevelIterator } from "./level-iterator.js";
+import { readFirst } from "./level-iterator.js";
 import { atThisMoment } from "./level-moment.js";
 import { LevelSnapshot } from "./level-snapshot.js";
 
 const NO_KEY = Buffer.alloc(0);
-const NO_VALUE = Buffer.alloc(0);
 
 /** What the owner of the files hears of an open store. */
 interface StoreEvents {
@@ -193,29 +192,10 @@ export class LevelStore implements Store {
     if (this.#refusal !== undefined) {
       throw this.#refusal;
     }
-    const entries: Entry[] = [];
     if (limit <= 0 || Buffer.compare(range.from, range.to) >= 0) {
-      return entries;
+      return [];
     }
-    const iterator = atThisMoment(
-      this.#database,
-      (snapshot) => new LevelIterator(this.#database, range, snapshot),
-    );
-    try {
-      while (entries.length < limit) {
-        const chunk = await iterator.next(limit - entries.length);
-        if (chunk.length === 0) {
-          return entries;
-        }
-        for (const entry of chunk) {
-          entries.push(range.keysOnly === true ? [entry[0], NO_VALUE] : entry);
-        }
-      }
-      await iterator.verify();
-    } finally {
-      await iterator.close();
-    }
-    return entries;
+    return await readFirst(this.#database, range, limit);
   }
 
   async #write(changes: Changes, sync: boolean): Promise<void> {

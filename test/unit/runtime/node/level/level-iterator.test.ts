@@ -39,6 +39,17 @@ it.each([1, 100, 101])("fail a scan of %i entries, also if its page is full", as
   await expect(promisify(store.scan.bind(store))(EVERYTHING, limit)).rejects.toMatchObject({ code: "IO" });
 });
 
+it("fail a scan whose last entry also fills a trip to LevelDB's thread", async () => {
+  await promisify(store.write.bind(store))([{ key: "c", value: Buffer.alloc(1_000_000) }], false);
+  await expect(promisify(store.scan.bind(store))(EVERYTHING, 1)).rejects.toMatchObject({ code: "IO" });
+});
+
+it.each([{ keysOnly: true }, { reverse: true }])("fail a full page of a scan with %o", async (how) => {
+  await expect(promisify(store.scan.bind(store))({ ...EVERYTHING, ...how }, 100)).rejects.toMatchObject({
+    code: "IO",
+  });
+});
+
 it("fail the verification of a snapshot that has called a key absent", async () => {
   const snapshot = store.snapshot([EVERYTHING]);
   expect(await promisify(snapshot.read.bind(snapshot))([Buffer.from("b")], 99)).toEqual([undefined]);
