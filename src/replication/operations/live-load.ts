@@ -13,8 +13,6 @@ const RECENT_MS = 1_000;
 /** So many latencies tell what is usual, and no fewer than the least. */
 const USUAL_MAX = 1_024;
 const USUAL_LEAST = 32;
-/** They are at least this far apart, so that a burst of operations does not replace them all. */
-const LEARN_EVERY_MS = 10;
 /** They are judged in periods of so many. */
 const PERIOD_LENGTH = 128;
 /** An operation is slow if it takes this much longer than the given part of the usual ones. */
@@ -49,7 +47,6 @@ export class LiveLoad {
   #slow: Slowness | undefined;
   #rest = REST_FIRST;
   #sampledAtMs = Number.NEGATIVE_INFINITY;
-  #learnedAtMs = Number.NEGATIVE_INFINITY;
   #stalledAtMs = Number.NEGATIVE_INFINITY;
   /** When the rest was last shorter than half of the longest. */
   #easedAtMs = Number.POSITIVE_INFINITY;
@@ -87,20 +84,17 @@ export class LiveLoad {
   }
 
   #timing<Outcome>(startedAtMs: number, done: (outcome: Outcome) => void): (outcome: Outcome) => void {
-    // This is decided at the beginning, because of several operations the fastest one would end first.
-    const mayBeLearned = startedAtMs - this.#learnedAtMs >= LEARN_EVERY_MS;
-    if (mayBeLearned) this.#learnedAtMs = startedAtMs;
     return (outcome) => {
-      this.#note(startedAtMs, this.#clock.monotonicMs(), mayBeLearned);
+      this.#note(startedAtMs, this.#clock.monotonicMs());
       done(outcome);
     };
   }
 
-  #note(startedAtMs: number, nowMs: number, mayBeLearned: boolean): void {
+  #note(startedAtMs: number, nowMs: number): void {
     const tookMs = nowMs - startedAtMs;
     const isBesideCopy = startedAtMs - this.#pageAtMs < RECENT_MS;
     const isInVain = nowMs - this.#easedAtMs > IN_VAIN_MS;
-    if (mayBeLearned && (!isBesideCopy || isInVain || this.#usualCount < USUAL_LEAST)) this.#learn(tookMs);
+    if (!isBesideCopy || isInVain || this.#usualCount < USUAL_LEAST) this.#learn(tookMs);
     if (!isBesideCopy || this.#usualCount < USUAL_LEAST) return;
     this.#slow ??= usualSlowness(this.#usualMs);
     if (tookMs <= this.#slow.aboveMs) return this.#shorten(this.#slow.usualPart + SLOWED_PART);
@@ -120,8 +114,8 @@ export class LiveLoad {
 }
 
 /**
- * That of the median period. Of all latencies together, one slow second would set the limit, and the copy could then make every second
- * as slow. A move often follows such a second: a node has just died or started.
+ * That of the median period. Of all latencies together, one stall would set the limit, and the copy could then make every operation
+ * as slow. A move often follows a stall: a node has just died or started.
  */
 function usualSlowness(usualMs: readonly number[]): Slowness {
   const periods = Array.from({ length: Math.floor(usualMs.length / PERIOD_LENGTH) }, (_, at) =>

@@ -99,14 +99,20 @@ describe("the rest after a page", () => {
     expect(node.copy(100, () => SLOW_MS)).toBeGreaterThan(FIRST_REST * 4);
   });
 
-  it("grows beside slow operations although a burst of thousands came before the copy", () => {
-    const node = new Busy().learn(1_000);
-    const burst = Array.from({ length: 2_000 }, () => {
-      node.pass(1);
-      return node.load.timed(() => undefined);
-    });
-    for (const done of burst) done(undefined);
-    expect(node.copy(100, () => SLOW_MS)).toBeGreaterThan(FIRST_REST * 4);
+  it("does not blame the copy for operations that queue behind others of their burst", () => {
+    const node = new Busy();
+    for (let burst = 0; burst < 400; burst++) {
+      if (burst >= 200) node.load.restAfterPage();
+      const begun = Array.from({ length: 8 }, () => {
+        node.pass(1);
+        return node.load.timed(() => undefined);
+      });
+      for (const done of begun) {
+        node.pass(3);
+        done(undefined);
+      }
+    }
+    expect(node.load.restAfterPage()).toBe(LEAST_REST);
   });
 
   it("doubles once for one stall, however many operations it holds up", () => {
