@@ -11,7 +11,8 @@ import { atThisMoment } from "./level-moment.js";
 
 /** How much one trip to LevelDB's thread brings back: enough to make trips rare, little enough to copy in a turn. */
 const TRIP_BYTES = 256 * 1024;
-
+/** `level` reserves memory for all entries that a trip asks for. */
+const TRIP_ENTRIES = 16 * 1024;
 /** `level` takes a limit as a signed number of 32 bits. */
 const LIMIT_MAX = 2 ** 31 - 1;
 const NO_VALUE = Buffer.alloc(0);
@@ -31,7 +32,7 @@ export async function readFirst(database: LevelDatabase, range: KeyRange, most: 
     const entries: Entry[] = [];
     // Once the iterator has ended, the empty answer takes no trip. A database in memory ignores the limit here.
     while (entries.length <= count) {
-      const part = await read(count + 1 - entries.length, options);
+      const part = await read(Math.min(count + 1 - entries.length, TRIP_ENTRIES), options);
       if (part.length === 0) break;
       for (const entry of part) entries.push(entry);
     }

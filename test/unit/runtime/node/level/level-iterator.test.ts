@@ -35,7 +35,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true });
 });
 
-it.each([1, 100, 101])("fail a scan of %i entries, also if its page is full", async (limit) => {
+it.each([1, 100, 101, 2 ** 32])("fail a scan of %i entries, also if its page is full", async (limit) => {
   await expect(promisify(store.scan.bind(store))(EVERYTHING, limit)).rejects.toMatchObject({ code: "IO" });
 });
 
