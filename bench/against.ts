@@ -40,6 +40,8 @@ interface Result {
 interface Measure {
   readonly name: string;
   readonly words: readonly string[];
+  /** Rows of its own, which are written before its first round. */
+  readonly rows?: readonly string[];
   readonly of: (result: Result) => number;
 }
 
@@ -47,6 +49,10 @@ function rate(name: string, workload: string, inFlight: number, consistency: str
   const words = ["--workload", workload, "--concurrency", String(inFlight), "--consistency", consistency];
   return { name: `${name}, ${inFlight} in flight, a second`, words, of: (result) => result.run.perSecond };
 }
+
+const USUAL_ROWS = ["--records", String(records)];
+/** Large values cost buffers where small ones cost objects, so a change can help the one and harm the other. */
+const LARGE_ROWS = ["--bucket", "large", "--value-size", "20000", "--records", "2000"];
 
 const MEASURES: readonly Measure[] = [
   rate("puts, LOCAL_QUORUM", "writes", 1_024, "LOCAL_QUORUM"),
@@ -59,6 +65,8 @@ const MEASURES: readonly Measure[] = [
     words: ["--workload", "writes", "--concurrency", "1", "--consistency", "LOCAL_QUORUM"],
     of: ({ run: { operations } }) => operations[0]?.latency.p50Ms ?? Number.NaN,
   },
+  { ...rate("gets of 20 kB", "c", 64, "LOCAL_QUORUM"), rows: LARGE_ROWS },
+  { ...rate("puts of 20 kB", "writes", 64, "LOCAL_QUORUM"), rows: LARGE_ROWS },
 ];
 
 /** A build with its own cluster of three nodes. */
@@ -75,15 +83,16 @@ class Build {
   static async start(root: string, signal: AbortSignal): Promise<Build> {
     const build = new Build(root, await startThreeNodes(root, signal));
     try {
-      await build.measure(
-        ["--workload", "writes", "--operations", "1", "--records", String(records)],
-        signal,
-      );
+      await build.write(USUAL_ROWS, signal);
       return build;
     } catch (error) {
       await build.end();
       throw error;
     }
+  }
+
+  async write(rows: readonly string[], signal: AbortSignal): Promise<void> {
+    await this.measure(["--workload", "writes", "--operations", "1", ...rows], signal);
   }
 
   async measure(words: readonly string[], signal: AbortSignal): Promise<Result> {
@@ -111,11 +120,12 @@ async function compare(ours: Build, theirs: Build, signal: AbortSignal): Promise
     process.stdout.write(`${name.padEnd(46)}${cells.map((cell) => cell.padStart(12)).join("")}\n`);
   };
   row(`median of ${rounds} rounds`, ["this build", rev, "ratio"]);
-  for (const { name, of, words } of MEASURES.filter((measure) => measure.name.includes(only))) {
+  for (const { name, of, rows, words } of MEASURES.filter((measure) => measure.name.includes(only))) {
+    if (rows !== undefined) for (const build of [ours, theirs]) await build.write(rows, signal);
     const sides = [ours, theirs].map((build) => {
       const values: number[] = [];
       const take = async (forSeconds: number): Promise<number> => {
-        const times = ["--no-load", "--records", String(records), "--seconds", String(forSeconds)];
+        const times = ["--no-load", ...(rows ?? USUAL_ROWS), "--seconds", String(forSeconds)];
         return of(await build.measure([...words, ...times], signal));
       };
       const side: Side = {
