@@ -23,10 +23,15 @@ export async function runBenchmark(work: (signal: AbortSignal) => Promise<void>)
 
 /** Settles as `work` does, but rejects as soon as `signal` aborts. The caller can then close what `work` uses. */
 export async function unlessAborted<Result>(signal: AbortSignal, work: Promise<Result>): Promise<Result> {
+  let giveUp = (): void => {};
   const aborted = new Promise<never>((_resolve, reject) => {
-    const giveUp = (): void => reject(signal.reason);
-    if (signal.aborted) giveUp();
-    else signal.addEventListener("abort", giveUp, { once: true });
+    giveUp = () => reject(signal.reason);
   });
-  return await Promise.race([work, aborted]);
+  if (signal.aborted) giveUp();
+  signal.addEventListener("abort", giveUp);
+  try {
+    return await Promise.race([work, aborted]);
+  } finally {
+    signal.removeEventListener("abort", giveUp);
+  }
 }
