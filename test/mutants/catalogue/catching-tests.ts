@@ -17,6 +17,10 @@ const REGISTER_READ: CatchingTest = { file: "test/unit/replication/reads/registe
 export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "full-sync-without-absence": { file: "test/simulation/catch-up.test.ts" },
   "snapshot-left-open": { file: "test/unit/runtime/node/level/level-compaction.test.ts" },
+  "copied-rows-not-pending": { file: "test/unit/storage/batch.test.ts" },
+  "copied-rows-cached-absent": { file: "test/unit/storage/batch.test.ts" },
+  "full-page-not-verified": { file: "test/unit/runtime/node/level/level-iterator.test.ts" },
+  "stall-counts-as-usual": { file: "test/unit/replication/operations/live-load.test.ts" },
   "backup-of-what-is-under-way": { file: "test/unit/storage/group-commit.test.ts" },
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),

@@ -178,6 +178,54 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "copied-rows-not-pending",
+    rule: "1",
+    why: "nobody reads the rows of a copy before they are durable",
+    edits: [
+      {
+        file: "src/storage/batch.ts",
+        find: "    if (this.#pages !== undefined && isRow(key)) this.#unpack(partitionOfKey(key));\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "copied-rows-cached-absent",
+    rule: "1",
+    why: "the cache has nothing of a partition that is being copied",
+    edits: [
+      {
+        file: "src/storage/group-commit.ts",
+        find: "    for (const partition of batch.packedPartitions) this.#cache.forget(rowRange(partition));\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "full-page-not-verified",
+    rule: "snapshots",
+    why: "a scan that has filled its page need not end its iterator",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-iterator.ts",
+        find: "while (entries.length <= count)",
+        replace: "while (entries.length < count)",
+      },
+    ],
+  },
+  {
+    name: "stall-counts-as-usual",
+    rule: "25",
+    why: "all latencies from before a copy say what is usual",
+    edits: [
+      {
+        file: "src/replication/operations/live-load.ts",
+        find: "??= usualSlowness(",
+        replace: "??= slownessOf(",
+      },
+    ],
+  },
+  {
     name: "backup-of-what-is-under-way",
     rule: "1, backups",
     why: "a snapshot of the store is one moment, so it may be taken at any",
