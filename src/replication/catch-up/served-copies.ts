@@ -6,6 +6,7 @@
 import { type CatchUpPage, type CatchUpRequest, FEATURES, StoredEntries } from "../../codec/index.js";
 import type { PartitionReplica, PartitionSnapshot } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
+import { rowRange } from "../../storage/index.js";
 import type { Environment } from "../environment.js";
 
 const SNAPSHOTS_MAX = 128;
@@ -51,6 +52,8 @@ export class ServedCopies {
     if (copy?.after === undefined) return this.#begin(from, name, session, replica, answer);
     const served = this.#served.get(name);
     if (served?.session !== session) return void answer(refused("the snapshot of the copy is closed"));
+    if (copy.after.toString("latin1") >= rowRange(partition).to)
+      return void answer(refused("the key lies behind the partition"));
     this.#read(from, name, served, copy.after, answer);
   }
 

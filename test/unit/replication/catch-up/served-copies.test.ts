@@ -1,8 +1,9 @@
 /** The snapshots that a source keeps while peers copy its partitions. */
 import { describe, expect, it } from "vitest";
-import { type CatchUpBody, FEATURES } from "../../../../src/codec/index.js";
+import { type CatchUpBody, FEATURES, StoredEntries } from "../../../../src/codec/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { ServedCopies } from "../../../../src/replication/catch-up/served-copies.js";
+import { rowRange } from "../../../../src/storage/index.js";
 import { clockAt, deltaOf, keysUpTo, ScriptedNode } from "../scripted-node.js";
 
 const CLOSED = { kind: "refused", reason: "the snapshot of the copy is closed" };
@@ -134,6 +135,13 @@ describe("a source refuses a copy", () => {
       { kind: "refused", reason: "the source has nothing, or was in doubt" },
       0,
     ]);
+  });
+
+  it("from a key that lies behind the rows of the partition", () => {
+    const { ask } = source();
+    const first = ask(2, 1);
+    const entries = StoredEntries.of([[Buffer.from(rowRange(0).to, "latin1"), Buffer.alloc(0)]]);
+    expect(ask(2, 1, first?.kind === "copy" ? { ...first, entries } : undefined)?.kind).toBe("refused");
   });
 
   it("while it serves very many others", () => {
