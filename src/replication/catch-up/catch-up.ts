@@ -276,7 +276,7 @@ export class CatchUp {
     this.#sender.serve(from, request);
   }
 
-  /** Ends the copies that this node serves. Their receivers hear of it when they ask for the next page. */
+  /** Ends the copies that this node serves. Their receivers get a refusal in place of the next page. */
   closeSnapshots(): void {
     this.#sender.closeSnapshots();
   }

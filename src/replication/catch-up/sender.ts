@@ -69,7 +69,7 @@ export class CatchUpSender {
   }
 
   closeSnapshots(): void {
-    this.#copies.close();
+    this.#copies.giveUp();
   }
 
   /** Whether the peer has recently asked this node for pages, so that it lacks writes and is busy with them. */

@@ -25,6 +25,8 @@ interface Served {
   isInterrupted: boolean;
   /** It is kept for a repeated request, because the snapshot cannot be read once it is verified. */
   lastPage?: CatchUpPage["body"];
+  /** Answers the request whose page is being read. */
+  waiting?: ((body: CatchUpPage["body"]) => boolean) | undefined;
 }
 
 export class ServedCopies {
@@ -51,7 +53,7 @@ export class ServedCopies {
     const name = `${from}/${partition}`;
     if (copy?.after === undefined) return this.#begin(from, name, session, replica, answer);
     const served = this.#served.get(name);
-    if (served?.session !== session) return void answer(refused("the snapshot of the copy is closed"));
+    if (served?.session !== session) return void answer(CLOSED);
     if (copy.after.toString("latin1") >= rowRange(partition).to)
       return void answer(refused("the key lies behind the partition"));
     this.#read(from, name, served, copy.after, answer);
@@ -60,6 +62,13 @@ export class ServedCopies {
   /** The peer may come back and go on, so its snapshots stay, unless others need the room. */
   peerDown(peer: number): void {
     for (const [name, served] of this.#served) if (name.startsWith(`${peer}/`)) served.isInterrupted = true;
+  }
+
+  /** Ends all copies while the node goes on. A closed snapshot gives no page, so whoever waits for one is refused. */
+  giveUp(): void {
+    const ended = [...this.#served.values()];
+    this.close();
+    for (const { waiting } of ended) waiting?.(CLOSED);
   }
 
   close(): void {
@@ -116,11 +125,16 @@ export class ServedCopies {
         : features >= FEATURES.journals
           ? "entries"
           : "entries and index";
+    served.waiting = answer;
     served.snapshot.stored(after, most, logAs, (read, isLast) => {
       const entries = StoredEntries.of(read);
       const page = { kind: "copy", target: record.clock, floor: record.floor, entries, isLast } as const;
-      if (!isLast) return void answer(page);
+      if (!isLast) {
+        served.waiting = undefined;
+        return void answer(page);
+      }
       served.snapshot.verify(() => {
+        served.waiting = undefined;
         served.lastPage = page;
         finish(page);
       });
@@ -142,6 +156,8 @@ export class ServedCopies {
     served?.snapshot.close();
   }
 }
+
+const CLOSED = refused("the snapshot of the copy is closed");
 
 function refused(reason: string): CatchUpPage["body"] {
   return { kind: "refused", reason };

@@ -4,6 +4,7 @@ import { VersionVector } from "../../../../src/causality/index.js";
 import { encodeRowKey, FEATURE_LEVEL, FEATURES, type Message } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
+import { PartitionSnapshot } from "../../../../src/replica/partition-snapshot.js";
 import type { Operation } from "../../../../src/replication/index.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
 import { rowStoreKey } from "../../../../src/storage/index.js";
@@ -256,6 +257,19 @@ describe("a copy of a partition", () => {
     });
     expect([pagesOf(lab, 1).at(-1), new Set(pagesOf(lab, 2))]).toEqual(["refused", new Set(["copy"])]);
     expectSame(lab, 2);
+  });
+
+  it("is given up at once if that disk gets nearly full while a page is read", () => {
+    const lab = withEmptyNode();
+    withKnobs({ "copy-page-entries": 1 }, () => {
+      beginRows(lab);
+      const read = vi.spyOn(PartitionSnapshot.prototype, "stored");
+      lab.world.time.runUntil(() => read.mock.calls.length > 0, 1_000);
+      read.mockRestore();
+      lab.node(1).replicator.setDiskLow(true);
+      lab.runFor(1_000);
+    });
+    expect([pagesOf(lab, 1).at(-1), lab.node(3).replica.rows.isCopying]).toEqual(["refused", false]);
   });
 
   it("is given up at once if its source has no snapshot any more", () => {
