@@ -6,7 +6,7 @@
  * two replicas merge. A node whose clock is not trustworthy removes nothing.
  */
 import type { RowKey } from "../../codec/index.js";
-import { mayCoordinate, type PartitionReplica, rowBytes } from "../../replica/index.js";
+import { isUnfilled, mayCoordinate, type PartitionReplica, rowBytes } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
@@ -55,8 +55,11 @@ export class ExpiryReclaimer {
    */
   get lagMs(): number {
     const nowMs = this.#pastMs();
+    const { self, view } = this.#environment;
     let lagMs = 0;
     for (const replica of this.#held()) {
+      // Nothing is this node's to remove before it has the partition.
+      if (isUnfilled(replica.doubt) || !view.isVoter(replica.partition, self.number)) continue;
       const { soonestMs } = replica.rows.expirations;
       if (soonestMs > 0) lagMs = Math.max(lagMs, nowMs - this.#delayMs(replica) - soonestMs);
     }

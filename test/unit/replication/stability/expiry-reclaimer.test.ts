@@ -178,6 +178,24 @@ describe("the lag of the removal", () => {
     member.runFor(20_000);
     expect(reclaimer.lagMs).toBeCloseTo(9_000, -1);
   });
+
+  it.each<[string, (member: ScriptedNode) => void]>([
+    ["is being filled", (member) => member.replica().setDoubt(newDoubt("empty"))],
+    [
+      "is still moving to this node",
+      (member) =>
+        member.goBy({
+          replicaSets: [[2, 3]],
+          moves: [{ partition: 0, step: "copy", since: 1, replicas: [1, 2] }],
+        }),
+    ],
+  ])("leaves out a replica that %s", (_name, hinder) => {
+    const { expiring, member, reclaimer } = reclaimerOf(1);
+    hinder(member);
+    expiring(1_000);
+    member.runFor(60_000);
+    expect(reclaimer.lagMs).toBe(0);
+  });
 });
 
 describe("the backlog", () => {
