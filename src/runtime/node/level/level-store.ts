@@ -66,6 +66,8 @@ export class LevelStore implements Store {
   #writtenBytes = 0;
   /** Whether replaced tables are being deleted, and whether more have come since. */
   #deleting: "no" | "yes" | "again" = "no";
+  /** LevelDB drops that request if it waits behind two other writes, which happens while a range is cleared. So it is repeated afterwards. */
+  #deletesAfterClear = false;
   #closing: Promise<void> | undefined;
 
   private constructor(database: LevelDatabase, events: StoreEvents) {
@@ -262,6 +264,7 @@ export class LevelStore implements Store {
     } finally {
       this.#clears--;
       this.#hasUnflushed = true;
+      if (this.#deletesAfterClear) void this.#deleteReplacedTables();
     }
   }
 
@@ -275,6 +278,7 @@ export class LevelStore implements Store {
     if (isUnderWay) return;
     while (this.#deleting === "again" && this.#refusal === undefined && this.#failure === undefined) {
       this.#deleting = "yes";
+      this.#deletesAfterClear = this.#clears > 0;
       await compactRange(this.#database, BEHIND_ALL_KEYS, BEHIND_ALL_KEYS)?.catch(() => undefined);
     }
     this.#deleting = "no";

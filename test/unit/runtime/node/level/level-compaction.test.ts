@@ -120,3 +120,17 @@ it("deletes the tables that only a snapshot has kept once that is closed, withou
   snapshot.close();
   await expect.poll(tables, { timeout: 10_000 }).not.toContain(kept);
 });
+
+it("deletes those tables after the removal of a range, beside which LevelDB may pass the request over", async () => {
+  const store = await openStore();
+  const snapshot = store.snapshot([EVERYTHING]);
+  await promisify(store.write.bind(store))([{ key: "k", value: Buffer.alloc(9_000_000) }], false);
+  const compaction = vi.fn(() => Promise.resolve());
+  Reflect.set(database, "compactRange", compaction);
+  vi.spyOn(database, "clear").mockImplementationOnce(async () => {
+    snapshot.close();
+    await vi.waitFor(() => expect(compaction).toHaveBeenCalledTimes(1));
+  });
+  await promisify(store.clear.bind(store))({ from: Buffer.from("c"), to: Buffer.from("d") });
+  await vi.waitFor(() => expect(compaction).toHaveBeenCalledTimes(2));
+});
