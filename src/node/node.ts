@@ -32,7 +32,7 @@ import {
   type WatchPlan,
 } from "../replication/index.js";
 import { type PeerHello, type Runtime, StoreError } from "../runtime/index.js";
-import { GroupCommit, sketchKey } from "../storage/index.js";
+import { GroupCommit, rangesApartFrom, sketchKey } from "../storage/index.js";
 import { encodeLayout, type Layout, type LayoutView, type Member, viewOf } from "../topology/index.js";
 import { BatchCount } from "./batch-count.js";
 import { type BucketContents, bucketContents } from "./bucket-contents.js";
@@ -228,6 +228,9 @@ export class StartedNode {
       this.replicator.start(this.#stored);
       for (const partition of this.#stored.left) this.#partitions.emptyLeft(partition);
     });
+    // An earlier process may have ended before the store had freed the room of partitions that left.
+    const { partitionCount, version } = this.view.layout;
+    if (version > 1) this.#commit.compact(rangesApartFrom(new Set(this.replicas.keys()), partitionCount));
     this.#dialPeers();
   }
 

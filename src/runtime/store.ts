@@ -19,9 +19,14 @@ export interface Store {
   /**
    * Removes every key of `range`, part by part, beside other writes and without a flush. A crash may leave a part of them, and
    * a power cut may bring some back until a later write with `sync`. Nobody may write to the range meanwhile. Never calls back
-   * before it returns.
+   * before it returns. The disk gets the room back later, as after `compact`.
    */
   clear(range: KeyRange, done: (error: StoreError | undefined) => void): void;
+  /**
+   * Gives back the room that removed keys of `range` still take, in the background and unless the store is closed first. Nothing that
+   * can be read changes. A store that frees the room of a key when it is removed does not have this method.
+   */
+  compact?(range: KeyRange): void;
   /**
    * These ranges as they are now, whatever is written later. A batch in flight is in it whole or not at all. Throws `StoreError`.
    */

@@ -210,6 +210,11 @@ export class GroupCommit {
     if (this.#clears.length === 1) this.#clearNext();
   }
 
+  /** Lets the store free the room of ranges that an earlier process has cleared. See `Store`. */
+  compact(ranges: readonly StoreKeyRange[]): void {
+    for (const range of ranges) this.#store.compact?.(bytesOf(range));
+  }
+
   /** `add` adds to every batch that is about to be written. */
   addToEach(add: () => void): void {
     this.#added.push(add);

@@ -37,6 +37,7 @@ export {
   numberOfJournal,
   partitionKey,
   partitionOfKey,
+  rangesApartFrom,
   requestKey,
   requestRange,
   rowKeyOf,

@@ -263,6 +263,27 @@ export function logRanges(partition: number, isFormer: boolean): readonly StoreK
   return kinds.map((kind) => partitionRange(kind, partition, undefined));
 }
 
+/**
+ * The rows and logs of all partitions but these, which is nearly all that a partition takes on the disk. Neighbours are one range.
+ *
+ * @param count the number of partitions of the cluster
+ */
+export function rangesApartFrom(partitions: ReadonlySet<number>, count: number): StoreKeyRange[] {
+  const ranges: StoreKeyRange[] = [];
+  for (let first = 0; first < count; first++) {
+    if (partitions.has(first)) continue;
+    let last = first;
+    while (last + 1 < count && !partitions.has(last + 1)) last++;
+    for (const kind of ["k", "r"] as const)
+      ranges.push({
+        from: partitionRange(kind, first, undefined).from,
+        to: partitionRange(kind, last, undefined).to,
+      });
+    first = last;
+  }
+  return ranges;
+}
+
 /** The part of `logRanges` that has the entries themselves. */
 export function logEntryRange(partition: number, isFormer: boolean): StoreKeyRange {
   return partitionRange(isFormer ? "l" : "k", partition, undefined);

@@ -26,9 +26,22 @@ export function roomToOpen(folder: string): number {
 
 /** @throws StoreError DISK_FULL */
 export function checkRoom(folder: string, neededBytes: number): void {
-  const free = freeBytes(statfsSync(folder), process.getuid?.() === 0);
+  const free = freeIn(folder);
   if (free < neededBytes)
     throw new StoreError("DISK_FULL", `${free} bytes are free, and ${neededBytes} are needed`);
+}
+
+/** It is false, too, if the disk does not tell. */
+export function hasRoom(folder: string, neededBytes: number): boolean {
+  try {
+    return freeIn(folder) >= neededBytes;
+  } catch {
+    return false;
+  }
+}
+
+function freeIn(folder: string): number {
+  return freeBytes(statfsSync(folder), process.getuid?.() === 0);
 }
 
 /** Root may use what is reserved. Some file systems do not tell: they count as free. */

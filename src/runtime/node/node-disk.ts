@@ -12,7 +12,7 @@ import type { Disk, MarkFile, StoreOpened } from "../disk.js";
 import type { Log } from "../log.js";
 import { type Store, StoreError } from "../store.js";
 import { FolderLock } from "./folder-lock.js";
-import { checkRoom, roomToOpen } from "./free-space.js";
+import { checkRoom, hasRoom, roomToOpen } from "./free-space.js";
 import { toStoreError } from "./level/level-error.js";
 import { findLogDamage } from "./level/level-log.js";
 import type { FoundManifest } from "./level/level-manifest.js";
@@ -59,6 +59,8 @@ export class NodeDisk implements Disk {
   #busyWith: string | undefined;
   /** What had to be free for the last thing that was tried. */
   #neededBytes = 0;
+  /** A compaction waits for room, and the log has said so. */
+  #awaitsRoom = false;
 
   /** Nothing is touched until the store is opened or the mark is used. */
   constructor(folder: string, log: Log) {
@@ -171,6 +173,17 @@ export class NodeDisk implements Disk {
     checkRoom(this.#folder, neededBytes);
   }
 
+  #hasRoomToCompact(neededBytes: number): boolean {
+    const isEnough = hasRoom(this.#folder, neededBytes);
+    if (!isEnough && !this.#awaitsRoom)
+      this.#log.warn(
+        { neededBytes },
+        "the disk is too full to free the space of partitions that have left; the node goes on with that once so many bytes are free",
+      );
+    this.#awaitsRoom = !isEnough;
+    return isEnough;
+  }
+
   /** Nothing there is ever deleted, so its owner has to know how much it is. */
   async #tellSetAside(): Promise<void> {
     const names = await filesIn(this.#aside);
@@ -272,6 +285,9 @@ export class NodeDisk implements Disk {
             createDurably(this.#uncheckedMarker);
           },
           flushLogs: () => flushFiles(this.#storeFolder, ".log"),
+          hasRoom: (bytes) => this.#hasRoomToCompact(bytes),
+          compacted: (freedBytes) =>
+            this.#log.info({ freedBytes }, "the disk space of partitions that have left is free again"),
           closing: () => check.stop(),
           closed: async () => {
             try {

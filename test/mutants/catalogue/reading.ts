@@ -178,6 +178,14 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "cleared-range-not-compacted",
+    rule: "25",
+    why: "LevelDB frees the room of removed keys by itself",
+    edits: [
+      { file: "src/runtime/node/level/level-store.ts", find: "      this.compact(range);\n", replace: "" },
+    ],
+  },
+  {
     name: "copied-rows-not-pending",
     rule: "1",
     why: "nobody reads the rows of a copy before they are durable",

@@ -21,6 +21,8 @@ export class FolderFixture {
   readonly steps: string[] = [];
   /** The keys of each batch that was written through `runtime`. */
   readonly batches: string[][] = [];
+  /** The ranges that a store was asked to compact through `runtime`. */
+  readonly compacted: { readonly from: string; readonly to: string }[] = [];
   /** Decides whether a step fails with `failure`. The step is the last of `steps` by then. */
   failsAt: (step: string) => boolean = () => false;
   failure = new StoreError("IO", "the test failed this step");
@@ -132,6 +134,7 @@ export class FolderFixture {
         this.#later(sync ? "write and flush" : "write", () => store.write(changes, sync, done), done);
       },
       clear: (range, done) => this.#later("clear", () => store.clear(range, done), done),
+      compact: ({ from, to }) => void this.compacted.push({ from: textOf(from), to: textOf(to) }),
       snapshot: (ranges) => this.#atOnce("snapshot", () => this.#snapshot(store.snapshot(ranges))),
       close: (done) => {
         this.unclosed.delete(store);

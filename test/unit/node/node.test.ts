@@ -15,7 +15,7 @@ import { statusOf } from "../../../src/node/report.js";
 import { WITNESS_KEY } from "../../../src/replication/index.js";
 import { StoreError } from "../../../src/runtime/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../../src/simulator/index.js";
-import { partitionKey } from "../../../src/storage/index.js";
+import { chunkKey, partitionKey } from "../../../src/storage/index.js";
 import type { Layout } from "../../../src/topology/index.js";
 import { encodeLayout, removeMember, withMember } from "../../../src/topology/index.js";
 import { HEARTBEAT } from "../codec/heartbeat.js";
@@ -213,6 +213,20 @@ describe("a node that starts", () => {
     expect(new StartedFixture(layout, folder).node.replicas.has(left)).toBe(false);
     folder.runFor(1_000);
     expect(folder.keysOf("r")).toEqual([]);
+  });
+
+  it("has the store free the room of all partitions that it does not hold, once the layout has changed", () => {
+    const first = layoutWith(members(3), 1, 16);
+    expect(stopped(new StartedFixture(first)).folder.compacted).toEqual([]);
+    const layout = removeMember(first, "n3");
+    const { compacted } = stopped(new StartedFixture(layout)).folder;
+    const isCompacted = (key: string): boolean => compacted.some(({ from, to }) => from <= key && key < to);
+    const isAway = layout.replicaSets.map((replicas) => !replicas.includes(1));
+    expect(new Set(isAway).size).toBe(2);
+    expect(isAway.map((_, partition) => isCompacted(rowRecord(partition, "k", liveRow())[0]))).toEqual(
+      isAway,
+    );
+    expect(isAway.map((_, partition) => isCompacted(chunkKey(partition, 7)))).toEqual(isAway);
   });
 
   it("stamps above all that its last life has heard, and above what a crash may have lost", () => {

@@ -25,3 +25,9 @@ export function compactRange(database: object, from: Buffer, to: Buffer): Promis
   const method: unknown = Reflect.get(database, "compactRange");
   return typeof method === "function" ? Reflect.apply(method, database, [from, to]) : undefined;
 }
+
+/** About how many bytes the tables have of a range, overwritten and removed values included. It is 0 if the database has no tables. */
+export async function approximateSize(database: object, from: Buffer, to: Buffer): Promise<number> {
+  const method: unknown = Reflect.get(database, "approximateSize");
+  return typeof method === "function" ? await Reflect.apply(method, database, [from, to]) : 0;
+}

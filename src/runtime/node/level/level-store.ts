@@ -14,6 +14,7 @@ import {
   StoreError,
   type StoreSnapshot,
 } from "../../store.js";
+import { type CompactionLimits, RangeCompactor } from "./level-compactor.js";
 import { asBuffer, BEHIND_ALL_KEYS, bytesOfKey, compactRange, type LevelDatabase } from "./level-database.js";
 import { toStoreError } from "./level-error.js";
 import { readFirst } from "./level-iterator.js";
@@ -33,6 +34,10 @@ interface StoreEvents {
    * only the one that it goes to.
    */
   flushLogs(): Promise<void>;
+  /** Whether the disk has room for a compaction that takes so many bytes for a while. */
+  hasRoom(bytes: number): boolean;
+  /** Cleared ranges were compacted. */
+  compacted(freedBytes: number): void;
   closing(): void;
   /** In good order: nothing touches the files any more. Whoever closes the store waits for this, too. */
   closed(): Promise<void>;
@@ -42,18 +47,21 @@ const UNHEARD: StoreEvents = {
   corrupt: () => undefined,
   unreadable: () => undefined,
   flushLogs: () => Promise.resolve(),
+  hasRoom: () => true,
+  compacted: () => undefined,
   closing: () => undefined,
   closed: () => Promise.resolve(),
 };
 
 /** Some tenths of a second on a slow disk. */
 const CLEARED_AT_ONCE = 20_000;
-/** With fewer bytes written during a snapshot, compactions have replaced few of its tables, or none. */
+/** With fewer bytes written or compacted during a snapshot, compactions have replaced few of its tables, or none. */
 const REPLACING_BYTES = 8 * 1024 * 1024;
 
 export class LevelStore implements Store {
   readonly #database: LevelDatabase;
   readonly #events: StoreEvents;
+  readonly #compactor: RangeCompactor;
   /** Why nothing is read or written any more. */
   #refusal: StoreError | undefined;
   /** The first write that failed: LevelDB may refuse every later one, so this does, until the store is reopened. */
@@ -62,7 +70,7 @@ export class LevelStore implements Store {
   #hasUnflushed = false;
   /** Ranges that are being cleared. */
   #clears = 0;
-  /** The bytes of all values that were written since the store was opened. */
+  /** The bytes of all values that were written, and of all ranges that were compacted, since the store was opened. */
   #writtenBytes = 0;
   /** Whether replaced tables are being deleted, and whether more have come since. */
   #deleting: "no" | "yes" | "again" = "no";
@@ -70,19 +78,33 @@ export class LevelStore implements Store {
   #deletesAfterClear = false;
   #closing: Promise<void> | undefined;
 
-  private constructor(database: LevelDatabase, events: StoreEvents) {
+  private constructor(database: LevelDatabase, events: StoreEvents, limits?: CompactionLimits) {
     this.#database = database;
     this.#events = events;
+    const owner = {
+      // Beside a clear, LevelDB may leave the removals in its memory. See `#deletesAfterClear`.
+      mayBegin: (roomBytes: number) => this.#isWritable && this.#clears === 0 && events.hasRoom(roomBytes),
+      replaced: (bytes: number): void => {
+        this.#writtenBytes += bytes;
+      },
+      done: (freedBytes: number): void => {
+        // A scan may have kept some tables when the last compaction ended.
+        void this.#deleteReplacedTables();
+        events.compacted(freedBytes);
+      },
+    };
+    this.#compactor = new RangeCompactor(database, owner, limits);
   }
 
   /** Opens `database` and hands out its store. Never calls back before it returns. */
   static open(
     database: LevelDatabase,
     done: (error: StoreError | undefined, store: LevelStore | undefined) => void,
-    events = UNHEARD,
+    events: Partial<StoreEvents> = {},
+    limits?: CompactionLimits,
   ): void {
     database.open().then(
-      () => done(undefined, new LevelStore(database, events)),
+      () => done(undefined, new LevelStore(database, { ...UNHEARD, ...events }, limits)),
       (error: unknown) => done(toStoreError(error, "cannot open the store"), undefined),
     );
   }
@@ -123,6 +145,10 @@ export class LevelStore implements Store {
     );
   }
 
+  compact(range: KeyRange): void {
+    this.#compactor.add(range);
+  }
+
   snapshot(ranges: readonly KeyRange[]): StoreSnapshot {
     if (this.#refusal !== undefined) throw this.#refusal;
     const refusal = (): StoreError | undefined => this.#refusal;
@@ -161,11 +187,16 @@ export class LevelStore implements Store {
    */
   async #close(): Promise<void> {
     this.#refusal = new StoreError("CLOSED", "the store is closed");
+    this.#compactor.stop();
     this.#events.closing();
     await this.#database
       .close()
       .then(() => this.#events.closed())
       .catch(() => undefined);
+  }
+
+  get #isWritable(): boolean {
+    return this.#refusal === undefined && this.#failure === undefined;
   }
 
   #noted(error: StoreError): StoreError {
@@ -261,6 +292,7 @@ export class LevelStore implements Store {
         const [left] = await this.#scan({ from, to: range.to, keysOnly: true }, 1);
         from = left?.[0];
       }
+      this.compact(range);
     } finally {
       this.#clears--;
       this.#hasUnflushed = true;
@@ -276,7 +308,7 @@ export class LevelStore implements Store {
     const isUnderWay = this.#deleting !== "no";
     this.#deleting = "again";
     if (isUnderWay) return;
-    while (this.#deleting === "again" && this.#refusal === undefined && this.#failure === undefined) {
+    while (this.#deleting === "again" && this.#isWritable) {
       this.#deleting = "yes";
       this.#deletesAfterClear = this.#clears > 0;
       await compactRange(this.#database, BEHIND_ALL_KEYS, BEHIND_ALL_KEYS)?.catch(() => undefined);

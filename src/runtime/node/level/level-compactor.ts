@@ -1,0 +1,168 @@
+/**
+ * Gives back the disk space of ranges that were cleared. LevelDB only notes removals, and drops the values when a compaction meets them.
+ * It compacts where new data presses, and nobody writes to a partition that has moved away. Without this, a node that has given up half of
+ * its data would keep all of its files, and every scan that ends beside such a range would pass all of its removed keys.
+ *
+ * A compaction changes nothing that can be read, so it does no harm if a range is in use again, or if the process ends in the middle.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { KeyRange } from "../../store.js";
+import { approximateSize, asBuffer, compactRange, type LevelDatabase } from "./level-database.js";
+
+const MEBIBYTE = 1024 * 1024;
+
+export interface CompactionLimits {
+  /** Partitions leave in groups, and their neighbours are compacted with them for little more work. So ranges wait this long for others. */
+  readonly gatherMs: number;
+  /** The most bytes of tables in one compaction. LevelDB cannot interrupt one, and waits for it before it closes. */
+  readonly partBytes: number;
+  /** Each compaction also rewrites the tables of the upper levels. Fewer bytes than these are not worth that. */
+  readonly worthBytes: number;
+}
+
+const USUAL_LIMITS: CompactionLimits = { gatherMs: 30_000, partBytes: 64 * MEBIBYTE, worthBytes: MEBIBYTE };
+/** One step of a compaction writes its new tables before it deletes the old ones. Below level 0, it takes up to about this much. */
+const STEP_BYTES = 32 * MEBIBYTE;
+/** What the log in memory may add to level 0. */
+const WRITE_BUFFER_BYTES = 16 * MEBIBYTE;
+/** A long range is divided by so many bytes of its keys. Keys that have these in common are compacted together. */
+const DIVIDED_KEY_BYTES = 128;
+
+/** What the compactor needs of its store. */
+interface CompactorOwner {
+  /** Whether a compaction that takes so much room for a while may begin now. */
+  mayBegin(roomBytes: number): boolean;
+  /** A compaction has replaced tables of about so many bytes. */
+  replaced(bytes: number): void;
+  /** All that was worth it is compacted. */
+  done(freedBytes: number): void;
+}
+
+/** Ranges that are compacted as one, with what lies between them. */
+interface Group {
+  readonly from: Buffer;
+  to: Buffer;
+  clearedBytes: number;
+}
+
+export class RangeCompactor {
+  readonly #database: LevelDatabase;
+  readonly #owner: CompactorOwner;
+  readonly #limits: CompactionLimits;
+  readonly #stopping = new AbortController();
+  /** By their bounds, so that a range that is cleared again and again waits once. */
+  readonly #waiting = new Map<string, KeyRange>();
+  #isRunning = false;
+
+  constructor(database: LevelDatabase, owner: CompactorOwner, limits = USUAL_LIMITS) {
+    this.#database = database;
+    this.#owner = owner;
+    this.#limits = limits;
+  }
+
+  add(range: KeyRange): void {
+    this.#waiting.set(`${asBuffer(range.from).toString("hex")} ${asBuffer(range.to).toString("hex")}`, range);
+    if (!this.#isRunning) void this.#run();
+  }
+
+  /** A compaction under way ends first. Idempotent. */
+  stop(): void {
+    this.#stopping.abort();
+  }
+
+  /** Never rejects. It fails only if it is stopped or the database is closed, because LevelDB reports a failed compaction at the next write. */
+  async #run(): Promise<void> {
+    this.#isRunning = true;
+    try {
+      while (this.#waiting.size > 0) {
+        await this.#sleep(this.#limits.gatherMs);
+        const ranges = [...this.#waiting.values()].sort((a, b) => Buffer.compare(a.from, b.from));
+        this.#waiting.clear();
+        const groups = await this.#groupsOf(ranges);
+        let freedBytes = 0;
+        for (const group of groups) freedBytes += await this.#compact(group);
+        if (groups.length > 0) this.#owner.done(freedBytes);
+      }
+    } catch {
+      this.#waiting.clear();
+    }
+    this.#isRunning = false;
+  }
+
+  /** The groups that are worth a compaction. @param ranges in order */
+  async #groupsOf(ranges: readonly KeyRange[]): Promise<Group[]> {
+    const groups: Group[] = [];
+    for (const range of ranges) {
+      const [from, to] = [asBuffer(range.from), asBuffer(range.to)];
+      const clearedBytes = await this.#sizeOf(from, to);
+      if (clearedBytes === 0) continue;
+      const last = groups.at(-1);
+      if (last === undefined || (await this.#sizeOf(last.from, to)) > this.#limits.partBytes)
+        groups.push({ from, to, clearedBytes });
+      else if (to.compare(last.to) > 0) {
+        last.to = to;
+        last.clearedBytes += clearedBytes;
+      }
+    }
+    return groups.filter(({ clearedBytes }) => clearedBytes >= this.#limits.worthBytes);
+  }
+
+  /** Returns by how many bytes the tables have shrunk. After each part it rests as long as that took, for LevelDB's own compactions. */
+  async #compact({ from, to }: Group): Promise<number> {
+    let freedBytes = 0;
+    for (let start = from; start.compare(to) < 0; ) {
+      while (!this.#owner.mayBegin(this.#roomNeeded())) await this.#sleep(this.#limits.gatherMs);
+      const end = await this.#endOfPart(start, to);
+      const bytes = await this.#sizeOf(start, end);
+      const startedAtMs = performance.now();
+      await compactRange(this.#database, start, end);
+      this.#owner.replaced(bytes);
+      freedBytes += Math.max(0, bytes - (await this.#sizeOf(start, end)));
+      await this.#sleep(performance.now() - startedAtMs);
+      start = end;
+    }
+    return freedBytes;
+  }
+
+  /** The keys of a cleared range cannot be read any more. So it bisects all possible ones, until a part has between half its size and all of it. */
+  async #endOfPart(from: Buffer, to: Buffer): Promise<Buffer> {
+    const { partBytes } = this.#limits;
+    if ((await this.#sizeOf(from, to)) <= partBytes) return to;
+    let [low, high] = [from, to];
+    for (let middle = keyBetween(low, high); middle !== undefined; middle = keyBetween(low, high)) {
+      const bytes = await this.#sizeOf(from, middle);
+      if (bytes > partBytes) high = middle;
+      else if (bytes < partBytes / 2) low = middle;
+      else return middle;
+    }
+    return high;
+  }
+
+  /** The first step merges all of level 0 into level 1. A compaction that runs out of room would end the store. */
+  #roomNeeded(): number {
+    const stats: unknown = Reflect.get(this.#database, "getProperty")?.call(this.#database, "leveldb.stats");
+    // Each level has a line with its number, its tables and their mebibytes.
+    const upperLevels = [...String(stats).matchAll(/^ +[01] +\d+ +(\d+) /gm)];
+    const mebibytes = upperLevels.reduce((sum, [, size]) => sum + Number(size), 0);
+    return Math.max(STEP_BYTES, mebibytes * MEBIBYTE + WRITE_BUFFER_BYTES);
+  }
+
+  async #sizeOf(from: Buffer, to: Buffer): Promise<number> {
+    const bytes = await approximateSize(this.#database, from, to);
+    this.#stopping.signal.throwIfAborted();
+    return bytes;
+  }
+
+  #sleep(delayMs: number): Promise<void> {
+    return sleep(delayMs, undefined, { ref: false, signal: this.#stopping.signal });
+  }
+}
+
+/** The key in the middle of two others, by their first bytes. Undefined if there is none between them. */
+function keyBetween(low: Buffer, high: Buffer): Buffer | undefined {
+  const numberOf = (key: Buffer): bigint =>
+    BigInt(`0x${Buffer.concat([key], DIVIDED_KEY_BYTES).toString("hex")}`);
+  const digits = ((numberOf(low) + numberOf(high)) / 2n).toString(16);
+  const middle = Buffer.from(digits.padStart(2 * DIVIDED_KEY_BYTES, "0"), "hex");
+  return middle.compare(low) > 0 && middle.compare(high) < 0 ? middle : undefined;
+}

@@ -1,0 +1,155 @@
+/** The disk space of cleared ranges, on LevelDB itself. */
+import { randomBytes } from "node:crypto";
+import { mkdtemp, readdir, rm, stat } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { Level } from "level";
+import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { LevelStore } from "../../../../../src/runtime/node/index.js";
+import type { CompactionLimits } from "../../../../../src/runtime/node/level/level-compactor.js";
+import { approximateSize, compactRange } from "../../../../../src/runtime/node/level/level-database.js";
+
+const MEBIBYTE = 1024 * 1024;
+const VALUE_BYTES = 16 * 1024;
+const PATIENT = { timeout: 20_000 };
+
+let folder: string;
+let database: Level<Buffer, Buffer>;
+let store: LevelStore;
+/** The bytes of tables in the range of each compaction, when it began. */
+let compactions: number[];
+const compacted = vi.fn<(freedBytes: number) => void>();
+const hasRoom = vi.fn<(bytes: number) => boolean>();
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), "atoll-compactor-"));
+  database = new Level(folder, { keyEncoding: "buffer", valueEncoding: "buffer" });
+  await database.open();
+  compacted.mockReset();
+  hasRoom.mockReset().mockReturnValue(true);
+});
+
+afterEach(async () => {
+  await new Promise<void>((resolve) => store.close(resolve));
+  await rm(folder, { recursive: true });
+});
+
+/** Opens a store whose keys with each prefix take so many mebibytes, in tables that LevelDB has no reason to compact. */
+async function open(sizes: Record<string, number>, limits: Partial<CompactionLimits> = {}): Promise<void> {
+  for (const [prefix, mebibytes] of Object.entries(sizes))
+    for (let at = 0; at < (mebibytes * MEBIBYTE) / VALUE_BYTES; at++)
+      await database.put(Buffer.from(`${prefix}${at}`), randomBytes(VALUE_BYTES));
+  await compactRange(database, Buffer.from("a"), Buffer.from("z"));
+  compactions = [];
+  const compact = Reflect.get(database, "compactRange").bind(database);
+  Reflect.set(database, "compactRange", async (from: Buffer, to: Buffer) => {
+    if (!from.equals(to)) compactions.push(await approximateSize(database, from, to));
+    await compact(from, to);
+  });
+  const all = { gatherMs: 1, partBytes: 64 * MEBIBYTE, worthBytes: MEBIBYTE, ...limits };
+  store = await new Promise((resolve, reject) =>
+    LevelStore.open(
+      database,
+      (error, opened) => (opened === undefined ? reject(error) : resolve(opened)),
+      { compacted, hasRoom },
+      all,
+    ),
+  );
+}
+
+function rangeOf(letter: string): { from: Buffer; to: Buffer } {
+  return { from: Buffer.from(letter), to: Buffer.of(letter.charCodeAt(0) + 1) };
+}
+
+function clear(letter: string): Promise<void> {
+  return promisify(store.clear.bind(store))(rangeOf(letter));
+}
+
+/** Removes the keys as an earlier process did, of which the store knows nothing. */
+function clearUnseen(letter: string): Promise<void> {
+  const { from, to } = rangeOf(letter);
+  return database.clear({ gte: from, lt: to });
+}
+
+async function tableMebibytes(): Promise<number> {
+  let bytes = 0;
+  for (const name of await readdir(folder))
+    if (name.endsWith(".ldb")) bytes += (await stat(join(folder, name)).catch(() => undefined))?.size ?? 0;
+  return Math.round(bytes / MEBIBYTE);
+}
+
+it("gives back the room of a cleared range, and keeps all other values", async () => {
+  await open({ a: 2, b: 6, c: 2 });
+  const others = (await database.iterator().all()).filter(([key]) => !String(key).startsWith("b"));
+  await clear("b");
+  await vi.waitFor(() => expect(compacted).toHaveBeenCalledOnce(), PATIENT);
+  await expect.poll(tableMebibytes, PATIENT).toBe(4);
+  expect((compacted.mock.calls[0]?.[0] ?? 0) / MEBIBYTE).toBeCloseTo(6, 0);
+  const left = await database.iterator().all();
+  expect(Buffer.concat(left.flat()).equals(Buffer.concat(others.flat()))).toBe(true);
+});
+
+it("takes ranges that an earlier process has cleared, and neighbours in one compaction", async () => {
+  await open({ a: 0.75, b: 2, c: 0.75, d: 2, e: 0.5 });
+  for (const letter of "ace") await clearUnseen(letter);
+  for (const letter of "ecaa") store.compact(rangeOf(letter));
+  await vi.waitFor(() => expect(compacted).toHaveBeenCalledOnce(), PATIENT);
+  await expect.poll(tableMebibytes, PATIENT).toBe(4);
+  expect(compactions).toHaveLength(1);
+});
+
+it("leaves a small range alone that is far from all others", async () => {
+  await open({ a: 0.25, b: 5, c: 2 }, { partBytes: 4 * MEBIBYTE });
+  for (const letter of "ac") await clearUnseen(letter);
+  for (const letter of "ac") store.compact(rangeOf(letter));
+  await vi.waitFor(() => expect(compacted).toHaveBeenCalledOnce(), PATIENT);
+  expect(compactions.map((bytes) => Math.round(bytes / MEBIBYTE))).toEqual([2]);
+});
+
+it("compacts a long range in parts, although its keys begin alike", async () => {
+  await open({ [`b${"bucket".repeat(10)}`]: 16, c: 1 }, { partBytes: 3 * MEBIBYTE });
+  await clear("b");
+  await expect.poll(tableMebibytes, PATIENT).toBe(1);
+  expect(compactions.length).toBeGreaterThan(0);
+  expect(Math.max(...compactions)).toBeLessThanOrEqual(3 * MEBIBYTE);
+});
+
+it("ends although the keys of a long range begin too much alike to divide it", async () => {
+  await open({ [`b${"x".repeat(500)}`]: 5, c: 1 }, { partBytes: 2 * MEBIBYTE });
+  await clear("b");
+  await vi.waitFor(() => expect(compacted).toHaveBeenCalledOnce(), PATIENT);
+  await expect.poll(tableMebibytes, PATIENT).toBe(1);
+});
+
+it("waits for room on the disk, which depends on what the upper levels have", async () => {
+  await open({ b: 3 });
+  const levels =
+    "  0        3       40         0        0        40\n  1        5        9         1       20        18\n";
+  Reflect.set(database, "getProperty", () => `${levels}  2       50      100         1       20        18\n`);
+  hasRoom.mockReturnValue(false);
+  await clear("b");
+  await vi.waitFor(() => expect(hasRoom.mock.calls.length).toBeGreaterThan(2), PATIENT);
+  expect(hasRoom).toHaveBeenLastCalledWith(65 * MEBIBYTE);
+  expect(compactions).toEqual([]);
+  hasRoom.mockReturnValue(true);
+  await expect.poll(tableMebibytes, PATIENT).toBe(0);
+});
+
+it("gives the room back once a snapshot is closed that has kept the tables", async () => {
+  await open({ a: 1, b: 9 });
+  const snapshot = store.snapshot([rangeOf("a")]);
+  await clear("b");
+  await vi.waitFor(() => expect(compacted).toHaveBeenCalledOnce(), PATIENT);
+  expect(await tableMebibytes()).toBeGreaterThanOrEqual(10);
+  snapshot.close();
+  await expect.poll(tableMebibytes, PATIENT).toBe(1);
+});
+
+it("does not hold up a store that closes", async () => {
+  await open({ b: 2 }, { gatherMs: 3_600_000 });
+  await clear("b");
+  await new Promise<void>((resolve) => store.close(resolve));
+  expect(compactions).toEqual([]);
+  expect(await tableMebibytes()).toBe(2);
+});
