@@ -32,6 +32,7 @@ keys of the bucket are exported in order. Keys that are not UTF-8 cannot be writ
 --keys that do not exist, with or without the blanks around them, are skipped and counted. Expiry times are not exported:
 imported values expire as "import --ttl" says, else by the default of the bucket. A value that the default codec of the SDK has not
 written, such as JSON, also has the fields "encoding" and, if needed, "data", with which "import" stores the same bytes.
+So has a value with a field or an item that is undefined, which "value" shows as null.
 With --json: {rows, missing, failed, seconds, errors: [{line, message}]}, where line is a line of the --keys file, or without
 --keys a line of the export.`;
 

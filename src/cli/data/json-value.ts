@@ -7,7 +7,7 @@
  *   NaN, the infinities, -0       {"$number": "NaN" | "Infinity" | "-Infinity" | "-0"}
  *   an object that looks so       {"$literal": {…}}
  *
- * What is undefined goes as in any JSON: fields are left out, and items of a list are null.
+ * What is undefined is shown as null, in a field as in a list. Scripts count on that since the first release.
  */
 
 type JsonValue = null | boolean | number | string | JsonValue[] | { [name: string]: JsonValue };
@@ -48,8 +48,7 @@ function objectToJson(value: object): JsonValue {
   if (value instanceof Uint8Array) return { $bytes: Buffer.from(value).toString("base64") };
   if (value instanceof Date) return { $date: value.toISOString() };
   if (Array.isArray(value)) return value.map(toJson);
-  const fields = Object.entries(value).filter(([, field]) => field !== undefined);
-  const object = Object.fromEntries(fields.map(([name, field]) => [name, toJson(field)]));
+  const object = Object.fromEntries(Object.entries(value).map(([name, field]) => [name, toJson(field)]));
   return markOf(object) === undefined ? object : { $literal: object };
 }
 

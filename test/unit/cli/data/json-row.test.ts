@@ -77,6 +77,20 @@ describe("the line of a stored value", () => {
     expect(lineOf("msgpack", Buffer.from(hex, "hex"))).toBe('{"key":"k","value":{"a":1}}\n');
   });
 
+  it.each([
+    [{ a: undefined }, { a: null }],
+    [{ a: [{ b: undefined }] }, { a: [{ b: null }] }],
+    [
+      [1, undefined],
+      [1, null],
+    ],
+  ])("shows what is undefined in %o as null, and brings it back as undefined", (value, shown) => {
+    const data = Buffer.from(exactCodec.encode(value).data);
+    const line = lineOf("msgpack", data);
+    expect(JSON.parse(line).value).toEqual(shown);
+    expect(storedBy(line)).toEqual(["msgpack", data]);
+  });
+
   it("stores a value that a script has changed, and not the former bytes", () => {
     const changed = lineOf("json", Buffer.from('{ "a": 1 }')).replace('"a":1', '"a":2');
     expect(storedBy(changed)).toEqual(["json", Buffer.from('{"a":2}')]);

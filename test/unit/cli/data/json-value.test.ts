@@ -37,8 +37,7 @@ describe("values as JSON", () => {
     expect(toJson({ $bytes: "AQ==" })).toEqual({ $literal: { $bytes: "AQ==" } });
     expect(toJson({ $bytes: "AQ==", more: 1 })).toEqual({ $bytes: "AQ==", more: 1 });
     expect(toJson(undefined)).toBe(null);
-    expect(toJson({ a: undefined, b: [undefined] })).toEqual({ b: [null] });
-    expect(Object.keys(toJson({ a: undefined }) ?? {})).toEqual([]);
+    expect(toJson({ a: undefined, b: [undefined] })).toEqual({ a: null, b: [null] });
   });
 
   it("leave objects alone that only resemble a mark", () => {
