@@ -148,6 +148,7 @@ describe("a scan", () => {
     const message = expect.stringMatching(/^the value of key "b" .* cannot be decoded/);
     const values = [{ encoding: "msgpack", data: { $bytes: "wQ==" } }];
     expect(rows).toMatchObject([{ value: 1 }, { key: "b", undecoded: { message, values } }, { value: 3 }]);
+    expect(JSON.parse(outcome.stdout).error).toMatchObject({ code: "DATA_LOSS", metadata: { key: "b" } });
     const text = await scan("register", "broken");
     expect([text.code, text.stdout]).toEqual([1, 'a\t1\nb\t{"$bytes":"wQ=="}\nc\t3\n']);
     expect(text.stderr).toMatch(/^the value of key "b" /);

@@ -40,6 +40,22 @@ async function begun(watch: ReturnType<typeof begin>, write: () => Promise<unkno
 }
 
 describe("a watch", () => {
+  it("goes past values that cannot be decoded, and names the first of them in its last line", async () => {
+    const codec = { encode: () => ({ data: Buffer.from("{"), encoding: "json" }) as const, decode: () => 0 };
+    await db.register("broken", { codec }).put("a", 0);
+    await db.register("broken", { codec }).put("b", 0);
+    await db.register("broken").put("c", 3);
+    const { code, stdout } = await begin("register", "broken", "--existing", "--limit", "3", "--json").ended;
+    const lines = stdout.trimEnd().split("\n");
+    expect(code).toBe(1);
+    expect(lines.map((line) => JSON.parse(line))).toMatchObject([
+      { key: "a" },
+      { key: "b" },
+      { key: "c", value: 3 },
+      { token: expect.any(String), error: { code: "DATA_LOSS", metadata: { key: "a" } } },
+    ]);
+  });
+
   it("prints changes as they come, until it is interrupted, and then its token", async () => {
     const users = db.register("users");
     const watch = begin("register", "users", "--prefix", "u");

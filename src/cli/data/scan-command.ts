@@ -39,8 +39,8 @@ continue with --page-token. Control characters such as line breaks and tabs are 
 With --json: {rows, pageToken}. A row is {key, value, context, hlc, expiresAt}, for a multi {key, values, context, hlc,
 expiresAt}, for a counter {key, value, expiresAt}, with --hashes {key, hash}, and otherwise {key}. pageToken is null at the end. If
 the scan fails midway, the document ends with {error}. A value that cannot be decoded is printed as bytes, with --json as
-{undecoded: {message, values}}; the scan continues, and the exit code is 1. Keys that are not UTF-8 are {"$bytes": "<base64>"}, and counters
-beyond 2^53 are {"$bigint": "<decimal>"}.`;
+{undecoded: {message, values}}; the scan continues, the document ends with the {error} of the first such value, and the exit code
+is 1. Keys that are not UTF-8 are {"$bytes": "<base64>"}, and counters beyond 2^53 are {"$bigint": "<decimal>"}.`;
 
 export function scanCommand(): Command {
   const command = new Command("scan")
@@ -72,6 +72,8 @@ interface ShownRow {
   readonly document: object;
   /** Without. */
   readonly lines: string;
+  /** Why its value cannot be decoded. */
+  readonly error?: AtollError | undefined;
 }
 
 interface Rows {
@@ -147,6 +149,7 @@ interface DecodedValues {
   readonly document: object;
   /** Of each value. */
   readonly texts: readonly string[];
+  readonly error?: AtollError;
 }
 
 interface ScannedValues extends MayBeUndecoded {
@@ -158,7 +161,7 @@ interface ScannedValues extends MayBeUndecoded {
 
 function valuesRow(row: ScannedValues, decoded: () => DecodedValues): ShownRow {
   const key = textOrBytes(row.key);
-  const { document, texts } = row.undecoded === undefined ? decoded() : showUndecoded(row.undecoded);
+  const { document, error, texts } = row.undecoded === undefined ? decoded() : showUndecoded(row.undecoded);
   return {
     document: {
       key: toJson(key),
@@ -168,6 +171,7 @@ function valuesRow(row: ScannedValues, decoded: () => DecodedValues): ShownRow {
       expiresAt: expiryText(row.expiresAt),
     },
     lines: texts.map((text) => `${showInLine(key)}\t${text}\n`).join(""),
+    error,
   };
 }
 
@@ -200,17 +204,19 @@ async function* documentParts(
   fail: (error: AtollError) => void,
 ): AsyncGenerator<string> {
   let rows = 0;
+  let undecoded: AtollError | undefined;
   const end = (more: object): string => {
     const tail = JSON.stringify({ pageToken: scan.pageToken ?? null, ...more });
     return `${rows === 0 ? '{"rows":[' : ""}],${tail.slice(1)}\n`;
   };
   try {
-    for await (const { document } of shown) {
+    for await (const { document, error } of shown) {
+      undecoded ??= error;
       if (rows === 0) beginDocument();
       yield `${rows === 0 ? '{"rows":[' : ","}${JSON.stringify(document)}`;
       rows += 1;
     }
-    yield end({});
+    yield end(undecoded === undefined ? {} : failureOf(undecoded).document);
   } catch (thrown) {
     const error = AtollError.from(thrown);
     fail(error);

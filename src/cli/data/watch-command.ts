@@ -43,7 +43,8 @@ There is no token then: with --json it is null. "atoll subscription list" shows 
 With --json, each line is a document. A change is {kind, key, initial, hlc, dots}, and in addition for a register {value,
 context}, for a multi {values, context}, for a counter or a flag {value}, for a set {member}, for a map {path, type} with
 {value} or {member}. The last line is {token}, or {error} if the watch failed. A value that cannot be decoded
-is printed as bytes, with --json as {undecoded: {message, values}}; the watch continues, and the exit code is 1.`;
+is printed as bytes, with --json as {undecoded: {message, values}}; the watch continues, its last line also has the {error} of
+the first such value, and the exit code is 1.`;
 
 export function watchCommand(): Command {
   const command = new Command("watch")
@@ -201,6 +202,7 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
   process.stdout.once("error", end);
   let timer: NodeJS.Timeout | undefined;
   let hasBegun = false;
+  let undecoded: AtollError | undefined;
   const cutTimer = warnWhenCutOff(watch);
   try {
     await watch.ready();
@@ -210,13 +212,15 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
     for await (const { change, shown } of changes) {
       if (isJson) beginDocument();
       await printPaced(isJson ? documentOf(change, shown) : lineOf(change, shown));
+      undecoded ??= change.undecoded?.error;
       change.ack?.();
       left -= 1;
       if (left === 0) break;
     }
     const { token } = watch;
+    const failure = undecoded === undefined ? {} : failureOf(undecoded).document;
     if (isJson) beginDocument();
-    if (isJson) await printPaced(`${JSON.stringify({ token: token ?? null })}\n`);
+    if (isJson) await printPaced(`${JSON.stringify({ token: token ?? null, ...failure })}\n`);
     else if (token !== undefined) process.stderr.write(`token: ${token}\n`);
   } catch (thrown) {
     const error = AtollError.from(thrown);
