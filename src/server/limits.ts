@@ -18,13 +18,13 @@ export interface Limits {
   /** Values that a multi keeps before a put without context is refused. */
   readonly siblings: number;
   /** Calls and streams that one user has open, over all connections. Undefined: any number. */
-  readonly userStreams: number | undefined;
+  readonly userStreams?: number | undefined;
   /** Connections over which one user has calls open. Undefined: any number. */
-  readonly userConnections: number | undefined;
+  readonly userConnections?: number | undefined;
   /** Undefined: any number. */
-  readonly userOperationsPerSecond: number | undefined;
+  readonly userOperationsPerSecond?: number | undefined;
   /** Of keys and values that one user writes. Undefined: any number. */
-  readonly userBytesPerSecond: number | undefined;
+  readonly userBytesPerSecond?: number | undefined;
   /** Longer timeouts are cut to this. */
   readonly maxTimeoutMs: number;
   /** For requests that name no timeout. */

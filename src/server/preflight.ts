@@ -18,6 +18,7 @@ import { formatHostPort, parseHostPort } from "./config/addresses.js";
 import { authorityEnds, authorityWarning, certificateFaults, hostsOf } from "./config/certificate-faults.js";
 import { tlsFilesProblem } from "./config/certificates.js";
 import { JOINED_FILE } from "./config/cluster-layout.js";
+import { completeConfig, type GivenConfig } from "./config/given-config.js";
 import type { ServerConfig } from "./config/server-config.js";
 import { readTlsFiles, type TlsFiles } from "./config/tls.js";
 import { diskStateOf } from "./host/disk-watch.js";
@@ -38,7 +39,8 @@ const AUTHORITY_DAYS_MIN = 30;
 const MIB = 2 ** 20;
 
 /** Looks at everything at once. Never rejects. */
-export async function preflight(config: ServerConfig): Promise<readonly Finding[]> {
+export async function preflight(given: GivenConfig): Promise<readonly Finding[]> {
+  const config = completeConfig(given);
   const parts = [
     folderFinding,
     diskFinding,

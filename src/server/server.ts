@@ -27,6 +27,7 @@ import { Certificates } from "./config/certificates.js";
 import { clusterIdOf, keptRejoining, layoutOf } from "./config/cluster-layout.js";
 import { QUARANTINE_ALL, refuseCoresFolder } from "./config/cores-folder.js";
 import { exposures } from "./config/exposure.js";
+import { completeConfig, type GivenConfig } from "./config/given-config.js";
 import type { ListenerName, ServerConfig } from "./config/server-config.js";
 import { makeCredentials } from "./config/tls.js";
 import { Console } from "./console/console.js";
@@ -135,7 +136,8 @@ export class AtollServer {
    * Opens the ports, then the node; resolves once requests can be taken. The node may still wait for its peers: see
    * `status`. Rejects with `ConfigError`, `BindError`, or what the node says of its data folder.
    */
-  static async start(asked: ServerConfig, options: AtollServerOptions = {}): Promise<AtollServer> {
+  static async start(given: GivenConfig, options: AtollServerOptions = {}): Promise<AtollServer> {
+    const asked = completeConfig(given);
     let { nodeId } = asked;
     const log = options.log ?? openLog(() => nodeId, asked.log);
     await refuseCoresFolder(asked.dataFolder);

@@ -50,7 +50,7 @@ export interface TlsConfig {
   readonly key: string;
   readonly ca: string;
   /** Undefined: clients need no certificate. */
-  readonly clientCa: string | undefined;
+  readonly clientCa?: string | undefined;
 }
 
 /** Tokens of an issuer outside of the cluster. */
