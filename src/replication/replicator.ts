@@ -386,6 +386,7 @@ export class Replicator {
       this.#receiver.partitionLeft(partition);
       this.watches.partitionLeft(partition);
     }
+    this.catchUp.layoutChanged();
     this.#levels.layoutChanged();
     this.#reads.layoutChanged();
     this.downPeers.layoutChanged();

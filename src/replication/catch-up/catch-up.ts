@@ -266,6 +266,11 @@ export class CatchUp {
     this.#failedCopies.delete(partition);
   }
 
+  /** Ends the copies for peers that are no replicas any more. */
+  layoutChanged(): void {
+    this.#sender.layoutChanged();
+  }
+
   /** A peer that has asked for pages of late. */
   isServing(peer: number): boolean {
     return this.#sender.isCatchingUp(peer);

@@ -68,6 +68,10 @@ export class CatchUpSender {
     this.#copies.close();
   }
 
+  layoutChanged(): void {
+    this.#copies.layoutChanged();
+  }
+
   closeSnapshots(): void {
     this.#copies.giveUp();
   }

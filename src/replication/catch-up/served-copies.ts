@@ -18,6 +18,8 @@ const PAGE_ENTRIES_BESIDE_LIVE = 256;
 const BYTES_PART_BESIDE_LIVE = 1 / 4;
 
 interface Served {
+  readonly peer: number;
+  readonly partition: number;
   readonly session: number;
   readonly snapshot: PartitionSnapshot;
   timer: Timer;
@@ -61,7 +63,14 @@ export class ServedCopies {
 
   /** The peer may come back and go on, so its snapshots stay, unless others need the room. */
   peerDown(peer: number): void {
-    for (const [name, served] of this.#served) if (name.startsWith(`${peer}/`)) served.isInterrupted = true;
+    for (const served of this.#served.values()) if (served.peer === peer) served.isInterrupted = true;
+  }
+
+  /** After an abort, nobody asks for the rest of a copy, and its snapshot would keep replaced tables for minutes. */
+  layoutChanged(): void {
+    const { view } = this.#environment;
+    for (const [name, { partition, peer }] of this.#served)
+      if (!view.isReplica(partition, peer)) this.#end(name);
   }
 
   /** Ends all copies while the node goes on. A closed snapshot gives no page, so whoever waits for one is refused. */
@@ -88,7 +97,15 @@ export class ServedCopies {
     if (this.#served.size >= SNAPSHOTS_MAX) return void answer(refused("the source serves too many copies"));
     replica.snapshot((snapshot) => {
       this.#end(name);
-      const served = { session, snapshot, timer: this.#endLater(name), isInterrupted: false };
+      const { partition } = replica;
+      const served = {
+        peer: from,
+        partition,
+        session,
+        snapshot,
+        timer: this.#endLater(name),
+        isInterrupted: false,
+      };
       this.#served.set(name, served);
       this.#read(from, name, served, undefined, answer);
     });

@@ -1,5 +1,5 @@
 /** A replica that has nothing takes over the stored records of another one. */
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
 import { encodeRowKey, FEATURE_LEVEL, FEATURES, type Message } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
@@ -270,6 +270,20 @@ describe("a copy of a partition", () => {
       lab.runFor(1_000);
     });
     expect([pagesOf(lab, 1).at(-1), lab.node(3).replica.rows.isCopying]).toEqual(["refused", false]);
+  });
+
+  it("keeps its snapshot through a new layout, unless the receiver is no replica in that", () => {
+    const lab = withEmptyNode();
+    withKnobs({ "copy-page-entries": 1 }, () => beginRows(lab));
+    const { environment, replicator } = lab.node(1);
+    const closed = vi.spyOn(PartitionSnapshot.prototype, "close");
+    onTestFinished(() => closed.mockRestore());
+    replicator.layoutChanged({ left: [], opened: [] });
+    expect(closed).not.toHaveBeenCalled();
+    const isReplica = vi.spyOn(environment.view, "isReplica").mockImplementation((_, member) => member !== 3);
+    onTestFinished(() => isReplica.mockRestore());
+    replicator.layoutChanged({ left: [], opened: [] });
+    expect(closed).toHaveBeenCalledOnce();
   });
 
   it("is given up at once if its source has no snapshot any more", () => {
