@@ -5,9 +5,12 @@
 import { readdirSync, type StatsFs, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { StoreError } from "../store.js";
+import type { Table } from "./level/level-manifest.js";
 
 /** For what a node writes at its start, and for what tables take beyond the bytes of their log: at most a hundredth. */
 const SPARE_BYTES = 1024 * 1024;
+/** With so many tables in level 0, LevelDB merges them with level 1. */
+const MERGED_TABLES_MIN = 4;
 
 /**
  * What must be free for the store in `folder` to open. LevelDB makes tables of all its logs then, and deletes the logs afterwards.
@@ -22,6 +25,12 @@ export function roomToOpen(folder: string): number {
     // There is no store yet, or one that cannot be read: the opening says why.
   }
   return bytes;
+}
+
+/** What the compaction may take that LevelDB begins as soon as it has opened a store with these tables. It is 0 if level 0 needs none. */
+export function roomToMerge(tables: readonly Table[]): number {
+  if (tables.filter(({ level }) => level === 0).length < MERGED_TABLES_MIN) return 0;
+  return tables.reduce((sum, { bytes, level }) => sum + (level <= 1 ? bytes : 0), 0);
 }
 
 /** @throws StoreError DISK_FULL */

@@ -12,10 +12,10 @@ import type { Disk, MarkFile, StoreOpened } from "../disk.js";
 import type { Log } from "../log.js";
 import { type Store, StoreError } from "../store.js";
 import { FolderLock } from "./folder-lock.js";
-import { checkRoom, hasRoom, roomToOpen } from "./free-space.js";
+import { checkRoom, hasRoom, roomToMerge, roomToOpen } from "./free-space.js";
 import { toStoreError } from "./level/level-error.js";
 import { findLogDamage } from "./level/level-log.js";
-import type { FoundManifest } from "./level/level-manifest.js";
+import type { FoundManifest, Table } from "./level/level-manifest.js";
 import { findNeeds, removeStrayTables, type StoreNeeds, takeBackLost } from "./level/level-needs.js";
 import { checkUnused, compactAll, repairStore } from "./level/level-repair.js";
 import { rewriteSplitKeys } from "./level/level-split-keys.js";
@@ -59,6 +59,8 @@ export class NodeDisk implements Disk {
   #busyWith: string | undefined;
   /** What had to be free for the last thing that was tried. */
   #neededBytes = 0;
+  /** How often the store has failed on a full disk since it was last opened without a compaction that was due. */
+  #timesFull = 0;
   /** A compaction waits for room, and the log has said so. */
   #awaitsRoom = false;
 
@@ -134,6 +136,7 @@ export class NodeDisk implements Disk {
     this.#mark.read();
     await this.#tellSetAside();
     const found = await this.#findManifest();
+    if (found.kind === "whole") this.#checkRoomToMerge(found.manifest.tables);
     const wasDue = existsSync(this.#repairMarker);
     const logNumber = found.kind === "whole" ? found.manifest.logNumber : 0;
     const damage = await findLogDamage(this.#storeFolder, logNumber);
@@ -166,6 +169,16 @@ export class NodeDisk implements Disk {
       if (!(await removeStrayTables(this.#storeFolder))) throw error;
       this.#checkRoom(roomToOpen(this.#storeFolder));
     }
+  }
+
+  /**
+   * A store whose compaction does not fit would fail right after each opening, and leave one more table each time. A compaction mostly
+   * writes less than it reads, so it gets one more try before the node waits for room for all of it.
+   */
+  #checkRoomToMerge(tables: readonly Table[]): void {
+    const mergedBytes = roomToMerge(tables);
+    if (mergedBytes === 0) this.#timesFull = 0;
+    else if (this.#timesFull > 1) this.#checkRoom(roomToOpen(this.#storeFolder) + mergedBytes);
   }
 
   #checkRoom(neededBytes: number): void {
@@ -280,6 +293,7 @@ export class NodeDisk implements Disk {
         (error, opened) => resolve(opened ?? error ?? new StoreError("IO", "the store did not open")),
         {
           corrupt: () => this.#markRepairDue(),
+          full: () => void this.#timesFull++,
           unreadable: () => {
             isUnreadable = true;
             createDurably(this.#uncheckedMarker);

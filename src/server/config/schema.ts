@@ -329,7 +329,7 @@ export const settingsSchema = z.strictObject({
   disk_reserve_mb: whole(0, HIGHEST_DISK_RESERVE_MB)
     .optional()
     .describe(
-      "With less free space than this, or than 5 % of a smaller disk, the node refuses writes of values. Deletes, reads and replication go on. It warns at four times as much.",
+      "With less free space than this, the node refuses writes of values, and it warns at four times as much. Deletes, reads and replication go on. A small disk has [less in reserve](operating.md#the-disk-is-full).",
     ),
   row_cache_mb: whole(0, 65_536)
     .optional()

@@ -13,10 +13,15 @@ import { StoreSize } from "./store-size.js";
 const LOOK_MS = 5_000;
 /** While the disk fills up. In five seconds, a busy node could write more than the whole reserve. */
 const SOON_MS = 500;
-/** Of a small disk, no more than this part is held back. */
+/** Of a small disk, no more than this part is held back, unless the store needs more. */
 const RESERVE_PART_MAX = 0.05;
-/** The warning comes while there is so many times the reserve. */
+/** LevelDB takes up to about this much for its logs and one compaction, also after the last value. Without it, the store fails. */
+const WORKING_BYTES = 128 * 1024 * 1024;
+/** Of a very small disk, no more than this part is held back for that. */
+const WORKING_PART_MAX = 0.2;
+/** The warning comes while there is so many times the reserve, or its own multiple of the room to work. */
 const FILLING_AT = 4;
+const FILLING_AT_WORKING = 1.5;
 /** A disk gets better once it has so many times the room at which it got worse. Otherwise it would change all the time. */
 const WELL_AT = 1.25;
 
@@ -37,8 +42,10 @@ export function diskStateOf(
   before: DiskUsage["state"],
 ): DiskUsage["state"] {
   const reserve = Math.min(reserveBytes, total * RESERVE_PART_MAX);
-  if (free < reserve * (before === "low" ? WELL_AT : 1)) return "low";
-  return free < reserve * FILLING_AT * (before === "well" ? 1 : WELL_AT) ? "filling" : "well";
+  const working = Math.min(reserveBytes, WORKING_BYTES, total * WORKING_PART_MAX);
+  if (free < Math.max(reserve, working) * (before === "low" ? WELL_AT : 1)) return "low";
+  const filling = Math.max(reserve * FILLING_AT, working * FILLING_AT_WORKING);
+  return free < filling * (before === "well" ? 1 : WELL_AT) ? "filling" : "well";
 }
 
 interface DiskWatchParts {

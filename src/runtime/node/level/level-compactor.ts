@@ -8,6 +8,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { KeyRange } from "../../store.js";
 import { approximateSize, asBuffer, compactRange, type LevelDatabase } from "./level-database.js";
+import { statsOf } from "./level-stats.js";
 
 const MEBIBYTE = 1024 * 1024;
 
@@ -21,6 +22,10 @@ export interface CompactionLimits {
 }
 
 const USUAL_LIMITS: CompactionLimits = { gatherMs: 30_000, partBytes: 64 * MEBIBYTE, worthBytes: MEBIBYTE };
+/** Live data is rewritten with the cleared ranges that it lies between. At least this part of all has to be cleared. */
+const WORTH_PART = 1 / 16;
+/** A compaction that may not begin asks again after this time. Backups that follow a cluster leave only short gaps. */
+const AGAIN_MS = 500;
 /** One step of a compaction writes its new tables before it deletes the old ones. Below level 0, it takes up to about this much. */
 const STEP_BYTES = 32 * MEBIBYTE;
 /** What the log in memory may add to level 0. */
@@ -32,8 +37,6 @@ const DIVIDED_KEY_BYTES = 128;
 interface CompactorOwner {
   /** Whether a compaction that takes so much room for a while may begin now. */
   mayBegin(roomBytes: number): boolean;
-  /** A compaction has replaced tables of about so many bytes. */
-  replaced(bytes: number): void;
   /** All that was worth it is compacted. */
   done(freedBytes: number): void;
 }
@@ -42,6 +45,7 @@ interface CompactorOwner {
 interface Group {
   readonly from: Buffer;
   to: Buffer;
+  bytes: number;
   clearedBytes: number;
 }
 
@@ -97,26 +101,29 @@ export class RangeCompactor {
       const clearedBytes = await this.#sizeOf(from, to);
       if (clearedBytes === 0) continue;
       const last = groups.at(-1);
-      if (last === undefined || (await this.#sizeOf(last.from, to)) > this.#limits.partBytes)
-        groups.push({ from, to, clearedBytes });
+      const joinedBytes = last === undefined ? 0 : await this.#sizeOf(last.from, to);
+      if (last === undefined || joinedBytes > this.#limits.partBytes)
+        groups.push({ from, to, bytes: clearedBytes, clearedBytes });
       else if (to.compare(last.to) > 0) {
         last.to = to;
+        last.bytes = joinedBytes;
         last.clearedBytes += clearedBytes;
       }
     }
-    return groups.filter(({ clearedBytes }) => clearedBytes >= this.#limits.worthBytes);
+    return groups.filter(
+      ({ bytes, clearedBytes }) => clearedBytes >= Math.max(this.#limits.worthBytes, bytes * WORTH_PART),
+    );
   }
 
   /** Returns by how many bytes the tables have shrunk. After each part it rests as long as that took, for LevelDB's own compactions. */
   async #compact({ from, to }: Group): Promise<number> {
     let freedBytes = 0;
     for (let start = from; start.compare(to) < 0; ) {
-      while (!this.#owner.mayBegin(this.#roomNeeded())) await this.#sleep(this.#limits.gatherMs);
       const end = await this.#endOfPart(start, to);
       const bytes = await this.#sizeOf(start, end);
+      while (!this.#owner.mayBegin(this.#roomNeeded())) await this.#sleep(AGAIN_MS);
       const startedAtMs = performance.now();
       await compactRange(this.#database, start, end);
-      this.#owner.replaced(bytes);
       freedBytes += Math.max(0, bytes - (await this.#sizeOf(start, end)));
       await this.#sleep(performance.now() - startedAtMs);
       start = end;
@@ -140,11 +147,7 @@ export class RangeCompactor {
 
   /** The first step merges all of level 0 into level 1. A compaction that runs out of room would end the store. */
   #roomNeeded(): number {
-    const stats: unknown = Reflect.get(this.#database, "getProperty")?.call(this.#database, "leveldb.stats");
-    // Each level has a line with its number, its tables and their mebibytes.
-    const upperLevels = [...String(stats).matchAll(/^ +[01] +\d+ +(\d+) /gm)];
-    const mebibytes = upperLevels.reduce((sum, [, size]) => sum + Number(size), 0);
-    return Math.max(STEP_BYTES, mebibytes * MEBIBYTE + WRITE_BUFFER_BYTES);
+    return Math.max(STEP_BYTES, statsOf(this.#database).upperBytes + WRITE_BUFFER_BYTES);
   }
 
   async #sizeOf(from: Buffer, to: Buffer): Promise<number> {

@@ -20,6 +20,7 @@ import { toStoreError } from "./level-error.js";
 import { readFirst } from "./level-iterator.js";
 import { atThisMoment } from "./level-moment.js";
 import { LevelSnapshot } from "./level-snapshot.js";
+import { statsOf } from "./level-stats.js";
 
 const NO_KEY = Buffer.alloc(0);
 
@@ -27,6 +28,8 @@ const NO_KEY = Buffer.alloc(0);
 interface StoreEvents {
   /** LevelDB says that its files are damaged. */
   corrupt(): void;
+  /** A write failed because the disk is full. */
+  full(): void;
   /** A read failed for another reason, which may last. */
   unreadable(): void;
   /**
@@ -45,6 +48,7 @@ interface StoreEvents {
 
 const UNHEARD: StoreEvents = {
   corrupt: () => undefined,
+  full: () => undefined,
   unreadable: () => undefined,
   flushLogs: () => Promise.resolve(),
   hasRoom: () => true,
@@ -55,8 +59,8 @@ const UNHEARD: StoreEvents = {
 
 /** Some tenths of a second on a slow disk. */
 const CLEARED_AT_ONCE = 20_000;
-/** With fewer bytes written or compacted during a snapshot, compactions have replaced few of its tables, or none. */
-const REPLACING_BYTES = 8 * 1024 * 1024;
+/** If compactions have replaced fewer bytes during a snapshot, its tables may stay until the next one ends. */
+const REPLACED_BYTES_MIN = 8 * 1024 * 1024;
 
 export class LevelStore implements Store {
   readonly #database: LevelDatabase;
@@ -70,8 +74,8 @@ export class LevelStore implements Store {
   #hasUnflushed = false;
   /** Ranges that are being cleared. */
   #clears = 0;
-  /** The bytes of all values that were written, and of all ranges that were compacted, since the store was opened. */
-  #writtenBytes = 0;
+  /** Snapshots that keep their tables. */
+  #snapshots = 0;
   /** Whether replaced tables are being deleted, and whether more have come since. */
   #deleting: "no" | "yes" | "again" = "no";
   /** LevelDB drops that request if it waits behind two other writes, which happens while a range is cleared. So it is repeated afterwards. */
@@ -82,11 +86,10 @@ export class LevelStore implements Store {
     this.#database = database;
     this.#events = events;
     const owner = {
-      // Beside a clear, LevelDB may leave the removals in its memory. See `#deletesAfterClear`.
-      mayBegin: (roomBytes: number) => this.#isWritable && this.#clears === 0 && events.hasRoom(roomBytes),
-      replaced: (bytes: number): void => {
-        this.#writtenBytes += bytes;
-      },
+      // Beside a clear, LevelDB may leave the removals in its memory: see `#deletesAfterClear`. A snapshot would keep the old tables
+      // beside the new ones, and the disk would fill up.
+      mayBegin: (roomBytes: number): boolean =>
+        this.#isWritable && this.#clears === 0 && this.#snapshots === 0 && events.hasRoom(roomBytes),
       done: (freedBytes: number): void => {
         // A scan may have kept some tables when the last compaction ended.
         void this.#deleteReplacedTables();
@@ -154,18 +157,17 @@ export class LevelStore implements Store {
     const refusal = (): StoreError | undefined => this.#refusal;
     const failed = (error: unknown): StoreError =>
       this.#notedRead(toStoreError(error, "cannot read a snapshot of the store"));
-    const writtenBefore = this.#writtenBytes;
-    const closed = (): void => {
-      if (this.#writtenBytes - writtenBefore >= REPLACING_BYTES) void this.#deleteReplacedTables();
-    };
     try {
-      return new LevelSnapshot(this.#database, ranges, {
+      const replacedBefore = statsOf(this.#database).replacedBytes;
+      const snapshot = new LevelSnapshot(this.#database, ranges, {
         get refusal() {
           return refusal();
         },
         failed,
-        closed,
+        closed: () => this.#snapshotClosed(replacedBefore),
       });
+      this.#snapshots++;
+      return snapshot;
     } catch (error) {
       throw failed(error);
     }
@@ -193,6 +195,13 @@ export class LevelStore implements Store {
       .close()
       .then(() => this.#events.closed())
       .catch(() => undefined);
+  }
+
+  /** Reads cause compactions, too, so what was written meanwhile does not tell whether a snapshot has kept replaced tables. */
+  #snapshotClosed(replacedBefore: number): void {
+    this.#snapshots--;
+    if (this.#isWritable && statsOf(this.#database).replacedBytes - replacedBefore >= REPLACED_BYTES_MIN)
+      void this.#deleteReplacedTables();
   }
 
   get #isWritable(): boolean {
@@ -245,7 +254,6 @@ export class LevelStore implements Store {
           batch.del(bytesOfKey(key));
         } else {
           batch.put(bytesOfKey(key), asBuffer(value));
-          this.#writtenBytes += value.length;
         }
       });
       if (batch.length === 0 && sync) {
@@ -261,6 +269,7 @@ export class LevelStore implements Store {
       if (sync && hasUnflushed) await this.#events.flushLogs();
     } catch (error) {
       this.#failure = this.#noted(toStoreError(error, "cannot write to the store"));
+      if (this.#failure.code === "DISK_FULL") this.#events.full();
       throw this.#failure;
     }
   }

@@ -4,9 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import fc from "fast-check";
+import { Level } from "level";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { Store } from "../../../../src/runtime/index.js";
 import { NodeDisk } from "../../../../src/runtime/node/index.js";
+import { compactRange } from "../../../../src/runtime/node/level/level-database.js";
+import { findManifest, writeManifest } from "../../../../src/runtime/node/level/level-manifest.js";
 import { SILENT } from "../../server/server-fixture.js";
 
 const SLOT_BYTES = 4096;
@@ -121,6 +124,46 @@ describe("the store of a folder", () => {
     await expect(openStore(disk)).rejects.toMatchObject({
       code: "DISK_FULL",
       message: `the disk of the data folder ${folder} is too full: the node tries again once ${2 ** 22 + 1} MiB are free`,
+    });
+  });
+
+  test("waits for the room of a compaction that is due, once it has run full twice", async () => {
+    const storeFolder = join(folder, "store");
+    /** Leaves four tables in level 0, which is one compaction's worth. */
+    const pileUp = async (prefix: number, bytes?: number): Promise<void> => {
+      const database = new Level<Buffer, Buffer>(storeFolder, {
+        keyEncoding: "buffer",
+        valueEncoding: "buffer",
+      });
+      for (const letter of "abcd") {
+        await database.put(mark(`${prefix}${letter}`), mark("v"));
+        await compactRange(database, mark("z"), mark("z"));
+      }
+      await database.close();
+      const found = await findManifest(storeFolder);
+      if (found.kind !== "whole") throw new Error("the store has no MANIFEST");
+      const tables = found.manifest.tables.map((table) => ({
+        ...table,
+        level: 0,
+        bytes: bytes ?? table.bytes,
+      }));
+      writeManifest(storeFolder, { ...found.manifest, tables });
+    };
+    const forEach = (): never => {
+      throw Object.assign(new Error("no room"), { code: "ENOSPC" });
+    };
+    for (let times = 0; times < 2; times++) {
+      await pileUp(times);
+      const store = await openStore(disk);
+      const error = await new Promise((resolve) => store.write({ forEach }, true, resolve));
+      expect(error).toMatchObject({ code: "DISK_FULL" });
+      await closeStore(store);
+    }
+    // No disk has room for tables of this size.
+    await pileUp(2, 2 ** 42);
+    await expect(openStore(disk)).rejects.toMatchObject({
+      code: "DISK_FULL",
+      message: expect.stringMatching(/tries again once \d{8} MiB are free/),
     });
   });
 

@@ -22,9 +22,16 @@ describe("the state of a disk", () => {
     expect(stateOf(4.1 * RESERVE, 100 * GIB, "filling")).toBe("filling");
   });
 
-  it("holds back no more than a small part of a small disk", () => {
-    expect(stateOf(GIB / 4, GIB)).toBe("well");
-    expect(stateOf(GIB / 25, GIB)).toBe("low");
+  it("holds back less of a small disk, and still the room for a compaction", () => {
+    const statesOf = (total: number, ...mebibytes: number[]) =>
+      mebibytes.map((free) => stateOf(free * 2 ** 20, total));
+    expect(statesOf(4 * GIB, 200, 210, 810, 830)).toEqual(["low", "filling", "filling", "well"]);
+    expect(statesOf(GIB, 120, 135, 200, 210)).toEqual(["low", "filling", "filling", "well"]);
+    expect(statesOf(GIB / 4, 50, 55, 75, 80)).toEqual(["low", "filling", "filling", "well"]);
+  });
+
+  it("holds back nothing if the operator says so", () => {
+    expect(diskStateOf({ free: 1, total: GIB }, 0, "well")).toBe("well");
   });
 });
 

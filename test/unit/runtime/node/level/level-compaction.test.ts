@@ -121,10 +121,27 @@ it("deletes the tables that only a snapshot has kept once that is closed, withou
   await expect.poll(tables, { timeout: 10_000 }).not.toContain(kept);
 });
 
+it("deletes those tables, too, if nothing was written during the snapshot", async () => {
+  const store = await openStore();
+  for (let times = 0; times < 2; times++) {
+    await database.put(Buffer.from("k"), randomBytes(5_000_000));
+    await compact("z");
+  }
+  const tables = async () => (await readdir(database.location)).filter((name) => name.endsWith(".ldb"));
+  const snapshot = store.snapshot([EVERYTHING]);
+  await compact("k");
+  expect(await tables()).toHaveLength(3);
+  snapshot.close();
+  await expect.poll(tables, { timeout: 10_000 }).toHaveLength(1);
+});
+
 it("deletes those tables after the removal of a range, beside which LevelDB may pass the request over", async () => {
   const store = await openStore();
   const snapshot = store.snapshot([EVERYTHING]);
-  await promisify(store.write.bind(store))([{ key: "k", value: Buffer.alloc(9_000_000) }], false);
+  for (let times = 0; times < 2; times++) {
+    await promisify(store.write.bind(store))([{ key: "k", value: randomBytes(5_000_000) }], false);
+    await compact("k");
+  }
   const compaction = vi.fn(() => Promise.resolve());
   Reflect.set(database, "compactRange", compaction);
   vi.spyOn(database, "clear").mockImplementationOnce(async () => {

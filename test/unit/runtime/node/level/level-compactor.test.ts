@@ -129,21 +129,32 @@ it("waits for room on the disk, which depends on what the upper levels have", as
   Reflect.set(database, "getProperty", () => `${levels}  2       50      100         1       20        18\n`);
   hasRoom.mockReturnValue(false);
   await clear("b");
-  await vi.waitFor(() => expect(hasRoom.mock.calls.length).toBeGreaterThan(2), PATIENT);
+  await vi.waitFor(() => expect(hasRoom.mock.calls.length).toBeGreaterThan(1), PATIENT);
   expect(hasRoom).toHaveBeenLastCalledWith(65 * MEBIBYTE);
   expect(compactions).toEqual([]);
   hasRoom.mockReturnValue(true);
   await expect.poll(tableMebibytes, PATIENT).toBe(0);
 });
 
-it("gives the room back once a snapshot is closed that has kept the tables", async () => {
-  await open({ a: 1, b: 9 });
+it("waits until no snapshot would keep the old tables beside the new ones", async () => {
+  await open({ a: 1, b: 3 });
   const snapshot = store.snapshot([rangeOf("a")]);
   await clear("b");
-  await vi.waitFor(() => expect(compacted).toHaveBeenCalledOnce(), PATIENT);
-  expect(await tableMebibytes()).toBeGreaterThanOrEqual(10);
+  // The compactor looks at the levels each time that it asks whether it may begin.
+  const asked = vi.fn(Reflect.get(database, "getProperty").bind(database));
+  Reflect.set(database, "getProperty", asked);
+  await vi.waitFor(() => expect(asked.mock.calls.length).toBeGreaterThan(1), PATIENT);
+  expect(compactions).toEqual([]);
   snapshot.close();
   await expect.poll(tableMebibytes, PATIENT).toBe(1);
+});
+
+it("does not rewrite much live data for little that was cleared", async () => {
+  await open({ a: 0.125, b: 6, c: 0.125, d: 2, e: 1 }, { partBytes: 7 * MEBIBYTE, worthBytes: 1 });
+  for (const letter of "ace") await clearUnseen(letter);
+  for (const letter of "ace") store.compact(rangeOf(letter));
+  await vi.waitFor(() => expect(compacted).toHaveBeenCalledOnce(), PATIENT);
+  expect(compactions.map((bytes) => Math.round(bytes / MEBIBYTE))).toEqual([1]);
 });
 
 it("does not hold up a store that closes", async () => {
