@@ -12,7 +12,7 @@ import {
   type StoredLog,
 } from "../replica/index.js";
 import { catchUpKey, sealCopy } from "../replication/index.js";
-import { partitionKey, sketchKey } from "../storage/index.js";
+import { logRanges, markedRowRanges, partitionKey, sketchKey } from "../storage/index.js";
 import type { StoredLogs } from "./stored-logs.js";
 
 type ReplicaEnvironment = ConstructorParameters<typeof PartitionReplica>[3];
@@ -180,6 +180,7 @@ export class HeldPartitions {
       commit.put(catchUpKey(partition), undefined);
       this.#emptying.delete(partition);
       if (this.#wanted.has(partition)) this.#openNew(partition);
+      else commit.compact([...markedRowRanges(partition), ...logRanges(partition, false)]);
     });
   }
 }

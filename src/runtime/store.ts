@@ -19,7 +19,7 @@ export interface Store {
   /**
    * Removes every key of `range`, part by part, beside other writes and without a flush. A crash may leave a part of them, and
    * a power cut may bring some back until a later write with `sync`. Nobody may write to the range meanwhile. Never calls back
-   * before it returns. The disk gets the room back later, as after `compact`.
+   * before it returns. The disk may not get the room back without `compact`.
    */
   clear(range: KeyRange, done: (error: StoreError | undefined) => void): void;
   /**

@@ -210,7 +210,7 @@ export class GroupCommit {
     if (this.#clears.length === 1) this.#clearNext();
   }
 
-  /** Lets the store free the room of ranges that an earlier process has cleared. See `Store`. */
+  /** Lets the store free the room of ranges that were cleared and stay empty. See `Store`. */
   compact(ranges: readonly StoreKeyRange[]): void {
     for (const range of ranges) this.#store.compact?.(bytesOf(range));
   }

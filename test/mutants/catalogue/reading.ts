@@ -182,7 +182,11 @@ export const READING: readonly Mutant[] = [
     rule: "25",
     why: "LevelDB frees the room of removed keys by itself",
     edits: [
-      { file: "src/runtime/node/level/level-store.ts", find: "      this.compact(range);\n", replace: "" },
+      {
+        file: "src/node/held-partitions.ts",
+        find: "      else commit.compact([...markedRowRanges(partition), ...logRanges(partition, false)]);\n",
+        replace: "",
+      },
     ],
   },
   {

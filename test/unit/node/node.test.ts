@@ -15,7 +15,7 @@ import { statusOf } from "../../../src/node/report.js";
 import { WITNESS_KEY } from "../../../src/replication/index.js";
 import { StoreError } from "../../../src/runtime/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../../src/simulator/index.js";
-import { chunkKey, partitionKey } from "../../../src/storage/index.js";
+import { chunkKey, partitionKey, rowRange } from "../../../src/storage/index.js";
 import type { Layout } from "../../../src/topology/index.js";
 import { encodeLayout, removeMember, withMember } from "../../../src/topology/index.js";
 import { HEARTBEAT } from "../codec/heartbeat.js";
@@ -211,8 +211,10 @@ describe("a node that starts", () => {
     const { folder } = stopped(new StartedFixture(layout));
     folder.plant(partitionRecord(left), rowRecord(left, "k", liveRow()));
     expect(new StartedFixture(layout, folder).node.replicas.has(left)).toBe(false);
+    folder.compacted.length = 0;
     folder.runFor(1_000);
     expect(folder.keysOf("r")).toEqual([]);
+    expect(folder.compacted).toContainEqual(rowRange(left));
   });
 
   it("has the store free the room of all partitions that it does not hold, once the layout has changed", () => {

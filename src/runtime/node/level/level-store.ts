@@ -301,7 +301,6 @@ export class LevelStore implements Store {
         const [left] = await this.#scan({ from, to: range.to, keysOnly: true }, 1);
         from = left?.[0];
       }
-      this.compact(range);
     } finally {
       this.#clears--;
       this.#hasUnflushed = true;

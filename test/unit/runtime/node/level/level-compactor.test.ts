@@ -62,8 +62,9 @@ function rangeOf(letter: string): { from: Buffer; to: Buffer } {
   return { from: Buffer.from(letter), to: Buffer.of(letter.charCodeAt(0) + 1) };
 }
 
-function clear(letter: string): Promise<void> {
-  return promisify(store.clear.bind(store))(rangeOf(letter));
+async function clear(letter: string): Promise<void> {
+  await promisify(store.clear.bind(store))(rangeOf(letter));
+  store.compact(rangeOf(letter));
 }
 
 /** Removes the keys as an earlier process did, of which the store knows nothing. */
