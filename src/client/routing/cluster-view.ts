@@ -39,6 +39,8 @@ export class ClusterView {
   #isQuiet = true;
   /** Each refusal counts as a failed sign-in of the user. So the client does not ask by itself again until a call has succeeded. */
   #isSignedOut = false;
+  /** A function that is made beside a handle would keep all handles of that layout, and each of these the handles of an earlier one. */
+  readonly #stillAway = (): void => this.refresh();
 
   /**
    * The region has to be there at first. If it is removed later, the client goes on in the others.
@@ -181,7 +183,7 @@ export class ClusterView {
       const isSame = known?.address === clientAddress && known.region === region;
       const node = isSame
         ? known
-        : new NodeHandle(nodeId, region, clientAddress, this.#channel, () => this.refresh());
+        : new NodeHandle(nodeId, region, clientAddress, this.#channel, this.#stillAway);
       nodes.set(nodeId, node);
       return node;
     });

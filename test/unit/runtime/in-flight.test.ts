@@ -1,18 +1,9 @@
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Link, LinkedList, NumberMap } from "../../../src/runtime/in-flight.js";
+import { areCollected } from "./collected.js";
 
 fc.configureGlobal({ seed: 1901, numRuns: 300 });
-
-/** Which of the objects are gone after a full collection. A weak reference holds its object until the turn has ended. */
-async function areCollected(references: readonly WeakRef<object>[]): Promise<boolean[]> {
-  await new Promise(setImmediate);
-  setFlagsFromString("--expose-gc");
-  runInNewContext("gc")();
-  return references.map((reference) => reference.deref() === undefined);
-}
 
 describe("a linked list", () => {
   it("has what a set would have, in the same order", () => {

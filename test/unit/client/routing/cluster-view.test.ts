@@ -1,0 +1,53 @@
+import { credentials } from "@grpc/grpc-js";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { ClusterView } from "../../../../src/client/routing/cluster-view.js";
+import { LayoutSource } from "../../../../src/client/routing/layout-source.js";
+import { RETRY_BUDGET_LIMITS, RetryBudget } from "../../../../src/client/routing/retry-budget.js";
+import type { kv } from "../../../../src/wire/index.js";
+import { areCollected } from "../../runtime/collected.js";
+
+/** A layout of two members. Each later version replaces the older one of them. Nothing connects to their addresses. */
+function layoutOf(version: number): kv.Layout__Output {
+  const numbers = [version, version + 1];
+  return {
+    clusterId: "aging",
+    version: String(version),
+    partitionCount: 1,
+    members: numbers.map((number) => ({
+      number,
+      nodeId: `eu-${number}`,
+      region: "eu",
+      zone: "a",
+      host: `eu-${number}`,
+      peerAddress: "",
+      adminAddress: "",
+      clientAddress: `127.0.0.1:${number}`,
+    })),
+    replicaSets: [{ members: numbers }],
+  };
+}
+
+it("a client keeps nothing of the nodes that were replaced one after the other", async () => {
+  const terms = { security: credentials.createInsecure(), pipelineTo: undefined };
+  const view = new ClusterView(layoutOf(1), "eu", [], terms, new RetryBudget(RETRY_BUDGET_LIMITS, 0));
+  const source = vi.spyOn(LayoutSource.prototype, "newerLayout");
+  onTestFinished(() => {
+    source.mockRestore();
+    return view.close();
+  });
+  const replaced: WeakRef<object>[] = [];
+  for (const version of [1, 2, 3]) {
+    replaced.push(new WeakRef(view.nodeOf(`eu-${version}`) ?? view));
+    source.mockResolvedValue(layoutOf(version + 1));
+    await vi.waitFor(
+      () => {
+        view.refresh();
+        expect(view.layoutVersion).toBe(BigInt(version + 1));
+      },
+      { timeout: 20_000 },
+    );
+  }
+  // The spy remembers the nodes that it was called with.
+  source.mockClear();
+  expect(await areCollected(replaced)).toEqual([true, true, true]);
+});
