@@ -29,7 +29,10 @@ export class VersionVector implements Covers {
    * numbers, they lie in one piece of memory, and raising one allocates nothing.
    */
   #entries: number[] | undefined;
-  /** By member, the last of its actors that is closed. Copies share the list, so it is never changed. */
+  /**
+   * By member, the last of its actors that is closed. Copies share the list, so it is never changed. Members that were removed stay in
+   * it, so it has a thousand entries in a cluster that has replaced so many nodes.
+   */
   #lastClosed = NONE;
 
   static from(entries: Iterable<readonly [Actor, number]>): VersionVector {
@@ -89,14 +92,18 @@ export class VersionVector implements Covers {
   }
 
   isClosed(actor: Actor): boolean {
-    for (const last of this.#lastClosed) if (last >= actor) return actorMember(last) === actorMember(actor);
-    return false;
+    const closed = this.#lastClosed;
+    const place = placeAmong(closed, actor);
+    return place < closed.length && actorMember(closed[place] as Actor) === actorMember(actor);
   }
 
-  /** The highest closed incarnation of a member; 0 for none. */
+  /** The highest closed incarnation of a member; 0 for none. Throws `RangeError` if there can be no such member. */
   closedUpTo(member: number): number {
-    for (const last of this.#lastClosed) if (actorMember(last) === member) return actorIncarnation(last);
-    return 0;
+    const closed = this.#lastClosed;
+    const place = placeAmong(closed, actorOf(member, 1));
+    if (place === closed.length) return 0;
+    const last = closed[place] as Actor;
+    return actorMember(last) === member ? actorIncarnation(last) : 0;
   }
 
   covers(actor: Actor, counter: number): boolean {
@@ -138,13 +145,20 @@ export class VersionVector implements Covers {
 
   /** Closes all actors of a member up to an incarnation. Throws `RangeError` if there can be no such actor. */
   close(member: number, incarnation: number): void {
-    if (incarnation > 0) this.#closeUpTo(actorOf(member, incarnation));
+    if (incarnation <= 0) return;
+    const last = actorOf(member, incarnation);
+    if (this.isClosed(last)) return;
+    const closed = this.#lastClosed;
+    const place = placeAmong(closed, actorOf(member, 1));
+    const isKnown = place < closed.length && actorMember(closed[place] as Actor) === member;
+    this.#lastClosed = closed.toSpliced(place, isKnown ? 1 : 0, last);
   }
 
   /** Closes these actors, and all earlier ones of their members. The list must not be changed afterwards. */
   closeAll(actors: readonly Actor[]): void {
+    if (actors.every((last) => this.isClosed(last))) return;
     if (this.#lastClosed.length === 0 && isByMember(actors)) this.#lastClosed = actors;
-    else for (const last of actors) this.#closeUpTo(last);
+    else this.#lastClosed = lastOfEachMember(this.#lastClosed.concat(actors));
   }
 
   /** Drops the entries of actors that the other has closed. Whoever does so has closed them as well. */
@@ -179,17 +193,17 @@ export class VersionVector implements Covers {
   /** The part of this vector that lies beyond the other's. */
   beyond(other: VersionVector): VersionVector {
     const rest = this.#part((actor, counter) => !other.covers(actor, counter));
-    for (const last of this.#lastClosed) if (!other.isClosed(last)) rest.#closeUpTo(last);
+    if (!other.includesClosed(this)) rest.closeAll(this.#lastClosed.filter((last) => !other.isClosed(last)));
     return rest;
   }
 
   /** What both vectors cover. */
   meet(other: VersionVector): VersionVector {
     const both = new VersionVector();
-    for (const last of this.#lastClosed) {
-      const member = actorMember(last);
-      both.close(member, Math.min(actorIncarnation(last), other.closedUpTo(member)));
-    }
+    both.closeAll([
+      ...this.#lastClosed.filter((last) => other.isClosed(last)),
+      ...other.#lastClosed.filter((last) => this.isClosed(last)),
+    ]);
     for (const vector of [this, other])
       for (let at = 0; at < vector.length; at++) {
         const actor = vector.actorAt(at);
@@ -219,17 +233,6 @@ export class VersionVector implements Covers {
     );
   }
 
-  #closeUpTo(last: Actor): void {
-    if (this.isClosed(last)) return;
-    const closed = this.#lastClosed.slice();
-    let place = closed.length;
-    while (place > 0 && actorMember(closed[place - 1] ?? last) >= actorMember(last)) place--;
-    const known = closed[place];
-    if (known === undefined || actorMember(known) === actorMember(last)) closed[place] = last;
-    else closed.splice(place, 0, last);
-    this.#lastClosed = closed;
-  }
-
   /** Some of the entries, and nothing closed. */
   #part(isKept: (actor: Actor, counter: number) => boolean): VersionVector {
     const part = new VersionVector();
@@ -249,6 +252,26 @@ export class VersionVector implements Covers {
     }
     return low;
   }
+}
+
+/** The place of the first actor that is not below this one. */
+function placeAmong(ascending: readonly Actor[], actor: Actor): number {
+  let low = 0;
+  let high = ascending.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((ascending[middle] as Actor) < actor) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+/** The highest actor of each member, by member. */
+function lastOfEachMember(actors: readonly Actor[]): readonly Actor[] {
+  const sorted = actors.toSorted((a, b) => a - b);
+  return sorted.filter(
+    (actor, at) => at + 1 === sorted.length || actorMember(sorted[at + 1] as Actor) !== actorMember(actor),
+  );
 }
 
 /** Whether each actor is of a higher member than the one before it. */

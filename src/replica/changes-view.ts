@@ -123,6 +123,6 @@ class ChangesPage {
 /** The position after the whole log: the clock, and the members that were closed before, which make no more dots. */
 function withClosedOf(position: VersionVector, clock: VersionVector): VersionVector {
   const whole = clock.copy();
-  for (const [member, incarnation] of position.closed()) whole.close(member, incarnation);
+  if (!whole.includesClosed(position)) whole.closeAll(position.lastClosed);
   return whole;
 }

@@ -21,7 +21,7 @@ export class ForgottenActors {
 
   /** Notes that these members are closed, and that their last counters are not known here. */
   markUnknown(floor: VersionVector): void {
-    for (const [member, incarnation] of floor.closed()) this.#unknown.close(member, incarnation);
+    this.#unknown.closeAll(floor.lastClosed);
   }
 
   add(actor: Actor, lastCounter: number): void {

@@ -130,3 +130,55 @@ describe("a version vector", () => {
     ]);
   });
 });
+
+describe("a vector with many closed members", () => {
+  const MEMBERS = Array.from({ length: 12 }, (_, at) => at + 1);
+  const anyClosing = fc.array(fc.tuple(fc.constantFrom(...MEMBERS), fc.integer({ min: 1, max: 4 })), {
+    maxLength: 20,
+  });
+  type Closing = readonly (readonly [member: number, incarnation: number])[];
+  const vectorOf = (closing: Closing): VersionVector => {
+    const vector = new VersionVector();
+    for (const [member, incarnation] of closing) vector.close(member, incarnation);
+    return vector;
+  };
+  const highest = (closing: Closing, member: number): number =>
+    Math.max(0, ...closing.filter(([closed]) => closed === member).map(([, incarnation]) => incarnation));
+
+  it("joins, meets and goes beyond another one member by member", () => {
+    fc.assert(
+      fc.property(anyClosing, anyClosing, (ours, theirs) => {
+        const [a, b] = [vectorOf(ours), vectorOf(theirs)];
+        const expected = (of: (our: number, their: number) => number): number[][] =>
+          MEMBERS.map((member) => [member, of(highest(ours, member), highest(theirs, member))]).filter(
+            ([, incarnation]) => incarnation !== 0,
+          );
+        expect(joined(a, b).closed()).toEqual(expected(Math.max));
+        expect(a.meet(b).closed()).toEqual(expected(Math.min));
+        expect(a.beyond(b).closed()).toEqual(expected((our, their) => (our > their ? our : 0)));
+        for (const member of MEMBERS) {
+          expect(a.closedUpTo(member)).toBe(highest(ours, member));
+          expect(a.isClosed(actorOf(member, 2))).toBe(highest(ours, member) >= 2);
+        }
+      }),
+    );
+  });
+
+  it("finds a member without looking at all that were removed before it", () => {
+    let looks = 0;
+    const closed = new Proxy(
+      Array.from({ length: 1_000 }, (_, at) => actorOf(at + 1, 5)),
+      {
+        get: (list, property) => {
+          looks++;
+          return Reflect.get(list, property);
+        },
+      },
+    );
+    const vector = new VersionVector();
+    vector.closeAll(closed);
+    looks = 0;
+    expect([vector.isClosed(actorOf(1_000, 6)), vector.closedUpTo(1_000)]).toEqual([false, 5]);
+    expect(looks).toBeLessThan(50);
+  });
+});
