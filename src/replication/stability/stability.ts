@@ -12,7 +12,13 @@
  * A member that is down blocks all of this, because what it holds is unknown.
  */
 
-import { type Actor, actorIncarnation, actorMember, type VersionVector } from "../../causality/index.js";
+import {
+  type Actor,
+  actorIncarnation,
+  actorMember,
+  INCARNATION_MAX,
+  type VersionVector,
+} from "../../causality/index.js";
 import type { RowKey } from "../../codec/index.js";
 import type { AheadReport, PartitionReplica } from "../../replica/index.js";
 import { mayCoordinate } from "../../replica/index.js";
@@ -239,7 +245,7 @@ export class Stability {
     if (known.every(({ size }) => size === 0)) return true;
     let isAllClosed = true;
     const { others } = this.#environment.replicaPeers(replica.partition);
-    for (const member of new Set([...others, this.#environment.self.number, ...membersOf(known)])) {
+    for (const member of new Set([...others, this.#environment.self.number, ...openMembersOf(known, ours)])) {
       const upTo = this.#views.lastPastIncarnation(member);
       if (upTo <= ours.closedUpTo(member)) continue;
       const past = pastActors(known, member, upTo);
@@ -266,7 +272,8 @@ export class Stability {
   #forget(replica: PartitionReplica, statements: readonly Statement[]): boolean {
     const ours = replica.durableClock;
     let isDone = true;
-    for (const [member, incarnation] of ours.closed()) {
+    for (const member of new Set(ours.dots.map(({ actor }) => actorMember(actor)))) {
+      const incarnation = ours.closedUpTo(member);
       const upTo = Math.min(incarnation, ...statements.map(({ clock }) => clock.closedUpTo(member)));
       if (upTo <= replica.floor.closedUpTo(member)) continue;
       const past = pastActors([ours], member, upTo);
@@ -311,12 +318,19 @@ function holdsAll(replica: PartitionReplica, { clock }: Statement): boolean {
   return true;
 }
 
-/** All members that the vectors name, also those of which they have only closed something. */
-function membersOf(vectors: readonly VersionVector[]): Set<number> {
+/**
+ * The members that the vectors name, also those of which they have only closed something. Those that our clock has closed for good may be
+ * left out: an old cluster has many more of them than members.
+ *
+ * @param ours is one of the vectors
+ */
+function openMembersOf(vectors: readonly VersionVector[], ours: VersionVector): Set<number> {
   const members = new Set<number>();
   for (const vector of vectors) {
     for (let at = 0; at < vector.length; at++) members.add(actorMember(vector.actorAt(at)));
-    for (const last of vector.lastClosed) members.add(actorMember(last));
+    if (vector !== ours && ours.includesClosed(vector)) continue;
+    for (const last of vector.lastClosed)
+      if (vector !== ours || actorIncarnation(last) < INCARNATION_MAX) members.add(actorMember(last));
   }
   return members;
 }

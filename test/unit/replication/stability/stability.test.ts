@@ -1,6 +1,6 @@
 /** What a member does for each of its partitions, again and again, until nothing is left that could be forgotten. */
 import { describe, expect, it, vi } from "vitest";
-import { actorOf, VersionVector } from "../../../../src/causality/index.js";
+import { actorOf, INCARNATION_MAX, VersionVector } from "../../../../src/causality/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { DeltaSender } from "../../../../src/replication/deltas/sender.js";
 import { Stability } from "../../../../src/replication/stability/stability.js";
@@ -402,4 +402,19 @@ describe("the search for rows that are ahead", () => {
     advance();
     expect(stability.orphans(0)?.size).toBe(0);
   });
+});
+
+it("a round takes no look at each of the members that were removed and closed long ago", () => {
+  const looksAfter = (removed: number): number => {
+    const { replica, round } = stabilityOf();
+    write(replica, PRESENT, "k");
+    for (let member = 10; member < 10 + removed; member++) replica.closeActors(member, INCARNATION_MAX);
+    for (let rounds = 0; rounds < 3; rounds++) round();
+    const looks = vi.spyOn(VersionVector.prototype, "closedUpTo");
+    round();
+    const count = looks.mock.calls.length;
+    looks.mockRestore();
+    return count;
+  };
+  expect(looksAfter(200)).toBe(looksAfter(0));
 });
