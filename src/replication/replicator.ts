@@ -432,6 +432,7 @@ export class Replicator {
     this.access.peerDown(peer);
     this.featureLevel.peerDown(peer);
     this.#statements.peerDown(peer);
+    this.#clockGossip.peerDown(peer);
     this.#antiEntropy.peerDown(peer);
     this.catchUp.peerDown(peer);
     this.watches.peerDown(peer);

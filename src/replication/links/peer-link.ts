@@ -91,6 +91,7 @@ export class PeerLink {
   down(): void {
     this.#isUp = false;
     this.#frame = undefined;
+    this.#spare = undefined;
     this.#queue = [];
     this.#queuedBytes = 0;
     this.#takenBytes = 0;

@@ -56,6 +56,12 @@ export class ClockGossip {
     this.sendAll(peer);
   }
 
+  /** The next link begins with all clocks again, and a member that was removed has no next link. */
+  peerDown(peer: number): void {
+    this.#told.delete(peer);
+    this.#toldViews.delete(peer);
+  }
+
   /** Whoever hears that our layout is an earlier one sends its own. */
   askForLayout(peer: number): void {
     const nowMs = this.#environment.clock.monotonicMs();

@@ -1,7 +1,8 @@
-import { beforeEach, describe, expect, it } from "vitest";
-import { type Message, readFrame } from "../../../../src/codec/index.js";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import { ByteWriter, type Message, readFrame } from "../../../../src/codec/index.js";
 import { PeerLink } from "../../../../src/replication/links/peer-link.js";
 import { HEARTBEAT } from "../../codec/heartbeat.js";
+import { areCollected } from "../../runtime/collected.js";
 
 const MEBIBYTE = 1024 * 1024;
 
@@ -24,6 +25,18 @@ describe("the link to one peer", () => {
     sent = [];
     link = new PeerLink((frame) => sent.push(frame));
     link.up();
+  });
+
+  it("keeps no memory for its next frame while it is down, because the peer may never return", async () => {
+    const copy = vi.spyOn(ByteWriter.prototype, "copy");
+    link.send(ofBytes(20_000));
+    link.flush();
+    const writers = copy.mock.contexts.map((writer) => new WeakRef(writer as ByteWriter));
+    copy.mockClear();
+    copy.mockRestore();
+    expect(await areCollected(writers)).toEqual([false]);
+    link.down();
+    expect(await areCollected(writers)).toEqual([true]);
   });
 
   it("sends what one turn produced as one frame, at its end, in order", () => {

@@ -4,6 +4,7 @@ import { newDoubt } from "../../../../src/replica/index.js";
 import { ClockGossip } from "../../../../src/replication/stability/clock-gossip.js";
 import { Views } from "../../../../src/replication/stability/views.js";
 import { putOf } from "../../../../src/simulator/index.js";
+import { areCollected } from "../../runtime/collected.js";
 import { Lab } from "../lab.js";
 import { write } from "../next-delta.js";
 import { ScriptedNode } from "../scripted-node.js";
@@ -261,4 +262,19 @@ it("a peer is asked for its layout by our view, and not for each frame that name
   member.runFor(1_000);
   gossip.askForLayout(2);
   expect(told()).toEqual(["view to 2"]);
+});
+
+it("the clocks that a peer was told are not kept once its link is down, because it may never return", async () => {
+  const lab = new Lab({ eu: 2 });
+  const { environment, replicator } = lab.node(1);
+  const clocks: WeakRef<VersionVector>[] = [];
+  // A spy would keep the messages.
+  environment.links.send = (_peer, message) => {
+    if (message.type === "clock") clocks.push(new WeakRef(message.clock));
+    return true;
+  };
+  replicator.peerUp(2);
+  expect(await areCollected(clocks)).toEqual([false]);
+  replicator.peerDown(2);
+  expect(await areCollected(clocks)).toEqual([true]);
 });
