@@ -144,7 +144,9 @@ export class StoreWitness {
   save(): void {
     if (this.#isSaved) return;
     this.#isSaved = true;
-    const { commit } = this.#environment;
+    const { commit, view } = this.#environment;
+    // Nearly every batch has this record, and a member that was removed is never reminded again.
+    for (const member of this.#witnessed.keys()) if (view.wasRemoved(member)) this.#witnessed.delete(member);
     commit.put(WITNESS_KEY, sealWitness(this.#witnessed));
     commit.put(UNHEARD_KEY, sealUnheard([...this.#unheard].filter(([member]) => !this.#heard.has(member))));
   }

@@ -199,3 +199,16 @@ it("waits for no other peer once one has shown that the store went back", () => 
   witness.receive(2, { own: 1, known: 41 });
   expect(unheard().size).toBe(0);
 });
+
+it("forgets what removed members have told, but not what a member of a later layout has", () => {
+  const told = { incarnation: 5, batches: 9 };
+  const { member, witness } = loneWitness(new Map([2, 3, 4].map((number) => [number, told])));
+  member.goBy({
+    version: 2,
+    members: member.layout.members.filter(({ number }) => number !== 2),
+    replicaSets: member.layout.replicaSets.map(() => [1, 3]),
+  });
+  witness.save();
+  const stored = openWitness(member.environment.commit.readPending(WITNESS_KEY) ?? Buffer.alloc(0));
+  expect([...stored.keys()]).toEqual([3, 4]);
+});
