@@ -6,7 +6,7 @@
  *     version 1 | count, actors 8 | count, partitions: number, position, closed, seen
  *     position and seen: count, dots: index of actor, counter | closed: count, indexes of actors
  */
-import { type Actor, actorIncarnation, actorMember, actorOf, VersionVector } from "../causality/index.js";
+import { type Actor, VersionVector } from "../causality/index.js";
 import { ByteReader, ByteWriter, CodecError } from "./bytes.js";
 
 /** The position of a watch in one partition. */
@@ -42,9 +42,8 @@ export function encodeWatch(positions: ReadonlyMap<number, WatchPosition>): Buff
   for (const [partition, { position, seen }] of [...positions].sort(([a], [b]) => a - b)) {
     writer.varint(partition);
     writeDots(position);
-    const closed = position.closed();
-    writer.varint(closed.length);
-    for (const [member, incarnation] of closed) writer.varint(indexOf(actorOf(member, incarnation)));
+    writer.varint(position.lastClosed.length);
+    for (const last of position.lastClosed) writer.varint(indexOf(last));
     writeDots(seen);
   }
   const head = new ByteWriter();
@@ -66,10 +65,7 @@ export function decodeWatch(bytes: Buffer): Map<number, WatchPosition> {
   for (let left = reader.count(PARTITION_BYTES_MIN); left > 0; left--) {
     const partition = reader.varint();
     const position = readDots(reader, actors);
-    for (let closed = reader.count(1); closed > 0; closed--) {
-      const actor = readActor(reader, actors);
-      position.close(actorMember(actor), actorIncarnation(actor));
-    }
+    position.closeAll(Array.from({ length: reader.count(1) }, () => readActor(reader, actors)));
     positions.set(partition, { position, seen: readDots(reader, actors) });
   }
   reader.end();
