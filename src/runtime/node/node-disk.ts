@@ -16,7 +16,13 @@ import { checkRoom, hasRoom, roomToMerge, roomToOpen } from "./free-space.js";
 import { toStoreError } from "./level/level-error.js";
 import { findLogDamage } from "./level/level-log.js";
 import type { FoundManifest, Table } from "./level/level-manifest.js";
-import { findNeeds, removeStrayTables, type StoreNeeds, takeBackLost } from "./level/level-needs.js";
+import {
+  findNeeds,
+  removeStrayTables,
+  removeUnfinishedStore,
+  type StoreNeeds,
+  takeBackLost,
+} from "./level/level-needs.js";
 import { checkUnused, compactAll, repairStore } from "./level/level-repair.js";
 import { rewriteSplitKeys } from "./level/level-split-keys.js";
 import { LevelStore } from "./level/level-store.js";
@@ -216,6 +222,8 @@ export class NodeDisk implements Disk {
       });
       throw error;
     });
+    if (needs.found.kind === "damaged" && (await removeUnfinishedStore(this.#storeFolder)))
+      return { kind: "none" };
     if (needs.missing.length === 0) {
       // Its owner has found what was missing.
       rmSync(this.#acceptance, { force: true });

@@ -190,6 +190,18 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "unfinished-store-is-damaged",
+    rule: "12",
+    why: "LevelDB flushes each MANIFEST before CURRENT names it",
+    edits: [
+      {
+        file: "src/runtime/node/node-disk.ts",
+        find: "(await removeUnfinishedStore(this.#storeFolder))",
+        replace: "false",
+      },
+    ],
+  },
+  {
     name: "copied-rows-not-pending",
     rule: "1",
     why: "nobody reads the rows of a copy before they are durable",

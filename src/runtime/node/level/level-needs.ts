@@ -4,8 +4,10 @@
  */
 import { accessSync, constants, existsSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { cannotRead, checkReadable, expectFile, filesIn, isMissing } from "../store-files.js";
+import { cannotRead, checkReadable, expectFile, filesIn, isMissing, readIfThere } from "../store-files.js";
 import { type FoundManifest, findManifest, numberOf } from "./level-manifest.js";
+
+const FIRST_CURRENT = "MANIFEST-000001\n";
 
 export interface StoreNeeds {
   readonly found: FoundManifest;
@@ -42,6 +44,22 @@ export async function removeStrayTables(folder: string): Promise<boolean> {
   const needed = new Set(found.manifest.tables.map(({ number }) => number));
   for (const name of await filesIn(folder))
     if (/^\d+\.(?:ldb|sst)$/.test(name) && !needed.has(numberOf(name))) rmSync(join(folder, name));
+  return true;
+}
+
+/**
+ * LevelDB 1.20 does not flush the MANIFEST with which it makes a store, so a power cut during the first start can leave it empty. That
+ * is no damage, because LevelDB writes a second MANIFEST before it takes a write. This removes what keeps LevelDB from beginning again,
+ * and returns whether the store was such a one. Call it while nobody has the store open.
+ */
+export async function removeUnfinishedStore(folder: string): Promise<boolean> {
+  const current = join(folder, "CURRENT");
+  if ((await readIfThere(current))?.toString("latin1") !== FIRST_CURRENT) return false;
+  const names = (await filesIn(folder)).filter((name) => /^\d+\.(?:log|ldb|sst)$/.test(name));
+  if (names.some((name) => !name.endsWith(".log") || statSync(join(folder, name)).size > 0)) return false;
+  // Without CURRENT, a log would look like the rest of a store that is lost.
+  for (const name of names) rmSync(join(folder, name));
+  rmSync(current);
   return true;
 }
 

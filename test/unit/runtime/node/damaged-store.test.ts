@@ -239,6 +239,27 @@ describe("a store without the file that says what belongs to it", () => {
   });
 });
 
+describe("a store whose first MANIFEST a power cut has emptied", () => {
+  async function cutOff(others: Readonly<Record<string, string | Buffer>>): Promise<void> {
+    await rm(inStore(""), { recursive: true });
+    await mkdir(inStore(""));
+    const files = { CURRENT: "MANIFEST-000001\n", "MANIFEST-000001": "", ...others };
+    for (const [name, bytes] of Object.entries(files)) await writeFile(inStore(name), bytes);
+  }
+
+  test.each([{}, { "000003.log": "", "MANIFEST-000002": "" }])("is a new one, with %j", async (others) => {
+    await cutOff(others);
+    expect(await reopened()).toEqual({ wasRepaired: false, rows: 0 });
+    expect(existsSync(join(folder, "damaged"))).toBe(false);
+  });
+
+  test.each([/\.log$/, /\.ldb$/])("is repaired if it has writes in %s", async (pattern) => {
+    const [name = ""] = await names(pattern);
+    await cutOff({ [name]: await readFile(inStore(name)) });
+    expect(await reopened()).toEqual({ wasRepaired: true, rows: ROWS / 3 });
+  });
+});
+
 describe("a store that misses a file for good", () => {
   test.each([
     ["a table", /\.ldb$/, (ROWS * 2) / 3],
