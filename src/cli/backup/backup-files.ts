@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdir, open, readdir, readFile, rename, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { failed } from "../failure.js";
+import { flushFolder } from "../flush-folder.js";
 
 /** What a backup is written to. */
 export interface BackupTarget {
@@ -70,7 +71,7 @@ export class BackupFolder implements BackupTarget, BackupSource {
       throw thrown;
     }
     await rename(unfinished, join(this.path, name));
-    await this.#sync();
+    await flushFolder(this.path);
   }
 
   async append(name: string, line: string): Promise<void> {
@@ -113,14 +114,6 @@ export class BackupFolder implements BackupTarget, BackupSource {
       if (code === "ENOTDIR") throw failed(`${this.path} is a file`, "A backup is a folder: name that.");
       throw error;
     }
-  }
-
-  /** A new name is safe once its folder is. */
-  async #sync(): Promise<void> {
-    // Windows opens no folders.
-    const folder = await open(this.path, "r").catch(() => undefined);
-    await folder?.sync().catch(() => {});
-    await folder?.close();
   }
 }
 

@@ -8,6 +8,7 @@ import type { AtollError, BatchResult } from "../../client/index.js";
 import { addClusterOptions, BULK_TIMEOUT_MS, type ClusterOptions } from "../client-options.js";
 import { isUnavailable, withBucket } from "../client-session.js";
 import { CommandFailure, EXIT, failed, printDocument, usageError } from "../failure.js";
+import { flushFolder } from "../flush-folder.js";
 import { ProgressBar } from "../progress-bar.js";
 import { stopOnSignals } from "../stop-on-signals.js";
 import { counted, wholeNumber } from "../table.js";
@@ -122,6 +123,7 @@ async function writeWhole(rows: AsyncIterable<string>, file: string, signal: Abo
     // A file that is a mount of its own has to stay.
     await rename(unfinished, path).catch(() => copyFile(unfinished, path));
     await rm(unfinished, { force: true });
+    await flushFolder(dirname(path));
   } catch (error) {
     await rm(unfinished, { force: true });
     throw error;
