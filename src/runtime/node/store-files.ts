@@ -11,9 +11,11 @@ import {
   existsSync,
   fstatSync,
   fsyncSync,
+  linkSync,
   openSync,
   readFileSync,
   renameSync,
+  rmSync,
   type Stats,
   writeFileSync,
 } from "node:fs";
@@ -128,6 +130,35 @@ export function replaceDurably(path: string, bytes: Buffer | string): void {
   writeFileSync(partial, bytes, { flush: true });
   renameSync(partial, path);
   flush(dirname(path), "r");
+}
+
+/**
+ * Makes a file that is there whole or not at all, whenever the process or the machine ends. Returns false if there is one already,
+ * so that two processes that start at once agree on its content.
+ */
+export function createOnce(path: string, text: string): boolean {
+  // On a full disk, a start must not fail for a file that it does not need.
+  if (existsSync(path)) return false;
+  const partial = `${path}.${process.pid}.partial`;
+  try {
+    writeFileSync(partial, text, { flush: true });
+    if (!linkUnlessTaken(partial, path)) return false;
+  } finally {
+    rmSync(partial, { force: true });
+  }
+  flush(dirname(path), "r");
+  return true;
+}
+
+function linkUnlessTaken(from: string, to: string): boolean {
+  try {
+    linkSync(from, to);
+  } catch (error) {
+    if (codeOf(error) === "EEXIST") return false;
+    // Some file systems have no links.
+    renameSync(from, to);
+  }
+  return true;
 }
 
 /** Moves a file into a folder, where nothing is ever replaced: numbers of tables come again. Answers where it is now. */

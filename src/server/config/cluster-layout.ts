@@ -4,11 +4,11 @@
  * remembers whether the node has founded that cluster, or waits to rejoin it.
  */
 import { randomBytes } from "node:crypto";
-import { existsSync } from "node:fs";
-import { readFile, rm, writeFile } from "node:fs/promises";
+import { existsSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
-import { cannotRead, makeFolder } from "../../runtime/node/index.js";
+import { cannotRead, createOnce, makeFolder } from "../../runtime/node/index.js";
 import { createLayout, type Layout, LayoutError, type Member } from "../../topology/index.js";
 import { ConfigError } from "./layers.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "./server-config.js";
@@ -31,7 +31,7 @@ export async function keptRejoining({ cluster, dataFolder, isRejoining }: Server
   if (!existsSync(file)) {
     if (!isRejoining || isUsed(dataFolder)) return isRejoining;
     await createFolder(dataFolder);
-    await writeFile(file, `${cluster.id}\n`, { flush: true });
+    createOnce(file, `${cluster.id}\n`);
     return true;
   }
   const kept = (await readFile(file, "utf8")).trim();
@@ -52,8 +52,7 @@ export async function clusterIdOf({ cluster, dataFolder }: ServerConfig): Promis
 /** Keeps a configured id in a new folder. An operator gives the id once to bring a first node back, and the next start may lack it. */
 export async function storeGivenClusterId(dataFolder: string, id: string): Promise<void> {
   await createFolder(dataFolder);
-  if (!isUsed(dataFolder) && !existsSync(join(dataFolder, JOINED_FILE)))
-    await createIdFile(dataFolder, id, false);
+  if (!isUsed(dataFolder) && !existsSync(join(dataFolder, JOINED_FILE))) createIdFile(dataFolder, id, false);
 }
 
 /** The cluster id that is stored in a data folder. Where there is none, it draws one and creates the folder. */
@@ -70,7 +69,7 @@ export async function keptClusterId(dataFolder: string): Promise<string> {
         "the data belongs to there, or set cluster.id",
     );
   const drawn = `cluster-${randomBytes(8).toString("hex")}`;
-  if (await createIdFile(dataFolder, drawn, true)) return drawn;
+  if (createIdFile(dataFolder, drawn, true)) return drawn;
   const bytes = await readFile(file).catch((error: unknown) => {
     throw cannotRead(file, error);
   });
@@ -85,17 +84,15 @@ function isUsed(dataFolder: string): boolean {
   return ["store", "core-1"].some((name) => existsSync(join(dataFolder, name)));
 }
 
-/** Resolves to false if the file exists, so two processes that start at once agree on one id. */
-async function createIdFile(dataFolder: string, id: string, isFounding: boolean): Promise<boolean> {
+/** Returns false if the file exists. */
+function createIdFile(dataFolder: string, id: string, isFounding: boolean): boolean {
   const file = join(dataFolder, ID_FILE);
+  if (existsSync(file)) return false;
   try {
-    await writeFile(file, `${id}\n`, { flag: "wx", flush: true });
-    if (isFounding) await writeFile(join(dataFolder, FOUNDING_FILE), `${Date.now()}\n`);
-    return true;
+    // This comes first, because a start that finds an id founds nothing.
+    if (isFounding) writeFileSync(join(dataFolder, FOUNDING_FILE), `${Date.now()}\n`, { flush: true });
+    return createOnce(file, `${id}\n`);
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "EEXIST") return false;
-    // On a full disk the file may exist by now, and be empty.
-    await rm(file, { force: true });
     throw new Error(`${file} cannot be written (${error instanceof Error ? error.message : String(error)})`, {
       cause: error,
     });

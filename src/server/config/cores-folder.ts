@@ -9,10 +9,10 @@
  *     DATA/core-2.left  if that node is no member any more. It says whether the node has saved every row
  */
 import { existsSync } from "node:fs";
-import { readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
-import { cannotRead } from "../../runtime/node/index.js";
+import { cannotRead, createOnce } from "../../runtime/node/index.js";
 import {
   clusterIdInFolder,
   createFolder,
@@ -105,15 +105,10 @@ async function claim(dataFolder: string, cores: number): Promise<void> {
       `the data folder ${dataFolder} is that of a single node: start it without --cores, or take an empty folder`,
     );
   await createFolder(dataFolder);
-  const file = join(dataFolder, CORES_FILE);
-  try {
-    await writeFile(file, `${cores}\n`, { flag: "wx", flush: true });
-  } catch (error) {
-    // On a full disk, an empty file would stay, and keep the next start from making it.
-    if (!(error instanceof Error && "code" in error && error.code === "EEXIST"))
-      await rm(file, { force: true });
-    throw error;
-  }
+  if (!createOnce(join(dataFolder, CORES_FILE), `${cores}\n`))
+    throw new Error(
+      `the data folder ${dataFolder} was just begun by another host: give this one a folder of its own`,
+    );
 }
 
 /** Undefined when the folder has no such file. */

@@ -50,7 +50,7 @@ export async function claimCheck(
     const claimant = `${clusterId} (${nodeId})`;
     try {
       const partial = join(dataFolder, `${FOUNDING_FILE}.partial`);
-      writeFileSync(partial, `${CLAIMED}${claimant}\n`);
+      writeFileSync(partial, `${CLAIMED}${claimant}\n`, { flush: true });
       renameSync(partial, file);
     } catch (error) {
       log.error({ file, error: String(error) }, "the claim of another cluster could not be written");

@@ -3,12 +3,12 @@
  * start needs no member for that, unless the node is reached at other addresses by then.
  */
 import { existsSync } from "node:fs";
-import { readFile, rename, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { type ChannelCredentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import type { Log } from "../../runtime/index.js";
-import { cannotRead, NodeDisk } from "../../runtime/node/index.js";
+import { cannotRead, NodeDisk, replaceDurably } from "../../runtime/node/index.js";
 import { decodeLayout, type Layout, type Member, tellsOfRemoval } from "../../topology/index.js";
 import { KvServiceClient, type kv, PeerServiceClient, type peer } from "../../wire/index.js";
 import { checkPorts } from "../bind-error.js";
@@ -60,7 +60,7 @@ export async function joinCluster(
     const request = await requestOf(config, cluster, known);
     const asking = { ...showing, usesTls: config.tls !== undefined };
     try {
-      return await keep(file, await untilTaken(cluster.addresses, request, asking, log, signal));
+      return keep(file, await untilTaken(cluster.addresses, request, asking, log, signal));
     } catch (error) {
       // All others refuse a removed member, too. Its node then saves the writes that only it has, and ends.
       if (known !== undefined && error instanceof Error && tellsOfRemoval(error.message)) return known;
@@ -104,12 +104,10 @@ async function requestOf(
   };
 }
 
-async function keep(file: string, response: peer.JoinResponse__Output): Promise<Joined> {
+function keep(file: string, response: peer.JoinResponse__Output): Joined {
   const joined = { nodeId: response.nodeId, layout: decodeLayout(response.layout) };
-  const partial = `${file}.partial`;
   const text = JSON.stringify({ nodeId: joined.nodeId, layout: response.layout.toString("utf8") });
-  await writeFile(partial, text, { flush: true });
-  await rename(partial, file);
+  replaceDurably(file, text);
   return joined;
 }
 
