@@ -146,7 +146,7 @@ export class LocalCluster {
     return (await Promise.all(all.map(findProcess))).some((running) => running !== undefined);
   }
 
-  /** SIGKILL, as a power cut would. Resolves when it is gone. */
+  /** SIGKILL. Unlike in a power cut, writes without a flush stay. Resolves when it is gone. */
   async kill(name: string): Promise<void> {
     await this.#signal(name, "SIGKILL", (running) => running === undefined);
   }

@@ -35,10 +35,18 @@ async function succeeds(program: string, args: readonly string[]): Promise<boole
   );
 }
 
-/** Runs this program again in a namespace of its own, with `added` after its arguments; resolves to its exit code. */
-export async function runInNamespace(added: readonly string[]): Promise<number> {
+/**
+ * Runs this program again in a namespace of its own, with `added` after its arguments; resolves to its exit code.
+ * @param mounts only root can mount disks, and only outside a namespace for users
+ */
+export async function runInNamespace(
+  added: readonly string[],
+  mounts: "tmpfs" | "disks" = "tmpfs",
+): Promise<number> {
   const self = [process.execPath, ...process.execArgv, ...process.argv.slice(1), ...added];
-  const child = spawn("unshare", [...UNSHARE, ...self], { stdio: "inherit" });
+  const child = spawn("unshare", [...(mounts === "tmpfs" ? UNSHARE : ["--mount"]), ...self], {
+    stdio: "inherit",
+  });
   const pass = (signal: NodeJS.Signals) => child.kill(signal);
   // A terminal sends SIGINT to the child, too.
   const ignore = () => {};

@@ -28,6 +28,8 @@ const { rounds, seed } = calledWith((words) =>
 const REGION = "local";
 /** With few partitions, the snapshot of each copy lives through many compactions. */
 const PARTITIONS = 4;
+/** LevelDB compacts all the time, and the values take more than the row cache, which would hide what the disk has. */
+const SIZES = { clients: 4, keysOfClient: 120, valueBytesMax: [800_000] };
 const ALONE_MS = 20_000;
 const AWAY_MS = 5_000;
 /** Far more than a busy machine needs. */
@@ -53,27 +55,15 @@ const STEPS: Readonly<Record<string, (cluster: LocalCluster, nodeId: string) => 
   },
 };
 
-/** A step always runs to its end, because it may be about to start a node that nobody would stop. */
-async function underLoad(load: Overwrites, step: Promise<void>, signal: AbortSignal): Promise<void> {
-  const over = new AbortController();
-  const parts = [load.run(AbortSignal.any([signal, over.signal])), step];
-  for (const end of await Promise.allSettled(parts.map((part) => part.finally(() => over.abort()))))
-    if (end.status === "rejected") throw end.reason;
-}
-
 async function soak(cluster: LocalCluster, signal: AbortSignal): Promise<void> {
   await using db = await connect({ endpoints: cluster.endpoints(), timeoutMs: CONVERGED_WITHIN_MS });
   const random = new SeededRandom(seed);
-  const load = new Overwrites(db, random.split("clients"));
+  const load = new Overwrites(db, random.split("clients"), SIZES);
   for (let round = 1; round <= rounds; round++)
     for (const [name, step] of Object.entries(STEPS)) {
       say(`round ${round} of ${rounds}: ${name}`);
       const writesBefore = load.counts.writes;
-      await underLoad(
-        load,
-        step(cluster, cluster.nodes[random.below(cluster.nodes.length)]?.id ?? ""),
-        signal,
-      );
+      await load.during(step(cluster, cluster.nodes[random.below(cluster.nodes.length)]?.id ?? ""), signal);
       // The digests come first, because a read repairs what it finds.
       await unlessAborted(signal, convergence(cluster, CONVERGED_WITHIN_MS));
       await unlessAborted(signal, load.checkAll());

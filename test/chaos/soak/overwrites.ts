@@ -1,6 +1,6 @@
 /**
- * The load of a soak test. Each client overwrites, deletes and reads keys of its own. Values are large and random, so that
- * LevelDB compacts all the time. A key is written several times in a row and then left alone, so that its values lie in several tables, and
+ * The load of the soak test and of power cuts. Each client overwrites, deletes and reads keys of its own. Values are random, so that
+ * LevelDB cannot compress them. A key is written several times in a row and then left alone, so that its values lie in several tables, and
  * sink through the levels before the next read.
  */
 import { randomBytes } from "node:crypto";
@@ -9,28 +9,42 @@ import { type AtollClient, AtollError, type Register } from "../../../src/client
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import { KeyModel } from "./key-model.js";
 
-const CLIENTS = 4;
-/** Together, their values take more than the row cache, which would hide what the disk has. */
-const KEYS_A_CLIENT = 120;
-const VALUE_BYTES_MAX = 800_000;
 const WRITES_IN_A_ROW_MAX = 6;
 const DELETED_PART = 0.1;
 const AFTER_FAILURE_MS = 100;
 
+interface Shape {
+  readonly clients: number;
+  readonly keysOfClient: number;
+  /** The size of each value is drawn up to one of these. */
+  readonly valueBytesMax: readonly number[];
+  /** The cluster may lose acknowledged writes. A wrong read then counts as `lost`, and is no error. */
+  readonly mayLose?: boolean;
+}
+
 export class Overwrites {
-  readonly counts = { writes: 0, bytes: 0, reads: 0, failures: 0 };
+  readonly counts = { writes: 0, bytes: 0, reads: 0, failures: 0, lost: 0 };
   readonly #bucket: Register<Uint8Array>;
   readonly #random: SeededRandom;
+  readonly #shape: Shape;
   readonly #models = new Map<string, KeyModel>();
 
-  constructor(db: AtollClient, random: SeededRandom) {
+  constructor(db: AtollClient, random: SeededRandom, shape: Shape) {
+    this.#shape = shape;
     this.#bucket = db.register<Uint8Array>("soak");
     this.#random = random;
   }
 
-  /** Rejects at the first wrong read. */
-  async run(stop: AbortSignal): Promise<void> {
-    await Promise.all(Array.from({ length: CLIENTS }, (_, client) => this.#runClient(client, stop)));
+  /**
+   * Runs for as long as the step does, and rejects after a wrong read. The step always runs to its end, because it may be about to start a
+   * node that nobody would stop.
+   */
+  async during(step: Promise<void>, signal: AbortSignal): Promise<void> {
+    const over = new AbortController();
+    const stop = AbortSignal.any([signal, over.signal]);
+    const clients = Array.from({ length: this.#shape.clients }, (_, client) => this.#runClient(client, stop));
+    const ends = await Promise.allSettled([...clients, step].map((part) => part.finally(() => over.abort())));
+    for (const end of ends) if (end.status === "rejected") throw end.reason;
   }
 
   /** Reads each key from all of its replicas. Call it while nobody writes. Rejects if a read fails or is wrong. */
@@ -41,20 +55,22 @@ export class Overwrites {
   async #runClient(client: number, stop: AbortSignal): Promise<void> {
     const random = this.#random;
     while (!stop.aborted) {
-      const key = `${random.below(KEYS_A_CLIENT)}-${client}`;
+      const key = `${random.below(this.#shape.keysOfClient)}-${client}`;
       try {
         await this.#check(key, "LOCAL_QUORUM");
         for (let left = 1 + random.below(WRITES_IN_A_ROW_MAX); left > 0; left--)
-          await this.#write(
-            key,
-            random.chance(DELETED_PART) ? undefined : randomBytes(random.below(VALUE_BYTES_MAX)),
-          );
+          await this.#write(key, random.chance(DELETED_PART) ? undefined : this.#drawValue());
       } catch (error) {
         if (!(error instanceof AtollError)) throw error;
         this.counts.failures++;
         await delay(AFTER_FAILURE_MS);
       }
     }
+  }
+
+  #drawValue(): Buffer {
+    const { valueBytesMax } = this.#shape;
+    return randomBytes(this.#random.below(valueBytesMax[this.#random.below(valueBytesMax.length)] ?? 0));
   }
 
   async #write(key: string, value: Buffer | undefined): Promise<void> {
@@ -72,8 +88,12 @@ export class Overwrites {
   async #check(key: string, consistency: "ALL" | "LOCAL_QUORUM"): Promise<void> {
     const { value } = await this.#bucket.get(key, { consistency });
     const fault = this.#modelOf(key).faultOf(value);
-    if (fault !== undefined) throw new Error(`the key ${key} ${fault}`);
-    this.counts.reads++;
+    if (fault === undefined) this.counts.reads++;
+    else if (this.#shape.mayLose !== true) throw new Error(`the key ${key} ${fault}`);
+    else {
+      this.counts.lost++;
+      this.#modelOf(key).acknowledged(value);
+    }
   }
 
   #modelOf(key: string): KeyModel {
