@@ -202,6 +202,18 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "id-written-in-place",
+    rule: "12",
+    why: "a file that is flushed right after it was made is never found empty",
+    edits: [
+      {
+        file: "src/runtime/node/store-files.ts",
+        find: "    writeFileSync(partial, text, { flush: true });\n    if (!linkUnlessTaken(partial, path)) return false;\n",
+        replace: '    writeFileSync(path, text, { flag: "wx", flush: true });\n',
+      },
+    ],
+  },
+  {
     name: "copied-rows-not-pending",
     rule: "1",
     why: "nobody reads the rows of a copy before they are durable",

@@ -1,4 +1,4 @@
-import { readdir, readFile, readlink, symlink, writeFile } from "node:fs/promises";
+import { open, readdir, readFile, readlink, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 import { createOnce } from "../../../../src/runtime/node/index.js";
@@ -20,11 +20,14 @@ it("makes a file once, and leaves no other", async () => {
   expect(await contentOf(folder)).toEqual({ id: "first" });
 });
 
-it("makes it after a start that ended before the file was whole", async () => {
+it("writes it under another name, also after a start that ended before that file was whole", async () => {
   const folder = await folders.make();
   // In a container, each start has the same pid.
-  await writeFile(join(folder, `id.${process.pid}.partial`), "");
+  const partial = join(folder, `id.${process.pid}.partial`);
+  await writeFile(partial, "");
+  await using unfinished = await open(partial);
   expect(createOnce(join(folder, "id"), "first")).toBe(true);
+  expect(await unfinished.readFile("utf8")).toBe("first");
   expect(await contentOf(folder)).toEqual({ id: "first" });
 });
 
