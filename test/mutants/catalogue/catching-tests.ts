@@ -53,7 +53,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "rows-ahead-left-behind": { file: "test/unit/replication/layouts/partition-moves.test.ts" },
   "doubt-ends-without-rows-ahead": { file: "test/unit/replication/stability/owed-rows.test.ts" },
   "rows-ahead-not-given": { file: "test/unit/replication/stability/owed-rows.test.ts" },
-  "damage-ahead-of-the-clock-forgotten": fixture("read-repair-that-rots"),
+  "damage-ahead-of-the-clock-forgotten": { file: "test/unit/node/damage-reports.test.ts" },
   "counts-on-from-what-was-told": fixture("backup-from-before-a-lost-disk"),
   "count-of-a-lonely-life": fixture("loss-hidden-by-a-life-without-peers"),
   "replaced-write-counts-as-applied": { file: "test/unit/replication/reads/reconcile.test.ts" },
