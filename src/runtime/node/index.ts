@@ -1,4 +1,6 @@
 /** The real runtime: this machine's clocks, timers, randomness, disk and network. Only servers and embedders use it. */
+
+export { createOnce, replaceDurably } from "./durable-files.js";
 export { freeBytes } from "./free-space.js";
 export { JoinLaterError } from "./grpc-acceptor.js";
 export { limitsFor } from "./grpc-limits.js";
@@ -11,4 +13,4 @@ export { NodeDisk } from "./node-disk.js";
 export { NodeRandom } from "./node-random.js";
 export { NodeTimers } from "./node-timers.js";
 export { PauseWatchingClock } from "./pause-watching-clock.js";
-export { cannotRead, createOnce, replaceDurably } from "./store-files.js";
+export { cannotRead } from "./store-files.js";

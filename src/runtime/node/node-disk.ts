@@ -11,6 +11,7 @@ import { Level } from "level";
 import type { Disk, MarkFile, StoreOpened } from "../disk.js";
 import type { Log } from "../log.js";
 import { type Store, StoreError } from "../store.js";
+import { copyAside, createDurably, flushFiles } from "./durable-files.js";
 import { FolderLock } from "./folder-lock.js";
 import { checkRoom, hasRoom, roomToMerge, roomToOpen } from "./free-space.js";
 import { toStoreError } from "./level/level-error.js";
@@ -29,7 +30,7 @@ import { LevelStore } from "./level/level-store.js";
 import { findDamagedTable, TableCheck, tablesIn } from "./level/level-tables.js";
 import { makeFolder } from "./make-folder.js";
 import { NodeMarkFile } from "./node-mark-file.js";
-import { bytesOf, copyAside, createDurably, filesIn, flushFiles } from "./store-files.js";
+import { bytesOf, filesIn } from "./store-files.js";
 
 const MEBIBYTE = 1024 * 1024;
 

@@ -19,7 +19,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "snapshot-left-open": { file: "test/unit/runtime/node/level/level-compaction.test.ts" },
   "cleared-range-not-compacted": { file: "test/unit/node/node.test.ts" },
   "unfinished-store-is-damaged": { file: "test/unit/runtime/node/damaged-store.test.ts" },
-  "id-written-in-place": { file: "test/unit/runtime/node/store-files.test.ts" },
+  "id-written-in-place": { file: "test/unit/runtime/node/durable-files.test.ts" },
   "copied-rows-not-pending": { file: "test/unit/storage/batch.test.ts" },
   "copied-rows-cached-absent": { file: "test/unit/storage/batch.test.ts" },
   "full-page-not-verified": { file: "test/unit/runtime/node/level/level-iterator.test.ts" },

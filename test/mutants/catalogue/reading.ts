@@ -207,7 +207,7 @@ export const READING: readonly Mutant[] = [
     why: "a file that is flushed right after it was made is never found empty",
     edits: [
       {
-        file: "src/runtime/node/store-files.ts",
+        file: "src/runtime/node/durable-files.ts",
         find: "    writeFileSync(partial, text, { flush: true });\n    if (!linkUnlessTaken(partial, path)) return false;\n",
         replace: '    writeFileSync(path, text, { flag: "wx", flush: true });\n',
       },

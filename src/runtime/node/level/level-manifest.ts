@@ -6,7 +6,8 @@
  * writes a MANIFEST of its own, which keeps the tables that are whole in the order in which LevelDB had them.
  */
 import { join } from "node:path";
-import { filesIn, readIfThere, replaceDurably } from "../store-files.js";
+import { replaceDurably } from "../durable-files.js";
+import { filesIn, readIfThere } from "../store-files.js";
 import { LevelCursor } from "./level-cursor.js";
 import { logOf, readRecords } from "./level-records.js";
 

@@ -1,0 +1,117 @@
+/** Makes, replaces and moves the files of a data folder, so that a power cut does not undo it or leave half of a file. */
+import {
+  closeSync,
+  constants,
+  copyFileSync,
+  existsSync,
+  fsyncSync,
+  linkSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { open, readdir } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { makeFolder } from "./make-folder.js";
+import { codeOf, isMissing } from "./store-files.js";
+
+/** Flushes the files of a folder whose names end so. One that has gone meanwhile needs none. */
+export async function flushFiles(folder: string, ending: string): Promise<void> {
+  for (const name of await readdir(folder)) {
+    if (!name.endsWith(ending)) continue;
+    const file = await open(join(folder, name), "r").catch((error: unknown) => {
+      if (isMissing(error)) return undefined;
+      throw error;
+    });
+    await file?.sync().finally(() => file.close());
+  }
+}
+
+/** An empty file, on the disk when this returns: a power cut must not undo it. */
+export function createDurably(path: string): void {
+  flush(path, "a");
+  flush(dirname(path), "r");
+}
+
+/** Takes the place of what is there, whole or not at all. */
+export function replaceDurably(path: string, bytes: Buffer | string): void {
+  const partial = `${path}.partial`;
+  writeFileSync(partial, bytes, { flush: true });
+  renameSync(partial, path);
+  flush(dirname(path), "r");
+}
+
+/**
+ * Makes a file that is there whole or not at all, whenever the process or the machine ends. Returns false if there is one already,
+ * so that two processes that start at once agree on its content.
+ */
+export function createOnce(path: string, text: string): boolean {
+  // On a full disk, a start must not fail for a file that it does not need.
+  if (existsSync(path)) return false;
+  const partial = `${path}.${process.pid}.partial`;
+  try {
+    writeFileSync(partial, text, { flush: true });
+    if (!linkUnlessTaken(partial, path)) return false;
+  } finally {
+    rmSync(partial, { force: true });
+  }
+  flush(dirname(path), "r");
+  return true;
+}
+
+function linkUnlessTaken(from: string, to: string): boolean {
+  try {
+    linkSync(from, to);
+  } catch (error) {
+    if (codeOf(error) === "EEXIST") return false;
+    // Some file systems have no links.
+    renameSync(from, to);
+  }
+  return true;
+}
+
+/** Moves a file into a folder, where nothing is ever replaced: numbers of tables come again. Answers where it is now. */
+export function setAside(path: string, folder: string): string {
+  makeFolder(folder);
+  const target = freePath(folder, basename(path));
+  renameSync(path, target);
+  flush(folder, "r");
+  return target;
+}
+
+/** As `setAside`, and leaves the file where it is. One that is there already, as after a start that failed, is not copied again. */
+export function copyAside(path: string, folder: string): string {
+  makeFolder(folder);
+  const bytes = readFileSync(path);
+  const name = basename(path);
+  for (let count = 1; existsSync(numbered(folder, name, count)); count++)
+    if (readFileSync(numbered(folder, name, count)).equals(bytes)) return numbered(folder, name, count);
+  const target = freePath(folder, name);
+  const partial = join(folder, `${name}.partial`);
+  copyFileSync(path, partial, constants.COPYFILE_FICLONE);
+  flush(partial, "r+");
+  renameSync(partial, target);
+  flush(folder, "r");
+  return target;
+}
+
+function freePath(folder: string, name: string): string {
+  let count = 1;
+  while (existsSync(numbered(folder, name, count))) count++;
+  return numbered(folder, name, count);
+}
+
+function numbered(folder: string, name: string, count: number): string {
+  return join(folder, count === 1 ? name : `${name}.${count}`);
+}
+
+function flush(path: string, flags: string): void {
+  const opened = openSync(path, flags);
+  try {
+    fsyncSync(opened);
+  } finally {
+    closeSync(opened);
+  }
+}
