@@ -12,7 +12,6 @@ import { runBenchmark, unlessAborted } from "../../../bench/interruption.js";
 import { startCluster } from "../../../cluster/index.js";
 import { connect } from "../../../src/client/index.js";
 import { SeededRandom } from "../../../src/runtime/simulated/index.js";
-import { convergence } from "../../e2e/support/convergence.js";
 import { runInNamespace } from "../nemesis/mount-namespace.js";
 import { Overwrites } from "../soak/overwrites.js";
 import { checkTools, FILE_SYSTEMS, type FileSystem } from "./loop-disk.js";
@@ -59,9 +58,7 @@ async function cutAgainAndAgain(
     for (const [name, step] of Object.entries(options.nodes === "1" ? STEPS_OF_ONE_NODE : STEPS)) {
       say(`round ${round} of ${options.rounds}: ${name}`);
       await load.during(step(powered, cluster.nodes[random.below(cluster.nodes.length)]?.id ?? ""), signal);
-      // The digests come first, because a read repairs what it finds.
-      await unlessAborted(signal, convergence(cluster, PATIENCE_MS));
-      await unlessAborted(signal, load.checkAll());
+      await unlessAborted(signal, load.checkAll(cluster, PATIENCE_MS));
       const { bytes, lost, reads, writes } = load.counts;
       say(
         `  so far ${powered.cuts} cuts, ${writes} writes (${(bytes / 1e9).toFixed(1)} GB), ${reads} right reads, ${lost} keys with lost writes`,

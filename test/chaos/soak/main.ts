@@ -11,7 +11,6 @@ import { runBenchmark, unlessAborted } from "../../../bench/interruption.js";
 import { type LocalCluster, startCluster } from "../../../cluster/index.js";
 import { connect } from "../../../src/client/index.js";
 import { SeededRandom } from "../../../src/runtime/simulated/index.js";
-import { convergence } from "../../e2e/support/convergence.js";
 import { Overwrites } from "./overwrites.js";
 
 const SEED_MAX = 2 ** 31;
@@ -64,9 +63,7 @@ async function soak(cluster: LocalCluster, signal: AbortSignal): Promise<void> {
       say(`round ${round} of ${rounds}: ${name}`);
       const writesBefore = load.counts.writes;
       await load.during(step(cluster, cluster.nodes[random.below(cluster.nodes.length)]?.id ?? ""), signal);
-      // The digests come first, because a read repairs what it finds.
-      await unlessAborted(signal, convergence(cluster, CONVERGED_WITHIN_MS));
-      await unlessAborted(signal, load.checkAll());
+      await unlessAborted(signal, load.checkAll(cluster, CONVERGED_WITHIN_MS));
       const { bytes, failures, reads, writes } = load.counts;
       if (writes === writesBefore) throw new Error("no write succeeded during this step");
       say(

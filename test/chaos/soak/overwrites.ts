@@ -5,8 +5,10 @@
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
+import type { LocalCluster } from "../../../cluster/index.js";
 import { type AtollClient, AtollError, type Register } from "../../../src/client/index.js";
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
+import { convergence } from "../../e2e/support/convergence.js";
 import { KeyModel } from "./key-model.js";
 
 const WRITES_IN_A_ROW_MAX = 6;
@@ -47,8 +49,10 @@ export class Overwrites {
     for (const end of ends) if (end.status === "rejected") throw end.reason;
   }
 
-  /** Reads each key from all of its replicas. Call it while nobody writes. Rejects if a read fails or is wrong. */
-  async checkAll(): Promise<void> {
+  /** Waits for equal digests, and reads each key from all of its replicas. Call it while nobody writes. Rejects if a read fails or is wrong. */
+  async checkAll(cluster: LocalCluster, convergedWithinMs: number): Promise<void> {
+    // The digests come first, because a read repairs what it finds.
+    await convergence(cluster, convergedWithinMs);
     for (const key of this.#models.keys()) await this.#check(key, "ALL");
   }
 
