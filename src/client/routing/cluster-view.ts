@@ -39,7 +39,7 @@ export class ClusterView {
   #isQuiet = true;
   /** Each refusal counts as a failed sign-in of the user. So the client does not ask by itself again until a call has succeeded. */
   #isSignedOut = false;
-  /** A function that is made beside a handle would keep all handles of that layout, and each of these the handles of an earlier one. */
+  /** All handles share this callback. A closure for each handle would keep the handles of all earlier layouts in memory. */
   readonly #stillAway = (): void => this.refresh();
 
   /**

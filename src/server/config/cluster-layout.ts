@@ -89,7 +89,7 @@ function createIdFile(dataFolder: string, id: string, isFounding: boolean): bool
   const file = join(dataFolder, ID_FILE);
   if (existsSync(file)) return false;
   try {
-    // This comes first, because a start that finds an id founds nothing.
+    // The founding file comes first: after a crash, a start that finds the id would not write it.
     if (isFounding) writeFileSync(join(dataFolder, FOUNDING_FILE), `${Date.now()}\n`, { flush: true });
     return createOnce(file, `${id}\n`);
   } catch (error) {

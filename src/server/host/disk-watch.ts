@@ -19,8 +19,9 @@ const RESERVE_PART_MAX = 0.05;
 const WORKING_BYTES = 128 * 1024 * 1024;
 /** Of a very small disk, no more than this part is held back for that. */
 const WORKING_PART_MAX = 0.2;
-/** The warning comes while there is so many times the reserve, or its own multiple of the room to work. */
+/** The warning comes when less than this multiple of the reserve is free. */
 const FILLING_AT = 4;
+/** It also comes when less than this multiple of the room for LevelDB is free. */
 const FILLING_AT_WORKING = 1.5;
 /** A disk gets better once it has so many times the room at which it got worse. Otherwise it would change all the time. */
 const WELL_AT = 1.25;

@@ -1,6 +1,6 @@
 /**
  * Looks, before LevelDB opens a store, whether all files are there that it needs, and can be read. LevelDB itself passes over
- * a log that it cannot open, and deletes it; a table it misses only when somebody asks for what is in it.
+ * a log that it cannot open, and deletes it; a table it misses only when somebody asks for what is in it. It also removes files that belong to no store.
  */
 import { accessSync, constants, existsSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
