@@ -268,7 +268,8 @@ export function lagOf(node: StartedNode): LagReport {
     const silentMs = node.membership.silentMs(number);
     return { nodeId, region, silentMs, ...counts };
   });
-  return { peers, regions: node.replicator.lag.report(node.wallMs) };
+  const regions = node.replicator.lag.report(node.wallMs);
+  return { peers, regions: regions.filter(({ region }) => node.view.regions.includes(region)) };
 }
 
 /**

@@ -223,6 +223,23 @@ describe("removing a member", () => {
     cluster.stopAll();
   });
 
+  it("that was the last of its region ends the reports of that region's lag", () => {
+    const cluster = kept({ partitions: 2 });
+    const regions = (): string[] =>
+      cluster
+        .node("eu-1")
+        .api.lag()
+        .regions.map(({ region }) => region);
+    for (const at of ["ap-1", "us-1"]) cluster.put(at, "key", "v", ALL);
+    expect(regions()).toEqual(["ap", "us"]);
+    cluster.kill(cluster.node("us-1"));
+    cluster.runFor(5_000);
+    cluster.node("eu-1").api.changeLayout({ kind: "give-up", nodeIds: ["us-1"] }, () => undefined);
+    cluster.waitUntil("it is given up", () => cluster.node("eu-1").api.layout.members.length === 2);
+    expect(regions()).toEqual(["ap"]);
+    cluster.stopAll();
+  });
+
   it("of two members at once, asked of two nodes, is one removal after the other", () => {
     for (const [first, second] of [
       ["us-1", "us-2"],
