@@ -1,4 +1,5 @@
 /** Makes, replaces and moves the files of a data folder, so that a power cut does not undo it or leave half of a file. */
+import { randomUUID } from "node:crypto";
 import {
   closeSync,
   constants,
@@ -50,7 +51,8 @@ export function replaceDurably(path: string, bytes: Buffer | string): void {
 export function createOnce(path: string, text: string): boolean {
   // On a full disk, a start must not fail for a file that it does not need.
   if (existsSync(path)) return false;
-  const partial = `${path}.${process.pid}.partial`;
+  // The pid would not do as a name: processes in two containers may have the same one.
+  const partial = `${path}.${randomUUID()}.partial`;
   try {
     writeFileSync(partial, text, { flush: true });
     if (!linkUnlessTaken(partial, path)) return false;

@@ -1,6 +1,7 @@
-import { open, readdir, readFile, readlink, symlink, writeFile } from "node:fs/promises";
+import { watch } from "node:fs";
+import { readdir, readFile, readlink, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, onTestFinished } from "vitest";
 import { createOnce } from "../../../../src/runtime/node/index.js";
 import { TemporaryFolders } from "../../server/temporary-folders.js";
 
@@ -20,15 +21,15 @@ it("makes a file once, and leaves no other", async () => {
   expect(await contentOf(folder)).toEqual({ id: "first" });
 });
 
-it("writes it under another name, also after a start that ended before that file was whole", async () => {
+it("writes it under a new name each time, because processes in containers may have the same pid", async () => {
   const folder = await folders.make();
-  // In a container, each start has the same pid.
-  const partial = join(folder, `id.${process.pid}.partial`);
-  await writeFile(partial, "");
-  await using unfinished = await open(partial);
-  expect(createOnce(join(folder, "id"), "first")).toBe(true);
-  expect(await unfinished.readFile("utf8")).toBe("first");
-  expect(await contentOf(folder)).toEqual({ id: "first" });
+  const otherNames = new Set<unknown>();
+  const watcher = watch(folder, (_event, name) => name === "id" || otherNames.add(name));
+  onTestFinished(() => watcher.close());
+  createOnce(join(folder, "id"), "first");
+  await rm(join(folder, "id"));
+  createOnce(join(folder, "id"), "second");
+  await expect.poll(() => otherNames.size, { timeout: 5_000 }).toBe(2);
 });
 
 it("replaces no link whose target is missing", async () => {
