@@ -310,7 +310,7 @@ export class NodeDisk implements Disk {
           flushLogs: () => flushFiles(this.#storeFolder, ".log"),
           hasRoom: (bytes) => this.#hasRoomToCompact(bytes),
           compacted: (freedBytes) =>
-            this.#log.info({ freedBytes }, "the disk space of partitions that have left is free again"),
+            this.#log.info({ freedBytes }, "disk space of partitions that have left was freed"),
           closing: () => check.stop(),
           closed: async () => {
             try {

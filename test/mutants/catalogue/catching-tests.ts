@@ -18,6 +18,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "full-sync-without-absence": { file: "test/simulation/catch-up.test.ts" },
   "snapshot-left-open": { file: "test/unit/runtime/node/level/level-compaction.test.ts" },
   "cleared-range-not-compacted": { file: "test/unit/node/node.test.ts" },
+  "own-flush-beside-compaction": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },
+  "no-flush-beside-compaction": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },
   "unfinished-store-is-damaged": { file: "test/unit/runtime/node/damaged-store.test.ts" },
   "id-written-in-place": { file: "test/unit/runtime/node/durable-files.test.ts" },
   "copied-rows-not-pending": { file: "test/unit/storage/batch.test.ts" },

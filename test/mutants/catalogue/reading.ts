@@ -190,6 +190,30 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "own-flush-beside-compaction",
+    rule: "2",
+    why: "LevelDB reports a failed flush as an error, whatever else it is doing",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-store.ts",
+        find: "{ sync: sync && !isCompacting }",
+        replace: "{ sync }",
+      },
+    ],
+  },
+  {
+    name: "no-flush-beside-compaction",
+    rule: "1",
+    why: "a compaction writes the memory to a table, so the log needs no flush",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-store.ts",
+        find: "this.#clears > 0 || isCompacting;",
+        replace: "this.#clears > 0;",
+      },
+    ],
+  },
+  {
     name: "unfinished-store-is-damaged",
     rule: "12",
     why: "LevelDB flushes each MANIFEST before CURRENT names it",

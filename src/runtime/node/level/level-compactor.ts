@@ -37,7 +37,7 @@ const DIVIDED_KEY_BYTES = 128;
 interface CompactorOwner {
   /** Whether a compaction that takes so much room for a while may begin now. */
   mayBegin(roomBytes: number): boolean;
-  /** All that was worth it is compacted. */
+  /** All that was worth it is compacted. LevelDB does not tell whether that has failed. */
   done(freedBytes: number): void;
 }
 
@@ -57,6 +57,7 @@ export class RangeCompactor {
   /** By their bounds, so that a range that is cleared again and again waits once. */
   readonly #waiting = new Map<string, KeyRange>();
   #isRunning = false;
+  #isCompacting = false;
 
   constructor(database: LevelDatabase, owner: CompactorOwner, limits = USUAL_LIMITS) {
     this.#database = database;
@@ -67,6 +68,11 @@ export class RangeCompactor {
   add(range: KeyRange): void {
     this.#waiting.set(`${asBuffer(range.from).toString("hex")} ${asBuffer(range.to).toString("hex")}`, range);
     if (!this.#isRunning) void this.#run();
+  }
+
+  /** Whether LevelDB works on a compaction of ours right now. */
+  get isCompacting(): boolean {
+    return this.#isCompacting;
   }
 
   /** A compaction under way ends first. Idempotent. */
@@ -123,12 +129,21 @@ export class RangeCompactor {
       const bytes = await this.#sizeOf(start, end);
       while (!this.#owner.mayBegin(this.#roomNeeded())) await this.#sleep(AGAIN_MS);
       const startedAtMs = performance.now();
-      await compactRange(this.#database, start, end);
+      await this.#compactPart(start, end);
       freedBytes += Math.max(0, bytes - (await this.#sizeOf(start, end)));
       await this.#sleep(performance.now() - startedAtMs);
       start = end;
     }
     return freedBytes;
+  }
+
+  async #compactPart(from: Buffer, to: Buffer): Promise<void> {
+    this.#isCompacting = true;
+    try {
+      await compactRange(this.#database, from, to);
+    } finally {
+      this.#isCompacting = false;
+    }
   }
 
   /** The keys of a cleared range cannot be read any more. So it bisects all possible ones, until a part has between half its size and all of it. */

@@ -33,13 +33,13 @@ interface StoreEvents {
   /** A read failed for another reason, which may last. */
   unreadable(): void;
   /**
-   * Flushes the log files that LevelDB has closed. It closes a full one without flushing it, and a write with `sync` flushes
-   * only the one that it goes to.
+   * Flushes all log files. LevelDB closes a full one without flushing it, and a write with `sync` flushes only the one that
+   * it goes to.
    */
   flushLogs(): Promise<void>;
   /** Whether the disk has room for a compaction that takes so many bytes for a while. */
   hasRoom(bytes: number): boolean;
-  /** Cleared ranges were compacted. */
+  /** The compaction of cleared ranges has freed some room. */
   compacted(freedBytes: number): void;
   closing(): void;
   /** In good order: nothing touches the files any more. Whoever closes the store waits for this, too. */
@@ -93,7 +93,7 @@ export class LevelStore implements Store {
       done: (freedBytes: number): void => {
         // A scan may have kept some tables when the last compaction ended.
         void this.#deleteReplacedTables();
-        events.compacted(freedBytes);
+        if (freedBytes > 0) events.compacted(freedBytes);
       },
     };
     this.#compactor = new RangeCompactor(database, owner, limits);
@@ -259,8 +259,10 @@ export class LevelStore implements Store {
       if (batch.length === 0 && sync) {
         this.#addNothing(batch);
       }
-      const options = { sync };
-      const hasUnflushed = this.#hasUnflushed || this.#clears > 0;
+      // If its own flush fails during a compaction that was asked for, LevelDB 1.20 ends the process with SIGSEGV.
+      const { isCompacting } = this.#compactor;
+      const options = { sync: sync && !isCompacting };
+      const hasUnflushed = this.#hasUnflushed || this.#clears > 0 || isCompacting;
       // A range that is cleared meanwhile makes the next flush a whole one again.
       this.#hasUnflushed = !sync;
       await batch.write(options);

@@ -21,6 +21,7 @@ let store: LevelStore;
 let compactions: number[];
 const compacted = vi.fn<(freedBytes: number) => void>();
 const hasRoom = vi.fn<(bytes: number) => boolean>();
+const flushLogs = vi.fn<() => Promise<void>>();
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), "atoll-compactor-"));
@@ -28,6 +29,7 @@ beforeEach(async () => {
   await database.open();
   compacted.mockReset();
   hasRoom.mockReset().mockReturnValue(true);
+  flushLogs.mockReset().mockResolvedValue();
 });
 
 afterEach(async () => {
@@ -52,7 +54,7 @@ async function open(sizes: Record<string, number>, limits: Partial<CompactionLim
     LevelStore.open(
       database,
       (error, opened) => (opened === undefined ? reject(error) : resolve(opened)),
-      { compacted, hasRoom },
+      { compacted, hasRoom, flushLogs },
       all,
     ),
   );
@@ -156,6 +158,57 @@ it("does not rewrite much live data for little that was cleared", async () => {
   for (const letter of "ace") store.compact(rangeOf(letter));
   await vi.waitFor(() => expect(compacted).toHaveBeenCalledOnce(), PATIENT);
   expect(compactions.map((bytes) => Math.round(bytes / MEBIBYTE))).toEqual([1]);
+});
+
+/** Clears a range, and holds its compaction up until the function that it returns is called. */
+async function holdCompaction(): Promise<() => void> {
+  await open({ b: 2 });
+  const ends: (() => void)[] = [];
+  Reflect.set(database, "compactRange", (from: Buffer, to: Buffer) =>
+    from.equals(to) ? Promise.resolve() : new Promise<void>((resolve) => ends.push(resolve)),
+  );
+  await clear("b");
+  await vi.waitFor(() => expect(ends).toHaveLength(1), PATIENT);
+  return () => ends[0]?.();
+}
+
+/** Writes with `sync`, and tells who has flushed the log. */
+async function flushersOfWrite(): Promise<{ levelDb: boolean; owner: boolean }> {
+  const batch = database.batch();
+  const write = vi.spyOn(batch, "write");
+  vi.spyOn(database, "batch").mockReturnValueOnce(batch);
+  flushLogs.mockClear();
+  await promisify(store.write.bind(store))([{ key: "k", value: Buffer.of(1) }], true);
+  return {
+    levelDb: Reflect.get(write.mock.calls[0]?.[0] ?? {}, "sync"),
+    owner: flushLogs.mock.calls.length > 0,
+  };
+}
+
+it("keeps LevelDB from flushing its log during a compaction, where a failure would end the process", async () => {
+  const endCompaction = await holdCompaction();
+  for (let writes = 0; writes < 2; writes++)
+    expect(await flushersOfWrite()).toEqual({ levelDb: false, owner: true });
+  endCompaction();
+  await expect.poll(flushersOfWrite, PATIENT).toEqual({ levelDb: true, owner: false });
+});
+
+it("takes no more writes once a flush has failed during a compaction", async () => {
+  const endCompaction = await holdCompaction();
+  await flushersOfWrite();
+  flushLogs.mockRejectedValueOnce(new Error("EIO: i/o error, fsync"));
+  for (let writes = 0; writes < 2; writes++)
+    await expect(flushersOfWrite()).rejects.toMatchObject({ code: "IO" });
+  endCompaction();
+});
+
+it("reports no success of a compaction that has freed nothing, as one that failed", async () => {
+  const endCompaction = await holdCompaction();
+  const deleteReplacedTables = vi.fn(() => Promise.resolve());
+  Reflect.set(database, "compactRange", deleteReplacedTables);
+  endCompaction();
+  await vi.waitFor(() => expect(deleteReplacedTables).toHaveBeenCalled(), PATIENT);
+  expect(compacted).not.toHaveBeenCalled();
 });
 
 it("does not hold up a store that closes", async () => {
