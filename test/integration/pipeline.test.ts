@@ -187,6 +187,15 @@ describe("operations on a pipeline", () => {
     await pipeline.answerOf(1);
   });
 
+  it("that write and are slow hold up nobody, before the size of answers is known", async () => {
+    const pipeline = opened(RawPipeline.open(fixture));
+    node.isHolding = true;
+    pipeline.send(...Array.from({ length: 200 }, (_, index) => put(index + 1)));
+    await expect.poll(() => node.heldCount, { timeout: CALL_LIMIT_MS }).toBe(200);
+    node.isHolding = false;
+    expect(await pipeline.ask(get(201))).toMatchObject({ kind: "read" });
+  });
+
   it("that one turn has done go out as one frame", async () => {
     const pipeline = opened(RawPipeline.open(fixture));
     await pipeline.until(() => pipeline.hellos.length === 1);
@@ -324,6 +333,15 @@ describe("a pipeline holds a bounded amount", () => {
     pipeline.read();
     await expect.poll(() => pipeline.answers.length, { timeout: CALL_LIMIT_MS }).toBe(count);
     expect(node.asked.length).toBe(count + 2);
+  });
+
+  it("of reads of an unknown size, however many writes it has answered", async () => {
+    const pipeline = opened(RawPipeline.open(fixture));
+    pipeline.send(...Array.from({ length: 200 }, (_, index) => put(1_001 + index)));
+    await pipeline.until(() => pipeline.answers.length === 200);
+    node.isHolding = true;
+    pipeline.send(...getsOf(300));
+    await expect.poll(() => node.heldCount, { timeout: CALL_LIMIT_MS }).toBe(64);
   });
 
   it("of answers that come late, and all at once", async () => {

@@ -97,6 +97,7 @@ class Pipeline {
   #takenAtMs = 0;
   #isWorking = false;
   #underWay = 0;
+  #readsUnderWay = 0;
   /** The client sends nothing more, or this server takes nothing more: it ends once it is idle. */
   #ending: "finished" | "draining" | undefined;
   #isOver = false;
@@ -112,7 +113,10 @@ class Pipeline {
     this.#stream = stream;
     this.#caller = callerOf(stream);
     this.#answers = new PipelineResponses(stream, parts.headers, unread, {
-      onTaken: () => this.#work(),
+      onTaken: () => {
+        this.#work();
+        this.#endIfIdle();
+      },
       onSent: () => this.#endIfIdle(),
     });
   }
@@ -156,7 +160,7 @@ class Pipeline {
   }
 
   get #hasRoom(): boolean {
-    return this.#underWay < OPERATIONS_MAX && this.#answers.hasRoomBeside(this.#underWay);
+    return this.#underWay < OPERATIONS_MAX && this.#answers.hasRoomBeside(this.#readsUnderWay);
   }
 
   #guard(work: () => void): void {
@@ -249,19 +253,21 @@ class Pipeline {
     const { calls, observe } = this.#parts;
     const { id } = item;
     const method = this.#methodOf(item);
+    const isRead = READS.has(method);
     const startedAt = this.#takenAtMs;
     let isAnswered = false;
     calls.begin();
     this.#underWay++;
+    if (isRead) this.#readsUnderWay++;
     return (result) => {
       if (isAnswered) return;
       isAnswered = true;
       const outcome = isFailure(result) ? result.reason.toLowerCase() : "ok";
       observe(method, outcome, (performance.now() - startedAt) / 1_000);
       this.#underWay--;
-      if (isFailure(result)) this.#answers.add(failedOf(id, result));
-      else if (READS.has(method) && this.#answers.isOverfull) this.#answers.add(failedOf(id, OVERFULL));
-      else this.#answers.add(result);
+      if (isRead) this.#readsUnderWay--;
+      const answer = isRead && !isFailure(result) && this.#answers.isOverfull ? OVERFULL : result;
+      this.#answers.add(isFailure(answer) ? failedOf(id, answer) : answer, isRead);
       calls.end();
       this.#work();
     };

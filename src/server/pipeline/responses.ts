@@ -20,7 +20,7 @@ const OVERFULL_BYTES = 64 * 1024 * 1024;
  */
 const UNREAD_BYTES_OF_ALL_MAX = 128 * 1024 * 1024;
 const UNREAD_BYTES_WHEN_SCARCE = 64 * 1024;
-/** Expected size of a response before the first one is known. */
+/** Expected size of the response to a read before the first one is known. */
 const FIRST_ANSWER_BYTES = 64 * 1024;
 /** Weight of the newest response in the moving average of their sizes. */
 const ANSWER_WEIGHT = 1 / 32;
@@ -75,10 +75,13 @@ export class PipelineResponses {
     return this.#frame === undefined;
   }
 
-  /** Whether another operation may start beside those in flight. Their responses are expected to have the average size. */
-  hasRoomBeside(underWay: number): boolean {
+  /**
+   * Whether another operation may start beside the reads in flight, whose responses are expected to have the average size of such.
+   * Writes do not count: their responses are small, and slow ones would hold up all other operations of the client.
+   */
+  hasRoomBeside(readsUnderWay: number): boolean {
     const room = this.#ofAll.isMuch ? UNREAD_BYTES_WHEN_SCARCE : UNREAD_BYTES_MAX;
-    return this.#heldBytes + underWay * this.#meanBytes < room;
+    return this.#heldBytes + readsUnderWay * this.#meanBytes < room;
   }
 
   get isOverfull(): boolean {
@@ -94,11 +97,12 @@ export class PipelineResponses {
     this.#tell(this.#headers.current());
   }
 
-  add(reply: PipelineReply): void {
+  add(reply: PipelineReply, isOfRead: boolean): void {
     if (this.#isOver) return;
     const header = this.#headers.current();
     if (header !== this.#told) this.#tell(header);
-    this.#append(reply);
+    const bytes = this.#append(reply);
+    if (isOfRead) this.#meanBytes += ANSWER_WEIGHT * (bytes - this.#meanBytes);
   }
 
   /** What was not sent yet is dropped. */
@@ -121,13 +125,18 @@ export class PipelineResponses {
     });
   }
 
-  #append(reply: PipelineReply): void {
+  /** Returns how many bytes it takes. */
+  #append(reply: PipelineReply): number {
     this.#frame ??= beginPipelineFrame();
     const before = this.#frame.length;
     writeReply(this.#frame, reply);
-    if (reply.kind !== "hello")
-      this.#meanBytes += ANSWER_WEIGHT * (this.#frame.length - before - this.#meanBytes);
+    const bytes = this.#frame.length - before;
     if (this.#frame.length >= PIPELINE_FRAME_BYTES) this.#send();
+    this.#sendAtEndOfTurn();
+    return bytes;
+  }
+
+  #sendAtEndOfTurn(): void {
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
     setImmediate(() => {
