@@ -18,11 +18,13 @@ import { AtollError } from "../errors/atoll-error.js";
 import { onceUnanswered } from "./answer-timer.js";
 import { type KvStub, RECEIVE_BYTES_MAX } from "./channel.js";
 import type { NodeCalls } from "./node-calls.js";
-import type { PipelinedOperation } from "./pipelined-operation.js";
+import type { Backlog, PipelinedOperation } from "./pipelined-operation.js";
 import { neverSent, notGreeted, TransportFailure } from "./transport-failure.js";
 
 /** Most bytes handed to the connection and not sent yet. Further requests wait unencoded. */
 const UNSENT_BYTES_MAX = 1024 * 1024;
+/** If nothing leaves or arrives for this time, requests that wait may go to another node. */
+const STALLED_MS = 1_000;
 /** A frame is closed once it has so many: with the last operation in it, it is no longer than what every node takes. */
 const FRAME_BYTES_MAX = 128 * 1024;
 /** A frame of nothing: its version. */
@@ -35,6 +37,9 @@ const IDLE_MS = 1_000;
  */
 const AGE_MAX_MS = 30_000;
 
+/** A node that has not ended its side of a finished stream after this time may hang, and would keep the process alive. */
+const ENDING_MS = 1_000;
+
 const NOTHING = Buffer.alloc(0);
 
 /**
@@ -43,7 +48,7 @@ const NOTHING = Buffer.alloc(0);
  * event loop asks goes out as one frame, with no delay besides; answers come in any order. It ends with the first failure
  * of the connection, and all that is out fails with it.
  */
-export class Pipeline {
+export class Pipeline implements Backlog {
   readonly #stream: ClientDuplexStream<kv.PipelineRequest, kv.PipelineResponse__Output>;
   readonly #alone: NodeCalls;
   readonly #sent = new NumberMap<PipelinedOperation>();
@@ -54,6 +59,8 @@ export class Pipeline {
   /** The node that answers; undefined until its greeting has arrived. */
   #header: kv.ReplyHeader__Output | undefined;
   #unsentBytes = 0;
+  /** When a frame last left or arrived, or was the first one to wait. */
+  #movedAtMs = 0;
   #isFlushDue = false;
   #isClosing = false;
   #isOver = false;
@@ -89,6 +96,10 @@ export class Pipeline {
     return this.#refusedAtMs;
   }
 
+  get isMoving(): boolean {
+    return performance.now() - this.#movedAtMs < STALLED_MS;
+  }
+
   ask(operation: PipelinedOperation): void {
     this.#waiting.push(operation);
     if (operation.deadlineMs < this.#timerAtMs) this.#watchDeadlines(operation.deadlineMs);
@@ -109,7 +120,7 @@ export class Pipeline {
   #flush(): void {
     if (this.#isOver || this.#header === undefined) return;
     const nowMs = performance.now();
-    if (this.#waiting[0]?.isHeldBack === true) this.#waiting = readsFirst(this.#waiting);
+    if (this.#waiting[0]?.backlog !== undefined) this.#waiting = readsFirst(this.#waiting);
     let next = 0;
     while (next < this.#waiting.length && this.#unsentBytes < UNSENT_BYTES_MAX) {
       const frame = beginPipelineFrame();
@@ -121,7 +132,7 @@ export class Pipeline {
       if (frame.length > EMPTY_FRAME_BYTES) this.#send(frame.take());
     }
     this.#waiting = this.#waiting.slice(next);
-    for (const operation of this.#waiting) operation.isHeldBack = true;
+    for (const operation of this.#waiting) operation.backlog = this;
     this.#endIfIdle();
   }
 
@@ -140,14 +151,17 @@ export class Pipeline {
   }
 
   #send(frame: Buffer): void {
+    if (this.#unsentBytes === 0) this.#movedAtMs = performance.now();
     this.#unsentBytes += frame.length;
     this.#stream.write({ frame }, () => {
+      this.#movedAtMs = performance.now();
       this.#unsentBytes -= frame.length;
       if (this.#waiting.length > 0 && !this.#isFlushDue) this.#flush();
     });
   }
 
   #take(frame: Buffer): void {
+    this.#movedAtMs = performance.now();
     try {
       const items = PipelineItems.ofReplies(frame);
       for (let item = items.next(); item !== undefined && !this.#isOver; item = items.next())
@@ -230,8 +244,9 @@ export class Pipeline {
     // keep the process alive.
     const isAnswered = this.#header !== undefined && this.#sent.size === 0 && !this.#isOverdue;
     this.#over();
-    if (isAnswered) this.#stream.end();
-    else this.#stream.cancel();
+    if (!isAnswered) return this.#stream.cancel();
+    const timer = setTimeout(() => this.#stream.cancel(), ENDING_MS).unref();
+    this.#stream.once("status", () => clearTimeout(timer)).end();
   }
 
   #fail(error: Error): void {

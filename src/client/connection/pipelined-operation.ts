@@ -6,6 +6,12 @@ import { neverSent } from "./transport-failure.js";
 
 export type PipelineAnswer = Exclude<PipelineReply, ServerHello>;
 
+/** A stream that has more to send than its connection takes at once. */
+export interface Backlog {
+  /** Whether something has left or arrived lately. If not, the node may hang. */
+  readonly isMoving: boolean;
+}
+
 /** Something that is asked on a pipeline, once. */
 export abstract class PipelinedOperation implements AttemptCall {
   /** Of `performance.now()`. */
@@ -14,7 +20,8 @@ export abstract class PipelinedOperation implements AttemptCall {
   id = 0;
   /** Nobody waits for its answer any more. */
   isCancelled = false;
-  isHeldBack = false;
+  /** Where it has had to wait behind other requests. */
+  backlog: Backlog | undefined;
 
   constructor(deadlineMs: number) {
     this.deadlineMs = deadlineMs;
@@ -25,6 +32,10 @@ export abstract class PipelinedOperation implements AttemptCall {
 
   get hasLeft(): boolean {
     return this.id > 0 || this.#alone !== undefined;
+  }
+
+  get isHeldBack(): boolean {
+    return this.backlog?.isMoving === true;
   }
 
   /** Nobody waits for the reply any more. The node is not told, and may still execute the request. */

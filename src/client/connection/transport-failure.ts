@@ -21,7 +21,7 @@ export function neverSent({ message }: Error): TransportFailure {
   return new TransportFailure(status.UNAVAILABLE, `No connection established. Last error: ${message}`);
 }
 
-/** Of a request that waited for a node to greet, and was not sent to it. */
+/** Of a request that was not sent, because its node did not greet or took nothing more. */
 export function notGreeted(): TransportFailure {
   return neverSent(new Error("the node accepted the connection and has not responded"));
 }

@@ -1,6 +1,6 @@
 /** A link over which more is to be sent than it takes at once. */
 import { EventEmitter } from "node:events";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { KvStub } from "../../../../src/client/connection/channel.js";
 import type { AttemptCall, NodeCalls } from "../../../../src/client/connection/node-calls.js";
 import { Pipeline } from "../../../../src/client/connection/pipeline.js";
@@ -58,16 +58,34 @@ class Sent extends PipelinedOperation {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
+async function overfilled() {
+  const stream = new SlowStream();
+  const pipeline = new Pipeline({ pipeline: () => stream } as unknown as KvStub, "test", {} as NodeCalls);
+  onTestFinished(() => pipeline.close());
+  stream.greet();
+  const order: string[] = [];
+  const puts = Array.from({ length: 40 }, () => new Sent(order, true, 50_000));
+  for (const put of puts) pipeline.ask(put);
+  await turn();
+  return { order, pipeline, puts, stream };
+}
+
 describe("over a link that is full", () => {
+  it("the node counts as silent once nothing has left or arrived for a second", async () => {
+    vi.useFakeTimers({ toFake: ["performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { puts, stream } = await overfilled();
+    for (const move of [() => stream.sendOne(), () => stream.greet(), () => undefined]) {
+      vi.advanceTimersByTime(900);
+      expect(puts.at(-1)).toMatchObject({ hasLeft: false, isHeldBack: true });
+      move();
+    }
+    vi.advanceTimersByTime(200);
+    expect(puts.at(-1)).toMatchObject({ hasLeft: false, isHeldBack: false });
+  });
+
   it("a read overtakes the values that wait, and nobody takes the node for silent", async () => {
-    const stream = new SlowStream();
-    const pipeline = new Pipeline({ pipeline: () => stream } as unknown as KvStub, "test", {} as NodeCalls);
-    onTestFinished(() => pipeline.close());
-    stream.greet();
-    const order: string[] = [];
-    const puts = Array.from({ length: 40 }, () => new Sent(order, true, 50_000));
-    for (const put of puts) pipeline.ask(put);
-    await turn();
+    const { order, pipeline, puts, stream } = await overfilled();
     const sentAtOnce = order.length;
     expect(sentAtOnce).toBeLessThan(30);
     expect(puts.at(-1)).toMatchObject({ hasLeft: false, isHeldBack: true });

@@ -376,6 +376,16 @@ describe("a pipeline that breaks", () => {
     expect(attemptFailure(await put.failure())).toEqual({ scope: "node", mayHaveArrived: false });
   });
 
+  it("because its node shuts down has first delivered all answers, or writes would be repeated", async () => {
+    const client = await Client.start();
+    const pipeline = await client.begun();
+    const out = Array.from({ length: 50 }, () => client.get());
+    await pipeline.askedSoFar(51);
+    for (let id = 2; id <= 51; id++) pipeline.answer(readOf(id));
+    pipeline.refuse("UNAVAILABLE", "DRAINING");
+    for (const told of out) expect(await told.outcome()).not.toBeInstanceOf(AtollError);
+  });
+
   it("to a node of a version that knows no such frames makes each request a call of its own", async () => {
     const client = await Client.start();
     client.node.greets = false;
@@ -495,6 +505,14 @@ describe("a pipeline ends", () => {
     const pipeline = await client.begun();
     const late = client.get(getOf(), 20);
     await late.outcome();
+    client.calls.close();
+    await expect.poll(() => pipeline.isCancelled, POLL).toBe(true);
+  });
+
+  it("when it is closed although a node hangs that has answered everything", async () => {
+    const client = await Client.start();
+    client.node.isStuck = true;
+    const pipeline = await client.begun();
     client.calls.close();
     await expect.poll(() => pipeline.isCancelled, POLL).toBe(true);
   });
