@@ -46,7 +46,8 @@ export class SessionState {
       saw: (header, isWrite) => {
         const replied = header?.sessionToken;
         if (replied === undefined || !isToken(replied)) throw unreadable(isWrite);
-        this.#token = this.#token.equals(token) ? replied : merged(token, this.#token, replied);
+        // Without the copy, the session would keep the whole frame of the answer in memory.
+        this.#token = this.#token.equals(token) ? Buffer.from(replied) : merged(token, this.#token, replied);
       },
     };
   }

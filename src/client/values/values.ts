@@ -44,10 +44,11 @@ const NOTHING = Buffer.alloc(0);
 /**
  * Of a read, as it gave it. Kept as text in between it has to be bytes again: nothing that looks like a context and is none
  * may pass for "no context", which replaces all there is.
+ * @returns a copy, because the request is encoded later, and again for each retry
  * @throws AtollError INVALID_ARGUMENT that names the option
  */
 export function checkContext(option: "context" | "ifUnchanged", context: unknown): Uint8Array {
-  if (context instanceof Uint8Array) return context;
+  if (context instanceof Uint8Array) return Buffer.from(context);
   throw AtollError.invalid(
     option,
     `${option} is ${context === null ? "null" : `of type ${typeof context}`}: give it the bytes (a Uint8Array) that a read gave; of one that was kept as base64, Buffer.from(text, "base64")`,

@@ -45,6 +45,15 @@ describe("what a session has seen", () => {
     expect(new SessionState(state.text).begin().token).toEqual(tokenOf({ 3: { 1: 5 } }));
   });
 
+  it("keeps no frame of answers in memory", () => {
+    const token = tokenOf({ 3: { 1: 5 } });
+    const frame = Buffer.concat([token], 1_000_000);
+    const state = new SessionState(undefined);
+    state.begin().saw({ ...headerOf({}), sessionToken: frame.subarray(0, token.length) }, false);
+    expect(state.begin().token).toEqual(token);
+    expect(state.begin().token.buffer.byteLength).toBeLessThan(frame.length);
+  });
+
   it("is what all calls saw that were under way at once, in any order", () => {
     const state = new SessionState(textOf({ 1: { 1: 1 }, 2: { 1: 1 }, 9: { 4: 4 } }));
     const calls = [state.begin(), state.begin(), state.begin()];

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { checkPutTerms } from "../../../../src/client/values/values.js";
 import { FakeCluster } from "../fake-cluster.js";
 
 /** What becomes of a context on its way through a form or a file of JSON, and what never was one. */
@@ -10,6 +11,13 @@ const NO_CONTEXTS: readonly unknown[] = [
   null,
   {},
 ];
+
+it.each(["context", "ifUnchanged"])("a put keeps its own copy of the option %s", (option) => {
+  const bytes = Buffer.from("read");
+  const { context } = checkPutTerms({ [option]: bytes });
+  bytes.fill(0);
+  expect(context).toEqual(Buffer.from("read"));
+});
 
 describe("a context that is no bytes", () => {
   it.each([true, false])("is refused and nothing is sent, pipelining %s", async (pipelining) => {
