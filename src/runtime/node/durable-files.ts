@@ -18,10 +18,10 @@ import { basename, dirname, join } from "node:path";
 import { makeFolder } from "./make-folder.js";
 import { codeOf, isMissing } from "./store-files.js";
 
-/** Flushes the files of a folder whose names end so. One that has gone meanwhile needs none. */
+/** Flushes the numbered files of a folder whose names end so, in the order of their numbers. One that has gone meanwhile needs no flush. */
 export async function flushFiles(folder: string, ending: string): Promise<void> {
-  for (const name of await readdir(folder)) {
-    if (!name.endsWith(ending)) continue;
+  const names = (await readdir(folder)).filter((name) => name.endsWith(ending));
+  for (const name of names.sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))) {
     const file = await open(join(folder, name), "r").catch((error: unknown) => {
       if (isMissing(error)) return undefined;
       throw error;

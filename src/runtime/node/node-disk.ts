@@ -145,8 +145,10 @@ export class NodeDisk implements Disk {
     const found = await this.#findManifest();
     if (found.kind === "whole") this.#checkRoomToMerge(found.manifest.tables);
     const wasDue = existsSync(this.#repairMarker);
-    const logNumber = found.kind === "whole" ? found.manifest.logNumber : 0;
-    const damage = await findLogDamage(this.#storeFolder, logNumber);
+    const damage = await findLogDamage(
+      this.#storeFolder,
+      found.kind === "whole" ? found.manifest : undefined,
+    );
     if (damage !== undefined) {
       await checkUnused(this.#storeFolder);
       // LevelDB deletes the log, and with it what shows that something is missing.

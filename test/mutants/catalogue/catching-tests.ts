@@ -20,6 +20,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "cleared-range-not-compacted": { file: "test/unit/node/node.test.ts" },
   "own-flush-beside-compaction": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },
   "no-flush-beside-compaction": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },
+  "empty-log-lost-nothing": { file: "test/unit/runtime/node/level/level-log.test.ts" },
   "unfinished-store-is-damaged": { file: "test/unit/runtime/node/damaged-store.test.ts" },
   "id-written-in-place": { file: "test/unit/runtime/node/durable-files.test.ts" },
   "copied-rows-not-pending": { file: "test/unit/storage/batch.test.ts" },

@@ -196,8 +196,8 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/runtime/node/level/level-store.ts",
-        find: "{ sync: sync && !isCompacting }",
-        replace: "{ sync }",
+        find: " && !this.#compactor.isCompacting;",
+        replace: ";",
       },
     ],
   },
@@ -208,8 +208,20 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/runtime/node/level/level-store.ts",
-        find: "this.#clears > 0 || isCompacting;",
-        replace: "this.#clears > 0;",
+        find: "if (flushesAllLogs) await",
+        replace: "if (flushesAllLogs && !this.#compactor.isCompacting) await",
+      },
+    ],
+  },
+  {
+    name: "empty-log-lost-nothing",
+    rule: "12",
+    why: "a gap in the numbers of changes lies between two batches",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-log.ts",
+        find: "let next = manifest === undefined ? undefined : manifest.lastChange + 1;",
+        replace: "let next: number | undefined;",
       },
     ],
   },

@@ -10,7 +10,7 @@
  */
 import { join } from "node:path";
 import { filesIn, readIfThere } from "../store-files.js";
-import { numberOf } from "./level-manifest.js";
+import { type Manifest, numberOf } from "./level-manifest.js";
 import { readRecords } from "./level-records.js";
 
 /** Of a batch: number of its first change u64, number of changes u32. */
@@ -30,15 +30,20 @@ interface LogDamage {
  * Undefined when LevelDB will read all that was written, but for an end that was cut off: whether that was ever
  * acknowledged the mark tells. Rejects with a `StoreError` when a log cannot be read: LevelDB would drop it.
  * @param folder of the store; one that is not there has no log
- * @param logNumber the oldest log that is needed
+ * @param manifest undefined if the store has none that is whole
  */
-export async function findLogDamage(folder: string, logNumber: number): Promise<LogDamage | undefined> {
+export async function findLogDamage(
+  folder: string,
+  manifest: Manifest | undefined,
+): Promise<LogDamage | undefined> {
   let droppedBytes = 0;
   let missingChanges = 0;
-  let next: number | undefined;
+  // No table has a later change than the MANIFEST says. So this finds an oldest log that has lost all its batches.
+  let next = manifest === undefined ? undefined : manifest.lastChange + 1;
   const damaged = new Set<string>();
-  let previous: string | undefined;
-  for (const name of await logsIn(folder, logNumber)) {
+  const names = await logsIn(folder, manifest?.logNumber ?? 0);
+  let [previous] = names;
+  for (const name of names) {
     // Bounded by LevelDB, to little more than a write buffer. One that vanishes is that of another process, which has turned
     // it into a table.
     const log = (await readIfThere(join(folder, name))) ?? Buffer.alloc(0);

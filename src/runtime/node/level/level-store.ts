@@ -33,7 +33,7 @@ interface StoreEvents {
   /** A read failed for another reason, which may last. */
   unreadable(): void;
   /**
-   * Flushes all log files. LevelDB closes a full one without flushing it, and a write with `sync` flushes only the one that
+   * Flushes all log files, the oldest first. LevelDB closes a full one without flushing it, and a write with `sync` flushes only the one that
    * it goes to.
    */
   flushLogs(): Promise<void>;
@@ -259,21 +259,26 @@ export class LevelStore implements Store {
       if (batch.length === 0 && sync) {
         this.#addNothing(batch);
       }
-      // If its own flush fails during a compaction that was asked for, LevelDB 1.20 ends the process with SIGSEGV.
-      const { isCompacting } = this.#compactor;
-      const options = { sync: sync && !isCompacting };
-      const hasUnflushed = this.#hasUnflushed || this.#clears > 0 || isCompacting;
+      const flushesAllLogs = sync && !this.#mayLevelDbFlush;
       // A range that is cleared meanwhile makes the next flush a whole one again.
       this.#hasUnflushed = !sync;
-      await batch.write(options);
+      await batch.write({ sync: sync && !flushesAllLogs });
       // A removal of a range may have failed meanwhile. What stands behind its torn record in the log is never read again.
       if (this.#failure !== undefined) throw this.#failure;
-      if (sync && hasUnflushed) await this.#events.flushLogs();
+      if (flushesAllLogs) await this.#events.flushLogs();
     } catch (error) {
       this.#failure = this.#noted(toStoreError(error, "cannot write to the store"));
       if (this.#failure.code === "DISK_FULL") this.#events.full();
       throw this.#failure;
     }
+  }
+
+  /**
+   * LevelDB flushes only its newest log, which must not reach the disk before older ones. And if that flush fails during a compaction
+   * that was asked for, LevelDB 1.20 ends the process with SIGSEGV.
+   */
+  get #mayLevelDbFlush(): boolean {
+    return !this.#hasUnflushed && this.#clears === 0 && !this.#compactor.isCompacting;
   }
 
   /**

@@ -151,25 +151,28 @@ describe("a store whose log is replayed", () => {
     expect((await reopen()).wasRepaired).toBe(false);
   });
 
-  test("was repaired when an older log has lost its end, and a newer one goes on", async () => {
-    // Both in the log's first block, which a batch begins and no fragment crosses.
-    const middle = endOfBatch(60);
-    await writeLog(log.subarray(0, endOfBatch(50)));
-    const number = Number.parseInt(logName, 10) + 1;
-    const newer = log.subarray(middle, endOfBatch(70));
-    await writeLog(newer, `${String(number).padStart(6, "0")}.log`);
-    const { wasRepaired, damage } = await reopen();
-    expect({ wasRepaired, damage }).toEqual({
-      wasRepaired: true,
-      damage: [
-        {
-          droppedBytes: 0,
-          missingChanges: 10 * ROWS_PER_BATCH,
-          paths: [join(folder, "damaged", logName)],
-        },
-      ],
-    });
+  test("was not repaired when an older log never had a batch", async () => {
+    await writeTwoLogs(0, 0);
+    expect((await reopen()).wasRepaired).toBe(false);
   });
+
+  test.each([50, 0])(
+    "was repaired when an older log has kept %i of 60 batches, and a newer one goes on",
+    async (kept) => {
+      await writeTwoLogs(kept, 60);
+      const { wasRepaired, damage } = await reopen();
+      expect({ wasRepaired, damage }).toEqual({
+        wasRepaired: true,
+        damage: [
+          {
+            droppedBytes: 0,
+            missingChanges: (60 - kept) * ROWS_PER_BATCH,
+            paths: [join(folder, "damaged", logName)],
+          },
+        ],
+      });
+    },
+  );
 
   test("was repaired whenever LevelDB says that it dropped something, or anything but its end is missing", async () => {
     const bits = fc.integer({ min: 0, max: log.length * 8 - 1 });
@@ -188,6 +191,13 @@ describe("a store whose log is replayed", () => {
     );
   }, 60_000);
 });
+
+/** Divides the batches of the log's first block, which no fragment crosses. The older log had `older` of them, and has kept `kept`. */
+async function writeTwoLogs(kept: number, older: number): Promise<void> {
+  await writeLog(log.subarray(0, endOfBatch(kept)));
+  const number = Number.parseInt(logName, 10) + 1;
+  await writeLog(log.subarray(endOfBatch(older), endOfBatch(70)), `${String(number).padStart(6, "0")}.log`);
+}
 
 /** Where the given number of batches of the log have ended, while they fit the first block. */
 function endOfBatch(count: number): number {
