@@ -39,7 +39,8 @@ export const PROTOCOL_VERSION = 5;
  * members how it is, level 6 tells them up to which of these levels the cluster was finalized, level 7 reads layouts that
  * bound the pace of a move, and hears who fills new replicas, and level 8 compares the records of many rows at once, and
  * remembers how far the stores of others have got. Level 9 finds the request ids of a copied log in its entries, and keeps
- * the logs on its disk in a journal. Level 10 takes over chunks of a copied log as they are.
+ * the logs on its disk in a journal. Level 10 takes over chunks of a copied log as they are. Level 11 shows no
+ * receipt as a change.
  */
 export const FEATURES = {
   stamps: 1,
@@ -53,6 +54,7 @@ export const FEATURES = {
   witnesses: 8,
   journals: 9,
   chunks: 10,
+  receipts: 11,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 

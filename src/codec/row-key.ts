@@ -48,6 +48,19 @@ function hasZero(bytes: Buffer): boolean {
   return false;
 }
 
+/**
+ * The row of a receipt: the dot of a write that changes nothing, which only carries its request id (rule 17). It is the empty member of a set, which
+ * no client can add. So the row never exists, and yet nodes of all versions take its dots.
+ */
+export function receiptRowKey(bucket: string, key: Buffer): RowKey {
+  return encodeRowKey(DataType.set, bucket, key, [Buffer.alloc(0)]);
+}
+
+/** Whether a dot of this row is a receipt, which nobody is to see as a change. */
+export function isReceipt(rowKey: RowKey): boolean {
+  return rowKey.charCodeAt(0) === DataType.set && rowKey.endsWith(END + END);
+}
+
 /** The row keys in `[from, to)`, ordered by their bytes. */
 export interface RowKeyRange {
   readonly from: RowKey;

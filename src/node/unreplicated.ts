@@ -21,7 +21,7 @@ import {
   formatDot,
   VersionVector,
 } from "../causality/index.js";
-import { type Delta, decodeRowKey, type LogEntry, type RowKey } from "../codec/index.js";
+import { type Delta, decodeRowKey, isReceipt, type LogEntry, type RowKey } from "../codec/index.js";
 import type { LiveDot, Payload } from "../crdt/index.js";
 import type { PartitionReplica } from "../replica/index.js";
 import { StoreError } from "../runtime/index.js";
@@ -71,7 +71,9 @@ function unsharedCopies(node: StartedNode, isAll: boolean): Map<number, Unreplic
   );
   const byId = new Map(deltas.map((delta) => [idOf(delta.partition, delta), delta]));
   const writes = [...byId]
-    .filter(([id, delta]) => !replaced.has(id) && isCopyNeeded(node, delta, isAll))
+    .filter(
+      ([id, delta]) => !replaced.has(id) && !isReceipt(delta.rowKey) && isCopyNeeded(node, delta, isAll),
+    )
     .map(([, delta]) => writeOf(delta.partition, delta.rowKey, delta, delta.hlc, stateOf(delta.payload)));
   return groupBy(writes, ({ partition }) => partition);
 }
@@ -207,6 +209,7 @@ class ReplicaCollection {
     const entry = this.#replica.log.read(dot.actor, dot.counter);
     if (entry === undefined) return;
     this.#missing--;
+    if (isReceipt(entry.rowKey)) return;
     const row = this.#replica.rows.readDurable(entry.rowKey);
     if (row.damagedAt !== undefined) return this.#add(entry.rowKey, dot, entry.hlc, { kind: "damaged" });
     const live = row.live.find(({ actor, counter }) => actor === dot.actor && counter === dot.counter);

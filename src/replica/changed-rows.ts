@@ -1,6 +1,6 @@
 /** Finds the rows that have changed since a position, from the log in a partition's snapshot. */
 import type { VersionVector } from "../causality/index.js";
-import type { RowKey } from "../codec/index.js";
+import { isReceipt, type RowKey } from "../codec/index.js";
 import type { PartitionSnapshot } from "./partition-snapshot.js";
 
 /** The approximate limit for the memory of the row keys. */
@@ -32,7 +32,7 @@ export function changedRows(
     snapshot.rowsWritten(end, reached + 1, (rowKeys) => {
       if (rowKeys === undefined) return done(undefined);
       for (const rowKey of rowKeys) {
-        if (names.has(rowKey) || !isWanted(rowKey)) continue;
+        if (names.has(rowKey) || isReceipt(rowKey) || !isWanted(rowKey)) continue;
         names.add(rowKey);
         bytes += rowKey.length + NAME_OVERHEAD_BYTES;
       }

@@ -9,7 +9,14 @@
  */
 
 import type { Actor, Hlc, VersionVector } from "../causality/index.js";
-import type { ChangedRow, ChangesBody, LogEntry, RowKey, RowKeyRange } from "../codec/index.js";
+import {
+  type ChangedRow,
+  type ChangesBody,
+  isReceipt,
+  type LogEntry,
+  type RowKey,
+  type RowKeyRange,
+} from "../codec/index.js";
 import { knob } from "../runtime/index.js";
 import { walkLog } from "./log-walk.js";
 import type { PartitionReplica } from "./partition-replica.js";
@@ -101,7 +108,7 @@ class ChangesPage {
     const { hasRows, range } = this.#question;
     if (this.#entries >= this.#pageEntries || this.#bytes >= this.#pageBytes) return false;
     this.#entries++;
-    if (rowKey < range.from || rowKey >= range.to) return true;
+    if (rowKey < range.from || rowKey >= range.to || isReceipt(rowKey)) return true;
     const known = this.#rows.get(rowKey);
     if (known !== undefined) {
       known.dots.push({ actor, counter });

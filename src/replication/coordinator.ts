@@ -171,6 +171,9 @@ export class Coordinator {
     };
     this.#sessions.admit(replica, session, timeoutMs, (refusal) => {
       const left = { ...options, timeoutMs: endMs - clock.monotonicMs() };
+      // During the wait, the partition may have left this node, or its replica may have come into doubt.
+      const isFit = this.#voter(partition) === replica && this.#refusal(operation, replica) === undefined;
+      if (!isFit) return this.#execute(operation, left, mayForward, done);
       if (refusal === undefined) return this.#coordinate(operation, left, replica, mayForward, finish);
       if (refusal.reason !== "SESSION_BEHIND" || !mayForward) return done(refusal);
       this.#forward(operation, left, partition, refusal, done);

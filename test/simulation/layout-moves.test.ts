@@ -1,5 +1,6 @@
 /** Partitions move to other nodes while clients read and write. */
 import { expect, it } from "vitest";
+import { VersionVector } from "../../src/causality/index.js";
 import type { Outcome } from "../../src/replication/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
 import { change, isMoved, move } from "./moving.js";
@@ -42,6 +43,38 @@ it("a fourth node takes its share while three serve, and gives it back", () => {
   move(cluster, "eu-1", { "eu-4": 0 });
   cluster.waitUntil("all is back", () => isMoved(cluster));
   expect(cluster.nodes.map(({ api }) => api.status().partitionsHeld)).toEqual([8, 8, 8, 0]);
+  cluster.stopAll();
+});
+
+it("a delete that found nothing is not applied when it is repeated after its partition has moved", () => {
+  const cluster = SimulatedCluster.ready({
+    regions: ["eu"],
+    nodesPerRegion: 2,
+    partitions: 1,
+    waiting: ["eu-2"],
+  });
+  const options = { type: "multi", requestId: "ab".repeat(16) } as const;
+  cluster.delete("eu-1", "k", options);
+  cluster.put("eu-1", "k", "later", { type: "multi" });
+  move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+  cluster.waitUntil("all has moved", () => isMoved(cluster));
+  expect(cluster.delete("eu-2", "k", { ...options, isRetry: true }).kind).toBe("written");
+  expect(cluster.values("eu-2", "k", { type: "multi" })).toEqual(["later"]);
+  cluster.stopAll();
+});
+
+it("sessions that wait at a node are served when the partition leaves its region meanwhile", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], partitions: 1 });
+  const pending = [];
+  move(cluster, "eu-1", { "us-1": 0 });
+  for (let count = 0; !isMoved(cluster) && count < 5_000; count++) {
+    const written = cluster.put("eu-1", "k", "v", { ...QUORUM, session: new VersionVector() });
+    if (written.kind === "failed" || written.seen === undefined) throw new Error("not written");
+    for (const operation of [getOf("k"), putOf("other", "v")])
+      pending.push(cluster.begin("us-1", operation, { ...QUORUM, session: written.seen }));
+  }
+  const outcomes = pending.map((each) => cluster.waitFor(each));
+  expect(outcomes.filter(({ kind }) => kind === "failed")).toEqual([]);
   cluster.stopAll();
 });
 

@@ -373,6 +373,20 @@ describe("what only a removed member had", () => {
     cluster.stopAll();
   });
 
+  it("has nothing of a delete that found nothing", () => {
+    const cluster = kept({ partitions: 1 });
+    cluster.isolate("us-1");
+    cluster.delete("us-1", "absent", { ...ONE, type: "multi", requestId: "ab".repeat(16) });
+    cluster.put("us-1", "key", "v", ONE);
+    cluster.runFor(5_000);
+    cluster.node("eu-1").api.changeLayout({ kind: "give-up", nodeIds: ["us-1"] }, () => undefined);
+    cluster.runFor(5_000);
+    cluster.healAll();
+    cluster.waitUntil("it has ended", () => !cluster.node("us-1").isUp, 20_000);
+    expect(quarantineOf(cluster, "us-1")).toEqual(["key = v"]);
+    cluster.stopAll();
+  });
+
   it("has no copy of a sloppy write whose coordinator stays", () => {
     const cluster = kept({ regions: ["eu"], nodesPerRegion: 5, replicas: 2, partitions: 1 });
     const [coordinator = "", home = ""] = cluster.replicasOf("k");

@@ -19,7 +19,7 @@ type LookupResult =
       readonly acksReceived: number;
     }
   /** The request was applied, but too few replicas held it at the deadline. */
-  | { readonly kind: "found-short"; readonly acksReceived: number }
+  | { readonly kind: "found-short"; readonly required: number; readonly acksReceived: number }
   /** This replica has done the request, and nothing had to be changed. */
   | { readonly kind: "nothing-to-do"; readonly member: number }
   /** Every replica answered, none knows it, and none will apply it from now on. */
@@ -134,7 +134,8 @@ export class RequestLookup {
       return done({ kind: isUnknownEverywhere && !this.#isOutdated ? "nobody-knows" : "cannot-tell" });
     if (this.#found !== undefined && this.#tracker.isSatisfied && !this.#isOutdated)
       return done({ kind: "found", minted: this.#found, acksReceived: this.#tracker.answers });
-    if (remainingMs <= 0) return done({ kind: "found-short", acksReceived });
+    if (remainingMs <= 0)
+      return done({ kind: "found-short", required: this.#tracker.required, acksReceived });
     this.#environment.timers.after(Math.min(AGAIN_MS, remainingMs), () => this.run(done));
   }
 }

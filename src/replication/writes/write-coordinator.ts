@@ -6,13 +6,15 @@
  * A retry never applies a write twice (rule 17). The request id is looked up here and then at all other replicas. The
  * write is minted here only if every replica answers that it does not know the id and will not apply it.
  */
-import { type Actor, Context, type Hlc, VersionVector } from "../../causality/index.js";
+import { type Actor, actorMember, Context, type Hlc, VersionVector } from "../../causality/index.js";
 import {
   type Delta,
   encodeRowKey,
   encodeWriteToken,
+  FEATURES,
   type RowKey,
   type RowKeyRange,
+  receiptRowKey,
 } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
 import { mayCoordinate, type PartitionReplica } from "../../replica/index.js";
@@ -90,6 +92,7 @@ interface Gathered extends Found {
 }
 
 const NO_REQUEST = { requestId: undefined, following: 0 } as const;
+const NO_CHANGE = { payload: undefined, replaced: [] } as const;
 
 interface Minted {
   readonly actor: Actor;
@@ -219,7 +222,7 @@ export class WriteCoordinator {
         case "found":
           return this.#endAsBefore(write, result.minted, result.acksReceived);
         case "found-short":
-          return write.done(writeTimeout(requiredCount(write.parts), result.acksReceived));
+          return write.done(writeTimeout(result.required, result.acksReceived));
         case "nothing-to-do":
           return this.#endWithNothingAt(write, result.member);
         case "nobody-knows":
@@ -338,7 +341,23 @@ export class WriteCoordinator {
     if (write.options.session === undefined) return end();
     this.#pull(write, rowsReadFirst(write.operation), (result) => {
       if (result.kind === "failed") write.done(writeTimeout(requiredCount(write.parts), replicas));
-      else end(result.seen);
+      else if (!result.wasThere || write.operation.kind === "put") end(result.seen);
+      else this.#addSeenByAuthor(write, actorMember(minted.actor), result.seen, () => end(result.seen));
+    });
+  }
+
+  /**
+   * The level still shows rows that the write was to remove. Its author may know of a removal by others that the level lacks.
+   * A retry often comes because the author hangs, so the write does not fail without its answer.
+   */
+  #addSeenByAuthor(write: Write, author: number, seen: VersionVector, done: () => void): void {
+    const { clock, liveness, self, view } = this.#environment;
+    if (author === self.number || !liveness.isAlive(author) || !view.isVoter(write.replica.partition, author))
+      return done();
+    const deadlineMs = (clock.monotonicMs() + write.deadlineMs) / 2;
+    this.#readClockOf({ ...write, deadlineMs }, author, (outcome) => {
+      if (outcome.kind !== "failed" && outcome.seen !== undefined) seen.join(outcome.seen);
+      done();
     });
   }
 
@@ -454,14 +473,7 @@ export class WriteCoordinator {
         return this.#environment.commit.whenDurable(() =>
           this.#unlessOvertaken(write, () => this.#readFirst({ ...write, isSecondLook: true }, fallbacks)),
         );
-      const isDone = (): void => {
-        if (requestId !== undefined) this.#fences.done(requestId);
-      };
-      // The steps have removed everything. The last one stands for the write, also in the client's session.
-      if (lastStep !== undefined)
-        return this.#await({ ...write, done: endOf(write, isDone) }, [lastStep], fallbacks);
-      isDone();
-      return this.#endWithNothing(write, answers);
+      return this.#recordNothingLeft(write, answers, lastStep, fallbacks);
     }
     const deltas = intents.map(({ rowKey, row, intent }, index) =>
       write.replica.mint(actor, rowKey, row, intent, { requestId, following: intents.length - 1 - index }),
@@ -469,6 +481,44 @@ export class WriteCoordinator {
     write.minted?.();
     counters.add("writes_coordinated");
     this.#await(write, deltas, fallbacks);
+  }
+
+  /**
+   * Ends a write that has nothing to remove, or nothing after its steps. Its request id must be remembered all the same, because a repetition
+   * would remove what came since. A receipt takes the id to the other replicas, and with the log to later ones.
+   */
+  #recordNothingLeft(
+    write: Write,
+    answers: number,
+    lastStep: Delta | undefined,
+    fallbacks: WriteFallbacks | undefined,
+  ): void {
+    const { requestId } = write.options;
+    const end = (outcome?: Outcome): void => {
+      if (outcome?.kind === "failed") return write.done(outcome);
+      if (requestId !== undefined) this.#fences.done(requestId);
+      // If steps have removed everything, the last dot stands for the write, also in the client's session.
+      if (outcome !== undefined && lastStep !== undefined) write.done(outcome);
+      else this.#endWithNothing(write, answers);
+    };
+    const last = this.#mintReceipt(write) ?? lastStep;
+    if (last === undefined) end();
+    else this.#await({ ...write, done: end }, [last], fallbacks);
+  }
+
+  /** Undefined if the write has no request id, if a replica of an earlier version would show the receipt to its watches, or after damage. */
+  #mintReceipt({ minted, operation, options: { requestId }, replica }: Write): Delta | undefined {
+    const { actor, liveness, replicaPeers } = this.#environment;
+    const isEarlier = (member: number): boolean =>
+      liveness.isAlive(member) && liveness.featuresOf(member) < FEATURES.receipts;
+    if (requestId === undefined || replicaPeers(replica.partition).others.some(isEarlier)) return undefined;
+    const { bucket, key } = addressOf(operation);
+    const rowKey = receiptRowKey(bucket, key);
+    const row = replica.rows.readPending(rowKey);
+    if (row.damagedAt !== undefined) return undefined;
+    const receipt = replica.mint(actor, rowKey, row, NO_CHANGE, { requestId, following: 0 });
+    minted?.();
+    return receipt;
   }
 
   /** Chooses fallbacks for the replicas that are away. Undefined if too few nodes are alive even with them. */
@@ -534,15 +584,20 @@ export class WriteCoordinator {
 
   /** The same for a request that another replica remembers. This node may still lack what made the write unnecessary. */
   #endWithNothingAt(write: Write, member: number): void {
+    if (write.options.session === undefined) return write.done(this.#nothingToDo(1, undefined));
+    this.#readClockOf(write, member, (outcome) =>
+      write.done("seen" in outcome ? this.#nothingToDo(1, outcome.seen) : outcome),
+    );
+  }
+
+  /** For a write in a session. The outcome has the clock as `seen`, unless it is a failure. */
+  #readClockOf(write: Write, member: number, done: (outcome: Outcome) => void): void {
     const { operation, options, replica } = write;
-    if (options.session === undefined) return write.done(this.#nothingToDo(1, undefined));
     const { bucket, key } = addressOf(operation);
     // Any row of the partition tells the clock of its replica, and this one is small.
     const get = { kind: "get", address: { type: DataType.flag, bucket, key }, element: [] } as const;
     const timeoutMs = Math.max(1, write.deadlineMs - this.#environment.clock.monotonicMs());
-    this.#reads.read(get, { ...options, timeoutMs }, replica, [{ count: 1, members: [member] }], (outcome) =>
-      write.done("seen" in outcome ? this.#nothingToDo(1, outcome.seen) : outcome),
-    );
+    this.#reads.read(get, { ...options, timeoutMs }, replica, [{ count: 1, members: [member] }], done);
   }
 
   #nothingToDo(answers: number, seen: VersionVector | undefined): Outcome {
@@ -565,14 +620,6 @@ function halfCleared(write: Write): Write {
   const done = (outcome: Outcome): void =>
     write.done(outcome === LAYOUT_CHANGED ? CLEAR_INTERRUPTED : afterHalfClear(outcome));
   return { ...write, done };
-}
-
-/** Answers a write, and calls back first if it was done at its level. */
-function endOf({ done }: Write, isDone: () => void): Write["done"] {
-  return (outcome) => {
-    if (outcome.kind === "written") isDone();
-    done(outcome);
-  };
 }
 
 /** What was read of the ranges, where `rest` was not. */

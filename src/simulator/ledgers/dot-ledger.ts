@@ -11,7 +11,7 @@ import {
   type VersionVector,
   ZERO_HLC,
 } from "../../causality/index.js";
-import { openUnlessDamaged, type RowKey, readLogEntry, readRow } from "../../codec/index.js";
+import { isReceipt, openUnlessDamaged, type RowKey, readLogEntry, readRow } from "../../codec/index.js";
 import type { WorldObserver } from "../../runtime/simulated/index.js";
 import { dotOfLogKey, rowStoreKey, type StoreKey } from "../../storage/index.js";
 import { nameOfDot, partitionOf } from "./disk-record.js";
@@ -107,13 +107,16 @@ export class DotLedger {
     return second === undefined ? first : undefined;
   }
 
-  /** Returns a dot for each time that the request was applied. Empty if it never was, as far as disks show. */
+  /** Returns a dot for each time that the request was applied. Empty if it never was, as far as disks show, or if it changed nothing. */
   mintedBy(requestId: string): readonly MintedDot[] {
-    return [...(this.#byRequest.get(requestId)?.values() ?? [])].map((dot) => {
-      const { actor, counter, following, hlc, partition } = dot;
-      const { before, isInRow } = this.#minted.get(nameOfDot(dot.partition, dot)) ?? UNSEEN;
-      return { actor, counter: counter + following, hlc, partition, before, isInRow };
-    });
+    const dots = [...(this.#byRequest.get(requestId)?.values() ?? [])];
+    return dots
+      .filter(({ rowKey }) => rowKey === undefined || !isReceipt(rowKey))
+      .map((dot) => {
+        const { actor, counter, following, hlc, partition } = dot;
+        const { before, isInRow } = this.#minted.get(nameOfDot(dot.partition, dot)) ?? UNSEEN;
+        return { actor, counter: counter + following, hlc, partition, before, isInRow };
+      });
   }
 
   /** Notes that a node's disk may have lost data. */

@@ -5,7 +5,7 @@
  * An element is a number that names a row. A counter or a flag has only one row. In a set, a row is a member, and in a
  * map it is a leaf.
  */
-import { decodeRowKey, leafOf, mapElement, type RowKey, rowKeyType } from "../../codec/index.js";
+import { decodeRowKey, isReceipt, leafOf, mapElement, type RowKey, rowKeyType } from "../../codec/index.js";
 import { DataType, type Reading, ValueEncoding } from "../../crdt/index.js";
 import type { Action, Change, KeyAddress, Operation, Outcome } from "../../replication/index.js";
 import { BUCKET } from "./operations.js";
@@ -192,7 +192,7 @@ function shownIn(reading: Reading): Shown | undefined {
 /** The key of a row. Undefined if the row does not belong to a compound. */
 export function compoundKeyOf(rowKey: RowKey): string | undefined {
   const type = rowKeyType(rowKey);
-  if (type === DataType.register || type === DataType.multi) return undefined;
+  if (type === DataType.register || type === DataType.multi || isReceipt(rowKey)) return undefined;
   return decodeRowKey(rowKey).key.toString();
 }
 

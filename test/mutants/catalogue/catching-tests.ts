@@ -21,6 +21,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "own-flush-beside-compaction": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },
   "no-flush-beside-compaction": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },
   "empty-log-lost-nothing": { file: "test/unit/runtime/node/level/level-log.test.ts" },
+  "nothing-done-stays-with-its-node": { file: "test/simulation/layout-moves.test.ts" },
+  "session-waits-at-former-replica": { file: "test/simulation/layout-moves.test.ts" },
   "unfinished-store-is-damaged": { file: "test/unit/runtime/node/damaged-store.test.ts" },
   "id-written-in-place": { file: "test/unit/runtime/node/durable-files.test.ts" },
   "copied-rows-not-pending": { file: "test/unit/storage/batch.test.ts" },

@@ -246,8 +246,8 @@ export const WRITING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/write-coordinator.ts",
-        find: "      if (lastStep !== undefined)\n        return this.#await({ ...write, done: endOf(write, isDone) }, [lastStep], fallbacks);\n",
-        replace: "",
+        find: "this.#recordNothingLeft(write, answers, lastStep, fallbacks)",
+        replace: "this.#recordNothingLeft(write, answers, undefined, fallbacks)",
       },
     ],
   },
@@ -259,6 +259,35 @@ export const WRITING: readonly Mutant[] = [
       {
         file: "src/replication/writes/write-coordinator.ts",
         find: "      if (requestId !== undefined) this.#fences.done(requestId);\n",
+        replace: "",
+      },
+      {
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "this.#mintReceipt(write) ?? lastStep",
+        replace: "lastStep",
+      },
+    ],
+  },
+  {
+    name: "nothing-done-stays-with-its-node",
+    rule: "17, 25",
+    why: "a retry asks all replicas, so the one that found nothing to remove is among them",
+    edits: [
+      {
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "this.#mintReceipt(write) ?? lastStep",
+        replace: "lastStep",
+      },
+    ],
+  },
+  {
+    name: "session-waits-at-former-replica",
+    rule: "19, 25",
+    why: "a node that was a replica when a session began to wait is one when it ends",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "      if (!isFit) return this.#execute(operation, left, mayForward, done);\n",
         replace: "",
       },
     ],

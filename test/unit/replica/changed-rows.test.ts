@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { VersionVector } from "../../../src/causality/index.js";
-import type { RowKey } from "../../../src/codec/index.js";
+import { type RowKey, receiptRowKey } from "../../../src/codec/index.js";
 import { changedRows } from "../../../src/replica/index.js";
 import { B, C, clockOf } from "../crdt/row-builders.js";
 import { ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
@@ -42,6 +42,20 @@ describe("the rows that have changed since a position", () => {
     const f = new ReplicaFixture();
     log(f, B, ["a", "b", "c"]);
     expect(changedSince(f, NOTHING, (rowKey) => rowKey !== rowKeyOf("b"))).toEqual(keysOf(["a", "c"]));
+  });
+
+  it("leave out receipts, which change nothing", () => {
+    const f = new ReplicaFixture();
+    const entry = {
+      rowKey: receiptRowKey("b", Buffer.from("k")),
+      requestId: undefined,
+      following: 0,
+      hlc: 9n,
+    };
+    f.replica.addPointers([{ actor: C, counter: 1, entry }]);
+    f.replica.adopt(clockOf([C, 1]), undefined);
+    log(f, B, ["a"]);
+    expect(changedSince(f, NOTHING)).toEqual(keysOf(["a"]));
   });
 
   it("are complete where the log is longer than a page", () => {

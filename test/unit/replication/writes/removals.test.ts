@@ -1,8 +1,9 @@
 /** A removal that names no context removes what its level holds (rule 23), wherever that was acknowledged. */
 import { describe, expect, it, vi } from "vitest";
 import { type Dot, VersionVector } from "../../../../src/causality/index.js";
-import { encodeRowKey } from "../../../../src/codec/index.js";
+import { encodeRowKey, FEATURES, rowKeysBelow } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
+import { readChanges } from "../../../../src/replica/index.js";
 import type { Action, Operation, Outcome } from "../../../../src/replication/index.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
 import { deleteOf, getOf, putOf } from "../../../../src/simulator/index.js";
@@ -102,10 +103,58 @@ describe.each(CASES)("%s", (_name, add, remove, read, gone) => {
     expect(lab.execute(3, read, QUORUM)).toMatchObject(gone);
   });
 
+  it("is not removed by the repetition of a removal that found nothing, whose node is lost", () => {
+    const lab = new Lab({ eu: 3 });
+    const request = { ...QUORUM, requestId: "ab".repeat(16) };
+    lab.execute(1, remove, request);
+    lab.dead.add(1);
+    lab.loses = (_message, from, to) => from === 1 || to === 1;
+    lab.execute(2, add, QUORUM);
+    expect(acksOf(lab.execute(3, remove, { ...request, isRetry: true }))).toBe(2);
+    expect(lab.execute(3, read, QUORUM)).not.toMatchObject(gone);
+  });
+
   it("counts the replicas that said so where nothing was there", () => {
     const lab = new Lab({ eu: 3 });
     expect(acksOf(lab.execute(2, remove, QUORUM))).toBeGreaterThanOrEqual(2);
     expect(acksOf(lab.execute(2, remove, ONE))).toBeGreaterThanOrEqual(1);
+  });
+});
+
+describe("a removal that finds nothing", () => {
+  const remove = update(DataType.set, [], REMOVE);
+  const request = { ...QUORUM, requestId: "ab".repeat(16) };
+
+  it("leaves no row, and nothing that a watch shows", () => {
+    const lab = new Lab({ eu: 3 });
+    lab.execute(1, remove, request);
+    const { replica } = lab.node(1);
+    const [since, range] = [
+      new VersionVector(),
+      rowKeysBelow(encodeRowKey(DataType.set, "b", Buffer.from("k"))),
+    ];
+    const page = readChanges(replica, { range, since, seen: since, hasRows: true }, 1_000);
+    expect(replica.clock.dots).toHaveLength(1);
+    expect(page).toMatchObject({ rows: [], position: replica.durableClock });
+    expect(lab.execute(1, list(DataType.set), QUORUM)).toMatchObject(NOTHING_LISTED);
+  });
+
+  it("fails if its receipt does not reach its level, also when it is repeated", () => {
+    const lab = new Lab({ eu: 3 });
+    lab.loses = ({ type }) => type === "delta";
+    for (const isRetry of [false, true])
+      expect(lab.execute(1, remove, { ...request, isRetry })).toMatchObject({ reason: "QUORUM_TIMEOUT" });
+  });
+
+  it("is remembered by its node alone beside a replica of an earlier version", () => {
+    const lab = new Lab({ eu: 3 });
+    const { environment, replica } = lab.node(1);
+    vi.spyOn(environment.liveness, "featuresOf").mockReturnValue(FEATURES.receipts - 1);
+    lab.execute(1, remove, request);
+    expect(replica.clock.dots).toEqual([]);
+    lab.execute(1, update(DataType.set, [], ADD), QUORUM);
+    lab.execute(2, remove, { ...request, isRetry: true });
+    expect(lab.execute(1, list(DataType.set), QUORUM)).not.toMatchObject(NOTHING_LISTED);
   });
 });
 
@@ -189,6 +238,15 @@ describe("a session that removes what another client has removed already", () =>
     const request = { ...ONE, session, requestId: "ab".repeat(16) };
     lab.execute(2, clear, request);
     expect(hasSeen(lab.execute(3, clear, { ...request, isRetry: true }), removal)).toBe(true);
+  });
+
+  it("gets an answer to that request although the first node hangs", () => {
+    const { lab } = removedAt1();
+    const request = { ...ONE, session, requestId: "ab".repeat(16) };
+    lab.execute(2, clear, request);
+    lab.runFor(200);
+    lab.loses = (message, from, to) => from === 2 || (message.type === "delta" && to === 3);
+    expect(lab.execute(3, clear, { ...request, isRetry: true }).kind).toBe("written");
   });
 
   it("has seen it when there was more to remove", () => {

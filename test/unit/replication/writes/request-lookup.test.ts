@@ -17,13 +17,22 @@ function begin(lab: Lab, parts: () => readonly QuorumPart[]): { kind?: string } 
   const { environment, replica } = lab.node(1);
   const deadlineMs = environment.clock.monotonicMs() + 1_000;
   const result: { kind?: string } = {};
-  new RequestLookup(environment, replica, REQUEST_ID, { parts, deadlineMs }).run(({ kind }) => {
-    result.kind = kind;
-  });
+  new RequestLookup(environment, replica, REQUEST_ID, { parts, deadlineMs }).run((found) =>
+    Object.assign(result, found),
+  );
   return result;
 }
 
 describe("the lookup of a request while its partition moves", () => {
+  it("tells how many replicas the present layout needs, if too few have the write", () => {
+    const lab = new Lab({ eu: 3 });
+    let parts = FORMER;
+    const result = begin(lab, () => parts);
+    parts = [...FORMER, ...PRESENT];
+    lab.runFor(1_500);
+    expect(result).toEqual({ kind: "found-short", required: 4, acksReceived: 2 });
+  });
+
   it("counts the replicas of the present layout, and not those of the one that it began with", () => {
     const lab = new Lab({ eu: 3 });
     lab.loses = (message, _from, to) => message.type === "delta" && to === 3;

@@ -127,7 +127,7 @@ it("lets a session see the removal that made its delete unnecessary, though the 
   lab.execute(2, deleteOf("k", "multi"), AT_ONE);
   lab.node(1).replica.join(rowKey, rowState(replica.rows.readDurable(rowKey), replica.clock));
   const outcome = lab.execute(1, deleteOf("k", "multi"), request);
-  expect(outcome.kind === "written" && outcome.seen?.entries()).toEqual([[environment.actor, 2]]);
+  expect(outcome.kind === "written" && outcome.seen?.entries()).toContainEqual([environment.actor, 2]);
 });
 
 describe("a clear", () => {
