@@ -8,6 +8,7 @@ import type { PeerAddress } from "../transport.js";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, nextBackoffMs } from "./grpc-backoff.js";
 import type { Ending } from "./grpc-ending.js";
 import { type DialSettings, type IncomingEnding, IncomingStream } from "./grpc-incoming-stream.js";
+import { PeerName } from "./grpc-peer-name.js";
 
 export interface DialerOptions extends DialSettings {
   readonly log: Log;
@@ -27,6 +28,7 @@ interface DialerEvents {
 
 export class PeerDialer {
   readonly #peer: PeerAddress;
+  readonly #name: PeerName;
   readonly #options: DialerOptions;
   readonly #events: DialerEvents;
   #stream: IncomingStream | undefined;
@@ -37,6 +39,7 @@ export class PeerDialer {
 
   constructor(peer: PeerAddress, options: DialerOptions, events: DialerEvents) {
     this.#peer = peer;
+    this.#name = new PeerName(peer.address);
     this.#options = options;
     this.#events = events;
   }
@@ -50,7 +53,7 @@ export class PeerDialer {
   dial(): void {
     clearTimeout(this.#redialTimer);
     try {
-      this.#stream = new IncomingStream(this.#peer, this.#events.nextLinkId(), this.#options, {
+      this.#stream = new IncomingStream(this.#peer, this.#name, this.#events.nextLinkId(), this.#options, {
         onGreeted: () => this.#events.onGreeted(),
         onFrame: (frame) => this.#events.onFrame(frame),
         onOver: (ending) => this.#over(ending),

@@ -13,6 +13,7 @@ import { inflated } from "./grpc-compression.js";
 import type { Ending } from "./grpc-ending.js";
 import { decodeHello, encodeHello } from "./grpc-hello.js";
 import { channelOptions, DIAL_TIMEOUT_MS, type GrpcTransportLimits } from "./grpc-limits.js";
+import type { PeerName } from "./grpc-peer-name.js";
 
 export interface DialSettings {
   readonly self: PeerHello;
@@ -53,14 +54,21 @@ export class IncomingStream {
   #upSinceMs: number | undefined;
 
   /** Dials. Throws when gRPC cannot read the address. */
-  constructor(peer: PeerAddress, linkId: string, settings: DialSettings, events: IncomingEvents) {
+  constructor(
+    peer: PeerAddress,
+    name: PeerName,
+    linkId: string,
+    settings: DialSettings,
+    events: IncomingEvents,
+  ) {
     this.#peer = peer;
     this.linkId = linkId;
     this.#events = events;
     this.#limits = settings.limits;
     const credentials = new ClosingCredentials(settings.credentials);
     this.#credentials = credentials;
-    const client = new PeerServiceClient(peer.address, credentials, channelOptions(settings.limits));
+    const { options, target } = name.channel(channelOptions(settings.limits));
+    const client = new PeerServiceClient(target, credentials, options);
     const call = client.exchange();
     this.#hangUp = () => {
       call.cancel();

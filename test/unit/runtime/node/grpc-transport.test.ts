@@ -1,6 +1,7 @@
 import { createServer } from "node:net";
-import { credentials } from "@grpc/grpc-js";
+import { credentials, ServerCredentials } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { makeAuthority, makeNodeCertificate } from "../../../../src/cli/certs/authority.js";
 import { DIAL_TIMEOUT_MS } from "../../../../src/runtime/node/grpc-limits.js";
 import type { PeerHello } from "../../../../src/runtime/transport.js";
 import { PeerServiceClient } from "../../../../src/wire/index.js";
@@ -45,6 +46,22 @@ describe("GrpcTransport", () => {
     await until(() => one.hellos.length === 1 && two.hellos.length === 1);
     expect(one.hellos).toEqual([two.hello]);
     expect(two.hellos).toEqual([one.hello]);
+  });
+
+  it("dials a peer by its host name, which is all that its certificate has to name", async () => {
+    const authority = await makeAuthority("nodes", 1);
+    const { cert, key } = await makeNodeCertificate(authority, ["localhost"], 1);
+    const tls = () => ({
+      serverCredentials: ServerCredentials.createSsl(null, [
+        { cert_chain: Buffer.from(cert), private_key: Buffer.from(key) },
+      ]),
+      channelCredentials: credentials.createSsl(Buffer.from(authority.cert)),
+    });
+    const [one, two] = [await started(1, tls()), await started(2, tls())];
+    for (const node of [one, two]) node.address = node.address.replace("127.0.0.1", "localhost");
+    acquaint(one, two);
+    await until(() => one.events.length === 1 && two.events.length === 1);
+    expect([one.events, two.events]).toEqual([["up 2"], ["up 1"]]);
   });
 
   it("links three nodes, and each frame reaches the one it is for", async () => {
