@@ -1,5 +1,6 @@
 /** The gRPC server that clients and operators speak to: KvService, AdminService, health, and reflection by option. */
 import { Server, type ServerCredentials } from "@grpc/grpc-js";
+import { AcceptedSockets } from "../runtime/node/index.js";
 import { describedFiles, kvService } from "../wire/index.js";
 import { gate } from "./access/gate.js";
 import { OpenCalls } from "./access/open-calls.js";
@@ -31,6 +32,7 @@ export class ClientPort {
   readonly #unsent = new CallsInFlight();
   /** Undefined until the port is bound. */
   #bound: string | undefined;
+  #sockets: AcceptedSockets | undefined;
 
   private constructor(parts: ClientPortParts) {
     this.#parts = parts;
@@ -63,6 +65,7 @@ export class ClientPort {
     if (this.#bound !== undefined) this.#server.drain(this.#bound, CLOSE_LIMIT_MS);
     const closed = new Promise<void>((done) => this.#server.tryShutdown(() => done()));
     if (!(await endsWithin(CLOSE_LIMIT_MS, closed))) this.#server.forceShutdown();
+    this.#sockets?.close();
   }
 
   #bind(address: HostPort): Promise<number> {
@@ -70,6 +73,7 @@ export class ClientPort {
       this.#server.bindAsync(formatHostPort(address), this.#parts.credentials, (error, port) => {
         if (error === null) {
           this.#bound = formatHostPort({ ...address, port });
+          this.#sockets = new AcceptedSockets(this.#server);
           resolve(port);
           return;
         }

@@ -6,6 +6,7 @@ import { Server, type ServerCredentials, type ServerDuplexStream, status } from 
 import { type peer, peerService, statusMessage } from "../../wire/index.js";
 import { type GrpcTransportLimits, serverOptions } from "./grpc-limits.js";
 import { type OutgoingEvents, OutgoingStream } from "./grpc-outgoing-stream.js";
+import { AcceptedSockets } from "./grpc-sockets.js";
 
 /** How long a closing server waits for its peers to let go. */
 const DRAIN_MS = 1_000;
@@ -35,6 +36,7 @@ export class PeerAcceptor {
   #events: OutgoingEvents | undefined;
   /** Where it listens; undefined until it does. */
   #bound: string | undefined;
+  #sockets: AcceptedSockets | undefined;
   #listening: Promise<number> | undefined;
   #closed: Promise<void> | undefined;
 
@@ -67,6 +69,7 @@ export class PeerAcceptor {
       this.#server.bindAsync(address, credentials, (error, port) => {
         if (error === null) {
           this.#bound = address.replace(/:\d+$/, `:${port}`);
+          this.#sockets = new AcceptedSockets(this.#server);
           resolve(port);
         } else reject(new Error(`cannot listen for peers on ${address}: ${error.message}`, { cause: error }));
       });
@@ -100,13 +103,14 @@ export class PeerAcceptor {
     // `forceShutdown` would cut nothing: it knows connections by channelz, which is off.
     if (this.#bound !== undefined) this.#server.drain(this.#bound, DRAIN_MS);
     await new Promise<void>((resolve) => {
-      // A connection that is still shaking hands over TLS is not cut, and ends by itself.
+      // A connection that is still shaking hands over TLS is not drained.
       const limit = setTimeout(resolve, 2 * DRAIN_MS);
       this.#server.tryShutdown(() => {
         clearTimeout(limit);
         resolve();
       });
     });
+    this.#sockets?.close();
   }
 
   #accept(call: ExchangeCall): void {

@@ -4,6 +4,7 @@ export { createOnce, replaceDurably } from "./durable-files.js";
 export { freeBytes } from "./free-space.js";
 export { JoinLaterError } from "./grpc-acceptor.js";
 export { limitsFor } from "./grpc-limits.js";
+export { AcceptedSockets } from "./grpc-sockets.js";
 export { GrpcTransport } from "./grpc-transport.js";
 export type { LevelDatabase } from "./level/level-database.js";
 export { LevelStore } from "./level/level-store.js";
