@@ -130,14 +130,16 @@ export class NodeMarkFile implements MarkFile {
   }
 
   #openFile(): OpenMark {
+    let descriptor: number | undefined;
     try {
       makeFolder(dirname(this.#path));
-      const descriptor = openOrMake(this.#path);
+      descriptor = openOrMake(this.#path);
       // What an earlier process wrote may not have been flushed yet, and is taken for flushed from here on.
       fdatasyncSync(descriptor);
       const sequences = this.#readSlots().map((slot) => slot?.sequence ?? -1);
       return { descriptor, sequences, flushed: newestIn(sequences) };
     } catch (error) {
+      if (descriptor !== undefined) closeSync(descriptor);
       throw toStoreError(error, `cannot open ${this.#path}`);
     }
   }

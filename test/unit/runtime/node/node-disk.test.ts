@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
-import { mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
+import { readdirSync } from "node:fs";
+import { mkdir, mkdtemp, readdir, readFile, rm, symlink, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -421,3 +422,14 @@ function tearUnflushedSlots(onDisk: Buffer, now: Buffer): Buffer {
   }
   return torn;
 }
+
+test.runIf(process.platform === "linux")(
+  "a mark that cannot be flushed leaves no file open, however often it is tried",
+  async () => {
+    await symlink("/dev/null", join(folder, "mark"));
+    const before = readdirSync("/proc/self/fd").length;
+    for (let times = 0; times < 20; times++)
+      expect(() => disk.mark.write(Buffer.of(1))).toThrow("cannot open");
+    expect(readdirSync("/proc/self/fd").length).toBeLessThan(before + 10);
+  },
+);
