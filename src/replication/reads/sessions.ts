@@ -114,7 +114,7 @@ export function dotsSeen(context: Context): VersionVector {
 
 const LOST = failure(
   "SESSION_LOST",
-  "the session has seen writes of a node that has restarted since, and it is unknown whether they survived; nothing was done: begin a new session",
+  "the session has seen writes of a node that has restarted or was given up since, and it is unknown whether they survived; nothing was done: begin a new session",
 );
 
 function behind(replica: PartitionReplica, dots: VersionVector): Failure {
