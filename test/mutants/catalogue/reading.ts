@@ -226,6 +226,54 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "lookup-for-each-dial",
+    rule: "links",
+    why: "a lookup of a name ends with the dial that began it",
+    edits: [
+      {
+        file: "src/runtime/node/grpc-peer-name.ts",
+        find: "if (!this.#isLookingUp) void",
+        replace: "void",
+      },
+    ],
+  },
+  {
+    name: "silent-socket-closes-itself",
+    rule: "links",
+    why: "gRPC closes the socket of a session that it has ended",
+    edits: [
+      {
+        file: "src/runtime/node/grpc-sockets.ts",
+        find: "      if (seen.silentLooks >= SILENT_LOOKS_MAX) socket.destroy();\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "stalled-link-is-full",
+    rule: "pipelines",
+    why: "requests that wait to be sent say nothing about their node",
+    edits: [
+      {
+        file: "src/client/connection/pipelined-operation.ts",
+        find: "this.backlog?.isMoving === true",
+        replace: "this.backlog !== undefined",
+      },
+    ],
+  },
+  {
+    name: "writes-expect-large-answers",
+    rule: "pipelines",
+    why: "each operation under way may have an answer of the average size",
+    edits: [
+      {
+        file: "src/server/pipeline/call.ts",
+        find: "hasRoomBeside(this.#readsUnderWay)",
+        replace: "hasRoomBeside(this.#underWay)",
+      },
+    ],
+  },
+  {
     name: "unfinished-store-is-damaged",
     rule: "12",
     why: "LevelDB flushes each MANIFEST before CURRENT names it",
