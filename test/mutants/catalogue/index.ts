@@ -11,6 +11,7 @@ import { MERGING } from "./merging.js";
 import { MOVING } from "./moving.js";
 import { READING } from "./reading.js";
 import { REMOVING } from "./removing.js";
+import { RUNNING } from "./running.js";
 import { SENDING } from "./sending.js";
 import { STANDING_IN } from "./standing-in.js";
 import { TYPING } from "./typing.js";
@@ -32,4 +33,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...READING,
   ...ADMITTING,
   ...MOVING,
+  ...RUNNING,
 ];

@@ -1,0 +1,149 @@
+/** The bugs of real disks and connections: LevelDB, files, names, sockets and pipelines. The simulator has none of these, so tests catch them. */
+import type { Mutant } from "../mutant.js";
+
+export const RUNNING: readonly Mutant[] = [
+  {
+    name: "snapshot-left-open",
+    rule: "snapshots",
+    why: "a snapshot of LevelDB costs nothing but room on the disk",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-moment.ts",
+        find: "    snapshot.close().catch(doNothing);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "cleared-range-not-compacted",
+    rule: "25",
+    why: "LevelDB frees the room of removed keys by itself",
+    edits: [
+      {
+        file: "src/node/held-partitions.ts",
+        find: "      else commit.compact([...markedRowRanges(partition), ...logRanges(partition, false)]);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "own-flush-beside-compaction",
+    rule: "2",
+    why: "LevelDB reports a failed flush as an error, whatever else it is doing",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-store.ts",
+        find: " && !this.#compactor.isCompacting;",
+        replace: ";",
+      },
+    ],
+  },
+  {
+    name: "no-flush-beside-compaction",
+    rule: "1",
+    why: "a compaction writes the memory to a table, so the log needs no flush",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-store.ts",
+        find: "if (flushesAllLogs) await",
+        replace: "if (flushesAllLogs && !this.#compactor.isCompacting) await",
+      },
+    ],
+  },
+  {
+    name: "empty-log-lost-nothing",
+    rule: "12",
+    why: "a gap in the numbers of changes lies between two batches",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-log.ts",
+        find: "let next = manifest === undefined ? undefined : manifest.lastChange + 1;",
+        replace: "let next: number | undefined;",
+      },
+    ],
+  },
+  {
+    name: "lookup-for-each-dial",
+    rule: "links",
+    why: "a lookup of a name ends with the dial that began it",
+    edits: [
+      {
+        file: "src/runtime/node/grpc-peer-name.ts",
+        find: "if (!this.#isLookingUp) void",
+        replace: "void",
+      },
+    ],
+  },
+  {
+    name: "silent-socket-closes-itself",
+    rule: "links",
+    why: "gRPC closes the socket of a session that it has ended",
+    edits: [
+      {
+        file: "src/runtime/node/grpc-sockets.ts",
+        find: "      if (seen.silentLooks >= SILENT_LOOKS_MAX) socket.destroy();\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "stalled-link-is-full",
+    rule: "pipelines",
+    why: "requests that wait to be sent say nothing about their node",
+    edits: [
+      {
+        file: "src/client/connection/pipelined-operation.ts",
+        find: "this.backlog?.isMoving === true",
+        replace: "this.backlog !== undefined",
+      },
+    ],
+  },
+  {
+    name: "writes-expect-large-answers",
+    rule: "pipelines",
+    why: "each operation under way may have an answer of the average size",
+    edits: [
+      {
+        file: "src/server/pipeline/call.ts",
+        find: "hasRoomBeside(this.#readsUnderWay)",
+        replace: "hasRoomBeside(this.#underWay)",
+      },
+    ],
+  },
+  {
+    name: "unfinished-store-is-damaged",
+    rule: "12",
+    why: "LevelDB flushes each MANIFEST before CURRENT names it",
+    edits: [
+      {
+        file: "src/runtime/node/node-disk.ts",
+        find: "(await removeUnfinishedStore(this.#storeFolder))",
+        replace: "false",
+      },
+    ],
+  },
+  {
+    name: "id-written-in-place",
+    rule: "12",
+    why: "a file that is flushed right after it was made is never found empty",
+    edits: [
+      {
+        file: "src/runtime/node/durable-files.ts",
+        find: "    writeFileSync(partial, text, { flush: true });\n    if (!linkUnlessTaken(partial, path)) return false;\n",
+        replace: '    writeFileSync(path, text, { flag: "wx", flush: true });\n',
+      },
+    ],
+  },
+  {
+    name: "full-page-not-verified",
+    rule: "snapshots",
+    why: "a scan that has filled its page need not end its iterator",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-iterator.ts",
+        find: "while (entries.length <= count)",
+        replace: "while (entries.length < count)",
+      },
+    ],
+  },
+];
