@@ -63,6 +63,50 @@ it("a delete that found nothing is not applied when it is repeated after its par
   cluster.stopAll();
 });
 
+it.each([
+  ["is added", "EACH_QUORUM", "LOCAL_QUORUM"],
+  ["leaves", "EACH_QUORUM", "LOCAL_QUORUM"],
+  ["is added", "ALL", "LOCAL_ONE"],
+  ["leaves", "ALL", "LOCAL_ONE"],
+] as const)("a region that %s shows the writes at %s to reads at %s", (change, written, read) => {
+  const isAdded = change === "is added";
+  const stale: string[] = [];
+  for (let seed = 1; seed <= 3; seed++) {
+    const cluster = SimulatedCluster.ready({
+      seed,
+      regions: ["eu", "us"],
+      partitions: 1,
+      waiting: isAdded ? ["us-1"] : [],
+    });
+    // The new region gets writes late, as long as nobody waits for it.
+    if (isAdded) cluster.messageFaults.disturb(1, 2, { dropDelta: 0.5 }, 60_000);
+    move(cluster, "eu-1", { "us-1": isAdded ? 1 : 0 });
+    let acknowledged = 0;
+    const write = (value: number): void =>
+      cluster.submit(
+        cluster.node("eu-1"),
+        putOf("k", `${value}`),
+        { consistency: { level: written } },
+        ({ kind }) => {
+          if (kind === "written") acknowledged = value;
+          if (!isMoved(cluster)) write(value + 1);
+        },
+      );
+    write(1);
+    for (let steps = 0; !isMoved(cluster) && steps < 10_000; steps++) {
+      const least = acknowledged;
+      cluster.submit(cluster.node("us-1"), getOf("k"), { consistency: { level: read } }, (outcome) => {
+        const value = outcome.kind === "read" ? Number(outcome.values[0]?.data ?? 0) : least;
+        if (value < least) stale.push(`seed ${seed}: ${value} after ${least}`);
+      });
+      cluster.runFor(5);
+    }
+    expect([isMoved(cluster), acknowledged > 0]).toEqual([true, true]);
+    cluster.stopAll();
+  }
+  expect(stale).toEqual([]);
+});
+
 it("sessions that wait at a node are served when the partition leaves its region meanwhile", () => {
   const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], partitions: 1 });
   const pending = [];

@@ -49,11 +49,12 @@ export class Levels {
   }
 
   #partsOf(consistency: Consistency, sets: LevelSets): readonly QuorumPart[] | Failure {
-    const isLocal = "level" in consistency && consistency.level.startsWith("LOCAL_");
-    // A region that is new to the partition, or leaves it, is in one of two sets. The other set has no local part.
-    const asked = isLocal && sets.length > 1 ? sets.filter((set) => set.has(this.#region)) : sets;
+    // A region that is new to the partition, or leaves it, is in one of two sets. In the other set, the first region stands in for it.
+    // Otherwise a local level would share no replica with the operations that go by that set alone.
+    const regionIn = (set: LevelSets[number]): string =>
+      sets.length === 1 || set.has(this.#region) ? this.#region : ([...set.keys()][0] ?? this.#region);
     try {
-      return asked.flatMap((set) => quorumParts(consistency, set, this.#region));
+      return sets.flatMap((set) => quorumParts(consistency, set, regionIn(set)));
     } catch (error) {
       if (error instanceof ConsistencyError) return badRequest("options.consistency", error.message);
       throw error;

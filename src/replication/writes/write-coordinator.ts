@@ -40,7 +40,7 @@ import type {
   Outcome,
   WriteOperation,
 } from "../operations/operation.js";
-import { countAvailable, type QuorumPart, requiredCount } from "../operations/quorum.js";
+import { countAvailable, DEFAULT_CONSISTENCY, type QuorumPart, requiredCount } from "../operations/quorum.js";
 import type { Pulled, PulledRows } from "../reads/level-pull.js";
 import type { ReadCoordinator } from "../reads/read-coordinator.js";
 import { dotsSeen } from "../reads/sessions.js";
@@ -315,6 +315,9 @@ export class WriteCoordinator {
     const { buckets, self, view } = this.#environment;
     const isOrdered = options.isOrdered ?? buckets.of(addressOf(operation).bucket).isOrdered;
     if (isOrdered !== undefined) return isOrdered;
+    // While its region is added or leaves, this level needs another region, too.
+    const { consistency = DEFAULT_CONSISTENCY } = options;
+    if ("level" in consistency && consistency.level === "LOCAL_QUORUM") return true;
     const local = view.replicasIn(replica.partition, self.region);
     for (const { members } of parts) for (const member of members) if (!local.includes(member)) return false;
     return true;

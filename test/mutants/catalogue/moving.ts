@@ -148,6 +148,31 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "local-level-in-one-set",
+    rule: "25",
+    why: "a set without a replica in this region has no part in a local level",
+    edits: [
+      {
+        file: "src/replication/operations/levels.ts",
+        find: "return sets.flatMap((set) =>",
+        replace:
+          'return sets.flatMap((set) => !set.has(this.#region) && "level" in consistency && consistency.level.startsWith("LOCAL_") ? [] :',
+      },
+    ],
+  },
+  {
+    name: "unordered-while-region-moves",
+    rule: "24, 25",
+    why: "a level that needs another region goes by the stamps",
+    edits: [
+      {
+        file: "src/replication/writes/write-coordinator.ts",
+        find: '    if ("level" in consistency && consistency.level === "LOCAL_QUORUM") return true;\n',
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "former-replica-drops-at-once",
     rule: "25",
     why: "the next replicas have caught up, so a former one has nothing that they lack",

@@ -1,9 +1,10 @@
 /** Of two writes of a register the one that began after the other was acknowledged wins, whatever the clocks say (rule 24). */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { FEATURES } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import type { Operation, OperationOptions, Outcome } from "../../../../src/replication/index.js";
+import { Levels } from "../../../../src/replication/operations/levels.js";
 import { StampQuorum } from "../../../../src/replication/writes/stamp-quorum.js";
 import { SharedTimer } from "../../../../src/runtime/index.js";
 import { deleteOf, getOf, putOf } from "../../../../src/simulator/index.js";
@@ -70,6 +71,17 @@ describe("a write through a node with a slow clock", () => {
     expect(put({ eu: 3 }, { isOrdered: false })).toEqual(["first"]);
     expect(put({ eu: 2, us: 1 }, {})).toEqual(["first"]);
     expect(put({ eu: 2, us: 1 }, { isOrdered: true })).toEqual(["second"]);
+  });
+
+  it("wins at the default level, too, while that needs another region because its own one moves", () => {
+    const lab = labAfter(putOf("k", "first"), { eu: 2, us: 1 });
+    const parts = vi.spyOn(Levels.prototype, "of").mockReturnValue([
+      { count: 2, members: [1, 2] },
+      { count: 1, members: [3] },
+    ]);
+    onTestFinished(() => parts.mockRestore());
+    lab.execute(2, putOf("k", "second"), { consistency: undefined });
+    expect(valuesOf(lab.execute(3, getOf("k"), QUORUM))).toEqual(["second"]);
   });
 });
 
