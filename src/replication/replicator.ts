@@ -185,14 +185,14 @@ export class Replicator {
     this.#reads = new ReadCoordinator(environment, this.#votes, this.#ranges, (peer) =>
       this.catchUp.isServing(peer),
     );
-    this.#writes = new WriteCoordinator(
-      environment,
+    this.#writes = new WriteCoordinator(environment, {
       deltaSender,
-      this.#reads,
-      this.#fences,
-      this.#rowRepair,
-      this.#levels,
-    );
+      reads: this.#reads,
+      fences: this.#fences,
+      rowRepair: this.#rowRepair,
+      levels: this.#levels,
+      featureLevel: this.featureLevel,
+    });
     const fetch = (partition: number): void => this.#antiEntropy.fetch(partition);
     this.sessions = new Sessions(environment, this.peerClocks, fetch);
     this.coordinator = new Coordinator(environment, {

@@ -216,3 +216,12 @@ describe("without a live replica in the region", () => {
     cluster.stopAll();
   });
 });
+
+it("a sloppy delete that finds nothing tells of the fallback that keeps its receipt", () => {
+  const given = scene();
+  killBoth(given);
+  const options = { ...SLOPPY, type: "multi", requestId: "ab".repeat(16) } as const;
+  const outcome = given.cluster.delete(given.coordinator, "k", options);
+  expect(outcome).toMatchObject({ acksReceived: 1, fallbackAcks: 1 });
+  given.cluster.stopAll();
+});

@@ -1,5 +1,5 @@
 /**
- * Request ids that this replica will not apply (rule 17), although it has no dot of them:
+ * Request ids that this replica will not apply (rule 17), whether or not it has a dot of them:
  *
  * - Promised ids: a retry at another node asked this replica for the id, got the answer "unknown here", and may have
  *   been applied there since. If a late attempt arrives here, the fence stops it.

@@ -21,6 +21,7 @@ import { mayCoordinate, type PartitionReplica } from "../../replica/index.js";
 import { SharedTimer } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
+import type { FeatureLevel } from "../gossip/feature-level.js";
 import { WriteFallbacks } from "../hints/write-fallbacks.js";
 import {
   afterHalfClear,
@@ -92,6 +93,8 @@ interface Gathered extends Found {
 }
 
 const NO_REQUEST = { requestId: undefined, following: 0 } as const;
+/** How long a repeated removal waits for the clock of its author, beyond two round trips. */
+const AUTHOR_WAIT_MS = 50;
 const NO_CHANGE = { payload: undefined, replaced: [] } as const;
 
 interface Minted {
@@ -100,6 +103,15 @@ interface Minted {
   readonly hlc: Hlc;
   /** Unknown if an earlier attempt has minted it. */
   readonly rowKey?: RowKey;
+}
+
+interface Parts {
+  readonly deltaSender: DeltaSender;
+  readonly featureLevel: Pick<FeatureLevel, "refusalOf">;
+  readonly fences: RequestFences;
+  readonly levels: Levels;
+  readonly reads: ReadCoordinator;
+  readonly rowRepair: RowRepair;
 }
 
 export class WriteCoordinator {
@@ -114,15 +126,13 @@ export class WriteCoordinator {
   /** The last one that a write was minted into. */
   #batch: MintedBatch<Write> | undefined;
   readonly #levels: Levels;
+  readonly #featureLevel: Parts["featureLevel"];
 
   constructor(
     environment: Environment,
-    deltaSender: DeltaSender,
-    reads: ReadCoordinator,
-    fences: RequestFences,
-    rowRepair: RowRepair,
-    levels: Levels,
+    { deltaSender, featureLevel, fences, levels, reads, rowRepair }: Parts,
   ) {
+    this.#featureLevel = featureLevel;
     this.#levels = levels;
     this.#environment = environment;
     this.#deltaSender = deltaSender;
@@ -350,14 +360,16 @@ export class WriteCoordinator {
   }
 
   /**
-   * The level still shows rows that the write was to remove. Its author may know of a removal by others that the level lacks.
-   * A retry often comes because the author hangs, so the write does not fail without its answer.
+   * The rows of a repeated removal are not empty at its level. Its author may know of a removal by others that the level lacks.
+   * A retry often comes because the author hangs, so the write waits only briefly, and does not fail without the answer.
    */
   #addSeenByAuthor(write: Write, author: number, seen: VersionVector, done: () => void): void {
     const { clock, liveness, self, view } = this.#environment;
     if (author === self.number || !liveness.isAlive(author) || !view.isVoter(write.replica.partition, author))
       return done();
-    const deadlineMs = (clock.monotonicMs() + write.deadlineMs) / 2;
+    const nowMs = clock.monotonicMs();
+    const deadlineMs =
+      nowMs + Math.min(AUTHOR_WAIT_MS + 2 * liveness.roundTripMs(author), (write.deadlineMs - nowMs) / 2);
     this.#readClockOf({ ...write, deadlineMs }, author, (outcome) => {
       if (outcome.kind !== "failed" && outcome.seen !== undefined) seen.join(outcome.seen);
       done();
@@ -487,7 +499,7 @@ export class WriteCoordinator {
   }
 
   /**
-   * Ends a write that has nothing to remove, or nothing after its steps. Its request id must be remembered all the same, because a repetition
+   * Ends a removal that finds nothing, or a clear whose earlier steps have removed everything. Its request id must be remembered all the same, because a repetition
    * would remove what came since. A receipt takes the id to the other replicas, and with the log to later ones.
    */
   #recordNothingLeft(
@@ -500,21 +512,24 @@ export class WriteCoordinator {
     const end = (outcome?: Outcome): void => {
       if (outcome?.kind === "failed") return write.done(outcome);
       if (requestId !== undefined) this.#fences.done(requestId);
+      if (outcome?.kind !== "written") return this.#endWithNothing(write, answers);
       // If steps have removed everything, the last dot stands for the write, also in the client's session.
-      if (outcome !== undefined && lastStep !== undefined) write.done(outcome);
-      else this.#endWithNothing(write, answers);
+      if (lastStep !== undefined) return write.done(outcome);
+      const { acksReceived, fallbackAcks } = outcome;
+      const done = (result: Outcome): void =>
+        write.done(result.kind === "written" ? { ...result, fallbackAcks } : result);
+      this.#endWithNothing({ ...write, done }, acksReceived);
     };
     const last = this.#mintReceipt(write) ?? lastStep;
     if (last === undefined) end();
     else this.#await({ ...write, done: end }, [last], fallbacks);
   }
 
-  /** Undefined if the write has no request id, if a replica of an earlier version would show the receipt to its watches, or after damage. */
+  /** Undefined without a request id, after damage, and while an upgrade is open: earlier versions would show a receipt to their watches. */
   #mintReceipt({ minted, operation, options: { requestId }, replica }: Write): Delta | undefined {
-    const { actor, liveness, replicaPeers } = this.#environment;
-    const isEarlier = (member: number): boolean =>
-      liveness.isAlive(member) && liveness.featuresOf(member) < FEATURES.receipts;
-    if (requestId === undefined || replicaPeers(replica.partition).others.some(isEarlier)) return undefined;
+    const { actor } = this.#environment;
+    if (requestId === undefined || this.#featureLevel.refusalOf(FEATURES.receipts) !== undefined)
+      return undefined;
     const { bucket, key } = addressOf(operation);
     const rowKey = receiptRowKey(bucket, key);
     const row = replica.rows.readPending(rowKey);

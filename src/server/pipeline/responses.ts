@@ -76,7 +76,7 @@ export class PipelineResponses {
   }
 
   /**
-   * Whether another operation may start beside the reads in flight, whose responses are expected to have the average size of such.
+   * Whether another operation may start beside the reads in flight. Their responses are expected to be as large as those of recent reads.
    * Writes do not count: their responses are small, and slow ones would hold up all other operations of the client.
    */
   hasRoomBeside(readsUnderWay: number): boolean {

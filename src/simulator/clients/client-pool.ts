@@ -222,7 +222,7 @@ export class ClientPool {
       });
     if (planned.level === "LOCAL_QUORUM" && !planned.isSloppy && planned.retries.length === 0)
       write.orderedIn = this.#cluster.view.memberByNumber(write.minter ?? 0)?.region;
-    // A delete that found nothing mints no dot.
+    // A delete that found nothing has no context, unless a retry was answered by its receipt.
     if (outcome.context.length === 0) return;
     checkStampAboveRead(outcome.hlc, readStamp);
     const values = write.kind === "put" ? [write.value] : [];

@@ -145,7 +145,7 @@ function checkRemoved(
     budget.mayBeLost({ ...removal, minter: minterOf(removal) }, Number.POSITIVE_INFINITY);
   for (const removal of removals) {
     if (removal.session === undefined || removal.fate !== "acknowledged") continue;
-    // A removal that found nothing has no dot. Only the one before it, which had left nothing, can be lost.
+    // A removal that found nothing has no dot on a row. Only the one before it, which had left nothing, can be lost.
     const hasFoundNothing = minterOf(removal) === undefined && !ledger.clearsInSteps;
     const others = removals.filter((other) => other !== removal && minterOf(other) !== undefined);
     if (hasFoundNothing ? others.some(mayBeLost) : mayBeLost(removal)) continue;

@@ -1,10 +1,10 @@
 /** A removal that names no context removes what its level holds (rule 23), wherever that was acknowledged. */
 import { describe, expect, it, vi } from "vitest";
 import { type Dot, VersionVector } from "../../../../src/causality/index.js";
-import { encodeRowKey, FEATURES, rowKeysBelow } from "../../../../src/codec/index.js";
+import { encodeRowKey, rowKeysBelow } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { readChanges } from "../../../../src/replica/index.js";
-import type { Action, Operation, Outcome } from "../../../../src/replication/index.js";
+import { type Action, failure, type Operation, type Outcome } from "../../../../src/replication/index.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
 import { deleteOf, getOf, putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
@@ -146,10 +146,10 @@ describe("a removal that finds nothing", () => {
       expect(lab.execute(1, remove, { ...request, isRetry })).toMatchObject({ reason: "QUORUM_TIMEOUT" });
   });
 
-  it("is remembered by its node alone beside a replica of an earlier version", () => {
+  it("is remembered by its node alone while an upgrade is not finalized", () => {
     const lab = new Lab({ eu: 3 });
-    const { environment, replica } = lab.node(1);
-    vi.spyOn(environment.liveness, "featuresOf").mockReturnValue(FEATURES.receipts - 1);
+    const { replica, replicator } = lab.node(1);
+    vi.spyOn(replicator.featureLevel, "refusalOf").mockReturnValue(failure("NOT_READY", "not finalized"));
     lab.execute(1, remove, request);
     expect(replica.clock.dots).toEqual([]);
     lab.execute(1, update(DataType.set, [], ADD), QUORUM);
@@ -240,13 +240,16 @@ describe("a session that removes what another client has removed already", () =>
     expect(hasSeen(lab.execute(3, clear, { ...request, isRetry: true }), removal)).toBe(true);
   });
 
-  it("gets an answer to that request although the first node hangs", () => {
+  it("gets an answer to that request soon, although the first node hangs", () => {
     const { lab } = removedAt1();
     const request = { ...ONE, session, requestId: "ab".repeat(16) };
     lab.execute(2, clear, request);
     lab.runFor(200);
     lab.loses = (message, from, to) => from === 2 || (message.type === "delta" && to === 3);
-    expect(lab.execute(3, clear, { ...request, isRetry: true }).kind).toBe("written");
+    const { clock } = lab.node(3).environment;
+    const askedAtMs = clock.monotonicMs();
+    expect(lab.execute(3, clear, { ...request, isRetry: true, timeoutMs: 5_000 }).kind).toBe("written");
+    expect(clock.monotonicMs() - askedAtMs).toBeLessThan(1_000);
   });
 
   it("has seen it when there was more to remove", () => {
