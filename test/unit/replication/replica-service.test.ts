@@ -5,6 +5,7 @@ import { type Message, rowKeysBelow } from "../../../src/codec/index.js";
 import { rowState } from "../../../src/crdt/index.js";
 import { newDoubt } from "../../../src/replica/index.js";
 import type { Outcome } from "../../../src/replication/index.js";
+import { failure } from "../../../src/replication/index.js";
 import { encodeOperation } from "../../../src/replication/operations/operation-codec.js";
 import { decodeOutcome } from "../../../src/replication/operations/outcome-codec.js";
 import { deleteOf, putOf } from "../../../src/simulator/index.js";
@@ -120,6 +121,8 @@ it("stays silent about an unknown request id once its log has lost some, and sti
   const lab = new Lab({ eu: 2 });
   const [idle, unknown] = ["cd".repeat(16), "ef".repeat(16)];
   lab.execute(1, putOf("k", "v"), { ...AT_ALL, requestId: REQUEST_ID });
+  // Before an upgrade is finalized, such a delete leaves nothing in the log.
+  vi.spyOn(lab.node(1).replicator.featureLevel, "refusalOf").mockReturnValue(failure("NOT_READY", "open"));
   lab.execute(1, deleteOf("absent", "multi"), { ...AT_ALL, requestId: idle });
   vi.spyOn(lab.node(1).replica.log, "hasLostRequests", "get").mockReturnValue(true);
   const lookUp = (requestId: string) =>
