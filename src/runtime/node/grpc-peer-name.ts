@@ -31,10 +31,10 @@ export class PeerName {
 
   /** @param address as `host:port` */
   constructor(address: string, lookUp: Lookup = (host) => lookup(host, { all: true })) {
-    const colon = address.lastIndexOf(":");
+    const { host = "", port = 0 } = experimental.splitHostPort(address) ?? {};
     this.#address = address;
-    this.#host = address.slice(0, colon);
-    this.#port = Number(address.slice(colon + 1));
+    this.#host = host;
+    this.#port = port;
     this.#lookup = lookUp;
   }
 
@@ -45,7 +45,7 @@ export class PeerName {
     return { target: `${SCHEME}:${this.#address}`, options: { ...options, [NAME_OPTION]: this } };
   }
 
-  /** Calls back once, and not before it returns, unless what it returns is called first. An empty list means that the name does not resolve. */
+  /** Calls back once, in a later turn, with an empty list if the name does not resolve. Returns a function that cancels the wait. */
   resolve(done: (endpoints: experimental.Endpoint[]) => void): () => void {
     const cancel = (): void => {
       clearTimeout(late);
