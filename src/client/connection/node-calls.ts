@@ -29,7 +29,7 @@ export interface ValuePut extends PutTerms {
 export interface AttemptCall {
   /** False for what waits on this side: cancelled, it never arrives. Undefined where nobody can tell. */
   readonly hasLeft?: boolean | undefined;
-  /** It waits behind other requests of this client, which are leaving. The node has no part in that. */
+  /** It waits behind other requests of this client, and the node is still taking those. */
   readonly isHeldBack?: boolean;
   /** Its answer is not waited for any more. */
   cancel(): void;

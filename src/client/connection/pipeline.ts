@@ -19,7 +19,7 @@ import { onceUnanswered } from "./answer-timer.js";
 import { type KvStub, RECEIVE_BYTES_MAX } from "./channel.js";
 import type { NodeCalls } from "./node-calls.js";
 import type { Backlog, PipelinedOperation } from "./pipelined-operation.js";
-import { neverSent, notGreeted, TransportFailure } from "./transport-failure.js";
+import { neverSent, notResponding, TransportFailure } from "./transport-failure.js";
 
 /** Most bytes handed to the connection and not sent yet. Further requests wait unencoded. */
 const UNSENT_BYTES_MAX = 1024 * 1024;
@@ -59,7 +59,7 @@ export class Pipeline implements Backlog {
   /** The node that answers; undefined until its greeting has arrived. */
   #header: kv.ReplyHeader__Output | undefined;
   #unsentBytes = 0;
-  /** When a frame last left or arrived, or was the first one to wait. */
+  /** When a frame last left or arrived, or when sending began after a pause. */
   #movedAtMs = 0;
   #isFlushDue = false;
   #isClosing = false;
@@ -218,7 +218,7 @@ export class Pipeline implements Backlog {
           ? new TransportFailure(status.DEADLINE_EXCEEDED, "Deadline exceeded")
           : operation.isHeldBack
             ? neverSent(new Error("earlier requests of this client took all the time to send"))
-            : notGreeted(),
+            : notResponding(),
       );
     }
     this.#endIfIdle();

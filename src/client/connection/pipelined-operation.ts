@@ -20,7 +20,7 @@ export abstract class PipelinedOperation implements AttemptCall {
   id = 0;
   /** Nobody waits for its answer any more. */
   isCancelled = false;
-  /** Where it has had to wait behind other requests. */
+  /** Set once it has had to wait behind other requests of its stream. */
   backlog: Backlog | undefined;
 
   constructor(deadlineMs: number) {

@@ -22,6 +22,6 @@ export function neverSent({ message }: Error): TransportFailure {
 }
 
 /** Of a request that was not sent, because its node did not greet or took nothing more. */
-export function notGreeted(): TransportFailure {
+export function notResponding(): TransportFailure {
   return neverSent(new Error("the node accepted the connection and has not responded"));
 }

@@ -4,7 +4,7 @@
 import type { SharedTimer, Waiting } from "../../runtime/index.js";
 import { inTrace, type TraceContext } from "../../wire/index.js";
 import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCalls } from "../connection/node-calls.js";
-import { notGreeted } from "../connection/transport-failure.js";
+import { notResponding } from "../connection/transport-failure.js";
 import { isWrongAddress } from "../connection/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure, concernsOneNode, settlesFirstAttempt } from "../errors/attempt-failure.js";
@@ -368,7 +368,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     }
     if (call?.hasLeft === false) {
       call.cancel();
-      return this.ended(attempt, notGreeted(), undefined);
+      return this.ended(attempt, notResponding(), undefined);
     }
     node.failed("silence", startedAtMs);
     this.#keepTime(startedAtMs);

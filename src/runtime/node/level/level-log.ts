@@ -38,7 +38,7 @@ export async function findLogDamage(
 ): Promise<LogDamage | undefined> {
   let droppedBytes = 0;
   let missingChanges = 0;
-  // No table has a later change than the MANIFEST says. So this finds an oldest log that has lost all its batches.
+  // The first batch must follow the last change in the MANIFEST without a gap. Otherwise the oldest log has lost all its batches.
   let next = manifest === undefined ? undefined : manifest.lastChange + 1;
   const damaged = new Set<string>();
   const names = await logsIn(folder, manifest?.logNumber ?? 0);

@@ -275,7 +275,7 @@ export class LevelStore implements Store {
 
   /**
    * LevelDB flushes only its newest log, which must not reach the disk before older ones. And if that flush fails during a compaction
-   * that was asked for, LevelDB 1.20 ends the process with SIGSEGV.
+   * that this store has started, LevelDB 1.20 ends the process with SIGSEGV.
    */
   get #mayLevelDbFlush(): boolean {
     return !this.#hasUnflushed && this.#clears === 0 && !this.#compactor.isCompacting;
