@@ -86,6 +86,7 @@ export {
   type StoredWitness,
   UNHEARD_KEY,
   WITNESS_KEY,
+  type Witnessed,
 } from "./stability/store-witness.js";
 export { Views } from "./stability/views.js";
 export type { WatchChange } from "./watches/change.js";

@@ -21,7 +21,13 @@ import {
 } from "../../codec/index.js";
 import { isTombstone } from "../../crdt/index.js";
 import { isUnfilled } from "../../replica/index.js";
-import { catchUpKey, openCatchUp } from "../../replication/index.js";
+import {
+  catchUpKey,
+  openCatchUp,
+  openWitness,
+  WITNESS_KEY,
+  type Witnessed,
+} from "../../replication/index.js";
 import type { WorldObserver } from "../../runtime/simulated/index.js";
 import { metaKey, partitionKey, rowRange, type StoreKey } from "../../storage/index.js";
 import { type Layout, type LayoutView, viewOf } from "../../topology/index.js";
@@ -137,7 +143,8 @@ export class DiskClocks {
   /** Notes that a node has started, and reads its disk. This may have batches whose success the node never learned. */
   started(node: number, partitions: number, read: (key: StoreKey) => Buffer | undefined): void {
     this.doubts.started(node, this.#everyClock());
-    this.#witnessed.started(node);
+    const witness = storedWitness(read(WITNESS_KEY));
+    this.#witnessed.started(node, (other) => witness?.get(other)?.batches ?? 0);
     for (let partition = 0; partition < partitions; partition++) {
       this.#noteCopy(node, partition, read(catchUpKey(partition)));
       const key = partitionKey(partition);
@@ -449,6 +456,15 @@ function readBatchNumber(reader: ByteReader): number {
 function pastActors(clocks: readonly VersionVector[], member: number, upTo: number): Set<Actor> {
   const actors = clocks.flatMap((clock) => clock.entries().map(([actor]) => actor));
   return new Set(actors.filter((actor) => actorMember(actor) === member && actorIncarnation(actor) <= upTo));
+}
+
+function storedWitness(record: Buffer | undefined): Witnessed | undefined {
+  try {
+    return record && openWitness(record);
+  } catch (error) {
+    if (error instanceof RecordDamagedError) return undefined;
+    throw error;
+  }
 }
 
 function isCopy(partition: number, record: Buffer): boolean {

@@ -1,6 +1,7 @@
 /**
  * Records which of their own dots nodes have told all others of, by the number of the batch that has them. If a store goes back behind
- * such a batch, its node must learn of that. What it lost of the time after that number, nobody could tell it.
+ * such a batch, its node must learn of that. What it lost of the time after that number, nobody could tell it. A peer stores the
+ * number with its own next batch, so after a restart it may know an earlier one.
  */
 import { actorMember, VersionVector } from "../../causality/index.js";
 
@@ -15,8 +16,8 @@ export class WitnessedDots {
   readonly #untold = new Map<number, CountedClock[]>();
   /** By node and peer, the last number that the peer was told by the present process of the node. */
   readonly #told = new Map<number, Map<number, number>>();
-  /** By node and partition. */
-  readonly #witnessed = new Map<string, VersionVector>();
+  /** By node and partition, in the order in which they were told. Each clock includes those before it. */
+  readonly #witnessed = new Map<number, Map<number, CountedClock[]>>();
   readonly #nodes = new Set<number>();
 
   /** A node has a partition's clock on its disk, in the batch with this number. */
@@ -30,11 +31,25 @@ export class WitnessedDots {
     untold.push({ batch, partition, clock: own });
   }
 
-  /** The process counts on from what its disk has, so its numbers may be those of batches that were lost. */
-  started(node: number): void {
-    if (!this.#nodes.has(node)) this.#meet(node);
+  /**
+   * The process counts on from what its disk has, so its numbers may be those of batches that were lost. Of the other nodes, it knows
+   * only what its disk has. It may copy their later dots, and hand them back without knowing that these were lost.
+   *
+   * @param storedOf the number that the node's disk has for another node, or 0
+   */
+  started(node: number, storedOf: (other: number) => number): void {
+    this.#nodes.add(node);
     this.#untold.delete(node);
     this.#told.delete(node);
+    for (const told of this.#told.values()) told.delete(node);
+    for (const [other, partitions] of this.#witnessed) {
+      if (other === node) continue;
+      const stored = storedOf(other);
+      for (const clocks of partitions.values()) {
+        const firstUnknown = clocks.findIndex(({ batch }) => batch > stored);
+        if (firstUnknown >= 0) clocks.length = firstUnknown;
+      }
+    }
   }
 
   /** A peer has heard from a node how many batches are durable there. */
@@ -48,28 +63,22 @@ export class WitnessedDots {
     if (untold.every(({ batch }) => batch > byAll)) return;
     const left: CountedClock[] = [];
     for (const each of untold)
-      if (each.batch <= byAll) this.#joined(node, each.partition).join(each.clock);
+      if (each.batch <= byAll) this.#add(node, each);
       else left.push(each);
     this.#untold.set(node, left);
   }
 
   /** The node's own dots of a partition of which all others were told. */
   of(node: number, partition: number): VersionVector {
-    return this.#witnessed.get(`${node}/${partition}`) ?? NOTHING;
+    return this.#witnessed.get(node)?.get(partition)?.at(-1)?.clock ?? NOTHING;
   }
 
-  /** A new node was told nothing. It may copy the dots of another node, and hand them back without knowing that these were lost. */
-  #meet(node: number): void {
-    this.#nodes.add(node);
-    for (const place of [...this.#witnessed.keys()])
-      if (!place.startsWith(`${node}/`)) this.#witnessed.delete(place);
-  }
-
-  #joined(node: number, partition: number): VersionVector {
-    const place = `${node}/${partition}`;
-    const known = this.#witnessed.get(place) ?? new VersionVector();
-    this.#witnessed.set(place, known);
-    return known;
+  #add(node: number, told: CountedClock): void {
+    told.clock.join(this.of(node, told.partition));
+    const partitions = this.#witnessed.get(node) ?? new Map<number, CountedClock[]>();
+    const clocks = partitions.get(told.partition) ?? [];
+    this.#witnessed.set(node, partitions.set(told.partition, clocks));
+    clocks.push(told);
   }
 }
 
