@@ -10,7 +10,7 @@ import {
   writeLive,
   writeVector,
 } from "./causal.js";
-import type { CatchUpBody, CatchUpPage, CatchUpPointer, CatchUpRequest } from "./messages.js";
+import type { CatchUpBody, CatchUpPage, CatchUpPointer, CatchUpRequest, LogNotes } from "./messages.js";
 import { readLogEntry, writeLogEntry } from "./record.js";
 import { checkedRowKey, type RowKey } from "./row-key.js";
 import type { RowSnapshot } from "./row-snapshot.js";
@@ -61,7 +61,13 @@ export function writePage(writer: ByteWriter, message: CatchUpPage): void {
   writer.varint(message.partition);
   writer.varint(message.session);
   writer.hlc(message.hlc);
-  const body = message.body;
+  writePageBody(writer, message.body);
+  if (message.logNotes === undefined) return;
+  writer.uint8(message.logNotes.hasLostRequests ? 1 : 0);
+  writeVector(writer, message.logNotes.forgotten);
+}
+
+function writePageBody(writer: ByteWriter, body: CatchUpBody): void {
   switch (body.kind) {
     case "below-floor":
       return writer.uint8(BELOW_FLOOR);
@@ -100,7 +106,12 @@ export function readPage(reader: ByteReader): CatchUpPage {
   const partition = reader.varint();
   const session = reader.varint();
   const hlc = reader.hlc();
-  return { type: "catch-up-page", partition, session, hlc, body: readPageBody(reader) };
+  const page = { type: "catch-up-page", partition, session, hlc, body: readPageBody(reader) } as const;
+  return reader.remaining === 0 ? page : { ...page, logNotes: readLogNotes(reader) };
+}
+
+function readLogNotes(reader: ByteReader): LogNotes {
+  return { hasLostRequests: reader.uint8() === 1, forgotten: readVector(reader) };
 }
 
 function readPageBody(reader: ByteReader): CatchUpBody {

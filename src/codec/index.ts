@@ -81,6 +81,7 @@ export type {
   HeartbeatMessage,
   HoldRequest,
   LayoutMessage,
+  LogNotes,
   LookupReply,
   LookupRequest,
   Message,

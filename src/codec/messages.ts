@@ -230,6 +230,16 @@ export interface CatchUpPage {
   readonly session: number;
   readonly hlc: Hlc;
   readonly body: CatchUpBody;
+  /** Only pages of rows and of copies have them, and only for a receiver that knows them. */
+  readonly logNotes?: LogNotes;
+}
+
+/** What the source knows of the entries below the floor of its log, which the receiver takes over without these entries. */
+export interface LogNotes {
+  /** Some of them were lost while a retry of their requests can still come. */
+  readonly hasLostRequests: boolean;
+  /** The last counter of each forgotten actor. It is closed for the members whose last counters the source does not know. */
+  readonly forgotten: VersionVector;
 }
 
 export type CatchUpBody =

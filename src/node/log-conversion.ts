@@ -12,6 +12,7 @@ import {
   writeChunkHead,
   writeLoggedDots,
 } from "../codec/index.js";
+import { lossIn } from "../replica/index.js";
 import { type Change, type Entry, knob, type Runtime, type Store } from "../runtime/index.js";
 import {
   addressOfChunk,
@@ -27,7 +28,6 @@ import {
   type StoreKeyRange,
 } from "../storage/index.js";
 import { readAll } from "./read-all.js";
-import { lossIn } from "./stored-logs.js";
 
 const PAGE_ENTRIES = 1_024;
 /** Progress is logged each time that so many records were converted. */
@@ -131,8 +131,8 @@ function chunksOf(entries: readonly Entry[], number: number): Change[] {
       { key, value: sealRecord(key, (writer) => writeLoggedDots(writer, dots)) },
       { key: headKey, value: head },
     ]
-      .map(changeOf)
-      .concat(damaged.has(partition) ? lossIn(partition, number + 1) : []);
+      .concat(damaged.has(partition) ? lossIn(partition, number + 1) : [])
+      .map(changeOf);
   });
 }
 
@@ -142,7 +142,7 @@ function lossesOf(entries: readonly Entry[], number: number): Change[] {
     const key = bytes.toString("latin1") as StoreKey;
     if (openUnlessDamaged(key, record, readRequestRecord) === undefined) damaged.add(partitionOfKey(key));
   }
-  return [...damaged].map((partition) => lossIn(partition, number + 1));
+  return [...damaged].map((partition) => changeOf(lossIn(partition, number + 1)));
 }
 
 function changeOf({ key, value }: { readonly key: StoreKey; readonly value: Buffer }): Change {

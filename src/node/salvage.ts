@@ -7,7 +7,7 @@
  */
 import { Context, VersionVector } from "../causality/index.js";
 import { openUnlessDamaged, type RowKey, readRow, sealRecord, writeRow } from "../codec/index.js";
-import { newDoubt } from "../replica/index.js";
+import { lossIn, newDoubt } from "../replica/index.js";
 import { catchUpKey } from "../replication/index.js";
 import {
   type Change,
@@ -18,14 +18,10 @@ import {
   type StoreSnapshot,
 } from "../runtime/index.js";
 import { aheadKey, rowKeyOf, rowRange, type StoreKey, sketchKey } from "../storage/index.js";
-import { lossIn } from "./stored-logs.js";
 import { partitionChange } from "./stored-state.js";
 
 /** Rows may be large, and a page is in memory several times while it is written. */
 const PAGE = { entries: 500, bytes: 4 * 1024 * 1024 };
-
-/** The journal and the chunks are numbered from 1. */
-const NUMBER_OF_LOSS = 0;
 
 /**
  * Calls back once all of it is durable; until then it is done again from the start by the next opening.
@@ -45,7 +41,8 @@ export function salvage(
     // Its rows first: what says that they are to be salvaged is the clock that is still there.
     salvageRows(store, partition, undefined, (failure) => {
       if (failure !== undefined) return done(failure);
-      const losses = hasLostLogs ? [lossIn(partition, NUMBER_OF_LOSS)] : [];
+      const { key, value } = lossIn(partition);
+      const losses = hasLostLogs ? [{ key: bytesOf(key), value }] : [];
       store.write([...emptyPartition(partition), ...losses], true, next);
     });
   };

@@ -7,10 +7,9 @@ import {
   readLoggedDots,
 } from "../codec/index.js";
 import type { JournaledDot, JournalRecord, LogChunk, StoredJournal, StoredLog } from "../replica/index.js";
-import { type Change, type Runtime, type Store, StoreError } from "../runtime/index.js";
+import { type Runtime, type Store, StoreError } from "../runtime/index.js";
 import {
   addressOfChunk,
-  chunkHeadKey,
   chunkHeadRange,
   chunkKey,
   journalRange,
@@ -18,8 +17,6 @@ import {
   type StoreKey,
 } from "../storage/index.js";
 import { readAll } from "./read-all.js";
-
-const UNREADABLE = Buffer.alloc(1);
 
 interface PartitionLog {
   readonly chunks: (ChunkHead & LogChunk)[];
@@ -74,15 +71,6 @@ function isInChunk({ chunks, damaged }: PartitionLog, record: number): boolean {
   if (record > last || damaged.length === 0) return record <= last;
   const next = chunks.find(({ number }) => number >= record)?.number ?? last;
   return !damaged.some((number) => number >= record && number < next);
-}
-
-/**
- * Notes in the store that some requests of a partition are not known any more. This is the head of a chunk that cannot be read. It goes
- * when no retry of these requests can come any more.
- * @param number that of no chunk
- */
-export function lossIn(partition: number, number: number): Change {
-  return { key: Buffer.from(chunkHeadKey(partition, number), "latin1"), value: UNREADABLE };
 }
 
 /** @param hasHoles the store was repaired, and a chunk may be gone while its head is there */

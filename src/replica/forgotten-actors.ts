@@ -2,7 +2,7 @@
  * The last counter in this replica's log of each actor that was closed and forgotten. A watch position from before then
  * names no closed member, and it lacks nothing if it covers these counters. Without them, a watch that was disconnected
  * for a moment would have to begin anew whenever a node restarts, and a session that saw one of these dots would take it
- * for lost. They are kept in memory only, since the start of this process.
+ * for lost. They are kept in memory only, since the start of this process, and a copy of the partition takes them along.
  */
 import { type Actor, actorIncarnation, actorMember, VersionVector } from "../causality/index.js";
 
@@ -22,6 +22,19 @@ export class ForgottenActors {
   /** Notes that these members are closed, and that their last counters are not known here. */
   markUnknown(floor: VersionVector): void {
     this.#unknown.closeAll(floor.lastClosed);
+  }
+
+  /** All that is known here: the last counters, closed for the members whose last counters are unknown. */
+  toVector(): VersionVector {
+    const vector = VersionVector.from([...this.#lastCounters]);
+    vector.closeAll(this.#unknown.lastClosed);
+    return vector;
+  }
+
+  /** Takes over what `toVector` gave at the source of a copy. */
+  takeOver(vector: VersionVector): void {
+    this.markUnknown(vector);
+    for (const [actor, counter] of vector.entries()) this.add(actor, counter);
   }
 
   add(actor: Actor, lastCounter: number): void {

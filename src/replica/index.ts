@@ -17,6 +17,7 @@ export { rowExpiryMs } from "./expirations.js";
 export { DotJournal, type JournalRecord, type StoredJournal } from "./log/dot-journal.js";
 export type { StoredLog } from "./log/dot-log.js";
 export type { JournaledDot, LogChunk } from "./log/log-contents.js";
+export { lossIn } from "./log/partition-log.js";
 export { PartitionReplica } from "./partition-replica.js";
 export { PartitionSketch } from "./partition-sketch.js";
 export type { PartitionSnapshot, SnapshotRow } from "./partition-snapshot.js";

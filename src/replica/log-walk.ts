@@ -13,7 +13,7 @@ type WalkEnd = "all-taken" | "stopped" | "below-floor";
  * were forgotten are not in the log, so the caller has to check them first.
  *
  * A log entry that is missing or unreadable is never skipped. The floor rises above it, so that whoever needs it gets a
- * full sync.
+ * full sync, and hears with it that request ids are lost.
  */
 export function walkLog(
   replica: PartitionReplica,
@@ -43,6 +43,7 @@ function raiseAboveGaps(
   lacking: readonly (readonly [Actor, number])[],
   position: VersionVector,
 ): void {
+  replica.log.noteLoss();
   for (const [actor, end] of lacking) {
     let last = 0;
     for (let counter = position.get(actor) + 1; counter <= end; counter++)

@@ -10,6 +10,7 @@ import {
   type CatchUpPointer,
   type Delta,
   type Doubt,
+  type LogNotes,
   type PartitionRecord,
   type RequestRecord,
   type RowKey,
@@ -156,6 +157,11 @@ export class PartitionReplica {
     return this.#floor;
   }
 
+  /** What another replica has to know that takes over the floor. */
+  get logNotes(): LogNotes {
+    return { hasLostRequests: this.log.hasLostRequests, forgotten: this.forgotten.toVector() };
+  }
+
   get doubt(): Doubt | undefined {
     return this.#doubt;
   }
@@ -294,13 +300,16 @@ export class PartitionReplica {
   /**
    * Raises the clock to the target of a completed catch-up, after its rows and log entries were stored. `floor` is the
    * source's floor if its log was trimmed.
+   *
+   * @param forgotten what the source of a copy knows of the actors that its floor has closed
    */
-  adopt(target: VersionVector, floor: VersionVector | undefined): void {
+  adopt(target: VersionVector, floor: VersionVector | undefined, forgotten?: VersionVector): void {
     for (const [actor, counter] of floor?.entries() ?? [])
       if (!this.#clock.covers(actor, counter)) this.#floor.raise(actor, counter);
     for (const [member, incarnation] of floor?.closed() ?? [])
       if (incarnation > this.#clock.closedUpTo(member)) this.#floor.close(member, incarnation);
-    if (floor !== undefined) this.forgotten.markUnknown(this.#floor);
+    if (forgotten !== undefined) this.forgotten.takeOver(forgotten);
+    else if (floor !== undefined) this.forgotten.markUnknown(this.#floor);
     this.#clock.join(target);
     this.#clock.forget(this.#floor);
     this.#saveSoon();

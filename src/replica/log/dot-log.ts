@@ -36,6 +36,8 @@ import { entriesIn, type JournaledDot, type LogChunk, LogContents } from "./log-
 import {
   dotsOfChunk,
   type LogView,
+  lossIn,
+  NUMBER_OF_LOSS,
   type PartitionLog,
   partsOfRequest,
   type ReadRecord,
@@ -54,9 +56,9 @@ export interface StoredLog {
   readonly hasLostEntries: boolean;
 }
 
-/** What is lost was written before the process began, and nobody can say which request ids it had. */
+/** Entries were lost, and nobody can say which request ids they had. */
 interface Loss {
-  /** The clock of the replica once it was in no doubt. Undefined until then. */
+  /** The clock of the replica once it covered these entries. Undefined until then. */
   upTo: VersionVector | undefined;
   readonly chunks: readonly number[];
 }
@@ -127,6 +129,15 @@ export class DotLog implements PartitionLog {
     return this.#contents.tailSize;
   }
 
+  noteLoss(): void {
+    const chunks = this.#loss?.chunks ?? [];
+    const isStored = chunks.includes(NUMBER_OF_LOSS);
+    this.#loss = { upTo: undefined, chunks: isStored ? chunks : [...chunks, NUMBER_OF_LOSS] };
+    if (isStored) return;
+    const { key, value } = lossIn(this.#partition);
+    this.#commit.put(key, value);
+  }
+
   add(actor: Actor, counter: number, entry: LogEntry): void {
     const dot = this.#journaled(actor, counter, entry);
     if (!this.#contents.addNew(dot)) return;
@@ -137,7 +148,8 @@ export class DotLog implements PartitionLog {
   addChunk(number: number, record: Buffer): void {
     const key = chunkKey(this.#partition, number);
     const head = openUnlessDamaged(key, record, readHeadOfDots);
-    if (head === undefined || head.runs.length === 0) return;
+    if (head === undefined) return this.noteLoss();
+    if (head.runs.length === 0) return;
     if (!this.#contents.canAppend({ number, runs: head.runs })) {
       for (const { actor, counter, entry } of dotsOfChunk(this.#partition, number, record))
         this.add(actor, counter, entry);
@@ -198,10 +210,10 @@ export class DotLog implements PartitionLog {
   }
 
   /** The request ids of aged chunks are not needed any more, neither in memory nor on the disk. */
-  noteAged(aged: VersionVector | undefined, isInDoubt = false): void {
-    if (this.#loss !== undefined && !isInDoubt) this.#loss.upTo ??= this.#clock.copy();
+  noteAged(aged: VersionVector | undefined, isIncomplete = false): void {
+    if (this.#loss !== undefined && !isIncomplete) this.#loss.upTo ??= this.#clock.copy();
     if (aged === undefined) return;
-    if (!isInDoubt && this.#loss?.upTo !== undefined && aged.includes(this.#loss.upTo))
+    if (!isIncomplete && this.#loss?.upTo !== undefined && aged.includes(this.#loss.upTo))
       this.#endLoss(this.#loss);
     const isAged = ({ runs }: LogChunk): boolean => runs.every(({ actor, last }) => aged.covers(actor, last));
     for (const number of this.#filter.forgetWhere((last) => {

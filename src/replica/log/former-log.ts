@@ -131,6 +131,10 @@ export class FormerLog implements PartitionLog {
     return { upTo: this.#trimmed, entries, isDone: true };
   }
 
+  noteLoss(): void {
+    // Format 1 has no place for it.
+  }
+
   noteAged(): void {
     // Nothing is kept in memory.
   }

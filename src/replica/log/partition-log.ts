@@ -8,7 +8,7 @@ import {
   type RowKey,
   readLoggedDots,
 } from "../../codec/index.js";
-import { chunkKey, type StoreKey, type StoreKeyRange } from "../../storage/index.js";
+import { chunkHeadKey, chunkKey, type StoreKey, type StoreKeyRange } from "../../storage/index.js";
 
 export type ReadRecord = (key: StoreKey) => Buffer | undefined;
 
@@ -47,9 +47,11 @@ export interface PartitionLog {
   readonly entryRange: StoreKeyRange;
   /** Whether a request that is not in the log may have been in it, because a part of the log is damaged. */
   readonly hasLostRequests: boolean;
+  /** Notes in the batch of this turn that request ids are lost, here or at the replica from which the log was taken over. */
+  noteLoss(): void;
   /** Adds an entry to the batch of this turn. If the dot is in the log already, the entry is the same. */
   add(actor: Actor, counter: number, entry: LogEntry): void;
-  /** Adds the entries of a chunk that another replica of the partition has under this number. A chunk that cannot be read adds none. */
+  /** Adds the entries of a chunk that another replica of the partition has under this number. One that cannot be read is a loss. */
   addChunk(number: number, record: Buffer): void;
   /** The log entry of a dot. Undefined if it was trimmed or cannot be read. */
   read(actor: Actor, counter: number): LogEntry | undefined;
@@ -68,14 +70,27 @@ export interface PartitionLog {
    * Notes the dots for whose requests no retry can come any more. Undefined: retries may still come for all that was written before the
    * process began, even if the clock shows nothing of it.
    *
-   * @param isInDoubt whether the replica may still lack what it held: a loss of requests is not over then
+   * @param isIncomplete whether the replica may still lack writes whose requests are lost: a loss is not over then
    */
-  noteAged(aged: VersionVector | undefined, isInDoubt?: boolean): void;
+  noteAged(aged: VersionVector | undefined, isIncomplete?: boolean): void;
   /** The log as it is on the disk. Call it while no batch is on its way there. */
   durable(readRecord: ReadRecord): LogView;
   /** Forgets everything, and returns where it is in the store. The caller removes that. */
   clear(): readonly StoreKeyRange[];
 }
+
+/**
+ * Notes in the store that some requests of a partition are not known any more. This is the head of a chunk that cannot be read. It goes
+ * when no retry of these requests can come any more.
+ *
+ * @param number that of no chunk
+ */
+export function lossIn(partition: number, number = NUMBER_OF_LOSS): { key: StoreKey; value: Buffer } {
+  return { key: chunkHeadKey(partition, number), value: Buffer.alloc(1) };
+}
+
+/** The journal and the chunks are numbered from 1. */
+export const NUMBER_OF_LOSS = 0;
 
 /** The entries of a chunk, or none if it is damaged. */
 export function dotsOfChunk(partition: number, number: number, record: Buffer): readonly LoggedDot[] {

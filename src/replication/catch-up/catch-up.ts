@@ -380,6 +380,7 @@ export class CatchUp {
   }
 
   #take(session: Session, page: CatchUpPage): void {
+    if (page.logNotes?.hasLostRequests === true) session.replica.log.noteLoss();
     switch (page.body.kind) {
       case "refused":
         return this.#refused(session, page.body.reason);
@@ -395,7 +396,7 @@ export class CatchUp {
       case "rows":
         return this.#takeRows(session, page.body);
       case "copy":
-        return this.#takeCopy(session, page.body);
+        return this.#takeCopy(session, page.body, page.logNotes?.forgotten);
     }
   }
 
@@ -406,7 +407,11 @@ export class CatchUp {
     this.#hooks.refused(session.replica, session.source);
   }
 
-  #takeCopy(session: Session, { entries, floor, isLast, target }: CatchUpCopyPage): void {
+  #takeCopy(
+    session: Session,
+    { entries, floor, isLast, target }: CatchUpCopyPage,
+    forgotten: VersionVector | undefined,
+  ): void {
     const { progress, replica } = session;
     if (progress.copy === undefined) return this.#suspend(session);
     progress.target ??= target;
@@ -419,7 +424,7 @@ export class CatchUp {
       if (!(error instanceof CodecError)) throw error;
       return this.#refused(session, error.message);
     }
-    if (isLast) return this.#adopt(session, progress.target);
+    if (isLast) return this.#adopt(session, progress.target, forgotten);
     progress.copy = { after: entries.lastKey };
     this.#continue(session);
   }
@@ -532,9 +537,9 @@ export class CatchUp {
     return this.#sessions.get(session.replica.partition) === session;
   }
 
-  #adopt(session: Session, target: VersionVector): void {
+  #adopt(session: Session, target: VersionVector, forgotten?: VersionVector): void {
     const { progress, replica } = session;
-    replica.adopt(target, progress.floor);
+    replica.adopt(target, progress.floor, forgotten);
     this.#forget(session);
     // What another source began may be less than this one has.
     this.#hooks.adopted(replica, session.source, replica.clock.includes(session.sourceClock));

@@ -3,7 +3,7 @@
  * request waits for one page at most. The request says which page is next; the sender keeps no state but who has asked,
  * and the snapshots of copies. While clients use this node, it rests between two pages of copies, as long as `LiveLoad` says.
  */
-import type { CatchUpPage, CatchUpRequest } from "../../codec/index.js";
+import { type CatchUpPage, type CatchUpRequest, FEATURES } from "../../codec/index.js";
 import { buildPage } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
@@ -140,13 +140,19 @@ export class CatchUpSender {
 
   #serve(asked: Asked): void {
     const { from, generation, request } = asked;
-    const { clock, hlc, links, view } = this.#environment;
+    const { clock, hlc, links, liveness, view } = this.#environment;
     const startedAtMs = clock.monotonicMs();
     const { partition, session } = request;
     const replica = this.#environment.replica(partition);
     const answer = (body: CatchUpPage["body"]): boolean => {
       const page = { type: "catch-up-page", partition, session, hlc: hlc.last, body } as const;
-      const isTaken = links.answer(from, generation, page);
+      const hasNotes =
+        replica !== undefined && "floor" in body && liveness.featuresOf(from) >= FEATURES.logNotes;
+      const isTaken = links.answer(
+        from,
+        generation,
+        hasNotes ? { ...page, logNotes: replica.logNotes } : page,
+      );
       if (!isTaken) this.#serveAgain(asked);
       if (body.kind === "copy") this.#pageMs = clock.monotonicMs() - startedAtMs;
       return isTaken;

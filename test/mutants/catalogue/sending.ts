@@ -236,4 +236,52 @@ export const SENDING: readonly Mutant[] = [
     why: "deltas that are gathered leave within milliseconds, so a node that stops always waits for them",
     edits: [{ file: "src/node/create-node.ts", find: "isIdle || started.isOver ||", replace: "isIdle ||" }],
   },
+  {
+    name: "lost-ids-stay-with-the-source",
+    rule: "17",
+    why: "a replica that takes over a floor needs nothing of what was below it",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "    if (page.logNotes?.hasLostRequests === true) session.replica.log.noteLoss();\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "gap-loses-no-ids",
+    rule: "17",
+    why: "a full sync makes up for all that a damaged chunk had",
+    edits: [
+      {
+        file: "src/replica/log-walk.ts",
+        find: "  replica.log.noteLoss();\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "unreadable-chunk-is-empty",
+    rule: "17",
+    why: "a copy may leave out a chunk that cannot be read",
+    edits: [
+      {
+        file: "src/replica/log/dot-log.ts",
+        find: "if (head === undefined) return this.noteLoss();",
+        replace: "if (head === undefined) return;",
+      },
+    ],
+  },
+  {
+    name: "forgotten-actors-not-copied",
+    rule: "19",
+    why: "a new replica has no tokens to judge that are older than its log",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "page.logNotes?.forgotten",
+        replace: "undefined",
+      },
+    ],
+  },
 ];
