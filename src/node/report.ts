@@ -1,6 +1,7 @@
 /** What a node tells about itself. */
 import type { VersionVector } from "../causality/index.js";
 import { mayCoordinate } from "../replica/index.js";
+import type { LayoutView, Member, Move } from "../topology/index.js";
 import type { StartedNode } from "./node.js";
 import {
   type LagReport,
@@ -114,10 +115,10 @@ function partitionsWithoutQuorum(
   { membership, replicas, self, view }: StartedNode,
   counts: (partition: number, member: number) => boolean,
 ): number {
-  const neighbours = view.membersIn(self.region).map(({ number }) => number);
-  const reached = neighbours.filter((number) => number === self.number || membership.isAlive(number));
+  const needed = membersNeeded(view, self.region).map(({ number }) => number);
+  const reached = needed.filter((number) => number === self.number || membership.isAlive(number));
   // This is asked several times a second, and nearly always everybody is there.
-  if (reached.length === neighbours.length) return 0;
+  if (reached.length === needed.length) return 0;
   // There may be 65,536 partitions, and in most of them all count.
   const all = new Set(reached);
   const votersOf = (partition: number): ReadonlySet<number> =>
@@ -127,6 +128,14 @@ function partitionsWithoutQuorum(
   return [...replicas.keys()].filter(
     (partition) => !view.hasQuorum(partition, self.region, votersOf(partition)),
   ).length;
+}
+
+/** Those who may count for LOCAL_QUORUM in a region. While it is added or leaves, they are in other regions, too. */
+function membersNeeded(view: LayoutView, region: string): readonly Member[] {
+  const { members, moves = [] } = view.layout;
+  const hasStandIn = ({ partition }: Move): boolean =>
+    view.levelSets(partition).some((set) => !set.has(region));
+  return moves.some(hasStandIn) ? members : view.membersIn(region);
 }
 
 function writeProblemOf(node: StartedNode): string {
@@ -146,8 +155,7 @@ function writeProblemOf(node: StartedNode): string {
   });
   if (lacking === 0) return forwardingProblemOf(node) ?? diskProblemOf(node);
   const namesOf = (isMeant: (member: number) => boolean): string =>
-    view
-      .membersIn(self.region)
+    membersNeeded(view, self.region)
       .flatMap(({ nodeId, number }) => (isMeant(number) ? [nodeId] : []))
       .join(", ");
   const away = namesOf((member) => member !== self.number && !membership.isAlive(member));

@@ -181,7 +181,11 @@ export class Replicator {
     this.#rowRepair = new RowRepair(environment, this.#views);
     this.#votes = new DamageVotes(environment);
     this.#ranges = new ReplicaRanges(environment.timers);
-    this.#levels = new Levels(environment.self.region, () => environment.view);
+    this.#levels = new Levels(
+      environment.self.region,
+      () => environment.view,
+      (member) => environment.liveness.isAlive(member),
+    );
     this.#reads = new ReadCoordinator(environment, this.#votes, this.#ranges, (peer) =>
       this.catchUp.isServing(peer),
     );

@@ -77,7 +77,10 @@ export function changeLayout(previous: Layout, change: LayoutChange): Layout {
 export function removeMember(previous: Layout, nodeId: string): Layout {
   const leaving = memberNamed(previous, nodeId);
   if (isBystander(previous, leaving)) return withoutBystander(previous, leaving);
-  const others = previous.members.filter((member) => member !== leaving && member.region === leaving.region);
+  const prepared = withLastCopies(withUsefulFormer(previous, [leaving]), [leaving]);
+  const others = withFormerCapacities(prepared.members, prepared.former).filter(
+    ({ number, region }) => number !== leaving.number && region === leaving.region,
+  );
   const isHeldByOthers = previous.replicaSets.every(
     (set) => !set.includes(leaving.number) || others.some(({ number }) => set.includes(number)),
   );
@@ -85,7 +88,7 @@ export function removeMember(previous: Layout, nodeId: string): Layout {
     throw new LayoutError(
       `${nodeId} is the last member of region ${leaving.region}; if the region is lost, give it up with "atoll admin layout remove-region ${leaving.region} --lost"`,
     );
-  return withoutMember(withUsefulFormer(previous, [leaving]), leaving);
+  return withoutMember(prepared, leaving);
 }
 
 /** Whether a member holds no replica, and gets none. It may still have to hand over what only it has. */
@@ -130,7 +133,7 @@ export function giveUpMembers(previous: Layout, nodeIds: readonly string[]): Lay
   const lost = nodeIds.map((nodeId) => memberNamed(previous, nodeId));
   const left = lost.reduce<Layout>(
     (layout, { nodeId }) => withoutMember(layout, memberNamed(layout, nodeId), previous.moves),
-    { ...withUsefulFormer(previous, lost), isManaged: true },
+    { ...withLastCopies(withUsefulFormer(previous, lost), lost), isManaged: true },
   );
   const next = nextReplicas(previous.moves);
   const replicaSets = left.replicaSets.map((set, partition) =>
@@ -150,6 +153,7 @@ export function giveUpMembers(previous: Layout, nodeIds: readonly string[]): Lay
     ...left,
     replicaSets,
     version,
+    ...(left.moves === undefined ? {} : { moves: begunAnew(left.moves, version) }),
     ...(numbersUsedUpTo === undefined ? {} : { numbersUsedUpTo }),
     ...(removed === undefined ? {} : { removed }),
   };
@@ -187,6 +191,32 @@ function withUsefulFormer(layout: Layout, lost: readonly Member[]): Layout {
   return { ...layout, former: { ...former, capacities } };
 }
 
+/**
+ * Where all present replicas of a moving partition are lost, its next or former replicas have the last copies. They keep these until they
+ * have handed them over. If no other member could take the place of the lost ones, they get the capacity to do so.
+ */
+function withLastCopies(layout: Layout, lost: readonly Member[]): Layout {
+  const { former, members, moves = [], replicaSets, version } = layout;
+  const isLost = (number: number): boolean => lost.some((member) => member.number === number);
+  const orphaned = new Set(moves.filter(({ partition }) => replicaSets[partition]?.every(isLost)));
+  if (orphaned.size === 0) return layout;
+  const keepers = new Set([...orphaned].flatMap(({ replicas }) => replicas));
+  const staying = withFormerCapacities(members, former).filter(({ number }) => !isLost(number));
+  const able = new Set(staying.filter(({ capacity }) => capacity !== 0).map(({ region }) => region));
+  const isNeededIn = (region: string): boolean =>
+    able.size === 0 || (!able.has(region) && lost.some((member) => member.region === region));
+  const needed = staying.filter(({ number, region }) => keepers.has(number) && isNeededIn(region));
+  const capacities = new Map([
+    ...(former?.capacities ?? []),
+    ...needed.map(({ number }) => [number, 1] as const),
+  ]);
+  return {
+    ...layout,
+    former: { leaving: [], ...former, capacities: [...capacities] },
+    moves: moves.map((move) => (orphaned.has(move) ? { ...move, step: "leave", since: version + 1 } : move)),
+  };
+}
+
 /** Whether the next replicas serve alone, everywhere. Then the change is made, and there is no way back from it. */
 export function hasTakenOver({ moves = [] }: Layout): boolean {
   return moves.every(({ step }) => step === "leave");
@@ -206,14 +236,20 @@ function withoutMember(previous: Layout, leaving: Member, moves = previous.moves
   const next = successor(previous, members, previous.replicasPerRegion, true);
   if (previous.isManaged !== true) return next;
   const staying = withFormerCapacities(members, previous.former);
+  // The change that was under way is aborted.
+  const handovers = begunAnew(turnedBack(previous.moves ?? [], next.version), next.version);
   return {
     ...next,
     replicasPerRegion: previous.former?.replicasPerRegion ?? previous.replicasPerRegion,
     members: staying,
     replicaSets: replaced({ replicaSets: previous.replicaSets, moves }, leaving, staying),
-    // The change that was under way is aborted.
-    ...plansWithout(previous, leaving.number, turnedBack(previous.moves ?? [], previous.version + 1)),
+    ...plansWithout(previous, leaving.number, handovers),
   };
+}
+
+/** What a former replica has handed to a member that is lost counts no more, because an empty one may have taken that member's place. */
+function begunAnew(moves: readonly Move[], since: number): Move[] {
+  return moves.map((move) => ({ ...move, since }));
 }
 
 /**

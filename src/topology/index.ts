@@ -32,7 +32,7 @@ export {
   unstageChange,
   withMember,
 } from "./layout-steps.js";
-export { LayoutView, viewOf } from "./layout-view.js";
+export { LayoutView, standInFor, viewOf } from "./layout-view.js";
 export { isMajority, meetsMajority } from "./majorities.js";
 export { partitionOf, partitionOfPrefix } from "./partition.js";
 export { type LayoutName, nameOf, succeeds, successorFault } from "./succession.js";

@@ -3,6 +3,7 @@
  * applies it. Then each partition that gets other replicas goes through the steps of its move by itself.
  */
 import {
+  EPOCH_VERSIONS,
   hasTakenOver,
   nextMemberNumber,
   removedBy,
@@ -256,18 +257,41 @@ export function advanceMoves(previous: Layout, isReady: (move: Move) => boolean)
 
 /**
  * The partitions of which a member becomes a replica before it has caught up with all that was acknowledged: they were moving to it,
- * or away from it, when another replica was removed as dead, and it takes that one's place.
+ * or away from it, when another replica was removed as dead, and it takes that one's place. A member that has missed the layouts before
+ * such a removal cannot tell which partitions these are, so all count that it has kept.
  */
 export function takenOverEarly(previous: Layout, next: Layout, number: number): number[] {
   const { members, moves = [], replicaSets } = previous;
   const isGone = (member: Member): boolean => next.members.every((other) => other.number !== member.number);
-  if (!members.some(isGone)) return [];
-  return moves.flatMap(({ partition, replicas }) => {
-    const set = next.replicaSets[partition] ?? [];
-    const isNew = set.includes(number) && replicaSets[partition]?.includes(number) !== true;
+  const hasMissed = mayHaveLeftUnawares(previous, next, number);
+  if (!hasMissed && !members.some(isGone)) return [];
+  const moving = new Set(
+    moves.filter(({ replicas }) => replicas.includes(number)).map(({ partition }) => partition),
+  );
+  return next.replicaSets.flatMap((set, partition) => {
     // The only replica of a partition has nobody to hear.
-    return replicas.includes(number) && isNew && set.length > 1 ? [partition] : [];
+    if (set.length === 1 || !set.includes(number)) return [];
+    const isEarly = replicaSets[partition]?.includes(number) === true ? hasMissed : moving.has(partition);
+    return isEarly ? [partition] : [];
   });
+}
+
+/** Whether partitions may have left a member in layouts that it never had, and have come back with the removal of a neighbour. */
+function mayHaveLeftUnawares(previous: Layout, { isManaged, removed = [] }: Layout, number: number): boolean {
+  const regionOf = (of: number): string | undefined =>
+    previous.members.find((member) => member.number === of)?.region;
+  const region = regionOf(number);
+  return (
+    isManaged === true &&
+    removed.some(({ layoutVersion, number: gone }) => {
+      const steps = layoutVersion - previous.version;
+      if (steps <= 1 || steps === EPOCH_VERSIONS) return false;
+      // If all replicas are given up, the former ones take over in any region.
+      if (steps > EPOCH_VERSIONS) return true;
+      // No partition moves to a member that is to leave.
+      return (regionOf(gone) ?? region) === region && previous.leaving?.includes(gone) !== true;
+    })
+  );
 }
 
 type Changes = { readonly [Key in keyof Layout]?: Layout[Key] | undefined };

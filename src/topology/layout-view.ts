@@ -132,15 +132,15 @@ export class LayoutView {
 
   /**
    * Whether these members are enough of the region for LOCAL_QUORUM. While the partition moves, they have to be enough of the
-   * former replicas and of the next ones.
+   * former replicas and of the next ones; see `standInFor`.
    */
   hasQuorum(partition: number, region: string, reached: ReadonlySet<number>): boolean {
-    return this.levelSets(partition).every((set) => {
-      const replicas = set.get(region) ?? NO_NUMBERS;
-      return (
-        replicas.length === 0 || replicas.filter((member) => reached.has(member)).length > replicas.length / 2
-      );
-    });
+    const sets = this.levelSets(partition);
+    const isReached = (member: number): boolean => reached.has(member);
+    return (
+      sets.every((set) => !set.has(region)) ||
+      sets.every((set) => isMostOf(set.get(standInFor(region, set, isReached)) ?? NO_NUMBERS, isReached))
+    );
   }
 
   /** Whether the member counts for levels of this partition, and may coordinate its operations. */
@@ -235,6 +235,25 @@ export class LayoutView {
       `there is no partition ${partition}: they are 0 to ${this.layout.partitionCount - 1}`,
     );
   }
+}
+
+/**
+ * The region in which a local level has to be met in one of the two sets of a moving partition. A region that is new to the partition, or
+ * leaves it, is missing in one of them. Another one stands in there, or the level would share no replica with the operations that go by that
+ * set alone. Any region serves, so it is the first of which a majority is reached.
+ */
+export function standInFor(
+  region: string,
+  set: RegionMembers,
+  isReached: (member: number) => boolean,
+): string {
+  if (set.has(region)) return region;
+  const others = [...set];
+  return (others.find(([, replicas]) => isMostOf(replicas, isReached)) ?? others[0])?.[0] ?? region;
+}
+
+function isMostOf(members: readonly number[], isMeant: (member: number) => boolean): boolean {
+  return members.filter(isMeant).length > members.length / 2;
 }
 
 /** Of layouts that are still in use. */

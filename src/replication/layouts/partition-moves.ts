@@ -274,12 +274,14 @@ export class PartitionMoves {
     return meetsMajority(this.#environment.view, present, (member) => heard.has(member));
   }
 
-  #isHandedOver(present: readonly number[], { partition }: Move, { clock }: Progress): boolean {
-    return isMajority(
-      this.#environment.view,
-      present,
-      (member) => clock === undefined || this.#parts.peerClocks.get(partition, member).includes(clock),
-    );
+  /** A replica counts only if it has spoken in this step, on the link that is up. What is remembered of others may be lost with them. */
+  #isHandedOver(present: readonly number[], { partition, since }: Move, { clock }: Progress): boolean {
+    const { peerClocks, statements, views } = this.#parts;
+    return isMajority(this.#environment.view, present, (member) => {
+      const statement = statements.get(member, partition);
+      if (statement === undefined || views.layoutVersionUnder(member, statement.view) < since) return false;
+      return clock === undefined || peerClocks.get(partition, member).includes(clock);
+    });
   }
 
   /** @param members who are to have what no clock tells of */

@@ -2,7 +2,7 @@
  * Finds out which replicas a consistency level waits for, as seen from this node. While a partition moves, a level has to be met
  * among its present replicas and among its next ones (rule 25).
  */
-import type { LayoutView } from "../../topology/index.js";
+import { type LayoutView, standInFor } from "../../topology/index.js";
 import type { Consistency, ConsistencyLevel } from "./consistency.js";
 import { badRequest } from "./failures.js";
 import type { Failure } from "./operation.js";
@@ -13,15 +13,17 @@ type LevelSets = ReturnType<LayoutView["levelSets"]>;
 export class Levels {
   readonly #region: string;
   readonly #present: () => LayoutView;
+  readonly #isAlive: (member: number) => boolean;
   /** By level, then by the sets in which it must be met. Every operation asks for its parts. */
   readonly #known = new Map<ConsistencyLevel, Map<LevelSets, readonly QuorumPart[]>>();
   /** Parts that need as many of the same members are one object, because writes with the same parts share a round for their stamps. */
   readonly #alike = new Map<string, readonly QuorumPart[]>();
 
   /** @param region that of this node */
-  constructor(region: string, present: () => LayoutView) {
+  constructor(region: string, present: () => LayoutView, isAlive: (member: number) => boolean) {
     this.#region = region;
     this.#present = present;
+    this.#isAlive = isAlive;
   }
 
   /** The parts of the level for a partition, or why it cannot be met. */
@@ -38,7 +40,8 @@ export class Levels {
     const name = parts.map(({ count, members }) => `${count} of ${members.toSorted()}`).join(" and ");
     const shared = this.#alike.get(name) ?? parts;
     this.#alike.set(name, shared);
-    ofLevel.set(sets, shared);
+    // The region that stands in for this one depends on who is alive.
+    if (sets.every((set) => set.has(this.#region))) ofLevel.set(sets, shared);
     return shared;
   }
 
@@ -49,10 +52,8 @@ export class Levels {
   }
 
   #partsOf(consistency: Consistency, sets: LevelSets): readonly QuorumPart[] | Failure {
-    // A region that is new to the partition, or leaves it, is in one of two sets. In the other set, the first region stands in for it.
-    // Otherwise a local level would share no replica with the operations that go by that set alone.
     const regionIn = (set: LevelSets[number]): string =>
-      sets.length === 1 || set.has(this.#region) ? this.#region : ([...set.keys()][0] ?? this.#region);
+      sets.length === 1 ? this.#region : standInFor(this.#region, set, this.#isAlive);
     try {
       return sets.flatMap((set) => quorumParts(consistency, set, regionIn(set)));
     } catch (error) {

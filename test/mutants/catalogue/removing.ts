@@ -191,4 +191,52 @@ export const REMOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "last-copy-dropped-with-the-move",
+    rule: "25",
+    why: "a next replica that still copies has nothing that the present ones lack",
+    edits: [
+      {
+        file: "src/topology/build-layout.ts",
+        find: "if (orphaned.size === 0) return layout;",
+        replace: "if (orphaned.size >= 0) return layout;",
+      },
+    ],
+  },
+  {
+    name: "handover-to-the-lost-counts",
+    rule: "25",
+    why: "what a former replica has handed over stays handed over",
+    edits: [
+      {
+        file: "src/topology/build-layout.ts",
+        find: "({ ...move, since }));",
+        replace: "({ ...move, since: Math.min(since, move.since) }));",
+      },
+    ],
+  },
+  {
+    name: "handed-to-a-dead-replica",
+    rule: "25",
+    why: "a replica has what it was last known to have",
+    edits: [
+      {
+        file: "src/replication/layouts/partition-moves.ts",
+        find: "      if (statement === undefined || views.layoutVersionUnder(member, statement.view) < since) return false;\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "came-back-unawares",
+    rule: "13, 25",
+    why: "a replica that is in its last layout and in the next one was never out",
+    edits: [
+      {
+        file: "src/topology/layout-steps.ts",
+        find: "const hasMissed = mayHaveLeftUnawares(previous, next, number);",
+        replace: "const hasMissed = false;",
+      },
+    ],
+  },
 ];

@@ -91,7 +91,8 @@ interface RegionCopies {
 
 /** What a node is still being filled with has no vote, so it counts as if it were away. */
 function copiesIn(view: LayoutView, region: string, { alive, reports }: ClusterParts): RegionCopies {
-  const members = view.layout.members.filter((member) => member.region === region);
+  // Members of other regions count while this one is added or leaves.
+  const { members } = view.layout;
   const here = new Set(members.filter(({ nodeId }) => alive.has(nodeId)).map(({ number }) => number));
   const filling = members
     .map(({ nodeId, number }) => ({ number, lacks: new Set(withoutVote(reports.get(nodeId))) }))
@@ -118,7 +119,9 @@ function copiesIn(view: LayoutView, region: string, { alive, reports }: ClusterP
     if (!view.hasQuorum(partition, region, voting)) counts.partitionsWithoutQuorum++;
     else if (short.some((set) => leftOf(set) - 1 <= set.length / 2)) counts.partitionsWithoutSpare++;
   }
-  return { region, nodes: members.length, nodesAlive: here.size, copies, ...counts };
+  const nodes = view.membersIn(region);
+  const nodesAlive = nodes.filter(({ number }) => here.has(number)).length;
+  return { region, nodes: nodes.length, nodesAlive, copies, ...counts };
 }
 
 /** Those that keep half of a set or more. Partitions that are held alike share their sets, which are looked at once. */

@@ -169,12 +169,15 @@ it("gives the present replicas what no clock tells of, before a former one is fi
     moves: [{ partition: 0, since: 2, step: "leave", replicas: [former] }],
   };
   const { environment, replica, replicator } = lab.node(former);
+  const [statements, views] = [new Statements(), new Views({ version: 2, hash: "" }, former, new Map())];
+  const nothing = { layoutHash: "", incarnations: new Map(), kept: [], releases: new Map() };
+  for (const member of present) {
+    views.receive(member, { type: "view", version: 1, layoutVersion: 2, ...nothing });
+    statements.set(member, 0, { clock: new VersionVector(), isInDoubt: false, view: 1, orphans: undefined });
+  }
   const moves = new PartitionMoves(
     { ...environment, view: new LayoutView(layout) },
-    {
-      ...{ peerClocks: new PeerClocks(), room: ROOM, statements: new Statements(), votes: replicator.votes },
-      views: new Views({ version: 2, hash: "" }, former, new Map()),
-    },
+    { peerClocks: new PeerClocks(), room: ROOM, statements, views, votes: replicator.votes },
   );
   // Two writes of an author whose disk is gone. What came before them went with it.
   const author = actorOf(9, 1);
@@ -321,6 +324,7 @@ function moving(self: number, step: Move["step"], partitions = 1) {
     parts.views.receive(from, { type: "view", version: 1, layoutVersion: 5, kept, ...nothing });
     parts.statements.set(from, 0, { clock, isInDoubt, view: 1, orphans: undefined });
   };
+  if (step === "leave") for (const from of [2, 3, 4]) hear(from);
   moves.start();
   return { beginStep, changes, hear, member, moves, peerClocks: parts.peerClocks, report };
 }

@@ -26,7 +26,11 @@ function moving(): Layout {
 }
 
 function partsOf(layout: Layout, level: ConsistencyLevel, region = "eu"): unknown {
-  const parts = new Levels(region, () => new LayoutView(layout)).of({ level }, 0);
+  const parts = new Levels(
+    region,
+    () => new LayoutView(layout),
+    () => true,
+  ).of({ level }, 0);
   if ("kind" in parts) return parts.message;
   return parts.map(({ members: of, count }) => [count, [...of].sort()]);
 }
@@ -58,7 +62,11 @@ it("waits for the level among the present replicas and among the next ones, once
 
 it("gives the same parts for the same replicas, and those of the present layout", () => {
   let present = new LayoutView(FIVE);
-  const levels = new Levels("eu", () => present);
+  const levels = new Levels(
+    "eu",
+    () => present,
+    () => true,
+  );
   const before = levels.of({ level: "ALL" }, 0);
   expect(levels.of({ level: "ALL" }, 0)).toBe(before);
   present = new LayoutView(advanceMoves(moving(), () => true) ?? FIVE);
@@ -73,7 +81,11 @@ it("refuses a level that the partition has too few replicas for, and says so", (
 });
 
 it("waits for each number of replicas that it is asked for", () => {
-  const levels = new Levels("eu", () => new LayoutView(FIVE));
+  const levels = new Levels(
+    "eu",
+    () => new LayoutView(FIVE),
+    () => true,
+  );
   expect([1, 3].map((replicas) => levels.of({ replicas }, 0))).toMatchObject([
     [{ count: 1 }],
     [{ count: 3 }],
@@ -91,7 +103,11 @@ it("gives the same parts to all partitions that need the same replicas, in whate
   };
   const members = FIVE.members.map((member) => (member.number === 5 ? { ...member, region: "us" } : member));
   const view = new LayoutView({ ...layout, members });
-  const levels = new Levels("eu", () => view);
+  const levels = new Levels(
+    "eu",
+    () => view,
+    () => true,
+  );
   expect(levels.of({ level: "LOCAL_QUORUM" }, 1)).toBe(levels.of({ level: "LOCAL_QUORUM" }, 0));
   expect(levels.of({ level: "ALL" }, 1)).not.toEqual(levels.of({ level: "ALL" }, 0));
 });
