@@ -82,3 +82,37 @@ describe.each([1, 2])("a catch-up that is cut short, seed %d", (seed) => {
     cluster.stopAll();
   });
 });
+
+it("a full sync whose source is removed does not keep the rows that it has passed from healing", () => {
+  const settings = { maxHintWindowMs: 20_000, requestIdWindowMs: 10_000, catchUpBytesPerSecond: 100_000 };
+  const cluster = SimulatedCluster.ready({
+    regions: ["eu"],
+    nodesPerRegion: 3,
+    replicas: 2,
+    partitions: 1,
+    settings,
+  });
+  const [source = "", syncing = ""] = cluster.replicasOf("k");
+  const third = ["eu-1", "eu-2", "eu-3"].find((nodeId) => nodeId !== source && nodeId !== syncing) ?? "";
+  for (let i = 0; i < 200; i++) cluster.put(source, `k${String(i).padStart(3, "0")}`, VALUE);
+  cluster.stop(cluster.node(syncing));
+  cluster.put(source, "missed", "v", { consistency: { level: "ONE" } });
+  cluster.runFor(90_000);
+  cluster.start(cluster.node(syncing));
+  cluster.waitUntil("the first page", () => cluster.counter(syncing, "catch_up_rows") > 0);
+  cluster.kill(cluster.node(source));
+  cluster.runFor(6_000);
+  cluster.node(third).api.removeMember(source, () => undefined);
+  cluster.runFor(60_000);
+  expect(cluster.held(syncing, "missed")).toEqual([]);
+
+  const node = cluster.node(syncing);
+  cluster.stop(node);
+  expect(
+    node.host.disk.flipBit((key) => key.toString("latin1", 0, 1) === "r" && key.includes("k005")),
+  ).toBeDefined();
+  cluster.start(node);
+  cluster.waitUntil("the row is whole", () => cluster.counter(syncing, "rows_healed") === 1, 300_000);
+  expect(cluster.held(syncing, "k005")).toEqual([VALUE]);
+  cluster.stopAll();
+});

@@ -3,6 +3,7 @@
  * answer.
  */
 
+import { VersionVector } from "../../causality/index.js";
 import {
   type AuditCellsRequest,
   type AuditListEntry,
@@ -112,6 +113,8 @@ export class AuditService {
     const named = [...parts.map(({ partition }) => partition), ...request.among];
     const isMoved = clocks !== undefined && clocks !== this.#rows.clocks(named);
     const askerClocks = new Map(parts.map(({ partition, clock }) => [partition, clock]));
+    // A replica that heals a row sends no clock at all.
+    const isHealing = clocks === undefined && request.wanted.length === 0 && parts[0]?.clock === undefined;
     const answer = new RowsAnswer();
     const asked = parts.flatMap((part) => {
       const replica = this.#replica(asker, part.partition);
@@ -121,7 +124,10 @@ export class AuditService {
       const askerClock = askerClocks.get(each.replica.partition);
       // A write is under way to the asker.
       if (askerClock !== undefined && mayHaveTouched(each.replica, each.rowKey, askerClock)) continue;
-      if (!answer.isFull) answer.add(each.replica, this.#rows.snapshot(each), clocks === undefined);
+      if (answer.isFull) continue;
+      const row = this.#rows.snapshot(each);
+      if (row === undefined && isHealing) answer.addDamaged(each);
+      else answer.add(each.replica, row, clocks === undefined);
     }
     this.#send(asker, { type: "audit-rows-reply", id, hlc: hlc.last, isMoved, parts: answer.parts });
     if (isMoved || clocks === undefined) return;
@@ -182,6 +188,16 @@ class RowsAnswer {
     }
     part.rows.push(row);
     this.#bytes += sentBytes(row);
+  }
+
+  /**
+   * Adds what a damaged row has gathered so far, for a replica that heals the same row. Otherwise two damaged replicas would wait for each
+   * other for ever. The clock is empty, because the row may have lost anything that the real one covers.
+   */
+  addDamaged({ replica, rowKey }: FoundRow): void {
+    const { ahead, live } = replica.rows.readDurable(rowKey);
+    const rows = [{ rowKey, live, ahead }];
+    this.#parts.set(replica, { partition: replica.partition, clock: new VersionVector(), rows });
   }
 }
 

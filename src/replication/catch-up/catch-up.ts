@@ -266,6 +266,17 @@ export class CatchUp {
     this.#failedCopies.delete(partition);
   }
 
+  /**
+   * Drops an interrupted catch-up that is not needed any more, or cannot go on. While a full sync is kept, the rows that it has passed take no repairs.
+   *
+   * @param mayBeServed whether some other replica may have all that this clock covers
+   */
+  dropIfOutdated(replica: PartitionReplica, mayBeServed: (target: VersionVector) => boolean): void {
+    const target = this.#kept.get(replica.partition)?.target ?? replica.rows.syncTarget;
+    if (target === undefined || this.isRunning(replica.partition)) return;
+    if (replica.clock.includes(target) || !mayBeServed(target)) this.#drop(replica.partition);
+  }
+
   /** Ends the copies for peers that are no replicas any more. */
   layoutChanged(): void {
     this.#sender.layoutChanged();

@@ -144,15 +144,12 @@ export class CatchUpSender {
     const startedAtMs = clock.monotonicMs();
     const { partition, session } = request;
     const replica = this.#environment.replica(partition);
+    const knowsNotes = liveness.featuresOf(from) >= FEATURES.logNotes;
     const answer = (body: CatchUpPage["body"]): boolean => {
-      const page = { type: "catch-up-page", partition, session, hlc: hlc.last, body } as const;
-      const hasNotes =
-        replica !== undefined && "floor" in body && liveness.featuresOf(from) >= FEATURES.logNotes;
-      const isTaken = links.answer(
-        from,
-        generation,
-        hasNotes ? { ...page, logNotes: replica.logNotes } : page,
-      );
+      const notes =
+        knowsNotes && "floor" in body && replica !== undefined ? { logNotes: replica.logNotes } : {};
+      const page = { type: "catch-up-page", partition, session, hlc: hlc.last, body, ...notes } as const;
+      const isTaken = links.answer(from, generation, page);
       if (!isTaken) this.#serveAgain(asked);
       if (body.kind === "copy") this.#pageMs = clock.monotonicMs() - startedAtMs;
       return isTaken;

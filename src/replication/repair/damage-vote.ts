@@ -45,6 +45,7 @@ export class DamageVotes {
   readonly #rows = new Set<string>();
   readonly #outvoted: RowLog;
   #running = 0;
+  #isBeginning = false;
 
   constructor(environment: Environment) {
     this.#environment = environment;
@@ -72,12 +73,10 @@ export class DamageVotes {
       this.#rows.delete(row);
       this.#running--;
       vote.done(isRestored);
-      const next = this.#waiting.shift();
-      if (next !== undefined) this.#begin(next);
+      this.#beginNext();
     };
-    const begun = { ...vote, done, clock: vote.replica.durableClock.copy() };
-    if (this.#running < VOTES_MAX) this.#begin(begun);
-    else this.#waiting.push(begun);
+    this.#waiting.push({ ...vote, done, clock: vote.replica.durableClock.copy() });
+    this.#beginNext();
   }
 
   /**
@@ -98,6 +97,18 @@ export class DamageVotes {
     }
   }
 
+  #beginNext(): void {
+    // A vote for which nobody can be asked ends at once, and leads here again. Thousands of these would overflow the stack.
+    if (this.#isBeginning) return;
+    this.#isBeginning = true;
+    while (this.#running < VOTES_MAX) {
+      const next = this.#waiting.shift();
+      if (next === undefined) break;
+      this.#begin(next);
+    }
+    this.#isBeginning = false;
+  }
+
   #begin(vote: HeldVote): void {
     this.#running++;
     const { calls, liveness, timers } = this.#environment;
@@ -110,16 +121,18 @@ export class DamageVotes {
     const states: RowState[] = [];
     let left = asked.length;
     let isOver = false;
+    const callIds: number[] = [];
     const end = (isInTime: boolean): void => {
       if (isOver) return;
       isOver = true;
       timeout.cancel();
+      for (const id of callIds) calls.cancel(id);
       vote.done(isInTime && this.#decide(vote, before, states, asked.length));
     };
     const timeout = timers.after(TIMEOUT_MS, () => end(false));
     if (left === 0) return end(true);
-    for (const member of asked)
-      calls.call(
+    for (const member of asked) {
+      const callId = calls.call(
         member,
         "read-reply",
         (id) => ({ type: "read-request", id, partition, rowKey, against: undefined }),
@@ -128,6 +141,8 @@ export class DamageVotes {
           if (--left === 0) end(true);
         },
       );
+      callIds.push(callId);
+    }
   }
 
   /** The other replicas, but for those that are being filled. */
@@ -139,6 +154,7 @@ export class DamageVotes {
   /** Returns true if our row was wrong and has been replaced. */
   #decide(vote: HeldVote, before: bigint, states: readonly RowState[], asked: number): boolean {
     const { replica, rowKey } = vote;
+    if (this.#environment.replica(replica.partition) !== replica || replica.rows.isCopying) return false;
     const { items } = replica.sketch;
     const row = replica.rows.readPending(rowKey);
     if (row.damagedAt !== undefined || !row.ahead.isEmpty || items.versionOf(row.live) !== before)

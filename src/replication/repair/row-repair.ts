@@ -6,6 +6,8 @@
  * Replicas in doubt are asked, too, and those that are being filled. They may have what no other replica has, and they
  * cannot catch up from this one before the row is whole.
  *
+ * Only a few rows are asked for at a time, because their answers share the links with live writes.
+ *
  * Writes that only the damaged record held are lost. The node accepts that only when all other replicas have answered
  * and the missing dots cannot be on their way any more, because all of them belong to past actors. If dots of this
  * node's present actor are missing, its incarnation ends first.
@@ -13,7 +15,7 @@
 import { Context } from "../../causality/index.js";
 import type { AuditRowsReply, AuditRowsRequest, RowKey } from "../../codec/index.js";
 import { ABSENT_ROW, type RowState, rowState } from "../../crdt/index.js";
-import type { PartitionReplica } from "../../replica/index.js";
+import { type PartitionReplica, rowBytes } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
@@ -25,6 +27,13 @@ const ROUND_MS = 2_000;
 const ROWS_MAX = 1_000;
 /** Rounds in which all were heard and dots of our present actor were still missing. */
 const ROUNDS_OWN_MISSING = 3;
+/** So many rows are asked for at a time, or fewer if the latest answers show that they would come to more bytes from one peer. */
+const ASKED_MAX = 32;
+const ASKED_BYTES = 1024 * 1024;
+/** What an answer is taken to have before the first one has come. */
+const ANSWER_BYTES_GUESS = 256 * 1024;
+/** Each time that answers are overdue, the row waits twice as long for the next ones, because the line may be slow. */
+const PATIENCE_MS_MAX = 64_000;
 
 interface Patient {
   readonly replica: PartitionReplica;
@@ -33,13 +42,25 @@ interface Patient {
   heard: number;
   /** Rounds in which all did, and only dots of ours were missing. */
   inVain: number;
+  patienceMs: number;
+}
+
+/** The calls for one row that are not answered yet. */
+interface Asking {
+  readonly callIds: Set<number>;
+  /** On the monotonic clock. */
+  readonly dueAtMs: number;
 }
 
 export class RowRepair {
   readonly #environment: Environment;
   readonly #views: Views;
   readonly #patients = new Map<string, Patient>();
-  readonly #callIds = new Set<number>();
+  /** The rows that are to be asked for in this round, in the order in which they have come to wait. */
+  readonly #waiting = new Set<Patient>();
+  readonly #asked = new Map<Patient, Asking>();
+  #answerBytes = ANSWER_BYTES_GUESS;
+  #isAsking = false;
   readonly #lost: RowLog;
   #timer: Timer | undefined;
 
@@ -69,46 +90,82 @@ export class RowRepair {
   repair(replica: PartitionReplica, rowKey: RowKey): void {
     const name = `${replica.partition}/${rowKey}`;
     if (this.#patients.has(name) || this.#patients.size >= ROWS_MAX) return;
-    const patient = { replica, rowKey, heard: 0, inVain: 0 };
+    const patient = { replica, rowKey, heard: 0, inVain: 0, patienceMs: ROUND_MS };
     this.#patients.set(name, patient);
-    this.#ask(patient);
+    this.#waiting.add(patient);
+    this.#askNext();
   }
 
   #runRound(): void {
-    // A reply that a full queue dropped does not come any more.
-    for (const id of this.#callIds) this.#environment.calls.cancel(id);
-    this.#callIds.clear();
+    const { calls, clock } = this.#environment;
+    for (const [patient, { callIds, dueAtMs }] of this.#asked) {
+      if (clock.monotonicMs() < dueAtMs) continue;
+      // A reply that a full queue dropped does not come any more.
+      for (const id of callIds) calls.cancel(id);
+      this.#asked.delete(patient);
+      patient.patienceMs = Math.min(2 * patient.patienceMs, PATIENCE_MS_MAX);
+    }
     for (const [name, patient] of this.#patients)
-      if (patient.replica.rows.readPending(patient.rowKey).damagedAt === undefined)
-        this.#patients.delete(name);
-      else this.#ask(patient);
+      if (!this.#needsRepair(patient)) this.#patients.delete(name);
+      else if (!this.#asked.has(patient)) this.#waiting.add(patient);
+    this.#askNext();
+  }
+
+  #needsRepair({ replica, rowKey }: Patient): boolean {
+    const isHeld = this.#environment.replica(replica.partition) === replica;
+    return isHeld && replica.rows.readPending(rowKey).damagedAt !== undefined;
+  }
+
+  #askNext(): void {
+    // A call that cannot be sent ends at once, and leads here again.
+    if (this.#isAsking) return;
+    this.#isAsking = true;
+    for (const patient of this.#waiting) {
+      if (this.#asked.size >= Math.min(ASKED_MAX, ASKED_BYTES / this.#answerBytes)) break;
+      this.#waiting.delete(patient);
+      if (this.#needsRepair(patient)) this.#ask(patient);
+    }
+    this.#isAsking = false;
   }
 
   #ask(patient: Patient): void {
-    const { calls, hlc, liveness, replicaPeers, timers } = this.#environment;
+    const { calls, clock, hlc, liveness, replicaPeers, timers } = this.#environment;
     const { replica, rowKey } = patient;
     const { others } = replicaPeers(replica.partition);
     patient.heard = 0;
     // Whoever met the damage may still be working on the row.
     if (others.length === 0) return timers.endOfTurn(() => this.#allHeard(patient));
-    for (const member of others) {
-      if (!liveness.isAlive(member)) continue;
+    const alive = others.filter((member) => liveness.isAlive(member));
+    if (alive.length === 0) return;
+    const callIds = new Set<number>();
+    let left = alive.length;
+    this.#asked.set(patient, { callIds, dueAtMs: clock.monotonicMs() + patient.patienceMs });
+    for (const member of alive) {
       const id = calls.call(
         member,
         "audit-rows-reply",
         (newId) => ({ ...requestOf(replica.partition, rowKey), id: newId, hlc: hlc.last }),
-        (reply, callId) => {
-          this.#callIds.delete(callId);
+        (reply) => {
           const state = reply && stateIn(reply);
-          if (state === undefined || replica.rows.isPartOfSync(rowKey, state)) return;
-          replica.join(rowKey, state);
-          patient.heard++;
-          if (isCovered(replica, rowKey)) return replica.acceptLoss(rowKey);
-          if (patient.heard === others.length) this.#allHeard(patient);
+          if (state !== undefined) this.#take(patient, state, others);
+          if (--left > 0) return;
+          this.#asked.delete(patient);
+          this.#askNext();
         },
       );
-      this.#callIds.add(id);
+      callIds.add(id);
     }
+  }
+
+  #take(patient: Patient, state: RowState, others: readonly number[]): void {
+    const { replica, rowKey } = patient;
+    this.#answerBytes = Math.max(rowBytes(state), this.#answerBytes / 2);
+    if (this.#environment.replica(replica.partition) !== replica || replica.rows.isPartOfSync(rowKey, state))
+      return;
+    replica.join(rowKey, state);
+    patient.heard++;
+    if (isCovered(replica, rowKey)) return replica.acceptLoss(rowKey);
+    if (patient.heard === others.length) this.#allHeard(patient);
   }
 
   #allHeard(patient: Patient): void {
@@ -133,7 +190,7 @@ function requestOf(partition: number, rowKey: RowKey): Omit<AuditRowsRequest, "h
   return { type: "audit-rows-request", clocks: undefined, parts, wanted: [], among: [] };
 }
 
-/** Undefined if the row is damaged there, too, or the peer does not hold the partition yet. */
+/** Undefined if the peer does not hold the partition yet. A peer whose row is damaged, too, shows what it has gathered, under an empty clock. */
 function stateIn({ parts: [part] }: AuditRowsReply): RowState | undefined {
   const row = part?.rows[0];
   if (row === undefined || part?.clock === undefined) return undefined;

@@ -127,4 +127,16 @@ export const AUDITING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "votes-begin-by-recursion",
+    rule: "14",
+    why: "a vote ends in a later turn than the one in which it began",
+    edits: [
+      {
+        file: "src/replication/repair/damage-vote.ts",
+        find: "    if (this.#isBeginning) return;\n",
+        replace: "",
+      },
+    ],
+  },
 ];

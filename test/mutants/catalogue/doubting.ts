@@ -275,4 +275,40 @@ export const DOUBTING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "all-rows-healed-at-once",
+    rule: "12",
+    why: "the answers for all damaged rows arrive within a round",
+    edits: [
+      {
+        file: "src/replication/repair/row-repair.ts",
+        find: "Math.min(2 * patient.patienceMs, PATIENCE_MS_MAX)",
+        replace: "Math.min(patient.patienceMs, PATIENCE_MS_MAX)",
+      },
+    ],
+  },
+  {
+    name: "damaged-rows-wait-for-each-other",
+    rule: "12",
+    why: "a replica whose row is damaged has nothing to say about it",
+    edits: [
+      {
+        file: "src/replication/audit/service.ts",
+        find: "row === undefined && isHealing",
+        replace: "row === undefined && isHealing && isMoved",
+      },
+    ],
+  },
+  {
+    name: "sync-kept-without-a-source",
+    rule: "7, 12",
+    why: "the next catch-up of the partition ends what is left of an interrupted one",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: " || !mayBeServed(target)",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -198,6 +198,7 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
       return state.isFilling;
     },
     start: ({ partition }, source, clock) => void started.push([partition, source, clock.get(WRITER)]),
+    dropIfOutdated: () => undefined,
     noteMissing: (dots) => void missing.push(dots),
   };
   const clockGossip: Partial<ClockGossip> = {

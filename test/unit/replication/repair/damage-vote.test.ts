@@ -259,6 +259,7 @@ describe("the winner of a vote", () => {
     const { answer, hold, node, outcomes, stamps } = voting(3);
     hold(stamped(1));
     node.runFor(60_000);
+    expect(node.environment.calls.inFlight).toBe(0);
     answer(stamped(1));
     expect([outcomes, stamps()]).toEqual([[false], []]);
   });
@@ -289,6 +290,15 @@ describe("votes", () => {
       rowOf(`row ${others.length + 1}`),
     ]);
     expect(votes.fill.size).toBe(max - 1);
+  });
+
+  it("all end when the replica that was asked goes away", () => {
+    const { hold, node, outcomes, votes } = voting(3);
+    const { max } = votes.fill;
+    for (let row = 0; row < max; row++) hold(stamped(1), `row ${row}`);
+    node.dead.add(3);
+    node.environment.calls.peerDown(3);
+    expect([outcomes.length, votes.fill.size]).toEqual([max, 0]);
   });
 
   it.each([

@@ -98,8 +98,8 @@ describe("a damaged row that no other replica can make whole", () => {
     return cluster;
   }
 
-  function damage(cluster: SimulatedCluster): void {
-    const node = cluster.node("eu-1");
+  function damage(cluster: SimulatedCluster, nodeId = "eu-1"): void {
+    const node = cluster.node(nodeId);
     cluster.stop(node);
     expect(node.host.disk.flipBit((key) => key.toString("latin1").endsWith(ROW))).toBeDefined();
     cluster.start(node);
@@ -129,6 +129,18 @@ describe("a damaged row that no other replica can make whole", () => {
       expect(cluster.held(member.nodeId, "k")).toEqual([]);
       expect(cluster.held(member.nodeId, "other")).toEqual(["v"]);
     }
+    cluster.stopAll();
+  });
+
+  it("is given up where the other replica has it damaged, too", () => {
+    const cluster = withDamage(2);
+    cluster.stop(cluster.node("eu-2"));
+    damage(cluster);
+    cluster.start(cluster.node("eu-2"));
+    damage(cluster, "eu-2");
+    cluster.waitUntil("both give it up", () => cluster.total("rows_lost") === 2, 300_000);
+    expect(cluster.put("eu-1", "k", "w", ALL)).toMatchObject({ kind: "written" });
+    expect(cluster.held("eu-2", "k")).toEqual(["w"]);
     cluster.stopAll();
   });
 
@@ -285,6 +297,34 @@ describe("the repair of a damaged row", () => {
     expect(node.failures).toEqual([]);
     for (let round = 0; round < 10; round++) answer([LACKING]);
     expect(node.failures[0]).toBe("a damaged row held writes of this node that no other replica has");
+  });
+
+  it("asks for a few rows at a time, and waits longer for answers that come late", () => {
+    const { isDamaged, node, repair } = healing();
+    const keys = Array.from({ length: 100 }, (_, at) => `row ${at}`);
+    node.write(0, keys, "v", WRITER);
+    for (const key of keys) {
+      node.rot(key);
+      node.replica().rows.readStored(rowOf(key));
+      repair.repair(node.replica(), rowOf(key));
+    }
+    expect(node.environment.calls.inFlight).toBeLessThan(20);
+    // Each answer takes five seconds.
+    for (let round = 0; round < 200 && isDamaged(); round++) {
+      const asked = node
+        .take("audit-rows-request")
+        .filter(({ parts }) => parts[0]?.rows[0]?.rowKey === rowOf("k"));
+      node.runFor(5_000);
+      for (const { id, to } of asked)
+        node.environment.calls.reply(to, {
+          type: "audit-rows-reply",
+          id,
+          hlc: 1n,
+          isMoved: false,
+          parts: [HOLDING],
+        });
+    }
+    expect(isDamaged()).toBe(false);
   });
 
   it("takes on no more rows than its bound", () => {
