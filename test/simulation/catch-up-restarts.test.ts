@@ -99,7 +99,7 @@ it("a full sync whose source is removed does not keep the rows that it has passe
   cluster.put(source, "missed", "v", { consistency: { level: "ONE" } });
   cluster.runFor(90_000);
   cluster.start(cluster.node(syncing));
-  cluster.waitUntil("the first page", () => cluster.counter(syncing, "catch_up_rows") > 0);
+  cluster.waitUntil("two pages", () => cluster.counter(syncing, "catch_up_rows") > PAGE_ROWS + 1);
   cluster.kill(cluster.node(source));
   cluster.runFor(6_000);
   cluster.node(third).api.removeMember(source, () => undefined);

@@ -375,7 +375,7 @@ export class AntiEntropy {
     const replica = this.#environment.replica(partition);
     if (replica === undefined) return;
     this.#stability.advance(replica);
-    this.#catchUp.dropIfOutdated(replica, (target) => this.#mayAnyPeerHave(partition, target));
+    this.#catchUp.dropIfOutdated(replica);
     const missing = this.#missingIn(replica);
     this.#missing += missing;
     if (missing === 0 && replica.doubt === undefined) {
@@ -385,17 +385,6 @@ export class AntiEntropy {
     if (!this.#isLayoutConfirmed) this.#markEmptyPeers(partition);
     if (replica.doubt !== undefined || this.#behind.has(partition)) this.fetch(partition);
     this.#behind.add(partition);
-  }
-
-  /** A peer that has not told its clock on the present link may have anything. */
-  #mayAnyPeerHave(partition: number, dots: VersionVector): boolean {
-    return this.#environment
-      .replicaPeers(partition)
-      .others.some(
-        (peer) =>
-          this.#sources.get(peer)?.has(partition) !== true ||
-          this.#peerClocks.get(partition, peer).includes(dots),
-      );
   }
 
   get #held(): readonly number[] {

@@ -267,14 +267,12 @@ export class CatchUp {
   }
 
   /**
-   * Drops an interrupted catch-up that is not needed any more, or cannot go on. While a full sync is kept, the rows that it has passed take no repairs.
-   *
-   * @param mayBeServed whether some other replica may have all that this clock covers
+   * Drops an interrupted catch-up whose target the clock covers by now, as it does once a lost source was removed and its actors were
+   * closed. While a full sync is kept, the rows that it has passed take no repairs.
    */
-  dropIfOutdated(replica: PartitionReplica, mayBeServed: (target: VersionVector) => boolean): void {
-    const target = this.#kept.get(replica.partition)?.target ?? replica.rows.syncTarget;
-    if (target === undefined || this.isRunning(replica.partition)) return;
-    if (replica.clock.includes(target) || !mayBeServed(target)) this.#drop(replica.partition);
+  dropIfOutdated({ clock, partition, rows }: PartitionReplica): void {
+    const target = this.#kept.get(partition)?.target ?? rows.syncTarget;
+    if (target !== undefined && !this.isRunning(partition) && clock.includes(target)) this.#drop(partition);
   }
 
   /** Ends the copies for peers that are no replicas any more. */

@@ -42,7 +42,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "unreadable-chunk-is-empty": { file: "test/simulation/copied-logs.test.ts" },
   "forgotten-actors-not-copied": { file: "test/simulation/copied-logs.test.ts" },
   "last-copy-dropped-with-the-move": { file: "test/simulation/removal-during-moves.test.ts" },
-  "handover-to-the-lost-counts": { file: "test/simulation/removal-during-moves.test.ts" },
+  "handover-to-the-lost-counts": { file: "test/unit/topology/layout-steps.test.ts" },
   "handed-to-a-dead-replica": { file: "test/simulation/removal-during-moves.test.ts" },
   "came-back-unawares": { file: "test/simulation/removal-during-moves.test.ts" },
   "all-rows-healed-at-once": { file: "test/unit/replication/repair/row-repair.test.ts" },

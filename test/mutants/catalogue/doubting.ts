@@ -305,8 +305,8 @@ export const DOUBTING: readonly Mutant[] = [
     why: "the next catch-up of the partition ends what is left of an interrupted one",
     edits: [
       {
-        file: "src/replication/catch-up/catch-up.ts",
-        find: " || !mayBeServed(target)",
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "    this.#catchUp.dropIfOutdated(replica);\n",
         replace: "",
       },
     ],

@@ -8,6 +8,7 @@ import {
   createLayout,
   decodeLayout,
   encodeLayout,
+  giveUpMembers,
   type Layout,
   LayoutError,
   LayoutView,
@@ -366,4 +367,13 @@ describe("a member that becomes a replica", () => {
       expect(takenOverEarly(both, after, 1)).toEqual([]);
     }
   });
+});
+
+it("a removal begins the last step of each move anew, because a replica that had everything may be replaced by an empty one", () => {
+  const copying = applyChange(staged(layoutOf(5), { n1: 0 }));
+  const leaving = advanceMoves(advanceMoves(copying, () => true) ?? copying, () => true) ?? copying;
+  for (const next of [removeMember(leaving, "n2"), giveUpMembers(leaving, ["n2", "n3"])])
+    expect(new Set(next.moves?.map(({ since, step }) => `${step} ${since}`))).toEqual(
+      new Set([`leave ${next.version}`]),
+    );
 });
