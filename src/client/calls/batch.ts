@@ -10,6 +10,7 @@ import type { ReplyWithHeader } from "../routing/dispatched-call.js";
 import type { Dispatcher } from "../routing/dispatcher.js";
 import type { Send } from "../routing/failover-call.js";
 import type { NodeHandle } from "../routing/node-handle.js";
+import { inLanes } from "./batch-lanes.js";
 
 /** One key of a batch: its partition and what to send. */
 export interface BatchItem<Payload> {
@@ -34,7 +35,6 @@ export interface BatchMethod<Payload, Reply extends ReplyWithHeader, Result> {
 const CHUNK_ITEMS_MAX = 128;
 /** Half of the server's usual limit on a message. */
 const CHUNK_BYTES_MAX = 2 * 1024 * 1024;
-const CHUNKS_IN_FLIGHT_MAX = 8;
 const ROUNDS_MAX = 3;
 
 /**
@@ -61,9 +61,13 @@ async function runRounds<Payload, Reply extends ReplyWithHeader, Result>(
   let pending = items;
   for (let round = 1; pending.length > 0; round += 1) {
     const refused: BatchItem<Payload>[] = [];
-    await inParallel(split(dispatcher, terms, pending), CHUNKS_IN_FLIGHT_MAX, async (chunk) => {
-      refused.push(...(await runChunk(dispatcher, terms, chunk, method, outcomes)));
-    });
+    await inLanes(
+      pending,
+      (unsent) => split(dispatcher, terms, unsent),
+      async (chunk, onFailover) => {
+        refused.push(...(await runChunk(dispatcher, terms, chunk, method, outcomes, onFailover)));
+      },
+    );
     if (round >= ROUNDS_MAX || refused.length === 0 || !dispatcher.mayRetry(terms)) break;
     pending = refused;
   }
@@ -107,6 +111,7 @@ function split<Payload>(
 /**
  * Sends one request and stores the outcome of each item. Returns the items that may be sent again with another id. Where the server has
  * lower limits than usual, it sends the halves instead.
+ * @param onFailover is called for each attempt after the first
  */
 async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
   dispatcher: Dispatcher,
@@ -114,11 +119,13 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
   { node, first, items }: Omit<Chunk<Payload>, "bytes">,
   method: BatchMethod<Payload, Reply, Result>,
   outcomes: Map<BatchItem<Payload>, Result | AtollError>,
+  onFailover: () => void,
 ): Promise<BatchItem<Payload>[]> {
   const send = method.request(items.map((item) => item.payload));
   // Each item has a request id that stays the same, so sending it again applies nothing twice.
   const isRepeatable = terms.request?.isFirst === false;
   let mayHaveArrived = false;
+  let attempts = 0;
   let retries = 0;
   /** Whether the answer came for the first and only retry. */
   let isOnlyRetry = false;
@@ -131,6 +138,8 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
       isWrite: method.isWrite,
       ...(node === undefined ? {} : { first: node }),
       send: (stub, isRetry, options, done) => {
+        attempts += 1;
+        if (attempts > 1) onFailover();
         mayHaveArrived = isRetry;
         if (isRetry) retries += 1;
         return send(stub, isRetry, options, (error, answer) => {
@@ -146,10 +155,10 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
     if (items.length > 1 && isTooMuchAtOnce(error) && (isRepeatable || !error.maybeApplied)) {
       const refused: BatchItem<Payload>[] = [];
       if (error.maybeApplied) for (const item of items) outcomes.set(item, error);
-      for (const part of halvesOf(items))
-        refused.push(
-          ...(await runChunk(dispatcher, terms, { node, first: part[0], items: part }, method, outcomes)),
-        );
+      for (const part of halvesOf(items)) {
+        const half = { node, first: part[0], items: part };
+        refused.push(...(await runChunk(dispatcher, terms, half, method, outcomes, onFailover)));
+      }
       return refused;
     }
     for (const item of items) outcomes.set(item, error);

@@ -95,6 +95,8 @@ export class FakeNode {
   pipelines = 0;
   /** False: it takes pipelines and says nothing on them, like a process that hangs. */
   greets = true;
+  /** False: it says nothing to a retry, like a node that asks a paused replica for the request id. */
+  answersRetries = true;
   /** Like a node of another version. */
   refusesPipelines = false;
   /** An `untold` node knows the first level of features, and does not say so. */
@@ -218,6 +220,7 @@ export class FakeNode {
       done: sendUnaryData<object>,
     ): void => {
       this.received.push(receivedOf(method, request));
+      if (request.options?.isRetry === true && !this.answersRetries) return;
       const { behaviour } = this;
       if (typeof request.options?.order === "number" && behaviour.does === "answer") {
         const field = this.version === "first release" ? "address" : "options.order";
