@@ -4,7 +4,12 @@
  */
 import type { CallTerms } from "../connection/call-terms.js";
 import { AtollError } from "../errors/atoll-error.js";
-import { attemptFailure, isTooMuchAtOnce, settlesFirstAttempt } from "../errors/attempt-failure.js";
+import {
+  attemptFailure,
+  concernsOneNode,
+  isTooMuchAtOnce,
+  settlesFirstAttempt,
+} from "../errors/attempt-failure.js";
 import { withState } from "../errors/failure-messages.js";
 import type { ReplyWithHeader } from "../routing/dispatched-call.js";
 import type { Dispatcher } from "../routing/dispatcher.js";
@@ -126,6 +131,7 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
   const isRepeatable = terms.request?.isFirst === false;
   let mayHaveArrived = false;
   let attempts = 0;
+  let unanswered = 0;
   let retries = 0;
   /** Whether the answer came for the first and only retry. */
   let isOnlyRetry = false;
@@ -139,14 +145,17 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
       ...(node === undefined ? {} : { first: node }),
       send: (stub, isRetry, options, done) => {
         attempts += 1;
+        unanswered += 1;
         if (attempts > 1) onFailover();
         mayHaveArrived = isRetry;
         if (isRetry) retries += 1;
         return send(stub, isRetry, options, (error, answer) => {
+          unanswered -= 1;
           if (answer === undefined) return done(error);
           isOnlyRetry = isRetry && retries === 1;
           results = method.results(answer);
-          done(undecided(results) ?? error, answer);
+          const refusal = undecided(results) ?? (unanswered > 0 ? refusalOfNode(results) : undefined);
+          done(refusal ?? error, answer);
         });
       },
     });
@@ -205,6 +214,18 @@ function undecided(results: readonly unknown[]): AtollError | undefined {
   return results.every((result) => result instanceof AtollError && result.reason === first.reason)
     ? first
     : undefined;
+}
+
+/**
+ * Returns an error if the node has refused every valid item for reasons that need not hold at another node. Such an answer
+ * must not end an attempt that is still out. An error that leaves a write in doubt stands for all.
+ */
+function refusalOfNode(results: readonly unknown[]): AtollError | undefined {
+  if (!results.every((result) => result instanceof AtollError)) return undefined;
+  const refusals = results.filter(({ code }) => code !== "INVALID_ARGUMENT");
+  if (refusals.some((error) => attemptFailure(error).scope === "answer" && !concernsOneNode(error)))
+    return undefined;
+  return refusals.find((error) => attemptFailure(error).mayHaveArrived) ?? refusals[0];
 }
 
 /** Runs `work` on every item, on at most `width` of them at a time. */

@@ -5,6 +5,8 @@ import type { kv } from "../../../../src/wire/index.js";
 import { FakeCluster } from "../fake-cluster.js";
 import { onVirtualTime } from "../virtual-time.js";
 
+const INVALID: kv.ItemError = { code: 3, message: "too long", reason: "ERROR_REASON_BAD_REQUEST" };
+
 async function listed<Row>(rows: AsyncIterable<Row>): Promise<Row[]> {
   const all: Row[] = [];
   for await (const row of rows) all.push(row);
@@ -52,6 +54,39 @@ describe("a batch of writes", () => {
       const [result] = await db.register("r").putMany([{ key, value: 1 }], { timeoutMs: 3_000 });
       expect(cluster.node("eu-2").requests("batchWrite")).toHaveLength(1);
       expect(result).toMatchObject({ ok: true });
+    });
+  });
+
+  it.each(["NOT_READY", "DRAINING", "CLOCK_DRIFT", "QUORUM_UNAVAILABLE", "OVERLOADED"] as const)(
+    "waits for the silent node when the next one refuses each valid write with %s",
+    async (reason) => {
+      await onVirtualTime(async () => {
+        const cluster = await FakeCluster.start({ eu: 2 });
+        const db = await cluster.connect();
+        const [bad = "", good = ""] = cluster.keysAt("eu-1", "r", 2);
+        cluster.node("eu-1").behaviour = { does: "answer", afterMs: 600 };
+        for (const node of cluster.nodes) node.itemErrors.set(bad, INVALID);
+        cluster.node("eu-2").itemErrors.set(good, { code: 14, reason: `ERROR_REASON_${reason}` });
+        const entries = [bad, good].map((key) => ({ key, value: 1 }));
+        const results = await db.register("r").putMany(entries, { timeoutMs: 1_200 });
+        expect(cluster.receivers("batchWrite")).toEqual(["eu-1", "eu-2"]);
+        expect(results).toMatchObject([{ error: { code: "INVALID_ARGUMENT" } }, { ok: true }]);
+      });
+    },
+  );
+
+  it("stays in doubt when the next node may have kept one write, and the silent one then refuses all", async () => {
+    await onVirtualTime(async () => {
+      const cluster = await FakeCluster.start({ eu: 2 });
+      const db = await cluster.connect();
+      const [refused = "", kept = ""] = cluster.keysAt("eu-1", "r", 2);
+      cluster.node("eu-1").behaviour = { does: "answer", afterMs: 600 };
+      for (const key of [refused, kept]) cluster.node("eu-1").itemErrors.set(key, INVALID);
+      cluster.node("eu-2").itemErrors.set(refused, { code: 14, reason: "ERROR_REASON_NOT_READY" });
+      cluster.node("eu-2").itemErrors.set(kept, { code: 14, reason: "ERROR_REASON_STORAGE_FAILED" });
+      const entries = [refused, kept].map((key) => ({ key, value: 1 }));
+      const [, result] = await db.register("r").putMany(entries, { timeoutMs: 1_200 });
+      expect(result).toMatchObject({ error: { maybeApplied: true } });
     });
   });
 
