@@ -135,6 +135,8 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
   let retries = 0;
   /** Whether the answer came for the first and only retry. */
   let isOnlyRetry = false;
+  /** Whether an attempt other than the one that answered may have arrived. */
+  let mayOwnHaveArrived = false;
   let results: readonly (Result | AtollError)[] = [];
   let reply: Reply;
   try {
@@ -149,13 +151,19 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
         if (attempts > 1) onFailover();
         mayHaveArrived = isRetry;
         if (isRetry) retries += 1;
+        const fail = (error: Error | null): void => {
+          mayOwnHaveArrived ||= error === null || attemptFailure(AtollError.from(error)).mayHaveArrived;
+          done(error);
+        };
         return send(stub, isRetry, options, (error, answer) => {
           unanswered -= 1;
-          if (answer === undefined) return done(error);
+          if (answer === undefined) return fail(error);
           isOnlyRetry = isRetry && retries === 1;
           results = method.results(answer);
           const refusal = undecided(results) ?? (unanswered > 0 ? refusalOfNode(results) : undefined);
-          done(refusal ?? error, answer);
+          if (refusal !== undefined) return fail(refusal);
+          mayOwnHaveArrived ||= unanswered > 0;
+          done(error, answer);
         });
       },
     });
@@ -183,7 +191,9 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
     const failure = attemptFailure(result);
     const earlier = outcomes.get(item);
     const isInDoubt = earlier instanceof AtollError && earlier.maybeApplied;
-    const isSettled = isOnlyRetry && !isInDoubt && settlesFirstAttempt(result);
+    // An invalid write was refused in an earlier call with the same id, too.
+    const isRefuted = !mayOwnHaveArrived && result.code === "INVALID_ARGUMENT";
+    const isSettled = !isInDoubt && (isRefuted || (isOnlyRetry && settlesFirstAttempt(result)));
     const mayBeApplied = method.isWrite && ((mayHaveArrived && !isSettled) || failure.mayHaveArrived);
     outcomes.set(item, mayBeApplied ? withState(result, true).asMaybeApplied() : result);
     if (failure.scope === "answer" || (mayBeApplied && !isRepeatable)) return false;

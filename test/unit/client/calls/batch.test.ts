@@ -42,6 +42,32 @@ describe("a batch of writes", () => {
     expect(result).toMatchObject({ ok: false, error: { reason: "CONDITION_FAILED", maybeApplied: true } });
   });
 
+  it("that is repeated leaves no doubt about an invalid write", async () => {
+    const cluster = await FakeCluster.start({ eu: 2 });
+    const db = await cluster.connect();
+    const key = cluster.keyAt("eu-1", "r");
+    cluster.node("eu-1").behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "DRAINING" };
+    cluster.node("eu-2").itemErrors.set(key, INVALID);
+    const [result] = await db.register("r").putMany([{ key, value: 1 }], { requestId: "job 1" });
+    expect(result).toMatchObject({ error: { code: "INVALID_ARGUMENT", maybeApplied: false } });
+  });
+
+  it("that is repeated stays in doubt about a write that is invalid only at the second node", async () => {
+    const cluster = await FakeCluster.start({ eu: 2 });
+    const db = await cluster.connect();
+    const key = cluster.keyAt("eu-1", "r");
+    const put = () => db.register("r").putMany([{ key, value: 1 }], { requestId: "job 1" });
+    const inDoubt = [{ error: { code: "INVALID_ARGUMENT", maybeApplied: true } }];
+    cluster.node("eu-1").behaviour = { does: "break" };
+    cluster.node("eu-2").itemErrors.set(key, INVALID);
+    expect(await put()).toMatchObject(inDoubt);
+    cluster.node("eu-2").itemErrors = new RefusalsInTurn(
+      { code: 14, reason: "ERROR_REASON_STORAGE_FAILED" },
+      INVALID,
+    );
+    expect(await put()).toMatchObject(inDoubt);
+  });
+
   it("waits for the silent node when the next one cannot tell of any write whether it was applied", async () => {
     await onVirtualTime(async () => {
       const cluster = await FakeCluster.start({ eu: 2 });
