@@ -19,6 +19,8 @@ import { type BatchResult, type PutResult, pairResults, putResult } from "./resu
 /** The approximate size of an address, a context and the field tags, besides key and value. */
 export const ITEM_OVERHEAD_BYTES = 128;
 const SINGLE_READS_IN_FLIGHT_MAX = 8;
+/** Nodes of all versions say this of a value that did not fit. Nothing else tells it from their other refusals. */
+const REPLY_FULL = "the reply is full";
 
 /** One put of a batch. */
 export interface Entry<T> {
@@ -66,18 +68,24 @@ async function readMany(
   );
   // The size of a reply is limited. Values that did not fit are read one by one. A user who has asked for too much has to wait instead.
   const crowdedOut = [...results.entries()].flatMap(([index, result]) =>
-    result instanceof AtollError &&
-    result.reason === "OVERLOADED" &&
-    result.metadata.retry_after_ms === undefined
-      ? [index]
+    isOverloaded(result) && result.metadata.retry_after_ms === undefined
+      ? [{ index, isReplyFull: result.message.includes(REPLY_FULL) }]
       : [],
   );
-  await inParallel(crowdedOut, SINGLE_READS_IN_FLIGHT_MAX, async (index) => {
+  // A node that had no room for a whole batch may take a few reads at a time. Once one of these is refused, too, the rest are not sent.
+  let isStillOverloaded = false;
+  await inParallel(crowdedOut, SINGLE_READS_IN_FLIGHT_MAX, async ({ index, isReplyFull }) => {
     const key = keys[index];
-    if (key !== undefined)
-      results[index] = await calls.read(calls.address(keyBytes(key)), terms).catch(AtollError.from);
+    if (key === undefined || (isStillOverloaded && !isReplyFull)) return;
+    const result = await calls.read(calls.address(keyBytes(key)), terms).catch(AtollError.from);
+    results[index] = result;
+    isStillOverloaded ||= isOverloaded(result);
   });
   return results;
+}
+
+function isOverloaded(result: unknown): result is AtollError {
+  return result instanceof AtollError && result.reason === "OVERLOADED";
 }
 
 /** Writes many keys. Returns one result for each, in the same order. */

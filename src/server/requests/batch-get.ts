@@ -90,6 +90,7 @@ function replyBytes(read: ReadOutcome): number {
   return size;
 }
 
+/** The SDK knows this failure by the first words of its message. */
 function replyFull(limits: Limits): Failure {
   return failure(
     "OVERLOADED",

@@ -97,6 +97,8 @@ export class FakeNode {
   greets = true;
   /** False: it says nothing to a retry, like a node that asks a paused replica for the request id. */
   answersRetries = true;
+  /** It is overloaded for single reads. */
+  refusesGets = false;
   /** Like a node of another version. */
   refusesPipelines = false;
   /** An `untold` node knows the first level of features, and does not say so. */
@@ -221,6 +223,7 @@ export class FakeNode {
     ): void => {
       this.received.push(receivedOf(method, request));
       if (request.options?.isRetry === true && !this.answersRetries) return;
+      if (method === "get" && this.refusesGets) return done(refusal("RESOURCE_EXHAUSTED", "OVERLOADED"));
       const { behaviour } = this;
       if (typeof request.options?.order === "number" && behaviour.does === "answer") {
         const field = this.version === "first release" ? "address" : "options.order";

@@ -236,6 +236,26 @@ describe("a batch of writes", () => {
   });
 });
 
+describe("a batch of reads", () => {
+  it("does not ask an overloaded node again for each key, but for each that the reply had no room for", async () => {
+    const cluster = await FakeCluster.start({ eu: 2 });
+    const db = await cluster.connect();
+    const [busy, idle] = [cluster.node("eu-1"), cluster.node("eu-2")];
+    const [refused, large] = [cluster.keysAt("eu-1", "r", 40), cluster.keysAt("eu-2", "r", 20)];
+    const overloaded = { code: 8, reason: "ERROR_REASON_OVERLOADED" } as const;
+    for (const key of large)
+      idle.itemErrors.set(key, { ...overloaded, message: "the reply is full (9 bytes)" });
+    for (const key of refused) busy.itemErrors.set(key, { ...overloaded, message: "too many operations" });
+    busy.refusesGets = true;
+    const results = await db.register("r").getMany([...refused, ...large]);
+    expect(results.map((result) => result.ok || result.error.reason)).toEqual([
+      ...refused.map(() => "OVERLOADED"),
+      ...large.map(() => true),
+    ]);
+    expect(busy.requests("get").length).toBeLessThanOrEqual(8);
+  });
+});
+
 describe("batches of one type", () => {
   it("read counters, flags and multis, and write multis", async () => {
     const cluster = await FakeCluster.start({ eu: 3 });
