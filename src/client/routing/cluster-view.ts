@@ -40,7 +40,9 @@ export class ClusterView {
   /** Each refusal counts as a failed sign-in of the user. So the client does not ask by itself again until a call has succeeded. */
   #isSignedOut = false;
   /** All handles share this callback. A closure for each handle would keep the handles of all earlier layouts in memory. */
-  readonly #stillAway = (): void => this.refresh();
+  readonly #stillAway = (): void => {
+    if (!this.#isSignedOut) this.refresh();
+  };
 
   /**
    * The region has to be there at first. If it is removed later, the client goes on in the others.

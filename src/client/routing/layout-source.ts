@@ -191,8 +191,12 @@ export class LayoutSource {
       return await askForNewer(nodes, known, this.#budget, this.#signal);
     } catch (thrown) {
       if (this.#signal.aborted) throw thrown;
+      // An endpoint that is away must not hide a refused sign-in, after which the client stops asking.
+      const isRefused = AtollError.from(thrown).reason === "NOT_SIGNED_IN";
+      return this.#askWith([], this.#endpoints, known.clusterId).catch((later: unknown) => {
+        throw isRefused ? thrown : later;
+      });
     }
-    return this.#askWith([], this.#endpoints, known.clusterId);
   }
 
   /**

@@ -5,6 +5,8 @@ import { LayoutSource } from "../../../../src/client/routing/layout-source.js";
 import { RETRY_BUDGET_LIMITS, RetryBudget } from "../../../../src/client/routing/retry-budget.js";
 import type { kv } from "../../../../src/wire/index.js";
 import { areCollected } from "../../runtime/collected.js";
+import { FakeCluster } from "../fake-cluster.js";
+import { onVirtualTime } from "../virtual-time.js";
 
 /** A layout of two members. Each later version replaces the older one of them. Nothing connects to their addresses. */
 function layoutOf(version: number): kv.Layout__Output {
@@ -50,4 +52,18 @@ it("a client keeps nothing of the nodes that were replaced one after the other",
   // The spy remembers the nodes that it was called with.
   source.mockClear();
   expect(await areCollected(replaced)).toEqual([true, true, true]);
+});
+
+it("an idle client whose password is refused stops signing in while a node is away", async () => {
+  await onVirtualTime(async () => {
+    const cluster = await FakeCluster.start({ eu: 2 });
+    const db = await cluster.connect();
+    const [away, alive] = [cluster.node("eu-1"), cluster.node("eu-2")];
+    away.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "NOT_READY" };
+    await db.register("r").get(cluster.keyAt("eu-1", "r"));
+    alive.behaviour = { does: "refuse", code: "UNAUTHENTICATED", reason: "NOT_SIGNED_IN" };
+    cluster.forgetReceived();
+    while (away.healthChecks < 4) await new Promise((over) => setTimeout(over, 10));
+    expect(alive.requests("getLayout")).toHaveLength(1);
+  });
 });
