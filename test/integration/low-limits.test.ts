@@ -25,6 +25,13 @@ async function limited(limits: object): Promise<string> {
   return server.addresses.client;
 }
 
+it("batches of more keys than a node works on at a time", async () => {
+  const db = await connect({ endpoints: [await limited({ operations_in_flight: 100 })], timeoutMs: 20_000 });
+  onTestFinished(() => db.close());
+  const many = Array.from({ length: 1_100 }, (_, at) => ({ key: `k${at}`, value: at }));
+  expect((await db.register("many").putMany(many)).filter(({ ok }) => !ok).length).toBe(0);
+});
+
 it("batches of more keys, and of more bytes, than a request may have", async () => {
   const limits = { batch_items: 10, message_bytes: 262_144, value_bytes: 100_000, siblings: 1 };
   const db = await connect({ endpoints: [await limited(limits)], timeoutMs: 20_000 });

@@ -142,7 +142,7 @@ const limitsSchema = z.strictObject({
   operations_in_flight: whole(1, 1_000_000)
     .optional()
     .describe(
-      "Most client operations that the node works on at a time. Beyond that it refuses with `OVERLOADED`. While writes of 256 MiB are in flight, it refuses further writes in the same way.",
+      "Most client operations that the node works on at a time. Beyond that it refuses with `OVERLOADED`. While writes of 256 MiB are in flight, it refuses further writes in the same way. One request of a batch uses at most an eighth of this number, and the SDK sends eight at a time. So with less than 8, a large batch is refused in part.",
     ),
   watched_partitions: whole(1, 10_000_000)
     .optional()

@@ -40,6 +40,7 @@ export function batchGet(
   let freeBytes = limits.messageBytes - MESSAGE_OVERHEAD_BYTES;
   runBatch(
     addresses.length,
+    limits,
     (index, itemDone) => {
       const finish = (result: ReadOutcome | Failure): void => {
         const kept = isFailure(result) ? result : takeRoom(result);

@@ -38,6 +38,7 @@ export function batchWrite(
   const results: kv.BatchWriteResult[] = new Array(items.length);
   runBatch(
     items.length,
+    limits,
     (index, itemDone) => {
       const finish = (result: WriteOutcome | Failure): void => {
         results[index] = encodeResult(items[index], result);

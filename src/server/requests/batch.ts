@@ -4,16 +4,21 @@
  * flight.
  */
 import { createHash } from "node:crypto";
+import type { Limits } from "../limits.js";
 
 /** Operations of one batch that run at the same time: enough to share group commits and round trips. */
-const BATCH_WIDTH = 256;
+const BATCH_WIDTH_MAX = 256;
+/** The SDK sends so many parts of a large batch at a time. Together they have to fit into the node's limit. */
+const BATCHES_AT_ONCE = 8;
 
-/** Starts `count` items in order, `BATCH_WIDTH` at a time, and calls `done` when each called back. */
+/** Starts `count` items in order, a bounded number at a time, and calls `done` when each called back. */
 export function runBatch(
   count: number,
+  { operationsInFlight }: Limits,
   start: (index: number, itemDone: () => void) => void,
   done: () => void,
 ): void {
+  const width = Math.max(1, Math.min(BATCH_WIDTH_MAX, Math.floor(operationsInFlight / BATCHES_AT_ONCE)));
   let started = 0;
   let finished = 0;
   let isPumping = false;
@@ -30,7 +35,7 @@ export function runBatch(
   const pump = (): void => {
     if (isPumping) return;
     isPumping = true;
-    while (started < count && started - finished < BATCH_WIDTH) {
+    while (started < count && started - finished < width) {
       const index = started;
       started += 1;
       start(index, itemDone);
