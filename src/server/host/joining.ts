@@ -1,6 +1,7 @@
 /**
  * Makes this node a member of a running cluster. It asks any member, and keeps the layout that it gets in the data folder. A later
- * start needs no member for that, unless the node is reached at other addresses by then.
+ * start needs no member for that, unless the node is reached at other addresses by then. A node that has asked for other
+ * addresses, and has not kept the answer, asks again wherever it starts.
  */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -30,6 +31,15 @@ interface Joined {
   readonly layout: Layout;
 }
 
+/** What the data folder has of the last answer. */
+interface Kept {
+  readonly joined: Joined;
+  /** The layout as the member has sent it. */
+  readonly text: string;
+  /** The node has asked again since then, so the cluster may have other addresses for it than this layout has. */
+  readonly isInDoubt: boolean;
+}
+
 /** What this node shows to those that it asks. */
 interface Showing {
   readonly credentials: ChannelCredentials;
@@ -47,24 +57,36 @@ export async function joinCluster(
 ): Promise<Joined> {
   await createFolder(config.dataFolder);
   const file = join(config.dataFolder, JOINED_FILE);
-  const known = await keptLayout(file);
+  const kept = await keptLayout(file);
+  const known = kept?.joined;
   if (known !== undefined && ![known.nodeId, ""].includes(config.nodeId))
     throw new Error(
       `${config.dataFolder} is the data folder of ${known.nodeId}, and not of ${config.nodeId}; nothing was changed: correct --node or --data`,
     );
   const own = memberOf(known);
-  if (known !== undefined && own !== undefined && isAt(own, addressesOf(config))) return known;
+  const unmoved = own !== undefined && isAt(own, addressesOf(config)) ? known : undefined;
+  if (unmoved !== undefined && kept?.isInDoubt === false) return unmoved;
   // The request changes the cluster, so a node that could not start afterwards must not make it.
   return await new NodeDisk(config.dataFolder, log).whileLocked(async () => {
     await checkPorts(config);
     const request = await requestOf(config, cluster, known);
     const asking = { ...showing, usesTls: config.tls !== undefined };
+    if (kept?.isInDoubt === false) keep(file, { ...kept, isInDoubt: true });
     try {
-      return keep(file, await untilTaken(cluster.addresses, request, asking, log, signal));
+      const { layout, nodeId } = await untilTaken(cluster.addresses, request, asking, log, signal);
+      const joined = { nodeId, layout: decodeLayout(layout) };
+      keep(file, { joined, text: layout.toString("utf8"), isInDoubt: false });
+      return joined;
     } catch (error) {
       // All others refuse a removed member, too. Its node then saves the writes that only it has, and ends.
       if (known !== undefined && error instanceof Error && tellsOfRemoval(error.message)) return known;
-      throw error;
+      if (unmoved === undefined || signal?.aborted === true) throw error;
+      // All members may be in doubt at once, after a cluster was moved as a whole and back. None could start if each needed another.
+      log.warn(
+        { reason: error instanceof Error ? error.message : String(error) },
+        "the cluster may have other addresses for this node; it starts all the same, and asks again at its next start",
+      );
+      return unmoved;
     }
   });
 }
@@ -104,14 +126,12 @@ async function requestOf(
   };
 }
 
-function keep(file: string, response: peer.JoinResponse__Output): Joined {
-  const joined = { nodeId: response.nodeId, layout: decodeLayout(response.layout) };
-  const text = JSON.stringify({ nodeId: joined.nodeId, layout: response.layout.toString("utf8") });
-  replaceDurably(file, text);
-  return joined;
+/** Earlier versions read `nodeId` and `layout`, and ignore the rest. */
+function keep(file: string, { isInDoubt, joined: { nodeId }, text }: Kept): void {
+  replaceDurably(file, JSON.stringify({ nodeId, layout: text, ...(isInDoubt ? { isInDoubt } : {}) }));
 }
 
-async function keptLayout(file: string): Promise<Joined | undefined> {
+async function keptLayout(file: string): Promise<Kept | undefined> {
   let text: string;
   try {
     text = await readFile(file, "utf8");
@@ -122,7 +142,11 @@ async function keptLayout(file: string): Promise<Joined | undefined> {
   try {
     const kept: unknown = JSON.parse(text);
     if (typeof kept === "object" && kept !== null && "nodeId" in kept && "layout" in kept)
-      return { nodeId: String(kept.nodeId), layout: decodeLayout(Buffer.from(String(kept.layout))) };
+      return {
+        joined: { nodeId: String(kept.nodeId), layout: decodeLayout(Buffer.from(String(kept.layout))) },
+        text: String(kept.layout),
+        isInDoubt: "isInDoubt" in kept,
+      };
   } catch {
     // What is no JSON, or no layout, is told like what is something else.
   }

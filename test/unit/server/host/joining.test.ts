@@ -1,8 +1,15 @@
 /** A member that comes back at other addresses, and asks the cluster first. */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { credentials, Server, ServerCredentials, status } from "@grpc/grpc-js";
-import { afterEach, expect, it, onTestFinished } from "vitest";
+import {
+  credentials,
+  Server,
+  ServerCredentials,
+  type ServiceDefinition,
+  status,
+  type UntypedServiceImplementation,
+} from "@grpc/grpc-js";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { findFreePorts } from "../../../../cluster/free-ports.js";
 import { parseConfig } from "../../../../src/server/config/config.js";
 import { joinCluster } from "../../../../src/server/host/joining.js";
@@ -24,20 +31,10 @@ const BEFORE = createLayout({ clusterId: "c", partitionCount: 4, members: member
 
 afterEach(() => folders.removeAll());
 
-/** A member that goes by this layout, and takes nobody in for good. */
-async function memberWith(layout: Layout): Promise<string> {
+/** Serves until the test has ended. Returns its address. */
+async function serving(service: ServiceDefinition, handlers: UntypedServiceImplementation): Promise<string> {
   const server = new Server();
-  const handlers: Pick<peer.PeerServiceHandlers, "Join"> = {
-    Join: ({ request: { clusterId: _, hasStore: __, isOpen: ___, number, ...newcomer } }, answer) => {
-      try {
-        answer(null, { nodeId: newcomer.nodeId, layout: encodeLayout(withMember(layout, newcomer, number)) });
-      } catch (error) {
-        if (!(error instanceof LayoutError)) throw error;
-        answer({ code: status.FAILED_PRECONDITION, details: `${error.message}; nothing was done` });
-      }
-    },
-  };
-  server.addService(peerService, handlers);
+  server.addService(service, handlers);
   onTestFinished(() => server.forceShutdown());
   const port = await new Promise<number>((resolve, reject) =>
     server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
@@ -47,17 +44,50 @@ async function memberWith(layout: Layout): Promise<string> {
   return `127.0.0.1:${port}`;
 }
 
-/** What n2 starts with, which joined the cluster of `BEFORE` and has other addresses now. */
-async function comeBack(present: Layout): ReturnType<typeof joinCluster> {
+/** A member that goes by this layout, and takes nobody in for good. */
+function memberWith(layout: Layout, onAsked = (): void => undefined): Promise<string> {
+  const handlers: Pick<peer.PeerServiceHandlers, "Join"> = {
+    Join: ({ request: { clusterId: _, hasStore: __, isOpen: ___, number, ...newcomer } }, answer) => {
+      onAsked();
+      try {
+        answer(null, { nodeId: newcomer.nodeId, layout: encodeLayout(withMember(layout, newcomer, number)) });
+      } catch (error) {
+        if (!(error instanceof LayoutError)) throw error;
+        answer({ code: status.FAILED_PRECONDITION, details: `${error.message}; nothing was done` });
+      }
+    },
+  };
+  return serving(peerService, handlers);
+}
+
+/** The data folder of n2, which joined the cluster of `BEFORE`. */
+async function joinedFolder(): Promise<string> {
   const data = await folders.make();
   const kept = { nodeId: "n2", layout: encodeLayout(BEFORE).toString() };
   await writeFile(join(data, "joined-layout"), JSON.stringify(kept));
-  const asked = await memberWith(present);
+  return data;
+}
+
+async function freeAddresses(): Promise<object> {
   const [client, peer, admin] = (await findFreePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const config = parseConfig({ region: "eu", data, listen: { client, peer, admin }, join: asked });
+  return { client, peer, admin };
+}
+
+function start(
+  data: string,
+  listen: object,
+  asked: string,
+  signal?: AbortSignal,
+): ReturnType<typeof joinCluster> {
+  const config = parseConfig({ region: "eu", data, listen, join: asked });
   if (config.cluster.kind !== "join") throw new Error("unreachable");
   const showing = { credentials: credentials.createInsecure(), adminToken: undefined };
-  return await joinCluster(config, config.cluster, showing, SILENT);
+  return joinCluster(config, config.cluster, showing, SILENT, signal);
+}
+
+/** What n2 starts with, which has other addresses now. */
+async function comeBack(present: Layout): ReturnType<typeof joinCluster> {
+  return start(await joinedFolder(), await freeAddresses(), await memberWith(present));
 }
 
 it("gets a layout with its present addresses", async () => {
@@ -68,4 +98,39 @@ it("gets a layout with its present addresses", async () => {
 
 it("starts as it was if it was removed, so that it can save what only it has", async () => {
   expect(await comeBack(removeMember(BEFORE, "n2"))).toEqual({ nodeId: "n2", layout: BEFORE });
+});
+
+describe("a node that was stopped while it asked for other addresses, and is back at its former ones", () => {
+  async function interrupted() {
+    const [data, home] = [await joinedFolder(), await freeAddresses()];
+    const before = await start(data, home, await memberWith(BEFORE));
+    const stop = new AbortController();
+    const stopping = await memberWith(before.layout, () => stop.abort(new Error("stopped")));
+    await expect(start(data, await freeAddresses(), stopping, stop.signal)).rejects.toThrow("stopped");
+    const onAsked = vi.fn();
+    return { data, home, before, onAsked, member: await memberWith(before.layout, onAsked) };
+  }
+
+  it("asks once more, because the cluster may have the other ones", async () => {
+    const { data, home, member, onAsked } = await interrupted();
+    await start(data, home, member);
+    expect(onAsked).toHaveBeenCalledTimes(1);
+    await start(data, home, member);
+    expect(onAsked).toHaveBeenCalledTimes(1);
+  });
+
+  it("starts all the same if no member takes it in, and asks again at its next start", async () => {
+    const { before, data, home, member, onAsked } = await interrupted();
+    vi.useFakeTimers({ toFake: ["performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const starting: Pick<peer.PeerServiceHandlers, "Join"> = {
+      Join: (_call, answer) => {
+        vi.advanceTimersByTime(20_000);
+        answer({ code: status.UNAVAILABLE, details: "this node is starting; try again" });
+      },
+    };
+    expect(await start(data, home, await serving(peerService, starting))).toEqual(before);
+    await start(data, home, member);
+    expect(onAsked).toHaveBeenCalledTimes(1);
+  });
 });
