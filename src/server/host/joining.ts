@@ -220,8 +220,8 @@ async function ask(
     return await askPeer(address, request, credentials);
   } catch (error) {
     if ((error as ServiceError).code !== status.UNIMPLEMENTED) throw error;
-    const layout = await layoutAt(address, credentials, adminToken);
-    const member = layout.members.find(({ clientAddress }) => clientAddress === address) ?? layout.members[0];
+    const { header, layout } = await layoutAt(address, credentials, adminToken);
+    const member = layout?.members.find(({ nodeId }) => nodeId === header?.nodeId) ?? layout?.members[0];
     if (member === undefined) throw error;
     return await askPeer(member.peerAddress, request, credentials);
   }
@@ -247,16 +247,16 @@ function layoutAt(
   address: string,
   credentials: ChannelCredentials,
   adminToken: string | undefined,
-): Promise<kv.Layout__Output> {
+): Promise<kv.GetLayoutResponse__Output> {
   const metadata = new Metadata();
   if (adminToken !== undefined) metadata.set("authorization", `Bearer ${adminToken}`);
   const client = new KvServiceClient(address, credentials, {
     "grpc.max_receive_message_length": 16 * 2 ** 20,
   });
-  return new Promise<kv.Layout__Output>((resolve, reject) => {
+  return new Promise<kv.GetLayoutResponse__Output>((resolve, reject) => {
     client.getLayout({}, metadata, { deadline: Date.now() + ANSWER_MS }, (error, response) => {
       if (response?.layout == null) reject(error ?? new Error("the member answered with no layout"));
-      else resolve(response.layout);
+      else resolve(response);
     });
   }).finally(() => client.close());
 }

@@ -21,7 +21,7 @@ import {
   removeMember,
   withMember,
 } from "../../../../src/topology/index.js";
-import { type peer, peerService } from "../../../../src/wire/index.js";
+import { type kv, kvService, type peer, peerService } from "../../../../src/wire/index.js";
 import { members } from "../../topology/clusters.js";
 import { SILENT } from "../server-fixture.js";
 import { TemporaryFolders } from "../temporary-folders.js";
@@ -98,6 +98,19 @@ it("gets a layout with its present addresses", async () => {
 
 it("starts as it was if it was removed, so that it can save what only it has", async () => {
   expect(await comeBack(removeMember(BEFORE, "n2"))).toEqual({ nodeId: "n2", layout: BEFORE });
+});
+
+it("asks the member whose client port it was given, however the layout spells that address", async () => {
+  const [first, answering] = [vi.fn(), vi.fn()];
+  const listed = [
+    { nodeId: "n1", clientAddress: "one.example:7400", peerAddress: await memberWith(BEFORE, first) },
+    { nodeId: "n3", clientAddress: "three.example:7400", peerAddress: await memberWith(BEFORE, answering) },
+  ];
+  const handlers: Pick<kv.KvServiceHandlers, "GetLayout"> = {
+    GetLayout: (_call, answer) => answer(null, { header: { nodeId: "n3" }, layout: { members: listed } }),
+  };
+  await start(await joinedFolder(), await freeAddresses(), await serving(kvService, handlers));
+  expect([first.mock.calls.length, answering.mock.calls.length]).toEqual([0, 1]);
 });
 
 describe("a node that was stopped while it asked for other addresses, and is back at its former ones", () => {
