@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 import { LOOPBACK } from "./address.js";
 import { ClusterError, systemCodeOf } from "./cluster-error.js";
+import { claimPort } from "./port-claims.js";
 
 const FIRST_PORT = 17_000;
 const LAST_PORT = 31_999;
@@ -14,25 +15,29 @@ const HIGHEST_PORT = 65_535;
 const RANGE_ROOM = 1_000;
 
 /**
- * `count` different ports on which nobody listens now: the next ones from `from` on, which is anywhere by default, so that
- * two clusters that start at the same moment look in different places. Rejects with `FAILED` when there are not that many.
+ * `count` different ports on which nobody listens now, and which no other search has just chosen. With `from`, they are the next
+ * ones from there on, chosen or not: the caller may have chosen them itself. Rejects with `FAILED` when there are not that many.
  */
-export async function findFreePorts(count: number, from = anywhere()): Promise<number[]> {
+export async function findFreePorts(count: number, from?: number): Promise<number[]> {
   const ports: number[] = [];
-  for (const port of candidates(from)) {
+  for (const port of candidates(from ?? anywhere())) {
     if (ports.length === count) break;
+    if (from === undefined && !(await claimPort(port))) continue;
     if ((await listenProblem(port)) === undefined) ports.push(port);
   }
   if (ports.length < count) throw new ClusterError("FAILED", `this machine has no ${count} free ports`);
   return ports;
 }
 
-/** The first of `count` ports in a row on which nobody listens now. Rejects with `FAILED` when there are none. */
+/**
+ * The first of `count` ports in a row on which nobody listens now, and which no other search has just chosen. Rejects with
+ * `FAILED` when there are none.
+ */
 export async function findFreeRange(count: number): Promise<number> {
   const start = FIRST_PORT + Math.floor(Math.random() * (LAST_PORT - FIRST_PORT + 1 - RANGE_ROOM));
   let first = start;
   for (let port = start; port < first + count && port <= LAST_PORT; port += 1)
-    if ((await listenProblem(port)) !== undefined) first = port + 1;
+    if (!(await claimPort(port)) || (await listenProblem(port)) !== undefined) first = port + 1;
   if (first + count - 1 <= LAST_PORT) return first;
   throw new ClusterError("FAILED", `this machine has no ${count} free ports in a row from ${start} on`);
 }

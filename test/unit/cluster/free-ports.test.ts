@@ -1,7 +1,7 @@
 /** Which ports a cluster gets, and what is said of one that somebody else has. */
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { chosenPorts, findFreePorts, findFreeRange } from "../../../cluster/free-ports.js";
 
 /** Until the test has ended. */
@@ -43,6 +43,18 @@ describe("free ports", () => {
     const first = await findFreeRange(4);
     await listenOn(first + 1);
     expect(await findFreePorts(3, first)).toEqual([first, first + 2, first + 3]);
+  });
+
+  it("are not given twice before anybody listens on them, although the searches begin at the same port", async () => {
+    const random = vi.spyOn(Math, "random").mockReturnValue(0);
+    onTestFinished(() => random.mockRestore());
+    const inRow = async (): Promise<number[]> => {
+      const first = await findFreeRange(3);
+      return [first, first + 1, first + 2];
+    };
+    const atOnce = await Promise.all([findFreePorts(3), findFreePorts(3), inRow()]);
+    const later = [await findFreePorts(3), await inRow()];
+    expect(new Set([...atOnce, ...later].flat()).size).toBe(15);
   });
 
   it("go on below when the range ends, where no connection takes them", async () => {
