@@ -6,16 +6,8 @@
  * A retry never applies a write twice (rule 17). The request id is looked up here and then at all other replicas. The
  * write is minted here only if every replica answers that it does not know the id and will not apply it.
  */
-import { type Actor, actorMember, Context, type Hlc, VersionVector } from "../../causality/index.js";
-import {
-  type Delta,
-  encodeRowKey,
-  encodeWriteToken,
-  FEATURES,
-  type RowKey,
-  type RowKeyRange,
-  receiptRowKey,
-} from "../../codec/index.js";
+import type { Actor } from "../../causality/index.js";
+import { type Delta, FEATURES, type RowKey, type RowKeyRange, receiptRowKey } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
 import { mayCoordinate, type PartitionReplica } from "../../replica/index.js";
 import { SharedTimer } from "../../runtime/index.js";
@@ -44,9 +36,8 @@ import type {
 import { countAvailable, DEFAULT_CONSISTENCY, type QuorumPart, requiredCount } from "../operations/quorum.js";
 import type { Pulled, PulledRows } from "../reads/level-pull.js";
 import type { ReadCoordinator } from "../reads/read-coordinator.js";
-import { dotsSeen } from "../reads/sessions.js";
 import type { RowRepair } from "../repair/row-repair.js";
-import { addressOf, writesOf } from "./atomic-batch.js";
+import { addressOf } from "./atomic-batch.js";
 import { type BatchParts, MintedBatch } from "./minted-batch.js";
 import { PendingWrites } from "./pending-writes.js";
 import type { RequestFences } from "./request-fences.js";
@@ -55,25 +46,9 @@ import { clearedAtOnce, gatherRows } from "./row-gathering.js";
 import { isConditional, rowsReadFirst } from "./rows-read-first.js";
 import { StampQuorum } from "./stamp-quorum.js";
 import { tooManyRows } from "./update-edits.js";
+import type { Write } from "./write.js";
+import { WriteAnswers } from "./write-answers.js";
 import { type RowIntent, WriteCompiler } from "./write-compiler.js";
-
-interface Write {
-  readonly operation: WriteOperation;
-  readonly options: OperationOptions;
-  readonly replica: PartitionReplica;
-  readonly parts: readonly QuorumPart[];
-  /** On the monotonic clock. */
-  readonly deadlineMs: number;
-  /** The number of the latest fence when the write began, or when the other replicas were last asked about its request id. */
-  readonly fences: number;
-  /** Called once a retry has minted its dots, so that waiting lookups of other nodes are answered. */
-  readonly minted: (() => void) | undefined;
-  /** What the level has seen of the rows that the write removes. Others may have removed some of them before. */
-  readonly seenAtLevel?: VersionVector | undefined;
-  /** Set once the rows were read again, because another write had removed them meanwhile. */
-  readonly isSecondLook?: boolean;
-  readonly done: (outcome: Outcome) => void;
-}
 
 /** What a write that clears rows has found so far. */
 interface Found {
@@ -93,17 +68,7 @@ interface Gathered extends Found {
 }
 
 const NO_REQUEST = { requestId: undefined, following: 0 } as const;
-/** How long a repeated removal waits for the clock of its author, beyond two round trips. */
-const AUTHOR_WAIT_MS = 50;
 const NO_CHANGE = { payload: undefined, replaced: [] } as const;
-
-interface Minted {
-  readonly actor: Actor;
-  readonly counter: number;
-  readonly hlc: Hlc;
-  /** Unknown if an earlier attempt has minted it. */
-  readonly rowKey?: RowKey;
-}
 
 interface Parts {
   readonly deltaSender: DeltaSender;
@@ -120,6 +85,7 @@ export class WriteCoordinator {
   readonly #reads: ReadCoordinator;
   readonly #fences: RequestFences;
   readonly #compiler: WriteCompiler;
+  readonly #answers: WriteAnswers;
   readonly #stamps: StampQuorum<Write>;
   readonly #pending = new PendingWrites();
   readonly #batchParts: BatchParts<Write>;
@@ -139,12 +105,15 @@ export class WriteCoordinator {
     this.#reads = reads;
     this.#fences = fences;
     this.#compiler = new WriteCompiler(environment, rowRepair);
+    this.#answers = new WriteAnswers(environment, reads, (write, rows, done) =>
+      this.#pull(write, rows, done),
+    );
     this.#batchParts = {
       deltaSender,
       pending: this.#pending,
       deadlines: new SharedTimer(environment),
       done: ({ last, write }, end) =>
-        write.done(end.kind === "failed" ? end : this.#written(write, last, last.replaced, end)),
+        write.done(end.kind === "failed" ? end : this.#answers.written(write, last, last.replaced, end)),
     };
     // Its waits are short, and a timer looks at all of its waits each time that it rings.
     this.#stamps = new StampQuorum(environment, new SharedTimer(environment), (write, refusal) => {
@@ -162,6 +131,8 @@ export class WriteCoordinator {
   refusal(replica: PartitionReplica): Failure | undefined {
     const { self, view } = this.#environment;
     if (!view.isVoter(replica.partition, self.number)) return LAYOUT_CHANGED;
+    // While a write waits, its partition may leave this node and come back as another replica.
+    if (this.#environment.replica(replica.partition) !== replica) return LAYOUT_CHANGED;
     if (!mayCoordinate(replica.doubt, this.#environment.replicaPeers(replica.partition)))
       return failure(
         "NOT_READY",
@@ -183,7 +154,7 @@ export class WriteCoordinator {
     const write = { operation, options, replica, parts, deadlineMs, fences, minted: undefined, done };
     const requestId = options.requestId;
     if (requestId === undefined) return this.#mint(write);
-    if (this.#fences.of(requestId) === "done") return this.#endWithNothing(write);
+    if (this.#fences.of(requestId) === "done") return this.#answers.endWithNothing(write);
     const known = replica.findRequest(requestId);
     if (known !== undefined || options.isRetry) return this.#lookUp(write, requestId);
     if (this.#fences.of(requestId) !== undefined)
@@ -230,11 +201,11 @@ export class WriteCoordinator {
     lookup.run((result) => {
       switch (result.kind) {
         case "found":
-          return this.#endAsBefore(write, result.minted, result.acksReceived);
+          return this.#answers.endAsBefore(write, result.minted, result.acksReceived);
         case "found-short":
           return write.done(writeTimeout(result.required, result.acksReceived));
         case "nothing-to-do":
-          return this.#endWithNothingAt(write, result.member);
+          return this.#answers.endWithNothingAt(write, result.member);
         case "nobody-knows":
           return this.#unlessOvertaken(write, () => this.#mint(write));
         case "cannot-tell":
@@ -258,7 +229,7 @@ export class WriteCoordinator {
     const { requestId } = write.options;
     if (requestId === undefined) return go();
     if (write.replica.findRequest(requestId) !== undefined) return this.#lookUp(write, requestId);
-    if (this.#fences.of(requestId) === "done") return this.#endWithNothing(write);
+    if (this.#fences.of(requestId) === "done") return this.#answers.endWithNothing(write);
     // Promises from before the lookup do not count, because all replicas have promised this node the same since.
     if (!this.#fences.isPromisedSince(requestId, write.fences)) return go();
     const isLate = this.#environment.clock.monotonicMs() >= write.deadlineMs;
@@ -345,35 +316,6 @@ export class WriteCoordinator {
         : asked;
     const timeoutMs = Math.max(1, write.deadlineMs - this.#environment.clock.monotonicMs());
     this.#reads.pull(rows, { ...options, timeoutMs }, replica, parts, done);
-  }
-
-  /** Answers a write that an earlier attempt has done. A session must also see what others had removed before it. */
-  #endAsBefore(write: Write, minted: Minted, replicas: number): void {
-    const end = (seenAtLevel?: VersionVector): void =>
-      write.done(this.#written({ ...write, seenAtLevel }, minted, [], { replicas, fallbacks: 0 }));
-    if (write.options.session === undefined) return end();
-    this.#pull(write, rowsReadFirst(write.operation), (result) => {
-      if (result.kind === "failed") write.done(writeTimeout(requiredCount(write.parts), replicas));
-      else if (!result.wasThere || write.operation.kind === "put") end(result.seen);
-      else this.#addSeenByAuthor(write, actorMember(minted.actor), result.seen, () => end(result.seen));
-    });
-  }
-
-  /**
-   * The rows of a repeated removal are not empty at its level. Its author may know of a removal by others that the level lacks.
-   * A retry often comes because the author hangs, so the write waits only briefly, and does not fail without the answer.
-   */
-  #addSeenByAuthor(write: Write, author: number, seen: VersionVector, done: () => void): void {
-    const { clock, liveness, self, view } = this.#environment;
-    if (author === self.number || !liveness.isAlive(author) || !view.isVoter(write.replica.partition, author))
-      return done();
-    const nowMs = clock.monotonicMs();
-    const deadlineMs =
-      nowMs + Math.min(AUTHOR_WAIT_MS + 2 * liveness.roundTripMs(author), (write.deadlineMs - nowMs) / 2);
-    this.#readClockOf({ ...write, deadlineMs }, author, (outcome) => {
-      if (outcome.kind !== "failed" && outcome.seen !== undefined) seen.join(outcome.seen);
-      done();
-    });
   }
 
   /**
@@ -512,13 +454,13 @@ export class WriteCoordinator {
     const end = (outcome?: Outcome): void => {
       if (outcome?.kind === "failed") return write.done(outcome);
       if (requestId !== undefined) this.#fences.done(requestId);
-      if (outcome?.kind !== "written") return this.#endWithNothing(write, answers);
+      if (outcome?.kind !== "written") return this.#answers.endWithNothing(write, answers);
       // If steps have removed everything, the last dot stands for the write, also in the client's session.
       if (lastStep !== undefined) return write.done(outcome);
       const { acksReceived, fallbackAcks } = outcome;
       const done = (result: Outcome): void =>
         write.done(result.kind === "written" ? { ...result, fallbackAcks } : result);
-      this.#endWithNothing({ ...write, done }, acksReceived);
+      this.#answers.endWithNothing({ ...write, done }, acksReceived);
     };
     const last = this.#mintReceipt(write) ?? lastStep;
     if (last === undefined) end();
@@ -562,71 +504,6 @@ export class WriteCoordinator {
     if (this.#environment.view.layout.isManaged !== true) return parts;
     const present = this.#levels.of(options.consistency, replica.partition);
     return "kind" in present ? parts : present;
-  }
-
-  #written(
-    write: Write,
-    minted: Minted,
-    replaced: Delta["replaced"],
-    acks: { readonly replicas: number; readonly fallbacks: number },
-  ): Outcome {
-    const outcome = {
-      kind: "written",
-      hlc: minted.hlc,
-      context: contextOf(write.operation, minted, replaced),
-      acksReceived: acks.replicas,
-      fallbackAcks: acks.fallbacks,
-    } as const;
-    return write.options.session === undefined ? outcome : { ...outcome, seen: seenBy(write, minted) };
-  }
-
-  /**
-   * Answers a write that changes nothing. What made it unnecessary may be in the batch of this turn, and the client must
-   * not hear of it before it is durable. From then on its session sees that, too.
-   *
-   * @param answers how many replicas found nothing to do; for a repeated request, this is the one that remembers it
-   */
-  #endWithNothing({ done, operation, options, replica, seenAtLevel }: Write, answers = 1): void {
-    this.#environment.commit.whenDurable(() => {
-      if (options.session === undefined) return done(this.#nothingToDo(answers, undefined));
-      const seen = dotsSeen(new Context(replica.durableClock));
-      if (seenAtLevel !== undefined) seen.join(seenAtLevel);
-      for (const { address, kind } of writesOf(operation))
-        if (kind === "delete") {
-          const rowKey = encodeRowKey(address.type, address.bucket, address.key);
-          seen.join(dotsSeen(replica.rows.readDurable(rowKey).ahead));
-        }
-      done(this.#nothingToDo(answers, seen));
-    });
-  }
-
-  /** The same for a request that another replica remembers. This node may still lack what made the write unnecessary. */
-  #endWithNothingAt(write: Write, member: number): void {
-    if (write.options.session === undefined) return write.done(this.#nothingToDo(1, undefined));
-    this.#readClockOf(write, member, (outcome) =>
-      write.done("seen" in outcome ? this.#nothingToDo(1, outcome.seen) : outcome),
-    );
-  }
-
-  /** For a write in a session. The outcome has the clock as `seen`, unless it is a failure. */
-  #readClockOf(write: Write, member: number, done: (outcome: Outcome) => void): void {
-    const { operation, options, replica } = write;
-    const { bucket, key } = addressOf(operation);
-    // Any row of the partition tells the clock of its replica, and this one is small.
-    const get = { kind: "get", address: { type: DataType.flag, bucket, key }, element: [] } as const;
-    const timeoutMs = Math.max(1, write.deadlineMs - this.#environment.clock.monotonicMs());
-    this.#reads.read(get, { ...options, timeoutMs }, replica, [{ count: 1, members: [member] }], done);
-  }
-
-  #nothingToDo(answers: number, seen: VersionVector | undefined): Outcome {
-    return {
-      kind: "written",
-      hlc: this.#environment.hlc.last,
-      context: Buffer.alloc(0),
-      acksReceived: answers,
-      fallbackAcks: 0,
-      ...(seen === undefined ? {} : { seen }),
-    };
   }
 }
 
@@ -672,26 +549,4 @@ function reachable(parts: readonly QuorumPart[], isAlive: (member: number) => bo
     const alive = members.filter(isAlive);
     return alive.length === 0 ? [] : [{ members: alive, count: Math.min(count, alive.length) }];
   });
-}
-
-/**
- * What the session has seen after its write. This node's clock covered everything earlier when the write was minted.
- */
-function seenBy({ seenAtLevel }: Write, { actor, counter }: Minted): VersionVector {
-  const seen = VersionVector.from([[actor, counter]]);
-  if (seenAtLevel !== undefined) seen.join(seenAtLevel);
-  return seen;
-}
-
-/** The context for the client's next put. Only whole values have one, because only they can be replaced. */
-function contextOf(operation: WriteOperation, minted: Minted, replaced: Delta["replaced"]): Buffer {
-  if (operation.kind === "batch") return Buffer.alloc(0);
-  const { type, bucket, key } = operation.address;
-  if (type !== DataType.register && type !== DataType.multi) return Buffer.alloc(0);
-  return encodeWriteToken(
-    minted.rowKey ?? encodeRowKey(type, bucket, key),
-    minted,
-    replaced,
-    operation.kind === "put",
-  );
 }

@@ -204,7 +204,7 @@ export const TYPING: readonly Mutant[] = [
     why: "a removal that found nothing wrote nothing, so its session has seen nothing new",
     edits: [
       {
-        file: "src/replication/writes/write-coordinator.ts",
+        file: "src/replication/writes/write-answers.ts",
         find: "done(this.#nothingToDo(answers, seen));",
         replace: "done(this.#nothingToDo(answers, undefined));",
       },

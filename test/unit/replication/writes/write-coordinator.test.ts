@@ -54,6 +54,17 @@ describe("a write that waits for the stamps of its level", () => {
     const minted = lab.nodes.map(({ environment, replica }) => replica.clock.get(environment.actor));
     expect(minted).toEqual([0, 1, 0]);
   });
+
+  it("is not minted by a replica that its node has dropped meanwhile, though the partition has come back", () => {
+    const lab = new Lab({ eu: 3 });
+    const { environment, replica: dropped } = lab.node(1);
+    lab.begin(1, putOf("k", "v"));
+    const { replica: present } = new Lab({ eu: 3 }).node(1);
+    present.setDoubt(newDoubt("empty"));
+    Object.assign(environment, { replica: () => present });
+    lab.runFor(100);
+    expect(dropped.clock.get(environment.actor)).toBe(0);
+  });
 });
 
 it("removes nothing that was added after another attempt of the request found nothing to remove", () => {
