@@ -9,7 +9,7 @@ import {
   type StatusObject,
 } from "@grpc/grpc-js";
 import { type peer, peerService } from "../../src/wire/index.js";
-import { TestNode, type TestNodeOptions, until } from "../unit/runtime/node/grpc-test-node.js";
+import { TestNode, type TestNodeOptions, until } from "../unit/runtime/node/grpc/grpc-test-node.js";
 
 const EXCHANGE = "/atoll.peer.v1.PeerService/Exchange";
 

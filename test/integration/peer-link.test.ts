@@ -4,7 +4,7 @@ import { deflateRawSync } from "node:zlib";
 import { status } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it } from "vitest";
 import { type peer, peerService } from "../../src/wire/index.js";
-import { TestNode, until } from "../unit/runtime/node/grpc-test-node.js";
+import { TestNode, until } from "../unit/runtime/node/grpc/grpc-test-node.js";
 import { cleanUp, HandmadePeer, HELLO, later, Stranger, serveBytes } from "./peer-fixture.js";
 
 afterEach(cleanUp);

@@ -5,7 +5,7 @@ import { Server, ServerCredentials, status } from "@grpc/grpc-js";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type peer, peerService } from "../../src/wire/index.js";
-import { mesh, TestNode, until } from "../unit/runtime/node/grpc-test-node.js";
+import { mesh, TestNode, until } from "../unit/runtime/node/grpc/grpc-test-node.js";
 import { cleanUp, HELLO, later, Stranger } from "./peer-fixture.js";
 
 const HTTP2_PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";

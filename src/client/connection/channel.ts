@@ -25,7 +25,7 @@ export const RECEIVE_BYTES_MAX = 128 * MIB;
 
 /**
  * The receive window of HTTP/2: bandwidth of a link times its round trip. Only clients have a window this wide. If both
- * sides had one and both wrote more than the sockets hold, neither would read again (see runtime/node/grpc-limits.ts).
+ * sides had one and both wrote more than the sockets hold, neither would read again (see runtime/node/grpc/grpc-limits.ts).
  */
 const RECEIVE_WINDOW_BYTES = 4 * MIB;
 

@@ -68,7 +68,7 @@ export const RUNNING: readonly Mutant[] = [
     why: "a lookup of a name ends with the dial that began it",
     edits: [
       {
-        file: "src/runtime/node/grpc-peer-name.ts",
+        file: "src/runtime/node/grpc/grpc-peer-name.ts",
         find: "if (!this.#isLookingUp) void",
         replace: "void",
       },
@@ -80,7 +80,7 @@ export const RUNNING: readonly Mutant[] = [
     why: "gRPC closes the socket of a session that it has ended",
     edits: [
       {
-        file: "src/runtime/node/grpc-sockets.ts",
+        file: "src/runtime/node/grpc/grpc-sockets.ts",
         find: "      if (seen.silentLooks >= SILENT_LOOKS_MAX) socket.destroy();\n",
         replace: "",
       },

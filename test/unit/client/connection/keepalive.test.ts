@@ -2,7 +2,7 @@ import { connectivityState, credentials } from "@grpc/grpc-js";
 import { expect, it, onTestFinished } from "vitest";
 import { channelOptions, checkHealth } from "../../../../src/client/connection/channel.js";
 import { KvServiceClient } from "../../../../src/wire/index.js";
-import { TestProxy } from "../../runtime/node/grpc-test-proxy.js";
+import { TestProxy } from "../../runtime/node/grpc/grpc-test-proxy.js";
 import { FakeCluster } from "../fake-cluster.js";
 
 it("notices a node that vanished although nothing is asked of it", async () => {

@@ -3,7 +3,7 @@
  * bounds those that have not said who they are.
  */
 import { Server, type ServerCredentials, type ServerDuplexStream, status } from "@grpc/grpc-js";
-import { type peer, peerService, statusMessage } from "../../wire/index.js";
+import { type peer, peerService, statusMessage } from "../../../wire/index.js";
 import { type GrpcTransportLimits, serverOptions } from "./grpc-limits.js";
 import { type OutgoingEvents, OutgoingStream } from "./grpc-outgoing-stream.js";
 import { AcceptedSockets } from "./grpc-sockets.js";

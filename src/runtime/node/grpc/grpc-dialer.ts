@@ -3,8 +3,8 @@
  * outlives another.
  */
 import { status } from "@grpc/grpc-js";
-import type { Log } from "../log.js";
-import type { PeerAddress } from "../transport.js";
+import type { Log } from "../../log.js";
+import type { PeerAddress } from "../../transport.js";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, nextBackoffMs } from "./grpc-backoff.js";
 import type { Ending } from "./grpc-ending.js";
 import { type DialSettings, type IncomingEnding, IncomingStream } from "./grpc-incoming-stream.js";

@@ -3,8 +3,8 @@
  * nothing of it is used before it was looked at here.
  */
 import { deflateRawSync } from "node:zlib";
-import type { peer } from "../../wire/index.js";
-import type { PeerHello } from "../transport.js";
+import type { peer } from "../../../wire/index.js";
+import type { PeerHello } from "../../transport.js";
 import { inflated } from "./grpc-compression.js";
 import { LAYOUT_BYTES_MAX } from "./grpc-limits.js";
 

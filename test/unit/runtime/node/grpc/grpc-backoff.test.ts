@@ -1,5 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, nextBackoffMs } from "../../../../src/runtime/node/grpc-backoff.js";
+import {
+  BACKOFF_MAX_MS,
+  BACKOFF_MIN_MS,
+  nextBackoffMs,
+} from "../../../../../src/runtime/node/grpc/grpc-backoff.js";
 
 /** Twenty delays in a row, with the same luck each time. */
 function delays(fraction: number): number[] {

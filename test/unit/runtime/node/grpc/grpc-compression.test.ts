@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { deflateRawSync } from "node:zlib";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { FrameCompression, inflated } from "../../../../src/runtime/node/grpc-compression.js";
+import { FrameCompression, inflated } from "../../../../../src/runtime/node/grpc/grpc-compression.js";
 import { acquaint, TestNode, until } from "./grpc-test-node.js";
 
 const text = (bytes: number, word = "a value "): Buffer => Buffer.alloc(bytes, word);

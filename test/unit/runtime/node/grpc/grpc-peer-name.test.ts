@@ -1,6 +1,6 @@
 import type { LookupAddress } from "node:dns";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { PeerName } from "../../../../src/runtime/node/grpc-peer-name.js";
+import { PeerName } from "../../../../../src/runtime/node/grpc/grpc-peer-name.js";
 
 let lookups: { resolve(found: LookupAddress[]): void; reject(error: Error): void }[];
 let name: PeerName;

@@ -8,8 +8,8 @@
  * status that ends a stream need not wait behind megabytes that nobody wants any more.
  */
 import { status } from "@grpc/grpc-js";
-import { type peer, statusMessage } from "../../wire/index.js";
-import type { PeerHello } from "../transport.js";
+import { type peer, statusMessage } from "../../../wire/index.js";
+import type { PeerHello } from "../../transport.js";
 import type { FrameCompression } from "./grpc-compression.js";
 import type { Ending } from "./grpc-ending.js";
 import { decodeHello, encodeHello } from "./grpc-hello.js";

@@ -1,10 +1,10 @@
 import { createServer } from "node:net";
 import { credentials, ServerCredentials } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { makeAuthority, makeNodeCertificate } from "../../../../src/cli/certs/authority.js";
-import { DIAL_TIMEOUT_MS } from "../../../../src/runtime/node/grpc-limits.js";
-import type { PeerHello } from "../../../../src/runtime/transport.js";
-import { PeerServiceClient } from "../../../../src/wire/index.js";
+import { makeAuthority, makeNodeCertificate } from "../../../../../src/cli/certs/authority.js";
+import { DIAL_TIMEOUT_MS } from "../../../../../src/runtime/node/grpc/grpc-limits.js";
+import type { PeerHello } from "../../../../../src/runtime/transport.js";
+import { PeerServiceClient } from "../../../../../src/wire/index.js";
 import { acquaint, mesh, TestNode, type TestNodeOptions, until } from "./grpc-test-node.js";
 import { TestProxy } from "./grpc-test-proxy.js";
 

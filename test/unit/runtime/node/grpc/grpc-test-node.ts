@@ -1,7 +1,10 @@
 /** A GrpcTransport on a free loopback port whose handler writes down what it is told. */
 import { ChannelCredentials, ServerCredentials } from "@grpc/grpc-js";
-import { GrpcTransport, type GrpcTransportOptions } from "../../../../src/runtime/node/grpc-transport.js";
-import type { PeerAddress, PeerHello } from "../../../../src/runtime/transport.js";
+import {
+  GrpcTransport,
+  type GrpcTransportOptions,
+} from "../../../../../src/runtime/node/grpc/grpc-transport.js";
+import type { PeerAddress, PeerHello } from "../../../../../src/runtime/transport.js";
 
 const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
 

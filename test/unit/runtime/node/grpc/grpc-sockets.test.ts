@@ -3,7 +3,7 @@ import { connect, type Socket } from "node:net";
 import { promisify } from "node:util";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { AcceptedSockets } from "../../../../src/runtime/node/index.js";
+import { AcceptedSockets } from "../../../../../src/runtime/node/index.js";
 
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const SETTINGS = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);

@@ -6,8 +6,8 @@
  *       └── refused, late, garbage ──▶┴── unpaired, lost ──▶┘
  */
 import { type ChannelCredentials, status } from "@grpc/grpc-js";
-import { PeerServiceClient, type peer } from "../../wire/index.js";
-import type { PeerAddress, PeerHello } from "../transport.js";
+import { PeerServiceClient, type peer } from "../../../wire/index.js";
+import type { PeerAddress, PeerHello } from "../../transport.js";
 import { ClosingCredentials } from "./grpc-closing-credentials.js";
 import { inflated } from "./grpc-compression.js";
 import type { Ending } from "./grpc-ending.js";

@@ -5,8 +5,8 @@
  * surprised halfway.
  */
 import { type ChannelCredentials, type ServerCredentials, status } from "@grpc/grpc-js";
-import type { Log } from "../log.js";
-import type { PeerAddress, PeerHello, Transport, TransportHandler } from "../transport.js";
+import type { Log } from "../../log.js";
+import type { PeerAddress, PeerHello, Transport, TransportHandler } from "../../transport.js";
 import { type JoinHandler, PeerAcceptor } from "./grpc-acceptor.js";
 import { FrameCompression } from "./grpc-compression.js";
 import type { DialerOptions } from "./grpc-dialer.js";

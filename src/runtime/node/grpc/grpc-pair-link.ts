@@ -25,7 +25,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { status } from "@grpc/grpc-js";
-import type { PeerAddress, PeerHello } from "../transport.js";
+import type { PeerAddress, PeerHello } from "../../transport.js";
 import { BACKOFF_MAX_MS } from "./grpc-backoff.js";
 import type { FrameCompression } from "./grpc-compression.js";
 import { type DialerOptions, PeerDialer } from "./grpc-dialer.js";

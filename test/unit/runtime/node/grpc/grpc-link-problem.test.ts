@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { linkProblem } from "../../../../src/runtime/node/grpc-link-problem.js";
+import { linkProblem } from "../../../../../src/runtime/node/grpc/grpc-link-problem.js";
 
 const ADDRESS = "127.0.0.1:27012";
 

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { INCARNATION_MAX } from "../../../../src/causality/index.js";
-import { decodeHello, encodeHello } from "../../../../src/runtime/node/grpc-hello.js";
-import { DEFAULT_TRANSPORT_LIMITS, serverOptions } from "../../../../src/runtime/node/grpc-limits.js";
-import { peerService } from "../../../../src/wire/index.js";
+import { INCARNATION_MAX } from "../../../../../src/causality/index.js";
+import { decodeHello, encodeHello } from "../../../../../src/runtime/node/grpc/grpc-hello.js";
+import { DEFAULT_TRANSPORT_LIMITS, serverOptions } from "../../../../../src/runtime/node/grpc/grpc-limits.js";
+import { peerService } from "../../../../../src/wire/index.js";
 
 const MESSAGE_LIMIT = "grpc.max_receive_message_length";
 const uint32 = fc.integer({ min: 0, max: 2 ** 32 - 1 });
