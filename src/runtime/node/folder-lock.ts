@@ -5,11 +5,17 @@
  * an empty store beside the real one is held open. The system takes the lock from a process that ends, however it ends.
  */
 import { rmSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { Level } from "level";
-import type { StoreError } from "../store.js";
+import { StoreError } from "../store.js";
 import { toStoreError } from "./level/level-error.js";
 import { filesIn } from "./store-files.js";
+
+/**
+ * The folders whose locks this process has or is taking. LevelDB refuses a second attempt, too, but it opens and closes the file for that,
+ * and the system then takes the lock from the process.
+ */
+const claimed = new Set<string>();
 
 export class FolderLock {
   readonly #folder: string;
@@ -17,11 +23,30 @@ export class FolderLock {
 
   /** @param folder for the lock alone; made when absent */
   constructor(folder: string) {
-    this.#folder = folder;
+    this.#folder = resolve(folder);
   }
 
   /** Rejects with a `StoreError`, `LOCKED` when somebody else has it. */
   async take(): Promise<void> {
+    if (claimed.has(this.#folder))
+      throw new StoreError("LOCKED", `cannot lock the folder: this process uses ${this.#folder} already`);
+    claimed.add(this.#folder);
+    try {
+      await this.#lock();
+    } catch (error) {
+      claimed.delete(this.#folder);
+      throw error;
+    }
+  }
+
+  /** Idempotent. */
+  async release(): Promise<void> {
+    const held = this.#held;
+    this.#held = undefined;
+    await held?.close().finally(() => claimed.delete(this.#folder));
+  }
+
+  async #lock(): Promise<void> {
     const failure = await this.#open();
     if (failure === undefined) return;
     if (failure.code === "LOCKED") throw failure;
@@ -30,13 +55,6 @@ export class FolderLock {
       if (name !== "LOCK") rmSync(join(this.#folder, name), { recursive: true, force: true });
     const again = await this.#open();
     if (again !== undefined) throw again;
-  }
-
-  /** Idempotent. */
-  async release(): Promise<void> {
-    const held = this.#held;
-    this.#held = undefined;
-    await held?.close();
   }
 
   async #open(): Promise<StoreError | undefined> {

@@ -1,4 +1,4 @@
-import { spawn } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { cp, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -49,6 +49,11 @@ describe("the lock of a data folder", () => {
     await expect(second.take()).rejects.toMatchObject({ code: "LOCKED" });
     await second.release();
     await expect(second.take()).rejects.toMatchObject({ code: "LOCKED" });
+    const program = `
+      import { FolderLock } from ${JSON.stringify(SOURCE)};
+      await new FolderLock(${JSON.stringify(folder)}).take().catch(({ code }) => console.log(code));`;
+    const other = spawnSync(process.execPath, ["--import", "tsx", "--input-type=module", "--eval", program]);
+    expect(String(other.stdout).trim()).toBe("LOCKED");
     await first.release();
     await second.take();
     await second.release();
