@@ -18,7 +18,6 @@ export class Scrubber {
   readonly #due = new Set<number>();
   #waiting: { readonly partitions: Set<number>; readonly scrubbed: () => void } | undefined;
   #running: number | undefined;
-  #turn = 0;
   #ticks: Timer | undefined;
 
   /** @param intervalMs from one partition in turn to the next */
@@ -31,9 +30,11 @@ export class Scrubber {
     for (const partition of this.#held())
       if (this.#environment.replica(partition)?.sketch.isReady === false) this.#due.add(partition);
     this.#next();
+    // The turns go by the time of day, so that a node that restarts often does not read its first partitions only.
+    let turn = Math.floor(this.#environment.clock.wallMs() / this.#intervalMs);
     this.#ticks = this.#environment.timers.every(this.#intervalMs, () => {
       const held = this.#held();
-      const partition = held[this.#turn++ % Math.max(1, held.length)];
+      const partition = held[turn++ % Math.max(1, held.length)];
       if (partition !== undefined) this.request(partition);
     });
   }

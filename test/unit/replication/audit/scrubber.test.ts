@@ -61,7 +61,19 @@ describe("the scrubber", () => {
     node.runFor(4 * INTERVAL_MS);
     scrubber.close();
     node.runFor(4 * INTERVAL_MS);
-    expect([begun, node.counts, node.logged]).toEqual([[1, 2, 0, 1, 2, 0], { partitions_scrubbed: 6 }, []]);
+    expect([begun.slice(2, 5).toSorted(), begun[5]]).toEqual([[0, 1, 2], begun[2]]);
+    expect([node.counts, node.logged]).toEqual([{ partitions_scrubbed: 6 }, []]);
+  });
+
+  it("comes to all partitions, although the node restarts after each one", () => {
+    const { begun, node } = scrubbing();
+    for (let start = 0; start < 3; start++) {
+      const scrubber = new Scrubber(node.environment, INTERVAL_MS);
+      scrubber.start();
+      node.runFor(INTERVAL_MS + 100);
+      scrubber.close();
+    }
+    expect(begun.toSorted()).toEqual([0, 1, 2]);
   });
 
   it("reads one partition at a time, and once for all requests that have waited", () => {
