@@ -14,6 +14,11 @@ const ANSWER_MS = 2_000;
 /** The question is for the clock alone. */
 const NO_ROWS = { from: "" as RowKey, to: "" as RowKey, isReverse: false };
 
+const BEHIND = failure(
+  "NOT_READY",
+  "this node is about to get a later layout; nothing was read: try again, or at another node",
+);
+
 /** May call back before it returns. */
 export function acknowledgedWrites(
   environment: Environment,
@@ -29,7 +34,9 @@ export function acknowledgedWrites(
   const settle = (): void => {
     timer.cancel();
     for (const id of asked.values()) calls.cancel(id);
-    const { self, view } = environment;
+    const { fence, self, view } = environment;
+    // In the later layout, writes may be acknowledged by replicas that were not asked (rule 25).
+    if (fence.isBehind) return done(BEHIND);
     for (const set of view.levelSets(partition)) {
       const local = set.get(self.region) ?? [];
       const needed = local.length - Math.floor(local.length / 2);

@@ -427,3 +427,9 @@ it("keeps the first reason why a read has ended", () => {
   read.close();
   expect(next(lab, read)).toMatchObject({ reason: "DRAINING" });
 });
+
+it("a node that has heard of a later layout reads no partition before it has that", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.node(1).environment.fence.note(2, lab.view.layout.version + 1);
+  expect(refusal(lab, 1)).toBe("NOT_READY");
+});
