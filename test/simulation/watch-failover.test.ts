@@ -111,3 +111,19 @@ it.each([1, 2, 3, 4, 5, 6, 7, 8])(
     new Run(seed).run();
   },
 );
+
+it("a watch ends at a node without a replica, if the one that it follows is cut off with it", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 4, partitions: 1 });
+  const [followed = "", ...others] = cluster.replicasOf("k");
+  const at =
+    ["eu-1", "eu-2", "eu-3", "eu-4"].find((nodeId) => !cluster.replicasOf("k").includes(nodeId)) ?? "";
+  const reader = new WatchReader(cluster);
+  reader.begin(at);
+  for (const other of others) for (const nodeId of [at, followed]) cluster.cut(nodeId, other);
+  cluster.runFor(30_000);
+  expect(reader.failure).toMatchObject({
+    reason: "QUORUM_UNAVAILABLE",
+    message: expect.stringContaining("too few"),
+  });
+  cluster.stopAll();
+});

@@ -179,13 +179,12 @@ export class Watch {
     }
   }
 
-  /** Whether a majority of the region may have taken writes for a while that do not reach this node: its replica would show none of them. */
+  /** Whether a majority of the region may have taken writes for a while that do not reach this node: the replica that it follows may show none of them. */
   #isCutOff(part: Part, nowMs: number): boolean {
-    const { liveness, self } = this.#environment;
-    const replicas = this.#replicasOf(part.partition);
+    const { liveness, self, view } = this.#environment;
+    const replicas = view.replicasIn(part.partition, self.region);
     const reached = replicas.filter((member) => member === self.number || liveness.isAlive(member));
-    if (part.asked?.member !== self.number || reached.length * 2 >= replicas.length)
-      part.cutOffSinceMs = undefined;
+    if (part.asked === undefined || reached.length * 2 >= replicas.length) part.cutOffSinceMs = undefined;
     else part.cutOffSinceMs ??= nowMs;
     return part.cutOffSinceMs !== undefined && nowMs - part.cutOffSinceMs >= UNSERVED_MS;
   }
