@@ -3,6 +3,7 @@
  * `withExisting` asks for it.
  */
 import type { kv } from "../../wire/index.js";
+import { AtollError } from "../errors/atoll-error.js";
 import type { CallOptions } from "../options/settings.js";
 import type { BucketCalls } from "./bucket-calls.js";
 import { LimitWaits } from "./limit-waits.js";
@@ -18,11 +19,44 @@ interface Existing {
   readonly upTo: GivenUpTo;
 }
 
+/** Where a snapshot begins. */
+interface SnapshotStart {
+  /** How much of the snapshot an earlier watch has delivered. */
+  readonly from: GivenUpTo;
+  /** Whether the position of the watch comes from a token. */
+  readonly isResumed: boolean;
+}
+
 /**
  * @param calls belong to a session that has seen everything before the watch
- * @param from how much of the snapshot an earlier watch has delivered
+ * @throws AtollError RESYNC if the nodes cannot account for the writes before a position that was resumed
  */
 export async function* readSnapshot(
+  calls: BucketCalls,
+  query: WatchQuery,
+  { from, isResumed }: SnapshotStart,
+  options: CallOptions,
+): AsyncGenerator<Existing, void, undefined> {
+  try {
+    yield* readFrom(calls, query, from, options);
+  } catch (thrown) {
+    const error = AtollError.from(thrown);
+    throw isResumed && error.reason === "SESSION_LOST" ? positionLost(error) : error;
+  }
+}
+
+/** The session is made from the position, so every watch from the same token would lose it, too. */
+function positionLost(cause: AtollError): AtollError {
+  return new AtollError({
+    code: "OUT_OF_RANGE",
+    reason: "RESYNC",
+    message:
+      "the nodes have restarted since the position of the watch, and cannot tell whether they have all writes before it: begin a new watch with the existing values",
+    cause,
+  });
+}
+
+async function* readFrom(
   calls: BucketCalls,
   query: WatchQuery,
   from: GivenUpTo,

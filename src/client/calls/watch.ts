@@ -125,7 +125,8 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
     // Reads in the session of the watch include everything that was written before the watch began.
     const session = existing === undefined ? calls.outsideSessions() : calls.inOwnSession();
     this.#replies = watchReplies(session, query, resumeToken, terms, this.#connection);
-    this.#existing = existing && readSnapshot(session, query, existing, terms);
+    const isResumed = resumeToken.length > 0;
+    this.#existing = existing && readSnapshot(session, query, { from: existing, isResumed }, terms);
     this.#items = this.#read(read);
   }
 

@@ -51,7 +51,7 @@ const PASSING: ReadonlySet<ErrorCode> = new Set([
 const TOKEN_REFUSED: ReadonlySet<ErrorCode> = new Set(["FAILED_PRECONDITION", "INVALID_ARGUMENT"]);
 
 export function mayPass(error: AtollError): boolean {
-  // Of existing values that are read in a session. The next watch begins another one.
+  // A new watch reads the existing values in a session. The next one fails with RESYNC if its position is the cause.
   if (error.reason === "SESSION_LOST") return true;
   return PASSING.has(error.code) && !isTooLarge(error);
 }

@@ -269,6 +269,18 @@ describe("a watch", () => {
     expect([...new Set(seen)]).toEqual([...members, "last"]);
   });
 
+  it("that goes on amid what exists fails with RESYNC if the nodes cannot account for its position", async () => {
+    const { cluster, bucket } = await clusterOf(1);
+    const node = cluster.node("eu-1");
+    node.watches = [{ replies: [token("t0")] }, { replies: [token("t0")] }];
+    node.behaviour = { does: "refuse", code: "FAILED_PRECONDITION", reason: "SESSION_LOST" };
+    const first = bucket.watch({ withExisting: true });
+    // A new watch has no position to lose, so the session is that of its caller.
+    await expect(first.next()).rejects.toMatchObject({ reason: "SESSION_LOST" });
+    const next = bucket.watch({ since: first.token });
+    await expect(next.next()).rejects.toMatchObject({ code: "OUT_OF_RANGE", reason: "RESYNC" });
+  });
+
   it("takes no token of which a part is missing", async () => {
     const { cluster, bucket } = await clusterOf(1);
     await bucket.put("k1", "v");
