@@ -34,7 +34,7 @@ export class Acknowledgements {
     return oldestMs;
   }
 
-  /** The watch has handed out a change. Returns the number with which it is acknowledged. */
+  /** A change is handed out. Returns the number with which it is acknowledged. */
   take(writtenMs: number): number {
     this.#taken += 1;
     this.#open.set(this.#taken, writtenMs);

@@ -29,6 +29,14 @@ export interface Progress {
   readonly resyncs: number;
 }
 
+/** A change that was read and is not handed out yet. */
+interface Ahead<Item> {
+  readonly item: Item;
+  readonly writtenMs: number;
+  /** The last token of the watch that does not cover it. */
+  readonly tokenBefore: string | undefined;
+}
+
 interface FeedEvents {
   /** There is a change to take. */
   readonly ready: () => void;
@@ -63,7 +71,7 @@ export class ShareFeed<Item extends AnyChange> {
   /** Undefined after a failure that may pass, until the next checkpoint. */
   #watch: ShareWatch<Item> | undefined;
   #hasToken = false;
-  #next: Taken<Item> | undefined;
+  #next: Ahead<Item> | undefined;
   #state: "following" | "draining" | "ended" = "following";
   #resyncs: number;
   /** Since when no node serves the share, or existing values are delivered. Undefined if neither is so. */
@@ -85,7 +93,7 @@ export class ShareFeed<Item extends AnyChange> {
 
   get progress(): Progress {
     const { oldestMs = Number.POSITIVE_INFINITY, position } = this.#acknowledgements;
-    const sinceMs = Math.min(oldestMs, this.#behindSinceMs ?? Number.POSITIVE_INFINITY);
+    const sinceMs = Math.min(oldestMs, this.#next?.writtenMs ?? oldestMs, this.#behindSinceMs ?? oldestMs);
     return {
       token: position,
       oldestMs: Number.isFinite(sinceMs) ? sinceMs : undefined,
@@ -93,9 +101,9 @@ export class ShareFeed<Item extends AnyChange> {
     };
   }
 
-  /** Changes that are not acknowledged. */
+  /** Changes that are not acknowledged, with the one that was read ahead. */
   get unacknowledged(): number {
-    return this.#acknowledgements.open;
+    return this.#acknowledgements.open + (this.#next === undefined ? 0 : 1);
   }
 
   /** Whether it was asked to drain, and all that it has handed out is acknowledged. */
@@ -106,10 +114,11 @@ export class ShareFeed<Item extends AnyChange> {
   /** Returns the next change, if there is one. */
   take(): Taken<Item> | undefined {
     const next = this.#next;
+    if (next === undefined || this.#state === "ended") return undefined;
     this.#next = undefined;
-    if (next !== undefined && this.#state === "following" && this.#watch !== undefined)
-      void this.#pull(this.#watch);
-    return next;
+    const number = this.#acknowledgements.take(next.writtenMs);
+    if (this.#state === "following" && this.#watch !== undefined) void this.#pull(this.#watch);
+    return { item: next.item, acknowledge: () => this.#acknowledgements.acknowledge(number) };
   }
 
   /**
@@ -118,7 +127,7 @@ export class ShareFeed<Item extends AnyChange> {
    */
   checkpoint(): void {
     if (this.#state === "ended") return;
-    const token = this.#watch?.token;
+    const token = this.#next === undefined ? this.#watch?.token : this.#next.tokenBefore;
     if (token !== undefined) this.#acknowledgements.reached(token);
     this.#noteDelay(token);
     if (this.#state === "draining") {
@@ -134,7 +143,6 @@ export class ShareFeed<Item extends AnyChange> {
   /** Ends it at once. Idempotent. */
   end(): void {
     this.#state = "ended";
-    this.#next = undefined;
     void this.#watch?.return();
   }
 
@@ -158,10 +166,12 @@ export class ShareFeed<Item extends AnyChange> {
 
   async #pull(watch: ShareWatch<Item>): Promise<void> {
     try {
+      const { token } = watch;
       const { done, value } = await watch.next();
       if (done === true || this.#state === "ended") return;
-      const number = this.#acknowledgements.take(writtenMs(value));
-      this.#next = { item: value, acknowledge: () => this.#acknowledgements.acknowledge(number) };
+      // A token covers an existing value at once, and a change only when the next one is asked for.
+      const tokenBefore = value.initial ? token : watch.token;
+      this.#next = { item: value, writtenMs: writtenMs(value), tokenBefore };
       this.#events.ready();
     } catch (thrown) {
       if (this.#state !== "ended") this.#failed(AtollError.from(thrown));

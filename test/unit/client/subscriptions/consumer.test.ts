@@ -118,7 +118,7 @@ class Log {
     for (const wake of this.#waiting.splice(0)) wake();
   }
 
-  /** As a watch does it, its token passes a change only when the next one is asked for. */
+  /** As a watch does it, its token passes an existing value at once, and a change only when the next one is asked for. */
   readonly watch = (options: {
     readonly share?: { readonly index: number };
     readonly since?: string | undefined;
@@ -145,6 +145,7 @@ class Log {
       if (isOver || value === undefined) return { done: true, value: undefined };
       at += 1;
       given += 1;
+      if (withExisting) passed = at;
       return { done: false, value: { ...value, initial: isWhole } };
     };
     const end = async (): Promise<IteratorResult<Item, undefined>> => {
@@ -248,6 +249,20 @@ describe("a consumer", () => {
       ["", tokenOf(3)],
       ["", tokenOf(3)],
     ]);
+  });
+
+  it.each([
+    ["changes", tokenOf(0)],
+    ["existing values", ""],
+  ])("that leaves amid %s saves all that it has acknowledged, and no more", async (_, token) => {
+    await store.create(TARGET, [token, token]);
+    log.write(0, "a1", "a2", "a3", "a4");
+    const reader = new Reader(store, log);
+    await reader.consumer.join(false);
+    (await reader.consumer.take())?.acknowledge();
+    (await reader.consumer.take())?.acknowledge();
+    await leave(reader);
+    expect(store.shares.get(0)?.value).toMatchObject({ token: tokenOf(2), oldestMs: Date.now() });
   });
 
   it("follows a share that it has got without hearing so, also if another one is about to get it", async () => {
