@@ -38,6 +38,14 @@ export function firstPageError(thrown: unknown): AtollError {
 }
 
 /**
+ * Whether a stream has ended because the token with which it signed in has expired. The next stream signs in with the
+ * present token, and fails if the program has not renewed it.
+ */
+export function hasSignInExpired({ metadata, reason }: AtollError): boolean {
+  return reason === "NOT_SIGNED_IN" && metadata.token === "expired";
+}
+
+/**
  * Reads one gRPC stream page by page. By itself, gRPC would buffer sixteen messages. Here, one page is kept back until
  * it is asked for. Until then, no other page is taken from the connection, and flow control stops the server.
  */

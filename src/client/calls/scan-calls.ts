@@ -9,7 +9,7 @@ import type { CallOptions } from "../options/settings.js";
 import type { SessionCall } from "../values/session-state.js";
 import type { BucketCalls } from "./bucket-calls.js";
 import { type OpenedStream, openStream } from "./open-stream.js";
-import { PageTimeout } from "./page-stream.js";
+import { hasSignInExpired, PageTimeout } from "./page-stream.js";
 import type { WatchShare } from "./share.js";
 
 /** What to scan, in the terms of the wire. */
@@ -102,9 +102,10 @@ async function nextPage(
     if (page !== undefined) session?.saw(page.header, false);
     return page;
   } catch (thrown) {
-    endSpan(AtollError.from(thrown));
+    const error = AtollError.from(thrown);
+    endSpan(error);
     if (thrown instanceof PageTimeout) dispatcher.streamTimedOut(header);
-    else dispatcher.streamFailed(header, partition, terms, AtollError.from(thrown));
+    else if (!hasSignInExpired(error)) dispatcher.streamFailed(header, partition, terms, error);
     return undefined;
   }
 }

@@ -12,7 +12,7 @@ import type { CallOptions } from "../options/settings.js";
 import type { BucketCalls } from "./bucket-calls.js";
 import { KnownDots } from "./known-dots.js";
 import { type OpenedStream, openStream } from "./open-stream.js";
-import { PageTimeout } from "./page-stream.js";
+import { hasSignInExpired, PageTimeout } from "./page-stream.js";
 import type { WatchShare } from "./share.js";
 
 /** What to watch, in the terms of the wire. Either the prefix or the key is empty, and both are with a share. */
@@ -125,8 +125,7 @@ async function nextReply(
   } catch (thrown) {
     if (thrown instanceof PageTimeout) return undefined;
     const error = AtollError.from(thrown);
-    // The next stream signs in with the present token, and fails if the program has not renewed it.
-    if (error.reason === "NOT_SIGNED_IN" && error.metadata.token === "expired") return undefined;
+    if (hasSignInExpired(error)) return undefined;
     const { scope } = attemptFailure(error);
     if (scope === "answer" || signal.aborted) throw error;
     dispatcher.refusedBy(header, partition, terms, scope);

@@ -108,7 +108,7 @@ export class FakeNode {
   /** Pages of a scan that went out. */
   pagesSent = 0;
   /** What comes of a scan after so many pages. */
-  scanEnd: { readonly afterPages: number; readonly does: "break" | "stall" | "drain" } | undefined;
+  scanEnd: { readonly afterPages: number; readonly does: "break" | "stall" | "drain" | "expire" } | undefined;
   /** What each watch from now on is sent, and how it ends then; the last one stays open. */
   watches: readonly FakeWatch[] = [];
   readonly watched: kv.WatchRequest__Output[] = [];
@@ -282,6 +282,7 @@ export class FakeNode {
       if (pages === this.scanEnd?.afterPages) {
         if (this.scanEnd.does === "break") this.kill();
         if (this.scanEnd.does === "drain") stream.emit("error", refusal("UNAVAILABLE", "DRAINING"));
+        if (this.scanEnd.does === "expire") stream.emit("error", TOKEN_EXPIRED);
         return;
       }
       await new Promise<void>((sent) => {
@@ -354,6 +355,7 @@ function receivedOf(method: string, request: Request | (Request & { items: unkno
 }
 
 const SESSION_BEHIND = refusal("UNAVAILABLE", "SESSION_BEHIND");
+const TOKEN_EXPIRED = refusal("UNAUTHENTICATED", "NOT_SIGNED_IN", { token: "expired" });
 /** Of the one item of a batch. */
 const ITEM_BEHIND = { code: status.UNAVAILABLE, reason: "ERROR_REASON_SESSION_BEHIND" };
 

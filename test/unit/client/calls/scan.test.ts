@@ -115,6 +115,16 @@ describe("a scan", () => {
     });
   });
 
+  it("signs in again when the token of its stream expires, and fails if the present one has expired, too", async () => {
+    const { cluster, bucket } = await filled();
+    for (const node of cluster.nodes) node.scanEnd = { afterPages: 2, does: "expire" };
+    expect((await listed(bucket.scan())).map(({ key }) => key)).toEqual(KEYS);
+    const scan = bucket.scan();
+    await take(scan, 4);
+    for (const node of cluster.nodes) node.scanEnd = { afterPages: 0, does: "expire" };
+    await expect(scan.next()).rejects.toMatchObject({ reason: "NOT_SIGNED_IN" });
+  });
+
   it("goes on in another region, and ends with the failure when nobody is left", async () => {
     await onVirtualTime(async () => {
       const { cluster, bucket } = await filled();
