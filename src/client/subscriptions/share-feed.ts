@@ -8,6 +8,7 @@ import { AtollError, type ErrorCode } from "../errors/atoll-error.js";
 import { isTooLarge } from "../errors/attempt-failure.js";
 import type { Key } from "../values/key.js";
 import { Acknowledgements } from "./acknowledgements.js";
+import { LEASE_MS } from "./subscription-store.js";
 
 export type AnyChange = Pick<ChangeOf<Key>, "hlc" | "initial">;
 
@@ -73,6 +74,8 @@ export class ShareFeed<Item extends AnyChange> {
   #hasToken = false;
   #next: Ahead<Item> | undefined;
   #state: "following" | "draining" | "ended" = "following";
+  /** Draining waits for acknowledgements until then, on the monotonic clock. */
+  #drainEndsMs = Number.POSITIVE_INFINITY;
   #resyncs: number;
   /** Since when no node serves the share, or existing values are delivered. Undefined if neither is so. */
   #behindSinceMs: number | undefined;
@@ -106,7 +109,7 @@ export class ShareFeed<Item extends AnyChange> {
     return this.#acknowledgements.open + (this.#next === undefined ? 0 : 1);
   }
 
-  /** Whether it was asked to drain, and all that it has handed out is acknowledged. */
+  /** Whether it was asked to drain, and waits for no acknowledgement any more. */
   get isDrained(): boolean {
     return this.#state === "ended";
   }
@@ -114,10 +117,10 @@ export class ShareFeed<Item extends AnyChange> {
   /** Returns the next change, if there is one. */
   take(): Taken<Item> | undefined {
     const next = this.#next;
-    if (next === undefined || this.#state === "ended") return undefined;
+    if (next === undefined || this.#state !== "following") return undefined;
     this.#next = undefined;
     const number = this.#acknowledgements.take(next.writtenMs);
-    if (this.#state === "following" && this.#watch !== undefined) void this.#pull(this.#watch);
+    if (this.#watch !== undefined) void this.#pull(this.#watch);
     return { item: next.item, acknowledge: () => this.#acknowledgements.acknowledge(number) };
   }
 
@@ -131,13 +134,18 @@ export class ShareFeed<Item extends AnyChange> {
     if (token !== undefined) this.#acknowledgements.reached(token);
     this.#noteDelay(token);
     if (this.#state === "draining") {
-      if (this.unacknowledged === 0) this.end();
+      if (this.#acknowledgements.open === 0 || performance.now() >= this.#drainEndsMs) this.end();
     } else if (this.#watch === undefined) this.#begin();
   }
 
-  /** Reads no more, so that another consumer can continue once everything is acknowledged. */
+  /**
+   * Hands out no more, so that another consumer can continue once everything is acknowledged. The share waits for that no
+   * longer than a lease lasts, because one change that is never acknowledged would stop all of its keys.
+   */
   drain(): void {
-    if (this.#state === "following") this.#state = "draining";
+    if (this.#state !== "following") return;
+    this.#state = "draining";
+    this.#drainEndsMs = performance.now() + LEASE_MS;
   }
 
   /** Ends it at once. Idempotent. */

@@ -61,8 +61,8 @@ interface Place {
  *
  * - Every change is delivered at least once to one of the consumers. What is not acknowledged when a consumer ends is delivered
  *   again, to another one or later, and so is what was acknowledged in the last few seconds before it died.
- * - The changes of each key come in order, as in a watch, and to one consumer at a time. Only if a consumer hangs for longer
- *   than ten seconds may another one get the key while the first is still at work on it.
+ * - The changes of each key come in order, as in a watch, and to one consumer at a time. Only if a consumer hangs, or takes
+ *   longer than ten seconds to acknowledge a change, may another one get the key while the first is still at work on it.
  * - If nobody has read the log before the nodes removed it, all existing values of that part are delivered again, each with
  *   `initial: true`. Keys that were deleted in the meantime are not reported.
  *

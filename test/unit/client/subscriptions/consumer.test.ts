@@ -228,20 +228,17 @@ describe("a consumer", () => {
     await pass(10);
     expect(first.names.sort()).toEqual(["a1", "b1"]);
     const second = await join(store.shared());
-    await pass(30_000);
+    await pass(3_000);
     log.write(0, "a2", "a3");
     log.write(1, "b2", "b3");
-    await pass(30_000);
-    // The share that drains gives what it was waiting for, and no more.
-    expect(first.taken).toHaveLength(5);
+    await pass(6_000);
+    // The share that drains gives nothing more.
+    expect(first.taken).toHaveLength(4);
     expect(second.names).toEqual([]);
     for (const { acknowledge } of first.taken) acknowledge();
     first.isAcknowledging = true;
-    await pass(10_000);
-    // The token of a watch passes a change only when the next one is asked for. So the last one of the share comes again.
-    const [again, rest] = second.names;
-    expect(first.names).toContain(again);
-    expect([...first.names, rest].sort()).toEqual(["a1", "a2", "a3", "b1", "b2", "b3"]);
+    await pass(4_000);
+    expect([...first.names, ...second.names].sort()).toEqual(["a1", "a2", "a3", "b1", "b2", "b3"]);
     await leave(first);
     await leave(second);
     expect(store.consumers.size).toBe(0);
@@ -249,6 +246,25 @@ describe("a consumer", () => {
       ["", tokenOf(3)],
       ["", tokenOf(3)],
     ]);
+  });
+
+  it("gives back a share after the time of a lease, with the change that it has not acknowledged", async () => {
+    const first = await join(store);
+    log.write(1, "b1");
+    await pass(3_000);
+    first.isAcknowledging = false;
+    log.write(1, "b2");
+    const second = await join(store.shared());
+    await pass(LEASE_MS);
+    log.write(1, "b3");
+    expect(second.names).toEqual([]);
+    await pass(5_000);
+    expect([first.names, second.names]).toEqual([
+      ["b1", "b2"],
+      ["b2", "b3"],
+    ]);
+    await leave(first);
+    await leave(second);
   });
 
   it.each([
