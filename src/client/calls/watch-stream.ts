@@ -29,6 +29,8 @@ type WatchReply = kv.WatchResponse__Output;
 export interface WatchConnection {
   /** Since when no node has served the watch, in milliseconds since 1970. Undefined while one does. */
   cutSinceMs: number | undefined;
+  /** Whether a node has ever served the watch. */
+  hasBegun: boolean;
 }
 
 /** The longest possible timer. A watch without changes is not a failure, and keepalive detects a node that is gone. */
@@ -56,13 +58,12 @@ export async function* watchReplies(
   const known = new KnownDots();
   let from = token;
   let failures = 0;
-  let hasBegun = false;
   for (;;) {
     let opened: OpenedStream<WatchReply> | undefined;
     try {
       const terms = watchTerms(calls, query, options);
       opened = await openWatch(calls, partition, terms, { ...query, resumeToken: from });
-      hasBegun = true;
+      connection.hasBegun = true;
       connection.cutSinceMs = undefined;
       let reply: WatchReply | undefined = opened.page;
       for (; reply !== undefined; reply = await nextReply(calls, partition, terms, opened, options.signal)) {
@@ -77,7 +78,7 @@ export async function* watchReplies(
     } catch (thrown) {
       const error = AtollError.from(thrown);
       // A watch that never began fails like any other call.
-      if (!hasBegun || !mayPass(error) || options.signal.aborted) throw error;
+      if (!connection.hasBegun || !mayPass(error) || options.signal.aborted) throw error;
     } finally {
       if (opened !== undefined) {
         opened.stream.cancel();

@@ -1,5 +1,6 @@
 import type { kv } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
+import { onAbort } from "../options/on-abort.js";
 import { optionNames } from "../options/option-names.js";
 import type { CallOptions } from "../options/settings.js";
 import { boundBytes, type Key, keyBytes } from "../values/key.js";
@@ -15,6 +16,8 @@ import { type WatchConnection, type WatchQuery, watchReplies } from "./watch-str
 import { decodeStart, encodeStart, type WatchStart } from "./watch-token.js";
 
 const NOTHING = Buffer.alloc(0);
+
+type Replies = ReturnType<typeof watchReplies>;
 
 /**
  * What to watch in a bucket, and from when. `timeoutMs` limits how long the watch may take to begin, and to read each
@@ -83,8 +86,9 @@ export type Change<Shown, K extends Key = string> = ChangeOf<K> & Shown;
  * Leaving the loop ends the watch.
  *
  * - Keys are shown as they are when the watch reads them. So several writes in a row may come as one change, but the
- *   last one is always shown, and no key goes back to an earlier value. There is one exception: if a node dies with the
- *   only copy of a write that was shown, the key may go back, and the write comes again once the node is back.
+ *   last one is always shown, and no key goes back to an earlier value. There are two exceptions. If a node dies with the
+ *   only copy of a write that was shown, the key may go back, and the write comes again once the node is back. If the
+ *   replica that shows the changes lags behind those that gave an existing value, the key may go back until it has caught up.
  * - Each change is delivered at least once. If a stream breaks, the next one resumes from the last token, if need be at
  *   another node. What this watch has delivered is not repeated, unless the key had another value in the meantime. What
  *   an earlier watch delivered before its `token` was taken may be.
@@ -97,13 +101,17 @@ export type Change<Shown, K extends Key = string> = ChangeOf<K> & Shown;
  * Connect again.
  */
 export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>, AsyncDisposable {
-  readonly #replies: AsyncGenerator<kv.WatchResponse__Output, void, undefined>;
+  #replies: Replies;
+  readonly #repliesFrom: (resumeToken: Buffer, signal: AbortSignal) => Replies;
+  /** Ends the replies with which the watch begins. */
+  readonly #first = new AbortController();
   readonly #existing: ReturnType<typeof readSnapshot> | undefined;
   readonly #items: AsyncGenerator<Item, undefined, void>;
   readonly #share: WatchShare | null;
-  readonly #connection: WatchConnection = { cutSinceMs: Date.now() };
+  readonly #connection: WatchConnection = { cutSinceMs: Date.now(), hasBegun: false };
   readonly #end: LoopEnd;
   #begun: Promise<void> | undefined;
+  #quiet: Promise<void> | undefined;
   #reached: WatchStart;
 
   /**
@@ -124,7 +132,10 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
     };
     // Reads in the session of the watch include everything that was written before the watch began.
     const session = existing === undefined ? calls.outsideSessions() : calls.inOwnSession();
-    this.#replies = watchReplies(session, query, resumeToken, terms, this.#connection);
+    this.#repliesFrom = (from, until) =>
+      watchReplies(session, query, from, { ...terms, signal: until }, this.#connection);
+    onAbort(terms.signal, () => this.#first.abort(terms.signal.reason));
+    this.#replies = this.#repliesFrom(resumeToken, this.#first.signal);
     const isResumed = resumeToken.length > 0;
     this.#existing = existing && readSnapshot(session, query, { from: existing, isResumed }, terms);
     this.#items = this.#read(read);
@@ -179,17 +190,42 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
     if (done === true) throw AtollError.from(new Error("the watch ended before it began"));
     if (this.#share !== null) checkFollowed(value.resumeToken, this.#share);
     this.#reached = { ...this.#reached, resumeToken: value.resumeToken };
+    if (this.#existing !== undefined) this.#quiet = this.#followWhileQuiet();
+  }
+
+  /**
+   * Moves the position on during the existing values, so that it stays inside the log, and ends the stream at the first
+   * change. That change may be older than the existing value of its key, so a later stream has to read the key again.
+   */
+  async #followWhileQuiet(): Promise<void> {
+    try {
+      for await (const { changes, resumeToken } of this.#end.each(this.#replies)) {
+        if (changes.length > 0) return;
+        if (resumeToken.length > 0) this.#reached = { ...this.#reached, resumeToken };
+      }
+    } catch {
+      // The position stays valid, and the stream after the existing values meets any failure that lasts.
+    }
+  }
+
+  /** Replaces the first stream by one that reads its rows after the existing values. */
+  async #turnToChanges(): Promise<void> {
+    this.#reached = { ...this.#reached, existing: undefined };
+    this.#first.abort();
+    await this.#quiet;
+    this.#replies = this.#repliesFrom(this.#reached.resumeToken, this.#end.signal);
   }
 
   async *#read(read: (change: kv.Change__Output) => Item): AsyncGenerator<Item, undefined, void> {
     try {
       await this.ready();
-      const { resumeToken: first } = this.#reached;
-      for await (const { change, upTo } of this.#existing ? this.#end.each(this.#existing) : []) {
-        this.#reached = { resumeToken: first, existing: upTo };
-        yield read(change);
+      if (this.#existing !== undefined) {
+        for await (const { change, upTo } of this.#end.each(this.#existing)) {
+          this.#reached = { ...this.#reached, existing: upTo };
+          yield read(change);
+        }
+        await this.#turnToChanges();
       }
-      this.#reached = { resumeToken: first, existing: undefined };
       for await (const { changes, resumeToken } of this.#end.each(this.#replies)) {
         for (const change of changes) yield read(change);
         if (resumeToken.length > 0) this.#reached = { resumeToken, existing: undefined };
@@ -197,6 +233,7 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
     } catch (thrown) {
       if (!this.#end.isLeft) throw thrown;
     } finally {
+      this.#first.abort();
       await this.#replies.return(undefined);
     }
     return undefined;

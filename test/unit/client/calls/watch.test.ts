@@ -1,6 +1,7 @@
 /** Watches of the SDK against fake nodes: in which session, from which token and at which node they go on. */
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
+import { decodeStart } from "../../../../src/client/calls/watch-token.js";
 import { AtollError, type Watch } from "../../../../src/client/index.js";
 import { Dispatcher } from "../../../../src/client/routing/dispatcher.js";
 import { encodeSession } from "../../../../src/codec/index.js";
@@ -44,7 +45,11 @@ describe("a watch", () => {
     const session = db.session();
     await session.register("b").put("k", "v");
     const before = session.token;
-    node.watches = [{ replies: [token("t1")] }, { replies: [token("t2"), changes(change("c", 1))] }];
+    node.watches = [
+      { replies: [token("t1")] },
+      { replies: [token("t2")] },
+      { replies: [token("t2"), changes(change("c", 1))] },
+    ];
     const seen = encodeSession(new Map([[3, VersionVector.from([[actorOf(1, 1), 5]])]]), 7);
     node.session = () => seen;
     await using plain = session.register<string>("b").watch();
@@ -237,7 +242,11 @@ describe("a watch", () => {
       [2, ["k3", "k4"]],
       [3, ["k4"]],
     ] as const) {
-      node.watches = [{ replies: [token("t0")] }, { replies: [token("t0"), changes(change("k4", 1))] }];
+      node.watches = [
+        { replies: [token("t0")] },
+        { replies: [token("t0")] },
+        { replies: [token("t0"), changes(change("k4", 1))] },
+      ];
       const first = bucket.watch({ withExisting: true });
       expect(first.token).toBeUndefined();
       await first.ready();
@@ -247,6 +256,34 @@ describe("a watch", () => {
       expect(await take(next, rest.length)).toEqual(rest);
       expect(node.watched.at(-1)?.resumeToken.toString()).toBe("t0");
     }
+  });
+
+  it("shows no change after what exists that a node has read before it", async () => {
+    const { cluster, bucket } = await clusterOf(1);
+    const node = cluster.node("eu-1");
+    await bucket.put("k", "v");
+    node.watches = [
+      { replies: [token("t0"), changes(change("stale", 1)), token("t1")] },
+      { replies: [token("t0"), changes(change("fresh", 1, 2))] },
+    ];
+    await using watch = bucket.watch({ withExisting: true });
+    expect(await take(watch, 2)).toEqual(["k", "fresh"]);
+    expect(node.watched.map(({ resumeToken }) => resumeToken.toString())).toEqual(["", "t0"]);
+  });
+
+  it("keeps its position current during what exists, for as long as nothing changes", async () => {
+    const { cluster, bucket } = await clusterOf(1);
+    const node = cluster.node("eu-1");
+    await bucket.put("k", "v");
+    node.watches = [
+      { replies: [token("t0"), token("t1")] },
+      { replies: [token("t1"), changes(change("c", 1))] },
+    ];
+    await using watch = bucket.watch({ withExisting: true });
+    expect(await take(watch, 1)).toEqual(["k"]);
+    await vi.waitFor(() => expect(decodeStart(watch.token ?? "").resumeToken.toString()).toBe("t1"));
+    expect(await take(watch, 1)).toEqual(["c"]);
+    expect(node.watched[1]?.resumeToken.toString()).toBe("t1");
   });
 
   it("that is left amid a set goes on at the page that it was in", async () => {
