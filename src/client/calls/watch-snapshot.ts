@@ -4,10 +4,12 @@
  */
 import type { kv } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
+import { attemptFailure } from "../errors/attempt-failure.js";
 import type { CallOptions } from "../options/settings.js";
 import type { BucketCalls } from "./bucket-calls.js";
 import { LimitWaits } from "./limit-waits.js";
 import { scanPages } from "./scan-calls.js";
+import { backOff, mayPass, type WatchConnection } from "./watch-outage.js";
 import type { WatchQuery } from "./watch-stream.js";
 import type { GivenUpTo } from "./watch-token.js";
 
@@ -28,20 +30,41 @@ interface SnapshotStart {
 }
 
 /**
+ * After a failure that may pass, it continues behind the last value, for as long as the caller waits. A first read that the
+ * nodes refuse fails like any other call, so that the caller hears of a consistency that cannot be had.
+ *
  * @param calls belong to a session that has seen everything before the watch
- * @throws AtollError RESYNC if the nodes cannot account for the writes before a position that was resumed
+ * @param connection is kept up to date
+ * @throws AtollError RESYNC if the nodes cannot account for the writes before a position that was resumed or cut off
  */
 export async function* readSnapshot(
   calls: BucketCalls,
   query: WatchQuery,
-  { from, isResumed }: SnapshotStart,
-  options: CallOptions,
+  start: SnapshotStart,
+  options: CallOptions & { readonly signal: AbortSignal },
+  connection: WatchConnection,
 ): AsyncGenerator<Existing, void, undefined> {
-  try {
-    yield* readFrom(calls, query, from, options);
-  } catch (thrown) {
-    const error = AtollError.from(thrown);
-    throw isResumed && error.reason === "SESSION_LOST" ? positionLost(error) : error;
+  let { from, isResumed } = start;
+  let isUnderWay = false;
+  let failures = 0;
+  for (;;) {
+    try {
+      for await (const existing of readFrom(calls, query, from, options)) {
+        from = existing.upTo;
+        isUnderWay = true;
+        failures = 0;
+        connection.cutSinceMs = undefined;
+        yield existing;
+      }
+      return;
+    } catch (thrown) {
+      const error = AtollError.from(thrown);
+      if (isResumed && error.reason === "SESSION_LOST") throw positionLost(error);
+      isUnderWay ||= attemptFailure(error).scope === "node";
+      if (!isUnderWay || !mayPass(error) || options.signal.aborted) throw error;
+    }
+    isResumed = true;
+    await backOff(connection, failures++, options.signal);
   }
 }
 

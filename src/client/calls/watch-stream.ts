@@ -3,17 +3,17 @@
  * last token, at this node or another. Changes that arrive again after that are recognised by their dots and left
  * out.
  */
-import { setTimeout as pause } from "node:timers/promises";
 import type { kv } from "../../wire/index.js";
 import { type CallTerms, readOptions } from "../connection/call-terms.js";
 import { AtollError } from "../errors/atoll-error.js";
-import { attemptFailure, isTooLarge } from "../errors/attempt-failure.js";
+import { attemptFailure } from "../errors/attempt-failure.js";
 import type { CallOptions } from "../options/settings.js";
 import type { BucketCalls } from "./bucket-calls.js";
 import { KnownDots } from "./known-dots.js";
 import { type OpenedStream, openStream } from "./open-stream.js";
 import { hasSignInExpired, PageTimeout } from "./page-stream.js";
 import type { WatchShare } from "./share.js";
+import { backOff, mayPass, type WatchConnection } from "./watch-outage.js";
 
 /** What to watch, in the terms of the wire. Either the prefix or the key is empty, and both are with a share. */
 export interface WatchQuery {
@@ -25,18 +25,8 @@ export interface WatchQuery {
 
 type WatchReply = kv.WatchResponse__Output;
 
-/** How a watch fares. */
-export interface WatchConnection {
-  /** Since when no node has served the watch, in milliseconds since 1970. Undefined while one does. */
-  cutSinceMs: number | undefined;
-  /** Whether a node has ever served the watch. */
-  hasBegun: boolean;
-}
-
 /** The longest possible timer. A watch without changes is not a failure, and keepalive detects a node that is gone. */
 const QUIET_MS_MAX = 2 ** 31 - 1;
-const BACKOFF_MS_MIN = 50;
-const BACKOFF_MS_MAX = 5_000;
 
 /**
  * Reads the replies of a watch until the signal aborts it, which rejects with CANCELLED. The first stream has to begin
@@ -86,8 +76,7 @@ export async function* watchReplies(
       }
     }
     known.broken();
-    connection.cutSinceMs ??= Date.now();
-    await backOff(failures++, options.signal);
+    await backOff(connection, failures++, options.signal);
   }
 }
 
@@ -104,13 +93,6 @@ function partitionOf({ bucket, dispatcher }: BucketCalls, { key, prefix, share }
 function watchTerms(calls: BucketCalls, { share }: WatchQuery, options: CallOptions): CallTerms {
   const terms = calls.terms(options);
   return { ...terms, level: `${terms.level} watch`, needs: share ? "share" : undefined };
-}
-
-/** Whether the error may be temporary: the cluster is out of reach, the node has ended, or there is no room for a watch. */
-function mayPass(error: AtollError): boolean {
-  if (error.reason === "WRONG_CLUSTER") return false;
-  if (error.code === "RESOURCE_EXHAUSTED") return !isTooLarge(error);
-  return error.code === "DEADLINE_EXCEEDED" || attemptFailure(error).scope !== "answer";
 }
 
 /** Returns undefined if the stream has ended, so that another one can follow. */
@@ -160,13 +142,4 @@ function openWatch(
       dispatcher.streamBegan(opened.stream);
       return opened;
     });
-}
-
-async function backOff(failures: number, signal: AbortSignal): Promise<void> {
-  const pauseMs = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** failures) * (0.5 + Math.random() / 2);
-  try {
-    await pause(pauseMs, undefined, { signal });
-  } catch {
-    throw AtollError.cancelled(signal.reason);
-  }
 }

@@ -11,8 +11,9 @@ import { dotNames } from "./known-dots.js";
 import { LoopEnd } from "./loop-end.js";
 import type { TextKeys } from "./scan.js";
 import { checkFollowed, checkShare, type WatchShare } from "./share.js";
+import type { WatchConnection } from "./watch-outage.js";
 import { readSnapshot } from "./watch-snapshot.js";
-import { type WatchConnection, type WatchQuery, watchReplies } from "./watch-stream.js";
+import { type WatchQuery, watchReplies } from "./watch-stream.js";
 import { decodeStart, encodeStart, type WatchStart } from "./watch-token.js";
 
 const NOTHING = Buffer.alloc(0);
@@ -20,9 +21,9 @@ const NOTHING = Buffer.alloc(0);
 type Replies = ReturnType<typeof watchReplies>;
 
 /**
- * What to watch in a bucket, and from when. `timeoutMs` limits how long the watch may take to begin, and to read each
- * page of existing values. `consistency` applies to existing values only, because changes are shown as this region sees
- * them. `signal` ends the watch with CANCELLED.
+ * What to watch in a bucket, and from when. `timeoutMs` limits how long the watch may take to begin, and each attempt
+ * to read a page of existing values. `consistency` applies to existing values only, because changes are shown as this
+ * region sees them. `signal` ends the watch with CANCELLED.
  */
 export interface WatchOptions extends CallOptions {
   /**
@@ -137,7 +138,8 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
     onAbort(terms.signal, () => this.#first.abort(terms.signal.reason));
     this.#replies = this.#repliesFrom(resumeToken, this.#first.signal);
     const isResumed = resumeToken.length > 0;
-    this.#existing = existing && readSnapshot(session, query, { from: existing, isResumed }, terms);
+    this.#existing =
+      existing && readSnapshot(session, query, { from: existing, isResumed }, terms, this.#connection);
     this.#items = this.#read(read);
   }
 

@@ -11,6 +11,8 @@ import { refusal } from "../fake-node.js";
 
 afterEach(() => vi.restoreAllMocks());
 
+const LOST = { does: "refuse", code: "FAILED_PRECONDITION", reason: "SESSION_LOST" } as const;
+
 const bytes = (text: string): Buffer => Buffer.from(text);
 
 /** A change of a key to its own name, with so many dots. */
@@ -310,12 +312,47 @@ describe("a watch", () => {
     const { cluster, bucket } = await clusterOf(1);
     const node = cluster.node("eu-1");
     node.watches = [{ replies: [token("t0")] }, { replies: [token("t0")] }];
-    node.behaviour = { does: "refuse", code: "FAILED_PRECONDITION", reason: "SESSION_LOST" };
+    node.behaviour = LOST;
     const first = bucket.watch({ withExisting: true });
     // A new watch has no position to lose, so the session is that of its caller.
     await expect(first.next()).rejects.toMatchObject({ reason: "SESSION_LOST" });
     const next = bucket.watch({ since: first.token });
     await expect(next.next()).rejects.toMatchObject({ code: "OUT_OF_RANGE", reason: "RESYNC" });
+  });
+
+  it.each([
+    ["goes on there", { does: "answer" }, { value: { key: "k3", initial: true } }],
+    ["fails with RESYNC if its position is lost", LOST, { reason: "RESYNC" }],
+  ] as const)("that is cut off amid what exists says since when, and then %s", async (_, back, outcome) => {
+    const { cluster, bucket } = await clusterOf(1);
+    const node = cluster.node("eu-1");
+    for (const key of ["k1", "k2", "k3"]) await bucket.put(key, "v");
+    node.watches = [{ replies: [token("t0")] }];
+    node.scanEnd = { afterPages: 1, does: "drain" };
+    await using watch = bucket.watch({ withExisting: true });
+    expect(await take(watch, 2)).toEqual(["k1", "k2"]);
+    node.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "QUORUM_UNAVAILABLE" };
+    const next = watch.next().catch((error: unknown) => error);
+    await vi.waitFor(() => expect(watch.cutSinceMs).toBeDefined(), { timeout: 5_000, interval: 5 });
+    node.behaviour = back;
+    expect(await next).toMatchObject(outcome);
+    if (back.does === "answer") expect(watch.cutSinceMs).toBeUndefined();
+  });
+
+  it("fails if the nodes refuse the first read of what exists, and waits if none of them serves", async () => {
+    const { cluster, bucket } = await clusterOf(1);
+    const node = cluster.node("eu-1");
+    await bucket.put("k", "v");
+    node.watches = [{ replies: [token("t0")] }, { replies: [token("t0")] }];
+    node.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "QUORUM_UNAVAILABLE" };
+    await expect(bucket.watch({ withExisting: true }).next()).rejects.toMatchObject({ code: "UNAVAILABLE" });
+    await using watch = bucket.watch({ withExisting: true });
+    await watch.ready();
+    node.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "DRAINING" };
+    const keys = take(watch, 1);
+    await vi.waitFor(() => expect(watch.cutSinceMs).toBeDefined(), { timeout: 5_000, interval: 5 });
+    node.behaviour = { does: "answer" };
+    expect(await keys).toEqual(["k"]);
   });
 
   it("takes no token of which a part is missing", async () => {
