@@ -2,6 +2,24 @@
 import { onAbort } from "../options/on-abort.js";
 
 /**
+ * Hands out one page of a stream that stays open. Nothing is awaited until the loop comes back, so `close` is called if the
+ * signal of the caller fires before that.
+ */
+export function* handOut<Page>(
+  page: Page,
+  callers: AbortSignal | undefined,
+  close: () => void,
+): Generator<Page, void, undefined> {
+  if (callers?.aborted === true) close();
+  const unheed = callers?.aborted === false ? onAbort(callers, close) : undefined;
+  try {
+    yield page;
+  } finally {
+    unheed?.();
+  }
+}
+
+/**
  * Joins the two into one signal. The caller's is heeded only while something is awaited. `AbortSignal.any` would leave a trace of
  * every scan on it, and a program may use the same signal for as long as it runs.
  */

@@ -8,6 +8,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import type { CallOptions } from "../options/settings.js";
 import type { SessionCall } from "../values/session-state.js";
 import type { BucketCalls } from "./bucket-calls.js";
+import { handOut } from "./loop-end.js";
 import { type OpenedStream, openStream } from "./open-stream.js";
 import { hasSignInExpired, PageTimeout } from "./page-stream.js";
 import type { WatchShare } from "./share.js";
@@ -34,11 +35,15 @@ interface Opened extends OpenedStream<ScanPage> {
   readonly session: SessionCall | undefined;
 }
 
-/** Reads the pages of a scan. When the caller leaves the loop, the stream ends. The options apply to each page. */
+/**
+ * Reads the pages of a scan. When the caller leaves the loop, the stream ends. The options apply to each page.
+ * @param callers the signal of the program, which ends the stream between two pages, too
+ */
 export async function* scanPages(
   calls: BucketCalls,
   query: ScanQuery,
   options: CallOptions,
+  callers?: AbortSignal,
 ): AsyncGenerator<ScanPage, void, undefined> {
   // A scan reads all partitions, so any node can serve it, and going to the nodes of this one spreads the scans of
   // different buckets. If the prefix has a whole tag, it is the single partition that is read.
@@ -61,9 +66,10 @@ export async function* scanPages(
         // Whoever takes only the first row may never come back, and the stream would count as under way.
         end(calls, opened, true);
         opened = undefined;
+        yield page;
+        return;
       }
-      yield page;
-      if (isWhole) return;
+      yield* handOut(page, callers, () => end(calls, opened));
       request = { ...request, pageToken: page.nextPageToken, limit: query.limit === 0 ? 0 : left };
     }
   } finally {

@@ -142,7 +142,7 @@ export class Scan<Row> implements AsyncIterableIterator<Row, undefined, void>, A
       limit: checkLimit(options.limit),
     };
     if (options.pageToken === null) return undefined;
-    const pages = scanPages(calls, query, { ...options, signal: this.#end.signal });
+    const pages = scanPages(calls, query, { ...options, signal: this.#end.signal }, options.signal);
     try {
       for await (const { rows, nextPageToken } of this.#end.each(pages)) {
         for (const row of rows) {

@@ -2,6 +2,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure, isTooLarge } from "../errors/attempt-failure.js";
+import { onAbort } from "../options/on-abort.js";
+import type { Dispatcher } from "../routing/dispatcher.js";
 
 /** How a watch fares. */
 export interface WatchConnection {
@@ -21,17 +23,30 @@ export function mayPass(error: AtollError): boolean {
   return error.code === "DEADLINE_EXCEEDED" || attemptFailure(error).scope !== "answer";
 }
 
-/** Notes that the watch is cut off, and waits before the next attempt. */
+/**
+ * Notes that the watch is cut off, and waits before the next attempt.
+ * @throws AtollError CANCELLED if the signal fires, FAILED_PRECONDITION if the client is closed
+ */
 export async function backOff(
+  dispatcher: Dispatcher,
   connection: WatchConnection,
   failures: number,
   signal: AbortSignal,
 ): Promise<void> {
   connection.cutSinceMs ??= Date.now();
+  if (signal.aborted) throw AtollError.cancelled(signal.reason);
   const pauseMs = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** failures) * (0.5 + Math.random() / 2);
+  // The pause stands in for the stream of the watch, so that `close` ends it.
+  const ending = new AbortController();
+  const waiting = { fail: (error: AtollError) => ending.abort(error) };
+  const unheed = onAbort(signal, () => waiting.fail(AtollError.cancelled(signal.reason)));
+  dispatcher.streamBegan(waiting);
   try {
-    await pause(pauseMs, undefined, { signal });
+    await pause(pauseMs, undefined, { signal: ending.signal });
   } catch {
-    throw AtollError.cancelled(signal.reason);
+    throw ending.signal.reason;
+  } finally {
+    unheed();
+    dispatcher.streamEnded(waiting);
   }
 }

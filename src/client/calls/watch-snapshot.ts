@@ -35,6 +35,7 @@ interface SnapshotStart {
  *
  * @param calls belong to a session that has seen everything before the watch
  * @param connection is kept up to date
+ * @param callers the signal of the program, which ends the scan between two pages, too
  * @throws AtollError RESYNC if the nodes cannot account for the writes before a position that was resumed or cut off
  */
 export async function* readSnapshot(
@@ -43,13 +44,14 @@ export async function* readSnapshot(
   start: SnapshotStart,
   options: CallOptions & { readonly signal: AbortSignal },
   connection: WatchConnection,
+  callers: AbortSignal | undefined,
 ): AsyncGenerator<Existing, void, undefined> {
   let { from, isResumed } = start;
   let isUnderWay = false;
   let failures = 0;
   for (;;) {
     try {
-      for await (const existing of readFrom(calls, query, from, options)) {
+      for await (const existing of readFrom(calls, query, from, options, callers)) {
         from = existing.upTo;
         isUnderWay = true;
         failures = 0;
@@ -64,7 +66,7 @@ export async function* readSnapshot(
       if (!isUnderWay || !mayPass(error) || options.signal.aborted) throw error;
     }
     isResumed = true;
-    await backOff(connection, failures++, options.signal);
+    await backOff(calls.dispatcher, connection, failures++, options.signal);
   }
 }
 
@@ -84,6 +86,7 @@ async function* readFrom(
   query: WatchQuery,
   from: GivenUpTo,
   options: CallOptions,
+  callers: AbortSignal | undefined,
 ): AsyncGenerator<Existing, void, undefined> {
   const hasElements = calls.type === "DATA_TYPE_SET" || calls.type === "DATA_TYPE_MAP";
   if (from.kind === "amid") yield* elementsOf(calls, from, options);
@@ -106,7 +109,7 @@ async function* readFrom(
     pageToken: from.kind === "nothing" ? NOTHING : from.key,
     limit: 0,
   };
-  for await (const { rows } of scanPages(calls, scan, options))
+  for await (const { rows } of scanPages(calls, scan, options, callers))
     for (const row of rows) {
       const { key } = row;
       if (hasElements) yield* elementsOf(calls, { key, elements: NOTHING }, options);

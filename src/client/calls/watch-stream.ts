@@ -10,6 +10,7 @@ import { attemptFailure } from "../errors/attempt-failure.js";
 import type { CallOptions } from "../options/settings.js";
 import type { BucketCalls } from "./bucket-calls.js";
 import { KnownDots } from "./known-dots.js";
+import { handOut } from "./loop-end.js";
 import { type OpenedStream, openStream } from "./open-stream.js";
 import { hasSignInExpired, PageTimeout } from "./page-stream.js";
 import type { WatchShare } from "./share.js";
@@ -34,6 +35,7 @@ const QUIET_MS_MAX = 2 ** 31 - 1;
  *
  * @param token the position to continue from; empty begins now
  * @param connection is kept up to date
+ * @param callers the signal of the program, which ends the stream between two replies, too
  * @throws AtollError for errors that no other node can solve: a token that is too old (RESYNC), a bad request,
  *   addresses that all belong to another cluster by now (WRONG_CLUSTER), or nodes that know no shares (UNIMPLEMENTED)
  */
@@ -43,6 +45,7 @@ export async function* watchReplies(
   token: Buffer,
   options: CallOptions & { readonly signal: AbortSignal },
   connection: WatchConnection,
+  callers: AbortSignal | undefined,
 ): AsyncGenerator<WatchReply, void, undefined> {
   const partition = partitionOf(calls, query);
   const known = new KnownDots();
@@ -60,7 +63,7 @@ export async function* watchReplies(
         failures = 0;
         calls.dispatcher.streamAnswered(reply.header);
         const changes = reply.changes.filter((change) => known.isNews(change));
-        yield { ...reply, changes };
+        yield* handOut({ ...reply, changes }, callers, () => end(calls, opened));
         if (reply.resumeToken.length === 0) continue;
         from = reply.resumeToken;
         known.covered();
@@ -70,14 +73,17 @@ export async function* watchReplies(
       // A watch that never began fails like any other call.
       if (!connection.hasBegun || !mayPass(error) || options.signal.aborted) throw error;
     } finally {
-      if (opened !== undefined) {
-        opened.stream.cancel();
-        calls.dispatcher.streamEnded(opened.stream);
-      }
+      end(calls, opened);
     }
     known.broken();
-    await backOff(connection, failures++, options.signal);
+    await backOff(calls.dispatcher, connection, failures++, options.signal);
   }
+}
+
+function end({ dispatcher }: BucketCalls, opened: OpenedStream<WatchReply> | undefined): void {
+  if (opened === undefined) return;
+  opened.stream.cancel();
+  dispatcher.streamEnded(opened.stream);
 }
 
 /** Shares go to nodes that hold some of their partitions, so that one client's shares do not all meet at one node. */

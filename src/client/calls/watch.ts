@@ -134,12 +134,13 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
     // Reads in the session of the watch include everything that was written before the watch began.
     const session = existing === undefined ? calls.outsideSessions() : calls.inOwnSession();
     this.#repliesFrom = (from, until) =>
-      watchReplies(session, query, from, { ...terms, signal: until }, this.#connection);
+      watchReplies(session, query, from, { ...terms, signal: until }, this.#connection, signal);
     onAbort(terms.signal, () => this.#first.abort(terms.signal.reason));
     this.#replies = this.#repliesFrom(resumeToken, this.#first.signal);
     const isResumed = resumeToken.length > 0;
     this.#existing =
-      existing && readSnapshot(session, query, { from: existing, isResumed }, terms, this.#connection);
+      existing &&
+      readSnapshot(session, query, { from: existing, isResumed }, terms, this.#connection, signal);
     this.#items = this.#read(read);
   }
 

@@ -89,6 +89,11 @@ export class Consumer<Item extends AnyChange> {
     return this.#isOver && this.#failure === undefined;
   }
 
+  /** Whether a change that it has handed out is not acknowledged. */
+  get isAtWork(): boolean {
+    return [...this.#followed.values()].some(({ feed }) => feed.isAtWork);
+  }
+
   /**
    * Makes the subscription if there is none, and takes part in it.
    * @param withExisting whether a new subscription begins with all that exists
@@ -138,12 +143,13 @@ export class Consumer<Item extends AnyChange> {
     return undefined;
   }
 
-  /** Makes `take` return, or throw the error. Only the first call counts. */
+  /** Ends the watches, and makes `take` return, or throw the error. Only the first call counts. */
   end(error?: AtollError): void {
     if (this.#isOver) return;
     this.#failure = error;
     this.#ending.abort();
     clearTimeout(this.#timer);
+    for (const { feed } of this.#followed.values()) feed.drain();
     this.#wake();
   }
 
@@ -255,6 +261,7 @@ export class Consumer<Item extends AnyChange> {
       failed: (error) => this.end(error),
     });
     this.#followed.set(index, { feed, context, saved: start, savedAtMs: performance.now() });
+    if (this.#isOver) feed.drain();
   }
 
   #drop(index: number): void {

@@ -109,6 +109,11 @@ export class ShareFeed<Item extends AnyChange> {
     return this.#acknowledgements.open + (this.#next === undefined ? 0 : 1);
   }
 
+  /** Whether a change that it has handed out is not acknowledged. */
+  get isAtWork(): boolean {
+    return this.#acknowledgements.open > 0;
+  }
+
   /** Whether it was asked to drain, and waits for no acknowledgement any more. */
   get isDrained(): boolean {
     return this.#state === "ended";
@@ -134,18 +139,19 @@ export class ShareFeed<Item extends AnyChange> {
     if (token !== undefined) this.#acknowledgements.reached(token);
     this.#noteDelay(token);
     if (this.#state === "draining") {
-      if (this.#acknowledgements.open === 0 || performance.now() >= this.#drainEndsMs) this.end();
+      if (!this.isAtWork || performance.now() >= this.#drainEndsMs) this.end();
     } else if (this.#watch === undefined) this.#begin();
   }
 
   /**
-   * Hands out no more, so that another consumer can continue once everything is acknowledged. The share waits for that no
+   * Reads and hands out no more, so that another consumer can continue once everything is acknowledged. The share waits for that no
    * longer than a lease lasts, because one change that is never acknowledged would stop all of its keys.
    */
   drain(): void {
     if (this.#state !== "following") return;
     this.#state = "draining";
     this.#drainEndsMs = performance.now() + LEASE_MS;
+    void this.#watch?.return();
   }
 
   /** Ends it at once. Idempotent. */
@@ -197,7 +203,8 @@ export class ShareFeed<Item extends AnyChange> {
     if (error.reason === "RESYNC" || (this.#hasToken && TOKEN_REFUSED.has(error.code))) {
       this.#resyncs += 1;
       this.#acknowledgements.beginAnew();
-      return this.#begin();
+      if (this.#state === "following") this.#begin();
+      return;
     }
     this.end();
     this.#events.failed(error);

@@ -96,7 +96,11 @@ export class Subscription<Item extends AnyChange>
     this.#withExisting = withExisting;
     this.#items = this.#read();
     if (signal === undefined) return;
-    const abort = (): void => this.#consumer.end(AtollError.cancelled(signal.reason));
+    const abort = (): void => {
+      this.#consumer.end(AtollError.cancelled(signal.reason));
+      // A program that is at work on a change keeps its shares until its loop comes back, or the lease ends.
+      if (!this.#consumer.isAtWork) void this.#leave();
+    };
     if (signal.aborted) abort();
     else this.#ignoreSignal = onAbort(signal, abort);
   }
@@ -126,9 +130,12 @@ export class Subscription<Item extends AnyChange>
     const batches = this.#readBatches(size);
     const end = batches.return.bind(batches);
     // The generator alone would wait for the next change first.
-    batches.return = (value) => {
+    batches.return = async (value) => {
       this.#consumer.end();
-      return end(value);
+      const ended = await end(value);
+      // A generator that has not begun does not run its `finally`.
+      await this.#leave();
+      return ended;
     };
     return batches;
   }

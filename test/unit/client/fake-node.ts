@@ -114,6 +114,8 @@ export class FakeNode {
   readonly watched: kv.WatchRequest__Output[] = [];
   /** Scans that clients ended before their end. */
   scansCancelled = 0;
+  /** Watches that clients ended. */
+  watchesCancelled = 0;
   readonly #store: FakeStore;
   readonly #layout: () => kv.Layout;
   #port = 0;
@@ -298,6 +300,9 @@ export class FakeNode {
     const { request } = stream;
     this.received.push(receivedOf("watch", request));
     this.watched.push(request);
+    stream.on("cancelled", () => {
+      this.watchesCancelled += 1;
+    });
     const [watch, ...others] = this.watches;
     this.watches = others;
     for (const reply of watch?.replies ?? []) stream.write({ header: this.#header(request), ...reply });

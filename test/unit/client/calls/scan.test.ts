@@ -266,6 +266,17 @@ describe("a scan", () => {
     await until(() => serving().scansCancelled === 1);
   });
 
+  it("ends its stream with its signal while no next waits", async () => {
+    const { bucket, cluster, serving } = await filled();
+    for (const node of cluster.nodes) node.scanEnd = { afterPages: 1, does: "stall" };
+    const abort = new AbortController();
+    const scan = bucket.scan({ signal: abort.signal });
+    await take(scan, 2);
+    abort.abort();
+    await until(() => serving().scansCancelled === 1);
+    await expect(scan.next()).rejects.toMatchObject({ code: "CANCELLED" });
+  });
+
   it("ends with the client", async () => {
     const { bucket, db, serving } = await filled();
     const scan = bucket.scan();

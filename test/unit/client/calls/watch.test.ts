@@ -11,6 +11,7 @@ import { refusal } from "../fake-node.js";
 
 afterEach(() => vi.restoreAllMocks());
 
+const SOON = { timeout: 5_000, interval: 5 };
 const LOST = { does: "refuse", code: "FAILED_PRECONDITION", reason: "SESSION_LOST" } as const;
 
 const bytes = (text: string): Buffer => Buffer.from(text);
@@ -333,7 +334,7 @@ describe("a watch", () => {
     expect(await take(watch, 2)).toEqual(["k1", "k2"]);
     node.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "QUORUM_UNAVAILABLE" };
     const next = watch.next().catch((error: unknown) => error);
-    await vi.waitFor(() => expect(watch.cutSinceMs).toBeDefined(), { timeout: 5_000, interval: 5 });
+    await vi.waitFor(() => expect(watch.cutSinceMs).toBeDefined(), SOON);
     node.behaviour = back;
     expect(await next).toMatchObject(outcome);
     if (back.does === "answer") expect(watch.cutSinceMs).toBeUndefined();
@@ -350,9 +351,42 @@ describe("a watch", () => {
     await watch.ready();
     node.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "DRAINING" };
     const keys = take(watch, 1);
-    await vi.waitFor(() => expect(watch.cutSinceMs).toBeDefined(), { timeout: 5_000, interval: 5 });
+    await vi.waitFor(() => expect(watch.cutSinceMs).toBeDefined(), SOON);
     node.behaviour = { does: "answer" };
     expect(await keys).toEqual(["k"]);
+  });
+
+  it.each([false, true])(
+    "ends its streams with its signal while no next waits, withExisting: %s",
+    async (withExisting) => {
+      const { cluster, bucket } = await clusterOf(1);
+      const node = cluster.node("eu-1");
+      for (const key of ["k1", "k2"]) await bucket.put(key, "v");
+      node.watches = [{ replies: [token("t0"), changes(change("k1", 1))] }];
+      node.scanEnd = { afterPages: 1, does: "stall" };
+      const abort = new AbortController();
+      const watch = bucket.watch({ withExisting, signal: abort.signal });
+      await take(watch, withExisting ? 2 : 1);
+      abort.abort();
+      await vi.waitFor(
+        () => expect([node.watchesCancelled, node.scansCancelled]).toEqual([1, Number(withExisting)]),
+        SOON,
+      );
+      await expect(watch.next()).rejects.toMatchObject({ code: "CANCELLED" });
+    },
+  );
+
+  it("ends with its client at once while it waits to try again", async () => {
+    const { cluster, db, bucket } = await clusterOf(1);
+    cluster.node("eu-1").watches = [{ replies: [token("t0")], ends: "DRAINING" }];
+    const watch = bucket.watch();
+    await watch.ready();
+    // This makes the pause last for minutes.
+    vi.spyOn(Math, "random").mockReturnValue(10_000);
+    const next = watch.next().catch((error: unknown) => error);
+    await vi.waitFor(() => expect(watch.cutSinceMs).toBeDefined(), SOON);
+    await db.close();
+    expect(await next).toMatchObject({ code: "FAILED_PRECONDITION" });
   });
 
   it("takes no token of which a part is missing", async () => {

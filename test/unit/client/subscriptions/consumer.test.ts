@@ -281,6 +281,27 @@ describe("a consumer", () => {
     expect(store.shares.get(0)?.value).toMatchObject({ token: tokenOf(2), oldestMs: Date.now() });
   });
 
+  it("ends its watches when it ends, and still saves what is acknowledged before it leaves", async () => {
+    const reader = await join(store);
+    reader.isAcknowledging = false;
+    log.write(0, "a1");
+    await pass(10);
+    reader.consumer.end();
+    expect([log.watches, reader.consumer.isAtWork]).toEqual([0, true]);
+    reader.taken[0]?.acknowledge();
+    expect(reader.consumer.isAtWork).toBe(false);
+    await leave(reader);
+    expect(store.shares.get(0)?.value.token).toBe(tokenOf(1));
+  });
+
+  it("keeps no watch of a share that it gets after its end", async () => {
+    const { consumer } = new Reader(store, log);
+    const joining = consumer.join(false);
+    consumer.end();
+    await joining;
+    expect(log.watches).toBe(0);
+  });
+
   it("follows a share that it has got without hearing so, also if another one is about to get it", async () => {
     const first = await join(store);
     const second = await join(store.shared());

@@ -1,6 +1,7 @@
 /** What a loop over a subscription is told, with the rows of the subscription in memory. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { AtollError } from "../../../../src/client/index.js";
+import { AtollError, type SubscribeOptions } from "../../../../src/client/index.js";
+import { Consumer } from "../../../../src/client/subscriptions/consumer.js";
 import { SubscriptionStore } from "../../../../src/client/subscriptions/subscription-store.js";
 import { FakeCluster } from "../fake-cluster.js";
 
@@ -21,9 +22,9 @@ const NOT_ALLOWED = new AtollError({
   message: "the user may not write",
 });
 
-async function subscription() {
+async function subscription(options: SubscribeOptions = {}) {
   const db = await (await FakeCluster.start({ eu: 1 })).connect();
-  return db.subscribe("s", db.register("b"));
+  return db.subscribe("s", db.register("b"), options);
 }
 
 beforeEach(() => {
@@ -45,6 +46,31 @@ describe("a loop over a subscription", () => {
     const next = batches.next();
     const end = { done: true, value: undefined };
     expect(await Promise.all([batches.return(undefined), next])).toEqual([end, end]);
+  });
+
+  it("over batches takes its consumer out when it is left before its first next", async () => {
+    vi.spyOn(SubscriptionStore.prototype, "putConsumer").mockResolvedValue();
+    const feed = await subscription();
+    await feed.ready();
+    await feed.batches(5).return(undefined);
+    expect(SubscriptionStore.prototype.deleteConsumer).toHaveBeenCalledOnce();
+  });
+
+  it.each([
+    ["at once", false],
+    ["only when the loop comes back, if the program is at work on a change", true],
+  ])("whose signal fires while no next waits takes its consumer out %s", async (_, isAtWork) => {
+    vi.spyOn(SubscriptionStore.prototype, "putConsumer").mockResolvedValue();
+    vi.spyOn(Consumer.prototype, "isAtWork", "get").mockReturnValue(isAtWork);
+    const leave = vi.spyOn(Consumer.prototype, "leave");
+    const abort = new AbortController();
+    const feed = await subscription({ signal: abort.signal });
+    await feed.ready();
+    abort.abort();
+    await new Promise((turn) => setImmediate(turn));
+    expect(leave).toHaveBeenCalledTimes(isAtWork ? 0 : 1);
+    await expect(feed.next()).rejects.toMatchObject({ code: "CANCELLED" });
+    expect(SubscriptionStore.prototype.deleteConsumer).toHaveBeenCalledOnce();
   });
 
   it("ends without an error if it is left before its first round fails", async () => {
