@@ -50,4 +50,16 @@ export const ADMITTING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "asked-addresses-forgotten",
+    rule: "joining",
+    why: "a node that got no answer has changed nothing",
+    edits: [
+      {
+        file: "src/server/host/joining.ts",
+        find: "{ ...kept, isInDoubt: true }",
+        replace: "{ ...kept, isInDoubt: false }",
+      },
+    ],
+  },
 ];

@@ -3,6 +3,7 @@ import type { Mutant } from "../mutant.js";
 import { ADMITTING } from "./admitting.js";
 import { ANSWERING } from "./answering.js";
 import { AUDITING } from "./auditing.js";
+import { CALLING } from "./calling.js";
 import { COMPARING } from "./comparing.js";
 import { DELETING } from "./deleting.js";
 import { DOUBTING } from "./doubting.js";
@@ -34,4 +35,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...ADMITTING,
   ...MOVING,
   ...RUNNING,
+  ...CALLING,
 ];

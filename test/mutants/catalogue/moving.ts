@@ -708,4 +708,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "dropped-replica-mints",
+    rule: "25",
+    why: "a node that votes for a partition has the replica that a write began with",
+    edits: [
+      {
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "    if (this.#environment.replica(replica.partition) !== replica) return LAYOUT_CHANGED;\n",
+        replace: "",
+      },
+    ],
+  },
 ];

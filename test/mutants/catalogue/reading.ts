@@ -231,4 +231,16 @@ export const READING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "followed-replica-is-never-cut-off",
+    rule: "20",
+    why: "a replica that answers a watch hears of all writes",
+    edits: [
+      {
+        file: "src/replication/watches/watch.ts",
+        find: "if (part.asked === undefined ||",
+        replace: "if (part.asked?.member !== self.number ||",
+      },
+    ],
+  },
 ];

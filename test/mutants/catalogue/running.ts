@@ -146,4 +146,16 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "second-attempt-unlocks",
+    rule: "12",
+    why: "LevelDB refuses a second lock of its own process, and keeps the first",
+    edits: [
+      {
+        file: "src/runtime/node/folder-lock.ts",
+        find: "    claimed.add(this.#folder);\n",
+        replace: "",
+      },
+    ],
+  },
 ];

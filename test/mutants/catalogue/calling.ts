@@ -1,0 +1,101 @@
+/** The bugs of the SDK's batches, watches and subscriptions. The simulator has clients of its own, so tests catch them. */
+import type { Mutant } from "../mutant.js";
+
+export const CALLING: readonly Mutant[] = [
+  {
+    name: "lost-session-is-no-resync",
+    rule: "watches",
+    why: "the next watch from the same token begins another session",
+    edits: [
+      {
+        file: "src/client/calls/watch-snapshot.ts",
+        find: 'if (isResumed && error.reason === "SESSION_LOST") throw positionLost(error);',
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "read-ahead-holds-the-position",
+    rule: "watches",
+    why: "a share has no position while a change is read ahead",
+    edits: [
+      {
+        file: "src/client/subscriptions/share-feed.ts",
+        find: "this.#watch?.token : this.#next.tokenBefore;",
+        replace: "this.#watch?.token : undefined;",
+      },
+    ],
+  },
+  {
+    name: "position-covers-what-is-ahead",
+    rule: "watches",
+    why: "the token of a watch covers no value that the program has not got",
+    edits: [
+      {
+        file: "src/client/subscriptions/share-feed.ts",
+        find: "value.initial ? token : watch.token",
+        replace: "watch.token",
+      },
+    ],
+  },
+  {
+    name: "share-drains-for-ever",
+    rule: "watches",
+    why: "every change is acknowledged in the end",
+    edits: [
+      {
+        file: "src/client/subscriptions/share-feed.ts",
+        find: " || performance.now() >= this.#drainEndsMs",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "changes-from-before-the-scan",
+    rule: "watches",
+    why: "what the first stream of a watch has brought is as new as the existing values",
+    edits: [
+      {
+        file: "src/client/calls/watch.ts",
+        find: "if (changes.length > 0) return;",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "scan-ends-with-its-token",
+    rule: "scans",
+    why: "a stream that is not signed in any more cannot go on",
+    edits: [
+      {
+        file: "src/client/calls/scan-calls.ts",
+        find: "else if (!hasSignInExpired(error)) dispatcher",
+        replace: "else dispatcher",
+      },
+    ],
+  },
+  {
+    name: "silent-node-takes-all-lanes",
+    rule: "batches",
+    why: "every request of a batch ends soon",
+    edits: [
+      {
+        file: "src/client/calls/batch-lanes.ts",
+        find: "Math.ceil((CHUNKS_IN_FLIGHT_MAX * waiting.length) / chunks.length)",
+        replace: "CHUNKS_IN_FLIGHT_MAX",
+      },
+    ],
+  },
+  {
+    name: "refused-hedge-ends-the-batch",
+    rule: "batches",
+    why: "a reply with a result for each item is the answer",
+    edits: [
+      {
+        file: "src/client/calls/batch.ts",
+        find: "(unanswered > 0 ? refusalOfNode",
+        replace: "(unanswered < 0 ? refusalOfNode",
+      },
+    ],
+  },
+];
