@@ -10,7 +10,7 @@ import { viewOf } from "../../topology/index.js";
 import type { ClusterProcesses } from "../cluster/cluster-processes.js";
 import { checkReadDurable } from "../invariants/durability.js";
 import { checkStampAboveRead } from "../invariants/stamps.js";
-import type { History, KeyUnderTest, Write } from "../ledgers/history.js";
+import type { History, KeyUnderTest, MetLevel, Write } from "../ledgers/history.js";
 import { BUCKET, deleteOf, getOf, putOf } from "../plan/operations.js";
 import type { Action, PlannedCall, PlannedFault, PlannedOperation } from "../plan/plan.js";
 import { BackupClients } from "./backup-clients.js";
@@ -142,6 +142,7 @@ export class ClientPool {
         key,
         isStrict: planned.level === "QUORUM",
         quorumOf: planned.level === "LOCAL_QUORUM" ? region : undefined,
+        met: this.#levelOf(planned),
         session: session?.name,
         askedOf,
         isByOthers: !isVoter || inDoubt.some(({ member }) => member.number === askedOf),
@@ -186,6 +187,7 @@ export class ClientPool {
       minter: undefined,
     };
     this.#history.writes.push(write);
+    const level = this.#levelOf(planned);
     const operation =
       kind === "put"
         ? putOf(key.name, write.value, key.type, used?.context)
@@ -196,6 +198,12 @@ export class ClientPool {
       { planned, operation, name, session, requestId: write.requestId, told: write },
       (outcome, answeredBy) => {
         this.#written(planned, write, outcome, readStamp);
+        if (
+          !planned.isSloppy &&
+          outcome.context.length > 0 &&
+          (kind === "put" || planned.retries.length === 0)
+        )
+          write.met = level;
         if (answeredBy !== write.minter) write.answeredBy = answeredBy;
       },
     );
@@ -227,6 +235,11 @@ export class ClientPool {
     checkStampAboveRead(outcome.hlc, readStamp);
     const values = write.kind === "put" ? [write.value] : [];
     this.#remember(planned, write.key, { context: outcome.context, values, stamps: new Set([outcome.hlc]) });
+  }
+
+  #levelOf({ level }: PlannedOperation): MetLevel {
+    const { moves, version } = this.#cluster.view.layout;
+    return { level, layoutVersion: moves === undefined ? version : undefined };
   }
 
   #sessionOf({ client, isOfSession }: PlannedCall, name: string): CallSession | undefined {

@@ -5,7 +5,7 @@
 import type { Hlc } from "../../causality/index.js";
 import type { DamageBudget } from "../ledgers/damage-budget.js";
 import { type DiskFacts, isAppliedAgain, mayHaveHappened } from "../ledgers/disk-facts.js";
-import { type History, keysOfType, type Read, type Write } from "../ledgers/history.js";
+import { type History, keysOfType, type MetLevel, type Read, type Write } from "../ledgers/history.js";
 import { checkRegisterReads, checkSiblingReads } from "./ordered-reads.js";
 
 export function checkStrictReads(history: History, budget: DamageBudget, disks: DiskFacts): void {
@@ -26,7 +26,7 @@ export function checkStrictReads(history: History, budget: DamageBudget, disks: 
 }
 
 /**
- * The same inside each region for reads and writes at LOCAL_QUORUM, whatever others do with the key. There are two
+ * The same inside each region for reads and writes at LOCAL_QUORUM, and for other levels that overlap, whatever others do with the key. There are two
  * exceptions. A region may have one replica, and lose its disk. A removed member may serve clients for a while, cut off from
  * the others. A delete of a register with a context is left out: it keeps a newer value, which has a lower stamp than the
  * delete.
@@ -43,21 +43,37 @@ export function checkRegionalReads(history: History, budget: DamageBudget, disks
     const check = key.type === "register" ? checkRegisterReads : checkSiblingReads;
     check({
       invariant: "b",
-      reads: history.reads.filter((read) => read.key === key && read.quorumOf !== undefined),
+      reads: history.reads.filter((read) => read.key === key),
       writes,
       sees: (read, write) =>
         write.fate === "acknowledged" &&
         !mayKeep(write) &&
-        write.orderedIn === read.quorumOf &&
+        (isOfRegion(read, write.orderedIn) || overlap(write.met, read.met)) &&
         isAfter(write, read) &&
         !budget.mayBeLost(write, read.endedAtMs),
       follows: (read, earlier) =>
-        earlier.quorumOf === read.quorumOf && isAfter(earlier, read) && !hasLost(earlier, read.endedAtMs),
+        isOfRegion(read, earlier.quorumOf) && isAfter(earlier, read) && !hasLost(earlier, read.endedAtMs),
       mayHaveHappened: (write) => mayHaveHappened(write, disks, budget),
       isAppliedAgain: (write) => isAppliedAgain(write, disks),
       isPurged: (read, stamp) => isPurged(read, stamp, writes, { budget, disks }),
     });
   }
+}
+
+function isOfRegion({ quorumOf }: Read, region: string | undefined): boolean {
+  return quorumOf !== undefined && quorumOf === region;
+}
+
+/** Whether two levels share a replica, wherever their operations began. For ALL, that holds only while no partition moves. */
+function overlap(one: MetLevel | undefined, other: MetLevel | undefined): boolean {
+  if (one === undefined || other === undefined) return false;
+  const levels = [one.level, other.level];
+  if (levels.includes("ALL"))
+    return one.layoutVersion !== undefined && one.layoutVersion === other.layoutVersion;
+  return (
+    levels.includes("EACH_QUORUM") &&
+    levels.every((level) => level === "EACH_QUORUM" || level === "LOCAL_QUORUM")
+  );
 }
 
 /**

@@ -58,6 +58,8 @@ export interface Write extends Told {
    * stamp than all writes that such a quorum acknowledged before.
    */
   orderedIn?: string | undefined;
+  /** Set if replicas alone acknowledged the write, and it left a value or a tombstone. */
+  met?: MetLevel;
   /** The highest stamp that its context had read, including tombstones. */
   readonly readStamp?: Hlc;
   /** Set for acknowledged writes. */
@@ -236,11 +238,19 @@ export interface Look {
   readonly shown: ReadonlyMap<string, Shown>;
 }
 
+/** The level at which an operation succeeded. */
+export interface MetLevel {
+  readonly level: Level;
+  /** The version of the layout when a write began, or a read ended. Undefined if partitions were moving. */
+  readonly layoutVersion: number | undefined;
+}
+
 export interface Read {
   readonly key: KeyUnderTest;
   readonly isStrict: boolean;
   /** Set if a quorum of one region answered: the region. */
   readonly quorumOf: string | undefined;
+  readonly met?: MetLevel;
   readonly session: string | undefined;
   /** The number of the member that was asked. */
   readonly askedOf: number;

@@ -132,6 +132,29 @@ describe("(b) a strict read of a multi", () => {
   });
 });
 
+describe("(b) a read whose level overlaps with that of a write", () => {
+  it.each([
+    ["EACH_QUORUM", "LOCAL_QUORUM", undefined, true],
+    ["LOCAL_QUORUM", "EACH_QUORUM", undefined, true],
+    ["ONE", "ALL", 1, true],
+    ["ALL", "LOCAL_ONE", 1, true],
+    ["ALL", "LOCAL_ONE", undefined, false],
+    ["EACH_QUORUM", "LOCAL_ONE", 1, false],
+    ["LOCAL_QUORUM", "QUORUM", 1, false],
+  ] as const)(
+    "after a write at %s, at %s, with the settled layout %s, must see it: %s",
+    (written, read, layoutVersion, must) => {
+      const story = new Story();
+      const key = story.looseRegister;
+      story.write(key, "v2", 12, { met: { level: written, layoutVersion } });
+      story.history.reads.push({ ...readOf(key, 20, { v1: 10 }), met: { level: read, layoutVersion } });
+      const check = expect(() => checkRegionalReads(story.history, NO_DAMAGE, story));
+      if (must) check.toThrow("does not see v2");
+      else check.not.toThrow();
+    },
+  );
+});
+
 describe("(b) a read at LOCAL_QUORUM", () => {
   it("sees what a quorum of its region had acknowledged, whatever the key, and not that of others", () => {
     const story = new Story();
