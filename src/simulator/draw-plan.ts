@@ -12,6 +12,7 @@ import { drawBackups } from "./plan/draw-backups.js";
 import { drawBatches } from "./plan/draw-batches.js";
 import { drawBursts } from "./plan/draw-bursts.js";
 import { drawCompounds } from "./plan/draw-compounds.js";
+import { drawCrossings } from "./plan/draw-crossings.js";
 import { drawKnobs } from "./plan/draw-knobs.js";
 import { drawLifetimes } from "./plan/draw-lifetimes.js";
 import { drawListed } from "./plan/draw-listed.js";
@@ -79,6 +80,7 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
     ...drawUserChanges(random.split("users"), shape),
     ...drawTrail(random.split("trail"), shape),
     ...drawRevisions(random.split("revisions"), shape),
+    ...drawCrossings(random.split("crossings"), shape),
   ];
   const actions: Action[] = [
     ...withOrders(random.split("orders"), calls),

@@ -77,6 +77,7 @@ export class Simulation {
     this.#clocks.layoutChanged(next);
     this.#moves.advanced(previous, next);
     this.#stage.noteLayout(maker, next);
+    if (this.nowMs < this.#lastActionAtMs) this.#clients.layoutChanged(next);
   });
   readonly #moves: MoveChecks;
   /** Undefined: no backup needs it. */
@@ -85,6 +86,8 @@ export class Simulation {
   readonly #updates: UpdateLedger;
   readonly #budget: DamageBudget;
   readonly #clients: ClientPool;
+  /** Clients begin nothing after this time. */
+  #lastActionAtMs = 0;
   /** The processes that have written a batch. */
   readonly #begun = new Set<RunningNode["api"]>();
   readonly #doubtWatch: DoubtWatch;
@@ -224,7 +227,8 @@ export class Simulation {
       lastMs = Math.max(lastMs, action.atMs);
       time.schedule(action.atMs, () => (isFault(action) ? this.#inject(action) : this.#clients.run(action)));
     }
-    const endMs = this.nowMs + lastMs + AFTER_LAST_MS;
+    this.#lastActionAtMs = this.nowMs + lastMs;
+    const endMs = this.#lastActionAtMs + AFTER_LAST_MS;
     while (this.nowMs < endMs) {
       this.#cluster.runFor(Math.min(SAMPLE_MS, endMs - this.nowMs));
       this.#sample();

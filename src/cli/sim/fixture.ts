@@ -83,6 +83,8 @@ const USER_CHANGE = z.strictObject({ kind: z.enum(["add-user", "remove-user"]), 
 
 const REVISION = z.strictObject({ kind: z.literal("revise"), ...CALL, step: z.enum(REVISION_STEPS) });
 
+const CROSSING = z.strictObject({ kind: z.literal("crossing"), ...CALL, readLevel: z.enum(LEVELS) });
+
 const COMPOUND = z.strictObject({
   type: z.enum(["counter", "flag", "set", "map"]),
   isStrict: z.boolean(),
@@ -133,6 +135,7 @@ const PLAN = z.strictObject({
       WATCH,
       BATCH,
       USER_CHANGE,
+      CROSSING,
       PEEK,
       BACKUP,
       REVISION,

@@ -6,7 +6,7 @@ import { actorMember, Context, type Hlc, ZERO_HLC } from "../../causality/index.
 import { decodeToken, encodeRowKey } from "../../codec/index.js";
 import { DataType, type ReadToken } from "../../crdt/index.js";
 import type { SeededRandom } from "../../runtime/simulated/index.js";
-import { viewOf } from "../../topology/index.js";
+import { type Layout, viewOf } from "../../topology/index.js";
 import type { ClusterProcesses } from "../cluster/cluster-processes.js";
 import { checkReadDurable } from "../invariants/durability.js";
 import { checkStampAboveRead } from "../invariants/stamps.js";
@@ -18,6 +18,7 @@ import { BatchClients } from "./batch-clients.js";
 import { ClientCalls, restingLayout } from "./client-calls.js";
 import { type CallSession, ClientSessions } from "./client-sessions.js";
 import { CompoundClients } from "./compound-clients.js";
+import { CrossingClients } from "./crossing-clients.js";
 import { LifetimeClients } from "./lifetime-clients.js";
 import { ListedClients } from "./listed-clients.js";
 import { RevisionClients } from "./revision-clients.js";
@@ -48,6 +49,7 @@ export class ClientPool {
   readonly #backups: BackupClients;
   readonly #users: UserClients;
   readonly #revisions: RevisionClients;
+  readonly #crossings: CrossingClients;
   readonly #known = new Map<string, Known>();
   #count = 0;
 
@@ -77,6 +79,13 @@ export class ClientPool {
       restingLayout: () => restingLayout(cluster),
       newRequestId: () => this.#requestId(),
     });
+    this.#crossings = new CrossingClients(cluster, {
+      partitionOf: (index) => {
+        const key = this.#keyAt(index);
+        return key && this.#partitionOf(key.name);
+      },
+      run: (planned, written) => this.#runOfValue(planned, written),
+    });
     this.#compounds = new CompoundClients(this.#calls, history, {
       sessionOf: (planned, name) => this.#sessionOf(planned, name),
       newRequestId: () => this.#requestId(),
@@ -103,6 +112,8 @@ export class ClientPool {
         return this.#users.run(planned);
       case "revise":
         return this.#revisions.run(planned);
+      case "crossing":
+        return this.#crossings.run(planned);
       case "backup":
         return this.#backups.run(planned);
       case "batch":
@@ -113,11 +124,20 @@ export class ClientPool {
     }
   }
 
-  #runOfValue(planned: PlannedOperation): void {
-    const key = this.#history.keys[planned.key % this.#history.keys.length];
+  /** The first node has stored this layout. */
+  layoutChanged(layout: Layout): void {
+    this.#crossings.layoutChanged(layout);
+  }
+
+  #keyAt(index: number): KeyUnderTest | undefined {
+    return this.#history.keys[index % this.#history.keys.length];
+  }
+
+  #runOfValue(planned: PlannedOperation, written?: () => void): void {
+    const key = this.#keyAt(planned.key);
     if (key === undefined) return;
     if (planned.kind === "get") this.#read(planned, key);
-    else this.#write(planned, planned.kind, key);
+    else this.#write(planned, planned.kind, key, written);
   }
 
   #read(planned: PlannedOperation, key: KeyUnderTest): void {
@@ -161,7 +181,7 @@ export class ClientPool {
     });
   }
 
-  #write(planned: PlannedOperation, kind: "put" | "delete", key: KeyUnderTest): void {
+  #write(planned: PlannedOperation, kind: "put" | "delete", key: KeyUnderTest, written?: () => void): void {
     const known = planned.usesContext ? this.#known.get(knownName(planned, key)) : undefined;
     if (kind === "delete" && key.type === "multi" && known === undefined) return;
     // A delete with a context does not remove newer values. Reads of strict keys are checked by stamp, so their deletes
@@ -205,6 +225,7 @@ export class ClientPool {
         )
           write.met = level;
         if (answeredBy !== write.minter) write.answeredBy = answeredBy;
+        if (written !== undefined) this.#cluster.world.time.schedule(TURNAROUND_MS, written);
       },
     );
   }

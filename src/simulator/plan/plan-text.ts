@@ -54,6 +54,8 @@ function whatOf(plan: Plan, action: Operation): string {
   const index = action.key % Math.max(1, keys.length);
   const key = keys[index];
   const name = key === undefined ? "nothing" : keyName(key, index);
+  if (action.kind === "crossing")
+    return `at the steps of moves, ${action.readLevel} get after each put of ${name}`;
   if (action.kind === "update") return `${action.deed} ${name} element ${action.element}`;
   const element = action.kind === "look" && !action.isWhole ? ` element ${action.element}` : "";
   return `${action.kind} ${name}${element}`;

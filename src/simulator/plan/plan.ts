@@ -164,6 +164,12 @@ export interface PlannedRevision extends PlannedCall {
   readonly step: RevisionStep;
 }
 
+/** From then on, a client writes at `level` whenever the partition of the key begins a step of a move, and reads right after. */
+export interface PlannedCrossing extends PlannedCall {
+  readonly kind: "crossing";
+  readonly readLevel: Level;
+}
+
 /** The kind of the fault decides what its arguments mean. `amount` is in [0, 1). */
 export interface PlannedFault {
   readonly kind: "fault";
@@ -189,6 +195,7 @@ export type Action =
   | PlannedBackup
   | PlannedUserChange
   | PlannedRevision
+  | PlannedCrossing
   | PlannedFault;
 
 export interface PlannedSettings {

@@ -27,7 +27,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "silent-socket-closes-itself": { file: "test/unit/runtime/node/grpc/grpc-sockets.test.ts" },
   "stalled-link-is-full": { file: "test/unit/client/connection/busy-link.test.ts" },
   "writes-expect-large-answers": { file: "test/integration/pipeline.test.ts" },
-  "local-level-in-one-set": { file: "test/simulation/layout-moves.test.ts" },
   "unordered-while-region-moves": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },
   "heard-before-the-step": { file: "test/unit/replication/layouts/partition-moves.test.ts" },
   "unfinished-store-is-damaged": { file: "test/unit/runtime/node/damaged-store.test.ts" },

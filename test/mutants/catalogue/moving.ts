@@ -151,6 +151,7 @@ export const MOVING: readonly Mutant[] = [
     name: "local-level-in-one-set",
     rule: "25",
     why: "a set without a replica in this region has no part in a local level",
+    fault: "regions-changed",
     edits: [
       {
         file: "src/replication/operations/levels.ts",
