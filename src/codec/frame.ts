@@ -40,7 +40,8 @@ export const PROTOCOL_VERSION = 5;
  * bound the pace of a move, and hears who fills new replicas, and level 8 compares the records of many rows at once, and
  * remembers how far the stores of others have got. Level 9 finds the request ids of a copied log in its entries, and keeps
  * the logs on its disk in a journal. Level 10 takes over chunks of a copied log as they are. Level 11 shows no
- * receipt as a change. Level 12 hears from the source of a copy or a full sync what its log has lost and forgotten.
+ * receipt as a change. Level 12 hears from the source of a copy or a full sync what its log has lost and forgotten, and reads layouts that
+ * name the former replicas which a removal has brought back.
  */
 export const FEATURES = {
   stamps: 1,
@@ -56,6 +57,7 @@ export const FEATURES = {
   chunks: 10,
   receipts: 11,
   logNotes: 12,
+  returns: 12,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 

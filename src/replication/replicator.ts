@@ -329,7 +329,11 @@ export class Replicator {
 
   /** See `layoutWithoutLost`. */
   layoutWithoutLost(nodeIds: readonly string[]): ReturnType<typeof layoutWithoutLost> {
-    return layoutWithoutLost(this.#environment, this.#views, nodeIds);
+    return layoutWithoutLost(
+      this.#environment,
+      { featureLevel: this.featureLevel, views: this.#views },
+      nodeIds,
+    );
   }
 
   /** Whether a peer has said on the present link that its replica is in no doubt. */

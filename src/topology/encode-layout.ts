@@ -33,10 +33,11 @@ function encodeAnew(layout: Layout): Buffer {
       partitionCount: layout.partitionCount,
       replicasPerRegion: layout.replicasPerRegion,
       numbersUsedUpTo: layout.numbersUsedUpTo,
-      removed: layout.removed?.map(({ number, nodeId, layoutVersion }) => ({
+      removed: layout.removed?.map(({ number, nodeId, layoutVersion, returned }) => ({
         number,
         nodeId,
         layoutVersion,
+        returned,
       })),
       isManaged: layout.isManaged,
       staged: inOrder(layout.staged),

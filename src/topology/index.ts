@@ -31,6 +31,7 @@ export {
   tellsOfRemoval,
   unstageChange,
   withMember,
+  withReturned,
 } from "./layout-steps.js";
 export { LayoutView, standInFor, viewOf } from "./layout-view.js";
 export { isMajority, meetsMajority } from "./majorities.js";

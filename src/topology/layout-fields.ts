@@ -139,10 +139,11 @@ export function readNumbers(value: unknown, path: string): readonly number[] {
   return readList(value, path).map((number) => readInteger(number, path, 1, MEMBER_NUMBER_MAX));
 }
 
-const REMOVED_FIELDS: readonly (keyof RemovedMember)[] = ["number", "nodeId", "layoutVersion"];
+const REMOVED_FIELDS: readonly (keyof RemovedMember)[] = ["number", "nodeId", "layoutVersion", "returned"];
 
 export function readRemovedMember(value: unknown, path: string): RemovedMember {
   const fields = readFields(value, path, REMOVED_FIELDS);
+  const returned = fields.get("returned");
   return {
     number: readInteger(fields.get("number"), `${path}.number`, 1, MEMBER_NUMBER_MAX),
     nodeId: readId(fields.get("nodeId"), `${path}.nodeId`),
@@ -152,6 +153,7 @@ export function readRemovedMember(value: unknown, path: string): RemovedMember {
       2,
       Number.MAX_SAFE_INTEGER,
     ),
+    ...(returned === undefined ? {} : { returned: readNumbers(returned, `${path}.returned`) }),
   };
 }
 

@@ -276,22 +276,32 @@ export function takenOverEarly(previous: Layout, next: Layout, number: number): 
   });
 }
 
-/** Whether partitions may have left a member in layouts that it never had, and have come back with the removal of a neighbour. */
-function mayHaveLeftUnawares(previous: Layout, { isManaged, removed = [] }: Layout, number: number): boolean {
-  const regionOf = (of: number): string | undefined =>
-    previous.members.find((member) => member.number === of)?.region;
-  const region = regionOf(number);
-  return (
-    isManaged === true &&
-    removed.some(({ layoutVersion, number: gone }) => {
-      const steps = layoutVersion - previous.version;
-      if (steps <= 1 || steps === EPOCH_VERSIONS) return false;
-      // If all replicas are given up, the former ones take over in any region.
-      if (steps > EPOCH_VERSIONS) return true;
-      // No partition moves to a member that is to leave.
-      return (regionOf(gone) ?? region) === region && previous.leaving?.includes(gone) !== true;
-    })
-  );
+/** Whether a partition has come back to a member with a removal, and the member has missed layouts before that one. */
+function mayHaveLeftUnawares(previous: Layout, { removed = [] }: Layout, number: number): boolean {
+  return removed.some(({ layoutVersion, returned }) => {
+    const steps = layoutVersion - previous.version;
+    return returned?.includes(number) === true && steps > 1 && steps !== EPOCH_VERSIONS;
+  });
+}
+
+/**
+ * The layout of a removal, with a note of the former replicas that get partitions back. One of them may have been away since before
+ * these left it, and would take itself for a replica that has counted all along.
+ */
+export function withReturned({ moves = [], replicaSets }: Layout, next: Layout): Layout {
+  const returned = moves.flatMap(({ partition, replicas, step }) => {
+    const isBack = (number: number): boolean =>
+      next.replicaSets[partition]?.includes(number) === true &&
+      replicaSets[partition]?.includes(number) !== true;
+    return step === "leave" ? replicas.filter(isBack) : [];
+  });
+  const { removed = [] } = next;
+  const last = removed.at(-1);
+  if (returned.length === 0 || last === undefined) return next;
+  return {
+    ...next,
+    removed: removed.with(-1, { ...last, returned: [...new Set(returned)].sort((a, b) => a - b) }),
+  };
 }
 
 type Changes = { readonly [Key in keyof Layout]?: Layout[Key] | undefined };

@@ -51,6 +51,8 @@ export interface RemovedMember {
   readonly nodeId: string;
   /** The version of the first layout without it. */
   readonly layoutVersion: number;
+  /** Former replicas that got partitions back with that layout, by ascending number. Left out: none. */
+  readonly returned?: readonly number[];
 }
 
 /** Which nodes there are and which partitions they hold. Immutable; a change makes a layout with a higher version. */

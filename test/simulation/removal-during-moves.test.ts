@@ -166,3 +166,23 @@ it("a region that is being added serves its local levels with any other region, 
   expect(api.status().writeProblem).toContain("not reached: ap-1, eu-1");
   cluster.stopAll();
 });
+
+it("a replica that was away while another member was replaced votes as soon as it is back", () => {
+  const cluster = SimulatedCluster.ready({
+    regions: ["eu"],
+    nodesPerRegion: 5,
+    partitions: 1,
+    waiting: ["eu-4", "eu-5"],
+  });
+  cluster.put("eu-1", "k", "v", ALL);
+  cluster.stop(cluster.node("eu-3"));
+  cluster.runFor(4_000);
+  apply(cluster, "eu-1", { leaving: ["eu-4"] });
+  cluster.waitUntil("it has left", () => cluster.node("eu-1").api.layout.members.length === 4);
+  cluster.kill(cluster.node("eu-2"));
+  cluster.start(cluster.node("eu-3"));
+  cluster.runFor(10_000);
+  expect(cluster.values("eu-3", "k", QUORUM)).toEqual(["v"]);
+  cluster.node("eu-4").ends.length = 0;
+  cluster.stopAll();
+});

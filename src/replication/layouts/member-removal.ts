@@ -15,6 +15,7 @@ import {
   LayoutError,
   type Member,
   removeMember,
+  withReturned,
 } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
 import type { FeatureLevel } from "../gossip/feature-level.js";
@@ -42,7 +43,7 @@ export function layoutWithout(
   const voters = votersOn(environment, views, [nodeId], false);
   if ("kind" in voters) return voters;
   return proposal(voters, () => {
-    const layout = removeMember(environment.view.layout, nodeId);
+    const layout = noted(environment, featureLevel, removeMember(environment.view.layout, nodeId));
     const isForFirstRelease = featureLevel.refusalOf(FEATURES.layouts) !== undefined;
     if (isForFirstRelease && encodeLayout(layout).length > FIRST_RELEASE_BYTES_MAX)
       throw new LayoutError(
@@ -55,12 +56,19 @@ export function layoutWithout(
 /** The same without several members that were lost at once. Those who stay decide alone, however few they are. */
 export function layoutWithoutLost(
   environment: Environment,
-  views: Known,
+  { featureLevel, views }: Parts,
   nodeIds: readonly string[],
 ): ReturnType<Propose> {
   const voters = votersOn(environment, views, nodeIds, true);
   if ("kind" in voters) return voters;
-  return proposal(voters, () => giveUpMembers(environment.view.layout, nodeIds));
+  return proposal(voters, () =>
+    noted(environment, featureLevel, giveUpMembers(environment.view.layout, nodeIds)),
+  );
+}
+
+/** Earlier versions refuse a layout with the note, so it is left out until the upgrade is finalized. */
+function noted({ view }: Environment, featureLevel: Parts["featureLevel"], next: Layout): Layout {
+  return featureLevel.refusalOf(FEATURES.returns) === undefined ? withReturned(view.layout, next) : next;
 }
 
 /** Who has to agree to the removal of these members, or why they cannot be removed, or not yet. */

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { type Environment, failure } from "../../../../src/replication/index.js";
 import { layoutWithout, layoutWithoutLost } from "../../../../src/replication/layouts/member-removal.js";
 import {
+  decodeLayout,
   encodeLayout,
   type Layout,
   LayoutView,
@@ -15,6 +16,7 @@ import { ScriptedNode } from "../scripted-node.js";
 
 const PARTITIONS = 2 ** 16;
 const KNOWN = { hasOurLayout: () => true };
+const FINALIZED = { views: KNOWN, featureLevel: { refusalOf: () => undefined } };
 
 /** Member 4 leaves, and has handed all partitions over but for what only it has. */
 function handedOver(present: Layout): Layout {
@@ -43,7 +45,7 @@ it("is possible while all partitions wait for what only the member has", () => {
   const featureLevel = { refusalOf: () => undefined };
   for (const next of [
     layoutWithout(present, { views: KNOWN, featureLevel }, "eu-4"),
-    layoutWithoutLost(present, KNOWN, ["eu-4"]),
+    layoutWithoutLost(present, FINALIZED, ["eu-4"]),
   ]) {
     if (next.kind !== "next") throw new Error(`it was refused: ${JSON.stringify(next)}`);
     expect(next.layout.moves).toHaveLength(PARTITIONS);
@@ -66,7 +68,7 @@ it.each([
   const present = { ...lab.node(1).environment, view };
   const next = [
     layoutWithout(present, { views: KNOWN, featureLevel: { refusalOf: () => undefined } }, "eu-4"),
-    layoutWithoutLost(present, KNOWN, ["eu-4"]),
+    layoutWithoutLost(present, FINALIZED, ["eu-4"]),
   ];
   expect(next.map((each) => (each.kind === "next" ? each.layout.staged : each))).toEqual([staged, staged]);
 });
@@ -90,7 +92,7 @@ it("tells who reaches too few members how to remove those that are lost for good
       / 2 of the 5 members, .* `atoll admin remove-member eu-2 eu-3 eu-4 --lost`; /,
     ),
   });
-  expect(layoutWithoutLost(environment, KNOWN, ["eu-2"])).toMatchObject({
+  expect(layoutWithoutLost(environment, FINALIZED, ["eu-2"])).toMatchObject({
     reason: "REMOVAL_REFUSED",
     message: expect.stringMatching(
       / 2 of the 4 members that would stay, .* `atoll admin remove-member eu-2 eu-3 eu-4 --lost`; /,
@@ -130,7 +132,7 @@ describe("the removal of a member", () => {
   it("names the command for the others if a list of lost members has one that is gone already", () => {
     const member = among(4, [3, 4]);
     member.view = new LayoutView(removeMember(member.layout, "eu-4"));
-    expect(layoutWithoutLost(member.environment, KNOWN, ["eu-3", "eu-4"])).toEqual(
+    expect(layoutWithoutLost(member.environment, FINALIZED, ["eu-3", "eu-4"])).toEqual(
       refusal(
         "eu-4 was removed by layout 2; to give up the others, run `atoll admin remove-member eu-3 --lost`",
       ),
@@ -187,8 +189,8 @@ describe("the removal of a member", () => {
 
   it("is decided by a majority of those who stay if members are lost, and never by half of them", () => {
     const { environment } = among(5, [3, 4, 5]);
-    expect(layoutWithoutLost(environment, KNOWN, ["eu-4", "eu-5"])).toMatchObject({ voters: [1, 2, 3] });
-    expect(layoutWithoutLost(environment, KNOWN, ["eu-5"])).toMatchObject({ reason: "REMOVAL_REFUSED" });
+    expect(layoutWithoutLost(environment, FINALIZED, ["eu-4", "eu-5"])).toMatchObject({ voters: [1, 2, 3] });
+    expect(layoutWithoutLost(environment, FINALIZED, ["eu-5"])).toMatchObject({ reason: "REMOVAL_REFUSED" });
   });
 
   it("is possible before an upgrade from the first release is finalized, if the layout is short", () => {
@@ -196,4 +198,25 @@ describe("the removal of a member", () => {
     const parts = { views: KNOWN, featureLevel: notFinalized };
     expect(layoutWithout(among(3, [3]).environment, parts, "eu-3")).toMatchObject({ kind: "next" });
   });
+});
+
+it.each([
+  ["names a former replica that it brings back", undefined, [1]],
+  [
+    "keeps that from versions to which the cluster can go back",
+    failure("NOT_FINALIZED", "not finalized"),
+    undefined,
+  ],
+])("the layout of a removal %s", (_what, refusal, returned) => {
+  const member = ScriptedNode.among({ eu: 4 }, { self: 2, partitions: 1, replicas: 3 });
+  const moves = [{ partition: 0, step: "leave", since: 5, replicas: [1, 2, 3] } as const];
+  member.goBy({ version: 5, isManaged: true, replicaSets: [[2, 3, 4]], moves });
+  member.dead.add(4);
+  const proposal = layoutWithout(
+    member.environment,
+    { views: KNOWN, featureLevel: { refusalOf: () => refusal } },
+    "eu-4",
+  );
+  const layout = proposal.kind === "next" ? decodeLayout(encodeLayout(proposal.layout)) : undefined;
+  expect(layout?.removed).toEqual([{ number: 4, nodeId: "eu-4", layoutVersion: 6, returned }]);
 });
