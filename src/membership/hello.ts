@@ -21,7 +21,7 @@ interface KnownPeer {
  * Incarnations go with the clock, and a node that is told of a later one of its own starts again above it: one from the
  * end of the clock's bits would shut it out for ever. Ours is of now, so what is some 34 years later is no node's.
  */
-const INCARNATION_LEAD_MAX = 2 ** 30 * INCARNATIONS_PER_SECOND;
+export const INCARNATION_LEAD_MAX = 2 ** 30 * INCARNATIONS_PER_SECOND;
 
 /** An incarnation that some node may have, as this one sees it. */
 export function isCredible(incarnation: number, self: PeerHello): boolean {
@@ -51,7 +51,7 @@ export function refuseHello(
   if (isOther && known.isLive)
     return `IN_USE another live process is node ${hello.nodeId}; stop one of the two`;
   if (!isCredible(hello.incarnation, self))
-    return `CLOCK incarnation ${hello.incarnation} of node ${hello.nodeId} is decades later than ours, ${self.incarnation}; set the clocks, and start again who was wrong`;
+    return `CLOCK incarnation ${hello.incarnation} of node ${hello.nodeId} is decades later than ours, ${self.incarnation}; set the clocks. If the later one was wrong, its data folder keeps that time: remove that member, or empty the folder`;
   // Every start takes a new one: two with the same, after a disk was lost and the clock was set back, would share their dots.
   if (hello.incarnation < known.incarnation || (isOther && hello.incarnation === known.instanceIncarnation))
     return `INCARNATION ${known.incarnation} of node ${hello.nodeId} is known, and you are ${hello.incarnation}`;

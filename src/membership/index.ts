@@ -1,3 +1,3 @@
 /** Who is there: handshakes, heartbeats, failure detection, clock drift. */
-export { isUnknownMember } from "./hello.js";
+export { INCARNATION_LEAD_MAX, isUnknownMember } from "./hello.js";
 export { Membership } from "./membership.js";

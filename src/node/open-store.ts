@@ -11,6 +11,7 @@ import {
   type PartitionRecord,
   RecordDamagedError,
 } from "../codec/index.js";
+import { INCARNATION_LEAD_MAX } from "../membership/index.js";
 import {
   type CatchUpRecord,
   catchUpKey,
@@ -406,7 +407,21 @@ function nextIncarnation(
     throw new NodeStartError(
       "this node has used up all incarnations, which last until 2160: set this machine's clock",
     );
+  checkClock(byClock, progress);
   return incarnation;
+}
+
+/**
+ * Refuses the two wrong times that a folder would keep for good. One that begins before its member's first start cannot tell a second
+ * history from the first (rule 26). One that has been decades ahead is refused by all peers.
+ */
+function checkClock(byClock: number, { incarnation: last }: Progress): void {
+  if (last === 0 && byClock === 1)
+    throw new NodeStartError("this machine's clock shows a time before 2024; set it, and start again");
+  if (last > 0 && byClock > last + INCARNATION_LEAD_MAX)
+    throw new NodeStartError(
+      "this machine's clock shows a time decades after the last start of this node; set it, and start again",
+    );
 }
 
 function exceeding({ random }: Runtime, least: number): number {

@@ -158,6 +158,18 @@ describe("opening a node's folder", () => {
     expect(incarnation).toBeLessThan(first + 10_000);
   });
 
+  it("begins no folder by a clock that was never set, and uses none by a clock that is decades ahead", () => {
+    const { clock } = host.runtime;
+    const at = (wallMs: number) => ({
+      ...host.runtime,
+      clock: { wallMs: () => wallMs, monotonicMs: () => clock.monotonicMs() },
+    });
+    expect(() => opened({}, at(60_000))).toThrow("a time before 2024");
+    const first = opened().incarnation;
+    expect(() => opened({}, at(Date.UTC(2100, 0)))).toThrow("decades after the last start");
+    expect(opened({}, at(60_000)).incarnation).toBeLessThan(first + 10_000);
+  });
+
   it("takes a later incarnation after a lost disk, too, however often it is lost in a second", () => {
     const { clock } = host.runtime;
     const startMs = clock.wallMs();
