@@ -152,7 +152,9 @@ export class ExpiryReclaimer {
     expirations.due(this.#dueMs(replica), left, (error, due) => {
       // The time may be another by now.
       const nowMs = this.#dueMs(replica);
-      for (const { expiresAtMs, rowKey } of due) {
+      // The partition may have left this node while the disk was read.
+      const isHeld = this.#environment.replica(replica.partition) === replica;
+      for (const { expiresAtMs, rowKey } of isHeld ? due : []) {
         if (this.#bytesLeft <= 0) break;
         if (expiresAtMs <= nowMs) this.#reclaim(replica, rowKey, expiresAtMs, nowMs);
       }

@@ -69,6 +69,17 @@ describe("an expired row", () => {
       ({ environment }) => vi.spyOn(environment.commit, "isBehind", "get").mockReturnValue(true),
     ],
     [
+      "gives the partition up while it looks for such rows",
+      (member) => {
+        const { expirations } = member.replica().rows;
+        const due = expirations.due.bind(expirations);
+        expirations.due = (...asked) => {
+          member.replicas.clear();
+          due(...asked);
+        };
+      },
+    ],
+    [
       "still copies the partition",
       (member) =>
         member.goBy({
