@@ -77,6 +77,7 @@ const MAY_BE_DUPLICATE = failure(
 
 /** What a running node is made of. `StartedNode` exists only while the store is open. */
 export class StartedNode {
+  readonly log: Runtime["log"];
   readonly self: Member;
   readonly incarnation: number;
   readonly membership: Membership;
@@ -130,6 +131,7 @@ export class StartedNode {
 
   constructor(runtime: Runtime, settings: NodeSettings, opened: OpenedStore, end: (end: NodeEnd) => void) {
     this.#runtime = runtime;
+    this.log = runtime.log;
     this.#configured = settings.layout;
     this.#peerAddresses = settings.peerAddressOverrides;
     this.#timers = new ScopedTimers(runtime.timers, (task) => this.#guard(task));

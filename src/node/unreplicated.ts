@@ -5,7 +5,7 @@
  * The log says which dots there are, and the rows what they put, in their present state. Where the log does not reach down to
  * the first of these dots, or has lost some, all rows are read: whatever lives in them, and is not known to live
  * elsewhere, counts. So a write may be told twice, or though others have it; none that was acknowledged is left out,
- * unless another write that the others have took its place.
+ * unless another write that the others have took its place. The exception is a removal that leaves no tombstone: only the log tells of it.
  *
  * The cluster has nothing of a second history (rule 26), and nothing of a partition whose replicas were all removed. In both cases the
  * node tells all that lives in its rows, also what is old or has moved here from members that stay. An operator can ask for that, too:
@@ -36,6 +36,9 @@ const PAGE_WRITES = 500;
 /** Copies are in memory already, so their pages only bound what is written at once. */
 const PAGE_COPIES = 16;
 
+const NOT_IN_THE_LOG =
+  "writes that no other member is known to have are not in the log any more; the quarantine has their values, but of their removals only those of registers";
+
 type TakePage = (writes: readonly UnreplicatedWrite[], next: () => void) => void;
 type Done = (error: Error | undefined) => void;
 
@@ -49,15 +52,23 @@ export function collectUnreplicated(node: StartedNode, take: TakePage, done: Don
     return done(error);
   }
   const queue = [...new Set([...node.replicas.keys(), ...copies.keys()])].sort((a, b) => a - b);
+  let missing = 0;
   const next: Done = (error) => {
     const partition = error === undefined ? queue[0] : undefined;
-    if (partition === undefined) return done(error);
+    if (partition === undefined) {
+      if (missing > 0) node.log.warn({ writes: missing }, NOT_IN_THE_LOG);
+      return done(error);
+    }
     const page = copies.get(partition)?.splice(0, PAGE_COPIES) ?? [];
     if (page.length > 0) return take(page, () => next(undefined));
     queue.shift();
     const replica = node.replicas.get(partition);
-    if (replica === undefined) next(undefined);
-    else new ReplicaCollection(node, replica, isAll, take, next).start();
+    if (replica === undefined) return next(undefined);
+    const collection = new ReplicaCollection(node, replica, isAll, take, (failure) => {
+      missing += collection.missing;
+      next(failure);
+    });
+    collection.start();
   };
   next(undefined);
 }
@@ -152,6 +163,11 @@ class ReplicaCollection {
     this.#isNothingShared = isAll || node.history.isSecond || isLastCopy;
     this.#take = take;
     this.#done = done;
+  }
+
+  /** How many writes the log should have told, and did not. */
+  get missing(): number {
+    return this.#missing;
   }
 
   start(): void {

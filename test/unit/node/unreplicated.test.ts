@@ -82,6 +82,18 @@ it("leaves out what another member has", () => {
   cluster.stopAll();
 });
 
+it("comes with a warning if the log was cut, because removals may be missing", () => {
+  const settings = { maxHintWindowMs: 20_000, requestIdWindowMs: 10_000 };
+  const cluster = SimulatedCluster.ready({ partitions: 1, settings });
+  const warnings = (): string[] => cluster.log.filter((line) => line.includes("not in the log any more"));
+  cluster.isolate("eu-1");
+  cluster.put("eu-1", "own", "v", ONE);
+  expect([keysTold(cluster), warnings()]).toEqual([["own", "done"], []]);
+  cluster.runFor(90_000);
+  expect([keysTold(cluster), warnings()]).toEqual([["own", "done"], [expect.stringContaining('"writes":1')]]);
+  cluster.stopAll();
+});
+
 it("is every row if the operator asks for that", () => {
   const cluster = SimulatedCluster.ready({ partitions: 1 });
   cluster.put("eu-1", "shared", "v", { consistency: { level: "ALL" } });
@@ -186,6 +198,7 @@ describe("the writes that only a removed node has", () => {
     const node = {
       ...{ replicas: new Map([[PARTITION, replica]]), self: { number: 1 }, isStaying: () => isStaying },
       history: { isSecond: false },
+      log: { warn: () => undefined },
       isRemoved: () => false,
       view: { layout: { replicaSets: { [PARTITION]: [1, 2] } } },
       replicator: { peerClocks: { get: clockAt }, copies: { readAll: () => [] } },
