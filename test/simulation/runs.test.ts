@@ -20,7 +20,10 @@ describe("a run", () => {
     const plan = drawPlan(322);
     const { hash } = runPlan(plan);
     expect(runPlan(drawPlan(323)).hash).not.toBe(hash);
-    expect(runPlan({ ...plan, actions: plan.actions.slice(1) }).hash).not.toBe(hash);
+    const first = plan.actions.find(({ kind }) => kind === "put");
+    expect(runPlan({ ...plan, actions: plan.actions.filter((action) => action !== first) }).hash).not.toBe(
+      hash,
+    );
   });
 });
 

@@ -107,14 +107,15 @@ describe("a copy", () => {
     expect(f.replica.rows.isCopying).toBe(false);
   });
 
-  it("counts the rows that it takes, and passes over an index of request ids and a chunk that cannot be read", () => {
+  it("counts the rows that it takes, and passes over an index of request ids, and notes a chunk that cannot be read as a loss", () => {
     const f = new ReplicaFixture();
     const rows = [rowStoreKey(PARTITION, KEPT), rowStoreKey(PARTITION, BRIEF)];
     const keys = [chunkKey(PARTITION, 3), requestKey(PARTITION, idOf(1)), ...rows];
     expect(f.replica.copy.take(StoredEntries.of(keys.map((key) => stored(key))))).toBe(2);
     expect(f.replica.rows.isDurable).toBe(false);
     f.settle();
-    expect(keysOfKind(f, "ijklqr")).toEqual(rows.toSorted());
+    expect(keysOfKind(f, "jklqr")).toEqual(rows.toSorted());
+    expect(f.replica.log.hasLostRequests).toBe(true);
   });
 
   it.each([

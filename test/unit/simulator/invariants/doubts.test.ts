@@ -14,6 +14,7 @@ import {
 import { DataType } from "../../../../src/crdt/index.js";
 import type { NodeInspection } from "../../../../src/node/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
+import { sealWitness, WITNESS_KEY } from "../../../../src/replication/stability/store-witness.js";
 import { checkDoubts } from "../../../../src/simulator/invariants/doubts.js";
 import { DiskClocks } from "../../../../src/simulator/ledgers/disk-clocks.js";
 import { DoubtWatch } from "../../../../src/simulator/ledgers/doubt-watch.js";
@@ -101,15 +102,21 @@ describe("(p) a replica that has forgotten what it minted", () => {
     expect(() => checkDoubts(clocks.doubts)).not.toThrow();
   });
 
-  it("is found out again once the node that has joined was told, too", () => {
+  it.each([
+    ["is found out again once the node that has joined was told, too, and has stored that", 8, true],
+    ["may have that from a node that was told, and has restarted before it stored that", 7, false],
+  ])("%s", (_what, stored, isFoundOut) => {
     const clocks = wentBack();
     clocks.started(3, 1, () => undefined);
     clocks.batchWritten(1, [saved(3), numbered(8)]);
     for (const peer of [2, 3]) clocks.told(1, peer, 8);
-    clocks.started(3, 1, () => undefined);
+    const witness = sealWitness(new Map([[1, { incarnation: 1, batches: stored }]]));
+    clocks.started(3, 1, (key) => (key === WITNESS_KEY ? witness : undefined));
     clocks.started(1, 1, (key) => (key === KEY ? saved(1).value : undefined));
     clocks.batchWritten(1, [saved(3)]);
-    expect(() => checkDoubts(clocks.doubts)).toThrow("node 1 takes 1.1:2 of partition 0 from others");
+    const check = expect(() => checkDoubts(clocks.doubts));
+    if (isFoundOut) check.toThrow("node 1 takes 1.1:2 of partition 0 from others");
+    else check.not.toThrow();
   });
 
   it("need not doubt again, after further damage, what it had lacked before", () => {
