@@ -41,7 +41,8 @@ export class Levels {
     const shared = this.#alike.get(name) ?? parts;
     this.#alike.set(name, shared);
     // The region that stands in for this one depends on who is alive.
-    if (sets.every((set) => set.has(this.#region))) ofLevel.set(sets, shared);
+    const hasStandIn = sets.length > 1 && sets.some((set) => !set.has(this.#region));
+    if (!hasStandIn) ofLevel.set(sets, shared);
     return shared;
   }
 
