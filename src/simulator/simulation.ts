@@ -33,7 +33,7 @@ import { checkAppliedOnce, checkRefusedLeftNothing } from "./invariants/retries.
 import { checkScans } from "./invariants/scans.js";
 import { checkStamps } from "./invariants/stamps.js";
 import { checkStrictLooks } from "./invariants/strict-looks.js";
-import { checkRegionalReads, checkStrictReads } from "./invariants/strict-reads.js";
+import { checkOverlappingReads, checkStrictReads } from "./invariants/strict-reads.js";
 import { Judgement } from "./judgement.js";
 import { Arrivals } from "./ledgers/arrivals.js";
 import { CopyLedger } from "./ledgers/copy-ledger.js";
@@ -290,7 +290,7 @@ export class Simulation {
       this.#clocks,
     );
     checkStrictReads(this.history, this.#budget, this.#facts);
-    checkRegionalReads(this.history, this.#budget, this.#facts);
+    checkOverlappingReads(this.history, this.#budget, this.#facts);
     checkStrictLooks(this.history, this.#budget);
     checkOwnWrites(this.history, this.#budget);
     checkLaterWriteWins(this.history, this.#budget);

@@ -2,6 +2,7 @@
 import { expect } from "vitest";
 import type { LayoutOutcome, LayoutRequest } from "../../src/node/index.js";
 import type { SimulatedCluster } from "../../src/simulator/index.js";
+import type { LayoutEdit } from "../../src/topology/index.js";
 
 export function change(cluster: SimulatedCluster, at: string, request: LayoutRequest): LayoutOutcome {
   let outcome: LayoutOutcome | undefined;
@@ -19,7 +20,11 @@ export function move(
   at: string,
   capacities: Readonly<Record<string, number>>,
 ): void {
-  const edit = { capacities: new Map(Object.entries(capacities)) };
+  apply(cluster, at, { capacities: new Map(Object.entries(capacities)) });
+}
+
+/** Plans a change, and begins it. */
+export function apply(cluster: SimulatedCluster, at: string, edit: LayoutEdit): void {
   expect(change(cluster, at, { kind: "stage", edit })).toMatchObject({ kind: "changed" });
   expect(change(cluster, at, { kind: "apply", version: undefined })).toMatchObject({ kind: "changed" });
 }

@@ -1,16 +1,11 @@
 /** A member dies while partitions move, and is removed. The copies that the move has made, or not yet dropped, may be the last ones. */
 import { describe, expect, it } from "vitest";
 import { SimulatedCluster } from "../../src/simulator/index.js";
-import type { LayoutEdit, Move } from "../../src/topology/index.js";
-import { change, move } from "./moving.js";
+import type { Move } from "../../src/topology/index.js";
+import { apply, change, move } from "./moving.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
 const QUORUM = { consistency: { level: "LOCAL_QUORUM" } } as const;
-
-function apply(cluster: SimulatedCluster, at: string, edit: LayoutEdit): void {
-  expect(change(cluster, at, { kind: "stage", edit })).toMatchObject({ kind: "changed" });
-  expect(change(cluster, at, { kind: "apply", version: undefined })).toMatchObject({ kind: "changed" });
-}
 
 /** Stops within a millisecond, before the next step of a move can begin. */
 function runUntil(cluster: SimulatedCluster, isReached: () => boolean): void {

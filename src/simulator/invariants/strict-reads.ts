@@ -31,7 +31,7 @@ export function checkStrictReads(history: History, budget: DamageBudget, disks: 
  * the others. A delete of a register with a context is left out: it keeps a newer value, which has a lower stamp than the
  * delete.
  */
-export function checkRegionalReads(history: History, budget: DamageBudget, disks: DiskFacts): void {
+export function checkOverlappingReads(history: History, budget: DamageBudget, disks: DiskFacts): void {
   for (const key of history.keys) {
     const writes = history.writesOf(key);
     const hasLost = ({ texts }: Read, untilMs: number): boolean =>

@@ -1,5 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { checkRegionalReads, checkStrictReads } from "../../../../src/simulator/invariants/strict-reads.js";
+import {
+  checkOverlappingReads,
+  checkStrictReads,
+} from "../../../../src/simulator/invariants/strict-reads.js";
 import { DamageBudget } from "../../../../src/simulator/ledgers/damage-budget.js";
 import { readOf, Story } from "./histories.js";
 
@@ -148,7 +151,7 @@ describe("(b) a read whose level overlaps with that of a write", () => {
       const key = story.looseRegister;
       story.write(key, "v2", 12, { met: { level: written, layoutVersion } });
       story.history.reads.push({ ...readOf(key, 20, { v1: 10 }), met: { level: read, layoutVersion } });
-      const check = expect(() => checkRegionalReads(story.history, NO_DAMAGE, story));
+      const check = expect(() => checkOverlappingReads(story.history, NO_DAMAGE, story));
       if (must) check.toThrow("does not see v2");
       else check.not.toThrow();
     },
@@ -163,18 +166,18 @@ describe("(b) a read at LOCAL_QUORUM", () => {
     story.write(key, "v2", 12, { orderedIn: "us" });
     story.write(key, "v3", 14);
     story.history.reads.push({ ...readOf(key, 20, { v1: 10 }), quorumOf: "eu" });
-    expect(() => checkRegionalReads(story.history, NO_DAMAGE, story)).not.toThrow();
+    expect(() => checkOverlappingReads(story.history, NO_DAMAGE, story)).not.toThrow();
     story.history.reads.push({ ...readOf(key, 20, { v1: 10 }), quorumOf: "us" });
-    expect(() => checkRegionalReads(story.history, NO_DAMAGE, story)).toThrow("does not see v2");
+    expect(() => checkOverlappingReads(story.history, NO_DAMAGE, story)).toThrow("does not see v2");
   });
 
   it("does not go back behind another one of its region", () => {
     const story = new Story();
     const reads = [readOf(story.looseRegister, 20, { v2: 15 }), readOf(story.looseRegister, 30, { v1: 10 })];
     story.history.reads.push(...reads.map((read, at) => ({ ...read, quorumOf: ["eu", "us"][at] })));
-    expect(() => checkRegionalReads(story.history, NO_DAMAGE, story)).not.toThrow();
+    expect(() => checkOverlappingReads(story.history, NO_DAMAGE, story)).not.toThrow();
     story.history.reads.push({ ...readOf(story.looseRegister, 40, { v1: 10 }), quorumOf: "eu" });
-    expect(() => checkRegionalReads(story.history, NO_DAMAGE, story)).toThrow("goes back");
+    expect(() => checkOverlappingReads(story.history, NO_DAMAGE, story)).toThrow("goes back");
   });
 
   it("may see a newer value below the stamp of a delete that had not read it", () => {
@@ -182,6 +185,6 @@ describe("(b) a read at LOCAL_QUORUM", () => {
     const key = story.looseRegister;
     story.write(key, "d2", 15, { kind: "delete", observed: ["v0"], orderedIn: "eu" });
     story.history.reads.push({ ...readOf(key, 20, { v1: 10 }), quorumOf: "eu" });
-    expect(() => checkRegionalReads(story.history, NO_DAMAGE, story)).not.toThrow();
+    expect(() => checkOverlappingReads(story.history, NO_DAMAGE, story)).not.toThrow();
   });
 });
