@@ -412,8 +412,8 @@ function nextIncarnation(
 }
 
 /**
- * Refuses the two wrong times that a folder would keep for good. One that begins before its member's first start cannot tell a second
- * history from the first (rule 26). One that has been decades ahead is refused by all peers.
+ * Refuses a clock whose wrong time the folder would keep for good. A folder that begins too early cannot tell a second history from
+ * the first (rule 26). A folder that was once used decades ahead is refused by all peers.
  */
 function checkClock(byClock: number, { incarnation: last }: Progress): void {
   if (last === 0 && byClock === 1)

@@ -37,7 +37,7 @@ const PAGE_WRITES = 500;
 const PAGE_COPIES = 16;
 
 const NOT_IN_THE_LOG =
-  "writes that no other member is known to have are not in the log any more; the quarantine has their values, but of their removals only those of registers";
+  "some unreplicated writes are not in the log any more; the quarantine has their values and the deletes of registers, but no other removals";
 
 type TakePage = (writes: readonly UnreplicatedWrite[], next: () => void) => void;
 type Done = (error: Error | undefined) => void;

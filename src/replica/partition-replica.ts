@@ -157,7 +157,7 @@ export class PartitionReplica {
     return this.#floor;
   }
 
-  /** What another replica has to know that takes over the floor. */
+  /** Another replica needs these notes when it takes over the floor of this one. */
   get logNotes(): LogNotes {
     return { hasLostRequests: this.log.hasLostRequests, forgotten: this.forgotten.toVector() };
   }

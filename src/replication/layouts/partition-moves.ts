@@ -274,7 +274,7 @@ export class PartitionMoves {
     return meetsMajority(this.#environment.view, present, (member) => heard.has(member));
   }
 
-  /** A replica counts only if it has spoken in this step, on the link that is up. What is remembered of others may be lost with them. */
+  /** A replica counts only if it has told its clock in this step, on the present link. One that is away may have lost its disk. */
   #isHandedOver(present: readonly number[], { partition, since }: Move, { clock }: Progress): boolean {
     const { peerClocks, statements, views } = this.#parts;
     return isMajority(this.#environment.view, present, (member) => {

@@ -28,7 +28,7 @@ export interface WatchRequest {
   /**
    * Of these only the cluster and the session token. With a token, the first reply has one, too: what is read in that
    * session after it shows all that was written before the watch began. So whoever begins a watch, then scans, and then
-   * follows the watch, misses nothing.
+   * opens the watch again from the token of its first reply, misses nothing.
    */
   'options'?: (_atoll_kv_v1_RequestOptions | null);
   /**
@@ -62,7 +62,7 @@ export interface WatchRequest__Output {
   /**
    * Of these only the cluster and the session token. With a token, the first reply has one, too: what is read in that
    * session after it shows all that was written before the watch began. So whoever begins a watch, then scans, and then
-   * follows the watch, misses nothing.
+   * opens the watch again from the token of its first reply, misses nothing.
    */
   'options': (_atoll_kv_v1_RequestOptions__Output | null);
   /**
