@@ -1,15 +1,6 @@
 /** Regions, nodes, partitions, placement and layout versions: who holds what. Pure. */
 export { awaitedMembers } from "./awaited-members.js";
-export {
-  changeLayout,
-  createLayout,
-  EPOCH_NUMBERS,
-  EPOCH_VERSIONS,
-  giveUpMembers,
-  hasTakenOver,
-  nextMemberNumber,
-  removeMember,
-} from "./build-layout.js";
+export { changeLayout, createLayout, nextMemberNumber } from "./build-layout.js";
 export { continueLayout, isJoinedAgain, readdressed, withListedAddresses } from "./continue-layout.js";
 export { decodeLayout, encodeLayout, layoutHash } from "./encode-layout.js";
 export { groupBy } from "./group-by.js";
@@ -36,4 +27,5 @@ export {
 export { LayoutView, standInFor, viewOf } from "./layout-view.js";
 export { isMajority, meetsMajority } from "./majorities.js";
 export { partitionOf, partitionOfPrefix } from "./partition.js";
+export { EPOCH_NUMBERS, EPOCH_VERSIONS, giveUpMembers, hasTakenOver, removeMember } from "./remove-member.js";
 export { type LayoutName, nameOf, succeeds, successorFault } from "./succession.js";

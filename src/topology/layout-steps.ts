@@ -2,19 +2,13 @@
  * The layouts by which a cluster grows, shrinks and moves, each made out of the one before. An operator plans a change and
  * applies it. Then each partition that gets other replicas goes through the steps of its move by itself.
  */
-import {
-  EPOCH_VERSIONS,
-  hasTakenOver,
-  nextMemberNumber,
-  removedBy,
-  turnedBack,
-  withFormerCapacities,
-} from "./build-layout.js";
+import { nextMemberNumber, removedBy } from "./build-layout.js";
 import { readMembers } from "./check-layout.js";
 import type { Layout, Member, Move, StagedChange } from "./layout.js";
 import { LayoutError } from "./layout-error.js";
 import { readCapacity, readMaxMbps, readReplicasPerRegion } from "./layout-fields.js";
 import { placeReplicas } from "./placement.js";
+import { EPOCH_VERSIONS, hasTakenOver, turnedBack, withFormerCapacities } from "./remove-member.js";
 
 /** A node as it introduces itself. */
 export type Newcomer = Omit<Member, "number" | "capacity">;

@@ -299,7 +299,7 @@ export const MOVING: readonly Mutant[] = [
     fault: FAULT,
     edits: [
       {
-        file: "src/topology/build-layout.ts",
+        file: "src/topology/remove-member.ts",
         find: '    return [move.step === "both" ? { ...move, step: "leave", since } : move];\n',
         replace: '    return move.step === "both" ? [] : [{ ...move, since }];\n',
       },
@@ -521,7 +521,7 @@ export const MOVING: readonly Mutant[] = [
     why: "the members that are given up are all that the lost side has",
     edits: [
       {
-        file: "src/topology/build-layout.ts",
+        file: "src/topology/remove-member.ts",
         find: "const EPOCH_NUMBERS = 256;",
         replace: "const EPOCH_NUMBERS = 0;",
       },

@@ -197,7 +197,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "a next replica that still copies has nothing that the present ones lack",
     edits: [
       {
-        file: "src/topology/build-layout.ts",
+        file: "src/topology/remove-member.ts",
         find: "if (orphaned.size === 0) return layout;",
         replace: "if (orphaned.size >= 0) return layout;",
       },
@@ -209,7 +209,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "what a former replica has handed over stays handed over",
     edits: [
       {
-        file: "src/topology/build-layout.ts",
+        file: "src/topology/remove-member.ts",
         find: "({ ...move, since }));",
         replace: "({ ...move, since: Math.min(since, move.since) }));",
       },
