@@ -91,8 +91,8 @@ export class HeldPartitions {
 
   /** Call it whenever the doubt of a replica may have changed. */
   noteDoubt(replica: PartitionReplica): void {
-    const { doubt, partition } = replica;
-    if (this.replicas.get(partition) !== replica) return;
+    const { doubt, isHeld, partition } = replica;
+    if (!isHeld) return;
     if (doubt === undefined) this.#inDoubt.delete(partition);
     else this.#inDoubt.add(partition);
   }
@@ -165,18 +165,15 @@ export class HeldPartitions {
     const { partition } = replica;
     const { commit } = this.#environment;
     const actor = this.#actor;
+    replica.giveUp();
     // A replica that was there for a short time may not have heard again of all that an earlier one had minted.
     const counter = Math.max(replica.clock.counterOf(actor), this.#minted.get(partition)?.counter ?? 0);
     if (counter > 0) this.#minted.set(partition, { actor, counter });
     this.#emptying.add(partition);
-    // Whoever still works on the replica writes nothing to it from now on.
-    replica.rows.isCopying = true;
     commit.put(partitionKey(partition), undefined);
     commit.put(sketchKey(partition), undefined);
     commit.put(catchUpKey(partition), sealCopy(partition));
     replica.copy.discard(() => {
-      // It may come back as another replica, which would not notice what is written through this one.
-      replica.rows.isCopying = true;
       commit.put(catchUpKey(partition), undefined);
       this.#emptying.delete(partition);
       if (this.#wanted.has(partition)) this.#openNew(partition);

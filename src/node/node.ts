@@ -553,7 +553,7 @@ export class StartedNode {
   }
 
   #beforeCommit(): void {
-    for (const replica of this.#dirty) replica.save(this.replicas.get(replica.partition) === replica);
+    for (const replica of this.#dirty) replica.save();
     this.#dirty.clear();
     this.#count.add();
     this.#commit.put(

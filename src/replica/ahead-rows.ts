@@ -26,8 +26,8 @@ import type { RowStore } from "./row-store.js";
 /** A page ends after so many rows or bytes. Its rows are written again, and the batch keeps what they were before. */
 const PAGE_ROWS = 256;
 const PAGE_BYTES = 256 * 1024;
-/** The most rows that one sweep lists for an announcement. The next sweep lists the others. */
-const ORPHANED_MAX = 1_000;
+/** The most rows that one sweep lists for an announcement. */
+export const ORPHANED_MAX = 1_000;
 
 export interface AheadReport {
   /** By past actor, the highest of its dots that are ahead in some row and were not announced. */
@@ -71,13 +71,13 @@ export class AheadRows {
   }
 
   /**
-   * Lists the next rows that are marked as ahead, a page of them. Undefined: the disk failed, or the rows are being copied. While a row is
+   * Lists the next rows that are marked as ahead, a page of them. Undefined: the disk failed, or the rows are frozen. While a row is
    * being written, its mark is written again, and is not in the durable view.
    */
   list(afterRow: RowKey | undefined, done: (rowKeys: readonly RowKey[] | undefined) => void): void {
     const limit = knob("ahead-page-rows", PAGE_ROWS);
     this.#commit.scanKeys(aheadRange(this.#partition, afterRow), limit, "pending", (error, keys) =>
-      done(error !== undefined || this.#rows.isCopying ? undefined : keys.map(rowKeyOf)),
+      done(error !== undefined || this.#rows.isFrozen ? undefined : keys.map(rowKeyOf)),
     );
   }
 
@@ -104,8 +104,7 @@ export class AheadRows {
   ): void {
     const limit = knob("ahead-page-rows", PAGE_ROWS);
     this.#commit.scanKeys(aheadRange(this.#partition, afterRow), limit, "pending", (error, keys) => {
-      // A copy, or the removal of the partition, would not notice what is written beside it.
-      if (error !== undefined || this.#rows.isCopying) return done(false);
+      if (error !== undefined || this.#rows.isFrozen) return done(false);
       let bytes = 0;
       const taken: RowKey[] = [];
       for (const rowKey of keys.map(rowKeyOf)) {

@@ -1,6 +1,6 @@
 /** One replica of one partition: its clock, log and rows, and what it tells other nodes about them. */
 
-export type { AheadReport } from "./ahead-rows.js";
+export { type AheadReport, ORPHANED_MAX } from "./ahead-rows.js";
 export { aboveFloor, buildPage, CATCH_UP_PAGE_BYTES, WRITE_BYTES_MAX } from "./catch-up-source.js";
 export { changedRows } from "./changed-rows.js";
 export { readChanges } from "./changes-view.js";

@@ -166,6 +166,19 @@ export class PartitionReplica {
     return this.#doubt;
   }
 
+  /** False once the node has given up the replica. Work that has waited for the disk or a peer checks this before it goes on. */
+  get isHeld(): boolean {
+    return this.rows.isHeld;
+  }
+
+  /**
+   * The partition leaves the node. From now on, this replica changes no row and does not save its clock. The partition may come back as another
+   * replica, which uses the same keys of the store.
+   */
+  giveUp(): void {
+    this.rows.giveUp();
+  }
+
   /** Sets the function to call when the durable clock has advanced. Undefined removes it. */
   set onAdvance(listener: (() => void) | undefined) {
     this.#whenAdvanced = listener;
@@ -368,15 +381,13 @@ export class PartitionReplica {
   }
 
   /**
-   * Writes the clock, floor and doubt in the batch of this turn, as the last thing that changes the batch.
-   *
-   * @param isHeld false if the node has given up the replica meanwhile. Then nothing is written, and operations that are under way
-   *   still find the clock as of this batch
+   * Writes the clock, floor and doubt in the batch of this turn, as the last thing that changes the batch. A replica that was given up
+   * writes nothing, and operations that are under way still find the clock as of this batch.
    */
-  save(isHeld = true): void {
+  save(): void {
     this.#isSaveDue = false;
     this.#saved = this.#clock.copy();
-    if (!isHeld) return;
+    if (!this.isHeld) return;
     const key = this.#key;
     const record = { clock: this.#clock, floor: this.#floor, doubt: this.#doubt };
     this.#environment.commit.put(

@@ -76,6 +76,7 @@ export class RowStore {
   repaired = 0;
   /** A copy of the partition is under way, or did not end before the last start. See `PartitionCopy`. */
   isCopying = false;
+  #isHeld = true;
 
   constructor(
     partition: number,
@@ -90,6 +91,21 @@ export class RowStore {
     this.#sketch = sketch;
     this.#reportDamage = reportDamage;
     this.expirations = new Expirations(partition, commit);
+  }
+
+  /** False once the node has given up the replica. */
+  get isHeld(): boolean {
+    return this.#isHeld;
+  }
+
+  /** Whether writes have to stay away. A copy would overwrite them, and the next replica of the partition would not notice them. */
+  get isFrozen(): boolean {
+    return this.isCopying || !this.#isHeld;
+  }
+
+  /** See `PartitionReplica.giveUp`. */
+  giveUp(): void {
+    this.#isHeld = false;
   }
 
   /** Whether some row may be ahead of the clock. Nobody can tell before a search has ended. */
@@ -154,7 +170,7 @@ export class RowStore {
    * already, and would not remove again what the source knows to be removed.
    */
   isPartOfSync(rowKey: RowKey, { live }: Pick<RowState, "live">): boolean {
-    if (this.isCopying) return true;
+    if (this.isFrozen) return true;
     if (this.syncedUpTo !== undefined && rowKey > this.syncedUpTo) return false;
     return live.some(({ actor, counter }) => this.syncTarget?.covers(actor, counter) === true);
   }
@@ -166,6 +182,7 @@ export class RowStore {
 
   /** Replaces a row that was read with `readPending`. A row without dots and without `ahead` needs no record. */
   write(rowKey: RowKey, before: Row, after: Row): void {
+    if (!this.#isHeld) return;
     const key = rowStoreKey(this.#partition, rowKey);
     if (before.damagedAt !== undefined && after.damagedAt === undefined) this.#reportDamage(rowKey, "whole");
     const record = isAbsent(after)
@@ -278,7 +295,7 @@ export class RowStore {
   /** Stores a row as damaged, unless a pending write already replaces its record. */
   #markDamaged(rowKey: RowKey, key: StoreKey, record: Buffer): Row {
     const damaged = damagedRow(this.#clocks.clock);
-    if (this.#commit.readPending(key)?.equals(record) === true) {
+    if (this.#isHeld && this.#commit.readPending(key)?.equals(record) === true) {
       const wasAhead = this.#commit.readPending(aheadKey(this.#partition, rowKey)) !== undefined;
       this.#reportDamage(rowKey, wasAhead ? "found-ahead" : "found");
       this.write(rowKey, ABSENT_ROW, damaged);

@@ -39,8 +39,7 @@ export class Tombstones {
     const purgeOn = (afterRow: RowKey | undefined): void => {
       const range = tombstoneRange(this.#partition, afterRow);
       this.#commit.scanKeys(range, limit, "pending", (error, keys) => {
-        // The partition was given up. If the node gets it again, another replica has its rows, and would not notice what is purged here.
-        if (this.#rows.isCopying) {
+        if (this.#rows.isFrozen) {
           this.#rows.mayHaveTombstones = true;
           return done(purged, left);
         }

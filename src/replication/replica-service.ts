@@ -104,9 +104,7 @@ export class ReplicaService {
     replica.join(request.rowKey, request.state);
     replica.rows.repaired++;
     // The node may have given up the replica meanwhile, and with it the row.
-    commit.whenDurable(() =>
-      reply(this.#environment.replica(request.partition) === replica ? "done" : "later"),
-    );
+    commit.whenDurable(() => reply(replica.isHeld ? "done" : "later"));
   }
 
   /** Answers a lookup. A node with a higher number waits while this node may apply the request itself. */

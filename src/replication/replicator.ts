@@ -582,7 +582,7 @@ export class Replicator {
     );
     const adopted = replica.clock.copy();
     this.#environment.commit.whenDurable(() => {
-      if (this.#environment.replica(replica.partition) !== replica) return;
+      if (!replica.isHeld) return;
       for (const [actor, counter] of adopted.entries())
         this.#acks.add({ partition: replica.partition, actor, counter }, true);
     });

@@ -88,7 +88,7 @@ export class Scrubber {
     this.#running = undefined;
     counters.add("partitions_scrubbed");
     // A partition that the node gives up is emptied while it may still be read.
-    if (wasWrong && this.#environment.replica(replica.partition) === replica) {
+    if (wasWrong && replica.isHeld) {
       counters.add("sketches_corrected");
       log.warn(
         { partition: replica.partition },

@@ -224,10 +224,7 @@ export class CatchUp {
     const { progress, replica } = session;
     replica.copy.begin((hasBegun) => {
       // The node has given up the replica meanwhile. What the store has of the partition by now may be the next replica's.
-      if (this.#environment.replica(replica.partition) !== replica) {
-        replica.rows.isCopying = true;
-        return;
-      }
+      if (!replica.isHeld) return;
       if (hasBegun) {
         const { partition } = replica;
         const record = sealCopy(partition, this.#failedCopies.has(partition));

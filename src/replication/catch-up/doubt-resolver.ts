@@ -47,7 +47,7 @@ export class DoubtResolver {
     if (isOwing) return void this.#owing.set(partition, owing.add(member));
     owing.delete(member);
     if (owing.size === 0) this.#owing.delete(partition);
-    if (!replica.rows.isCopying) this.#endIfSettled(replica, over);
+    if (!replica.rows.isFrozen) this.#endIfSettled(replica, over);
   }
 
   /** Whether a catch-up from this member, which is in no doubt, would help to end the replica's doubt. */
@@ -67,7 +67,7 @@ export class DoubtResolver {
   ): void {
     const { doubt, partition } = replica;
     // During a copy, the replica must not begin to coordinate writes. The members are heard again afterwards.
-    if (doubt === undefined || replica.rows.isCopying) return;
+    if (doubt === undefined || replica.rows.isFrozen) return;
     if (how === "is-in-doubt") this.#rememberInDoubt(partition, member);
     else {
       const { clock, mintedBefore: own } = replica;
@@ -82,7 +82,7 @@ export class DoubtResolver {
 
   /** Call it for a replica whose last peer was removed. It has nobody to hear, as if it had been opened without peers. */
   noteAlone(replica: PartitionReplica, over: () => void): void {
-    if (!replica.rows.isCopying) this.#endIfSettled(replica, over);
+    if (!replica.rows.isFrozen) this.#endIfSettled(replica, over);
   }
 
   #endIfSettled(replica: PartitionReplica, over: () => void): void {

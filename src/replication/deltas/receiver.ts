@@ -79,8 +79,7 @@ export class DeltaReceiver {
       this.#environment.counters.add("deltas_refused");
       return;
     }
-    if (replica.rows.isCopying || replica.rows.syncTarget?.covers(delta.actor, delta.counter) === true)
-      return;
+    if (replica.rows.isFrozen || replica.rows.syncTarget?.covers(delta.actor, delta.counter) === true) return;
     // A replica with a row takes no copy, and has to merge all rows one by one. So even an actor's first dot is dropped.
     if (this.#hooks.awaitsCopy(replica)) return;
     const isNew = !replica.clock.covers(delta.actor, delta.counter);
@@ -102,7 +101,7 @@ export class DeltaReceiver {
    * refused, like those that arrive afterwards.
    */
   retryBuffered(replica: PartitionReplica): void {
-    if (replica.rows.isCopying) return;
+    if (replica.rows.isFrozen) return;
     for (;;) {
       const write = this.#early.takeNext(replica);
       const [first] = write;
@@ -143,7 +142,7 @@ export class DeltaReceiver {
 
   /** The node may have given up the replica meanwhile, and with it the dot. */
   #acknowledge(replica: PartitionReplica, delta: Delta, isAwaited: boolean): void {
-    if (this.#environment.replica(delta.partition) === replica) this.#acks.add(delta, isAwaited);
+    if (replica.isHeld) this.#acks.add(delta, isAwaited);
   }
 
   /**

@@ -154,7 +154,7 @@ export class DamageVotes {
   /** Returns true if our row was wrong and has been replaced. */
   #decide(vote: HeldVote, before: bigint, states: readonly RowState[], asked: number): boolean {
     const { replica, rowKey } = vote;
-    if (this.#environment.replica(replica.partition) !== replica || replica.rows.isCopying) return false;
+    if (replica.rows.isFrozen) return false;
     const { items } = replica.sketch;
     const row = replica.rows.readPending(rowKey);
     if (row.damagedAt !== undefined || !row.ahead.isEmpty || items.versionOf(row.live) !== before)

@@ -112,8 +112,7 @@ export class RowRepair {
   }
 
   #needsRepair({ replica, rowKey }: Patient): boolean {
-    const isHeld = this.#environment.replica(replica.partition) === replica;
-    return isHeld && replica.rows.readPending(rowKey).damagedAt !== undefined;
+    return replica.isHeld && replica.rows.readPending(rowKey).damagedAt !== undefined;
   }
 
   #askNext(): void {
@@ -160,8 +159,7 @@ export class RowRepair {
   #take(patient: Patient, state: RowState, others: readonly number[]): void {
     const { replica, rowKey } = patient;
     this.#answerBytes = Math.max(rowBytes(state), this.#answerBytes / 2);
-    if (this.#environment.replica(replica.partition) !== replica || replica.rows.isPartOfSync(rowKey, state))
-      return;
+    if (replica.rows.isPartOfSync(rowKey, state)) return;
     replica.join(rowKey, state);
     patient.heard++;
     if (isCovered(replica, rowKey)) return replica.acceptLoss(rowKey);

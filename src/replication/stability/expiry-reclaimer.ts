@@ -153,8 +153,7 @@ export class ExpiryReclaimer {
       // The time may be another by now.
       const nowMs = this.#dueMs(replica);
       // The partition may have left this node while the disk was read.
-      const isHeld = this.#environment.replica(replica.partition) === replica;
-      for (const { expiresAtMs, rowKey } of isHeld ? due : []) {
+      for (const { expiresAtMs, rowKey } of replica.isHeld ? due : []) {
         if (this.#bytesLeft <= 0) break;
         if (expiresAtMs <= nowMs) this.#reclaim(replica, rowKey, expiresAtMs, nowMs);
       }

@@ -21,7 +21,7 @@ import {
 } from "../../causality/index.js";
 import type { RowKey } from "../../codec/index.js";
 import type { AheadReport, PartitionReplica } from "../../replica/index.js";
-import { mayCoordinate } from "../../replica/index.js";
+import { mayCoordinate, ORPHANED_MAX } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
@@ -33,7 +33,7 @@ import type { Views } from "./views.js";
 interface Examination {
   readonly view: number;
   readonly report: AheadReport;
-  /** Rows of the report that are still to be announced. */
+  /** Rows that may still have to be announced: those of the report, and then those that follow them. */
   readonly toAnnounce: RowKey[];
 }
 
@@ -160,8 +160,8 @@ export class Stability {
     const statements = this.#settled(replica);
     const examination = this.#examination(replica.partition);
     if (statements === undefined || examination === undefined) return;
-    const { report, toAnnounce } = examination;
-    if (report.orphaned.length > 0) return this.#announce(replica, toAnnounce);
+    const { report } = examination;
+    if (report.orphaned.length > 0) return this.#announce(replica, examination);
     const isPastClosed = this.#close(replica, statements, report);
     const isForgotten = this.#forget(replica, statements);
     if (!isPastClosed) return;
@@ -212,23 +212,29 @@ export class Stability {
     return statement?.view === this.#views.agreedVersion(member) ? statement : undefined;
   }
 
-  /** @param rowKeys of which it takes those that it announces, or all if it may announce none */
-  #announce(replica: PartitionReplica, rowKeys: RowKey[]): void {
+  /** Announces the next rows of an examination. If this node may announce none, a later search finds them again. */
+  #announce(replica: PartitionReplica, { report, toAnnounce }: Examination): void {
     const { actor, counters, liveness, replicaPeers, self, view } = this.#environment;
     const mayAnnounce =
       view.isVoter(replica.partition, self.number) &&
       mayCoordinate(replica.doubt, replicaPeers(replica.partition)) &&
       liveness.clockDrift() === undefined;
     if (!mayAnnounce) {
-      rowKeys.length = 0;
+      toAnnounce.length = 0;
       return;
     }
-    for (const rowKey of rowKeys.splice(0, knob("announcements", ANNOUNCEMENTS_MAX))) {
+    const rowKeys = toAnnounce.splice(0, knob("announcements", ANNOUNCEMENTS_MAX));
+    let isAnyAnnounced = false;
+    for (const rowKey of rowKeys) {
       const delta = replica.announce(actor, rowKey, (other) => this.#views.isPast(other));
       if (delta === undefined) continue;
+      isAnyAnnounced = true;
       counters.add("rows_announced");
       this.#deltaSender.sendWithBatch(delta);
     }
+    // The search has not listed all. The rows that follow are taken without another one, for as long as they need an announcement.
+    if (toAnnounce.length === 0 && isAnyAnnounced && report.orphaned.length === ORPHANED_MAX)
+      replica.aheadRows.list(rowKeys.at(-1), (following = []) => toAnnounce.push(...following));
     replica.rows.mayBeAhead = true;
   }
 

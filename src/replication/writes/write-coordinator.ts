@@ -132,7 +132,7 @@ export class WriteCoordinator {
     const { self, view } = this.#environment;
     if (!view.isVoter(replica.partition, self.number)) return LAYOUT_CHANGED;
     // While a write waits, its partition may leave this node and come back as another replica.
-    if (this.#environment.replica(replica.partition) !== replica) return LAYOUT_CHANGED;
+    if (!replica.isHeld) return LAYOUT_CHANGED;
     if (!mayCoordinate(replica.doubt, this.#environment.replicaPeers(replica.partition)))
       return failure(
         "NOT_READY",

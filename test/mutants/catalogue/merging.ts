@@ -240,7 +240,7 @@ export const MERGING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/stability.ts",
-        find: "if (report.orphaned.length > 0) return this.#announce(replica, toAnnounce);",
+        find: "if (report.orphaned.length > 0) return this.#announce(replica, examination);",
         replace: "if (report.orphaned.length > 0) return;",
       },
     ],
@@ -275,8 +275,8 @@ export const MERGING: readonly Mutant[] = [
       },
       {
         file: "src/replication/stability/stability.ts",
-        find: "if (report.orphaned.length > 0) return this.#announce(replica, toAnnounce);",
-        replace: "if (report.orphaned.length < 0) return this.#announce(replica, toAnnounce);",
+        find: "if (report.orphaned.length > 0) return this.#announce(replica, examination);",
+        replace: "if (report.orphaned.length < 0) return this.#announce(replica, examination);",
       },
     ],
   },
@@ -503,17 +503,17 @@ export const MERGING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replica/row-store.ts",
-        find: "    if (this.isCopying) return true;\n",
+        find: "    if (this.isFrozen) return true;\n",
         replace: "",
       },
       {
         file: "src/replication/deltas/receiver.ts",
-        find: "replica.rows.isCopying || replica.rows.syncTarget",
+        find: "replica.rows.isFrozen || replica.rows.syncTarget",
         replace: "replica.rows.syncTarget",
       },
       {
         file: "src/replication/deltas/receiver.ts",
-        find: "    if (replica.rows.isCopying) return;\n",
+        find: "    if (replica.rows.isFrozen) return;\n",
         replace: "",
       },
     ],

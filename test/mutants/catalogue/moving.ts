@@ -716,7 +716,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/write-coordinator.ts",
-        find: "    if (this.#environment.replica(replica.partition) !== replica) return LAYOUT_CHANGED;\n",
+        find: "    if (!replica.isHeld) return LAYOUT_CHANGED;\n",
         replace: "",
       },
     ],

@@ -114,13 +114,13 @@ it("are opened anew once they are empty, if they come back before", () => {
   const former = held.replicas.get(3);
   if (former === undefined) throw new Error("it was not opened");
   held.hold([]);
-  expect(former.rows.isCopying).toBe(true);
+  expect(former.rows.isFrozen).toBe(true);
   expect(held.hold([3])).toEqual({ opened: [3], left: [] });
   expect(held.replicas.has(3)).toBe(false);
   lab.runFor(1_000);
   expect(held.replicas.get(3)).toMatchObject({ mintedBefore: undefined, doubt: { cause: "empty" } });
   // The replica that is gone takes no writes, and has no say in the doubt of the present one.
-  expect(former.rows.isCopying).toBe(true);
+  expect(former.rows.isFrozen).toBe(true);
   former.setDoubt(undefined);
   held.noteDoubt(former);
   expect(held.inDoubt).toEqual([3]);

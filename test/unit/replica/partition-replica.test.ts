@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { actorOf, Context, type Dot, type Hlc, hlcAt, VersionVector } from "../../../src/causality/index.js";
 import type { Delta, RowKey } from "../../../src/codec/index.js";
-import { DataType } from "../../../src/crdt/index.js";
+import { DataType, rowState } from "../../../src/crdt/index.js";
 import { newDoubt } from "../../../src/replica/index.js";
 import { withKnobs } from "../../../src/runtime/index.js";
 import { aheadKey, chunkHeadKey, partitionKey, rowStoreKey } from "../../../src/storage/index.js";
@@ -407,14 +407,20 @@ it("a replica has no loss to accept in a row that is whole", () => {
   expect([f.replica.findRequest(REQUEST)?.kind, f.commit.fillingBytes.size]).toEqual(["applied", 0]);
 });
 
-it("a replica that the node has given up does not write its record", () => {
-  const f = new ReplicaFixture();
-  f.replica.save(false);
-  f.settle();
-  expect(keysOfKind(f, "p")).toEqual([]);
-  f.replica.save();
-  f.settle();
-  expect(keysOfKind(f, "p")).toEqual([partitionKey(PARTITION)]);
+it("a replica that the node has given up writes neither its record nor a row", () => {
+  const source = new ReplicaFixture();
+  source.put(K, "v", REQUEST);
+  const state = rowState(source.replica.rows.readPending(K), source.replica.clock);
+  const storedBy = (f: ReplicaFixture) => {
+    f.replica.join(K, state);
+    f.replica.save();
+    f.settle();
+    return [keysOfKind(f, "p"), f.replica.rows.readPending(K).live.length];
+  };
+  const former = new ReplicaFixture();
+  former.replica.giveUp();
+  expect(storedBy(former)).toEqual([[], 0]);
+  expect(storedBy(new ReplicaFixture())).toEqual([[partitionKey(PARTITION)], 1]);
 });
 
 it("a replica tells its listener once for each batch, when the durable clock has advanced", () => {

@@ -111,7 +111,7 @@ describe("a row that a coordinator writes back", () => {
   it("is not reported as stored by a node that gives up the partition meanwhile", () => {
     const { lab, request } = offered();
     lab.node(1).replicator.receive(2, request);
-    lab.node(1).environment.replica = () => undefined;
+    lab.node(1).replica.giveUp();
     lab.runFor(100);
     expect(sentBy(lab, 1, "repair-reply")).toMatchObject([{ outcome: "later" }]);
   });

@@ -163,7 +163,10 @@ export class ScriptedNode {
     this.view = new LayoutView({ ...this.#first, partitionCount: replicaSets.length, replicaSets, ...more });
     const held = this.view.partitionsOf(this.environment.self.number);
     for (const partition of this.replicas.keys())
-      if (!held.includes(partition)) this.replicas.delete(partition);
+      if (!held.includes(partition)) {
+        this.replicas.get(partition)?.giveUp();
+        this.replicas.delete(partition);
+      }
     for (const partition of held) if (!this.replicas.has(partition)) this.#open(partition);
   }
 

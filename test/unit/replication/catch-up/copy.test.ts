@@ -374,14 +374,11 @@ describe("a copy of a partition", () => {
     tellClock(lab, 1);
     // The store still looks for rows.
     replicator.catchUp.partitionLeft(0);
+    replica.giveUp();
     vi.spyOn(environment, "replica").mockReturnValue(undefined);
     const rowKey = encodeRowKey(DataType.register, "b", Buffer.from("k0"));
     lab.runFor(1);
-    replica.rows.write(
-      rowKey,
-      replica.rows.readPending(rowKey),
-      lab.node(1).replica.rows.readDurable(rowKey),
-    );
+    environment.commit.put(rowStoreKey(0, rowKey), lab.node(1).replica.rows.durableRecord(rowKey));
     lab.runFor(1_000);
     expect(replica.rows.readDurable(rowKey).live).toHaveLength(1);
   });

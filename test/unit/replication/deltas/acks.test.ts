@@ -66,7 +66,7 @@ describe("acknowledgements to the node that minted the dots", () => {
 
   it("do not name what a node has given up before the disk had it: that is no copy of a write", () => {
     const lab = new Lab({ eu: 3 });
-    const { environment, replica, replicator } = lab.node(3);
+    const { replica, replicator } = lab.node(3);
     lab.loses = (message, _from, to) => message.type === "delta" && to === 3;
     const pending = lab.begin(1, putOf("k", "v"), { consistency: { level: "ALL" }, timeoutMs: 2_000 });
     lab.runFor(50);
@@ -75,7 +75,7 @@ describe("acknowledgements to the node that minted the dots", () => {
     replicator.receive(1, { type: "clock", partition: 0, hlc: 1n, clock, ...rest });
     lab.world.time.runUntil(() => replica.clock.covers(A, 1), 1_000);
     expect(replica.durableClock.covers(A, 1)).toBe(false);
-    environment.replica = () => undefined;
+    replica.giveUp();
     lab.runFor(1_000);
     expect(pending.outcome).toBeUndefined();
   });

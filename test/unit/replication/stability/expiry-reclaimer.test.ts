@@ -74,6 +74,7 @@ describe("an expired row", () => {
         const { expirations } = member.replica().rows;
         const due = expirations.due.bind(expirations);
         expirations.due = (...asked) => {
+          member.replica().giveUp();
           member.replicas.clear();
           due(...asked);
         };

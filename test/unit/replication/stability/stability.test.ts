@@ -1,7 +1,7 @@
 /** What a member does for each of its partitions, again and again, until nothing is left that could be forgotten. */
 import { describe, expect, it, vi } from "vitest";
 import { actorOf, INCARNATION_MAX, VersionVector } from "../../../../src/causality/index.js";
-import { newDoubt } from "../../../../src/replica/index.js";
+import { newDoubt, ORPHANED_MAX } from "../../../../src/replica/index.js";
 import { DeltaSender } from "../../../../src/replication/deltas/sender.js";
 import { Stability } from "../../../../src/replication/stability/stability.js";
 import { type Statement, Statements } from "../../../../src/replication/stability/statements.js";
@@ -254,6 +254,15 @@ describe("a row with a dot of a past incarnation that no clock reaches", () => {
     for (const rowKey of rowKeys.slice(-1)) replica.announce(member.environment.actor, rowKey, () => true);
     round();
     expect([counters.get("rows_announced"), sweep.mock.calls.length]).toEqual([149, 1]);
+  });
+
+  it("needs no second search if there are more than one search lists, as after the repair of a store", () => {
+    const { counters, replica, round } = stabilityOf();
+    const count = ORPHANED_MAX + 600;
+    for (let at = 0; at < count; at++) writeAhead(replica, PAST, 5 + 2 * at, `k${10_000 + at}`);
+    const sweep = vi.spyOn(replica.aheadRows, "sweep");
+    for (let left = 30; left > 0 && counters.get("rows_announced") < count; left--) round();
+    expect([counters.get("rows_announced"), sweep.mock.calls.length]).toEqual([count, 1]);
   });
 
   it("is looked for again under a new view, and a search counts for nothing if the view changes meanwhile", () => {

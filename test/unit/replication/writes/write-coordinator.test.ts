@@ -61,6 +61,7 @@ describe("a write that waits for the stamps of its level", () => {
     lab.begin(1, putOf("k", "v"));
     const { replica: present } = new Lab({ eu: 3 }).node(1);
     present.setDoubt(newDoubt("empty"));
+    dropped.giveUp();
     Object.assign(environment, { replica: () => present });
     lab.runFor(100);
     expect(dropped.clock.get(environment.actor)).toBe(0);
