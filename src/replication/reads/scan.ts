@@ -35,9 +35,9 @@ const ROWS_MIN = 4;
 /** How many times the page size doubles for a caller that keeps reading. */
 const DOUBLINGS = 4;
 const ROWS_MAX = 256;
-/** So many rounds of reading that find nothing end a page: a caller that waits may go elsewhere, and would begin anew there. */
-const VAIN_REFILLS_MAX = 8;
-/** The page size for sets and maps, where a longer page would mostly hold more rows of the same key. */
+/** A page ends after so many rounds of reading, however few rows they have found: a caller that waits may go elsewhere, and would begin anew there. */
+const REFILLS_MAX = 8;
+/** The page size for sets and maps, where a longer page would mostly hold more rows of the same key. It does not hold amid expired rows. */
 const ELEMENTS_MAX = 16;
 /** The approximate size of what is read at the same time, and of what waits in memory. */
 const READ_BYTES = 4 * 1024 * 1024;
@@ -65,13 +65,18 @@ interface Source {
   rows: PageRow[];
   /** The last row that was read. */
   upTo: RowKey | undefined;
+  /** The last read has passed rows, and none of them shows anything. */
+  isBarren: boolean;
 }
 
 export interface ScanPage {
   readonly rows: readonly PageRow[];
   /** Whether no rows follow. */
   readonly isEnd: boolean;
-  /** Of a page without rows that is not the end: the last row that was passed. Another scan may go on behind it. */
+  /**
+   * Of a page without rows that is not the end: a row that was passed, with all other rows of its key. Another scan may go on behind that key.
+   * There is none if the page lies within a single set or map.
+   */
   readonly upTo?: RowKey;
 }
 
@@ -80,7 +85,7 @@ export class Scan {
   readonly #isReverse: boolean;
   readonly #hasElements: boolean;
   readonly #read: ReadPage;
-  /** The size of all rows so far. Their mean size decides how many are requested. */
+  /** The size of the rows so far, or since they became much larger. Their mean size decides how many are requested. */
   #bytes = ROW_BYTES_START;
   #rows = 1;
   #refills = 0;
@@ -96,6 +101,7 @@ export class Scan {
       isNamed,
       rows: [],
       upTo: undefined,
+      isBarren: false,
     }));
     this.#isReverse = range.isReverse;
     const type = rowKeyType(range.from);
@@ -105,32 +111,38 @@ export class Scan {
 
   /**
    * Returns the next rows in order, at most `limit`. If rows are large, it returns fewer, and the first ones as soon as
-   * possible. It returns none only at the end, or where it has passed many rows that are deleted. Call it again only after `done`.
+   * possible. It also returns fewer, or none, where it has passed many rows that are deleted or expired. Call it again only after `done`.
    */
   next(limit: number, done: (result: ScanPage | Failure) => void): void {
     let refills = 0;
+    /** How far all partitions were read before each round. */
+    const passed: RowKey[] = [];
     const goOn = (): void => {
       this.#merge();
       const { count, isFull } = this.#readyPage(limit);
       const isRead = this.#sources.every(({ left, rows }) => left === undefined && rows.length === 0);
-      if (isFull || isRead || (count > 0 && !this.#hasBegun && !this.#areSmall)) {
+      const isLong = ++refills > REFILLS_MAX;
+      if (isFull || isRead || (count > 0 && (isLong || !(this.#hasBegun || this.#areSmall)))) {
         this.#hasBegun = true;
         const rows = this.#ready.splice(0, count);
         return done({ rows, isEnd: isRead && this.#ready.length === 0 });
       }
-      const upTo = count === 0 && ++refills > VAIN_REFILLS_MAX ? this.#passed : undefined;
-      if (upTo !== undefined) return done({ rows: [], isEnd: false, upTo });
+      const upTo = this.#passed;
+      if (upTo !== undefined && isLong) return done(this.#emptyPage(upTo, passed));
+      if (upTo !== undefined) passed.push(upTo);
       this.#refill(limit, (failure) => (failure === undefined ? goOn() : done(failure)));
     };
     goOn();
   }
 
-  /**
-   * The row up to which all partitions were read. There is none where a key of several rows may be read in part, or where of a partition only
-   * the next row is known.
-   */
+  /** The rest of the last set or map may still show something, so another scan has to go on behind an earlier key. */
+  #emptyPage(last: RowKey, earlier: readonly RowKey[]): ScanPage {
+    const upTo = this.#hasElements ? earlier.findLast((rowKey) => !rowKey.startsWith(keyOfRow(last))) : last;
+    return { rows: [], isEnd: false, ...(upTo === undefined ? {} : { upTo }) };
+  }
+
+  /** The row up to which all partitions were read. There is none where of a partition only the next row is known. */
   get #passed(): RowKey | undefined {
-    if (this.#hasElements) return undefined;
     const [next] = this.#sources
       .filter(({ left }) => left !== undefined)
       .sort((a, b) => (a.left === undefined || b.left === undefined ? 0 : this.#order(a.left, b.left)));
@@ -181,7 +193,7 @@ export class Scan {
       .sort((a, b) => (a.left === undefined || b.left === undefined ? 0 : this.#order(a.left, b.left)));
     const rowsInAll = Math.max(1, Math.floor((READ_BYTES * this.#rows) / this.#bytes));
     const sources = due.slice(0, Math.min(limit, rowsInAll));
-    const rowsEach = Math.min(this.#rowsOfPage(limit), Math.floor(rowsInAll / sources.length));
+    const rowsEach = Math.min(this.#rowsOfPage(limit, sources), Math.floor(rowsInAll / sources.length));
     this.#refills++;
     this.#readEach(sources, this.#areSmall ? Math.max(1, rowsEach) : 1, done);
   }
@@ -190,7 +202,11 @@ export class Scan {
   #readEach(sources: Source[], rows: number, done: (failure: Failure | undefined) => void): void {
     let under = 0;
     let failure: Failure | undefined;
+    const before = { bytes: this.#bytes, rows: this.#rows };
+    // The rows have become much larger than those before. The other partitions wait for a round that goes by the new size.
+    const isOverrun = (): boolean => this.#bytes - before.bytes > 2 * READ_BYTES;
     const pump = (): void => {
+      if (isOverrun()) sources.length = 0;
       while (failure === undefined && under < WIDTH) {
         const source = sources.shift();
         if (source?.left === undefined) break;
@@ -206,6 +222,7 @@ export class Scan {
       }
       if (under === 0 && (sources.length === 0 || failure !== undefined)) {
         under = -1;
+        if (isOverrun()) [this.#bytes, this.#rows] = [this.#bytes - before.bytes, this.#rows - before.rows];
         done(failure);
       }
     };
@@ -213,7 +230,8 @@ export class Scan {
   }
 
   /** @param limit how many rows the caller asks for */
-  #rowsOfPage(limit: number): number {
+  #rowsOfPage(limit: number, [next]: readonly Source[]): number {
+    if (this.#hasElements && next?.isBarren === true) return knob("scan-page-rows", ROWS_MAX);
     const rowsMax = knob("scan-page-rows", this.#hasElements ? ELEMENTS_MAX : ROWS_MAX);
     const rowsMin = ROWS_MIN * 2 ** Math.min(DOUBLINGS, this.#refills - 1);
     return Math.min(rowsMax, Math.max(rowsMin, Math.ceil((2 * limit) / this.#sources.length)));
@@ -226,6 +244,7 @@ export class Scan {
     this.#rows += Math.max(1, rows.length);
     source.rows.push(...(this.#hasElements ? firstOfEachKey(rows) : rows));
     source.upTo = upTo;
+    source.isBarren = rows.length === 0;
     source.left = upTo === undefined ? undefined : this.#rangeBehind(range, upTo, rows.at(-1));
     source.isNamed = this.#sources.length === 1;
   }

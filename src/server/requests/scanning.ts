@@ -67,7 +67,7 @@ export async function scan(
       return stream.cancelled ? undefined : ENDING;
     const wanted = Math.min(pageSize, left);
     const endSpan = beginSpan(stream.metadata, "scan", request.bucket);
-    const page = await turns.run(async () => (stream.cancelled ? GONE : nextPage(merged, wanted)));
+    const page = await nextPage(merged, wanted, stream, turns);
     endSpan("kind" in page ? page : undefined);
     if ("kind" in page) return page;
     const rows = page.rows.map(encodeScanRow);
@@ -84,8 +84,20 @@ export async function scan(
   return undefined;
 }
 
-function nextPage(merged: Scan, limit: number): Promise<ScanPage | Failure> {
-  return new Promise((done) => merged.next(limit, done));
+/** Amid the expired elements of one set or map, no token can say where the scan is. It then gives other scans their turn, and reads on. */
+async function nextPage(
+  merged: Scan,
+  limit: number,
+  stream: ScanStream,
+  turns: ScanTurns,
+): Promise<ScanPage | Failure> {
+  for (;;) {
+    const page = await turns.run(
+      () =>
+        new Promise<ScanPage | Failure>((done) => (stream.cancelled ? done(GONE) : merged.next(limit, done))),
+    );
+    if ("kind" in page || page.isEnd || page.rows.length > 0 || page.upTo !== undefined) return page;
+  }
 }
 
 function keyBytesOf(rowKey: RowKey | undefined): Buffer {

@@ -243,4 +243,40 @@ export const READING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "one-row-keeps-a-page-open",
+    rule: "scans",
+    why: "a page that has a row fills up soon",
+    edits: [
+      {
+        file: "src/replication/reads/scan.ts",
+        find: "(isLong || !(this",
+        replace: "(!(this",
+      },
+    ],
+  },
+  {
+    name: "scan-goes-on-behind-a-part-of-a-set",
+    rule: "scans",
+    why: "a set is passed once a row of it is",
+    edits: [
+      {
+        file: "src/replication/reads/scan.ts",
+        find: "!rowKey.startsWith(keyOfRow(last))",
+        replace: "rowKey.length > 0",
+      },
+    ],
+  },
+  {
+    name: "rows-keep-their-size",
+    rule: "scans",
+    why: "rows are as large as those before them",
+    edits: [
+      {
+        file: "src/replication/reads/scan.ts",
+        find: "> 2 * READ_BYTES",
+        replace: "> 2_000 * READ_BYTES",
+      },
+    ],
+  },
 ];

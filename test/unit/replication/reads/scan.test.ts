@@ -396,3 +396,90 @@ it("ends no page inside a set, however many of its members are deleted", () => {
   ).next(10, (page) => pages.push(page));
   expect(pages).toMatchObject([{ rows: [{ rowKey: members.at(-1) }], isEnd: true }]);
 });
+
+/** The next page of a scan whose partitions answer at once. */
+function pageOf(scan: Scan, limit: number): ScanPage {
+  let page: ScanPage | undefined;
+  scan.next(limit, (result) => {
+    if (!("kind" in result)) page = result;
+  });
+  if (page === undefined) throw new Error("a page did not come");
+  return page;
+}
+
+function scanOf(partitions: Partitions, range: RowKeyRange, count = 1): Scan {
+  return new Scan([...Array(count).keys()], range, (partition, left, rows, done) =>
+    done(partitions.read(partition, left, rows)),
+  );
+}
+
+it("hands out the few rows that it has before it goes through many deleted ones", () => {
+  const keys = numbered(10_000);
+  const partitions = new Partitions([keys], new Set(keys.toSpliced(5, 1)));
+  const page = pageOf(scanOf(partitions, bucket(false)), 100);
+  expect(page).toMatchObject({ rows: [{ rowKey: keys[5] }], isEnd: false });
+  expect(partitions.rowsRead).toBeLessThan(3_000);
+});
+
+describe("a scan of sets whose members have expired", () => {
+  it("ends a page amid a large one without naming a row, and reads it in long pages", () => {
+    const members = Array.from({ length: 10_000 }, (_, at) => elementKey("k", at));
+    const scan = scanOf(
+      new Partitions([members], new Set(members.slice(0, -1))),
+      bucket(false, DataType.set),
+    );
+    const pages = [pageOf(scan, 10)];
+    while (pages.at(-1)?.isEnd === false) pages.push(pageOf(scan, 10));
+    expect(pages.at(0)).toEqual({ rows: [], isEnd: false });
+    expect(pages.at(-1)?.rows).toMatchObject([{ rowKey: members.at(-1) }]);
+    expect(pages.length).toBeLessThan(10);
+  });
+
+  it.each([false, true])(
+    "can go on elsewhere after each page, and misses no set (backwards: %s)",
+    (isReverse) => {
+      const sets = Array.from({ length: 60 }, (_, set) =>
+        Array.from({ length: 300 }, (_row, at) => elementKey(`k${10 + set}`, isReverse ? 299 - at : at)),
+      );
+      for (const shown of sets.slice(4, 10).flatMap((members) => members.slice(-1))) {
+        const rows = sets.flat();
+        const partitions = new Partitions([rows], new Set(rows.filter((row) => row !== shown)));
+        const found: RowKey[] = [];
+        let range = bucket(isReverse, DataType.set);
+        let pages = 0;
+        for (let isEnd = false; !isEnd; pages++) {
+          const page = pageOf(scanOf(partitions, range), 10);
+          found.push(...page.rows.map(({ rowKey: key }) => key));
+          isEnd = page.isEnd;
+          const last = found.length > 0 && page.rows.length > 0 ? found.at(-1) : page.upTo;
+          if (last !== undefined) range = afterKey(range, keyOfRow(last));
+          else expect(isEnd).toBe(true);
+        }
+        expect([found, pages > 5]).toEqual([[shown], true]);
+      }
+    },
+  );
+});
+
+it("keeps few large rows in memory where they follow many small ones", () => {
+  const small = new Partitions(Array.from({ length: 256 }, (_, home) => [rowKey(`a${home}`)]));
+  const large = new Partitions(
+    Array.from({ length: 256 }, (_, home) => [rowKey(`b${home}`)]),
+    new Set(),
+    1024 * 1024,
+  );
+  const scan = new Scan([...Array(256).keys()], bucket(false), (partition, range, limit, done) => {
+    const first = small.read(partition, range, limit);
+    if (first.kind !== "page" || (first.upTo ?? first.rows[0]) === undefined)
+      return done(large.read(partition, range, limit));
+    done({ ...first, upTo: rowKey(`a${partition}`) });
+  });
+  let taken = 0;
+  for (let isEnd = false; !isEnd; ) {
+    const page = pageOf(scan, 1_000);
+    taken += page.rows.length;
+    isEnd = page.isEnd;
+    expect(large.rowsRead - Math.max(0, taken - 256)).toBeLessThan(50);
+  }
+  expect(taken).toBe(512);
+});

@@ -23,7 +23,7 @@ export interface ScanRequest {
    */
   'isKeysOnly'?: (boolean);
   /**
-   * The most rows of one reply; 0: the server's choice. A reply of large values has fewer.
+   * The most rows of one reply; 0: the server's choice. A reply has fewer if values are large, or lie among many deleted keys.
    */
   'pageSize'?: (number);
   /**
@@ -63,7 +63,7 @@ export interface ScanRequest__Output {
    */
   'isKeysOnly': (boolean);
   /**
-   * The most rows of one reply; 0: the server's choice. A reply of large values has fewer.
+   * The most rows of one reply; 0: the server's choice. A reply has fewer if values are large, or lie among many deleted keys.
    */
   'pageSize': (number);
   /**
