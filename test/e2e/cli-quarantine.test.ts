@@ -164,6 +164,15 @@ describe("the quarantines of nodes that were removed together", () => {
     ]);
   });
 
+  it("are known to be incomplete where a node has not finished saving", async () => {
+    const one = folderWith("one", "multi", "0 k 1 x");
+    writeFileSync(join(one, "quarantine.partial"), "");
+    expect(await exported("multi", one)).toEqual({
+      rows: ["k=x"],
+      stderr: expect.stringContaining(`${one}: the node has not finished saving its writes`),
+    });
+  });
+
   it("give each sibling once, and a folder without a file is named", async () => {
     const one = folderWith("one", "multi", "0 k 1 x", "0 k 2 y");
     const two = folderWith("two", "multi", "0 k 2 y", "0 k 3 z");

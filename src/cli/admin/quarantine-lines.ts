@@ -9,6 +9,8 @@ import { openLines, textLines } from "../data/text-lines.js";
 import { failed } from "../failure.js";
 
 const NAME = /^quarantine(?:-(\d{1,9}))?\.jsonl$/;
+/** The node is saving its writes, or has failed to. */
+const PARTIAL = "quarantine.partial";
 /** The folder of a host with `--cores` has such a folder for each of its nodes. */
 const CORE = /^core-\d+$/;
 
@@ -61,6 +63,10 @@ async function filesIn(folder: string): Promise<readonly string[]> {
   } catch (error) {
     throw failed(`cannot read ${folder}: ${error instanceof Error ? error.message : String(error)}`);
   }
+  if (names.includes(PARTIAL))
+    process.stderr.write(
+      `${folder}: the node has not finished saving its writes, so some may be in its store alone. Keep the folder; if the node has ended, make room and start it again\n`,
+    );
   const numbered = names.flatMap((name) => {
     const match = NAME.exec(name);
     return match === null ? [] : [{ name, number: Number(match[1] ?? 1) }];

@@ -297,14 +297,17 @@ export class NodeHost implements HostedNode {
   }
 
   async #keepFromReopening(): Promise<void> {
-    const life = await this.#reopen(FIRST_PAUSE_MS);
-    if (life !== undefined) await this.#keepAlive(life);
+    return this.#keepAlive(await this.#reopen(FIRST_PAUSE_MS));
   }
 
-  /** From one node to the next, until the host is stopped or the identity refused. Never rejects. */
-  async #keepAlive(first: NodeLife): Promise<void> {
+  /**
+   * From one node to the next, until the host is stopped or the identity refused. Never rejects.
+   *
+   * @param life is the variable of the loop, because a parameter of its own would keep the first node and its cache in memory
+   */
+  async #keepAlive(life: NodeLife | undefined): Promise<void> {
     let pauseMs = FIRST_PAUSE_MS;
-    for (let life: NodeLife | undefined = first; life !== undefined; ) {
+    while (life !== undefined) {
       const ended: NodeEnd | undefined = await Promise.race([life.ended.fired, this.#stopping.fired]);
       const end: NodeEnd | undefined = needsRescue(ended) ? await this.#rescued(life, ended) : ended;
       if (!(await life.close())) this.#parts.log.error({}, "the node did not stop in time and was abandoned");

@@ -69,6 +69,10 @@ async function writeAll(
       node.unreplicated(take, (error) => (error === undefined ? resolve() : reject(error)), isAll);
     });
     await file.sync();
+  } catch (error) {
+    // What was written may have filled the disk, and then the store would not open again. The empty file tells that writes are unsaved.
+    await file.truncate(0).catch(() => undefined);
+    throw error;
   } finally {
     await file.close();
   }

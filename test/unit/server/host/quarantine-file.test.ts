@@ -57,3 +57,17 @@ it("asks for every row once an operator has made the file for that", async () =>
   await save();
   expect(asked).toEqual([false, true]);
 });
+
+it("gives the room of a file back that it cannot finish, and leaves it as a sign of that", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "atoll-quarantine-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const write: UnreplicatedWrite = {
+    ...{ partition: 0, type: DataType.register, bucket: "b", key: Buffer.from("k"), element: [] },
+    ...{ dot: { actor: actorOf(1, 1), counter: 1 }, hlc: 1n, state: { kind: "deleted" } },
+  };
+  const saving = writeQuarantine(folder, "eu-1", {
+    unreplicated: (take, done) => take([write], () => done(new Error("no room"))),
+  });
+  await expect(saving).rejects.toThrow("no room");
+  expect(await readFile(join(folder, "quarantine.partial"), "utf8")).toBe("");
+});
