@@ -41,7 +41,7 @@ export const PROTOCOL_VERSION = 5;
  * remembers how far the stores of others have got. Level 9 finds the request ids of a copied log in its entries, and keeps
  * the logs on its disk in a journal. Level 10 takes over chunks of a copied log as they are. Level 11 shows no
  * receipt as a change. Level 12 hears from the source of a copy or a full sync what its log has lost and forgotten, and reads layouts that
- * name the former replicas which a removal has brought back.
+ * name the former replicas which a removal has brought back. Level 13 tells other members which buckets it has.
  */
 export const FEATURES = {
   stamps: 1,
@@ -58,6 +58,7 @@ export const FEATURES = {
   receipts: 11,
   logNotes: 12,
   returns: 12,
+  contents: 13,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 
@@ -113,6 +114,7 @@ const TYPE = {
   "compare-request": 44,
   "compare-reply": 45,
   batches: 46,
+  "contents-request": 47,
 } as const satisfies Record<Message["type"], number>;
 
 /** By number. */
@@ -309,6 +311,7 @@ function writeBody(writer: ByteWriter, message: Message): void {
     case "filling":
       return;
     case "report-request":
+    case "contents-request":
       return writer.varint(message.id);
     case "report-reply":
       writer.varint(message.id);
@@ -444,6 +447,7 @@ function readBody(type: Message["type"], reader: ByteReader): Message {
     case "filling":
       return { type };
     case "report-request":
+    case "contents-request":
       return { type, id: reader.varint() };
     case "report-reply":
       return { type, id: reader.varint(), bytes: Buffer.from(reader.bytes()) };

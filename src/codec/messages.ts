@@ -504,10 +504,16 @@ interface ReportRequest {
   readonly id: number;
 }
 
+/** Asks a member which buckets it has. It answers with a report. */
+interface ContentsRequest {
+  readonly type: "contents-request";
+  readonly id: number;
+}
+
 interface ReportReply {
   readonly type: "report-reply";
   readonly id: number;
-  /** The server around the node writes and reads them. */
+  /** The codec passes them on unread. Empty: the member has nothing to tell. */
   readonly bytes: Buffer;
 }
 
@@ -562,6 +568,7 @@ export type Message =
   | DiskLowMessage
   | FillingMessage
   | ReportRequest
+  | ContentsRequest
   | ReportReply
   | AuditRequestMessage
   | AuditReplyMessage;

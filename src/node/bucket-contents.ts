@@ -12,7 +12,7 @@ const COUNTED_ROWS = 64;
 /** Of a large bucket, whole partitions are counted until they come to this many rows. */
 const SAMPLED_ROWS = 20_000;
 const PAGE_ROWS = 1_000;
-const BUCKETS_MAX = 10_000;
+export const BUCKETS_MAX = 10_000;
 /** Of the values of a bucket in one partition, in one turn. */
 const READ_BYTES = 256 * 1024;
 

@@ -37,8 +37,11 @@ export function digestOf(
     const digest: PartitionDigest = { digest: 0n, rows: 0 };
     addRows({ replica, digest, pause }, undefined, (error) => {
       if (error !== undefined) return done(error, undefined);
-      partitions.set(replica.partition, hex(digest.digest));
-      rows += digest.rows;
+      // A partition that has left the node meanwhile was being emptied while it was read.
+      if (replica.isHeld) {
+        partitions.set(replica.partition, hex(digest.digest));
+        rows += digest.rows;
+      }
       next();
     });
   };

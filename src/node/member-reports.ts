@@ -1,9 +1,10 @@
 /**
- * Lets operators ask any node about the whole cluster: each member is asked what it tells of itself. Members that are away, of an
- * earlier version or too slow have no report.
+ * Lets operators ask any node about the whole cluster: each member is asked what it tells of itself. Members that are away or of an
+ * earlier version have no report, and those that are too slow have an empty one.
  */
 import { FEATURES } from "../codec/index.js";
 import type { Environment } from "../replication/index.js";
+import type { Member } from "../topology/index.js";
 
 /** More than a report has that names tens of thousands of partitions. */
 const REPORT_BYTES_MAX = 512 * 1024;
@@ -28,33 +29,40 @@ export class MemberReports {
 
   /** Asks all members that can be reached, and calls back with the reports by node id, after `timeoutMs` at the latest. */
   ask(timeoutMs: number, done: (reports: ReadonlyMap<string, Buffer>) => void): void {
-    const { calls, liveness, self, timers, view } = this.#environment;
-    const reports = new Map([[self.nodeId, this.#describeSelf()]]);
+    const { liveness, self, view } = this.#environment;
+    const own = this.#describeSelf();
     const asked = view.layout.members.filter(
       ({ number }) =>
         number !== self.number && liveness.isAlive(number) && liveness.featuresOf(number) >= FEATURES.reports,
     );
-    if (asked.length === 0) return done(reports);
-    const waiting = new Map<string, number>();
+    const request = (id: number) => ({ type: "report-request", id }) as const;
+    this.gather(asked, request, timeoutMs, (reports) => done(new Map([[self.nodeId, own], ...reports])));
+  }
+
+  /** Sends a request to each member, and calls back with the answers by node id. That of a member that has not answered in time is empty. */
+  gather(
+    members: readonly Member[],
+    request: Parameters<Environment["calls"]["call"]>[2],
+    timeoutMs: number,
+    done: (answers: ReadonlyMap<string, Buffer>) => void,
+  ): void {
+    const { calls, timers } = this.#environment;
+    const answers = new Map<string, Buffer>(members.map(({ nodeId }) => [nodeId, NOTHING]));
+    if (members.length === 0) return done(answers);
+    const callIds: number[] = [];
     const finish = (): void => {
       timer.cancel();
-      for (const id of waiting.values()) calls.cancel(id);
-      done(reports);
+      for (const id of callIds) calls.cancel(id);
+      done(answers);
     };
     const timer = timers.after(timeoutMs, finish);
-    let open = asked.length;
-    for (const { nodeId, number } of asked) {
-      const id = calls.call(
-        number,
-        "report-reply",
-        (callId) => ({ type: "report-request", id: callId }),
-        (reply) => {
-          waiting.delete(nodeId);
-          if (reply !== undefined && reply.bytes.length > 0) reports.set(nodeId, reply.bytes);
+    let open = members.length;
+    for (const { nodeId, number } of members)
+      callIds.push(
+        calls.call(number, "report-reply", request, (reply) => {
+          if (reply !== undefined) answers.set(nodeId, reply.bytes);
           if (--open === 0) finish();
-        },
+        }),
       );
-      waiting.set(nodeId, id);
-    }
   }
 }

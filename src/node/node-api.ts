@@ -347,11 +347,14 @@ export interface NodeApi {
   setDiskLow(isLow: boolean): void;
   /**
    * What each member tells of itself, this node included, by node id. It calls back after `timeoutMs` at the latest; members that
-   * cannot be reached are left out.
+   * cannot be reached are left out, and the report of one that has not answered is empty. A node that does not run has no reports.
    */
   askMembers(timeoutMs: number, done: (reports: ReadonlyMap<string, Buffer>) => void): void;
-  /** The buckets with data on this node, and about how much the cluster has of each. */
-  bucketContents(done: (error: Error | undefined, contents: readonly BucketContents[]) => void): void;
+  /** The buckets with data, and about how much the cluster has of each. Other members have `timeoutMs` to tell of partitions that this node lacks. */
+  bucketContents(
+    timeoutMs: number,
+    done: (error: Error | undefined, contents: readonly BucketContents[]) => void,
+  ): void;
   /** Reads one key from each of its replicas; of a set or a map, the first members or leaves. */
   readCopies(address: KeyAddress, timeoutMs: number, done: (copies: KeyCopies) => void): void;
   /** From now on new operations get DRAINING, and watches end with it; operations in flight go on. */

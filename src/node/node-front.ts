@@ -95,9 +95,10 @@ export abstract class NodeFront implements FrontApi {
     this.started.digest.ask(done);
   }
 
-  bucketContents(...[done]: Parameters<NodeApi["bucketContents"]>): void {
+  bucketContents(...[timeoutMs, done]: Parameters<NodeApi["bucketContents"]>): void {
     if (this.started === undefined) return done(this.noStore, []);
-    this.started.contents.ask((error, contents = []) => done(error, contents));
+    if (this.running === undefined) this.started.contents.askSelf(done);
+    else this.running.contents.ask(timeoutMs, done);
   }
 
   execute(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {

@@ -35,8 +35,8 @@ import { type PeerHello, type Runtime, StoreError } from "../runtime/index.js";
 import { GroupCommit, rangesApartFrom, sketchKey } from "../storage/index.js";
 import { encodeLayout, type Layout, type LayoutView, type Member, viewOf } from "../topology/index.js";
 import { BatchCount } from "./batch-count.js";
-import { type BucketContents, bucketContents } from "./bucket-contents.js";
 import { sealCheckpoint } from "./checkpoint.js";
+import { ClusterContents } from "./cluster-contents.js";
 import { conflictPage } from "./conflicts.js";
 import { DamageReports } from "./damage-reports.js";
 import { digestOf } from "./digest.js";
@@ -91,9 +91,7 @@ export class StartedNode {
   readonly digest = new SharedRead<DigestReport>((done) =>
     digestOf([...this.replicas.values()], (next) => this.inLaterTurn(next), done),
   );
-  readonly contents = new SharedRead<readonly BucketContents[]>((done) =>
-    bucketContents([...this.replicas.values()], this.view.layout.partitionCount, done),
-  );
+  readonly contents: ClusterContents;
   readonly #runtime: Runtime;
   readonly #configured: Layout;
   #peerAddresses: NodeSettings["peerAddressOverrides"];
@@ -185,6 +183,7 @@ export class StartedNode {
     this.#shared = this.#environment(settings);
     this.replicator = new Replicator(this.#shared, settings, opened, this.#count);
     this.reports = new MemberReports(this.#shared, settings.describeSelf ?? (() => Buffer.alloc(0)));
+    this.contents = new ClusterContents(this.#shared, this.reports, this.replicas);
     this.layoutChange = new LayoutChange({
       present: () => this.view.layout,
       configured: this.#configured,
@@ -540,6 +539,7 @@ export class StartedNode {
     if (this.#isOver) return;
     if (message.type === "heartbeat") this.membership.heartbeat(from, message);
     else if (message.type === "report-request") this.reports.serve(from, message.id);
+    else if (message.type === "contents-request") this.contents.serve(from, message.id);
     else this.replicator.receive(from, message);
   }
 

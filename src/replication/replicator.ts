@@ -560,6 +560,7 @@ export class Replicator {
         return this.#environment.calls.reply(from, message);
       case "heartbeat":
       case "report-request":
+      case "contents-request":
       case "credit":
         return;
     }

@@ -156,6 +156,7 @@ function samples(): Samples {
     "disk-low": [{}],
     filling: [{}],
     "report-request": [{ id }],
+    "contents-request": [{ id }],
     "report-reply": [{ id, bytes: data }],
     "audit-request": [{ id, entries: [{ partition, clock: 1, check: 1n }] }],
     "audit-reply": [{ id, unequal: [partition], busy: [partition + 1], cells }],

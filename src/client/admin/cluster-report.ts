@@ -19,6 +19,7 @@ export type RiskKind =
   | "sign-in"
   | "partial-region"
   | "data-lost"
+  | "no-report"
   | "unknown";
 
 /** Something that could cost data, or stop requests. */
@@ -118,6 +119,7 @@ const KINDS: Readonly<Record<admin.RiskKind__Output, RiskKind>> = {
   RISK_KIND_SIGN_IN: "sign-in",
   RISK_KIND_PARTIAL_REGION: "partial-region",
   RISK_KIND_DATA_LOST: "data-lost",
+  RISK_KIND_NO_REPORT: "no-report",
 };
 
 /** @internal */

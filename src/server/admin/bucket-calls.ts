@@ -7,6 +7,9 @@ import { bucketProblem } from "../requests/address-decoding.js";
 import { reportFailure } from "../requests/failure.js";
 import type { UnaryWork } from "../requests/unary-call.js";
 
+/** Other members get half of a call's time to list their buckets, and this much at most. The node lists its own in the rest. */
+const MEMBERS_MS_MAX = 60_000;
+
 interface BucketCallParts {
   readonly node: Pick<HostedNode, "present">;
   readonly audit: Pick<AuditLog, "changed">;
@@ -19,8 +22,8 @@ interface BucketCalls {
 
 export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
   return {
-    ListBuckets: (_request, _remainingMs, answer) =>
-      node.present.bucketContents((error, found) => {
+    ListBuckets: (_request, remainingMs, answer) =>
+      node.present.bucketContents(Math.min(Math.max(0, remainingMs / 2), MEMBERS_MS_MAX), (error, found) => {
         if (error !== undefined) return answer(reportFailure(error));
         const settings = node.present.access?.bucketSettings() ?? new Map();
         const names = new Set([...found.map(({ bucket }) => bucket), ...settings.keys()]);

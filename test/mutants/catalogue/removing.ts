@@ -239,4 +239,28 @@ export const REMOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "silent-member-is-well",
+    rule: "layouts",
+    why: "a member that tells nothing has all of its copies",
+    edits: [
+      {
+        file: "src/server/admin/status/cluster-status.ts",
+        find: "      ...silenceRisks(parts),\n",
+        replace: "      ...silenceRisks(parts).slice(1),\n",
+      },
+    ],
+  },
+  {
+    name: "buckets-of-one-node",
+    rule: "layouts",
+    why: "each node holds a part of each bucket",
+    edits: [
+      {
+        file: "src/node/cluster-contents.ts",
+        find: "if (lacking.length === 0) return [];",
+        replace: "if (lacking.length >= 0) return [];",
+      },
+    ],
+  },
 ];

@@ -204,6 +204,7 @@ export const MESSAGES: { readonly [T in Message["type"]]: fc.Arbitrary<Extract<M
   batches: fc.record({ type: fc.constant("batches"), own: fc.nat(), known: fc.nat() }),
   "disk-low": fc.constant({ type: "disk-low" as const }),
   filling: fc.constant({ type: "filling" as const }),
+  "contents-request": fc.record({ type: fc.constant("contents-request"), id: anyVarint }),
   "report-request": fc.record({ type: fc.constant("report-request"), id: anyVarint }),
   "report-reply": fc.record({ type: fc.constant("report-reply"), id: anyVarint, bytes: anyBytes }),
   moves: fc.record({ type: fc.constant("moves"), version: anyVarint, unfinished: fc.array(anyVarint) }),

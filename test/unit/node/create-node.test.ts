@@ -117,7 +117,7 @@ describe("a node that does not run", () => {
     const { api } = clusterIn("opening").node("eu-1");
     const { tell, told } = telling();
     api.digest(tell);
-    api.bucketContents(tell);
+    api.bucketContents(50, tell);
     api.inspectRows(tell);
     api.unreplicated(tell, tell);
     expect(told).toEqual([OPENING, undefined, OPENING, [], OPENING, [], OPENING]);
@@ -349,7 +349,7 @@ describe("a node that runs", () => {
     const cluster = SimulatedCluster.ready({ ...ALONE, partitions: 2 });
     cluster.put("eu-1", "k", "value");
     const bytes = rowKeyOf("k", DataType.register).length + "value".length;
-    expect(answerOf(cluster, (api, tell) => api.bucketContents(tell))).toEqual([
+    expect(answerOf(cluster, (api, tell) => api.bucketContents(50, tell))).toEqual([
       undefined,
       [{ bucket: "b", type: DataType.register, rows: 1, bytes, isEstimated: false }],
     ]);

@@ -38,6 +38,16 @@ function begin(replicas: readonly PartitionReplica[], pauses: (() => void)[] = [
 }
 
 describe("a digest", () => {
+  it("leaves out a partition that leaves the node while it is read", () => {
+    const f = new ReplicaFixture();
+    f.put(rowKeyOf("a"));
+    f.settle();
+    const told = begin([f.replica]);
+    f.replica.giveUp();
+    f.settle();
+    expect(told).toMatchObject([{ partitions: new Map(), rows: 0 }]);
+  });
+
   it("covers the live rows of each partition, in the order of the partitions, and no tombstones", () => {
     const high = new ReplicaFixture();
     const low = new ReplicaFixture(high.world, 2);

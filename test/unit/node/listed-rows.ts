@@ -45,7 +45,7 @@ export class ListedRows {
         return row;
       },
     };
-    return { partition: 0, rows } as unknown as PartitionReplica;
+    return { partition: 0, isHeld: true, rows } as unknown as PartitionReplica;
   }
 
   /** Answers scans until none is left. */

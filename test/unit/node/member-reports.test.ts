@@ -71,7 +71,7 @@ describe("the reports of members", () => {
     expect(answers).toHaveLength(1);
   });
 
-  it("leave out a member that is too slow, and its call is given up", () => {
+  it("are empty for a member that is too slow, and its call is given up", () => {
     const lab = new Lab({ eu: 3 });
     lab.holds = (_message, from) => from === 2;
     const answers = ask(lab);
@@ -81,7 +81,7 @@ describe("the reports of members", () => {
     expect(lab.node(1).environment.calls.inFlight).toBe(0);
     lab.release();
     lab.runFor(50);
-    expect(answers).toEqual([{ "eu-1": "1", "eu-3": "3" }]);
+    expect(answers).toEqual([{ "eu-1": "1", "eu-2": "", "eu-3": "3" }]);
   });
 
   it("do not wait for a member whose link breaks", () => {
@@ -90,13 +90,13 @@ describe("the reports of members", () => {
     const answers = ask(lab);
     lab.runFor(50);
     lab.breakLink(1, 2);
-    expect(answers).toEqual([{ "eu-1": "1", "eu-3": "3" }]);
+    expect(answers).toEqual([{ "eu-1": "1", "eu-2": "", "eu-3": "3" }]);
   });
 
-  it("leave out a member that tells nothing, or far too much", () => {
+  it("are empty for a member that tells nothing, or far too much", () => {
     const lab = new Lab({ eu: 4 });
     const answers = ask(lab, { texts: { 2: "", 3: "x".repeat(2 * 1024 * 1024) } });
     lab.runFor(50);
-    expect(answers.map((answer) => Object.keys(answer))).toEqual([["eu-1", "eu-4"]]);
+    expect(answers).toEqual([{ "eu-1": "1", "eu-2": "", "eu-3": "", "eu-4": "4" }]);
   });
 });

@@ -160,7 +160,7 @@ export class FakeNode implements NodeApi {
   memberReports = new Map<string, Buffer>();
 
   /** Two buckets. */
-  bucketContents(...[done]: Parameters<NodeApi["bucketContents"]>): void {
+  bucketContents(...[, done]: Parameters<NodeApi["bucketContents"]>): void {
     done(undefined, [
       { bucket: "carts", type: 5, rows: 7, bytes: 70, isEstimated: false },
       { bucket: "users", type: 1, rows: 1_000, bytes: 2 ** 20, isEstimated: true },

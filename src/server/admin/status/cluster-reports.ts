@@ -26,14 +26,19 @@ export function askCluster(
   maxClockDriftMs: number,
   done: (state: ClusterState | Failure) => void,
 ): void {
-  const { reason, state } = node.status();
-  if (state === "RECOVERING" || node.layout.version === 0)
-    return done(failure("NOT_READY", `this node cannot tell of the cluster, so ask another one: ${reason}`));
-  askReports(node, (reports) => {
+  const refuse = (): void => {
+    const { reason } = node.status();
+    done(failure("NOT_READY", `this node cannot tell of the cluster, so ask another one: ${reason}`));
+  };
+  if (node.status().state === "RECOVERING" || node.layout.version === 0) return refuse();
+  node.present.askMembers(REPORTS_MS, (answers) => {
+    if (!answers.has(self)) return refuse();
+    const reports = reportsOf(answers);
+    const silent = new Set([...answers.keys()].filter((nodeId) => !reports.has(nodeId)));
     const heard = node.status().peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : []));
     const heardByOthers = [...reports.values()].flatMap(({ hears }) => hears);
     const alive = new Set([self, ...heard, ...reports.keys(), ...heardByOthers]);
-    done(clusterStateOf({ layout: node.layout, alive, reports, maxClockDriftMs, nowMs: Date.now() }));
+    done(clusterStateOf({ layout: node.layout, alive, reports, silent, maxClockDriftMs, nowMs: Date.now() }));
   });
 }
 

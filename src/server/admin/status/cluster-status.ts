@@ -6,7 +6,7 @@
 import { hasTakenOver, type Layout, type LayoutView, type Member, viewOf } from "../../../topology/index.js";
 import { authorityWarning } from "../../config/certificate-faults.js";
 import { awaitedIds } from "./awaited-members.js";
-import { linkRisks, trustRisks } from "./link-risks.js";
+import { linkRisks, silenceRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
 import type { ClusterParts, Risk } from "./risk.js";
 import { signInRisks } from "./sign-in-risks.js";
@@ -59,6 +59,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...trustRisks(parts),
       ...delayRisks(holding, parts),
       ...linkRisks(parts),
+      ...silenceRisks(parts),
       ...moveRisks(view, parts),
     ],
     regions: copies.map((each) => ({

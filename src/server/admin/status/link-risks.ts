@@ -38,6 +38,14 @@ export function linkRisks({ alive, layout, reports }: ClusterParts): Risk[] {
   return [{ kind: "RISK_KIND_NO_LINK", message }];
 }
 
+/** A member counts as alive for some seconds after it has stalled. Without its report, nobody knows whether it is still being filled. */
+export function silenceRisks({ alive, silent }: ClusterParts): Risk[] {
+  const ids = [...silent].filter((nodeId) => alive.has(nodeId));
+  if (ids.length === 0) return [];
+  const message = `no answer in time from ${someOf(ids)}, so the state of the copies there is not known: stop no other node, and ask again`;
+  return [{ kind: "RISK_KIND_NO_REPORT", message }];
+}
+
 function someOf(names: readonly string[]): string {
   const rest = names.length - NAMED_MAX;
   return `${names.slice(0, NAMED_MAX).join(", ")}${rest > 0 ? ` (and ${rest} more)` : ""}`;

@@ -8,6 +8,8 @@ export interface ClusterParts {
   /** The ids of members that some member hears which can be asked. */
   readonly alive: ReadonlySet<string>;
   readonly reports: ReadonlyMap<string, MemberReport>;
+  /** The ids of members that were asked for a report, and have sent none in time. */
+  readonly silent: ReadonlySet<string>;
   /** The most that a clock may be wrong. */
   readonly maxClockDriftMs: number;
   readonly nowMs: number;

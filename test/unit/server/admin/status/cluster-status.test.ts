@@ -47,6 +47,7 @@ function statusOf(
     layout,
     alive: new Set(alive),
     reports: new Map(alive.map((nodeId) => [nodeId, { ...WELL, hears: alive, ...reports[nodeId] }])),
+    silent: new Set(),
     maxClockDriftMs: 500,
     nowMs: NOW_MS,
   });

@@ -62,6 +62,10 @@ export const RiskKind = {
    * Since its start, a node has found damage in data of which there was no other copy.
    */
   RISK_KIND_DATA_LOST: 'RISK_KIND_DATA_LOST',
+  /**
+   * A member that counts as alive has not told in time how it is.
+   */
+  RISK_KIND_NO_REPORT: 'RISK_KIND_NO_REPORT',
 } as const;
 
 export type RiskKind =
@@ -142,5 +146,10 @@ export type RiskKind =
    */
   | 'RISK_KIND_DATA_LOST'
   | 15
+  /**
+   * A member that counts as alive has not told in time how it is.
+   */
+  | 'RISK_KIND_NO_REPORT'
+  | 16
 
 export type RiskKind__Output = typeof RiskKind[keyof typeof RiskKind]
