@@ -16,7 +16,13 @@ export {
   type AdminRepairOptions,
   connectAdmin,
 } from "./admin/admin.js";
-export type { BucketAdmin, BucketContents, BucketInfo, BucketSettings } from "./admin/bucket-admin.js";
+export type {
+  BucketAdmin,
+  BucketContents,
+  BucketInfo,
+  BucketSettings,
+  BucketSurvey,
+} from "./admin/bucket-admin.js";
 export type { AdminCallOptions } from "./admin/call-options.js";
 export type {
   ClusterStatus,

@@ -4,21 +4,27 @@
  */
 import { ByteReader, type ByteWriter, CodecError, FEATURES, written } from "../codec/index.js";
 import { DataType } from "../crdt/index.js";
-import type { PartitionReplica } from "../replica/index.js";
+import { mayCoordinate, type PartitionReplica } from "../replica/index.js";
 import type { Environment } from "../replication/index.js";
 import type { Member } from "../topology/index.js";
 import { BUCKETS_MAX, type BucketContents, bucketContents } from "./bucket-contents.js";
 import type { MemberReports } from "./member-reports.js";
 import { SharedRead } from "./shared-read.js";
 
+/** The buckets that have data. */
+export interface FoundBuckets {
+  readonly contents: readonly BucketContents[];
+  /** The number of partitions that no node has searched. Buckets may be missing unless it is 0. */
+  readonly partitionsUnsearched: number;
+}
+
 /** What one node has found. Its rows and bytes are estimates for the whole cluster. */
 interface Search {
-  /** How many partitions the node has searched. */
-  readonly partitions: number;
+  readonly partitions: readonly number[];
   readonly contents: readonly BucketContents[];
 }
 
-type Done = (error: Error | undefined, contents: readonly BucketContents[]) => void;
+type Done = (error: Error | undefined, found: FoundBuckets | undefined) => void;
 
 /** Name, type, rows and bytes take one byte or more each. */
 const ENTRY_BYTES_MIN = 4;
@@ -29,8 +35,9 @@ export class ClusterContents {
   readonly #replicas: ReadonlyMap<number, PartitionReplica>;
   readonly #own = new SharedRead<Search>((done) => {
     const replicas = this.#filledReplicas();
+    const partitions = replicas.map(({ partition }) => partition);
     bucketContents(replicas, this.#environment.view.layout.partitionCount, (error, contents) =>
-      done(error, { partitions: replicas.length, contents }),
+      done(error, { partitions, contents }),
     );
   });
 
@@ -44,20 +51,29 @@ export class ClusterContents {
     this.#replicas = replicas;
   }
 
-  /** Calls back with what this node has, and what the members have that answer within `timeoutMs`. */
+  /** Asks the own region, and then the others, for as long as partitions are left. Each of the two has half of `timeoutMs` to answer. */
   ask(timeoutMs: number, done: Done): void {
-    const request = (id: number) => ({ type: "contents-request", id }) as const;
-    this.#reports.gather(this.#membersToAsk(), request, timeoutMs, (answers) => {
-      const others = [...answers.values()].flatMap((bytes) => decodeSearch(bytes) ?? []);
-      this.askSelf(done, others);
-    });
+    const { region } = this.#environment.self;
+    this.#askMembers(
+      (member) => member.region === region,
+      [],
+      timeoutMs / 2,
+      (near) =>
+        this.#askMembers(
+          (member) => member.region !== region,
+          near,
+          timeoutMs / 2,
+          (all) => this.askSelf(done, all),
+        ),
+    );
   }
 
-  /** Like `ask`, for a node that asks nobody. */
+  /** Like `ask`, for a node that asks nobody any more. */
   askSelf(done: Done, others: readonly Search[] = []): void {
     this.#own.ask((error, own) => {
-      if (error !== undefined || own === undefined) done(error, []);
-      else done(undefined, others.length === 0 ? own.contents : joined([own, ...others]));
+      if (error !== undefined || own === undefined) return done(error, undefined);
+      const contents = others.length === 0 ? own.contents : joined([own, ...others]);
+      done(undefined, { contents, partitionsUnsearched: this.#countLeft(own.partitions, others) });
     });
   }
 
@@ -71,41 +87,48 @@ export class ClusterContents {
     });
   }
 
-  /** A replica that is still being filled would make the buckets look smaller. */
-  #filledReplicas(): PartitionReplica[] {
-    return [...this.#replicas.values()].filter(({ doubt }) => doubt?.cause !== "empty");
+  /** Calls back with `known` and the searches of these members. It asks nobody if no partition is left. */
+  #askMembers(
+    isMeant: (member: Member) => boolean,
+    known: readonly Search[],
+    timeoutMs: number,
+    done: (searches: readonly Search[]) => void,
+  ): void {
+    const { liveness, self, view } = this.#environment;
+    const own = this.#filledReplicas().map(({ partition }) => partition);
+    if (this.#countLeft(own, known) === 0) return done(known);
+    const isAble = ({ number }: Member): boolean =>
+      number !== self.number && liveness.isAlive(number) && liveness.featuresOf(number) >= FEATURES.contents;
+    const request = (id: number) => ({ type: "contents-request", id }) as const;
+    this.#reports.gather(view.layout.members.filter(isMeant).filter(isAble), request, timeoutMs, (answers) =>
+      done([...known, ...[...answers.values()].flatMap((bytes) => decodeSearch(bytes) ?? [])]),
+    );
   }
 
-  /** Nobody if this node has all partitions, and otherwise its region if that has them all within reach. */
-  #membersToAsk(): Member[] {
-    const { liveness, self, view } = this.#environment;
-    const { members, partitionCount } = view.layout;
-    const own = new Set(this.#filledReplicas().map(({ partition }) => partition));
-    const lacking = Array.from({ length: partitionCount }, (_, at) => at).filter((at) => !own.has(at));
-    if (lacking.length === 0) return [];
-    const able = members.filter(
-      ({ number }) =>
-        number !== self.number &&
-        liveness.isAlive(number) &&
-        liveness.featuresOf(number) >= FEATURES.contents,
+  #countLeft(own: readonly number[], others: readonly Search[]): number {
+    const { partitionCount } = this.#environment.view.layout;
+    const searched = [...own, ...others.flatMap(({ partitions }) => partitions)];
+    return partitionCount - new Set(searched.filter((partition) => partition < partitionCount)).size;
+  }
+
+  /** A replica that is still being filled would make the buckets look smaller. */
+  #filledReplicas(): PartitionReplica[] {
+    const { replicaPeers } = this.#environment;
+    return [...this.#replicas.values()].filter(({ doubt, partition }) =>
+      mayCoordinate(doubt, replicaPeers(partition)),
     );
-    const near = able.filter(({ region }) => region === self.region);
-    const isNearEnough = lacking.every((partition) =>
-      near.some(({ number }) => view.isVoter(partition, number)),
-    );
-    return isNearEnough ? near : able;
   }
 }
 
 /** The mean of the estimates. Each one counts by the partitions that it rests on, also where it has not found the bucket. */
 function joined(searches: readonly Search[]): BucketContents[] {
-  const searched = searches.reduce((sum, { partitions }) => sum + partitions, 0);
+  const searched = searches.reduce((sum, { partitions }) => sum + partitions.length, 0);
   const sums = new Map<string, BucketContents>();
   for (const { contents, partitions } of searches)
     for (const { bucket, bytes, rows, type } of contents) {
       const name = `${type}/${bucket}`;
       const sum = sums.get(name) ?? { bytes: 0, rows: 0 };
-      const weight = partitions / Math.max(1, searched);
+      const weight = partitions.length / Math.max(1, searched);
       const added = { rows: sum.rows + rows * weight, bytes: sum.bytes + bytes * weight };
       if (sums.has(name) || sums.size < BUCKETS_MAX)
         sums.set(name, { bucket, type, ...added, isEstimated: true });
@@ -116,7 +139,8 @@ function joined(searches: readonly Search[]): BucketContents[] {
 }
 
 function writeSearch(writer: ByteWriter, { contents, partitions }: Search): void {
-  writer.varint(partitions);
+  writer.varint(partitions.length);
+  for (const partition of partitions) writer.varint(partition);
   writer.varint(contents.length);
   for (const { bucket, bytes, rows, type } of contents) {
     writer.bytes(Buffer.from(bucket));
@@ -130,7 +154,7 @@ function writeSearch(writer: ByteWriter, { contents, partitions }: Search): void
 function decodeSearch(encoded: Buffer): Search | undefined {
   try {
     const reader = new ByteReader(encoded);
-    const partitions = reader.varint();
+    const partitions = Array.from({ length: reader.count(1) }, () => reader.varint());
     const contents: BucketContents[] = [];
     for (let left = reader.count(ENTRY_BYTES_MIN); left > 0; left--) {
       const [bucket, number] = [reader.bytes().toString(), reader.uint8()];

@@ -24,7 +24,7 @@ import {
   type WatchPlan,
 } from "../replication/index.js";
 import type { Layout, LayoutEdit, Newcomer } from "../topology/index.js";
-import type { BucketContents } from "./bucket-contents.js";
+import type { FoundBuckets } from "./cluster-contents.js";
 import type { KeyCopies } from "./replica-copies.js";
 
 /** When a batch counts as durable. `always`: flushed before anything that it holds leaves the node. */
@@ -353,7 +353,7 @@ export interface NodeApi {
   /** The buckets with data, and about how much the cluster has of each. Other members have `timeoutMs` to tell of partitions that this node lacks. */
   bucketContents(
     timeoutMs: number,
-    done: (error: Error | undefined, contents: readonly BucketContents[]) => void,
+    done: (error: Error | undefined, found: FoundBuckets | undefined) => void,
   ): void;
   /** Reads one key from each of its replicas; of a set or a map, the first members or leaves. */
   readCopies(address: KeyAddress, timeoutMs: number, done: (copies: KeyCopies) => void): void;

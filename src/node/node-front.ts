@@ -96,7 +96,7 @@ export abstract class NodeFront implements FrontApi {
   }
 
   bucketContents(...[timeoutMs, done]: Parameters<NodeApi["bucketContents"]>): void {
-    if (this.started === undefined) return done(this.noStore, []);
+    if (this.started === undefined) return done(this.noStore, undefined);
     if (this.running === undefined) this.started.contents.askSelf(done);
     else this.running.contents.ask(timeoutMs, done);
   }

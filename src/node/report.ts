@@ -112,13 +112,13 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
  * @param counts whether the replica of a member that is reached counts
  */
 function partitionsWithoutQuorum(
-  { membership, replicas, self, view }: StartedNode,
+  { membership, replicas, replicator, self, view }: StartedNode,
   counts: (partition: number, member: number) => boolean,
 ): number {
   const needed = membersNeeded(view, self.region).map(({ number }) => number);
   const reached = needed.filter((number) => number === self.number || membership.isAlive(number));
-  // This is asked several times a second, and nearly always everybody is there.
-  if (reached.length === needed.length) return 0;
+  // This is asked several times a second, and nearly always everybody is there, and sure of its data.
+  if (reached.length === needed.length && !reached.some((member) => replicator.hasDoubt(member))) return 0;
   // There may be 65,536 partitions, and in most of them all count.
   const all = new Set(reached);
   const votersOf = (partition: number): ReadonlySet<number> =>
@@ -159,8 +159,9 @@ function writeProblemOf(node: StartedNode): string {
       .flatMap(({ nodeId, number }) => (isMeant(number) ? [nodeId] : []))
       .join(", ");
   const away = namesOf((member) => member !== self.number && !membership.isAlive(member));
+  const absent = away === "" ? "" : `; not reached: ${away}`;
   const filling = doubting.size === 0 ? "" : `; being filled: ${namesOf((member) => doubting.has(member))}`;
-  return `${lacking} of ${replicas.size} partitions have too few replicas for LOCAL_QUORUM; not reached: ${away}${filling}`;
+  return `${lacking} of ${replicas.size} partitions have too few replicas for LOCAL_QUORUM${absent}${filling}`;
 }
 
 /**

@@ -346,6 +346,12 @@ export class Replicator {
     return this.#statements.get(peer, partition)?.isInDoubt === true;
   }
 
+  /** Whether a member may have a replica in doubt: this node, or a peer that has said so on the present link. */
+  hasDoubt(member: number): boolean {
+    const { partitionsInDoubt, self } = this.#environment;
+    return member === self.number ? partitionsInDoubt().length > 0 : this.#statements.hasDoubt(member);
+  }
+
   /** Whether a member is heard, or is this node. */
   isHere(member: number): boolean {
     const { liveness, self } = this.#environment;

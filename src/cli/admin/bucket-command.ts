@@ -1,6 +1,12 @@
 /** `atoll bucket`: lists buckets with their sizes, changes how they are kept, and drops them. */
 import { Command, Option } from "commander";
-import type { BucketAdmin, BucketInfo, BucketSettings, ConsistencyLevel } from "../../client/index.js";
+import type {
+  BucketAdmin,
+  BucketInfo,
+  BucketSettings,
+  BucketSurvey,
+  ConsistencyLevel,
+} from "../../client/index.js";
 import {
   ANY_NODE,
   addEndpointOptions,
@@ -32,7 +38,8 @@ const FIELDS = {
 
 const HELP = `
 Buckets need not be made: the first write does. Settings hold for the whole cluster at once, and win over the configuration files of the
-nodes. With --json: {buckets: [{name, contents: [{type, rows, bytes, isEstimated}], settings}]}.`;
+nodes. With --json: {buckets: [{name, contents: [{type, rows, bytes, isEstimated}], settings}], partitionsUnsearched}. Buckets may be missing
+unless the last is 0.`;
 
 interface AlterFlags {
   readonly ttl?: number | "never";
@@ -66,9 +73,10 @@ export function bucketCommand(): Command {
     undefined,
     ANY_NODE,
   ).action(async (name: string, options: EndpointOptions) => {
-    const found = (await bucketsOf(options)).filter((bucket) => bucket.name === name);
-    if (found.length === 0) throw noBucket(name);
-    show(options, found);
+    const { buckets, partitionsUnsearched } = await bucketsOf(options);
+    const found = buckets.filter((bucket) => bucket.name === name);
+    if (found.length === 0) throw noBucket(name, partitionsUnsearched);
+    show(options, { buckets: found, partitionsUnsearched });
   });
 
   addEndpointOptions(
@@ -117,8 +125,8 @@ export function bucketCommand(): Command {
   return command;
 }
 
-function bucketsOf(options: EndpointOptions): Promise<readonly BucketInfo[]> {
-  return withAnyAdmin(options, (admin) => admin.buckets.list({ timeoutMs: options.timeout }));
+function bucketsOf(options: EndpointOptions): Promise<BucketSurvey> {
+  return withAnyAdmin(options, (admin) => admin.buckets.survey({ timeoutMs: options.timeout }));
 }
 
 /** @throws CommandFailure for flags that name nothing, or contradict each other */
@@ -176,19 +184,29 @@ async function isUnknown(bucket: string, options: RoutingOptions): Promise<boole
   const [endpoint] = endpointsOf(options);
   if (endpoint === undefined) return false;
   try {
-    const buckets = await withAdmin(endpoint, options, (admin) =>
-      admin.buckets.list({ timeoutMs: options.timeout }),
+    const { buckets, partitionsUnsearched } = await withAdmin(endpoint, options, (admin) =>
+      admin.buckets.survey({ timeoutMs: options.timeout }),
     );
-    return buckets.every(({ name }) => name !== bucket);
+    return partitionsUnsearched === 0 && buckets.every(({ name }) => name !== bucket);
   } catch (error) {
     if (error instanceof CommandFailure) return false;
     throw error;
   }
 }
 
-function show(options: EndpointOptions, buckets: readonly BucketInfo[]): void {
-  if (options.json === true) return printDocument({ buckets });
-  process.stdout.write(`${bucketsText(buckets)}\n`);
+function show(options: EndpointOptions, survey: BucketSurvey): void {
+  if (options.json === true) return printDocument({ ...survey });
+  process.stdout.write(`${surveyText(survey)}\n`);
+}
+
+export function surveyText({ buckets, partitionsUnsearched }: BucketSurvey): string {
+  if (partitionsUnsearched === 0) return bucketsText(buckets);
+  const warning = `buckets may be missing: ${unsearchedText(partitionsUnsearched)}`;
+  return buckets.length === 0 ? warning : `${bucketsText(buckets)}\n\n${warning}`;
+}
+
+function unsearchedText(partitions: number): string {
+  return `no replica of ${counted(partitions, "partition")} has answered`;
 }
 
 const COLUMNS = [
@@ -226,7 +244,12 @@ function settingsText({ conflictLog, consistency, order, siblings, ttlMs }: Buck
   return parts.length === 0 ? "as configured" : parts.join(", ");
 }
 
-function noBucket(name: string): CommandFailure {
+function noBucket(name: string, partitionsUnsearched: number): CommandFailure {
+  if (partitionsUnsearched > 0) {
+    const message = `no bucket ${name} was found, but ${unsearchedText(partitionsUnsearched)}`;
+    const advice = '"atoll admin status" says which nodes are away.';
+    return new CommandFailure({ exitCode: EXIT.unavailable, code: "UNAVAILABLE", message, advice });
+  }
   const message = `there is no bucket ${name} with data or settings`;
   return new CommandFailure({ exitCode: EXIT.notFound, code: "NOT_FOUND", message });
 }

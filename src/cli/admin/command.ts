@@ -124,8 +124,8 @@ expired, dropped, copiesHeld}]}.`;
 const REPAIR_HELP = `
 Nodes compare and repair their replicas all the time; this command does it at once. It counts the rows of the node that was
 asked, since its peers repair their own: repaired rows differed from a peer's, healed rows had failed their checksum.
-Exits with 4 when a peer could not be reached. With --json: {partitionsCompared, partitionsDiffering, rowsRepaired, rowsHealed,
-nodesMissed}.`;
+Exits with 4 when a peer could not be reached, or a partition could not be compared with it. With --json: {partitionsCompared,
+partitionsDiffering, rowsRepaired, rowsHealed, nodesMissed}.`;
 
 const DIGEST_HELP = `
 With several endpoints, the nodes are compared by the partitions that they share. Exits with 1 when they differ.

@@ -209,7 +209,7 @@ export function repairText(outcome: RepairOutcome): string {
     ["differed", wholeNumber(outcome.partitionsDiffering)],
     ["rows repaired", wholeNumber(outcome.rowsRepaired)],
     ["rows healed", wholeNumber(outcome.rowsHealed)],
-    ...(nodesMissed.length === 0 ? [] : [["not reached", nodesMissed.join(", ")] as [string, string]]),
+    ...(nodesMissed.length === 0 ? [] : [["incomplete with", nodesMissed.join(", ")] as [string, string]]),
   ]).join("\n");
 }
 

@@ -39,6 +39,13 @@ export interface BucketInfo {
   readonly settings: BucketSettings;
 }
 
+/** The buckets that a node has found. */
+export interface BucketSurvey {
+  readonly buckets: readonly BucketInfo[];
+  /** Partitions of which no replica has answered. Buckets may be missing unless this is 0. */
+  readonly partitionsUnsearched: number;
+}
+
 type Send = <Reply>(
   options: AdminCallOptions,
   send: (options: GrpcCallOptions, done: requestCallback<Reply>) => ClientUnaryCall,
@@ -66,10 +73,15 @@ export class BucketAdmin {
 
   /** The buckets with data or settings, by name. Of large ones, the size is estimated. */
   async list(options: AdminCallOptions = {}): Promise<readonly BucketInfo[]> {
-    const { buckets } = await this.#send<admin.ListBucketsResponse__Output>(options, (callOptions, done) =>
+    return (await this.survey(options)).buckets;
+  }
+
+  /** Like `list`, and tells whether buckets may be missing, because some partitions could not be searched. */
+  async survey(options: AdminCallOptions = {}): Promise<BucketSurvey> {
+    const reply = await this.#send<admin.ListBucketsResponse__Output>(options, (callOptions, done) =>
       this.#stub.listBuckets({}, callOptions, done),
     );
-    return buckets.map(({ contents, name, settings }) => ({
+    const buckets = reply.buckets.map(({ contents, name, settings }) => ({
       name,
       contents: contents.map(({ bytes, isEstimated, rows, type }) => ({
         type: typeNamed(type),
@@ -79,6 +91,7 @@ export class BucketAdmin {
       })),
       settings: settingsOf(settings),
     }));
+    return { buckets, partitionsUnsearched: reply.partitionsUnsearched };
   }
 
   /** Changes settings for the whole cluster. `undefined` puts one back to what the configuration of the nodes says. */

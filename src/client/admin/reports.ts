@@ -176,7 +176,7 @@ export interface RepairProgress {
   readonly rowsHealed: number;
   /** Partitions that differed from a peer's. */
   readonly partitionsDiffering: number;
-  /** Peers that were not there, or did not answer to the end. */
+  /** Peers that were not there, did not answer to the end, or share a partition that could not be compared. */
   readonly nodesMissed: readonly string[];
 }
 

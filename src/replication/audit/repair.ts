@@ -8,6 +8,7 @@ import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import type { Audit } from "./audit.js";
 import type { Scrubber } from "./scrubber.js";
+import { isAuditable } from "./service.js";
 
 /** Each time with one peer: what one does not finish the next goes on with. */
 const SESSIONS_MAX = 1_000;
@@ -22,7 +23,7 @@ interface RepairProgress {
   /** Rows of this node that had failed their checksum and are whole again, since the repair began. */
   readonly rowsHealed: number;
   readonly partitionsDiffering: number;
-  /** Ids of peers that were not there, or did not answer to the end. */
+  /** Ids of peers that were not there, did not answer to the end, or share a partition that could not be compared. */
   readonly nodesMissed: readonly string[];
 }
 
@@ -117,6 +118,8 @@ export class Repair {
       if (!result.isComplete || sessionsLeft === 0) return done();
       if (result.repaired > 0) return again(isForced, sessionsLeft - 1);
       if (result.busy.length > 0 && !isForced) return again(true, sessionsLeft - 1);
+      // What is left out even now has a replica that is in doubt, here or there, or whose sketch is still being built.
+      if (result.busy.length > 0 || !this.#audit.sharedWith(peer).every(isAuditable)) this.#missed.add(peer);
       done();
     });
     if (!isBegun) again(isForced, sessionsLeft);

@@ -17,18 +17,29 @@ export interface Statement {
 
 export class Statements {
   readonly #byPeer = new Map<number, Map<number, Statement>>();
+  /** By peer, the partitions whose statements say so. */
+  readonly #inDoubt = new Map<number, Set<number>>();
 
   get(peer: number, partition: number): Statement | undefined {
     return this.#byPeer.get(peer)?.get(partition);
+  }
+
+  /** Whether the peer has said of any replica that it is in doubt. */
+  hasDoubt(peer: number): boolean {
+    return (this.#inDoubt.get(peer)?.size ?? 0) > 0;
   }
 
   set(peer: number, partition: number, statement: Statement): void {
     const statements = this.#byPeer.get(peer) ?? new Map<number, Statement>();
     this.#byPeer.set(peer, statements);
     statements.set(partition, statement);
+    if (statement.isInDoubt)
+      this.#inDoubt.set(peer, (this.#inDoubt.get(peer) ?? new Set<number>()).add(partition));
+    else this.#inDoubt.get(peer)?.delete(partition);
   }
 
   peerDown(peer: number): void {
     this.#byPeer.delete(peer);
+    this.#inDoubt.delete(peer);
   }
 }

@@ -24,13 +24,14 @@ export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
   return {
     ListBuckets: (_request, remainingMs, answer) =>
       node.present.bucketContents(Math.min(Math.max(0, remainingMs / 2), MEMBERS_MS_MAX), (error, found) => {
-        if (error !== undefined) return answer(reportFailure(error));
+        if (error !== undefined || found === undefined) return answer(reportFailure(error));
         const settings = node.present.access?.bucketSettings() ?? new Map();
-        const names = new Set([...found.map(({ bucket }) => bucket), ...settings.keys()]);
+        const names = new Set([...found.contents.map(({ bucket }) => bucket), ...settings.keys()]);
         answer({
+          partitionsUnsearched: found.partitionsUnsearched,
           buckets: [...names].sort().map((name) => ({
             name,
-            contents: found
+            contents: found.contents
               .filter(({ bucket }) => bucket === name)
               .map(({ bucket: _, type, ...contents }) => ({ ...contents, type: type as kv.DataType })),
             settings: { ...settings.get(name) },

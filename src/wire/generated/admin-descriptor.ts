@@ -1490,6 +1490,10 @@ export const descriptor = `{
            "rule": "repeated",
            "type": "Bucket",
            "id": 1
+          },
+          "partitionsUnsearched": {
+           "type": "uint32",
+           "id": 2
           }
          }
         },

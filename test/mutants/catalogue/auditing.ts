@@ -139,4 +139,16 @@ export const AUDITING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "left-out-is-compared",
+    rule: "14",
+    why: "a peer that has answered has compared all partitions",
+    edits: [
+      {
+        file: "src/replication/audit/repair.ts",
+        find: "if (result.busy.length > 0 || !this",
+        replace: "if (result.busy.length < 0 || !this",
+      },
+    ],
+  },
 ];

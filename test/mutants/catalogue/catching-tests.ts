@@ -65,6 +65,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "rows-keep-their-size": { file: "test/unit/replication/reads/scan.test.ts" },
   "silent-member-is-well": { file: "test/unit/server/admin/status/cluster-reports.test.ts" },
   "buckets-of-one-node": { file: "test/unit/node/cluster-contents.test.ts" },
+  "alive-is-able-to-vote": { file: "test/unit/node/report.test.ts" },
+  "left-out-is-compared": { file: "test/unit/replication/audit/repair.test.ts" },
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },

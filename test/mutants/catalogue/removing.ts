@@ -258,8 +258,20 @@ export const REMOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/cluster-contents.ts",
-        find: "if (lacking.length === 0) return [];",
-        replace: "if (lacking.length >= 0) return [];",
+        find: "if (this.#countLeft(own, known) === 0) return done(known);",
+        replace: "if (this.#countLeft(own, known) >= 0) return done(known);",
+      },
+    ],
+  },
+  {
+    name: "alive-is-able-to-vote",
+    rule: "layouts",
+    why: "a quorum is there if all nodes are",
+    edits: [
+      {
+        file: "src/node/report.ts",
+        find: " && !reached.some((member) => replicator.hasDoubt(member))",
+        replace: " && replicator !== undefined",
       },
     ],
   },

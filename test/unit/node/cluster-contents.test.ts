@@ -1,6 +1,6 @@
 /** Each node lists the buckets of the whole cluster, whichever partitions it holds. */
 import { afterEach, beforeEach, expect, it } from "vitest";
-import type { BucketContents } from "../../../src/node/bucket-contents.js";
+import type { FoundBuckets } from "../../../src/node/cluster-contents.js";
 import { putOf, SimulatedCluster } from "../../../src/simulator/index.js";
 
 const SMALL = Array.from({ length: 20 }, (_, at) => `small-${10 + at}`);
@@ -17,13 +17,13 @@ function put(bucket: string, key: string): void {
 }
 
 /** The list that is returned gets the answer. */
-function ask(nodeId: string): (readonly BucketContents[] | Error)[] {
-  const told: (readonly BucketContents[] | Error)[] = [];
-  cluster.node(nodeId).api.bucketContents(TIMEOUT_MS, (error, contents) => told.push(error ?? contents));
+function ask(nodeId: string): (FoundBuckets | Error | undefined)[] {
+  const told: (FoundBuckets | Error | undefined)[] = [];
+  cluster.node(nodeId).api.bucketContents(TIMEOUT_MS, (error, found) => told.push(error ?? found));
   return told;
 }
 
-function contentsAt(nodeId: string): readonly BucketContents[] {
+function foundAt(nodeId: string): FoundBuckets {
   const told = ask(nodeId);
   cluster.runFor(2 * TIMEOUT_MS);
   const [answer] = told;
@@ -42,7 +42,7 @@ afterEach(() => cluster.stopAll());
 
 it("names the buckets of which the node holds nothing, with their sizes", () => {
   for (const { member } of cluster.nodes)
-    expect(contentsAt(member.nodeId).map(({ bucket, rows }) => [bucket, rows])).toEqual([
+    expect(foundAt(member.nodeId).contents.map(({ bucket, rows }) => [bucket, rows])).toEqual([
       ["large", LARGE_KEYS],
       ...SMALL.map((bucket) => [bucket, 1]),
     ]);
@@ -50,7 +50,25 @@ it("names the buckets of which the node holds nothing, with their sizes", () => 
 
 it("names all buckets while a member is down", () => {
   cluster.stop(cluster.node("eu-2"));
-  expect(contentsAt("eu-1").map(({ bucket }) => bucket)).toEqual(["large", ...SMALL]);
+  expect(foundAt("eu-1").contents.map(({ bucket }) => bucket)).toEqual(["large", ...SMALL]);
+});
+
+it("counts the partitions of which no replica has answered", () => {
+  expect(foundAt("eu-1").partitionsUnsearched).toBe(0);
+  const others = cluster.nodes.slice(1);
+  for (const { host } of others) host.pause();
+  expect(foundAt("eu-1").partitionsUnsearched).toBe(32 - cluster.view.partitionsOf(1).length);
+  for (const { host } of others) host.resume();
+});
+
+it("asks another region for the partitions that its own cannot search", () => {
+  cluster.stopAll();
+  cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 2, replicas: 1, partitions: 32 });
+  for (const bucket of SMALL) put(bucket, "k");
+  cluster.runFor(1_000);
+  cluster.stop(cluster.node("eu-2"));
+  const { contents, partitionsUnsearched } = foundAt("eu-1");
+  expect([contents.map(({ bucket }) => bucket), partitionsUnsearched]).toEqual([SMALL, 0]);
 });
 
 it("answers if the node stops while it waits for the others", () => {

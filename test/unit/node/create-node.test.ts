@@ -120,7 +120,7 @@ describe("a node that does not run", () => {
     api.bucketContents(50, tell);
     api.inspectRows(tell);
     api.unreplicated(tell, tell);
-    expect(told).toEqual([OPENING, undefined, OPENING, [], OPENING, [], OPENING]);
+    expect(told).toEqual([OPENING, undefined, OPENING, undefined, OPENING, [], OPENING]);
   });
 });
 
@@ -351,7 +351,10 @@ describe("a node that runs", () => {
     const bytes = rowKeyOf("k", DataType.register).length + "value".length;
     expect(answerOf(cluster, (api, tell) => api.bucketContents(50, tell))).toEqual([
       undefined,
-      [{ bucket: "b", type: DataType.register, rows: 1, bytes, isEstimated: false }],
+      {
+        contents: [{ bucket: "b", type: DataType.register, rows: 1, bytes, isEstimated: false }],
+        partitionsUnsearched: 0,
+      },
     ]);
     expect(answerOf(cluster, (api, tell) => api.inspectRows(tell))).toMatchObject([
       undefined,

@@ -122,6 +122,7 @@ function nodeIn(condition: Condition): StartedNode {
       isSound: () => true,
       countPartitionsBehind: () => 0,
       isInDoubt: (partition: number, number: number) => partition === 0 && number === condition.doubting,
+      hasDoubt: (number: number) => (number === 1 ? doubts.length > 0 : number === condition.doubting),
       catchUp: { report: () => NO_CATCH_UP },
       stability: { purgeBlockers: [{ member: 2, blockingMs: 5, partitions: 1 }] },
       reclaimer: { backlog: { rows: 8, blockers: [{ member: 99, blockingMs: 6, partitions: 2 }] } },
@@ -232,6 +233,12 @@ describe("the status of a node", () => {
       partitionsInDoubt: [0, 1],
     });
     expect(statusOf(nodeIn({ doubting: 2 }), false).writeProblem).toBe("");
+  });
+
+  it("takes no writes while too many replicas are being filled, although all nodes are there", () => {
+    expect(statusOf(nodeIn({ doubting: 2, doubts: [FILLED] }), false).writeProblem).toBe(
+      "1 of 3 partitions have too few replicas for LOCAL_QUORUM; being filled: n1, n2",
+    );
   });
 
   it("names the partitions that are no copy yet", () =>

@@ -161,10 +161,11 @@ export class FakeNode implements NodeApi {
 
   /** Two buckets. */
   bucketContents(...[, done]: Parameters<NodeApi["bucketContents"]>): void {
-    done(undefined, [
+    const contents = [
       { bucket: "carts", type: 5, rows: 7, bytes: 70, isEstimated: false },
       { bucket: "users", type: 1, rows: 1_000, bytes: 2 ** 20, isEstimated: true },
-    ]);
+    ] as const;
+    done(undefined, { contents, partitionsUnsearched: 0 });
   }
 
   /** On its only replica. */

@@ -1,6 +1,6 @@
 /** What `bucket alter` makes of its flags, before it asks a node. */
 import { expect, it } from "vitest";
-import { bucketCommand, settingsOf } from "../../../../src/cli/admin/bucket-command.js";
+import { bucketCommand, settingsOf, surveyText } from "../../../../src/cli/admin/bucket-command.js";
 
 it("changes what is named, and puts back what is to be reset", () => {
   expect(settingsOf({ ttl: 5_000, order: "on", reset: ["level"] })).toEqual({
@@ -23,5 +23,12 @@ it.each(["0", "1000000", "x"])("says which numbers of siblings there are: not %s
   for (const each of command.commands) each.exitOverride().configureOutput({ writeErr: () => {} });
   await expect(command.parseAsync(["alter", "b", "--siblings", number], { from: "user" })).rejects.toThrow(
     "Use a whole number from 1 to 999999.",
+  );
+});
+
+it("says that there are no buckets only if all partitions were searched", () => {
+  expect(surveyText({ buckets: [], partitionsUnsearched: 0 })).toBe("there are no buckets yet");
+  expect(surveyText({ buckets: [], partitionsUnsearched: 2 })).toBe(
+    "buckets may be missing: no replica of 2 partitions has answered",
   );
 });

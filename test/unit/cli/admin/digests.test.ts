@@ -170,7 +170,7 @@ describe("what people read", () => {
       "rows repaired  1,234",
       "rows healed    5",
     ]);
-    expect(repairText({ ...outcome, nodesMissed: ["a", "b"] })).toMatch(/\nnot reached +a, b$/);
+    expect(repairText({ ...outcome, nodesMissed: ["a", "b"] })).toMatch(/\nincomplete with +a, b$/);
   });
 
   it("is what is kept for peers that are away", () => {

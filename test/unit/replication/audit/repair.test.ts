@@ -51,6 +51,11 @@ it("compares with all peers that are there, and names the others", () => {
   expect(last).toMatchObject({ kind: "done", progress: { nodesMissed: [expect.stringMatching(/2$/)] } });
 });
 
+it("names the peers with which a partition could not be compared, even by force", () => {
+  const { last } = repair({ result: { ...EQUAL, busy: [0] } });
+  expect(last).toMatchObject({ kind: "done", progress: { nodesMissed: ["eu-2", "eu-3"] } });
+});
+
 it("ends even if each comparison finds something to repair", () => {
   const { compared, last } = repair({ result: { ...EQUAL, repaired: 1 } });
   expect(last?.kind).toBe("done");
@@ -100,7 +105,7 @@ describe("a repair", () => {
       "is not begun",
       { busy: [1] },
       { unequal: [1], repaired: 1 },
-      { busy: [1] },
+      {},
     ]);
     expect(running.isOver).toBe(false);
     node.runFor(5_000);

@@ -4,8 +4,16 @@ import type { Bucket as _atoll_admin_v1_Bucket, Bucket__Output as _atoll_admin_v
 
 export interface ListBucketsResponse {
   'buckets'?: (_atoll_admin_v1_Bucket)[];
+  /**
+   * Partitions of which no replica has answered. Buckets may be missing unless this is 0.
+   */
+  'partitionsUnsearched'?: (number);
 }
 
 export interface ListBucketsResponse__Output {
   'buckets': (_atoll_admin_v1_Bucket__Output)[];
+  /**
+   * Partitions of which no replica has answered. Buckets may be missing unless this is 0.
+   */
+  'partitionsUnsearched': (number);
 }

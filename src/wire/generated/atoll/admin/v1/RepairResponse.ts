@@ -20,7 +20,7 @@ export interface RepairResponse {
    */
   'partitionsDiffering'?: (number);
   /**
-   * Peers that were not there, or did not answer to the end.
+   * Peers that were not there, did not answer to the end, or share a partition that could not be compared.
    */
   'nodesMissed'?: (string)[];
   /**
@@ -47,7 +47,7 @@ export interface RepairResponse__Output {
    */
   'partitionsDiffering': (number);
   /**
-   * Peers that were not there, or did not answer to the end.
+   * Peers that were not there, did not answer to the end, or share a partition that could not be compared.
    */
   'nodesMissed': (string)[];
   /**
