@@ -28,14 +28,15 @@ export function clusterText(
     ...(isCutOff ? [CUT_OFF] : []),
     ...cluster.risks.map((risk) => riskText(risk, cluster, node)),
   ];
-  const alive = members.filter((member) => member.isAlive).length;
+  const holding = regions.filter(({ partitions }) => partitions > 0);
+  const alive = holding.reduce((sum, { nodesAlive }) => sum + nodesAlive, 0);
   const verdict = isSafe
-    ? `SAFE: ${alive} nodes in ${regions.length} ${regions.length === 1 ? "region" : "regions"}`
+    ? `SAFE: ${alive} nodes in ${holding.length} ${holding.length === 1 ? "region" : "regions"}`
     : `AT RISK: ${risks[0] ?? ""}`;
   return [
     verdict,
     ...risks.slice(1).map((risk) => `         ${risk}`),
-    ...(isSafe ? [...spareLines(regions), ...hostLines(regions)] : []),
+    ...(isSafe ? [...emptyLines(cluster), ...spareLines(regions), ...hostLines(regions)] : []),
     "",
     ...tableLines(
       COLUMNS,
@@ -43,6 +44,18 @@ export function clusterText(
     ),
     ...upkeepLines(members),
   ].join("\n");
+}
+
+/** The first line leaves out regions without data, so these lines name them. */
+function emptyLines({ members, regions }: ClusterStatus): string[] {
+  const moving = members.filter(({ partitionsHeld, state }) => partitionsHeld > 0 || state === "draining");
+  return regions
+    .filter(({ partitions }) => partitions === 0)
+    .map(({ region }) =>
+      moving.some((member) => member.region === region)
+        ? `      ${region} is not counted while it is added or removed: "atoll admin layout" shows how far that is`
+        : `      ${region} holds no data; to give it some, run "atoll admin layout add-region ${region}", then "atoll admin layout apply"`,
+    );
 }
 
 /** With all nodes there, nothing else says that a region cannot do without one. */

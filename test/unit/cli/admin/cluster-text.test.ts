@@ -78,6 +78,31 @@ it.each([
   expect(text.includes("the loss of one node stops writes at LOCAL_QUORUM in us;")).toBe(isSaid);
 });
 
+/** The lines above the table, for a safe cluster whose region us holds no data. */
+function headBeside(told: Partial<MemberStatus>): string[] {
+  const members = [member("eu-1"), member("eu-2"), member("eu-3"), member("us-1", { region: "us", ...told })];
+  const empty = { ...region("us", told.isAlive === false ? 0 : 1), nodes: 1, partitions: 0, copies: 0 };
+  const lines = clusterText({ ...cluster([], region("eu", 3), empty), members }).split("\n");
+  return lines.slice(0, lines.indexOf("")).map((line) => line.trim());
+}
+
+it.each([true, false])("does not count a region without data, and names it (alive: %s)", (isAlive) => {
+  expect(headBeside({ isAlive, partitionsHeld: 0 })).toEqual([
+    "SAFE: 3 nodes in 1 region",
+    'us holds no data; to give it some, run "atoll admin layout add-region us", then "atoll admin layout apply"',
+  ]);
+});
+
+it.each([{ partitionsHeld: 8 }, { partitionsHeld: 0, state: "draining" } as const])(
+  "does not advise to add a region that is being filled or emptied: %j",
+  (told) => {
+    expect(headBeside(told)).toEqual([
+      "SAFE: 3 nodes in 1 region",
+      'us is not counted while it is added or removed: "atoll admin layout" shows how far that is',
+    ]);
+  },
+);
+
 it("names a host that keeps most of three copies", () => {
   const textWith = (copies: number) =>
     clusterText(cluster([], region("eu", 3), { ...region("us", 3), copies, essentialHosts: ["h1"] }));
