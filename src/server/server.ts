@@ -213,8 +213,10 @@ export class AtollServer {
     const observe = this.#metrics.observe.bind(this.#metrics);
     const countItems = this.#metrics.countItems.bind(this.#metrics);
     const audit = new AuditLog(this.#log);
+    const { nodeId } = config;
     const signIn = new SignIn({
       config: config.auth,
+      nodeId,
       node: this.#host,
       audit,
       limits: new RateLimits({
@@ -223,7 +225,6 @@ export class AtollServer {
       }),
     });
     this.#signIn = signIn;
-    const { nodeId } = config;
     const pages = new Console({
       node: this.#host,
       nodeId,

@@ -29,6 +29,7 @@ export interface Credentials {
 
 interface SignInParts {
   readonly config: AuthConfig;
+  readonly nodeId: string;
   readonly node: Present<"access" | "hasOldUsers">;
   readonly audit: AuditLog;
   readonly limits: RateLimits;
@@ -193,9 +194,14 @@ export class SignIn {
     return new UserCaller(user, proof, { audit, node, meter: limits.meterOf(user.name) });
   }
 
+  /** The refusal names this node, because each node has its own admin token, and a client may have asked any of them. */
   #refused(name: string | undefined, { address }: Credentials): Failure {
-    this.#parts.audit.signInFailed(name, address);
-    return WRONG;
+    const { audit, nodeId } = this.#parts;
+    audit.signInFailed(name, address);
+    return failure(
+      "NOT_SIGNED_IN",
+      `node ${nodeId} says that the user, the password or the token is wrong, or no longer valid; nothing was done`,
+    );
   }
 }
 
@@ -221,10 +227,6 @@ function noUserNamed(certificate: string): Failure {
   );
 }
 
-const WRONG = failure(
-  "NOT_SIGNED_IN",
-  "the user, the password or the token is wrong, or no longer valid; nothing was done",
-);
 const TOO_MANY = failure(
   "OVERLOADED",
   "too many clients are signing in with a password at the same time; nothing was done: try again, or use a token",

@@ -14,6 +14,7 @@ export function openGate(operations?: number): ServerInterceptor {
   const limits = new RateLimits({ operations, bytes: undefined });
   const signIn = new SignIn({
     config,
+    nodeId: "eu-1",
     node: { present: { access: undefined, hasOldUsers: false } },
     audit: new AuditLog(SILENT),
     limits,

@@ -14,7 +14,13 @@ it("have the rights of their user alone as soon as it is known, and all rights i
   const node = { access: undefined as AccessList | undefined, hasOldUsers: false };
   const config = { isRequired: false, adminTokenFile: undefined, jwt: undefined };
   const limits = new RateLimits({ operations: 10, bytes: undefined });
-  const signIn = new SignIn({ config, node: { present: node }, audit: new AuditLog(SILENT), limits });
+  const signIn = new SignIn({
+    config,
+    nodeId: "eu-1",
+    node: { present: node },
+    audit: new AuditLog(SILENT),
+    limits,
+  });
   const callerOf = async (certificateName: string): Promise<Caller> => {
     const caller = await signIn.callerOf({ authorization: undefined, certificateName, address: "10.0.0.1" });
     if (isFailure(caller)) throw new Error(caller.message);
@@ -39,7 +45,13 @@ it("wait while the node has users that it has not confirmed, unless they show no
   const present = { access: undefined, hasOldUsers: true };
   const config = { isRequired: false, adminTokenFile: undefined, jwt: undefined };
   const limits = new RateLimits({ operations: undefined, bytes: undefined });
-  const signIn = new SignIn({ config, node: { present }, audit: new AuditLog(SILENT), limits });
+  const signIn = new SignIn({
+    config,
+    nodeId: "eu-1",
+    node: { present },
+    audit: new AuditLog(SILENT),
+    limits,
+  });
   const callerOf = (certificateName?: string) =>
     signIn.callerOf({ authorization: undefined, certificateName, address: "10.0.0.1" });
   expect(callerOf("ann")).toMatchObject({ reason: "NOT_READY" });
@@ -52,6 +64,7 @@ it("are not refused for a header that was meant for a proxy, as long as nobody c
   const limits = new RateLimits({ operations: undefined, bytes: undefined });
   const signIn = new SignIn({
     config,
+    nodeId: "eu-1",
     node: { present: { access, hasOldUsers: false } },
     audit: new AuditLog(SILENT),
     limits,

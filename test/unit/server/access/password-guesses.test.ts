@@ -17,6 +17,7 @@ async function attempts() {
   const limits = new RateLimits({ operations: undefined, bytes: undefined });
   const signIn = new SignIn({
     config,
+    nodeId: "eu-1",
     node: { present: { access, hasOldUsers: false } },
     audit: new AuditLog(SILENT),
     limits,

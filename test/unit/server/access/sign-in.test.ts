@@ -63,6 +63,12 @@ describe("a server where everybody has to sign in", () => {
     for (const path of ["/", "/metrics"]) expect((await fixture.http(path)).status).toBe(401);
   });
 
+  it("names itself when it refuses a token, because other nodes may have another admin_token_file", async () => {
+    await expect(accessOf({ token: "the-token-of-other-nodes" }).users()).rejects.toThrow(
+      `node ${fixture.server.config.nodeId} says that the user, the password or the token is wrong`,
+    );
+  });
+
   it("says that it has no settings for a JWT", async () => {
     await expect(accessOf({ token: "header.claims.signature" }).users()).rejects.toThrow(
       'this node has no settings "jwt"',
