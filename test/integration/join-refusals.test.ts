@@ -39,7 +39,10 @@ async function put(name: string, text: string): Promise<string> {
   return path;
 }
 
-async function tlsOf(authority: CertificatePair): Promise<{ cert: string; key: string; ca: string }> {
+async function tlsOf(
+  authority: CertificatePair,
+  days = 2,
+): Promise<{ cert: string; key: string; ca: string }> {
   const { cert, key } = await makeNodeCertificate(authority, ["127.0.0.1"], 2);
   const name = authority === nodes ? "node" : "other";
   return {
@@ -77,6 +80,13 @@ it("is told to take the peer port where a client port wants to know who it is", 
   await expect(start({ join: asksForCertificates, tls, admin_token_file: token })).rejects.toThrow(
     /does not trust this node's certificate: tls.cert .* give --join the peer port/,
   );
+});
+
+it("is told that a client port has refused its token", async () => {
+  const admin_token_file = await put("other-token", "the-token-of-somebody-else");
+  await expect(
+    start({ join: members[1]?.addresses.client, tls: await tlsOf(nodes), admin_token_file }),
+  ).rejects.toThrow(/has refused the token in admin_token_file/);
 });
 
 it("is told what is wrong with its certificates at a peer port", async () => {

@@ -224,7 +224,7 @@ export const settingsSchema = z.strictObject({
     .union([dialled, z.array(dialled).min(1)])
     .optional()
     .describe(
-      "Addresses of members of a running cluster, their ports for nodes or, without `tls.client_ca`, for clients. At its first start the node becomes a member there, and waits until it is [given data](operating.md#grow-and-shrink). It needs no member list.",
+      "Addresses of members of a running cluster, their ports for nodes or, without `tls.client_ca`, for clients. With `auth: required`, a port for clients asks for the token in `admin_token_file`. At its first start the node becomes a member there, and waits until it is [given data](operating.md#grow-and-shrink). It needs no member list.",
     ),
   rejoin: id
     .optional()

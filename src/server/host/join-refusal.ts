@@ -17,21 +17,28 @@ const NO_MAJORITY = /^no majority of the members /;
 const PEER_PORT = "give --join the peer port of a member, which is 7401 by default";
 const OTHER_AUTHORITY = `${PEER_PORT}, because client ports may have an authority of their own`;
 
+/** What the node that asks knows of itself. */
+interface Asker {
+  readonly usesTls: boolean;
+  readonly adminToken: string | undefined;
+}
+
 /**
  * Undefined if the member may only be away. Never rejects.
  *
  * @param address what was asked
- * @param usesTls whether this node has certificates
  */
 export async function joinRefusal(
   { code, details }: Pick<ServiceError, "code" | "details">,
   address: string,
-  usesTls: boolean,
+  { adminToken, usesTls }: Asker,
 ): Promise<string | undefined> {
   if (code === status.FAILED_PRECONDITION)
     return `the cluster at ${address} does not take this node in: ${details}`;
   if (code === status.UNAUTHENTICATED)
-    return `${address} is a client port, and whoever asks there has to sign in: ${PEER_PORT}, or set admin_token_file`;
+    return adminToken === undefined
+      ? `${address} is a client port, and whoever asks there has to sign in: ${PEER_PORT}, or set admin_token_file`
+      : `${address} is a client port, and has refused the token in admin_token_file: give this node the token of that member. If the member has none, ${PEER_PORT}`;
   const [, failure] = HANDSHAKE.exec(details) ?? [];
   const cause = failure && (SSL_REASON.exec(failure)?.[1] ?? failure);
   if (cause !== undefined && UNTRUSTED.test(cause))

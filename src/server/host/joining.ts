@@ -182,11 +182,7 @@ async function untilTaken(
     } catch (error) {
       signal?.throwIfAborted();
       const { details = String(error) } = error as ServiceError;
-      const refusal = await joinRefusal(
-        { code: (error as ServiceError).code, details },
-        address,
-        asking.usesTls,
-      );
+      const refusal = await joinRefusal({ code: (error as ServiceError).code, details }, address, asking);
       if (refusal !== undefined) throw new Error(refusal, { cause: error });
       answer = withoutMajority(address, details) ?? answer;
       if (performance.now() >= giveUpAtMs)

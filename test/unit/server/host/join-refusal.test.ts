@@ -3,6 +3,8 @@ import { status } from "@grpc/grpc-js";
 import { expect, it } from "vitest";
 import { joinRefusal, unreachable, withoutMajority } from "../../../../src/server/host/join-refusal.js";
 
+const ASKER = { usesTls: true, adminToken: undefined };
+
 it.each([
   [
     "No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:1. Resolution note: ",
@@ -26,7 +28,7 @@ it("gives the reason of a failed handshake without the codes and places of OpenS
   const details =
     "No connection established. Last error: Error: 80CC46FF:error:0A000460:SSL routines:ssl3_read_bytes:tlsv1 alert no application protocol:" +
     "../deps/openssl/openssl/ssl/record/rec_layer_s3.c:1601:SSL alert number 120\n. Resolution note: ";
-  expect(await joinRefusal({ code: status.UNAVAILABLE, details }, "a:1", true)).toMatch(
+  expect(await joinRefusal({ code: status.UNAVAILABLE, details }, "a:1", ASKER)).toMatch(
     /^no TLS connection with a:1 \(tlsv1 alert no application protocol\): give --join the peer port/,
   );
 });
