@@ -149,7 +149,7 @@ export class AtollServer {
     const credentials = makeCredentials(certificates, certificates?.clientAuthority);
     const { claimOf, config, layoutAt, members } = await placeIn(
       asked,
-      { credentials: credentials.peersDialled, adminToken },
+      { credentials: credentials.peersDialled, adminToken, certificateFaults: faultsOf(asked, certificates) },
       log,
       options,
     ).catch((error: unknown) => {
@@ -373,10 +373,14 @@ async function rescue(
   }
 }
 
+function faultsOf(config: ServerConfig, certificates: Certificates | undefined): string[] {
+  if (config.tls === undefined || certificates === undefined) return [];
+  return certificateFaults(certificates.files, config.tls.cert, hostsOf(config));
+}
+
 /** Says in the log what is wrong with the node's certificate. */
 function tellFaults(config: ServerConfig, certificates: Certificates | undefined, log: Log): void {
-  if (config.tls === undefined || certificates === undefined) return;
-  for (const fault of certificateFaults(certificates.files, config.tls.cert, hostsOf(config)))
+  for (const fault of faultsOf(config, certificates))
     log.error({}, `a certificate will be refused: ${fault}`);
 }
 

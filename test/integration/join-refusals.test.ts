@@ -43,7 +43,7 @@ async function tlsOf(
   authority: CertificatePair,
   days = 2,
 ): Promise<{ cert: string; key: string; ca: string }> {
-  const { cert, key } = await makeNodeCertificate(authority, ["127.0.0.1"], 2);
+  const { cert, key } = await makeNodeCertificate(authority, ["127.0.0.1"], days);
   const name = authority === nodes ? "node" : "other";
   return {
     cert: await put(`${name}.crt`, cert),
@@ -98,4 +98,10 @@ it("is told what is wrong with its certificates at a peer port", async () => {
   const trusting = { ...foreign, ca: join(folder, "node-ca.crt") };
   await expect(start({ join: at, tls: trusting })).rejects.toThrow(/does not trust this node's certificate/);
   await expect(start({ join: at })).rejects.toThrow(/requires TLS/);
+});
+
+it("is told that its certificate has expired", async () => {
+  await expect(start({ join: members[0]?.addresses.peer, tls: await tlsOf(nodes, -1) })).rejects.toThrow(
+    /does not trust this node's certificate: \S+node\.crt has expired on /,
+  );
 });

@@ -21,6 +21,7 @@ const OTHER_AUTHORITY = `${PEER_PORT}, because client ports may have an authorit
 interface Asker {
   readonly usesTls: boolean;
   readonly adminToken: string | undefined;
+  readonly certificateFaults: readonly string[];
 }
 
 /**
@@ -31,7 +32,7 @@ interface Asker {
 export async function joinRefusal(
   { code, details }: Pick<ServiceError, "code" | "details">,
   address: string,
-  { adminToken, usesTls }: Asker,
+  { adminToken, certificateFaults, usesTls }: Asker,
 ): Promise<string | undefined> {
   if (code === status.FAILED_PRECONDITION)
     return `the cluster at ${address} does not take this node in: ${details}`;
@@ -44,14 +45,20 @@ export async function joinRefusal(
   if (cause !== undefined && UNTRUSTED.test(cause))
     return (
       `no TLS connection with ${address} (${cause}): this node does not trust the certificate there; tls.ca has to have the authority ` +
-      `of the members, and tls.cert has to be of that authority. If both hold, ${OTHER_AUTHORITY}`
+      `of the members, and tls.cert has to be of that authority. If both hold, ${OTHER_AUTHORITY}${also(certificateFaults)}`
     );
   if (cause !== undefined)
-    return `no TLS connection with ${address} (${cause}): ${PEER_PORT}, and check that "tls" is set here as it is there`;
+    return `no TLS connection with ${address} (${cause}): ${PEER_PORT}, and check that "tls" is set here as it is there${also(certificateFaults)}`;
   if (!HUNG_UP.test(details)) return undefined;
   const answer = await greetTls(address, usesTls);
   if (!usesTls && answer !== "nothing") return `${address} requires TLS: set "tls" for this node, too`;
   if (answer !== "wants a certificate") return undefined;
+  // A member does not say why it refuses a certificate, so the faults that this node knows come first.
+  if (certificateFaults.length > 0)
+    return (
+      `${address} does not trust this node's certificate: ${certificateFaults.join("; ")}. ` +
+      "Put that right, and start the node again"
+    );
   return (
     `${address} does not trust this node's certificate: tls.cert has to be of an authority that the members have in tls.ca. ` +
     `If it is, ${OTHER_AUTHORITY}`
@@ -74,8 +81,18 @@ export function withoutMajority(address: string, details: string): string | unde
 }
 
 /** @param details what gRPC has said of the last attempt */
-export function unreachable(addresses: readonly string[], details: string): string {
-  return `no member could be reached at ${addresses.join(", ")} (${causeIn(details)}): check that it runs, and ${PEER_PORT}`;
+export function unreachable(
+  addresses: readonly string[],
+  details: string,
+  certificateFaults: readonly string[],
+): string {
+  return `no member could be reached at ${addresses.join(", ")} (${causeIn(details)}): check that it runs, and ${PEER_PORT}${also(certificateFaults)}`;
+}
+
+/** The faults follow a message whose cause may be another one. */
+function also(certificateFaults: readonly string[]): string {
+  if (certificateFaults.length === 0) return "";
+  return `. Also, members will refuse this node's certificate: ${certificateFaults.join("; ")}`;
 }
 
 /** What gRPC has said of an attempt, without the text that it puts around every cause. */

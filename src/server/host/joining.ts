@@ -45,6 +45,8 @@ interface Showing {
   readonly credentials: ChannelCredentials;
   /** Client ports may ask who this node is. Undefined without a token in the configuration. */
   readonly adminToken: string | undefined;
+  /** The node has found these faults in its own certificate. */
+  readonly certificateFaults: readonly string[];
 }
 
 /** Rejects with a message for people if no member takes the node in within 20 seconds, or once `signal` is aborted. */
@@ -186,7 +188,9 @@ async function untilTaken(
       if (refusal !== undefined) throw new Error(refusal, { cause: error });
       answer = withoutMajority(address, details) ?? answer;
       if (performance.now() >= giveUpAtMs)
-        throw new Error(answer ?? unreachable(addresses, details), { cause: error });
+        throw new Error(answer ?? unreachable(addresses, details, asking.certificateFaults), {
+          cause: error,
+        });
       const state = answer === undefined ? "no member has answered yet" : "too few members are up";
       if (logged.get(address) !== state)
         log.warn(

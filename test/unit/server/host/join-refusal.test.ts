@@ -3,7 +3,7 @@ import { status } from "@grpc/grpc-js";
 import { expect, it } from "vitest";
 import { joinRefusal, unreachable, withoutMajority } from "../../../../src/server/host/join-refusal.js";
 
-const ASKER = { usesTls: true, adminToken: undefined };
+const ASKER = { usesTls: true, adminToken: undefined, certificateFaults: [] };
 
 it.each([
   [
@@ -13,7 +13,7 @@ it.each([
   ["No connection established. Last error: Protocol error. Resolution note: ", "Protocol error"],
   ["Deadline exceeded", "Deadline exceeded"],
 ])("names the cause in %j, and the port to ask at", (details, cause) => {
-  expect(unreachable(["a:1", "b:1"], details)).toBe(
+  expect(unreachable(["a:1", "b:1"], details, [])).toBe(
     `no member could be reached at a:1, b:1 (${cause}): check that it runs, and give --join the peer port of a member, which is 7401 by default`,
   );
 });
@@ -31,4 +31,15 @@ it("gives the reason of a failed handshake without the codes and places of OpenS
   expect(await joinRefusal({ code: status.UNAVAILABLE, details }, "a:1", ASKER)).toMatch(
     /^no TLS connection with a:1 \(tlsv1 alert no application protocol\): give --join the peer port/,
   );
+});
+
+it("adds what is wrong with the node's own certificate where no connection was made", async () => {
+  const certificateFaults = ["n.crt has expired on 2026-01-01", "n.crt is for servers only"];
+  const told =
+    /\. Also, members will refuse this node's certificate: n\.crt has expired .*; n\.crt is for servers only$/;
+  for (const cause of ["self-signed certificate in certificate chain", "sslv3 alert certificate expired"]) {
+    const failure = { code: status.UNAVAILABLE, details: `Last error: Error: ${cause}` };
+    expect(await joinRefusal(failure, "a:1", { ...ASKER, certificateFaults })).toMatch(told);
+  }
+  expect(unreachable(["a:1"], "read ECONNRESET", certificateFaults)).toMatch(told);
 });

@@ -81,7 +81,7 @@ function start(
 ): ReturnType<typeof joinCluster> {
   const config = parseConfig({ region: "eu", data, listen, join: asked });
   if (config.cluster.kind !== "join") throw new Error("unreachable");
-  const showing = { credentials: credentials.createInsecure(), adminToken: undefined };
+  const showing = { credentials: credentials.createInsecure(), adminToken: undefined, certificateFaults: [] };
   return joinCluster(config, config.cluster, showing, SILENT, signal);
 }
 
