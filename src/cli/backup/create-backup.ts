@@ -2,6 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import type { BackupClient } from "../../client/backup.js";
+import { AtollError } from "../../client/index.js";
 import { failed } from "../failure.js";
 import { type BackupSource, type BackupTarget, isUnfinished } from "./backup-files.js";
 import { BackupSeal, CIPHER, keyIdOf } from "./backup-seal.js";
@@ -97,7 +98,13 @@ export async function createBackup(options: CreateOptions): Promise<Manifest> {
     }
     await writer.flush();
   };
-  await allOrFirstFailure(Array.from({ length: partitionsAtOnce }, worker), () => stop.abort());
+  try {
+    await allOrFirstFailure(Array.from({ length: partitionsAtOnce }, worker), () => stop.abort());
+  } catch (thrown) {
+    // A refusal says that nothing was done, so a log that has nothing to go on from does not stay.
+    if (isRefusal(thrown) && segments === 0 && safe.length === 0) await log?.end();
+    throw thrown;
+  }
   const manifest = manifestOf(head, safe);
   await target.write(MANIFEST, [Buffer.from(seal.closeDocument(manifest))]);
   const kept = new Set(manifest.segments.map(({ name }) => name));
@@ -105,6 +112,10 @@ export async function createBackup(options: CreateOptions): Promise<Manifest> {
     if (segment !== null && !kept.has(segment.name)) await target.remove(segment.name);
   await log?.end();
   return manifest;
+}
+
+function isRefusal(thrown: unknown): boolean {
+  return thrown instanceof AtollError && ["PERMISSION_DENIED", "UNAUTHENTICATED"].includes(thrown.code);
 }
 
 /** Of a backup whose segments and parts are all safe. */

@@ -7,6 +7,7 @@ import { type OpenBackup, openBackup, PROGRESS, sealFor } from "../../../../src/
 import { type RestoreOptions, restoreBackup } from "../../../../src/cli/backup/restore-backup.js";
 import { RowSelection } from "../../../../src/cli/backup/row-selection.js";
 import { checkSegment, DamagedSegment } from "../../../../src/cli/backup/segment-reading.js";
+import { AtollError } from "../../../../src/client/index.js";
 import { counter, deleted, FakeBackupCluster, member, register } from "./fake-backup-cluster.js";
 import { MemoryFiles } from "./memory-files.js";
 
@@ -238,6 +239,33 @@ describe("an interruption", () => {
       expect(fresh.rows()).toEqual(old.rows());
     },
   );
+
+  function refusedFrom(number: number, code: AtollError["code"]): () => void {
+    let calls = 0;
+    return () => {
+      calls += 1;
+      if (calls >= number) throw new AtollError({ code, reason: undefined, message: "refused" });
+    };
+  }
+
+  test.each(["PERMISSION_DENIED", "UNAUTHENTICATED"] as const)(
+    "of a backup by %s before it has read anything: no file stays",
+    async (code) => {
+      const [old, files] = [filled(), new MemoryFiles()];
+      old.before = refusedFrom(1, code);
+      await expect(createBackup(options(old, files))).rejects.toThrow("refused");
+      expect([...files.files.keys()]).toEqual([]);
+    },
+  );
+
+  test("of a backup by a later refusal: what is safe stays, also if the next run is refused at once", async () => {
+    const [old, files] = [filled(16), new MemoryFiles()];
+    for (const number of [30, 1]) {
+      old.before = refusedFrom(number, "PERMISSION_DENIED");
+      await expect(createBackup(options(old, files))).rejects.toThrow("refused");
+      expect(files.files.has(PROGRESS)).toBe(true);
+    }
+  });
 
   test("of a backup by a full disk: it goes on once there is room", async () => {
     const old = filled();
