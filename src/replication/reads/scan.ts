@@ -37,10 +37,14 @@ const DOUBLINGS = 4;
 const ROWS_MAX = 256;
 /** A page ends after so many rounds of reading, however few rows they have found: a caller that waits may go elsewhere, and would begin anew there. */
 const REFILLS_MAX = 8;
-/** The page size for sets and maps, where a longer page would mostly hold more rows of the same key. It does not hold amid expired rows. */
+/** The page size for sets and maps, where a longer page would mostly hold more rows of the same key. */
 const ELEMENTS_MAX = 16;
+/** Amid expired elements, a round may read so many of all partitions together. */
+const EXPIRED_ELEMENTS = 4_096;
 /** The approximate size of what is read at the same time, and of what waits in memory. */
 const READ_BYTES = 4 * 1024 * 1024;
+/** Large rows that wait for other partitions are kept up to this size in all. Those that come later are read again. */
+const WAITING_BYTES_MAX = 4 * READ_BYTES;
 /** A page ends with the row that exceeds this size. */
 const PAGE_BYTES = 1024 * 1024;
 /** The assumed size of a row before any was read. */
@@ -82,6 +86,7 @@ export interface ScanPage {
 
 export class Scan {
   readonly #sources: Source[];
+  readonly #range: RowKeyRange;
   readonly #isReverse: boolean;
   readonly #hasElements: boolean;
   readonly #read: ReadPage;
@@ -90,6 +95,7 @@ export class Scan {
   #rows = 1;
   #refills = 0;
   #hasBegun = false;
+  #hasMetLargeRows = false;
   /** Rows that are merged and not returned yet. */
   #ready: PageRow[] = [];
 
@@ -103,6 +109,7 @@ export class Scan {
       upTo: undefined,
       isBarren: false,
     }));
+    this.#range = range;
     this.#isReverse = range.isReverse;
     const type = rowKeyType(range.from);
     this.#hasElements = type === DataType.set || type === DataType.map;
@@ -112,16 +119,19 @@ export class Scan {
   /**
    * Returns the next rows in order, at most `limit`. If rows are large, it returns fewer, and the first ones as soon as
    * possible. It also returns fewer, or none, where it has passed many rows that are deleted or expired. Call it again only after `done`.
+   *
+   * @param isLate whether the caller has waited long enough. The page then ends as soon as it can
    */
-  next(limit: number, done: (result: ScanPage | Failure) => void): void {
+  next(limit: number, done: (result: ScanPage | Failure) => void, isLate = (): boolean => false): void {
     let refills = 0;
     /** How far all partitions were read before each round. */
     const passed: RowKey[] = [];
     const goOn = (): void => {
       this.#merge();
+      if (this.#hasMetLargeRows) this.#dropDistantRows();
       const { count, isFull } = this.#readyPage(limit);
       const isRead = this.#sources.every(({ left, rows }) => left === undefined && rows.length === 0);
-      const isLong = ++refills > REFILLS_MAX;
+      const isLong = ++refills > REFILLS_MAX || (refills > 1 && isLate());
       if (isFull || isRead || (count > 0 && (isLong || !(this.#hasBegun || this.#areSmall)))) {
         this.#hasBegun = true;
         const rows = this.#ready.splice(0, count);
@@ -174,6 +184,22 @@ export class Scan {
     this.#ready.push(...merged);
   }
 
+  /** A read ends with a large row, however far that is from the rows of other partitions. Without a bound, each partition would keep one. */
+  #dropDistantRows(): void {
+    const large = this.#sources
+      .flatMap((source) => source.rows.flatMap((row) => (isLarge(row) ? [{ source, row }] : [])))
+      .sort((a, b) => (a.row.rowKey > b.row.rowKey === this.#isReverse ? -1 : 1));
+    let bytes = 0;
+    for (const { row, source } of large) {
+      bytes += bytesOf(row);
+      const at = bytes > WAITING_BYTES_MAX ? source.rows.indexOf(row) : -1;
+      if (at < 0) continue;
+      source.rows.length = at;
+      source.left = fromRowKey(this.#range, row.rowKey);
+      source.isNamed = true;
+    }
+  }
+
   /** Compares two ranges by the key at which reading continues. */
   #order(a: RowKeyRange, b: RowKeyRange): number {
     const [first, second] = this.#isReverse ? [b.to, a.to] : [a.from, b.from];
@@ -192,7 +218,9 @@ export class Scan {
       .filter(({ rows }) => rows.length < (this.#areSmall ? ROWS_MIN : 1))
       .sort((a, b) => (a.left === undefined || b.left === undefined ? 0 : this.#order(a.left, b.left)));
     const rowsInAll = Math.max(1, Math.floor((READ_BYTES * this.#rows) / this.#bytes));
-    const sources = due.slice(0, Math.min(limit, rowsInAll));
+    // A short page needs few partitions, unless their next rows turn out to be deleted.
+    const width = this.#sources.some(({ isBarren }) => isBarren) ? Math.max(limit, WIDTH) : limit;
+    const sources = due.slice(0, Math.min(width, rowsInAll));
     const rowsEach = Math.min(this.#rowsOfPage(limit, sources), Math.floor(rowsInAll / sources.length));
     this.#refills++;
     this.#readEach(sources, this.#areSmall ? Math.max(1, rowsEach) : 1, done);
@@ -230,8 +258,11 @@ export class Scan {
   }
 
   /** @param limit how many rows the caller asks for */
-  #rowsOfPage(limit: number, [next]: readonly Source[]): number {
-    if (this.#hasElements && next?.isBarren === true) return knob("scan-page-rows", ROWS_MAX);
+  #rowsOfPage(limit: number, sources: readonly Source[]): number {
+    if (this.#hasElements && sources[0]?.isBarren === true) {
+      const share = Math.floor(EXPIRED_ELEMENTS / sources.length);
+      return knob("scan-page-rows", Math.min(ROWS_MAX, Math.max(ELEMENTS_MAX, share)));
+    }
     const rowsMax = knob("scan-page-rows", this.#hasElements ? ELEMENTS_MAX : ROWS_MAX);
     const rowsMin = ROWS_MIN * 2 ** Math.min(DOUBLINGS, this.#refills - 1);
     return Math.min(rowsMax, Math.max(rowsMin, Math.ceil((2 * limit) / this.#sources.length)));
@@ -239,6 +270,7 @@ export class Scan {
 
   #take(source: Source, range: RowKeyRange, { rows, upTo }: Page): void {
     for (const row of rows) this.#bytes += bytesOf(row);
+    this.#hasMetLargeRows ||= rows.some(isLarge);
     // A page whose rows show nothing any more counts as one small row. Otherwise the scan would go on to read such rows
     // one by one.
     this.#rows += Math.max(1, rows.length);
@@ -277,6 +309,10 @@ function firstOfEachKey(rows: readonly PageRow[]): PageRow[] {
     key = keyOfRow(rowKey);
     return true;
   });
+}
+
+function isLarge(row: PageRow): boolean {
+  return bytesOf(row) > SMALL_ROW_BYTES;
 }
 
 function bytesOf({ context, reading, rowKey }: PageRow): number {

@@ -23,6 +23,14 @@ export interface Call {
   readonly caller: Caller;
 }
 
+const PATIENCE_MS_MAX = 1_000;
+const PATIENCE_PART_OF_TIMEOUT = 1 / 4;
+
+/** A reply that is made of many reads begins no further one after this time. Clients wait for a third of their timeout before they ask elsewhere. */
+export function patienceMsOf(timeoutMs: number): number {
+  return Math.min(PATIENCE_MS_MAX, timeoutMs * PATIENCE_PART_OF_TIMEOUT);
+}
+
 /** What each kind of request passes before anything is done for it. */
 export function decodeCall(
   options: kv.RequestOptions__Output | null,

@@ -6,12 +6,8 @@
 import type { RowKey } from "../../codec/index.js";
 import type { NodeApi } from "../../node/index.js";
 import type { Failure, Operation } from "../../replication/index.js";
-import { type Call, run } from "./call.js";
+import { type Call, patienceMsOf, run } from "./call.js";
 import { internalFailure } from "./failure.js";
-
-/** A call begins no page after so long, or so much of its timeout: clients wait for a third before they ask elsewhere. */
-const COUNTING_MS_MAX = 1_000;
-const COUNTING_PART_OF_TIMEOUT = 1 / 4;
 
 /** What one call counted. */
 export interface Counted {
@@ -28,7 +24,7 @@ export function countElements(
 ): void {
   const { timeoutMs } = call.options;
   const startMs = performance.now();
-  const countingMs = Math.min(COUNTING_MS_MAX, timeoutMs * COUNTING_PART_OF_TIMEOUT);
+  const countingMs = patienceMsOf(timeoutMs);
   let count = 0;
   const countOn = (after: RowKey | undefined, elapsedMs: number): void => {
     const options = { ...call.options, timeoutMs: timeoutMs - elapsedMs };

@@ -14,7 +14,7 @@ import { type Failure, failure, Scan, type ScanPage } from "../../replication/in
 import type { kv } from "../../wire/index.js";
 import type { Limits } from "../limits.js";
 import { bucketProblem, TYPES } from "./address-decoding.js";
-import { type Call, run } from "./call.js";
+import { type Call, patienceMsOf, run } from "./call.js";
 import { badRequest, isFailure } from "./failure.js";
 import { mayReadPage } from "./page-allowance.js";
 import { choosePartitions } from "./partition-choice.js";
@@ -60,6 +60,7 @@ export async function scan(
   });
   const pageSize = request.pageSize === 0 ? PAGE_SIZE_DEFAULT : request.pageSize;
   let left = request.limit === 0 ? Number.POSITIVE_INFINITY : request.limit;
+  let token = request.pageToken;
   while (!stream.cancelled) {
     const refusal = call.caller.refusal("read", request);
     if (refusal !== undefined) return refusal;
@@ -67,11 +68,15 @@ export async function scan(
       return stream.cancelled ? undefined : ENDING;
     const wanted = Math.min(pageSize, left);
     const endSpan = beginSpan(stream.metadata, "scan", request.bucket);
-    const page = await nextPage(merged, wanted, stream, turns);
+    const page = await turns.run(async () => (stream.cancelled ? GONE : nextPage(merged, wanted, call)));
     endSpan("kind" in page ? page : undefined);
     if ("kind" in page) return page;
     const rows = page.rows.map(encodeScanRow);
-    const nextPageToken = page.isEnd ? NO_TOKEN : (rows.at(-1)?.key ?? keyBytesOf(page.upTo));
+    // Amid the expired elements of one set or map, the last token is sent again, so that the client goes on waiting.
+    token = keyBytesOf(page.rows.at(-1)?.rowKey ?? page.upTo) ?? token;
+    // An empty token would end the scan.
+    if (!page.isEnd && token.length === 0) continue;
+    const nextPageToken = page.isEnd ? NO_TOKEN : token;
     const header = headers.of(call.session);
     const isSent = await sent(stream, { header, rows, nextPageToken }, calls.draining);
     if (stream.cancelled) return undefined;
@@ -84,24 +89,13 @@ export async function scan(
   return undefined;
 }
 
-/** Amid the expired elements of one set or map, no token can say where the scan is. It then gives other scans their turn, and reads on. */
-async function nextPage(
-  merged: Scan,
-  limit: number,
-  stream: ScanStream,
-  turns: ScanTurns,
-): Promise<ScanPage | Failure> {
-  for (;;) {
-    const page = await turns.run(
-      () =>
-        new Promise<ScanPage | Failure>((done) => (stream.cancelled ? done(GONE) : merged.next(limit, done))),
-    );
-    if ("kind" in page || page.isEnd || page.rows.length > 0 || page.upTo !== undefined) return page;
-  }
+function nextPage(merged: Scan, limit: number, { options }: Call): Promise<ScanPage | Failure> {
+  const lateFromMs = performance.now() + patienceMsOf(options.timeoutMs);
+  return new Promise((done) => merged.next(limit, done, () => performance.now() >= lateFromMs));
 }
 
-function keyBytesOf(rowKey: RowKey | undefined): Buffer {
-  return rowKey === undefined ? NO_TOKEN : decodeRowKey(rowKey).key;
+function keyBytesOf(rowKey: RowKey | undefined): Buffer | undefined {
+  return rowKey === undefined ? undefined : decodeRowKey(rowKey).key;
 }
 
 const NO_TOKEN = Buffer.alloc(0);

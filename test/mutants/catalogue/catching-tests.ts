@@ -67,6 +67,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "buckets-of-one-node": { file: "test/unit/node/cluster-contents.test.ts" },
   "alive-is-able-to-vote": { file: "test/unit/node/report.test.ts" },
   "left-out-is-compared": { file: "test/unit/replication/audit/repair.test.ts" },
+  "distant-rows-are-kept": { file: "test/unit/replication/reads/scan.test.ts" },
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },

@@ -279,4 +279,16 @@ export const READING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "distant-rows-are-kept",
+    rule: "scans",
+    why: "a row that was read is needed soon",
+    edits: [
+      {
+        file: "src/replication/reads/scan.ts",
+        find: "= 4 * READ_BYTES;",
+        replace: "= 4_000 * READ_BYTES;",
+      },
+    ],
+  },
 ];

@@ -483,3 +483,46 @@ it("keeps few large rows in memory where they follow many small ones", () => {
   }
   expect(taken).toBe(512);
 });
+
+it("reads again the large rows that lie far ahead, and does not keep one of each partition", () => {
+  const homes = Array.from({ length: 256 }, (_, home) => [rowKey(`a${home}`), rowKey(`b${home}`)]);
+  const [small, large] = [new Partitions(homes), new Partitions(homes, new Set(), 1024 * 1024)];
+  let largeRead = 0;
+  const scan = new Scan([...homes.keys()], bucket(false), (partition, range, limit, done) => {
+    // Each read brings both rows.
+    const asked = limit === 0 ? 0 : 2;
+    const [one, other] = [small.read(partition, range, asked), large.read(partition, range, asked)];
+    if (one.kind !== "page" || other.kind !== "page") throw new Error("no page");
+    const rows = one.rows.map((row, at) => (row.rowKey < rowKey("b") ? row : (other.rows[at] ?? row)));
+    largeRead += rows.filter((row) => row.rowKey >= rowKey("b")).length;
+    done({ ...one, rows });
+  });
+  expect(scanAll(scan, 100)).toEqual(homes.flat().sort());
+  expect(largeRead).toBeGreaterThan(256 + 200);
+  expect(largeRead).toBeLessThan(3 * 256);
+});
+
+it("reads many partitions at a time amid deleted keys, however short the page", () => {
+  const homes = Array.from({ length: 256 }, (_, home) => [rowKey(`k${home}`)]);
+  const partitions = new Partitions(homes, new Set(homes.flat()));
+  const waiting: (() => void)[] = [];
+  const pages: unknown[] = [];
+  new Scan([...homes.keys()], bucket(false), (partition, range, rows, done) =>
+    waiting.push(() => done(partitions.read(partition, range, rows))),
+  ).next(1, (page) => pages.push(page));
+  let roundTrips = 0;
+  for (; waiting.length > 0; roundTrips++) for (const answer of waiting.splice(0)) answer();
+  expect([pages, roundTrips < 30]).toEqual([[{ rows: [], isEnd: true }], true]);
+});
+
+it("ends a page after one round of reading if its caller has waited long enough", () => {
+  const keys = numbered(1_000);
+  const partitions = new Partitions([keys], new Set(keys));
+  const pages: unknown[] = [];
+  scanOf(partitions, bucket(false)).next(
+    100,
+    (page) => pages.push(page),
+    () => true,
+  );
+  expect(pages).toEqual([{ rows: [], isEnd: false, upTo: keys[0] }]);
+});

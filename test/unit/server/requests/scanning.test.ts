@@ -1,6 +1,9 @@
 /** Scans over the wire: which partitions they read, and for how long. */
+import { once } from "node:events";
 import { credentials, Server, ServerCredentials } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { encodeRowKey } from "../../../../src/codec/index.js";
+import { DataType } from "../../../../src/crdt/index.js";
 import type { Operation, OperationOptions, Outcome } from "../../../../src/replication/index.js";
 import { kvServiceHandlers } from "../../../../src/server/kv-service.js";
 import { DEFAULT_LIMITS } from "../../../../src/server/limits.js";
@@ -72,6 +75,28 @@ describe("a scan", () => {
       expect(await partitionsRead(prefix)).toEqual([
         partitionOf(BUCKET, Buffer.from(`${prefix}9`), partitionCount),
       ]);
+  });
+
+  it("repeats its token amid the expired members of one set, so that the client goes on waiting", async () => {
+    const node = new FakeNode(fakeLayout(), 0, () => undefined);
+    let member = 1_000_000;
+    vi.spyOn(node, "execute").mockImplementation((_operation, _options, done) => {
+      const upTo = encodeRowKey(DataType.set, BUCKET, Buffer.from("{t}room"), [Buffer.from(`${member++}`)]);
+      setImmediate(() => done({ kind: "page", rows: [], upTo }));
+    });
+    const [prefix, pageToken] = [Buffer.from("{t}"), Buffer.from("{t}a")];
+    const client = await serve(node);
+    const stream = client.scan({
+      type: "DATA_TYPE_SET",
+      bucket: BUCKET,
+      isKeysOnly: true,
+      prefix,
+      pageToken,
+    });
+    stream.on("error", () => undefined);
+    const [page] = await once(stream, "data");
+    stream.cancel();
+    expect(page).toMatchObject({ rows: [], nextPageToken: pageToken });
   });
 
   it("counts each page as one operation of its user, and waits where others are refused", async () => {

@@ -7,8 +7,8 @@ export interface ScanResponse {
   'header'?: (_atoll_kv_v1_ReplyHeader | null);
   'rows'?: (_atoll_kv_v1_ScanRow)[];
   /**
-   * The key of the last row, or of a deleted one if the reply has no rows: many deleted keys lie there, and more follows. Empty in the
-   * last reply of a scan that came to the end.
+   * The key of the last row, or of a deleted one if the reply has no rows: many deleted keys lie there, and more follows. Amid the expired
+   * elements of a large set or map, it is the token from before. Empty in the last reply of a scan that came to the end.
    */
   'nextPageToken'?: (Buffer | Uint8Array | string);
 }
@@ -17,8 +17,8 @@ export interface ScanResponse__Output {
   'header': (_atoll_kv_v1_ReplyHeader__Output | null);
   'rows': (_atoll_kv_v1_ScanRow__Output)[];
   /**
-   * The key of the last row, or of a deleted one if the reply has no rows: many deleted keys lie there, and more follows. Empty in the
-   * last reply of a scan that came to the end.
+   * The key of the last row, or of a deleted one if the reply has no rows: many deleted keys lie there, and more follows. Amid the expired
+   * elements of a large set or map, it is the token from before. Empty in the last reply of a scan that came to the end.
    */
   'nextPageToken': (Buffer);
 }
