@@ -26,7 +26,7 @@ interface Lane<Chunk> {
 /**
  * Sends each item in exactly one request, and resolves when all have ended.
  * @param split groups items by the nodes that are best for them now
- * @param send calls `onFailover` when the request goes on to another node
+ * @param send calls `onFailover` when a node is silent, or the request goes on to another one
  */
 export async function inLanes<Item, Chunk extends Routed<Item>>(
   items: readonly Item[],

@@ -116,7 +116,7 @@ function split<Payload>(
 /**
  * Sends one request and stores the outcome of each item. Returns the items that may be sent again with another id. Where the server has
  * lower limits than usual, it sends the halves instead.
- * @param onFailover is called for each attempt after the first
+ * @param onFailover is called when a node is silent, and for each attempt after the first
  */
 async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
   dispatcher: Dispatcher,
@@ -145,6 +145,7 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
       terms,
       isWrite: method.isWrite,
       ...(node === undefined ? {} : { first: node }),
+      onSilent: onFailover,
       send: (stub, isRetry, options, done) => {
         attempts += 1;
         unanswered += 1;

@@ -29,6 +29,8 @@ export interface Dispatch<Reply> {
   readonly send: Send<Reply>;
   /** Ask this node before the others. */
   readonly first?: NodeHandle;
+  /** See `FailoverRequest`. */
+  readonly onSilent?: (() => void) | undefined;
 }
 
 /** What the dispatcher does about each. */
@@ -119,6 +121,10 @@ export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRe
 
   onLacking(node: NodeHandle): boolean {
     return this.#events.lacking(node, this.#dispatch.partition, this.#dispatch.terms);
+  }
+
+  onSilent(): void {
+    this.#dispatch.onSilent?.();
   }
 
   onRoundFailed(): void {

@@ -58,6 +58,8 @@ export interface FailoverRequest<Reply> {
    * @returns whether its region does, too: then its other nodes are not asked
    */
   onLacking?(node: NodeHandle): boolean;
+  /** A node is silent, and is avoided from now on. Another attempt need not follow. */
+  onSilent?(): void;
   /** No candidate has answered: what the client believes of the cluster may be out of date. */
   onRoundFailed?(): void;
   /** Once, whatever came of it. */
@@ -371,6 +373,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
       return this.ended(attempt, notResponding(), undefined);
     }
     node.failed("silence", startedAtMs);
+    this.#request.onSilent?.();
     this.#keepTime(startedAtMs);
     this.#silentOnce ??= new Set();
     if (this.#silentOnce.has(node.region)) this.silent = [...this.silent, node.region];

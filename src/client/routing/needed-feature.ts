@@ -22,8 +22,8 @@ export function needing<Reply>(feature: ClientFeature, dispatch: Dispatch<Reply>
     return afterQuestion((told) => level.ask(attempt.deadlineMs, told), sendAt, done);
   };
   // Some calls are of classes, whose getters a spread would leave out.
-  const { first, isLasting = false, isWrite, partition, terms } = dispatch;
-  return { ...(first === undefined ? {} : { first }), isLasting, isWrite, partition, send, terms };
+  const { first, isLasting = false, isWrite, onSilent, partition, terms } = dispatch;
+  return { ...(first === undefined ? {} : { first }), isLasting, isWrite, onSilent, partition, send, terms };
 }
 
 /** An attempt that has not left as long as its node has not told its level. */

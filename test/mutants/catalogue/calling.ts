@@ -98,4 +98,16 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "silence-wakes-no-lane",
+    rule: "batches",
+    why: "a second attempt follows whenever a node is silent",
+    edits: [
+      {
+        file: "src/client/calls/batch.ts",
+        find: "onSilent: onFailover,",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -56,6 +56,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "scan-ends-with-its-token": { file: "test/unit/client/calls/scan.test.ts" },
   "silent-node-takes-all-lanes": { file: "test/unit/client/calls/batch-lanes.test.ts" },
   "refused-hedge-ends-the-batch": { file: "test/unit/client/calls/batch.test.ts" },
+  "silence-wakes-no-lane": { file: "test/unit/client/calls/batch-lanes.test.ts" },
   "asked-addresses-forgotten": { file: "test/unit/server/host/joining.test.ts" },
   "second-attempt-unlocks": { file: "test/unit/runtime/node/folder-lock.test.ts" },
   "followed-replica-is-never-cut-off": { file: "test/simulation/watch-failover.test.ts" },

@@ -1,5 +1,6 @@
 /** How the requests of a large batch share what may be in flight. */
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { RetryBudget } from "../../../../src/client/routing/retry-budget.js";
 import { FakeCluster } from "../fake-cluster.js";
 import { onVirtualTime } from "../virtual-time.js";
 
@@ -39,6 +40,14 @@ it("a silent node keeps only its share of the requests, and all other keys are w
 it("the keys that wait go to another region when all that is in flight is at silent nodes", async () => {
   const { errors, keys, requests } = await putWhileSilent({ eu: 1, us: 1 }, ["eu-1"]);
   expect(requests).toBe(8);
+  expect(errors.length).toBe(keys);
+});
+
+it("the keys that wait leave a silent node although the retry budget allows no second attempt", async () => {
+  const withdraw = vi.spyOn(RetryBudget.prototype, "withdraw").mockReturnValue(false);
+  onTestFinished(() => withdraw.mockRestore());
+  const { errors, keys, requests } = await putWhileSilent({ eu: 3 }, ["eu-3"]);
+  expect(requests).toBeLessThanOrEqual(3);
   expect(errors.length).toBe(keys);
 });
 
