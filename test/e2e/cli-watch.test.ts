@@ -79,6 +79,17 @@ describe("a watch", () => {
       .toMatchObject({ code: 0, stdout: expect.stringContaining("put\tu2\ttwo\n") });
   });
 
+  it("continues after the last line of a run that its limit has ended", async () => {
+    const bucket = db.register("backlog");
+    await using watch = bucket.watch();
+    await watch.ready();
+    await bucket.putMany(["{t}a", "{t}b", "{t}c"].map((key) => ({ key, value: 1 })));
+    const run = (since = "") => node.run(["watch", "register", "backlog", "--limit", "1", "--since", since]);
+    const first = await run(watch.token);
+    const second = await run(/^token: (\S+)/.exec(first.stderr)?.[1]);
+    expect([first.stdout, second.stdout]).toEqual(["put\t{t}a\t1\n", "put\t{t}b\t1\n"]);
+  });
+
   it("prints one document a line, the last of them the token", async () => {
     await db.counter("views").add("home", 3);
     await db.map("places", { visits: counter() }).update("p1", (place) => place.visits.add(1));

@@ -205,6 +205,20 @@ describe("watches of other types", () => {
 });
 
 describe("the server", () => {
+  it("sends a token at once when a position goes back, and says that it does", async () => {
+    const fixture = await ServerFixture.start();
+    onTestFinished(() => fixture.close());
+    const begin = vi.spyOn(fixture.nodes.last, "watch");
+    const stream = fixture.kv.watch({ type: "DATA_TYPE_REGISTER", bucket: "b" });
+    stream.on("error", () => undefined);
+    const replies: kv.WatchResponse__Output[] = [];
+    stream.on("data", (reply: kv.WatchResponse__Output) => replies.push(reply));
+    await vi.waitFor(() => expect(replies).toMatchObject([{ tellsStepsBack: true }]), WITHIN);
+    begin.mock.calls[0]?.[1].steppedBack?.();
+    await vi.waitFor(() => expect(replies[1]?.resumeToken.toString()).toContain("a token"), WITHIN);
+    stream.cancel();
+  });
+
   it("keeps nothing but a few pages for a client that does not read, and it finds the rest in the log", async () => {
     const watched = await Watched.begun();
     watched.stream.pause();

@@ -164,6 +164,48 @@ describe("a watch", () => {
   });
 });
 
+describe("a loop that leaves amid a backlog", () => {
+  /** Half of the keys are in one partition, and the others are spread. */
+  const KEYS = Array.from({ length: 20 }, (_, at) => (at % 2 === 0 ? `{t}k${at}` : `k${at}`));
+
+  async function backlog() {
+    const bucket = db.register<number>("b");
+    await using subscription = db.subscribe("s", bucket);
+    await using watch = bucket.watch();
+    await Promise.all([subscription.ready(), watch.ready()]);
+    await bucket.putMany(KEYS.map((key) => ({ key, value: 1 })));
+    return { bucket, start: watch.token };
+  }
+
+  it("gets only the change again at which it left, and none if it has acknowledged that", async () => {
+    const { bucket, start } = await backlog();
+    const keys: string[] = [];
+    let since = start;
+    for (let run = 0; run < 4; run++) {
+      await using watch = bucket.watch({ since });
+      keys.push(...(await take(watch, 5)).map(({ key }) => key));
+      if (run > 0) watch.ack();
+      since = watch.token;
+    }
+    await using rest = bucket.watch({ since });
+    keys.push(...(await take(rest, 1)).map(({ key }) => key));
+    expect(keys.toSorted()).toEqual([...KEYS, keys[4]].toSorted());
+  });
+
+  it("of a subscription continues at the first change that is not acknowledged", async () => {
+    const { bucket } = await backlog();
+    const done: string[] = [];
+    for (let run = 1; run <= 4; run++)
+      for await (const { ack, key } of db.subscribe("s", bucket)) {
+        if (done.length === run * 5) break;
+        done.push(key);
+        ack();
+        if (done.length === KEYS.length) break;
+      }
+    expect(done.toSorted()).toEqual(KEYS.toSorted());
+  });
+});
+
 describe("a watch with what exists", () => {
   it("gives every key once and then what changes, of every type", async () => {
     const users = db.register<string>("b");

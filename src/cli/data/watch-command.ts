@@ -91,13 +91,13 @@ interface Shown {
 
 type AnyChange = Change<{ readonly kind: "put" | "deleted" }, Uint8Array> & Acknowledged;
 
-/** What a change of a subscription has in addition. */
+/** A subscription is acknowledged at its changes, and a watch as a whole. */
 interface Acknowledged {
   readonly ack?: () => void;
 }
 
 /** A watch, or a subscription, which has no token. */
-interface Feed<Item> extends AsyncIterable<Item> {
+interface Feed<Item> extends AsyncIterable<Item>, Acknowledged {
   ready(): Promise<void>;
   return(): Promise<unknown>;
   readonly token?: string | undefined;
@@ -214,6 +214,7 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
       await printPaced(isJson ? documentOf(change, shown) : lineOf(change, shown));
       undecoded ??= change.undecoded?.error;
       change.ack?.();
+      watch.ack?.();
       left -= 1;
       if (left === 0) break;
     }

@@ -2,15 +2,13 @@
 import { CodecError, decodeWatch } from "../../codec/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { given } from "../options/given.js";
+import { MARK_BYTES } from "./watch-token.js";
 
 /** One of `count` equal parts of a bucket. `index` is from 0 to `count` - 1. */
 export interface WatchShare {
   readonly index: number;
   readonly count: number;
 }
-
-/** The mark of the cluster, at the end of each token. */
-const MARK_BYTES = 4;
 
 /** @throws AtollError INVALID_ARGUMENT */
 export function checkShare({ count, index }: WatchShare): WatchShare {

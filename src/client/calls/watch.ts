@@ -14,7 +14,8 @@ import { checkFollowed, checkShare, type WatchShare } from "./share.js";
 import type { WatchConnection } from "./watch-outage.js";
 import { readSnapshot } from "./watch-snapshot.js";
 import { type WatchQuery, watchReplies } from "./watch-stream.js";
-import { decodeStart, encodeStart, type WatchStart } from "./watch-token.js";
+import { decodeStart, type GivenUpTo, type WatchStart } from "./watch-token.js";
+import { type Bookmark, stepsOf, Trail } from "./watch-trail.js";
 
 const NOTHING = Buffer.alloc(0);
 
@@ -113,7 +114,11 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
   readonly #end: LoopEnd;
   #begun: Promise<void> | undefined;
   #quiet: Promise<void> | undefined;
-  #reached: WatchStart;
+  #trail: Trail;
+  /** Undefined if no existing values are left to deliver. */
+  #givenUpTo: GivenUpTo | undefined;
+  /** Moves the position past the change that the loop has. Undefined if it has none, or the position is past it. */
+  #pass: (() => void) | undefined;
 
   /**
    * @internal Use `watch` of a bucket.
@@ -123,8 +128,9 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
     const { consistency, signal, timeoutMs } = options;
     const query = queryOf(options);
     this.#share = query.share;
-    this.#reached = startOf(options);
-    const { existing, resumeToken } = this.#reached;
+    const { existing, resumeToken } = startOf(options);
+    this.#trail = new Trail(resumeToken);
+    this.#givenUpTo = existing;
     this.#end = new LoopEnd(signal);
     const terms = {
       signal: this.#end.signal,
@@ -151,12 +157,26 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
   }
 
   /**
-   * The token with which another watch of the same keys continues; pass it as `since`. It covers what the loop has
-   * read, except for about the last second. If the loop was left before it had read all existing values, the next watch
+   * The token with which another watch of the same keys continues; pass it as `since`. It covers a change once the loop
+   * asks for the next one, or calls `ack`. If the loop was left before it had read all existing values, the next watch
    * delivers the rest of them first, and then the changes. Undefined until the watch has begun.
    */
   get token(): string | undefined {
-    return this.#reached.resumeToken.length === 0 ? undefined : encodeStart(this.#reached);
+    return this.bookmark.token;
+  }
+
+  /** @internal It keeps the `token` of this moment, and costs less than reading that. */
+  get bookmark(): Bookmark {
+    return this.#trail.bookmark(this.#givenUpTo);
+  }
+
+  /**
+   * Says that the work on the latest change is done, so that `token` covers it. Call it before you leave the loop, or the next watch
+   * begins with that change. Asking for the next change says the same. Idempotent.
+   */
+  ack(): void {
+    this.#pass?.();
+    this.#pass = undefined;
   }
 
   /**
@@ -192,7 +212,7 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
     const { done, value } = await this.#end.during(() => this.#replies.next());
     if (done === true) throw AtollError.from(new Error("the watch ended before it began"));
     if (this.#share !== null) checkFollowed(value.resumeToken, this.#share);
-    this.#reached = { ...this.#reached, resumeToken: value.resumeToken };
+    this.#trail = new Trail(value.resumeToken);
     if (this.#existing !== undefined) this.#quiet = this.#followWhileQuiet();
   }
 
@@ -204,7 +224,7 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
     try {
       for await (const { changes, resumeToken } of this.#end.each(this.#replies)) {
         if (changes.length > 0) return;
-        if (resumeToken.length > 0) this.#reached = { ...this.#reached, resumeToken };
+        if (resumeToken.length > 0) this.#trail = new Trail(resumeToken);
       }
     } catch {
       // The position stays valid, and the stream after the existing values meets any failure that lasts.
@@ -213,10 +233,10 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
 
   /** Replaces the first stream by one that reads its rows after the existing values. */
   async #turnToChanges(): Promise<void> {
-    this.#reached = { ...this.#reached, existing: undefined };
+    this.#givenUpTo = undefined;
     this.#first.abort();
     await this.#quiet;
-    this.#replies = this.#repliesFrom(this.#reached.resumeToken, this.#end.signal);
+    this.#replies = this.#repliesFrom(this.#trail.start, this.#end.signal);
   }
 
   async *#read(read: (change: kv.Change__Output) => Item): AsyncGenerator<Item, undefined, void> {
@@ -224,14 +244,28 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
       await this.ready();
       if (this.#existing !== undefined) {
         for await (const { change, upTo } of this.#end.each(this.#existing)) {
-          this.#reached = { ...this.#reached, existing: upTo };
+          this.#givenUpTo = upTo;
           yield read(change);
         }
         await this.#turnToChanges();
       }
-      for await (const { changes, resumeToken } of this.#end.each(this.#replies)) {
-        for (const change of changes) yield read(change);
-        if (resumeToken.length > 0) this.#reached = { resumeToken, existing: undefined };
+      for await (const { changes, resumeToken, tellsStepsBack } of this.#end.each(this.#replies)) {
+        // At an earlier node the position may go back unnoticed, so only its own tokens are safe.
+        const steps = tellsStepsBack ? stepsOf(changes) : [];
+        const passReply = (): void => {
+          if (resumeToken.length > 0) this.#trail = new Trail(resumeToken);
+        };
+        if (changes.length === 0) passReply();
+        for (const [at, change] of changes.entries()) {
+          const item = read(change);
+          this.#pass = () => {
+            const step = steps[at];
+            if (step !== undefined) this.#trail.pass(step);
+            if (at === changes.length - 1) passReply();
+          };
+          yield item;
+          this.ack();
+        }
       }
     } catch (thrown) {
       if (!this.#end.isLeft) throw thrown;

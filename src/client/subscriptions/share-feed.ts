@@ -4,6 +4,7 @@
  */
 import type { ChangeOf, Watch, WatchOptions } from "../calls/watch.js";
 import { decodeStart } from "../calls/watch-token.js";
+import type { Bookmark } from "../calls/watch-trail.js";
 import { AtollError, type ErrorCode } from "../errors/atoll-error.js";
 import { isTooLarge } from "../errors/attempt-failure.js";
 import type { Key } from "../values/key.js";
@@ -13,7 +14,9 @@ import { LEASE_MS } from "./subscription-store.js";
 export type AnyChange = Pick<ChangeOf<Key>, "hlc" | "initial">;
 
 /** What is used of a watch of the share. */
-export type ShareWatch<Item> = Pick<Watch<Item>, "cutSinceMs" | "next" | "ready" | "return" | "token">;
+export type ShareWatch<Item> = Pick<Watch<Item>, "cutSinceMs" | "next" | "ready" | "return" | "token"> & {
+  readonly bookmark: Bookmark;
+};
 
 /** A change, and what acknowledges it. */
 export interface Taken<Item> {
@@ -34,8 +37,8 @@ export interface Progress {
 interface Ahead<Item> {
   readonly item: Item;
   readonly writtenMs: number;
-  /** The last token of the watch that does not cover it. */
-  readonly tokenBefore: string | undefined;
+  /** The last position of the watch that does not cover it. */
+  readonly before: Bookmark;
 }
 
 interface FeedEvents {
@@ -124,7 +127,7 @@ export class ShareFeed<Item extends AnyChange> {
     const next = this.#next;
     if (next === undefined || this.#state !== "following") return undefined;
     this.#next = undefined;
-    const number = this.#acknowledgements.take(next.writtenMs);
+    const number = this.#acknowledgements.take(next.writtenMs, next.before);
     if (this.#watch !== undefined) void this.#pull(this.#watch);
     return { item: next.item, acknowledge: () => this.#acknowledgements.acknowledge(number) };
   }
@@ -135,7 +138,7 @@ export class ShareFeed<Item extends AnyChange> {
    */
   checkpoint(): void {
     if (this.#state === "ended") return;
-    const token = this.#next === undefined ? this.#watch?.token : this.#next.tokenBefore;
+    const token = this.#next === undefined ? this.#watch?.token : this.#next.before.token;
     if (token !== undefined) this.#acknowledgements.reached(token);
     this.#noteDelay(token);
     if (this.#state === "draining") {
@@ -180,12 +183,12 @@ export class ShareFeed<Item extends AnyChange> {
 
   async #pull(watch: ShareWatch<Item>): Promise<void> {
     try {
-      const { token } = watch;
+      const { bookmark } = watch;
       const { done, value } = await watch.next();
       if (done === true || this.#state === "ended") return;
       // A token covers an existing value at once, and a change only when the next one is asked for.
-      const tokenBefore = value.initial ? token : watch.token;
-      this.#next = { item: value, writtenMs: writtenMs(value), tokenBefore };
+      const before = value.initial ? bookmark : watch.bookmark;
+      this.#next = { item: value, writtenMs: writtenMs(value), before };
       this.#events.ready();
     } catch (thrown) {
       if (this.#state !== "ended") this.#failed(AtollError.from(thrown));

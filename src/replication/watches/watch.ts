@@ -56,6 +56,8 @@ export interface WatchListener {
   began(): void;
   /** The changes of one `pull`: at least one, and each row once. */
   changed(changes: readonly WatchChange[]): void;
+  /** A position has gone back. All changes from before that are handed out, and none from after it. */
+  steppedBack?(): void;
   /** The watch has failed, and no further call follows. */
   failed(failure: Failure): void;
 }
@@ -364,9 +366,13 @@ export class Watch {
     for (const [member, refusal] of tried)
       if (refusal?.kind === "behind" && part.position !== undefined) {
         counters.add("watch_steps_back");
+        // The listener may ask for the positions, which cover the page.
+        if (this.#page.changes.length > 0) this.#handOut();
+        if (this.#isOver) return;
         part.position = part.position.meet(refusal.clock);
         part.seen = NOTHING;
         part.source = member;
+        if (this.#unbegun === 0) this.#listener.steppedBack?.();
         return this.#ask(part);
       }
     const nowMs = clock.monotonicMs();

@@ -92,6 +92,7 @@ export class Watches {
         counters.add("watch_changes", changes.length);
         listener.changed(changes);
       },
+      steppedBack: () => listener.steppedBack?.(),
       failed: (why) => {
         this.#close(watch);
         if (why.reason === "RESYNC") counters.add("watch_resyncs");

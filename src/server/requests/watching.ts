@@ -134,6 +134,11 @@ class WatchWriter implements WatchListener {
     this.#write(this.#headers.current(), changes, this.#isTokenDue, () => this.#handle?.pull());
   }
 
+  /** Clients raise the last token over later changes. It must not cover a write whose key these changes show without it. */
+  steppedBack(): void {
+    this.#write(this.#headers.current(), [], true);
+  }
+
   failed(failure: Failure | undefined): void {
     clearInterval(this.#timer);
     this.#endOpening(failure);
@@ -156,7 +161,10 @@ class WatchWriter implements WatchListener {
     if (hasToken) [this.#sentMoves, this.#sentAtMs] = [this.#handle.tokenVersion, performance.now()];
     this.#sentLayout = header.layoutVersion;
     const resumeToken = hasToken ? Buffer.concat([this.#handle.token(), this.#mark]) : NO_TOKEN;
-    this.#stream.write({ header, changes: changes.map(encodeChange), resumeToken }, left);
+    this.#stream.write(
+      { header, changes: changes.map(encodeChange), resumeToken, tellsStepsBack: true },
+      left,
+    );
   }
 }
 

@@ -870,6 +870,10 @@ export const descriptor = `{
           "resumeToken": {
            "type": "bytes",
            "id": 3
+          },
+          "tellsStepsBack": {
+           "type": "bool",
+           "id": 4
           }
          }
         },

@@ -21,7 +21,7 @@ export const CALLING: readonly Mutant[] = [
     edits: [
       {
         file: "src/client/subscriptions/share-feed.ts",
-        find: "this.#watch?.token : this.#next.tokenBefore;",
+        find: "this.#watch?.token : this.#next.before.token;",
         replace: "this.#watch?.token : undefined;",
       },
     ],
@@ -33,8 +33,8 @@ export const CALLING: readonly Mutant[] = [
     edits: [
       {
         file: "src/client/subscriptions/share-feed.ts",
-        find: "value.initial ? token : watch.token",
-        replace: "watch.token",
+        find: "value.initial ? bookmark : watch.bookmark",
+        replace: "watch.bookmark",
       },
     ],
   },
@@ -107,6 +107,66 @@ export const CALLING: readonly Mutant[] = [
         file: "src/client/calls/batch.ts",
         find: "onSilent: onFailover,",
         replace: "",
+      },
+    ],
+  },
+  {
+    name: "token-waits-for-the-reply",
+    rule: "watches",
+    why: "a loop takes all changes of a reply before it leaves",
+    edits: [
+      {
+        file: "src/client/calls/watch.ts",
+        find: "tellsStepsBack ? stepsOf(changes) : []",
+        replace: "stepsOf([])",
+      },
+    ],
+  },
+  {
+    name: "token-rises-at-earlier-nodes",
+    rule: "watches",
+    why: "the position of a watch never goes back unnoticed",
+    edits: [
+      {
+        file: "src/client/calls/watch.ts",
+        find: "tellsStepsBack ? stepsOf(changes) : []",
+        replace: "stepsOf(changes)",
+      },
+    ],
+  },
+  {
+    name: "token-passes-what-is-to-come",
+    rule: "watches",
+    why: "the dots of a change are lower than those of all later changes",
+    edits: [
+      {
+        file: "src/client/calls/watch-trail.ts",
+        find: "bounds.set(name, Math.min(bound, Number(counter) - 1));",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "step-back-is-not-told",
+    rule: "watches",
+    why: "the next token comes soon enough after a step back",
+    edits: [
+      {
+        file: "src/replication/watches/watches.ts",
+        find: "steppedBack: () => listener.steppedBack?.(),",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "open-change-holds-those-before",
+    rule: "watches",
+    why: "a consumer acknowledges all that it has taken before it leaves",
+    edits: [
+      {
+        file: "src/client/subscriptions/acknowledgements.ts",
+        find: "this.#open.set(this.#taken, { writtenMs, before });",
+        replace: "this.#open.set(this.#taken, { writtenMs, before: this.#latest });",
       },
     ],
   },

@@ -4,7 +4,7 @@ import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { decodeStart } from "../../../../src/client/calls/watch-token.js";
 import { AtollError, type Watch } from "../../../../src/client/index.js";
 import { Dispatcher } from "../../../../src/client/routing/dispatcher.js";
-import { encodeSession } from "../../../../src/codec/index.js";
+import { decodeWatch, encodeSession, encodeWatch } from "../../../../src/codec/index.js";
 import type { kv } from "../../../../src/wire/index.js";
 import { FakeCluster } from "../fake-cluster.js";
 import { refusal } from "../fake-node.js";
@@ -410,4 +410,86 @@ describe("a watch", () => {
       await expect(watch.ready()).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED" });
     },
   );
+});
+
+describe("the token of a watch amid a reply", () => {
+  const [A, B] = [actorOf(1, 1), actorOf(2, 1)];
+
+  /** The token of a node in which both partitions are at this counter of A. */
+  function tokenAt(counter: number): kv.WatchResponse {
+    const at = { position: VersionVector.from([[A, counter]]), seen: new VersionVector() };
+    return {
+      resumeToken: Buffer.concat([
+        encodeWatch(
+          new Map([
+            [0, at],
+            [1, at],
+          ]),
+        ),
+        bytes("mark"),
+      ]),
+    };
+  }
+
+  function written(partition: number, ofA: number[], ofB: number[] = []): kv.Change {
+    const dots = [
+      ...ofA.map((counter) => ({ actor: A, counter })),
+      ...ofB.map((counter) => ({ actor: B, counter })),
+    ];
+    return { ...change("k"), partition, dots };
+  }
+
+  /** The counters of A and B in partition 0, and then in partition 1. */
+  function countersIn(since = ""): number[] {
+    const whole = Buffer.from(since, "base64url");
+    expect(whole.subarray(-4).toString()).toBe("mark");
+    return [...decodeWatch(whole.subarray(0, -4)).values()].flatMap(({ position }) => [
+      position.get(A),
+      position.get(B),
+    ]);
+  }
+
+  /** Acknowledges so many changes, and reads the bookmarks from after each of them, the latest first. */
+  async function countersAfterEach(count: number, ...replies: kv.WatchResponse[]): Promise<number[][]> {
+    const { cluster, bucket } = await clusterOf(1);
+    cluster.node("eu-1").watches = [{ replies }];
+    await using watch = bucket.watch();
+    const bookmarks = [];
+    while (bookmarks.length < count) {
+      await watch.next();
+      watch.ack();
+      countersIn(watch.token);
+      bookmarks.unshift(watch.bookmark);
+    }
+    return bookmarks.map((bookmark) => countersIn(bookmark.token)).reverse();
+  }
+
+  const REPLY = changes(written(0, [2, 7], [2]), written(0, [4, 9]), written(1, [3]), written(0, [], [1]));
+
+  it("rises to just before the first dot of each actor that is still to come", async () => {
+    expect(await countersAfterEach(4, tokenAt(1), { ...REPLY, tellsStepsBack: true })).toEqual([
+      [3, 0, 1, 0],
+      [9, 0, 1, 0],
+      [9, 0, 3, 0],
+      [9, 2, 3, 0],
+    ]);
+  });
+
+  it("goes back with the node", async () => {
+    const [before, after] = [written(0, [6]), written(0, [], [1])].map((one) => ({
+      ...changes(one),
+      tellsStepsBack: true,
+    }));
+    expect(await countersAfterEach(2, tokenAt(5), { ...before }, tokenAt(2), { ...after })).toEqual([
+      [6, 0, 5, 0],
+      [2, 1, 2, 0],
+    ]);
+  });
+
+  it("moves only with the tokens of a node that does not tell when it steps back", async () => {
+    expect((await countersAfterEach(4, tokenAt(1), { ...REPLY, ...tokenAt(9) })).slice(2)).toEqual([
+      [1, 0, 1, 0],
+      [9, 0, 9, 0],
+    ]);
+  });
 });

@@ -159,6 +159,9 @@ class Log {
       get token() {
         return tokenOf(passed);
       },
+      get bookmark() {
+        return { token: tokenOf(passed) };
+      },
       ready: async () => undefined,
       next,
       return: end,

@@ -45,6 +45,8 @@ function put(
 interface Followed {
   readonly handle: WatchHandle;
   readonly shown: string[];
+  /** What had been shown at each step back. */
+  readonly stepsBack: string[][];
   failure: Failure | undefined;
 }
 
@@ -62,6 +64,7 @@ function follow(lab: Lab, at: number, token?: Buffer): Followed {
         }
         handleOf().pull();
       },
+      steppedBack: () => followed.stepsBack.push([...shown]),
       failed: (failure) => {
         followed.failure = failure;
       },
@@ -71,7 +74,7 @@ function follow(lab: Lab, at: number, token?: Buffer): Followed {
     if ("kind" in handle) throw new Error(handle.message);
     return handle;
   };
-  const followed: Followed = { handle: handleOf(), shown, failure: undefined };
+  const followed: Followed = { handle: handleOf(), shown, stepsBack: [], failure: undefined };
   lab.runFor(50);
   return followed;
 }
@@ -133,6 +136,7 @@ describe("a watch that goes on at a replica that lacks what was shown", () => {
     lab.runFor(4_000);
     expect(second.shown).toEqual(["other=goes on"]);
     expect(lab.node(2).environment.counters.get("watch_steps_back")).toBe(1);
+    expect(second.stepsBack).toEqual([[]]);
     lab.dead.clear();
     lab.loses = () => false;
     lab.node(2).replicator.watches.peerDown(1);

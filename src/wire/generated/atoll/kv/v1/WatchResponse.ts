@@ -10,9 +10,14 @@ export interface WatchResponse {
   'header'?: (_atoll_kv_v1_ReplyHeader | null);
   'changes'?: (_atoll_kv_v1_Change)[];
   /**
-   * Covers this reply and all before it. Not in each; at most once a second, and also when nothing but other keys changed.
+   * Covers this reply and all before it. Not in each; about once a second, and also when nothing but other keys changed.
    */
   'resumeToken'?: (Buffer | Uint8Array | string);
+  /**
+   * The node sends a token at once whenever a position goes back. So a client may raise the last token over the changes that it
+   * has taken since: for each partition and actor, up to just before the first dot that it has not taken.
+   */
+  'tellsStepsBack'?: (boolean);
 }
 
 /**
@@ -22,7 +27,12 @@ export interface WatchResponse__Output {
   'header': (_atoll_kv_v1_ReplyHeader__Output | null);
   'changes': (_atoll_kv_v1_Change__Output)[];
   /**
-   * Covers this reply and all before it. Not in each; at most once a second, and also when nothing but other keys changed.
+   * Covers this reply and all before it. Not in each; about once a second, and also when nothing but other keys changed.
    */
   'resumeToken': (Buffer);
+  /**
+   * The node sends a token at once whenever a position goes back. So a client may raise the last token over the changes that it
+   * has taken since: for each partition and actor, up to just before the first dot that it has not taken.
+   */
+  'tellsStepsBack': (boolean);
 }
