@@ -48,3 +48,16 @@ it("removes through a node that cannot tell of the cluster", async () => {
   const unknown = new AtollError({ code: "UNIMPLEMENTED", reason: undefined, message: "no such call" });
   expect(await removal(() => Promise.reject(unknown), STILL, STILL)).toEqual(["removed"]);
 });
+
+it("warns first if the copies cannot be checked", async () => {
+  const late = new AtollError({ code: "DEADLINE_EXCEEDED", reason: undefined, message: "too late" });
+  const stalled = async () => ({ risks: [{ kind: "no-report", message: "no answer in time from n2" }] });
+  for (const [cluster, why] of [
+    [stalled, "from n2"],
+    [() => Promise.reject(late), "too late"],
+  ] as const)
+    expect(await removal(cluster, STILL, STILL)).toEqual([
+      expect.stringMatching(`^warning: .*could not be checked.*${why}`),
+      "removed",
+    ]);
+});
