@@ -12,7 +12,7 @@ import { ProgressBar } from "../progress-bar.js";
 import { type RemovalOptions, removeDead } from "./dead-removal.js";
 import { adding, checkNames, nodesNamed, replacing } from "./layout-edits.js";
 import { abandonedOf, differencesFrom, hasEmptyPlan, isUnderWay, type LayoutGoal } from "./layout-outcome.js";
-import { awaitedText, layoutText, roomText } from "./layout-text.js";
+import { awaitedText, layoutText, roomText, unknownRoomText } from "./layout-text.js";
 
 /** A busy node may miss a look at the move. */
 const FAILURES_MAX = 4;
@@ -276,13 +276,16 @@ async function change(
 function apply(options: ApplyOptions): Promise<void> {
   const { maxMbps, only, timeout: timeoutMs } = options;
   const begin = async (admin: AdminClient): Promise<LayoutGoal | undefined> => {
-    const { plan: planned, version } = await describe(admin, options);
+    const layout = await describe(admin, options);
+    const { plan: planned, version } = layout;
     const cramped = options.force === true ? "" : roomText(planned);
     if (cramped !== "")
       throw failed(
         `${cramped}; nothing was begun`,
         "Make room, or plan less for it with `atoll admin layout capacity`. If the estimate is wrong, add --force.",
       );
+    const unknown = unknownRoomText(layout);
+    if (unknown !== "") process.stderr.write(`warning: ${unknown}\n`);
     // Of no other version, so that it is known what was applied.
     await admin.layout.apply({
       timeoutMs,

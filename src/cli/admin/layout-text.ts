@@ -117,6 +117,18 @@ export function roomText(plan: LayoutPlan | undefined): string {
     .join("; ");
 }
 
+/** Names the nodes that are to get data and have not told of their disks. The text is empty if there is none. */
+export function unknownRoomText({ members, plan }: LayoutReport): string {
+  // A store that was measured is never of size 0, even if it has no rows.
+  const silent = new Set(members.filter(({ dataBytes }) => dataBytes === 0).map(({ nodeId }) => nodeId));
+  const names = (plan?.members ?? [])
+    .filter(({ nodeId, partitionsReceived }) => partitionsReceived > 0 && silent.has(nodeId))
+    .map(({ nodeId }) => nodeId);
+  return names.length === 0
+    ? ""
+    : `it is not known whether the data fits on ${names.join(", ")}: no report of the disk has come. The move waits for a disk that is nearly full`;
+}
+
 /** A plan that cannot be applied tells no number of copies. */
 function plannedCopies({ plan, replicasPerRegion }: LayoutReport): number {
   return plan?.problem === "" ? plan.replicasPerRegion : replicasPerRegion;

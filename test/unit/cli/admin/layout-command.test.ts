@@ -81,6 +81,18 @@ it("applies a plan that does not fit on a disk only with --force", async () => {
   await expect(apply("--force")).rejects.toThrow("the node was asked");
 });
 
+it("warns before it applies a plan that gives data to a node whose room is unknown", async () => {
+  const told = { dataBytes: 2 ** 20, partitionsHeld: 6, diskTotalBytes: 2 ** 30, diskFreeBytes: 2 ** 29 };
+  const report = decodeReport(encodeReport(told as MemberReport)) as MemberReport;
+  const reports = new Map(["n1", "n3"].map((nodeId) => [nodeId, report]));
+  const endpoint = await nodeThatHasHeard(stageChange(FOUR, { leaving: ["n4"] }), reports);
+  const said = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const applied = layoutCommand().parseAsync(["apply", "--endpoint", endpoint], { from: "user" });
+  await expect(applied).rejects.toThrow("the node was asked");
+  expect(said.mock.calls.join("")).toMatch(/^warning: .* fits on n2: /);
+});
+
 it.each(["0", "1.5", "-3", "1000001", "fast"])(
   "a pace of %s is refused before anything is asked",
   async (pace) => {
