@@ -1,6 +1,6 @@
 /** Prints conflicts for `atoll admin conflicts`: both sides of each, and their values if requested. */
 import { hlcWallMs } from "../../causality/index.js";
-import { autoCodec, type Conflict, type ConflictSide } from "../../client/index.js";
+import { autoCodec, type Conflict, type ConflictSide, type NodeStatus } from "../../client/index.js";
 import { showValue, textOrBytes, toJson } from "../data/json-value.js";
 import { formatPath } from "../data/map-path-text.js";
 import { type Column, tableLines, wholeNumber } from "../table.js";
@@ -16,16 +16,27 @@ const COLUMNS: readonly Column[] = [
 /** Longer values are cut here; `--json` has all that there is. */
 const SHOWN_CHARACTERS = 200;
 const LOGICAL_BITS = 0xffffn;
+const NONE =
+  "no conflicts on this node. It logs them only in buckets whose conflict log is on (atoll bucket alter NAME --conflict-log on)";
 
 /** Two lines for each: the write that was kept, and below it the one that was discarded. */
 export function conflictsText(conflicts: readonly Conflict[]): string {
-  if (conflicts.length === 0) return "no conflicts. To keep them: atoll bucket alter NAME --conflict-log on";
+  if (conflicts.length === 0) return NONE;
   const hasValues = conflicts.some(({ kept, discarded }) => isWithValue(kept) || isWithValue(discarded));
   const rows = conflicts.flatMap((conflict) => [
     [conflict.bucket, placeText(conflict), "kept", ...sideCells(conflict.kept, hasValues)],
     ["", "", "discarded", ...sideCells(conflict.discarded, hasValues)],
   ]);
   return tableLines(hasValues ? [...COLUMNS, { title: "VALUE" }] : COLUMNS, rows).join("\n");
+}
+
+/** Says that the log of a node covers only some of the keys. The text is empty if the node holds all partitions. */
+export function partText(
+  { nodeId, partitionsHeld }: Pick<NodeStatus, "nodeId" | "partitionsHeld">,
+  partitionCount: number,
+): string {
+  if (partitionsHeld >= partitionCount) return "";
+  return `${nodeId} holds ${wholeNumber(partitionsHeld)} of ${wholeNumber(partitionCount)} partitions, and logs no conflicts of the rest: ask the other nodes, too`;
 }
 
 export function conflictDocument({ bucket, key, path, notedAtMs, kept, discarded }: Conflict): object {

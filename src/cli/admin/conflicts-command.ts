@@ -3,12 +3,12 @@
  * conflict log.
  */
 import { Command } from "commander";
-import type { Conflict } from "../../client/index.js";
+import { type AdminClient, AtollError, type Conflict } from "../../client/index.js";
 import { addEndpointOptions, type EndpointOptions, ONE_NODE, singleEndpointOf } from "../client-options.js";
 import { withAdmin } from "../client-session.js";
 import { printDocument } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
-import { conflictDocument, conflictsText } from "./conflict-text.js";
+import { conflictDocument, conflictsText, partText } from "./conflict-text.js";
 
 /** What fits on a screen or two; they are collected before the table is drawn. */
 const LIMIT_DEFAULT = 100;
@@ -23,7 +23,7 @@ interface ConflictFlags extends EndpointOptions {
 
 const HELP = `
 Two writes of a register conflict when neither had seen the other. The write with the higher timestamp is kept. Each node logs
-what it discards itself, in buckets whose conflict log is on, so ask one node in each region. A full log
+what it discards itself, in buckets whose conflict log is on, and only for the partitions that it holds. So ask every node. A full log
 drops its oldest entries. --values also shows the values, of large ones the first 16 KiB.
 With --json: {conflicts: [{bucket, key, path, notedAt, kept, discarded}]}, where kept and discarded are {region, dot, hlc,
 writtenAt, logical, deleted, sizeBytes}, with --values also {encoding, value}. value is null for a delete, and {"$bytes":
@@ -42,24 +42,41 @@ export function conflictsCommand(): Command {
   )
     .addHelpText("after", HELP)
     .action(async (flags: ConflictFlags) => {
-      const conflicts = await collect(flags);
+      const [conflicts, part] = await withAdmin(
+        singleEndpointOf(flags),
+        flags,
+        async (admin) => [await collect(admin, flags), await partOf(admin, flags)] as const,
+      );
       if (flags.json === true) printDocument({ conflicts: conflicts.map(conflictDocument) });
       else process.stdout.write(`${conflictsText(conflicts)}\n`);
+      if (part !== "") process.stderr.write(`${part}\n`);
     });
 }
 
-function collect(flags: ConflictFlags): Promise<readonly Conflict[]> {
+async function collect(admin: AdminClient, flags: ConflictFlags): Promise<readonly Conflict[]> {
   const { bucket, limit, prefix, timeout: timeoutMs, values = false } = flags;
-  return withAdmin(singleEndpointOf(flags), flags, async (admin) => {
-    const conflicts: Conflict[] = [];
-    const selection = {
-      limit,
-      values,
-      timeoutMs,
-      ...(bucket === undefined ? {} : { bucket }),
-      ...(prefix === undefined ? {} : { prefix }),
-    };
-    for await (const conflict of admin.conflicts(selection)) conflicts.push(conflict);
-    return conflicts;
-  });
+  const conflicts: Conflict[] = [];
+  const selection = {
+    limit,
+    values,
+    timeoutMs,
+    ...(bucket === undefined ? {} : { bucket }),
+    ...(prefix === undefined ? {} : { prefix }),
+  };
+  for await (const conflict of admin.conflicts(selection)) conflicts.push(conflict);
+  return conflicts;
+}
+
+/** The conflicts are shown also if the node does not tell what it holds. */
+async function partOf(admin: AdminClient, { timeout: timeoutMs }: ConflictFlags): Promise<string> {
+  try {
+    const [node, layout] = await Promise.all([
+      admin.status({ timeoutMs }),
+      admin.layout.describe({ timeoutMs }),
+    ]);
+    return partText(node, layout.partitionCount);
+  } catch (error) {
+    if (!(error instanceof AtollError)) throw error;
+    return "the node has not told whether it holds all partitions: ask the other nodes, too";
+  }
 }

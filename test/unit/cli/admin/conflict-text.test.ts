@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { hlcAt } from "../../../../src/causality/index.js";
-import { conflictDocument, conflictsText } from "../../../../src/cli/admin/conflict-text.js";
+import { conflictDocument, conflictsText, partText } from "../../../../src/cli/admin/conflict-text.js";
 import { autoCodec, type Conflict, type ConflictSide } from "../../../../src/client/index.js";
 
 const AT_MS = Date.UTC(2026, 0, 2, 3, 4, 5, 678);
@@ -52,8 +52,14 @@ describe("conflicts for people", () => {
     expect(text).toContain("(removed)");
   });
 
-  it("are none, with the command that has them kept", () => {
-    expect(conflictsText([])).toMatch(/^no conflicts\. .*atoll bucket alter NAME --conflict-log on$/);
+  it("are none on this node, whether or not the log is on", () => {
+    expect(conflictsText([])).toMatch(/^no conflicts on this node\. It logs them only .*--conflict-log on/);
+  });
+
+  it("are only a part if the node holds only some partitions", () => {
+    const node = { nodeId: "n5", partitionsHeld: 0 };
+    expect(partText(node, 16)).toMatch(/^n5 holds 0 of 16 partitions.*ask the other nodes/);
+    expect(partText({ ...node, partitionsHeld: 16 }, 16)).toBe("");
   });
 });
 
