@@ -41,6 +41,9 @@ const Comparison = z.strictObject({
   equal: z.boolean(),
   nodes: z.array(z.strictObject({ endpoint: z.string(), nodeId: z.string(), all: z.string() })),
   differing: z.array(z.number()),
+  partitionsCompared: z.number(),
+  uncompared: z.array(z.string()),
+  repeated: z.array(z.string()),
 });
 
 let one: SingleNode;
@@ -185,7 +188,11 @@ describe("digests", () => {
       [one.endpoint, one.id],
       [other.endpoint, other.id],
     ]);
-    expect((await admin("digest", "--endpoint", both())).stdout).toMatch(/\nequal\n$/);
+    expect((await admin("digest", "--endpoint", both())).stdout).toMatch(
+      /^compared 16 partitions\n.*\nequal\n$/s,
+    );
+    const twice = await admin("digest", "--endpoint", `${one.endpoint},${one.endpoint}`);
+    expect([twice.code, twice.stderr]).toEqual([1, expect.stringContaining("the same node")]);
 
     await other.run(["put", "only here", "v"]);
     const different = await compare();

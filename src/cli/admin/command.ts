@@ -16,7 +16,7 @@ import { CommandFailure, EXIT, printDocument, report as reportFailure, usageErro
 import { ProgressBar } from "../progress-bar.js";
 import { initCommand, tokenCommand, userCommand, whoamiCommand } from "./access-commands.js";
 import { conflictsCommand } from "./conflicts-command.js";
-import { compareDigests } from "./digests.js";
+import { compareDigests, coverageText, type IdentifiedDigest } from "./digests.js";
 import { finalizeCommand } from "./finalize-command.js";
 import { layoutCommand } from "./layout-command.js";
 import { quarantineCommand } from "./quarantine-command.js";
@@ -94,8 +94,8 @@ export function adminCommand(): Command {
         print(options, only, digestText, ({ partitions, all }) => ({ partitions, all }));
         return;
       }
-      const comparison = compareDigests(endpoints, digests);
-      print(options, comparison, comparisonText);
+      const comparison = compareDigests(endpoints, await identified(endpoints, digests, options));
+      print(options, comparison, (each) => `${coverageText(each)}\n\n${comparisonText(each)}`);
       if (!comparison.equal) process.exitCode = EXIT.failed;
     });
   command.addCommand(initCommand());
@@ -128,9 +128,11 @@ Exits with 4 when a peer could not be reached, or a partition could not be compa
 partitionsDiffering, rowsRepaired, rowsHealed, nodesMissed}.`;
 
 const DIGEST_HELP = `
-With several endpoints, the nodes are compared by the partitions that they share. Exits with 1 when they differ.
-With --json: {partitions: {id: hash}, all}; with several endpoints {equal, nodes: [{endpoint, nodeId, all}], differing},
-where differing lists the partitions that differ.`;
+With several endpoints, the nodes are compared by the partitions that they share. A node that is named twice counts once.
+Exits with 1 when they differ, or when nothing can be compared.
+With --json: {partitions: {id: hash}, all}; with several endpoints {equal, nodes: [{endpoint, nodeId, all}], differing,
+partitionsCompared, uncompared, repeated}. differing lists the partitions that differ, uncompared the endpoints of nodes that share
+no partition with the others, and repeated the endpoints of nodes that were named before.`;
 
 function verb(command: Command, name: string, description: string): Command {
   return addEndpointOptions(command.command(name).description(description));
@@ -198,6 +200,23 @@ async function repair(endpoint: string, options: RepairOptions): Promise<RepairO
 
 function digestOf(endpoint: string, options: EndpointOptions): Promise<NodeDigest> {
   return withAdmin(endpoint, options, (admin) => admin.digest({ timeoutMs: options.timeout }));
+}
+
+/** Nodes that have the same id are asked for their cluster and their start, which tell whether they are one node. */
+function identified(
+  endpoints: readonly string[],
+  digests: readonly NodeDigest[],
+  options: EndpointOptions,
+): Promise<IdentifiedDigest[]> {
+  return Promise.all(
+    digests.map(async (digest, at) => {
+      if (!digests.some((other) => other !== digest && other.nodeId === digest.nodeId)) return digest;
+      const { clusterId, incarnation } = await withAdmin(endpoints[at] ?? "", options, (admin) =>
+        admin.status({ timeoutMs: options.timeout }),
+      );
+      return { ...digest, identity: `${clusterId} ${digest.nodeId} ${incarnation}` };
+    }),
+  );
 }
 
 function print<Report extends object>(

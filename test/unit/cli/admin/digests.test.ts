@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { compareDigests } from "../../../../src/cli/admin/digests.js";
+import { compareDigests, coverageText } from "../../../../src/cli/admin/digests.js";
 import {
   comparisonText,
   digestText,
@@ -27,6 +27,9 @@ describe("digests of several nodes", () => {
         { endpoint: "h:2", nodeId: "b", all: "x" },
       ],
       differing: [],
+      partitionsCompared: 2,
+      uncompared: [],
+      repeated: [],
     });
     expect(comparisonText(comparison)).toBe(
       ["NODE  ENDPOINT  DIGEST", "a     h:1       x", "b     h:2       x", "", "equal"].join("\n"),
@@ -52,6 +55,34 @@ describe("digests of several nodes", () => {
     expect(comparisonText({ ...comparison, differing: [7] })).toMatch(/different in partition 7$/);
     const many = Array.from({ length: 25 }, (_, at) => at);
     expect(comparisonText({ ...comparison, differing: many })).toMatch(/, 19 and 5 more$/);
+  });
+
+  it("say how much was compared, and which nodes were compared with nobody", () => {
+    const nodes = [
+      digest("a", { 0: "aa", 1: "bb" }),
+      digest("b", { 1: "bb" }),
+      digest("c", { 2: "cc" }),
+      digest("d", {}),
+    ];
+    expect(coverageText(compareDigests(["1", "2", "3", "4"], nodes)).split("\n")).toEqual([
+      "compared 1 partition",
+      "not compared, because they share no partition with the others: c (3), d (4)",
+    ]);
+  });
+
+  it("count a node once, however often it is named", () => {
+    const [a, b] = [digest("a", { 0: "aa", 1: "bb" }), digest("b", { 1: "bb" })];
+    expect(() => compareDigests(["1", "2"], [a, a])).toThrow("the same node, a,");
+    expect(coverageText(compareDigests(["1", "2", "3"], [a, a, b])).split("\n")).toEqual([
+      "compared 1 partition",
+      "named again, and counted once: a (2)",
+    ]);
+  });
+
+  it("are compared for nodes of two clusters that have the same id", () => {
+    const a = digest("a", { 0: "aa" });
+    const nodes = ["first", "second"].map((identity) => ({ ...a, identity }));
+    expect(compareDigests(["1", "2"], nodes)).toMatchObject({ equal: true, partitionsCompared: 1 });
   });
 
   it("are compared by what nodes share, and not at all when that is nothing", () => {
