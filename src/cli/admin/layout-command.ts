@@ -6,16 +6,24 @@ import { MAX_CAPACITY, MAX_MBPS, MAX_REPLICAS_PER_REGION } from "../../topology/
 import { ANY_NODE, addEndpointOptions, type EndpointOptions, LAYOUT_TIMEOUT_MS } from "../client-options.js";
 import { failureOf, withAnyAdmin } from "../client-session.js";
 import { requireTerminal } from "../confirm-removal.js";
-import { CommandFailure, failed, printDocument, usageError } from "../failure.js";
+import { CommandFailure, EXIT, failed, printDocument, usageError } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
 import { type RemovalOptions, removeDead } from "./dead-removal.js";
 import { adding, checkNames, nodesNamed, replacing } from "./layout-edits.js";
-import { abandonedOf, differencesFrom, hasEmptyPlan, isUnderWay, type LayoutGoal } from "./layout-outcome.js";
+import {
+  abandonedOf,
+  differencesFrom,
+  hasEmptyPlan,
+  hearsEnough,
+  isUnderWay,
+  type LayoutGoal,
+} from "./layout-outcome.js";
 import { awaitedText, layoutText, roomText, unknownRoomText } from "./layout-text.js";
 
 /** A busy node may miss a look at the move. */
 const FAILURES_MAX = 4;
+const HEARING_PAUSE_MS = 250;
 const VERSION_MAX = 999_999_999;
 
 const HELP = `
@@ -35,7 +43,9 @@ configuration of each node bounds the pace.`;
 
 const WAIT_HELP = `
 Exits with 0 once nothing moves, and with 1 if the change is aborted meanwhile. It cannot tell of an abort that was over before it began:
-"atoll admin layout" shows what came of that. With --json: the layout, as "atoll admin layout --json" prints it.`;
+"atoll admin layout" shows what came of that. A node that hears fewer than half of the members may have missed a change. If it knows of
+none, the command waits up to --timeout for it to hear more, and then exits with 4.
+With --json: the layout, as "atoll admin layout --json" prints it.`;
 
 const GOES_ON = "The change that was applied goes on. To end it, run `atoll admin layout abort`.";
 const HAS_LEFT =
@@ -152,7 +162,7 @@ export function layoutCommand(): Command {
 
   verb(command, "wait", "wait until the change that is under way is done")
     .addHelpText("after", WAIT_HELP)
-    .action((options: EndpointOptions) => follow(options, (admin) => describe(admin, options)));
+    .action((options: EndpointOptions) => follow(options, (admin) => informedLook(admin, options)));
 
   verb(command, "abort", "end a change that is under way; what has moved by then stays").action(
     (options: EndpointOptions) =>
@@ -188,6 +198,23 @@ async function show(options: ShowOptions): Promise<void> {
 
 function describe(admin: AdminClient, { timeout }: EndpointOptions): Promise<LayoutReport> {
   return admin.layout.describe({ timeoutMs: timeout });
+}
+
+/** A node that is cut off may have missed the beginning of a change, so its word that nothing moves does not count. */
+async function informedLook(admin: AdminClient, options: EndpointOptions): Promise<LayoutReport> {
+  const deadlineMs = performance.now() + options.timeout;
+  for (; ; await pause(HEARING_PAUSE_MS)) {
+    const layout = await describe(admin, options);
+    if (isUnderWay(layout) || hearsEnough(layout)) return layout;
+    if (performance.now() < deadlineMs) continue;
+    const heard = layout.members.filter(({ isAlive }) => isAlive).length;
+    throw new CommandFailure({
+      exitCode: EXIT.unavailable,
+      code: "UNAVAILABLE",
+      message: `the node that was asked hears only ${heard} of ${layout.members.length} members, itself included, so it cannot tell whether data moves`,
+      advice: "Name another node with --endpoint. `atoll admin status` shows which members this one misses.",
+    });
+  }
 }
 
 /** Adds to the plan, and shows it. Only the cluster can tell whether a plan moves anything, so an empty one is taken back afterwards. */

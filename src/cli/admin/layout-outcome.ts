@@ -31,6 +31,11 @@ export function isUnderWay({ members, moving }: LayoutReport): boolean {
   return moving.copy + moving.both + moving.leave > 0 || members.some(({ isLeaving }) => isLeaving);
 }
 
+/** Whether the node hears half of the members or more, itself included. The others are then too few to begin a move without them. */
+export function hearsEnough({ members }: LayoutReport): boolean {
+  return 2 * members.filter(({ isAlive }) => isAlive).length >= members.length;
+}
+
 /**
  * Whether the plan would leave everything as it is. One that repeats the present settings may still move partitions, as after an abort.
  * During a change nobody can tell, because an abort restores the former settings.

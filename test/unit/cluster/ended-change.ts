@@ -22,13 +22,20 @@ export function nodeOfEndedChange(): Promise<string> {
   return nodeWithLayout("n1", planned);
 }
 
-/** Of a cluster that has the next of these layouts at each look, and stays with the last one. */
-export function nodeThatGoesThrough(layouts: readonly Layout[]): Promise<string> {
+/**
+ * Of a cluster that has the next of these layouts at each look, and stays with the last one.
+ * @param heard names the peers that the node hears, by the number of looks before
+ */
+export function nodeThatGoesThrough(
+  layouts: readonly Layout[],
+  heard: (looks: number) => readonly string[] = () => [],
+): Promise<string> {
   let looks = 0;
   return nodeWithLayout("n1", () => {
+    const peers = heard(looks).map((nodeId) => ({ nodeId, isAlive: true }));
     const layout = layouts[Math.min(looks++, layouts.length - 1)];
     if (layout === undefined) throw new Error("no layout was given");
-    return describeLayout({ layout, status: () => ({ peers: [] }) as never }, "n1", new Map());
+    return describeLayout({ layout, status: () => ({ peers }) as never }, "n1", new Map());
   });
 }
 

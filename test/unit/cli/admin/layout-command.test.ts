@@ -213,8 +213,9 @@ it("names the nodes between which each partition moves, in every step", async ()
 });
 
 describe("layout wait", () => {
-  async function waited(...layouts: Layout[]): Promise<{ readonly version: number }> {
-    const endpoint = await nodeThatGoesThrough(layouts);
+  const waited = async (...layouts: Layout[]) => await waitedAt(await nodeThatGoesThrough(layouts));
+
+  async function waitedAt(endpoint: string): Promise<{ readonly version: number }> {
     const stdout = vi.spyOn(process.stdout, "write").mockReturnValue(true);
     vi.spyOn(process.stderr, "write").mockReturnValue(true);
     onTestFinished(() => void vi.restoreAllMocks());
@@ -228,7 +229,31 @@ describe("layout wait", () => {
   });
 
   it("does not wait if nothing moves", async () => {
-    expect(await waited(FOUR)).toMatchObject({ version: FOUR.version });
+    const endpoint = await nodeThatGoesThrough([FOUR], () => ["n2", "n3"]);
+    expect(await waitedAt(endpoint)).toMatchObject({ version: FOUR.version });
+  });
+
+  it("does not go by the layout of a node that is cut off", async () => {
+    const done = [1, 2, 3].reduce((layout) => advanceMoves(layout, () => true) ?? layout, MOVING);
+    const endpoint = await nodeThatGoesThrough([FOUR, FOUR, done], (looks) =>
+      looks < 2 ? [] : ["n2", "n3"],
+    );
+    expect(await waitedAt(endpoint)).toMatchObject({ version: done.version });
+  });
+
+  it("gives up on a node that stays cut off", async () => {
+    // The clock leaps at each reading, so the time is up at the first look.
+    let nowMs = 0;
+    const endpoint = await nodeThatGoesThrough([FOUR]);
+    vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 60_000));
+    await expect(waitedAt(endpoint)).rejects.toMatchObject({
+      exitCode: 4,
+      message: expect.stringContaining("hears only 1 of 4 members"),
+    });
+  });
+
+  it("goes by one member of two, since the other one cannot begin a move alone", async () => {
+    expect(await waited(TWO)).toMatchObject({ version: TWO.version });
   });
 
   it("fails if somebody ends the change", async () => {
