@@ -10,6 +10,7 @@ import { CommandFailure, EXIT, failed, printDocument, usageError } from "../fail
 import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
 import { type RemovalOptions, removeDead } from "./dead-removal.js";
+import { type AskedNode, askedNode, isMember, layoutElsewhere } from "./layout-departure.js";
 import { adding, checkNames, nodesNamed, replacing } from "./layout-edits.js";
 import {
   abandonedOf,
@@ -50,12 +51,17 @@ With --json: the layout, as "atoll admin layout --json" prints it.`;
 const GOES_ON = "The change that was applied goes on. To end it, run `atoll admin layout abort`.";
 const HAS_LEFT =
   "the node that was asked has left the cluster; to see the layout, run `atoll admin layout` with the address of a node that stays";
+const MAY_HAVE_LEFT =
+  "the node that was asked was about to leave, and does not answer any more. No other member could be asked whether it has left or has " +
+  "crashed: keep its data folder until `atoll admin layout` at a node that stays no longer lists it";
+const KEEP_FOLDER =
+  "Keep its data folder, which may have writes that no other node has. Start the node again, and run `atoll admin layout wait` at a node that stays.";
 
-/** What the node that was asked has told last. */
+/** What the command has learnt last. */
 interface LastLook {
   readonly layout: LayoutReport;
-  /** It was to leave, and is gone. The others had stopped to talk to it, so it may have taken them for dead. */
-  readonly hasLeft: boolean;
+  /** The node that was asked was to leave, and is gone. This text says what is known of it, in place of the layout. */
+  readonly farewell?: string;
 }
 
 interface ShowOptions extends EndpointOptions {
@@ -335,17 +341,17 @@ async function follow(
 ): Promise<void> {
   const bar = ProgressBar.onStderr("partitions");
   try {
-    const { hasLeft, layout } = await withAnyAdmin(options, async (admin): Promise<LastLook> => {
-      const { nodeId } = await admin.status({ timeoutMs: options.timeout });
+    const { farewell, layout } = await withAnyAdmin(options, async (admin): Promise<LastLook> => {
+      const asked = await askedNode(admin, options);
       const planned = await begin(admin);
       return options.wait === false
-        ? { layout: await describe(admin, options), hasLeft: false }
-        : await moved(admin, options, bar, { nodeId, planned });
+        ? { layout: await describe(admin, options) }
+        : await moved(admin, options, bar, { asked, planned });
     });
     bar.clear();
-    if (hasLeft) process.stderr.write(`${HAS_LEFT}\n`);
+    if (farewell !== undefined) process.stderr.write(`${farewell}\n`);
     if (options.json === true) printDocument(layout);
-    else if (!hasLeft) process.stdout.write(`${layoutText(layout)}\n`);
+    else if (farewell === undefined) process.stdout.write(`${layoutText(layout)}\n`);
   } finally {
     bar.clear();
   }
@@ -360,13 +366,14 @@ async function moved(
   admin: AdminClient,
   options: EndpointOptions,
   bar: ProgressBar,
-  { nodeId, planned }: { readonly nodeId: string; readonly planned: LayoutGoal | undefined },
+  { asked, planned }: { readonly asked: AskedNode; readonly planned: LayoutGoal | undefined },
 ): Promise<LastLook> {
   // The other commands of an operator start sooner without the code of local clusters.
   const { movePollMs } = await import("../../../cluster/index.js");
   let total = 0;
   let last: LayoutReport | undefined;
   let toldOf = "";
+  let isHeldUp = false;
   const begunAtMs = performance.now();
   for (let failures = 0; ; await pause(movePollMs(performance.now() - begunAtMs))) {
     try {
@@ -376,6 +383,8 @@ async function moved(
         bar.clear();
         process.stderr.write(`waits for ${awaited}\n`);
       }
+      // The others stop talking to a node that has left, so in its last moments it may take them for dead.
+      isHeldUp = awaited !== "" && awaited === toldOf && hearsEnough(last);
       toldOf = awaited;
       const abandoned = awaited === "" || planned === undefined ? [] : abandonedOf(planned, last);
       if (abandoned.length > 0) throw notAsPlanned(abandoned);
@@ -387,12 +396,12 @@ async function moved(
       if (!isUnderWay(last)) {
         const differences = planned === undefined ? [] : differencesFrom(planned, last);
         if (differences.length > 0) throw notAsPlanned(differences);
-        return { layout: last, hasLeft: false };
+        return { layout: last };
       }
       failures = 0;
     } catch (error) {
       if (error instanceof CommandFailure) throw error;
-      if (++failures > FAILURES_MAX) return lastOf(last, nodeId, error);
+      if (++failures > FAILURES_MAX) return await lastOf({ asked, isHeldUp, last, planned }, options, error);
     }
   }
 }
@@ -404,13 +413,39 @@ function notAsPlanned(differences: readonly string[]): CommandFailure {
   );
 }
 
-/** The node that was asked is gone. It may have been one of those that were to leave, which go all at once. */
-function lastOf(last: LayoutReport | undefined, asked: string, error: unknown): LastLook {
-  const isInLastStep = last !== undefined && last.moving.copy + last.moving.both === 0;
-  if (isInLastStep && last.members.some(({ isLeaving, nodeId }) => isLeaving && nodeId === asked))
-    return { layout: last, hasLeft: true };
+/** What a command knows when the node that it follows has fallen silent. */
+interface Followed {
+  readonly asked: AskedNode;
+  readonly last: LayoutReport | undefined;
+  readonly planned: LayoutGoal | undefined;
+  /** The change waited for the same members at the last two looks. */
+  readonly isHeldUp: boolean;
+}
+
+/** The node that was asked is gone. It may have been one of those that were to leave, which go all at once, or it may have crashed. */
+async function lastOf(
+  { asked, isHeldUp, last, planned }: Followed,
+  options: EndpointOptions,
+  error: unknown,
+): Promise<LastLook> {
   const cause = error instanceof Error ? error.message : String(error);
-  throw failed(
+  const silence = failed(
     `the node that was asked does not answer any more; the move goes on, so ask another node (${cause})`,
   );
+  if (!last?.members.some(({ isLeaving, nodeId }) => isLeaving && nodeId === asked.nodeId)) throw silence;
+  const layout = await layoutElsewhere(asked, last, options);
+  if (layout !== undefined) {
+    if (isMember(layout, asked.nodeId))
+      throw failed(`${asked.nodeId} does not answer any more, and is still a member (${cause})`, KEEP_FOLDER);
+    const abandoned = planned === undefined ? [] : abandonedOf(planned, layout);
+    if (abandoned.length > 0) throw notAsPlanned(abandoned);
+    return { layout, farewell: HAS_LEFT };
+  }
+  if (last.moving.copy + last.moving.both > 0) throw silence;
+  if (isHeldUp)
+    throw failed(
+      `${asked.nodeId} does not answer any more, and may not have left: it was waiting for ${last.waitsFor.join(", ")} (${cause})`,
+      KEEP_FOLDER,
+    );
+  return { layout: last, farewell: MAY_HAVE_LEFT };
 }

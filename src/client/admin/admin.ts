@@ -3,7 +3,7 @@
  * fails over, because the answer is about that node.
  */
 import type { ClientUnaryCall, CallOptions as GrpcCallOptions, requestCallback } from "@grpc/grpc-js";
-import { AdminServiceClient, type admin } from "../../wire/index.js";
+import { AdminServiceClient, type admin, type kv, kvService } from "../../wire/index.js";
 import { channelOptions, channelSecurity, closeStub } from "../connection/channel.js";
 import { type OwnExpiry, ownExpiryOf } from "../connection/own-expiry.js";
 import { withTlsTold } from "../connection/tls-probe.js";
@@ -251,6 +251,15 @@ export class AdminClient implements AsyncDisposable {
       this.#stub.finalize({}, callOptions, done),
     );
     return { level };
+  }
+
+  /** @internal The result has the client address of each member, by its id. */
+  async addresses(options: AdminCallOptions = {}): Promise<ReadonlyMap<string, string>> {
+    const { path, requestSerialize, responseDeserialize } = kvService.GetLayout;
+    const { layout } = await this.#call<kv.GetLayoutResponse__Output>(options, (callOptions, done) =>
+      this.#stub.makeUnaryRequest(path, requestSerialize, responseDeserialize, {}, callOptions, done),
+    );
+    return new Map(layout?.members.map(({ clientAddress, nodeId }) => [nodeId, clientAddress]));
   }
 
   /** Closes the connection. Idempotent. */

@@ -10,7 +10,7 @@ import {
   stageChange,
   unstageChange,
 } from "../../../src/topology/index.js";
-import { type admin, adminService } from "../../../src/wire/index.js";
+import { type admin, adminService, type kv, kvService } from "../../../src/wire/index.js";
 
 const member = (nodeId: string, capacity: number) => ({ nodeId, region: "eu", capacity, isAlive: true });
 
@@ -140,14 +140,33 @@ export function nodeThatCopies(
   });
 }
 
-/** Of a cluster that n1 leaves, where everything has moved. It answers three times. */
-export function nodeThatFallsSilent(nodeId: string): Promise<string> {
+/** n1 leaves this cluster, and everything has moved. */
+function leaving(): admin.DescribeLayoutResponse {
+  const members = [{ ...member("n1", 0), isLeaving: true }, member("n2", 1)];
+  return { version: 4, partitionCount: 16, replicasPerRegion: 1, members, moving: [] };
+}
+
+/**
+ * Of a cluster that n1 leaves, where everything has moved. It answers three times.
+ * @param others has the client address of n2, and the members for which the change waits
+ */
+export function nodeThatFallsSilent(
+  nodeId: string,
+  others: { readonly address?: string; readonly waitsFor?: string[] } = {},
+): Promise<string> {
   let answers = 3;
-  return nodeWithLayout(nodeId, () => {
-    if (answers-- <= 0) return undefined;
-    const members = [{ ...member("n1", 0), isLeaving: true }, member("n2", 1)];
-    return { version: 4, partitionCount: 16, replicasPerRegion: 1, members, moving: [] };
-  });
+  const { address, waitsFor = [] } = others;
+  const describe = () => (answers-- <= 0 ? undefined : { ...leaving(), waitsFor });
+  const listed = address === undefined ? [] : [{ nodeId: "n2", clientAddress: address }];
+  return nodeWithLayout(nodeId, describe, undefined, undefined, listed);
+}
+
+/** This is n2 of that cluster, or a node with the same id in the cluster that is named. */
+export function nodeThatStays(hasOtherLeft: boolean, clusterId = ""): Promise<string> {
+  return nodeWithLayout(
+    () => ({ nodeId: "n2", clusterId }),
+    () => (hasOtherLeft ? { ...leaving(), version: 5, members: [member("n2", 1)] } : leaving()),
+  );
 }
 
 /**
@@ -159,8 +178,13 @@ async function nodeWithLayout(
   describe: () => admin.DescribeLayoutResponse | undefined,
   refusalOf: (change: admin.ChangeLayoutRequest__Output) => Partial<ServiceError> | null = () => null,
   versionAfter = (): number => 5,
+  members: kv.Member[] = [],
 ): Promise<string> {
   const server = new Server();
+  server.addService(kvService, {
+    GetLayout: (_call: unknown, done: sendUnaryData<kv.GetLayoutResponse>) =>
+      done(null, { layout: { members } }),
+  });
   server.addService(adminService, {
     GetStatus: (_call: unknown, done: sendUnaryData<admin.GetStatusResponse>) =>
       done(null, typeof self === "string" ? { nodeId: self } : self()),

@@ -20,6 +20,7 @@ import {
   nodeThatGoesThrough,
   nodeThatHasHeard,
   nodeThatKeepsPlans,
+  nodeThatStays,
   nodeThatTakesPlans,
 } from "../../cluster/ended-change.js";
 import { members } from "../../topology/clusters.js";
@@ -139,20 +140,37 @@ it("a change that somebody ends is no success of the command that waits for it",
   });
 });
 
-it("the silence of a node is a success only if it was the one to leave", async () => {
-  const apply = async (nodeId: string): Promise<void> => {
-    const endpoint = await nodeThatFallsSilent(nodeId);
-    await layoutCommand().parseAsync(["apply", "--endpoint", endpoint], { from: "user" });
-  };
-  await expect(apply("n2")).rejects.toMatchObject({
-    message: expect.stringContaining("does not answer any more"),
-  });
+it("the silence of a node is a success only if it was to leave, and was not seen to stay", async () => {
   const said = vi.spyOn(process.stderr, "write").mockReturnValue(true);
-  onTestFinished(() => void vi.restoreAllMocks());
   const shown = vi.spyOn(process.stdout, "write").mockReturnValue(true);
-  await apply("n1");
+  onTestFinished(() => void vi.restoreAllMocks());
+  const apply = async (...nodes: Promise<string>[]): Promise<string> => {
+    const endpoints = (await Promise.all(nodes)).join(",");
+    return await layoutCommand()
+      .parseAsync(["apply", "--endpoint", endpoints], { from: "user" })
+      .then(() => "success", String);
+  };
+  // The commands run side by side, because each one tries the silent node for some seconds.
+  const outcomes = await Promise.all([
+    apply(nodeThatFallsSilent("n2")),
+    apply(nodeThatFallsSilent("n1", { address: await nodeThatStays(false) })),
+    apply(nodeThatFallsSilent("n1"), nodeThatStays(false)),
+    apply(nodeThatFallsSilent("n1", { waitsFor: ["n2"] })),
+    apply(nodeThatFallsSilent("n1", { address: await nodeThatStays(true) })),
+    apply(nodeThatFallsSilent("n1", { address: await nodeThatStays(true, "another") })),
+    apply(nodeThatFallsSilent("n1")),
+  ]);
+  expect(outcomes).toEqual([
+    expect.stringContaining("does not answer any more; the move goes on"),
+    expect.stringContaining("n1 does not answer any more, and is still a member"),
+    expect.stringContaining("n1 does not answer any more, and is still a member"),
+    expect.stringContaining("it was waiting for n2"),
+    ...["success", "success", "success"],
+  ]);
+  const count = (words: string): number =>
+    said.mock.calls.filter(([text]) => `${text}`.includes(words)).length;
+  expect([count("has left the cluster"), count("No other member could be asked")]).toEqual([1, 2]);
   expect(shown).not.toHaveBeenCalled();
-  expect(said.mock.calls.flat().join("")).toContain("has left the cluster");
 });
 
 it("waits for changes until the members have agreed, or have said who is missing", () => {
