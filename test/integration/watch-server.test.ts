@@ -205,7 +205,7 @@ describe("watches of other types", () => {
 });
 
 describe("the server", () => {
-  it("sends a token at once when a position goes back, and says that it does", async () => {
+  it("sends a token when it hears that positions have gone back, and says that it does", async () => {
     const fixture = await ServerFixture.start();
     onTestFinished(() => fixture.close());
     const begin = vi.spyOn(fixture.nodes.last, "watch");

@@ -56,7 +56,7 @@ export interface WatchListener {
   began(): void;
   /** The changes of one `pull`: at least one, and each row once. */
   changed(changes: readonly WatchChange[]): void;
-  /** A position has gone back. All changes from before that are handed out, and none from after it. */
+  /** Positions have gone back, and more changes follow. All changes from before that are handed out, and none from after it. */
   steppedBack?(): void;
   /** The watch has failed, and no further call follows. */
   failed(failure: Failure): void;
@@ -112,6 +112,8 @@ export class Watch {
   #isPumping = false;
   /** This node's own logs are read on in the next turn of the event loop. */
   #isResting = false;
+  /** A position has gone back since the last row was taken. Thousands may do so at once, and the listener hears of all of them together. */
+  #isStepBackUntold = false;
   /** Since the last rest. */
   #ownPages = 0;
   #fetching: Part | undefined;
@@ -316,6 +318,11 @@ export class Watch {
       this.#due.add(part);
       return;
     }
+    if (body.rows.length > 0 && this.#isStepBackUntold) {
+      this.#isStepBackUntold = false;
+      this.#listener.steppedBack?.();
+      if (this.#isOver) return;
+    }
     const isFirst = part.position === undefined;
     // That there is something to show is not yet to show it.
     if (!body.isMore || body.rows.length > 0) {
@@ -363,18 +370,22 @@ export class Watch {
     part.tried.clear();
     const isTrimmed = tried.filter(([, refusal]) => refusal?.kind === "below-floor").length;
     if (isTrimmed > 0 && isTrimmed === this.#replicasOf(part.partition).length) return this.fail(RESYNC);
-    for (const [member, refusal] of tried)
-      if (refusal?.kind === "behind" && part.position !== undefined) {
-        counters.add("watch_steps_back");
-        // The listener may ask for the positions, which cover the page.
-        if (this.#page.changes.length > 0) this.#handOut();
-        if (this.#isOver) return;
-        part.position = part.position.meet(refusal.clock);
-        part.seen = NOTHING;
-        part.source = member;
-        if (this.#unbegun === 0) this.#listener.steppedBack?.();
-        return this.#ask(part);
-      }
+    const { position = NOTHING } = part;
+    // A replica that was away for long may be below the floor of the others, and the watch would have to begin anew.
+    const [nearest] = tried
+      .flatMap(([member, refusal]) => (refusal?.kind === "behind" ? [{ member, held: refusal.clock }] : []))
+      .sort((one, other) => position.countBeyond(one.held) - position.countBeyond(other.held));
+    if (nearest !== undefined && part.position !== undefined) {
+      counters.add("watch_steps_back");
+      // The token that tells of the step covers the page.
+      if (this.#page.changes.length > 0) this.#handOut();
+      if (this.#isOver) return;
+      part.position = position.meet(nearest.held);
+      part.seen = NOTHING;
+      part.source = nearest.member;
+      this.#isStepBackUntold = this.#unbegun === 0;
+      return this.#ask(part);
+    }
     const nowMs = clock.monotonicMs();
     part.unservedSinceMs ??= nowMs;
     if (nowMs - part.unservedSinceMs >= UNSERVED_MS) this.fail(isTrimmed > 0 ? RESYNC : UNSERVED);

@@ -170,4 +170,28 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "members-share-their-dots",
+    rule: "watches",
+    why: "news of a set is news of each member",
+    edits: [
+      {
+        file: "src/client/calls/known-dots.ts",
+        find: "if (element === null) return",
+        replace: "if (element === null || key.length > 0) return",
+      },
+    ],
+  },
+  {
+    name: "steps-back-to-anybody",
+    rule: "watches",
+    why: "one replica that is behind is as good as another",
+    edits: [
+      {
+        file: "src/replication/watches/watch.ts",
+        find: "position.countBeyond(one.held) - position.countBeyond(other.held)",
+        replace: "position.countBeyond(other.held) - position.countBeyond(one.held)",
+      },
+    ],
+  },
 ];

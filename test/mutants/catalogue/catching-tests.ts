@@ -74,6 +74,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "alive-is-able-to-vote": { file: "test/unit/node/report.test.ts" },
   "left-out-is-compared": { file: "test/unit/replication/audit/repair.test.ts" },
   "distant-rows-are-kept": { file: "test/unit/replication/reads/scan.test.ts" },
+  "members-share-their-dots": { file: "test/unit/client/calls/known-dots.test.ts" },
+  "steps-back-to-anybody": { file: "test/unit/replication/watches/watch.test.ts" },
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },

@@ -127,6 +127,25 @@ describe("a watch that goes on at a replica that lacks what was shown", () => {
     second.handle.close();
   });
 
+  it("steps back to the replica that lacks least, and tells of that only before a change", () => {
+    const lab = new Lab({ eu: 3 });
+    const first = follow(lab, 1);
+    lab.loses = (message, _from, to) => message.type === "delta" && to === 2;
+    put(lab, 1, "old", "at two");
+    lab.loses = (message) => message.type === "delta";
+    put(lab, 1, "k", "only here", ONE);
+    lab.runFor(50);
+    const token = first.handle.token();
+    first.handle.close();
+    lab.dead.add(1);
+    lab.loses = (message, from, to) => from === 1 || to === 1 || message.type.startsWith("catch-up");
+    const second = follow(lab, 2, token);
+    lab.runFor(4_000);
+    expect(decodeWatch(second.handle.token()).get(0)?.position).toEqual(lab.node(3).replica.durableClock);
+    expect(second.stepsBack).toEqual([]);
+    second.handle.close();
+  });
+
   it("steps back where nobody has it, and shows it again once it is there", () => {
     const { lab, token } = shownAtOneOnly();
     lab.dead.add(1);

@@ -14,7 +14,7 @@ export interface WatchResponse {
    */
   'resumeToken'?: (Buffer | Uint8Array | string);
   /**
-   * The node sends a token at once whenever a position goes back. So a client may raise the last token over the changes that it
+   * After a position has gone back, the node sends a token before the next change. So a client may raise the last token over the changes that it
    * has taken since: for each partition and actor, up to just before the first dot that it has not taken.
    */
   'tellsStepsBack'?: (boolean);
@@ -31,7 +31,7 @@ export interface WatchResponse__Output {
    */
   'resumeToken': (Buffer);
   /**
-   * The node sends a token at once whenever a position goes back. So a client may raise the last token over the changes that it
+   * After a position has gone back, the node sends a token before the next change. So a client may raise the last token over the changes that it
    * has taken since: for each partition and actor, up to just before the first dot that it has not taken.
    */
   'tellsStepsBack': (boolean);
