@@ -76,6 +76,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "distant-rows-are-kept": { file: "test/unit/replication/reads/scan.test.ts" },
   "members-share-their-dots": { file: "test/unit/client/calls/known-dots.test.ts" },
   "steps-back-to-anybody": { file: "test/unit/replication/watches/watch.test.ts" },
+  "former-replica-is-not-waited-for": { file: "test/unit/replication/stability/stability.test.ts" },
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },

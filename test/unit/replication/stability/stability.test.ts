@@ -98,6 +98,16 @@ function upTo(counter: number, actor = PRESENT): VersionVector {
 }
 
 describe("tombstones", () => {
+  it("stay until a former replica has seen them, too, because it still hands its rows over", () => {
+    const { counters, member, replica, round } = stabilityOf();
+    member.goBy({ replicaSets: [[1, 2]], moves: [{ partition: 0, step: "leave", since: 1, replicas: [3] }] });
+    write(replica, PRESENT, "k", TOMBSTONE);
+    round({ clock: new VersionVector() });
+    expect(counters.get("tombstones_purged")).toBe(0);
+    round();
+    expect(counters.get("tombstones_purged")).toBe(1);
+  });
+
   it("go as far as all replicas have stated that they hold them", () => {
     const { counters, replica, round } = stabilityOf();
     for (const key of ["a", "b", "c"]) write(replica, PRESENT, key, TOMBSTONE);

@@ -141,7 +141,13 @@ describe("a watch that goes on at a replica that lacks what was shown", () => {
     lab.loses = (message, from, to) => from === 1 || to === 1 || message.type.startsWith("catch-up");
     const second = follow(lab, 2, token);
     lab.runFor(4_000);
-    expect(decodeWatch(second.handle.token()).get(0)?.position).toEqual(lab.node(3).replica.durableClock);
+    const held = [2, 3].map((number) =>
+      lab.node(number).replica.durableClock.get(lab.node(1).environment.actor),
+    );
+    expect(held).toEqual([0, 1]);
+    expect(decodeWatch(second.handle.token()).get(0)?.position.get(lab.node(1).environment.actor)).toBe(1);
+    // From the clock of node 2, the watch would show the old write again.
+    expect(second.shown).toEqual([]);
     expect(second.stepsBack).toEqual([]);
     second.handle.close();
   });
