@@ -233,7 +233,8 @@ function clockFindings(
   const wrong = told.filter(({ offsetMs }) => Math.abs(offsetMs) > CLOCK_MS_MAX).map(({ nodeId }) => nodeId);
   const subject = "clock";
   if (told.length === 0) return [];
-  if (wrong.length === 0) return [{ subject, state: "ok", message: "it agrees with those of the others" }];
+  const whose = told.length === members.length ? "the others" : told.map(({ nodeId }) => nodeId).join(", ");
+  if (wrong.length === 0) return [{ subject, state: "ok", message: `it agrees with those of ${whose}` }];
   const message = `this clock differs by seconds from ${wrong.join(", ")}: see to the time services`;
   return [{ subject, state: "problem", message }];
 }

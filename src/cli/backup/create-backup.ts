@@ -92,7 +92,13 @@ export async function createBackup(options: CreateOptions): Promise<Manifest> {
     for (const partition of queue) {
       const since = positions.get(partition);
       const asked = since === undefined ? selection : { ...selection, since: Buffer.from(since, "base64") };
-      await client.readPartition(partition, asked, writer, patience);
+      try {
+        await client.readPartition(partition, asked, writer, patience);
+      } catch (thrown) {
+        // The failure of the read is what the operator has to hear. What cannot be kept is read again.
+        if (log !== undefined) await writer.keepWholeParts().catch(() => undefined);
+        throw thrown;
+      }
       writer.end(partition, since !== undefined);
       done.add(partition);
     }

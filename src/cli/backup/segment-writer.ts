@@ -103,6 +103,14 @@ export class SegmentWriter implements PartitionSink {
     this.#part = undefined;
   }
 
+  /** The read of a partition has failed. Writes those that are whole, so that the next run need not read them. */
+  async keepWholeParts(): Promise<void> {
+    if (this.#waiting.length === 0) return;
+    if (this.#part !== undefined) this.#forget(this.#part);
+    this.#part = undefined;
+    await this.flush();
+  }
+
   /** Writes what is in memory. */
   async flush(): Promise<void> {
     const { onSafe, seal, target } = this.#options;

@@ -28,6 +28,10 @@ With --if-absent, a key that has a value keeps it, so only the first line of a k
 that follow directly, as siblings. A key that was deleted has no value.
 With --json: {rows, failed, seconds, rowsPerSecond, errors: [{line, message}], stoppedAtLine}, and with --if-absent also skipped.`;
 
+const SIBLINGS_LEFT =
+  "The last keys may lack siblings. Another run would add all siblings again, and with --if-absent none of those that are missing: " +
+  "import only the lines that follow and those that have failed, without --if-absent for the keys that were begun.";
+
 /** How many keys `whereAbsent` remembers. It must exceed the rows that are in flight at once, or a sibling could come too late. */
 const BEGUN_KEYS_MAX = 4_096;
 
@@ -101,12 +105,13 @@ function whereAbsent(bucket: ValueBucket, type: BucketType): Pick<ValueBucket, "
 function summarize(
   { rows, problems, skipped, stopped }: ImportOutcome,
   seconds: number,
-  { ifAbsent, json }: ImportFlags,
+  { ifAbsent, json, type }: ImportFlags,
 ): void {
   const rowsPerSecond = Math.round(rows / seconds);
   for (const line of problems.lines()) process.stderr.write(`${line}\n`);
   if (stopped !== undefined) {
     process.stderr.write(`stopped at line ${stopped.line}: ${stopText(stopped.cause)}\n`);
+    if (type === "multi") process.stderr.write(`${SIBLINGS_LEFT}\n`);
   }
   if (json === true) {
     printDocument({

@@ -240,6 +240,20 @@ describe("an interruption", () => {
     },
   );
 
+  test("of a backup before any segment is full: each run keeps its partitions, so that short runs come to an end", async () => {
+    const old = filled(16);
+    const files = new MemoryFiles();
+    const run = () => {
+      old.before = refusedFrom(30, "UNAVAILABLE");
+      return createBackup(options(old, files, { segmentBytes: 2 ** 20 }));
+    };
+    await expect(run()).rejects.toThrow("refused");
+    await run().catch(run).catch(run);
+    const fresh = new FakeBackupCluster("new");
+    await restoreBackup(restoring(fresh, [await openBackup(files, undefined)]));
+    expect(fresh.rows()).toEqual(old.rows());
+  });
+
   function refusedFrom(number: number, code: AtollError["code"]): () => void {
     let calls = 0;
     return () => {
