@@ -514,7 +514,7 @@ export class Replicator {
         if (this.votes.isReadable(from, message)) this.votes.serve(from, message);
         return;
       case "vote-reply":
-        if (this.votes.isReadable(from, message)) this.#environment.calls.reply(from, message);
+        if (this.votes.isReadable(from, message)) this.votes.receive(from, message);
         return;
       case "access":
         return this.access.receive(from, message);

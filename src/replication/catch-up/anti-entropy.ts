@@ -61,6 +61,8 @@ export class AntiEntropy {
   #timer: Timer | undefined;
   #telling: Timer | undefined;
   #round = 0;
+  /** Pages came from another region at the end of the last round. */
+  #wasFetchingFromAfar = false;
   /** Where the next turn of the round goes on, among the partitions that are held. */
   #next = 0;
   /** Dots that others hold, of the partitions that this round has looked at. */
@@ -75,10 +77,14 @@ export class AntiEntropy {
     this.#views = parts.views;
     this.#doubts = new DoubtResolver(environment);
     this.turns = new RegionTurns(environment, (partition, member) => this.#isSource(partition, member));
-    this.missed = new MissedWrites(
-      environment,
-      (partition) => this.#catchUp.isRunning(partition) || this.#waiting.has(partition),
-    );
+    this.missed = new MissedWrites(environment, (partition) => this.#isFetching(partition));
+  }
+
+  /** Whether a catch-up runs, or waits for its turn at this node or in the region. */
+  #isFetching(partition: number): boolean {
+    if (this.#catchUp.isRunning(partition) || this.#waiting.has(partition)) return true;
+    const replica = this.#environment.replica(partition);
+    return replica !== undefined && this.turns.leavesBacklog(replica);
   }
 
   /** Whether the peer last said that its replica is in doubt; false before its first clock. */
@@ -302,6 +308,9 @@ export class AntiEntropy {
   }
 
   #start(replica: PartitionReplica, source: number, clock: VersionVector): void {
+    const isAfar = !this.#environment.replicaPeers(replica.partition).local.includes(source);
+    // Each round looks at the partition again.
+    if (isAfar && this.turns.leavesBacklog(replica)) return;
     if (this.#catchUp.isFullFor(replica)) this.#waiting.add(replica.partition);
     else this.#catchUp.start(replica, source, clock);
   }
@@ -364,7 +373,9 @@ export class AntiEntropy {
     this.#round++;
     this.#catchUp.noteMissing(this.#missing);
     this.#missing = 0;
-    if (this.#catchUp.isFilling) this.turns.tell();
+    const { isFetchingFromAfar, isFilling } = this.#catchUp;
+    if (isFilling || (isFetchingFromAfar && this.#wasFetchingFromAfar)) this.turns.tell();
+    this.#wasFetchingFromAfar = isFetchingFromAfar;
     this.#stability.noteBlockers(
       this.#held.flatMap((partition) => this.#environment.replica(partition) ?? []),
     );

@@ -152,7 +152,21 @@ export class CatchUp {
 
   /** Pages come for replicas that have nothing yet, or will as soon as the pace allows. */
   get isFilling(): boolean {
-    return this.#environment.clock.monotonicMs() < this.#fillsUntilMs;
+    if (this.#environment.clock.monotonicMs() < this.#fillsUntilMs) return true;
+    return [...this.#sessions.values()].some(
+      ({ replica, source }) => isUnfilled(replica.doubt) && this.#environment.links.isReceiving(source),
+    );
+  }
+
+  /** Pages come from another region. */
+  get isFetchingFromAfar(): boolean {
+    const { clock, links, self, view } = this.#environment;
+    const isSending = (source: number): boolean =>
+      clock.monotonicMs() - (this.#heardAtMs.get(source) ?? Number.NEGATIVE_INFINITY) < FILLING_FOR_MS ||
+      links.isReceiving(source);
+    return [...this.#sessions.values()].some(
+      ({ source }) => view.memberByNumber(source)?.region !== self.region && isSending(source),
+    );
   }
 
   /** No session of this replica can begin before another one ends, or before the disk has taken what waits for it. */

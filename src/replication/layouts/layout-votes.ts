@@ -62,6 +62,8 @@ const RETRY_MS = 50;
 const STUCK_MS = 2_000;
 /** So many changes wait at most. */
 const QUEUE_MAX = 256;
+/** So many overdue calls are remembered. Most of those to a member that is cut off are never answered. */
+const OVERDUE_MAX = 1_024;
 
 interface Wanted {
   readonly propose: Propose;
@@ -82,6 +84,8 @@ export class LayoutVotes {
   readonly #voter: Voter;
   /** Who has refused this member's latest ballot, or has not answered in time. */
   readonly #notAgreed = new Set<number>();
+  /** The calls of ballots that were given up for lack of time, since this member last backed off. */
+  readonly #overdue = new Set<number>();
   /** A member has abstained from this member's latest ballot. */
   #hasAbstention = false;
   /** One change after the other. */
@@ -149,6 +153,15 @@ export class LayoutVotes {
     if (fault !== undefined)
       this.#environment.links.reset(from, `it sent a vote for what is no layout: ${fault}`);
     return fault === undefined;
+  }
+
+  /** One stall of a link delays many answers, and counts once. */
+  receive(from: number, reply: VoteReply): void {
+    if (this.#overdue.has(reply.id)) {
+      this.#overdue.clear();
+      this.#voter.backOff();
+    }
+    this.#environment.calls.reply(from, reply);
   }
 
   serve(from: number, request: VoteRequest): void {
@@ -305,6 +318,8 @@ export class LayoutVotes {
     };
     const timer = timers.after(ANSWER_MS * this.#voter.slowness, () => {
       for (const member of open) this.#notAgreed.add(member);
+      if (this.#overdue.size >= OVERDUE_MAX) this.#overdue.clear();
+      for (const id of asked) this.#overdue.add(id);
       end(false);
     });
     const answered = (member: number, reply: Answer | undefined): void => {

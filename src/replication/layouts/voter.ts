@@ -38,6 +38,10 @@ const SETTLED_MS = LEFT_BEHIND_MS + 2 * ANSWER_MS;
  * again: it goes to several members at once, perhaps over one slow line.
  */
 const SLOW_BYTES = 2 ** 20;
+/** Answers that come too late make all durations up to so many times as long, too. */
+const BACKOFF_MAX = 32;
+/** They stay longer for this time, which grows alike. */
+const BACKOFF_MS = 20_000;
 export const NOTHING = Buffer.alloc(0);
 const ABSTAINS = Number.MAX_SAFE_INTEGER;
 const NO_VOTE: VoteRecord = { version: 0, promised: 0, ballot: 0, layout: NOTHING };
@@ -87,6 +91,7 @@ export class Voter {
   #latestBallot = 0;
   /** The length of the longest layout that was voted on since the last change. */
   #longestBytes = 0;
+  #backoff = { factor: 1, untilMs: 0 };
   #isRecalling = false;
   #soon: Timer | undefined;
 
@@ -184,13 +189,24 @@ export class Voter {
     this.#longestBytes = Math.max(this.#longestBytes, length);
   }
 
+  /** An answer has come after its ballot was given up. On a slow line, the next ballot would only wait behind the bytes of this one. */
+  backOff(): void {
+    const factor = Math.min(BACKOFF_MAX, 2 * this.#backoffFactor);
+    this.#backoff = { factor, untilMs: this.#environment.clock.monotonicMs() + factor * BACKOFF_MS };
+  }
+
+  get #backoffFactor(): number {
+    const { factor, untilMs } = this.#backoff;
+    return this.#environment.clock.monotonicMs() < untilMs ? factor : 1;
+  }
+
   /**
    * How many times as long as usual everything takes. Promises bring the layout that was voted for, so they are as slow as votes. All
    * durations grow alike, because otherwise members would outbid a proposer whose layout is still on its way to them.
    */
   get slowness(): number {
     const { length } = encodeLayout(this.#environment.view.layout);
-    return 1 + Math.floor(Math.max(length, this.#longestBytes) / SLOW_BYTES);
+    return Math.max(this.#backoffFactor, 1 + Math.floor(Math.max(length, this.#longestBytes) / SLOW_BYTES));
   }
 
   nextBallot(): number {

@@ -33,6 +33,8 @@ const PEER_WAIT_MS = 5_000;
 const OUR_WAIT_MS = 60_000;
 /** Time after which an answer is not expected any more. */
 const PEER_GRACE_MS = 2_000;
+/** It is waited for so much longer while a frame of it arrives. On a slow line, the next replica would only send the same page again. */
+const SLOW_PAGE_MS = 300_000;
 /** A page takes nothing more once it has so many bytes of values, or so many changes. */
 const PAGE_BYTES = 64 * 1024;
 const PAGE_CHANGES = 256;
@@ -168,19 +170,24 @@ export class Watch {
 
   /** Called at intervals. It gives up on replicas that do not answer, and retries partitions that no replica served. */
   checkProgress(): void {
-    const { clock, liveness } = this.#environment;
-    const nowMs = clock.monotonicMs();
+    const nowMs = this.#environment.clock.monotonicMs();
     for (const part of this.#parts) {
       if (this.#isOver) return;
       if (this.#isCutOff(part, nowMs)) return this.fail(CUT_OFF);
       const { asked } = part;
       if (asked === undefined) {
         if (!this.#due.has(part)) this.#ask(part);
-      } else if (nowMs >= asked.giveUpAtMs || !liveness.isAlive(asked.member)) {
+      } else if (this.#isInVain(asked, nowMs)) {
         asked.cancel();
         this.#answered(part, asked, undefined);
       }
     }
+  }
+
+  #isInVain({ giveUpAtMs, member }: Asked, nowMs: number): boolean {
+    const { links, liveness } = this.#environment;
+    if (nowMs < giveUpAtMs && liveness.isAlive(member)) return false;
+    return nowMs >= giveUpAtMs + SLOW_PAGE_MS || !links.isReceiving(member);
   }
 
   /** Whether a majority of the region may have taken writes for a while that do not reach this node: the replica that it follows may show none of them. */

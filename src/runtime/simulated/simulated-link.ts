@@ -8,6 +8,7 @@
  */
 import type { PeerHello } from "../transport.js";
 import { Lane, type NetworkPath } from "./network-path.js";
+import type { LineUser, SlowLine } from "./slow-line.js";
 
 export type LinkMessage =
   | { readonly kind: "hello"; readonly hello: PeerHello }
@@ -20,7 +21,14 @@ export type LinkMessage =
 /** Hands a message to the node where it arrived. */
 type Arrive = (at: LinkEnd, message: LinkMessage) => void;
 
-export class LinkEnd {
+/** How messages get from one node to another. */
+interface Route {
+  readonly path: NetworkPath;
+  /** Undefined while the bandwidth has no limit. */
+  readonly line: () => SlowLine | undefined;
+}
+
+export class LinkEnd implements LineUser {
   /** The node that it belongs to, and the one at the other end. */
   readonly number: number;
   readonly peerNumber: number;
@@ -28,18 +36,21 @@ export class LinkEnd {
   state: "dialling" | "up" | "closed" = "dialling";
   /** The peer's, once it was accepted. */
   hello: PeerHello | undefined;
+  carriedBytes = 0;
+  other: LinkEnd | undefined;
+  readonly #route: Route;
   readonly #lane: Lane<LinkMessage>;
 
-  constructor(
-    number: number,
-    peerNumber: number,
-    path: NetworkPath,
-    deliver: (message: LinkMessage) => void,
-  ) {
+  constructor(number: number, peerNumber: number, route: Route, deliver: (message: LinkMessage) => void) {
     this.number = number;
     this.peerNumber = peerNumber;
-    this.openedAtMs = path.time.nowMs;
-    this.#lane = new Lane(path, deliver);
+    this.openedAtMs = route.path.time.nowMs;
+    this.#route = route;
+    this.#lane = new Lane(route.path, deliver);
+  }
+
+  get isBlocked(): boolean {
+    return this.#route.path.isBlocked;
   }
 
   get stalledBytes(): number {
@@ -47,7 +58,11 @@ export class LinkEnd {
   }
 
   send(message: LinkMessage): void {
-    this.#lane.send(message, message.kind === "frame" ? message.frame.length : 0);
+    if (message.kind !== "frame") return this.#lane.send(message, 0);
+    const { length } = message.frame;
+    const line = this.#route.line();
+    if (line === undefined) this.#lane.send(message, length);
+    else line.send(this, length, () => this.#lane.send(message, length));
   }
 
   /** Closes this end. The other one learns of it, behind whatever is not lost. */
@@ -59,11 +74,13 @@ export class LinkEnd {
   /** Its machine lost its power: the other end learns nothing until the machine is back and is sent something. */
   vanish(): void {
     this.state = "closed";
+    this.#route.line()?.drop(this);
     this.#lane.loseSuffix();
   }
 
   /** Sends nothing more. The end itself stays as it is, as when a device between the two drops the connection. */
   sever(): void {
+    this.#route.line()?.drop(this);
     this.#lane.sever({ kind: "gone" });
   }
 }
@@ -72,10 +89,11 @@ export class LinkEnd {
 export function makeLink(
   from: number,
   to: number,
-  paths: { readonly there: NetworkPath; readonly back: NetworkPath },
+  routes: { readonly there: Route; readonly back: Route },
   arrive: Arrive,
 ): LinkEnd {
-  const dialling = new LinkEnd(from, to, paths.there, (message) => arrive(waiting, message));
-  const waiting = new LinkEnd(to, from, paths.back, (message) => arrive(dialling, message));
+  const dialling = new LinkEnd(from, to, routes.there, (message) => arrive(waiting, message));
+  const waiting = new LinkEnd(to, from, routes.back, (message) => arrive(dialling, message));
+  [dialling.other, waiting.other] = [waiting, dialling];
   return dialling;
 }

@@ -10,6 +10,7 @@ import type { SeededRandom } from "./seeded-random.js";
 import { type LinkEnd, type LinkMessage, makeLink } from "./simulated-link.js";
 import type { SimulatedTimers } from "./simulated-timers.js";
 import { type FrameWatcher, type NetworkPort, SimulatedTransport } from "./simulated-transport.js";
+import { SlowLine } from "./slow-line.js";
 import type { VirtualTime } from "./virtual-time.js";
 
 export type RegionLatency = (fromRegion: string, toRegion: string) => Latency;
@@ -35,6 +36,8 @@ export class SimulatedNetwork implements NetworkPort {
   /** Nodes whose machine is down: nothing there answers that nobody listens. */
   readonly #dark = new Set<number>();
   readonly #paths = new Map<number, NetworkPath>();
+  /** By the regions from and to. */
+  readonly #lines = new Map<string, SlowLine>();
   readonly #latencyOverrides = new Map<number, Latency>();
 
   constructor(time: VirtualTime, random: SeededRandom, options: NetworkOptions = {}) {
@@ -108,6 +111,16 @@ export class SimulatedNetwork implements NetworkPort {
     this.#measure(a, b);
   }
 
+  /** From now on, all links from one region to another share this bandwidth. It can be set once. */
+  limitBandwidth(fromRegion: string, toRegion: string, bytesPerSecond: number): SlowLine {
+    const name = `${fromRegion} ${toRegion}`;
+    if (this.#lines.has(name))
+      throw new Error(`the line from ${fromRegion} to ${toRegion} has a limit already`);
+    const line = new SlowLine(this.#time, bytesPerSecond);
+    this.#lines.set(name, line);
+    return line;
+  }
+
   /** Whether a link between the two is up, as both see it. */
   isLinked(a: number, b: number): boolean {
     const sees = (one: number, other: number) => this.#pluggedIn.get(one)?.linkWith(other)?.state === "up";
@@ -141,11 +154,15 @@ export class SimulatedNetwork implements NetworkPort {
   }
 
   open(number: number, peerNumber: number): LinkEnd | undefined {
-    const paths = { there: this.#path(number, peerNumber), back: this.#path(peerNumber, number) };
-    if (paths.there.isBlocked || paths.back.isBlocked) {
+    const routeOf = (from: number, to: number) => ({
+      path: this.#path(from, to),
+      line: () => this.#lineOf(from, to),
+    });
+    const routes = { there: routeOf(number, peerNumber), back: routeOf(peerNumber, number) };
+    if (routes.there.path.isBlocked || routes.back.path.isBlocked) {
       return undefined;
     }
-    return makeLink(number, peerNumber, paths, (at, message) => this.#arrive(at, message));
+    return makeLink(number, peerNumber, routes, (at, message) => this.#arrive(at, message));
   }
 
   #arrive(at: LinkEnd, message: LinkMessage): void {
@@ -155,6 +172,11 @@ export class SimulatedNetwork implements NetworkPort {
     } else if (!this.#dark.has(at.number) && message.kind !== "gone") {
       at.sever();
     }
+  }
+
+  #lineOf(from: number, to: number): SlowLine | undefined {
+    if (this.#lines.size === 0) return undefined;
+    return this.#lines.get(`${this.#regions.get(from)} ${this.#regions.get(to)}`);
   }
 
   #path(from: number, to: number): NetworkPath {

@@ -93,9 +93,9 @@ export class SimulatedTransport implements Transport {
     return this.#links.get(peerNumber)?.stalledBytes ?? 0;
   }
 
-  /** Frames come whole here. */
-  receivedBytes(): number {
-    return 0;
+  /** Only a slow line counts them. Elsewhere, frames arrive whole. */
+  receivedBytes(peerNumber: number): number {
+    return this.#links.get(peerNumber)?.other?.carriedBytes ?? 0;
   }
 
   reset(peerNumber: number): void {

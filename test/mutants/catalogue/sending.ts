@@ -284,4 +284,57 @@ export const SENDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "ballots-never-back-off",
+    rule: "layouts",
+    why: "a short layout crosses any line within a second",
+    edits: [
+      {
+        file: "src/replication/layouts/voter.ts",
+        find: "const BACKOFF_MAX = 32;",
+        replace: "const BACKOFF_MAX = 1;",
+      },
+    ],
+  },
+  {
+    name: "slow-page-is-no-work",
+    rule: "catch-up",
+    why: "a node that fills a replica gets a page every few seconds",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "isUnfilled(replica.doubt) && this.#environment.links.isReceiving(source)",
+        replace: "isUnfilled(replica.doubt) && source < 0",
+      },
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "(isFetchingFromAfar && this.#wasFetchingFromAfar)",
+        replace: "(this.#round < 0 && this.#wasFetchingFromAfar)",
+      },
+    ],
+  },
+  {
+    name: "each-replica-fetches-the-backlog",
+    rule: "catch-up",
+    why: "only empty replicas fetch much from another region",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "if (isAfar && this.turns.leavesBacklog(replica)) return;",
+        replace: "if (isAfar && source < 0) return;",
+      },
+    ],
+  },
+  {
+    name: "watch-gives-a-slow-page-up",
+    rule: "watches",
+    why: "a replica that has not answered in time will not",
+    edits: [
+      {
+        file: "src/replication/watches/watch.ts",
+        find: "const SLOW_PAGE_MS = 300_000;",
+        replace: "const SLOW_PAGE_MS = 0;",
+      },
+    ],
+  },
 ];

@@ -1,0 +1,99 @@
+/** Work between regions comes to an end on a slow line, and does not send its bytes many times. */
+import { expect, it, onTestFinished } from "vitest";
+import { rowKeysOfBucket } from "../../src/codec/index.js";
+import { DataType } from "../../src/crdt/index.js";
+import type { WatchHandle } from "../../src/replication/index.js";
+import { SimulatedCluster } from "../../src/simulator/index.js";
+
+const LOCAL_QUORUM = { consistency: { level: "LOCAL_QUORUM" } } as const;
+const US = ["us-1", "us-2", "us-3"];
+const BYTES_OF_KILOBIT = 125;
+const WITHIN_MS = 600_000;
+const NOTHING = Buffer.alloc(0);
+
+function twoRegions(partitions: number, waiting: readonly string[] = []): SimulatedCluster {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 3, partitions, waiting });
+  onTestFinished(() => cluster.stopAll());
+  return cluster;
+}
+
+/** Returns the line from eu to us. */
+function slowDown({ world }: SimulatedCluster, kilobits: number): { readonly carriedBytes: number } {
+  world.network.limitBandwidth("us", "eu", kilobits * BYTES_OF_KILOBIT);
+  return world.network.limitBandwidth("eu", "us", kilobits * BYTES_OF_KILOBIT);
+}
+
+/** Returns the keys. */
+function fill(cluster: SimulatedCluster, count: number, valueBytes: number): string[] {
+  const keys = Array.from({ length: count }, (_, at) => `k${at}`);
+  for (const key of keys) cluster.put("eu-1", key, "x".repeat(valueBytes), LOCAL_QUORUM);
+  return keys;
+}
+
+/** The operator does not wait for the answer, which may be that the members are still voting. */
+function addUs(cluster: SimulatedCluster): void {
+  const { api } = cluster.node("eu-1");
+  const edit = { capacities: new Map(US.map((nodeId) => [nodeId, 1])) };
+  api.changeLayout({ kind: "stage", edit }, () =>
+    api.changeLayout({ kind: "apply", version: undefined }, () => undefined),
+  );
+  const isAdded = ({ api: { layout } }: SimulatedCluster["nodes"][number]): boolean =>
+    layout.moves === undefined && layout.replicaSets.every(({ length }) => length === 6);
+  cluster.waitUntil("the region is added", () => cluster.nodes.every(isAdded), WITHIN_MS);
+}
+
+it("members agree on layouts that take longer to cross the line than a ballot usually waits", () => {
+  const cluster = twoRegions(16, US);
+  const line = slowDown(cluster, 64);
+  addUs(cluster);
+  expect(line.carriedBytes).toBeLessThan(1_000_000);
+});
+
+it("a new region gets its data about once, although each page takes seconds", () => {
+  const cluster = twoRegions(16, US);
+  fill(cluster, 100, 50_000);
+  const line = slowDown(cluster, 512);
+  addUs(cluster);
+  expect(line.carriedBytes / (100 * 50_000)).toBeLessThan(1.5);
+});
+
+it("the replicas of a region fetch most of a long backlog once, and pass it on to each other", () => {
+  const cluster = twoRegions(256);
+  cluster.cutRegions("eu", "us");
+  cluster.runFor(6_000);
+  const left = fill(cluster, 1_000, 20_000);
+  const line = slowDown(cluster, 8_000);
+  cluster.healAll();
+  const isEverywhere = (key: string): boolean => US.every((nodeId) => cluster.held(nodeId, key).length > 0);
+  const hasArrived = (): boolean => {
+    while (left.length > 0 && isEverywhere(left.at(-1) ?? "")) left.pop();
+    return left.length === 0;
+  };
+  cluster.waitUntil("the backlog has arrived", hasArrived, WITHIN_MS);
+  expect(line.carriedBytes / (1_000 * 20_000)).toBeLessThan(2);
+});
+
+it("a watch in a region without replicas waits for a page that takes seconds", () => {
+  const cluster = twoRegions(1, US);
+  const line = slowDown(cluster, 1_000);
+  const told: string[] = [];
+  const range = rowKeysOfBucket(
+    DataType.register,
+    "b",
+    { prefix: NOTHING, start: NOTHING, end: undefined },
+    false,
+  );
+  const watch = cluster.node("us-1").api.watch(
+    { range, partitions: [0], from: undefined },
+    {
+      began: () => watch.pull(),
+      changed: () => told.push("changed"),
+      failed: ({ reason }) => told.push(reason),
+    },
+  ) as WatchHandle;
+  cluster.runFor(2_000);
+  fill(cluster, 1, 1_000_000);
+  cluster.waitUntil("the watch has told something", () => told.length > 0, WITHIN_MS);
+  expect([told, line.carriedBytes < 1_500_000]).toEqual([["changed"], true]);
+  watch.close();
+});
