@@ -51,30 +51,39 @@ export class ClusterContents {
     this.#replicas = replicas;
   }
 
-  /** Asks the own region, and then the others, for as long as partitions are left. Each of the two has half of `timeoutMs` to answer. */
+  /** Searches the own partitions. Meanwhile it asks the own region, and then the others, for as long as partitions are left. */
   ask(timeoutMs: number, done: Done): void {
-    const { region } = this.#environment.self;
-    this.#askMembers(
-      (member) => member.region === region,
-      [],
-      timeoutMs / 2,
-      (near) =>
-        this.#askMembers(
-          (member) => member.region !== region,
-          near,
-          timeoutMs / 2,
-          (all) => this.askSelf(done, all),
-        ),
-    );
+    const { self, view } = this.#environment;
+    const isNear = ({ region }: Member): boolean => region === self.region;
+    const isFar = (member: Member): boolean => !isNear(member);
+    const partMs = view.layout.members.some(isFar) ? timeoutMs / 2 : timeoutMs;
+    const takeOthers = this.#beginOwn(done);
+    this.#askMembers(isNear, [], partMs, (near) => this.#askMembers(isFar, near, partMs, takeOthers));
   }
 
   /** Like `ask`, for a node that asks nobody any more. */
-  askSelf(done: Done, others: readonly Search[] = []): void {
-    this.#own.ask((error, own) => {
-      if (error !== undefined || own === undefined) return done(error, undefined);
+  askSelf(done: Done): void {
+    this.#beginOwn(done)([]);
+  }
+
+  /** Returns the function that takes the searches of other members. `done` is called once those and the own one are there. */
+  #beginOwn(done: Done): (others: readonly Search[]) => void {
+    let own: Search | undefined;
+    let others: readonly Search[] | undefined;
+    const answer = (): void => {
+      if (own === undefined || others === undefined) return;
       const contents = others.length === 0 ? own.contents : joined([own, ...others]);
       done(undefined, { contents, partitionsUnsearched: this.#countLeft(own.partitions, others) });
+    };
+    this.#own.ask((error, search) => {
+      if (error !== undefined) return done(error, undefined);
+      own = search;
+      answer();
     });
+    return (searches) => {
+      others = searches;
+      answer();
+    };
   }
 
   serve(from: number, id: number): void {

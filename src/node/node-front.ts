@@ -35,6 +35,7 @@ import type {
   NodeCounters,
   RemovalOutcome,
 } from "./node-api.js";
+import { NodeStartError } from "./node-start-error.js";
 import { NO_COPIES } from "./replica-copies.js";
 import { lagOf } from "./report.js";
 
@@ -174,6 +175,6 @@ export class AbsentNode extends NodeFront {
   }
 
   protected get noStore(): Error {
-    return new Error(this.#why);
+    return new NodeStartError(this.#why);
   }
 }

@@ -247,7 +247,8 @@ function settingsText({ conflictLog, consistency, order, siblings, ttlMs }: Buck
 function noBucket(name: string, partitionsUnsearched: number): CommandFailure {
   if (partitionsUnsearched > 0) {
     const message = `no bucket ${name} was found, but ${unsearchedText(partitionsUnsearched)}`;
-    const advice = '"atoll admin status" says which nodes are away.';
+    const advice =
+      'Nodes may be away, slow or of an earlier version: see "atoll admin status", or raise --timeout.';
     return new CommandFailure({ exitCode: EXIT.unavailable, code: "UNAVAILABLE", message, advice });
   }
   const message = `there is no bucket ${name} with data or settings`;

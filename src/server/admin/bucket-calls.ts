@@ -7,7 +7,8 @@ import { bucketProblem } from "../requests/address-decoding.js";
 import { reportFailure } from "../requests/failure.js";
 import type { UnaryWork } from "../requests/unary-call.js";
 
-/** Other members get half of a call's time to list their buckets, and this much at most. The node lists its own in the rest. */
+/** Other members get this part of a call's time to list their buckets, and no more than the limit. */
+const MEMBERS_PART = 0.8;
 const MEMBERS_MS_MAX = 60_000;
 
 interface BucketCallParts {
@@ -23,21 +24,24 @@ interface BucketCalls {
 export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
   return {
     ListBuckets: (_request, remainingMs, answer) =>
-      node.present.bucketContents(Math.min(Math.max(0, remainingMs / 2), MEMBERS_MS_MAX), (error, found) => {
-        if (error !== undefined || found === undefined) return answer(reportFailure(error));
-        const settings = node.present.access?.bucketSettings() ?? new Map();
-        const names = new Set([...found.contents.map(({ bucket }) => bucket), ...settings.keys()]);
-        answer({
-          partitionsUnsearched: found.partitionsUnsearched,
-          buckets: [...names].sort().map((name) => ({
-            name,
-            contents: found.contents
-              .filter(({ bucket }) => bucket === name)
-              .map(({ bucket: _, type, ...contents }) => ({ ...contents, type: type as kv.DataType })),
-            settings: { ...settings.get(name) },
-          })),
-        });
-      }),
+      node.present.bucketContents(
+        Math.min(Math.max(0, remainingMs * MEMBERS_PART), MEMBERS_MS_MAX),
+        (error, found) => {
+          if (error !== undefined || found === undefined) return answer(reportFailure(error));
+          const settings = node.present.access?.bucketSettings() ?? new Map();
+          const names = new Set([...found.contents.map(({ bucket }) => bucket), ...settings.keys()]);
+          answer({
+            partitionsUnsearched: found.partitionsUnsearched,
+            buckets: [...names].sort().map((name) => ({
+              name,
+              contents: found.contents
+                .filter(({ bucket }) => bucket === name)
+                .map(({ bucket: _, type, ...contents }) => ({ ...contents, type: type as kv.DataType })),
+              settings: { ...settings.get(name) },
+            })),
+          });
+        },
+      ),
     AlterBucket: ({ bucket, settings }, _remainingMs, answer, caller) => {
       const problem = bucketProblem(bucket, "bucket");
       if (problem !== undefined) return answer(problem);
