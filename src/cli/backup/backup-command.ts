@@ -12,6 +12,7 @@ import { EXIT, failed, printDocument, usageError } from "../failure.js";
 import { packageVersion } from "../package-version.js";
 import { counted, duration, sizeText } from "../table.js";
 import { BackupFolder } from "./backup-files.js";
+import { forgottenParts, lackLines } from "./backup-gaps.js";
 import { backupsIn, type ListedBackup } from "./backup-listing.js";
 import { backupLines, listLines, momentLine, summaryOf } from "./backup-text.js";
 import { type BackupBase, createBackup } from "./create-backup.js";
@@ -25,7 +26,7 @@ import {
 import { newKeyText, readKeyFile } from "./key-file.js";
 import { runLong } from "./long-run.js";
 import { openBackup, type Selection } from "./manifest.js";
-import { rangeOf } from "./moments.js";
+import { momentsOf, rangeOf } from "./moments.js";
 import { TarTarget } from "./tar-stream.js";
 import { verifyBackups } from "./verify-backups.js";
 
@@ -43,7 +44,9 @@ Each partition is read as it is at one moment, from any node that holds it; appl
 interruption, and it goes on where it stopped. With - the backup is written to stdout as one tar.
 With --since, only what changed since that backup is read, deletes included. Of partitions whose nodes no longer know that, all rows
 are read. Keep the earlier backup: a restore needs both.
-With --json: {folder, id, rows, bytes, partitions, partitionsInFull, seconds}.
+If the cluster no longer has writes that an earlier backup has, stderr names that backup.
+With --json: {folder, id, rows, bytes, partitions, partitionsInFull, lacksWritesOf, seconds}, where lacksWritesOf has the times of such
+backups.
 ${FOLLOW_HELP}`;
 
 const VERIFY_HELP = `
@@ -164,20 +167,33 @@ async function create(folder: string, options: CreateFlags): Promise<void> {
   const { bytes, rows } = summaryOf(manifest);
   if (rows === 0 && base === undefined)
     process.stderr.write("The backup is empty: the cluster has no keys that were asked for.\n");
+  const moment = momentsOf(manifest).at(-1);
+  for (const line of lackLines(moment, isStream ? "." : folder)) process.stderr.write(`warning: ${line}\n`);
   const inFull = manifest.parts.filter(({ holds }) => holds === "full").length;
   const tookMs = performance.now() - startedAtMs;
   if (options.json === true) {
     const seconds = Number((tookMs / 1_000).toFixed(3));
     const partitions = manifest.parts.length;
-    printDocument({ folder, id: manifest.id, rows, bytes, partitions, partitionsInFull: inFull, seconds });
+    const lacksWritesOf = (moment?.lacks ?? []).map(({ at }) => at);
+    printDocument({
+      folder,
+      id: manifest.id,
+      rows,
+      bytes,
+      partitions,
+      partitionsInFull: inFull,
+      lacksWritesOf,
+      seconds,
+    });
     return;
   }
   const output = isStream ? process.stderr : process.stdout;
   const where = isStream ? "stdout" : folder;
   output.write(`${counted(rows, "row")}, ${sizeText(bytes)}, in ${duration(tookMs)}: ${where}\n`);
-  if (base !== undefined && inFull > 0)
+  const forgotten = forgottenParts(manifest);
+  if (base !== undefined && forgotten > 0)
     output.write(
-      `${inFull} of ${manifest.parts.length} partitions were taken whole: their nodes no longer know what changed since then\n`,
+      `${forgotten} of ${manifest.parts.length} partitions were taken whole: their nodes no longer know what changed since then\n`,
     );
 }
 

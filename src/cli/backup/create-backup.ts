@@ -5,6 +5,7 @@ import type { BackupClient } from "../../client/backup.js";
 import { AtollError } from "../../client/index.js";
 import { failed } from "../failure.js";
 import { type BackupSource, type BackupTarget, isUnfinished } from "./backup-files.js";
+import { type EarlierBackup, lacksSince, withNotes } from "./backup-gaps.js";
 import { BackupSeal, CIPHER, keyIdOf } from "./backup-seal.js";
 import {
   addRowCounts,
@@ -40,6 +41,8 @@ export interface CreateOptions {
   readonly version: string;
   readonly selection: Selection;
   readonly base: BackupBase | undefined;
+  /** The new backup takes note of the writes that it lacks of this one. Default: the base. */
+  readonly earlier?: EarlierBackup | undefined;
   readonly key: Buffer | undefined;
   /** Kept in memory until they are written, for each partition that is being read. Default: 4 MiB. */
   readonly segmentBytes?: number;
@@ -71,7 +74,9 @@ export async function createBackup(options: CreateOptions): Promise<Manifest> {
     segments += 1;
     return `segment-${String(segments).padStart(5, "0")}.atoll`;
   };
-  const onSafe = async (line: SafeLine): Promise<void> => {
+  const lacksOf = lacksSince(options.earlier ?? base);
+  const onSafe = async (written: SafeLine): Promise<void> => {
+    const line = withNotes(written, lacksOf);
     await log?.add(line);
     safe.push(line);
   };

@@ -11,10 +11,12 @@
  *
  * An increment that fails is removed, and the next one has what it missed: the backup is whole at every moment, and only older.
  */
+import { basename } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { AtollError } from "../../client/index.js";
 import { failureOf } from "../client-session.js";
 import { CommandFailure, failed } from "../failure.js";
+import { type EarlierBackup, forgottenParts, lackLines, withoutLacksBefore } from "./backup-gaps.js";
 import { BackupSeal, keyIdOf } from "./backup-seal.js";
 import { ChainUpkeep } from "./chain-upkeep.js";
 import { type BackupBase, type CreateOptions, createBackup } from "./create-backup.js";
@@ -96,6 +98,8 @@ class Follower {
   readonly #signal: AbortSignal;
   readonly #upkeep: ChainUpkeep;
   #trouble: string | undefined;
+  /** What was said of the writes that the last moment lacks. */
+  #lacks: readonly string[] = [];
   /** Of a chore. */
   #untidy: string | undefined;
 
@@ -178,7 +182,12 @@ class Follower {
       );
   }
 
-  async #take(generation: string, name: string, base: BackupBase | undefined): Promise<Manifest> {
+  async #take(
+    generation: string,
+    name: string,
+    base: BackupBase | undefined,
+    earlier?: EarlierBackup,
+  ): Promise<Manifest> {
     const { client, key, onProgress, selection, timeoutMs, version } = this.#options;
     const files = this.#folder.backup(generation, name);
     return await createBackup({
@@ -188,6 +197,7 @@ class Follower {
       version,
       selection,
       base,
+      earlier,
       key,
       ...(base === undefined ? {} : INCREMENT),
       timeoutMs,
@@ -218,9 +228,15 @@ class Follower {
       const [moment] = momentsOf(manifest);
       this.#last = moment;
       const forgotten = forgottenIn(manifest);
+      const lacks = lackLines(moment, this.#folder.backup(chain.generation, WHOLE).path);
+      const isResumed = forgotten === undefined && this.#trouble !== undefined;
+      for (const line of lacks) if (!isResumed && !this.#lacks.includes(line)) this.#options.onTrouble(line);
+      if (lacks.length === 0 && this.#lacks.length > 0) this.#trouble ??= "lacks writes";
+      this.#lacks = lacks;
       if (forgotten !== undefined) this.#tell(forgotten, "taken whole");
       else if (this.#trouble !== undefined) {
-        this.#options.onTrouble("the backup is current again");
+        const but = lacks.length === 0 ? "" : `, but ${lacks.join("; ")}`;
+        this.#options.onTrouble(`the backup is current again${but}`);
         this.#trouble = undefined;
       }
       const rows = manifest.buckets.reduce((sum, count) => sum + count.rows, 0);
@@ -288,6 +304,14 @@ class Follower {
     }
   }
 
+  /** A new chain goes on to name the moments whose writes are lost, unless these are too old to be kept. */
+  #endOf({ base: { folder, manifest }, generation }: Chain): EarlierBackup {
+    return {
+      manifest: withoutLacksBefore(manifest, this.#nowMs - this.#options.keepMs),
+      folder: `../../${generation}/${basename(folder)}`,
+    };
+  }
+
   async #renew(present: Chain): Promise<void> {
     const { renewMs } = this.#options;
     const ageMs = this.#nowMs - present.wholeAtMs;
@@ -299,7 +323,7 @@ class Follower {
       const isWhole = (await this.#folder.backups(generation)).includes(WHOLE);
       const chain = isWhole
         ? await readChain(this.#folder, generation, this.#options.key)
-        : chainOf(generation, await this.#take(generation, WHOLE, undefined));
+        : chainOf(generation, await this.#take(generation, WHOLE, undefined, this.#endOf(present)));
       await this.#catchUp(chain);
       await this.#upkeep.end(present);
       this.#renewed = chain;
@@ -316,11 +340,11 @@ class Follower {
   }
 }
 
-/** What to say of an increment that has all rows of some partitions. Undefined: it has changes only. */
-function forgottenIn({ parts }: Manifest): string | undefined {
-  const whole = parts.filter(({ holds }) => holds === "full").length;
+/** What to say of an increment for which the logs of some partitions did not reach back. Undefined: all did. */
+function forgottenIn(manifest: Manifest): string | undefined {
+  const whole = forgottenParts(manifest);
   if (whole === 0) return undefined;
-  return `${whole} of ${parts.length} partitions were taken whole: their nodes no longer knew what had changed. If this comes again, set \`log_window_ms\` above the time that a whole backup takes`;
+  return `${whole} of ${manifest.parts.length} partitions were taken whole: their nodes no longer knew what had changed. If this comes again, set \`log_window_ms\` above the time that a whole backup takes`;
 }
 
 /** These have to be told to somebody: no waiting helps. */

@@ -24,6 +24,16 @@ const Segment = z.object({
 /** Rows of one partition in one segment. The offsets count what is inside of the segment, once it is decrypted. */
 const Piece = z.object({ segment: z.string(), from: Count, to: Count, rows: Count });
 
+/** An earlier backup that has writes which this one lacks. */
+const Lack = z.object({
+  /** Where it was, seen from this one. */
+  folder: z.string(),
+  /** Its last moment. */
+  at: Moment,
+  /** The writes were missing once, and the clocks no longer tell whether they have come back. */
+  isUnsure: z.boolean().optional(),
+});
+
 /** What a backup has of one partition. */
 const Part = z.object({
   partition: Count,
@@ -33,6 +43,8 @@ const Part = z.object({
   /** What it covers, for the next backup that builds on this one. In base64. */
   position: z.string(),
   pieces: z.array(Piece),
+  /** Each has the position of the earlier backup, by which a later one finds out whether the writes are back. */
+  lacks: z.array(Lack.extend({ position: z.string() })).optional(),
 });
 
 const RowCount = z.object({ bucket: z.string(), type: z.enum(ROW_TYPES), rows: Count });
@@ -62,6 +74,8 @@ const BackupMoment = z.object({
   at: Moment,
   /** When the first partition was read, by the clocks of the nodes. Earlier releases leave it out when they merge backups. */
   readAt: Moment.optional(),
+  /** What its partitions lack, with each earlier backup once. */
+  lacks: z.array(Lack).optional(),
 });
 
 const Manifest = BackupHead.extend({
@@ -77,6 +91,7 @@ const Manifest = BackupHead.extend({
 
 export type Segment = z.infer<typeof Segment>;
 export type Piece = z.infer<typeof Piece>;
+export type Lack = z.infer<typeof Lack>;
 export type Part = z.infer<typeof Part>;
 export type RowCount = z.infer<typeof RowCount>;
 export type RowType = RowCount["type"];

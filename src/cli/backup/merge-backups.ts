@@ -7,6 +7,7 @@
  */
 import { countRows, withMoment } from "../../client/backup.js";
 import type { BackupTarget } from "./backup-files.js";
+import { withNotes } from "./backup-gaps.js";
 import { manifestOf } from "./create-backup.js";
 import {
   type BackupMoment,
@@ -60,7 +61,7 @@ export async function mergeBackups(options: MergeOptions): Promise<Manifest | un
       return `segment-${String(segments).padStart(5, "0")}.atoll`;
     },
     onSafe: async (line) => {
-      safe.push(line);
+      safe.push(withNotes(line, ({ partition }) => ({ lacks: partOf(last.manifest, partition)?.lacks })));
     },
     onRows: () => {},
   });

@@ -4,13 +4,20 @@
  * up to the distance of two moments.
  */
 import { failed } from "../failure.js";
-import type { BackupMoment, Manifest, Part } from "./manifest.js";
+import type { BackupMoment, Lack, Manifest, Part } from "./manifest.js";
 
 /** The oldest first. */
 export function momentsOf({ moments, parts, startedAt }: Manifest): readonly BackupMoment[] {
   // ISO times sort as text.
   const taken = parts.map(({ takenAt }: Part) => takenAt).sort();
-  return moments ?? [{ startedAt, at: taken.at(-1) ?? startedAt, readAt: taken[0] }];
+  return moments ?? [{ startedAt, at: taken.at(-1) ?? startedAt, readAt: taken[0], ...lacksOf(parts) }];
+}
+
+function lacksOf(parts: readonly Part[]): Pick<BackupMoment, "lacks"> {
+  const lacks = new Map<string, Lack>();
+  for (const { position: _position, ...lack } of parts.flatMap((part) => part.lacks ?? []))
+    if (lack.isUnsure !== true || !lacks.has(lack.at)) lacks.set(lack.at, lack);
+  return lacks.size === 0 ? {} : { lacks: [...lacks.values()].sort((a, b) => (a.at < b.at ? -1 : 1)) };
 }
 
 /** A backup, as far as it matters for the choice of a moment. */

@@ -19,6 +19,7 @@ import { counted, duration, wholeNumber } from "../table.js";
 import { openChain } from "./backup-chain.js";
 import { KEY_FILE } from "./backup-command.js";
 import { BackupFolder } from "./backup-files.js";
+import { lackLines } from "./backup-gaps.js";
 import { datedBackupsIn } from "./backup-listing.js";
 import { isGeneration } from "./followed-folder.js";
 import { readKeyFile } from "./key-file.js";
@@ -133,6 +134,8 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
         const does = options.dryRun === true ? "Compares the cluster with" : "Restores";
         process.stderr.write(`${does} ${moment}.${advice}\n`);
       }
+      for (const line of lackLines(found?.moment ?? last, unpacked === undefined ? newest.path : "."))
+        process.stderr.write(`warning: ${line}\n`);
       const shared = { chain, momentMs, selection, progress, timeoutMs: options.timeout, ...run };
       return await withBackupClient(options, async (client) =>
         options.inPlace === true

@@ -23,9 +23,9 @@ export interface PartitionSelection {
 
 /** What a read covers. */
 export interface PartitionMoment {
-  /** Opaque: for `since` of a later read, of any replica. */
+  /** It is the `since` of a later read, of any replica. */
   readonly position: Buffer;
-  /** All rows are sent, although `since` was given: no log reaches back to it. */
+  /** All rows are sent, although `since` was given: no log reaches back to it, or the replica is behind it. */
   readonly isComplete: boolean;
   readonly takenAtMs: number;
 }

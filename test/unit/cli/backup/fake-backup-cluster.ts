@@ -1,4 +1,5 @@
 /** A cluster in memory, as backups see one: rows by partition, with all that was written since the beginning. */
+import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { addressOf } from "../../../../src/cli/backup/key-states.js";
 import {
   type AddressedKey,
@@ -13,6 +14,7 @@ import {
   type RowToRestore,
 } from "../../../../src/client/backup.js";
 import { AtollError } from "../../../../src/client/index.js";
+import { decodeWatch, encodeWatch } from "../../../../src/codec/index.js";
 import { type admin, adminService } from "../../../../src/wire/index.js";
 
 type Client = Pick<
@@ -26,6 +28,8 @@ export interface GivenRow extends admin.PartitionRow {
 }
 
 const NOTHING = Buffer.alloc(0);
+const WRITER = actorOf(1, 1);
+const CLUSTER_MARK = Buffer.alloc(4);
 
 export class FakeBackupCluster implements Client {
   readonly clusterId: string;
@@ -38,6 +42,8 @@ export class FakeBackupCluster implements Client {
   nowMs = Date.UTC(2026, 0, 1);
   /** Its log does not reach back. */
   hasForgotten = false;
+  /** Its clocks have closed the writer, and no longer say how many writes that made. */
+  isWriterClosed = false;
   /** Called before each message of a read, each restore and each delete. */
   before: (what: "read" | "restore" | "delete") => void = () => {};
   /** Rows that it never takes. */
@@ -58,6 +64,12 @@ export class FakeBackupCluster implements Client {
     for (const row of rows) this.#writesOf(row).push(row);
   }
 
+  /** The cluster loses all its writes. The result brings them back. */
+  lose(): () => void {
+    const lost = this.#writes.map((writes) => writes.splice(0));
+    return () => this.write(...lost.flat());
+  }
+
   /** All rows that are there, as text, in order. */
   rows(): readonly string[] {
     return this.#writes
@@ -68,8 +80,8 @@ export class FakeBackupCluster implements Client {
 
   async readPartition(partition: number, selection: PartitionSelection, sink: PartitionSink): Promise<void> {
     const writes = this.#writes[partition] ?? [];
-    const since = selection.since === undefined ? undefined : Number(Buffer.from(selection.since).toString());
-    const isComplete = since !== undefined && this.hasForgotten;
+    const since = selection.since && writesAt(partition, selection.since);
+    const isComplete = since !== undefined && (this.hasForgotten || since > writes.length);
     const changed = since === undefined || isComplete ? undefined : new Set(writes.slice(since).map(nameOf));
     const { bucket, prefix = NOTHING } = selection;
     const rows = latest(writes).filter(
@@ -80,7 +92,7 @@ export class FakeBackupCluster implements Client {
     );
     this.reads.push(partition);
     for (let attempt = 0; attempt <= this.failuresOfEach; attempt += 1) {
-      await sink.begin({ position: Buffer.from(String(writes.length)), isComplete, takenAtMs: this.nowMs });
+      await sink.begin({ position: this.#positionOf(partition), isComplete, takenAtMs: this.nowMs });
       const sent = attempt < this.failuresOfEach ? rows.slice(attempt * 5) : rows;
       for (let at = 0; at < sent.length; at += this.rowsOfMessage) {
         this.before("read");
@@ -122,11 +134,24 @@ export class FakeBackupCluster implements Client {
         if (row.type === type && row.bucket === bucket && row.key.equals(key)) this.write(deleted(row));
   }
 
+  #positionOf(partition: number): Buffer {
+    const position = new VersionVector();
+    if (this.isWriterClosed) position.closeAll([WRITER]);
+    else position.raise(WRITER, this.#writes[partition]?.length ?? 0);
+    const token = encodeWatch(new Map([[partition, { position, seen: new VersionVector() }]]));
+    return Buffer.concat([token, CLUSTER_MARK]);
+  }
+
   #writesOf({ key }: Pick<GivenRow, "key">): GivenRow[] {
     const writes = this.#writes[key.reduce((sum, byte) => sum + byte, 0) % this.partitionCount];
     if (writes === undefined) throw new Error("there is no such partition");
     return writes;
   }
+}
+
+function writesAt(partition: number, position: Uint8Array): number {
+  const token = Buffer.from(position).subarray(0, -CLUSTER_MARK.length);
+  return decodeWatch(token).get(partition)?.position.counterOf(WRITER) ?? 0;
 }
 
 /** A message of a partition read. */

@@ -15,6 +15,7 @@ import { basename, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { openChain } from "../../../../src/cli/backup/backup-chain.js";
 import { BackupFolder } from "../../../../src/cli/backup/backup-files.js";
+import { lackLines } from "../../../../src/cli/backup/backup-gaps.js";
 import { datedBackupsIn } from "../../../../src/cli/backup/backup-listing.js";
 import { BackupSeal } from "../../../../src/cli/backup/backup-seal.js";
 import { type FollowOptions, followCluster } from "../../../../src/cli/backup/follow-cluster.js";
@@ -420,3 +421,30 @@ test("one folder is for one backup, and for one program at a time", async () => 
     "holds live, which is no part of a followed backup",
   );
 });
+
+test.each([
+  ["merged", {}, (folder: string) => backupsOf(folder).some((name) => name.endsWith("-9"))],
+  ["renewed", { renewMs: 5 * SECOND_MS }, (folder: string) => readdirSync(folder).length > 3],
+])(
+  "names the moment whose writes the cluster has lost, also once the backup is %s",
+  async (_how, more, isDone) => {
+    const folder = newFolder();
+    const changing = new Changing();
+    for (let number = 0; number < 4; number += 1)
+      for (let again = 0; again < 5_000; again += 1) changing.cluster.write(register(`u${number}`, "often"));
+    const follow = (moments: number): boolean => {
+      if (moments === 1) changing.cluster.lose();
+      return moments > 2 && isDone(folder);
+    };
+    const { troubles } = await changing.follow(folder, follow, more);
+    const [first = ""] = changing.states.keys();
+    const named = expect.stringContaining(`the earlier moment ${first} has writes that this one lacks`);
+    expect(troubles).toEqual([named]);
+    const backups = await datedBackupsIn(folder);
+    const later = backups.flatMap(({ folder: path, moments }) =>
+      moments.filter(({ at }) => at > first).map((moment) => lackLines(moment, path)),
+    );
+    expect(later).toEqual(later.map(() => [named]));
+    expect(momentAt(backups, Date.parse(first)).moment.lacks).toBeUndefined();
+  },
+);

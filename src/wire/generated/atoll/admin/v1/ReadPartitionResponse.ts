@@ -12,7 +12,7 @@ export interface ReadPartitionResponse {
    */
   'position'?: (Buffer | Uint8Array | string);
   /**
-   * All rows are sent, although `since` was given: no log reaches back to it.
+   * All rows are sent, although `since` was given: no log reaches back to it, or the replica is behind it.
    */
   'isComplete'?: (boolean);
   /**
@@ -36,7 +36,7 @@ export interface ReadPartitionResponse__Output {
    */
   'position': (Buffer);
   /**
-   * All rows are sent, although `since` was given: no log reaches back to it.
+   * All rows are sent, although `since` was given: no log reaches back to it, or the replica is behind it.
    */
   'isComplete': (boolean);
   /**

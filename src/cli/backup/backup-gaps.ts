@@ -1,0 +1,99 @@
+/**
+ * Finds out which writes a backup lacks, and says so. A cluster may lose writes that an earlier backup has, as with a region. The
+ * positions of the two backups show that, whichever version the nodes have.
+ */
+import { basename, dirname, join, posix, resolve } from "node:path";
+import type { VersionVector } from "../../causality/index.js";
+import { CodecError, decodeWatch } from "../../codec/index.js";
+import { isGeneration } from "./followed-folder.js";
+import { type BackupMoment, type Manifest, type Part, partOf, type SafeLine } from "./manifest.js";
+import { momentsOf } from "./moments.js";
+
+/** A position ends with the mark of its cluster. */
+const MARK_BYTES = 4;
+
+/** The backup that a new one is compared with. */
+export interface EarlierBackup {
+  readonly manifest: Manifest;
+  /** Where it is, seen from the new one. */
+  readonly folder: string;
+}
+
+/** The same line, whose parts have these fields, too. */
+export function withNotes(line: SafeLine, notesOf: (part: Part) => Partial<Part>): SafeLine {
+  const parts = line.parts.map(({ buckets, part }) => ({ buckets, part: { ...part, ...notesOf(part) } }));
+  return { ...line, parts };
+}
+
+/** The result tells what a part lacks of the earlier backup, and still lacks of those before that one. */
+export function lacksSince(earlier: EarlierBackup | undefined): (part: Part) => Pick<Part, "lacks"> {
+  if (earlier === undefined) return () => ({});
+  const { folder, manifest } = earlier;
+  const at = momentsOf(manifest).at(-1)?.at ?? manifest.startedAt;
+  return (part) => {
+    const before = partOf(manifest, part.partition);
+    const lacks: NonNullable<Part["lacks"]> = [];
+    for (const lack of before?.lacks ?? []) {
+      const held = heldOf(part, lack.position);
+      if (held === "all") continue;
+      const doubt = held === "unknown" ? { isUnsure: true } : {};
+      lacks.push({ ...lack, folder: posix.join(folder, lack.folder), ...doubt });
+    }
+    // A restore puts changes on top of the earlier rows, so only a part with all rows can drop any.
+    if (before !== undefined && part.holds === "full" && heldOf(part, before.position) === "less")
+      lacks.push({ folder, at, position: before.position });
+    return lacks.length === 0 ? {} : { lacks };
+  };
+}
+
+/** How much a part has of the writes of an earlier position. A clock forgets the counters of writers that it has closed. */
+function heldOf({ partition, position }: Part, earlier: string): "all" | "less" | "unknown" {
+  const [now, then] = [clockOf(position, partition), clockOf(earlier, partition)];
+  if (now === undefined || then === undefined) return "unknown";
+  const missing = then
+    .entries()
+    .filter(([actor, counter]) => !then.isClosed(actor) && now.counterOf(actor) < counter);
+  if (missing.length === 0) return "all";
+  return missing.every(([actor]) => now.isClosed(actor) && now.counterOf(actor) === 0) ? "unknown" : "less";
+}
+
+/** Undefined: a later version has written the position in another way. */
+function clockOf(position: string, partition: number): VersionVector | undefined {
+  try {
+    return decodeWatch(Buffer.from(position, "base64").subarray(0, -MARK_BYTES)).get(partition)?.position;
+  } catch (thrown) {
+    if (thrown instanceof CodecError) return undefined;
+    throw thrown;
+  }
+}
+
+/** How many partitions of an increment have all rows because no log reached back, and not because their replica was behind. */
+export function forgottenParts({ parts, since }: Manifest): number {
+  const isBehind = ({ lacks = [] }: Part): boolean => lacks.some(({ folder }) => folder === since?.folder);
+  return parts.filter((part) => part.holds === "full" && !isBehind(part)).length;
+}
+
+/**
+ * One sentence for each earlier backup that has writes which this moment lacks.
+ * @param path the folder of the backup that has the moment
+ */
+export function lackLines(moment: BackupMoment | undefined, path: string): readonly string[] {
+  // The folders of a backup that is kept current are merged away, and its moments stay.
+  const isFollowed = isGeneration(basename(dirname(resolve(path))));
+  return (moment?.lacks ?? []).map(({ at, folder, isUnsure = false }) => {
+    const name = isFollowed ? `moment ${at}` : `backup ${join(path, folder)} (${at})`;
+    const advice = isFollowed
+      ? `Restore them with --at ${at}, or copy the folder, before --keep is over`
+      : "Keep that backup, and restore them from it";
+    return `the earlier ${name} ${isUnsure ? "may have" : "has"} writes that this one lacks: the replicas that were read afterwards were behind it, as after the loss of a region. ${advice}`;
+  });
+}
+
+/** The same backup without what it lacks of moments before this time, in milliseconds since 1970. */
+export function withoutLacksBefore(manifest: Manifest, fromMs: number): Manifest {
+  const parts = manifest.parts.map((part) => ({
+    ...part,
+    lacks: part.lacks?.filter(({ at }) => Date.parse(at) >= fromMs),
+  }));
+  return { ...manifest, parts };
+}

@@ -1,0 +1,74 @@
+/** A backup takes note of the writes that it lacks, and the commands say so. */
+import { expect, test } from "vitest";
+import { forgottenParts, lackLines } from "../../../../src/cli/backup/backup-gaps.js";
+import { createBackup } from "../../../../src/cli/backup/create-backup.js";
+import { type Manifest, openBackup } from "../../../../src/cli/backup/manifest.js";
+import { momentsOf } from "../../../../src/cli/backup/moments.js";
+import { FakeBackupCluster, register } from "./fake-backup-cluster.js";
+import { MemoryFiles } from "./memory-files.js";
+
+/** Takes backups b1, b2 and so on, each since the one before. */
+class Series {
+  readonly cluster = new FakeBackupCluster("shop");
+  #last: Manifest | undefined;
+  #count = 0;
+
+  constructor() {
+    this.cluster.write(register("a", "1"), register("b", "1"));
+  }
+
+  async next(files = new MemoryFiles()): Promise<Manifest> {
+    this.cluster.nowMs += 1_000;
+    await createBackup({
+      client: this.cluster,
+      target: files,
+      source: files,
+      version: "1.2.3",
+      selection: { bucket: null, prefix: null },
+      base: this.#last && { manifest: this.#last, folder: `../b${this.#count}` },
+      key: undefined,
+      timeoutMs: 1_000,
+      signal: new AbortController().signal,
+      onProgress: () => {},
+    });
+    this.#count += 1;
+    this.#last = (await openBackup(files, undefined)).manifest;
+    return this.#last;
+  }
+}
+
+function linesOf(manifest: Manifest): readonly string[] {
+  return lackLines(momentsOf(manifest).at(-1), "backups/new");
+}
+
+test("backups name the earlier one whose writes they lack, until the cluster has these again", async () => {
+  const series = new Series();
+  await series.next();
+  const bringBack = series.cluster.lose();
+  const behind = await series.next();
+  const named = /^the earlier backup backups\/b1 \(2026-01-01T00:00:01.000Z\) has writes that this one lacks/;
+  expect(linesOf(behind)).toEqual([expect.stringMatching(named)]);
+  expect(forgottenParts(behind)).toBe(0);
+  expect(linesOf(await series.next())).toEqual([expect.stringMatching(named)]);
+  bringBack();
+  expect(linesOf(await series.next())).toEqual([]);
+});
+
+test("a backup lacks nothing because the log is forgotten, or because a writer was closed", async () => {
+  const series = new Series();
+  await series.next();
+  series.cluster.hasForgotten = true;
+  const whole = await series.next();
+  expect([linesOf(whole), forgottenParts(whole)]).toEqual([[], 4]);
+  series.cluster.isWriterClosed = true;
+  expect(linesOf(await series.next())).toEqual([]);
+});
+
+test("a backup says that it may lack writes once the clocks no longer tell whether they came back", async () => {
+  const series = new Series();
+  await series.next();
+  series.cluster.lose();
+  await series.next();
+  series.cluster.isWriterClosed = true;
+  expect(linesOf(await series.next())).toEqual([expect.stringMatching(/b1 .* may have writes that/)]);
+});
