@@ -89,6 +89,13 @@ export function lackLines(moment: BackupMoment | undefined, path: string): reado
   });
 }
 
+/** The beginning of a sentence about one or more regions that did not answer. */
+export function unheardText(regions: readonly string[]): string {
+  return regions.length === 1
+    ? `region ${regions[0]} was not heard`
+    : `regions ${regions.join(", ")} were not heard`;
+}
+
 /** The same backup without what it lacks of moments before this time, in milliseconds since 1970. */
 export function withoutLacksBefore(manifest: Manifest, fromMs: number): Manifest {
   const parts = manifest.parts.map((part) => ({

@@ -19,7 +19,7 @@ import { counted, duration, wholeNumber } from "../table.js";
 import { openChain } from "./backup-chain.js";
 import { KEY_FILE } from "./backup-command.js";
 import { BackupFolder } from "./backup-files.js";
-import { lackLines } from "./backup-gaps.js";
+import { lackLines, unheardText } from "./backup-gaps.js";
 import { datedBackupsIn } from "./backup-listing.js";
 import { isGeneration } from "./followed-folder.js";
 import { readKeyFile } from "./key-file.js";
@@ -51,7 +51,9 @@ after TIME. Moments are as far apart as the backups are, or as \`atoll backup cr
 was found before anything is changed. Of a folder that the command keeps current, the last moment is restored without --at.
 With - the backup is read from stdin; it is kept in the folder for temporary files (TMPDIR) until it is restored.
 With --json: {rows, expired, refused, damaged, seconds, at}, where expired rows had a time to live that is over by now, and at is the
-moment that was chosen, or null. With --in-place: {restored, deleted, refused, dryRun, seconds, at}. Exits with 1 when rows were refused or left out as damaged.`;
+moment that was chosen, or null. With --in-place: {restored, deleted, refused, unheardRegions, dryRun, seconds, at}.
+Exits with 1 when rows were refused or left out as damaged. With --in-place, exits with 4 when a region was not heard: run it again
+when the region is back.`;
 
 /** So often, a long restore says that it still reads the backup. */
 const READING_MS = 600_000;
@@ -251,7 +253,7 @@ function summarize(outcome: RestoreOutcome, tookMs: number, at: string | undefin
 }
 
 function summarizeInPlace(
-  { deleted, refusals, refused, restored }: InPlaceOutcome,
+  { deleted, refusals, refused, restored, unheardRegions }: InPlaceOutcome,
   tookMs: number,
   at: string | undefined,
   { dryRun = false, json = false }: RestoreFlags,
@@ -259,7 +261,7 @@ function summarizeInPlace(
   tellRefusals(refusals);
   if (json) {
     const seconds = Number((tookMs / 1_000).toFixed(3));
-    printDocument({ restored, deleted, refused, dryRun, seconds, at: at ?? null });
+    printDocument({ restored, deleted, refused, unheardRegions, dryRun, seconds, at: at ?? null });
   } else {
     const would = dryRun ? "would be " : "";
     const took = dryRun ? "" : `, in ${duration(tookMs)}`;
@@ -270,6 +272,13 @@ function summarizeInPlace(
     );
   }
   if (refused > 0) process.exitCode = EXIT.failed;
+  if (unheardRegions.length === 0) return;
+  // Without --at, the next run would take a later moment of a backup that is kept current.
+  const again = at === undefined ? "" : `, with --at ${at}`;
+  process.stderr.write(
+    `incomplete: ${unheardText(unheardRegions)}, so keys that have changed only there were not found, and these changes will arrive later. Run the command again when all regions are back${again}.\n`,
+  );
+  process.exitCode = EXIT.unavailable;
 }
 
 function tellRefusals(refusals: readonly (RowRefusal & Partial<InPlaceRefusal>)[]): void {

@@ -87,6 +87,8 @@ export interface InPlaceOutcome {
   readonly deleted: number;
   readonly refusals: readonly InPlaceRefusal[];
   readonly refused: number;
+  /** Keys that have changed only in these regions were not found, and stay as they are. */
+  readonly unheardRegions: readonly string[];
 }
 
 /** @throws CommandFailure, or AtollError when the cluster fails; the same call does what is left */
@@ -180,6 +182,7 @@ class InPlace {
   readonly #id = randomUUID();
   readonly #sum = { restored: 0, deleted: 0, refused: 0 };
   readonly #refusals: InPlaceRefusal[] = [];
+  readonly #unheard = new Set<string>();
   readonly #keysInMemory: number;
   /** Keys to bring back, by the name of their pass. */
   readonly #kept = new Map<string, ReadonlyMap<string, KeyState>>();
@@ -202,7 +205,7 @@ class InPlace {
   }
 
   get outcome(): InPlaceOutcome {
-    return { ...this.#sum, refusals: this.#refusals };
+    return { ...this.#sum, refusals: this.#refusals, unheardRegions: [...this.#unheard].sort() };
   }
 
   /** Finds out what differs, and deletes the keys that are new. */
@@ -320,7 +323,10 @@ class InPlace {
   ): Promise<void> {
     const { client, selection, timeoutMs } = this.#options;
     const sink: PartitionSink = {
-      begin: async () => begin(),
+      begin: async ({ unheardRegions = [] }) => {
+        for (const region of unheardRegions) this.#unheard.add(region);
+        begin();
+      },
       take: async (frame) => {
         for (const batch of splitFrame(frame, BATCH_ROWS, BATCH_BYTES)) {
           for (const row of decodeRows(batch)) take(row);

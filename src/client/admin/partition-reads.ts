@@ -28,6 +28,8 @@ export interface PartitionMoment {
   /** All rows are sent, although `since` was given: no log reaches back to it, or the replica is behind it. */
   readonly isComplete: boolean;
   readonly takenAtMs: number;
+  /** The read may lack writes that were acknowledged in these regions. A node of an earlier version names none. */
+  readonly unheardRegions?: readonly string[];
 }
 
 /** Takes the rows of one partition. Its failures end the read: no other replica is asked for them. */
@@ -170,8 +172,8 @@ function openRaw(stub: AdminStub, request: admin.ReadPartitionRequest, options: 
 }
 
 function momentOf(head: Buffer): PartitionMoment {
-  const { isComplete, position, takenAtMs } = responseDeserialize(head);
-  return { position, isComplete, takenAtMs: Number(takenAtMs) };
+  const { isComplete, position, takenAtMs, unheardRegions } = responseDeserialize(head);
+  return { position, isComplete, takenAtMs: Number(takenAtMs), unheardRegions };
 }
 
 /** The request itself or its user is refused, or the node is of a release that has no such method. */

@@ -19,11 +19,18 @@ const BEHIND = failure(
   "this node is about to get a later layout; nothing was read: try again, or at another node",
 );
 
+/** What the replicas have answered. */
+export interface Acknowledged {
+  readonly dots: VersionVector;
+  /** So few replicas of these regions have answered that the dots may lack writes which a quorum there acknowledged. */
+  readonly unheardRegions: readonly string[];
+}
+
 /** May call back before it returns. */
 export function acknowledgedWrites(
   environment: Environment,
   { partition }: PartitionReplica,
-  done: (dots: VersionVector | Failure) => void,
+  done: (acknowledged: Acknowledged | Failure) => void,
 ): void {
   const { calls, liveness, timers } = environment;
   const { others } = environment.replicaPeers(partition);
@@ -37,13 +44,16 @@ export function acknowledgedWrites(
     const { fence, self, view } = environment;
     // In the later layout, writes may be acknowledged by replicas that were not asked (rule 25).
     if (fence.isBehind) return done(BEHIND);
-    for (const set of view.levelSets(partition)) {
-      const local = set.get(self.region) ?? [];
-      const needed = local.length - Math.floor(local.length / 2);
-      const known = local.filter((member) => member === self.number || heard.has(member)).length;
-      if (known < needed) return done(tooFew(needed, known, liveness.isDiscovering));
-    }
-    done(dots);
+    const unheard = new Set<string>();
+    for (const set of view.levelSets(partition))
+      for (const [region, members] of set) {
+        const needed = members.length - Math.floor(members.length / 2);
+        const known = members.filter((member) => member === self.number || heard.has(member)).length;
+        if (known >= needed) continue;
+        if (region === self.region) return done(tooFew(needed, known, liveness.isDiscovering));
+        unheard.add(region);
+      }
+    done({ dots, unheardRegions: [...unheard].sort() });
   };
   const timer = timers.after(ANSWER_MS, settle);
   const answered = (member: number, body: ChangesBody | undefined): void => {

@@ -40,6 +40,7 @@ interface ReadParts {
   readonly selection: RowSelection;
   /** What has expired by then is not shown. */
   readonly takenAtMs: number;
+  readonly unheardRegions: readonly string[];
   /** A row of the snapshot cannot be read. */
   damaged(rowKey: RowKey): void;
   closed(): void;
@@ -52,6 +53,8 @@ export class PartitionRead {
   readonly isComplete: boolean;
   /** In milliseconds since 1970. */
   readonly takenAtMs: number;
+  /** The read may lack writes that were acknowledged in these regions. */
+  readonly unheardRegions: readonly string[];
   readonly #parts: ReadParts;
   #rest: Rest;
   #waiting: ((page: PartitionPage | Failure) => void) | undefined;
@@ -61,6 +64,7 @@ export class PartitionRead {
     this.position = position;
     this.isComplete = rest.kind === "all";
     this.takenAtMs = parts.takenAtMs;
+    this.unheardRegions = parts.unheardRegions;
     this.#rest = rest;
     this.#parts = parts;
   }
@@ -136,7 +140,7 @@ export class PartitionRead {
 /** What its reader sees of a read. */
 export type PartitionReadHandle = Pick<
   PartitionRead,
-  "position" | "isComplete" | "takenAtMs" | "next" | "close"
+  "position" | "isComplete" | "takenAtMs" | "unheardRegions" | "next" | "close"
 >;
 
 const CLOSED = failure("INTERNAL", "the read of the partition was closed by its reader");

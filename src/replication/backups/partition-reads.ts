@@ -8,7 +8,7 @@ import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
-import { acknowledgedWrites } from "./acknowledged-writes.js";
+import { type Acknowledged, acknowledgedWrites } from "./acknowledged-writes.js";
 import { PartitionRead, type PartitionReadHandle, type Rest } from "./partition-read.js";
 import { RowSelection } from "./row-selection.js";
 
@@ -64,13 +64,13 @@ export class PartitionReads {
     };
     this.#open.add(opening);
     acknowledgedWrites(this.#environment, replica, (acknowledged) => {
-      if (!(acknowledged instanceof VersionVector)) return opening.fail(acknowledged);
-      const wanted = acknowledged.copy();
+      if ("kind" in acknowledged) return opening.fail(acknowledged);
+      const wanted = acknowledged.dots.copy();
       if (plan.since !== undefined) wanted.join(openDots(plan.since));
       this.#whenHeld(replica, wanted, opening, () => {
         // What only an earlier backup has seen may be lost for good. All rows are read then.
-        if (!holdsAll(replica, acknowledged)) return opening.fail(BEHIND);
-        this.#take(replica, plan, opening, (read) => {
+        if (!holdsAll(replica, acknowledged.dots)) return opening.fail(BEHIND);
+        this.#take(replica, plan, acknowledged, opening, (read) => {
           this.#open.delete(opening);
           this.#open.add(read);
           done(read);
@@ -101,6 +101,7 @@ export class PartitionReads {
   #take(
     replica: PartitionReplica,
     plan: PartitionReadPlan,
+    { unheardRegions }: Acknowledged,
     opening: Open,
     done: (read: PartitionRead) => void,
   ): void {
@@ -121,6 +122,7 @@ export class PartitionReads {
             snapshot,
             selection,
             takenAtMs,
+            unheardRegions,
             // The replica finds the damage in its own row, and heals it.
             damaged: (rowKey) => replica.rows.readStored(rowKey),
             closed: () => this.#open.delete(read),

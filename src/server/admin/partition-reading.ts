@@ -119,12 +119,17 @@ async function sendAll(
 }
 
 function headOf(
-  { isComplete, position, takenAtMs }: PartitionReadHandle,
+  { isComplete, position, takenAtMs, unheardRegions }: PartitionReadHandle,
   partition: number,
   clusterId: string,
 ): Buffer {
   const positions = encodeWatch(new Map([[partition, { position, seen: new VersionVector() }]]));
-  const head = { position: Buffer.concat([positions, clusterMark(clusterId)]), isComplete, takenAtMs };
+  const head = {
+    position: Buffer.concat([positions, clusterMark(clusterId)]),
+    isComplete,
+    takenAtMs,
+    unheardRegions: [...unheardRegions],
+  };
   return adminService.ReadPartition.responseSerialize(head);
 }
 

@@ -1192,6 +1192,11 @@ export const descriptor = `{
           "rowsTotal": {
            "type": "uint64",
            "id": 6
+          },
+          "unheardRegions": {
+           "rule": "repeated",
+           "type": "string",
+           "id": 7
           }
          }
         },

@@ -122,7 +122,12 @@ export class FakeNode implements NodeApi {
 
   /** There is nothing in it. */
   readPartition(...[, done]: Parameters<NodeApi["readPartition"]>): void {
-    const empty = { position: new VersionVector(), isComplete: true, takenAtMs: this.#wallMs };
+    const empty = {
+      position: new VersionVector(),
+      isComplete: true,
+      takenAtMs: this.#wallMs,
+      unheardRegions: [],
+    };
     done(
       this.failure ?? {
         ...empty,

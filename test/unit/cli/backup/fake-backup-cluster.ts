@@ -44,6 +44,8 @@ export class FakeBackupCluster implements Client {
   hasForgotten = false;
   /** Its clocks have closed the writer, and no longer say how many writes that made. */
   isWriterClosed = false;
+  /** Its replicas cannot ask these regions. */
+  unheardRegions: readonly string[] = [];
   /** Called before each message of a read, each restore and each delete. */
   before: (what: "read" | "restore" | "delete") => void = () => {};
   /** Rows that it never takes. */
@@ -92,7 +94,12 @@ export class FakeBackupCluster implements Client {
     );
     this.reads.push(partition);
     for (let attempt = 0; attempt <= this.failuresOfEach; attempt += 1) {
-      await sink.begin({ position: this.#positionOf(partition), isComplete, takenAtMs: this.nowMs });
+      await sink.begin({
+        position: this.#positionOf(partition),
+        isComplete,
+        takenAtMs: this.nowMs,
+        unheardRegions: this.unheardRegions,
+      });
       const sent = attempt < this.failuresOfEach ? rows.slice(attempt * 5) : rows;
       for (let at = 0; at < sent.length; at += this.rowsOfMessage) {
         this.before("read");

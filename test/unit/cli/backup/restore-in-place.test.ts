@@ -99,7 +99,7 @@ test.each([
     const written: string[] = [];
     cluster.before = (what) => written.push(what);
     const dry = await inPlace(cluster, chain, {}, { isDryRun: true, keysInMemory, changesInMemory });
-    expect(dry).toEqual({ restored: 10, deleted: 2, refused: 0, refusals: [] });
+    expect(dry).toEqual({ restored: 10, deleted: 2, refused: 0, refusals: [], unheardRegions: [] });
     expect(written.filter((what) => what !== "read")).toEqual([]);
     expect(cluster.rows()).not.toEqual(before);
     expect(await inPlace(cluster, chain, {}, { keysInMemory, changesInMemory })).toEqual(dry);
@@ -290,7 +290,13 @@ test("a key whose old time is over, and that is there again, is not taken for a 
   const { manifest, ...rest } = await backup(cluster);
   const chain = [{ ...rest, manifest: { ...manifest, startedAt: "2026-01-01T00:00:00.000Z" } }];
   cluster.write(register("session", "renewed"), register("over before", "made anew"), register("new", "x"));
-  expect(await inPlace(cluster, chain)).toEqual({ restored: 0, deleted: 2, refused: 0, refusals: [] });
+  expect(await inPlace(cluster, chain)).toEqual({
+    restored: 0,
+    deleted: 2,
+    refused: 0,
+    refusals: [],
+    unheardRegions: [],
+  });
   expect(cluster.rows()).toEqual([expect.stringContaining("renewed")]);
 });
 
@@ -318,3 +324,17 @@ test("leaves the positions of subscriptions, unless it is asked for them", async
   await inPlace(cluster, chain, { bucket: SUBSCRIPTION_BUCKET });
   expect(has()).toBe(false);
 });
+
+test.each([true, false])(
+  "names the regions that the comparison could not hear; dry run: %s",
+  async (isDryRun) => {
+    const cluster = new FakeBackupCluster("shop");
+    cluster.write(register("a", "1"));
+    const chain = [await backup(cluster)];
+    cluster.unheardRegions = ["us", "ap"];
+    expect(await inPlace(cluster, chain, {}, { isDryRun })).toMatchObject({
+      restored: 0,
+      unheardRegions: ["ap", "us"],
+    });
+  },
+);

@@ -433,3 +433,15 @@ it("a node that has heard of a later layout reads no partition before it has tha
   lab.node(1).environment.fence.note(2, lab.view.layout.version + 1);
   expect(refusal(lab, 1)).toBe("NOT_READY");
 });
+
+it("a read names the regions in which too few replicas answered to know of all acknowledged writes", () => {
+  const lab = new Lab({ eu: 1, us: 3, ap: 1 });
+  put(lab, 1, "a", "1");
+  expect(open(lab, 1).unheardRegions).toEqual([]);
+  lab.dead.add(2);
+  expect(open(lab, 1).unheardRegions).toEqual([]);
+  lab.dead.add(3);
+  expect(open(lab, 1).unheardRegions).toEqual(["us"]);
+  lab.loses = (_message, from) => from === 5;
+  expect(open(lab, 1).unheardRegions).toEqual(["ap", "us"]);
+});

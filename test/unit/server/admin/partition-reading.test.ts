@@ -60,6 +60,7 @@ class Reading {
       position: new VersionVector(),
       isComplete: true,
       takenAtMs: 1,
+      unheardRegions: [],
       next,
       close: this.close,
     };

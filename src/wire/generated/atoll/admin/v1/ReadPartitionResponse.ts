@@ -25,6 +25,11 @@ export interface ReadPartitionResponse {
    */
   'isLast'?: (boolean);
   'rowsTotal'?: (number | string | Long);
+  /**
+   * Of the first message: so few replicas of these regions answered that the read may lack writes which were acknowledged there.
+   * A node of an earlier version names none.
+   */
+  'unheardRegions'?: (string)[];
 }
 
 /**
@@ -49,4 +54,9 @@ export interface ReadPartitionResponse__Output {
    */
   'isLast': (boolean);
   'rowsTotal': (string);
+  /**
+   * Of the first message: so few replicas of these regions answered that the read may lack writes which were acknowledged there.
+   * A node of an earlier version names none.
+   */
+  'unheardRegions': (string)[];
 }
