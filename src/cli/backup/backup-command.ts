@@ -12,7 +12,7 @@ import { EXIT, failed, printDocument, usageError } from "../failure.js";
 import { packageVersion } from "../package-version.js";
 import { counted, duration, sizeText } from "../table.js";
 import { BackupFolder } from "./backup-files.js";
-import { forgottenParts, lackLines } from "./backup-gaps.js";
+import { forgottenParts, lackLines, unheardIn, unheardText } from "./backup-gaps.js";
 import { backupsIn, type ListedBackup } from "./backup-listing.js";
 import { backupLines, listLines, momentLine, summaryOf } from "./backup-text.js";
 import { type BackupBase, createBackup } from "./create-backup.js";
@@ -44,9 +44,10 @@ Each partition is read as it is at one moment, from any node that holds it; appl
 interruption, and it goes on where it stopped. With - the backup is written to stdout as one tar.
 With --since, only what changed since that backup is read, deletes included. Of partitions whose nodes no longer know that, all rows
 are read. Keep the earlier backup: a restore needs both.
-If the cluster no longer has writes that an earlier backup has, stderr names that backup.
-With --json: {folder, id, rows, bytes, partitions, partitionsInFull, lacksWritesOf, seconds}, where lacksWritesOf has the times of such
-backups.
+If the cluster no longer has writes that an earlier backup has, stderr names that backup. It also names regions that were not
+heard: the backup may lack their latest writes.
+With --json: {folder, id, rows, bytes, partitions, partitionsInFull, lacksWritesOf, unheardRegions, seconds}, where lacksWritesOf has
+the times of those earlier backups.
 ${FOLLOW_HELP}`;
 
 const VERIFY_HELP = `
@@ -169,6 +170,11 @@ async function create(folder: string, options: CreateFlags): Promise<void> {
     process.stderr.write("The backup is empty: the cluster has no keys that were asked for.\n");
   const moment = momentsOf(manifest).at(-1);
   for (const line of lackLines(moment, isStream ? "." : folder)) process.stderr.write(`warning: ${line}\n`);
+  const unheardRegions = unheardIn(manifest);
+  if (unheardRegions.length > 0)
+    process.stderr.write(
+      `warning: ${unheardText(unheardRegions)}, so the backup may lack writes that were acknowledged there. Take another one when all regions are back\n`,
+    );
   const inFull = manifest.parts.filter(({ holds }) => holds === "full").length;
   const tookMs = performance.now() - startedAtMs;
   if (options.json === true) {
@@ -183,6 +189,7 @@ async function create(folder: string, options: CreateFlags): Promise<void> {
       partitions,
       partitionsInFull: inFull,
       lacksWritesOf,
+      unheardRegions,
       seconds,
     });
     return;

@@ -4,7 +4,10 @@
  */
 import { basename, dirname, join, posix, resolve } from "node:path";
 import type { VersionVector } from "../../causality/index.js";
+import type { BackupClient, PartitionSink } from "../../client/backup.js";
+import { AtollError } from "../../client/index.js";
 import { CodecError, decodeWatch } from "../../codec/index.js";
+import { CommandFailure } from "../failure.js";
 import { isGeneration } from "./followed-folder.js";
 import { type BackupMoment, type Manifest, type Part, partOf, type SafeLine } from "./manifest.js";
 import { momentsOf } from "./moments.js";
@@ -87,6 +90,58 @@ export function lackLines(moment: BackupMoment | undefined, path: string): reado
       : "Keep that backup, and restore them from it";
     return `the earlier ${name} ${isUnsure ? "may have" : "has"} writes that this one lacks: the replicas that were read afterwards were behind it, as after the loss of a region. ${advice}`;
   });
+}
+
+type Reader = Pick<BackupClient, "clusterId" | "partitionCount" | "readPartition">;
+
+/** Reads partitions through a client, and takes note of the regions that their replicas did not hear. */
+export class NotingReader implements Reader {
+  readonly clusterId: string;
+  readonly partitionCount: number;
+  readonly #client: Reader;
+  readonly #unheard = new Map<number, readonly string[]>();
+
+  constructor(client: Reader) {
+    this.clusterId = client.clusterId;
+    this.partitionCount = client.partitionCount;
+    this.#client = client;
+  }
+
+  readonly readPartition: Reader["readPartition"] = (partition, selection, sink, patience) => {
+    const noting: PartitionSink = {
+      begin: (moment) => {
+        this.#unheard.set(partition, moment.unheardRegions ?? []);
+        return sink.begin(moment);
+      },
+      take: (frame, runs) => sink.take(frame, runs),
+    };
+    return this.#client.readPartition(partition, selection, noting, patience);
+  };
+
+  notesOf({ partition }: Part): Pick<Part, "unheardRegions"> {
+    const regions = this.#unheard.get(partition) ?? [];
+    return regions.length === 0 ? {} : { unheardRegions: [...regions] };
+  }
+}
+
+/** The backup may lack the latest writes of these regions. */
+export function unheardIn({ parts }: Manifest): readonly string[] {
+  return [...new Set(parts.flatMap(({ unheardRegions = [] }) => unheardRegions))].sort();
+}
+
+interface RegionQuorums {
+  readonly regions: readonly { readonly region: string; readonly partitionsWithoutQuorum: number }[];
+}
+
+/** The regions in which a node hears no quorum of some partition. The answer is for a warning, so a node that gives none fails nothing. */
+export async function unheardNow(status: () => Promise<RegionQuorums>): Promise<readonly string[]> {
+  try {
+    const { regions } = await status();
+    return regions.filter((each) => each.partitionsWithoutQuorum > 0).map(({ region }) => region);
+  } catch (thrown) {
+    if (thrown instanceof AtollError || thrown instanceof CommandFailure) return [];
+    throw thrown;
+  }
 }
 
 /** The beginning of a sentence about one or more regions that did not answer. */

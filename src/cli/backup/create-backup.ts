@@ -5,7 +5,7 @@ import type { BackupClient } from "../../client/backup.js";
 import { AtollError } from "../../client/index.js";
 import { failed } from "../failure.js";
 import { type BackupSource, type BackupTarget, isUnfinished } from "./backup-files.js";
-import { type EarlierBackup, lacksSince, withNotes } from "./backup-gaps.js";
+import { type EarlierBackup, lacksSince, NotingReader, withNotes } from "./backup-gaps.js";
 import { BackupSeal, CIPHER, keyIdOf } from "./backup-seal.js";
 import {
   addRowCounts,
@@ -59,8 +59,9 @@ export interface CreateOptions {
 
 /** @throws CommandFailure, or AtollError when the cluster fails; what is safe by then stays for the next run */
 export async function createBackup(options: CreateOptions): Promise<Manifest> {
-  const { base, client, partitionsAtOnce = PARTITIONS_AT_ONCE, target } = options;
+  const { base, partitionsAtOnce = PARTITIONS_AT_ONCE, target } = options;
   const { segmentBytes = SEGMENT_BYTES } = options;
+  const client = new NotingReader(options.client);
   checkBase(options);
   const { head, log: begun, safe, seal } = await beginOrGoOn(options);
   await using log = begun;
@@ -76,7 +77,7 @@ export async function createBackup(options: CreateOptions): Promise<Manifest> {
   };
   const lacksOf = lacksSince(options.earlier ?? base);
   const onSafe = async (written: SafeLine): Promise<void> => {
-    const line = withNotes(written, lacksOf);
+    const line = withNotes(written, (part) => ({ ...lacksOf(part), ...client.notesOf(part) }));
     await log?.add(line);
     safe.push(line);
   };

@@ -43,6 +43,8 @@ const Part = z.object({
   /** What it covers, for the next backup that builds on this one. In base64. */
   position: z.string(),
   pieces: z.array(Piece),
+  /** The part may lack the latest writes of these regions. */
+  unheardRegions: z.array(z.string()).optional(),
   /** Each has the position of the earlier backup, by which a later one finds out whether the writes are back. */
   lacks: z.array(Lack.extend({ position: z.string() })).optional(),
 });

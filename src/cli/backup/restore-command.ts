@@ -10,7 +10,7 @@ import {
   BULK_TIMEOUT_MS,
   type RoutingOptions,
 } from "../client-options.js";
-import { withBackupClient } from "../client-session.js";
+import { withAnyAdmin, withBackupClient } from "../client-session.js";
 import { confirmTyped } from "../confirm-removal.js";
 import { inCommandTerms } from "../data/command-terms.js";
 import { textOrBytes } from "../data/json-value.js";
@@ -19,7 +19,7 @@ import { counted, duration, wholeNumber } from "../table.js";
 import { openChain } from "./backup-chain.js";
 import { KEY_FILE } from "./backup-command.js";
 import { BackupFolder } from "./backup-files.js";
-import { lackLines, unheardText } from "./backup-gaps.js";
+import { lackLines, unheardNow, unheardText } from "./backup-gaps.js";
 import { datedBackupsIn } from "./backup-listing.js";
 import { isGeneration } from "./followed-folder.js";
 import { readKeyFile } from "./key-file.js";
@@ -139,21 +139,22 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
       for (const line of lackLines(found?.moment ?? last, unpacked === undefined ? newest.path : "."))
         process.stderr.write(`warning: ${line}\n`);
       const shared = { chain, momentMs, selection, progress, timeoutMs: options.timeout, ...run };
-      return await withBackupClient(options, async (client) =>
-        options.inPlace === true
-          ? await confirmedInPlace({ client, ...shared }, moment, options, beginWriting)
-          : await restoreBackup({
-              client,
-              isDamageSkipped: options.skipDamaged ?? false,
-              onResumed: (rows) => {
-                run.clearProgress();
-                process.stderr.write(
-                  `Goes on with the restore that ${noted} tells of. Rows that it has written (${wholeNumber(rows)}) are not written again, even if they were deleted since.\n`,
-                );
-              },
-              ...shared,
-            }),
-      );
+      return await withBackupClient(options, async (client) => {
+        if (options.inPlace === true)
+          return await confirmedInPlace({ client, ...shared }, moment, options, beginWriting);
+        await warnOfUnheard(options);
+        return await restoreBackup({
+          client,
+          isDamageSkipped: options.skipDamaged ?? false,
+          onResumed: (rows) => {
+            run.clearProgress();
+            process.stderr.write(
+              `Goes on with the restore that ${noted} tells of. Rows that it has written (${wholeNumber(rows)}) are not written again, even if they were deleted since.\n`,
+            );
+          },
+          ...shared,
+        });
+      });
     });
     isDone = true;
     if ("restored" in outcome) {
@@ -170,6 +171,17 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
     await reading?.end(isDone || !isBegun);
     if (unpacked !== undefined) await rm(unpacked, { recursive: true, force: true });
   }
+}
+
+/** The restore asks only its own region whether the buckets are empty. */
+async function warnOfUnheard(options: RestoreFlags): Promise<void> {
+  const regions = await unheardNow(() =>
+    withAnyAdmin(options, (admin) => admin.cluster({ timeoutMs: options.timeout })),
+  );
+  if (regions.length > 0)
+    process.stderr.write(
+      `warning: ${unheardText(regions)}, so the buckets may hold keys there that the restore cannot see. Such keys will be merged with the restored ones\n`,
+    );
 }
 
 async function folderToUnpack(): Promise<string> {

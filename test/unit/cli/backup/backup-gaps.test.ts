@@ -1,9 +1,10 @@
 /** A backup takes note of the writes that it lacks, and the commands say so. */
 import { expect, test } from "vitest";
-import { forgottenParts, lackLines } from "../../../../src/cli/backup/backup-gaps.js";
+import { forgottenParts, lackLines, unheardIn, unheardNow } from "../../../../src/cli/backup/backup-gaps.js";
 import { createBackup } from "../../../../src/cli/backup/create-backup.js";
 import { type Manifest, openBackup } from "../../../../src/cli/backup/manifest.js";
 import { momentsOf } from "../../../../src/cli/backup/moments.js";
+import { AtollError } from "../../../../src/client/index.js";
 import { FakeBackupCluster, register } from "./fake-backup-cluster.js";
 import { MemoryFiles } from "./memory-files.js";
 
@@ -71,4 +72,21 @@ test("a backup says that it may lack writes once the clocks no longer tell wheth
   await series.next();
   series.cluster.isWriterClosed = true;
   expect(linesOf(await series.next())).toEqual([expect.stringMatching(/b1 .* may have writes that/)]);
+});
+
+test("a backup keeps the regions that were not heard, and the next one does not inherit them", async () => {
+  const series = new Series();
+  series.cluster.unheardRegions = ["us"];
+  expect(unheardIn(await series.next())).toEqual(["us"]);
+  series.cluster.unheardRegions = [];
+  expect(unheardIn(await series.next())).toEqual([]);
+});
+
+test("a restore learns which regions are not heard, and does without a node that cannot tell", async () => {
+  const regions = [
+    { region: "eu", partitionsWithoutQuorum: 0 },
+    { region: "us", partitionsWithoutQuorum: 3 },
+  ];
+  expect(await unheardNow(async () => ({ regions }))).toEqual(["us"]);
+  expect(await unheardNow(() => Promise.reject(AtollError.invalid("method", "unknown")))).toEqual([]);
 });
