@@ -230,6 +230,18 @@ describe("a partition", () => {
     expect(sink.rows).toHaveLength(3);
   });
 
+  it("is waited for beyond a short timeout while its replica waits for what an earlier read has seen", async () => {
+    let asked = 0;
+    const client = await replicas((stream) => {
+      asked += 1;
+      if (asked === 1) setTimeout(() => ALL(stream), 300);
+      else refuses(status.FAILED_PRECONDITION)(stream);
+    });
+    const sink = new Kept();
+    await client.readPartition(0, { since: Buffer.from("there") }, sink, { ...PATIENCE, timeoutMs: 200 });
+    expect(sink.rows).toHaveLength(3);
+  });
+
   it("is not asked for again where that mends nothing, nor after a failure of who takes it", async () => {
     const old = await replicas(refuses(status.UNIMPLEMENTED), refuses(status.UNIMPLEMENTED));
     await expect(old.readPartition(0, {}, new Kept(), PATIENCE)).rejects.toMatchObject({

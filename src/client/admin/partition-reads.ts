@@ -53,6 +53,11 @@ export interface ReadPatience {
 const ROUNDS_MAX = 8;
 const PAUSE_MS_MIN = 250;
 const PAUSE_MS_MAX = 8_000;
+/**
+ * A node may wait two seconds for other replicas, and five for what an earlier read has seen, before it sends anything. A reader that
+ * gives up sooner begins that wait anew with each attempt, and its abandoned reads fill the node.
+ */
+const FIRST_MESSAGE_MS_MIN = 8_000;
 
 type ReadTerms = Pick<ConnectOptions, "tls"> & SignInOptions;
 type AdminStub = InstanceType<typeof AdminServiceClient>;
@@ -122,16 +127,17 @@ export class PartitionReads {
   ): Promise<AtollError | undefined> {
     const stub = this.#stub(address);
     const stream = new PageStream<Buffer>((options) => openRaw(stub, request, options));
-    const next = async () => {
+    const next = async (timeoutMs = patience.timeoutMs) => {
       try {
-        const frame = await stream.next(patience);
+        const frame = await stream.next({ ...patience, timeoutMs });
         return frame === undefined ? cutOff() : { frame, ...countRows(frame) };
       } catch (thrown) {
         return firstPageError(thrown);
       }
     };
     try {
-      const head = await next();
+      const isIncrement = (request.since?.length ?? 0) > 0;
+      const head = await next(Math.max(patience.timeoutMs, isIncrement ? FIRST_MESSAGE_MS_MIN : 0));
       if (head instanceof AtollError) return withAddress(head, address);
       await sink.begin(momentOf(head.frame));
       let rowsTotal = 0;

@@ -14,7 +14,7 @@ import { RowSelection } from "./row-selection.js";
 
 /** Each keeps what was overwritten since on the disk, and a page in memory. Most of them wait for the clocks of far replicas. */
 const READS_MAX = 32;
-/** Longest wait for what the replica lacks, and how often it is looked at. */
+/** Longest wait for what the replica lacks, and how often it is looked at. Readers allow for it with `FIRST_MESSAGE_MS_MIN`. */
 const BEHIND_MS = 5_000;
 const LOOK_MS = 5;
 
