@@ -491,8 +491,8 @@ interface DiskLowMessage {
 }
 
 /**
- * The sender gets data for replicas that have nothing yet, or a long backlog from another region. It is told again and again while it is
- * so. Only for peers with the feature `paces`.
+ * The sender gets data for replicas that have nothing yet. It is told again and again while it is so. Only for peers with the
+ * feature `paces`.
  */
 interface FillingMessage {
   readonly type: "filling";

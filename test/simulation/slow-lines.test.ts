@@ -1,5 +1,5 @@
 /** Work between regions comes to an end on a slow line, and does not send its bytes many times. */
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { rowKeysOfBucket } from "../../src/codec/index.js";
 import { DataType } from "../../src/crdt/index.js";
 import type { WatchHandle } from "../../src/replication/index.js";
@@ -57,20 +57,38 @@ it("a new region gets its data about once, although each page takes seconds", ()
   expect(line.carriedBytes / (100 * 50_000)).toBeLessThan(1.5);
 });
 
-it("the replicas of a region fetch most of a long backlog once, and pass it on to each other", () => {
-  const cluster = twoRegions(256);
-  cluster.cutRegions("eu", "us");
-  cluster.runFor(6_000);
-  const left = fill(cluster, 1_000, 20_000);
-  const line = slowDown(cluster, 8_000);
-  cluster.healAll();
-  const isEverywhere = (key: string): boolean => US.every((nodeId) => cluster.held(nodeId, key).length > 0);
-  const hasArrived = (): boolean => {
-    while (left.length > 0 && isEverywhere(left.at(-1) ?? "")) left.pop();
-    return left.length === 0;
-  };
-  cluster.waitUntil("the backlog has arrived", hasArrived, WITHIN_MS);
-  expect(line.carriedBytes / (1_000 * 20_000)).toBeLessThan(2);
+describe("a long backlog", () => {
+  const [ROWS, ROW_BYTES] = [600, 20_000];
+
+  /** Returns how many times the rows had crossed the line when these nodes had all of them. */
+  function crossings(cluster: SimulatedCluster, nodeIds: readonly string[], heal: () => void): number {
+    cluster.cutRegions("eu", "us");
+    cluster.runFor(6_000);
+    const left = fill(cluster, ROWS, ROW_BYTES);
+    const line = slowDown(cluster, 4_000);
+    heal();
+    const isThere = (key: string): boolean => nodeIds.every((nodeId) => cluster.held(nodeId, key).length > 0);
+    const hasArrived = (): boolean => {
+      while (left.length > 0 && isThere(left.at(-1) ?? "")) left.pop();
+      return left.length === 0;
+    };
+    cluster.waitUntil("the backlog has arrived", hasArrived, 120_000);
+    return line.carriedBytes / (ROWS * ROW_BYTES);
+  }
+
+  it("is shared by the replicas of a region, which pass it on to each other", () => {
+    const cluster = twoRegions(256);
+    expect(crossings(cluster, US, () => cluster.healAll())).toBeLessThan(2);
+  });
+
+  it("does not wait for a replica that stays cut off from its sources", () => {
+    const cluster = twoRegions(64);
+    const heal = (): void => {
+      cluster.healAll();
+      for (const source of ["eu-1", "eu-2", "eu-3"]) cluster.cut("us-1", source);
+    };
+    expect(crossings(cluster, US, heal)).toBeLessThan(2.5);
+  });
 });
 
 it("a watch in a region without replicas waits for a page that takes seconds", () => {

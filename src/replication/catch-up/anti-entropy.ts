@@ -17,6 +17,7 @@ import type { CatchUp } from "./catch-up.js";
 import { DoubtResolver } from "./doubt-resolver.js";
 import { MissedWrites } from "./missed-writes.js";
 import { RegionTurns } from "./region-turns.js";
+import { SharedBacklog } from "./shared-backlog.js";
 
 /** Each partition is looked at once in a round. */
 const ROUND_MS = 2_000;
@@ -46,6 +47,7 @@ export class AntiEntropy {
   readonly #stability: Stability;
   readonly #views: Views;
   readonly #doubts: DoubtResolver;
+  readonly #backlog: SharedBacklog;
   /** Whether each peer that told us its clock is a source; by partition. Cleared when its link goes down. */
   readonly #sources = new Map<number, Map<number, { readonly isInDoubt: boolean }>>();
   /** By partition, the dots before which some are missing. */
@@ -61,8 +63,6 @@ export class AntiEntropy {
   #timer: Timer | undefined;
   #telling: Timer | undefined;
   #round = 0;
-  /** Pages came from another region at the end of the last round. */
-  #wasFetchingFromAfar = false;
   /** Where the next turn of the round goes on, among the partitions that are held. */
   #next = 0;
   /** Dots that others hold, of the partitions that this round has looked at. */
@@ -77,14 +77,15 @@ export class AntiEntropy {
     this.#views = parts.views;
     this.#doubts = new DoubtResolver(environment);
     this.turns = new RegionTurns(environment, (partition, member) => this.#isSource(partition, member));
-    this.missed = new MissedWrites(environment, (partition) => this.#isFetching(partition));
-  }
-
-  /** Whether a catch-up runs, or waits for its turn at this node or in the region. */
-  #isFetching(partition: number): boolean {
-    if (this.#catchUp.isRunning(partition) || this.#waiting.has(partition)) return true;
-    const replica = this.#environment.replica(partition);
-    return replica !== undefined && this.turns.leavesBacklog(replica);
+    this.#backlog = new SharedBacklog(environment, {
+      remoteSessions: () => this.#catchUp.remoteSessions,
+      isSource: (partition, member) => this.#isSource(partition, member),
+    });
+    this.missed = new MissedWrites(
+      environment,
+      (partition) =>
+        this.#catchUp.isRunning(partition) || this.#waiting.has(partition) || this.#backlog.isLeft(partition),
+    );
   }
 
   /** Whether the peer last said that its replica is in doubt; false before its first clock. */
@@ -206,6 +207,7 @@ export class AntiEntropy {
         this.#waiting.delete(replica.partition);
         this.fetch(replica.partition);
       }
+    this.#backlog.takeBack((partition) => this.fetch(partition));
   }
 
   /** A peer has shown that this node's store has lost batches. No replica votes before it has caught up. */
@@ -308,9 +310,8 @@ export class AntiEntropy {
   }
 
   #start(replica: PartitionReplica, source: number, clock: VersionVector): void {
-    const isAfar = !this.#environment.replicaPeers(replica.partition).local.includes(source);
-    // Each round looks at the partition again.
-    if (isAfar && this.turns.leavesBacklog(replica)) return;
+    const isRemote = !this.#environment.replicaPeers(replica.partition).local.includes(source);
+    if (isRemote && this.#backlog.leaves(replica)) return;
     if (this.#catchUp.isFullFor(replica)) this.#waiting.add(replica.partition);
     else this.#catchUp.start(replica, source, clock);
   }
@@ -373,9 +374,8 @@ export class AntiEntropy {
     this.#round++;
     this.#catchUp.noteMissing(this.#missing);
     this.#missing = 0;
-    const { isFetchingFromAfar, isFilling } = this.#catchUp;
-    if (isFilling || (isFetchingFromAfar && this.#wasFetchingFromAfar)) this.turns.tell();
-    this.#wasFetchingFromAfar = isFetchingFromAfar;
+    if (this.#catchUp.isFilling) this.turns.tell();
+    this.#backlog.noteRound();
     this.#stability.noteBlockers(
       this.#held.flatMap((partition) => this.#environment.replica(partition) ?? []),
     );

@@ -158,15 +158,13 @@ export class CatchUp {
     );
   }
 
-  /** Pages come from another region. */
-  get isFetchingFromAfar(): boolean {
-    const { clock, links, self, view } = this.#environment;
-    const isSending = (source: number): boolean =>
-      clock.monotonicMs() - (this.#heardAtMs.get(source) ?? Number.NEGATIVE_INFINITY) < FILLING_FOR_MS ||
-      links.isReceiving(source);
-    return [...this.#sessions.values()].some(
-      ({ source }) => view.memberByNumber(source)?.region !== self.region && isSending(source),
-    );
+  /** How many replicas that are in no doubt catch up from another region. */
+  get remoteSessions(): number {
+    const { self, view } = this.#environment;
+    return [...this.#sessions.values()].filter(
+      ({ replica, source }) =>
+        replica.doubt === undefined && view.memberByNumber(source)?.region !== self.region,
+    ).length;
   }
 
   /** No session of this replica can begin before another one ends, or before the disk has taken what waits for it. */

@@ -5,8 +5,6 @@
  * It is the turn of the first one in the replica set. All know that order, and it differs between partitions, which spreads
  * the work. The turn passes to the next one for good if that node is away, or has filled none of its replicas for some time. So
  * nobody waits for ever, also if that node cannot reach a source which others reach.
- *
- * Replicas that have data take turns only for a long backlog, as after the regions were cut apart. A second hop would delay a short one.
  */
 import { FEATURES } from "../../codec/index.js";
 import { isUnfilled, type PartitionReplica } from "../../replica/index.js";
@@ -14,8 +12,6 @@ import type { Environment } from "../environment.js";
 
 /** Several rounds of anti-entropy, in each of which a node tells that it fills replicas. */
 const PATIENCE_MS = 10_000;
-/** A node that fetches a backlog says so in each round. It counts as busy with that for two of them. */
-const BUSY_MS = 4_500;
 
 interface Turn {
   readonly member: number;
@@ -27,7 +23,7 @@ export class RegionTurns {
   readonly #isSource: (partition: number, member: number) => boolean;
   /** By partition of which this node has nothing. */
   readonly #turns = new Map<number, Turn>();
-  /** When each member last told that it fills replicas, or fetches a backlog. */
+  /** When each member last told that it fills replicas. */
   readonly #filledAtMs = new Map<number, number>();
 
   /** @param isSource whether a peer has told that its replica is in no doubt */
@@ -61,21 +57,7 @@ export class RegionTurns {
     return turn.member !== self.number;
   }
 
-  /**
-   * Whether a sound replica leaves its backlog to an earlier one of its region, which is busy fetching from elsewhere. That one lacks
-   * the same writes, or is asked before any other region.
-   */
-  leavesBacklog({ doubt, partition }: PartitionReplica): boolean {
-    if (doubt !== undefined) return false;
-    const { clock, self, view } = this.#environment;
-    const members = view.replicasIn(partition, self.region);
-    const isBusy = (member: number): boolean =>
-      clock.monotonicMs() - (this.#filledAtMs.get(member) ?? Number.NEGATIVE_INFINITY) < BUSY_MS;
-    const earlier = members.slice(0, Math.max(0, members.indexOf(self.number)));
-    return earlier.some((member) => this.#isSource(partition, member) && isBusy(member));
-  }
-
-  /** Tells the region that this node fills replicas, or fetches a long backlog from another region. */
+  /** Tells the region that this node fills replicas. */
   tell(): void {
     const { links, liveness, self, view } = this.#environment;
     for (const { number } of view.membersIn(self.region))

@@ -20,6 +20,7 @@ import {
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
+import { LateAnswers } from "./late-answers.js";
 import { knowsNothing } from "./recalled-votes.js";
 import { ANSWER_MS, type Answer, NOTHING, type VoteRecord, Voter } from "./voter.js";
 
@@ -62,8 +63,6 @@ const RETRY_MS = 50;
 const STUCK_MS = 2_000;
 /** So many changes wait at most. */
 const QUEUE_MAX = 256;
-/** So many overdue calls are remembered. Most of those to a member that is cut off are never answered. */
-const OVERDUE_MAX = 1_024;
 
 interface Wanted {
   readonly propose: Propose;
@@ -84,8 +83,7 @@ export class LayoutVotes {
   readonly #voter: Voter;
   /** Who has refused this member's latest ballot, or has not answered in time. */
   readonly #notAgreed = new Set<number>();
-  /** The calls of ballots that were given up for lack of time, since this member last backed off. */
-  readonly #overdue = new Set<number>();
+  readonly #lateAnswers: LateAnswers;
   /** A member has abstained from this member's latest ballot. */
   #hasAbstention = false;
   /** One change after the other. */
@@ -97,7 +95,8 @@ export class LayoutVotes {
 
   constructor(environment: Environment, stored: readonly VoteRecord[]) {
     this.#environment = environment;
-    this.#voter = new Voter(environment, stored);
+    this.#lateAnswers = new LateAnswers(environment.clock);
+    this.#voter = new Voter(environment, stored, this.#lateAnswers);
   }
 
   start(): void {
@@ -155,12 +154,8 @@ export class LayoutVotes {
     return fault === undefined;
   }
 
-  /** One stall of a link delays many answers, and counts once. */
   receive(from: number, reply: VoteReply): void {
-    if (this.#overdue.has(reply.id)) {
-      this.#overdue.clear();
-      this.#voter.backOff();
-    }
+    this.#lateAnswers.noteAnswer(reply.id);
     this.#environment.calls.reply(from, reply);
   }
 
@@ -170,6 +165,11 @@ export class LayoutVotes {
     this.#voter.take(request, (reply) =>
       links.answer(from, generation, { type: "vote-reply", id: request.id, ...reply }),
     );
+  }
+
+  /** How many times as long as usual a ballot waits for answers, and the next one waits after it. */
+  get #patience(): number {
+    return Math.max(this.#voter.slowness, this.#lateAnswers.factor);
   }
 
   #next(): void {
@@ -217,7 +217,7 @@ export class LayoutVotes {
     if (fault !== undefined) return end(failure("LAYOUT_REFUSED", `${fault}; nothing was done`));
     this.#voter.noteLength(encodeLayout(proposal.layout));
     // Members that ask at the same time would outbid each other for ever if they waited equally long.
-    const pauseMs = RETRY_MS * attempt * this.#voter.slowness + this.#voter.staggerMs;
+    const pauseMs = RETRY_MS * attempt * this.#patience + this.#voter.staggerMs;
     const tryAgain = (afterMs: number): void =>
       void timers.after(afterMs, () => this.#try(wanted, attempt + 1, end));
     const isNear = this.#voter.isNear(proposal.layout.version);
@@ -316,10 +316,9 @@ export class LayoutVotes {
       for (const id of asked) calls.cancel(id);
       done(isWon ? granted : undefined);
     };
-    const timer = timers.after(ANSWER_MS * this.#voter.slowness, () => {
+    const timer = timers.after(ANSWER_MS * this.#patience, () => {
       for (const member of open) this.#notAgreed.add(member);
-      if (this.#overdue.size >= OVERDUE_MAX) this.#overdue.clear();
-      for (const id of asked) this.#overdue.add(id);
+      this.#lateAnswers.giveUp(asked);
       end(false);
     });
     const answered = (member: number, reply: Answer | undefined): void => {

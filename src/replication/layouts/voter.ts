@@ -7,6 +7,7 @@ import type { Timer } from "../../runtime/index.js";
 import { metaKey, type StoreKey } from "../../storage/index.js";
 import { EPOCH_NUMBERS, EPOCH_VERSIONS, encodeLayout } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
+import type { LateAnswers } from "./late-answers.js";
 import { recallVotes } from "./recalled-votes.js";
 
 /** The vote for the next version, and the one for the version by which members are given up. */
@@ -38,10 +39,6 @@ const SETTLED_MS = LEFT_BEHIND_MS + 2 * ANSWER_MS;
  * again: it goes to several members at once, perhaps over one slow line.
  */
 const SLOW_BYTES = 2 ** 20;
-/** Answers that come too late make all durations up to so many times as long, too. */
-const BACKOFF_MAX = 32;
-/** They stay longer for this time, which grows alike. */
-const BACKOFF_MS = 20_000;
 export const NOTHING = Buffer.alloc(0);
 const ABSTAINS = Number.MAX_SAFE_INTEGER;
 const NO_VOTE: VoteRecord = { version: 0, promised: 0, ballot: 0, layout: NOTHING };
@@ -76,6 +73,7 @@ export function isAbstention({ promised }: VoteRecord): boolean {
 
 export class Voter {
   readonly #environment: Environment;
+  readonly #lateAnswers: LateAnswers;
   #vote = NO_VOTE;
   /**
    * For the version by which members are given up. It is kept apart, because it has no say in what becomes of the next version as long
@@ -87,16 +85,18 @@ export class Voter {
   #votedAtMs = 0;
   /** When this member last voted for a next version. A vote from before its start counts as cast then. */
   #votedForNextAtMs: number;
+  /** The factor of `LateAnswers` at the last vote. It is kept, because `SETTLED_MS` must stay above `LEFT_BEHIND_MS` for that vote. */
+  #voteFactor = 1;
   /** The highest ballot that was heard of. */
   #latestBallot = 0;
   /** The length of the longest layout that was voted on since the last change. */
   #longestBytes = 0;
-  #backoff = { factor: 1, untilMs: 0 };
   #isRecalling = false;
   #soon: Timer | undefined;
 
-  constructor(environment: Environment, stored: readonly VoteRecord[]) {
+  constructor(environment: Environment, stored: readonly VoteRecord[], lateAnswers: LateAnswers) {
     this.#environment = environment;
+    this.#lateAnswers = lateAnswers;
     this.#votedForNextAtMs = environment.clock.monotonicMs();
     for (const vote of stored) {
       if (isAbstention(vote)) {
@@ -145,7 +145,7 @@ export class Voter {
     const { clock, view } = this.#environment;
     const vote = this.hasGivenUp ? this.#givingUp : this.#vote;
     if (vote.layout.length === 0 || vote.version <= view.layout.version) return undefined;
-    if (clock.monotonicMs() - this.#votedAtMs < LEFT_BEHIND_MS * this.slowness + this.staggerMs)
+    if (clock.monotonicMs() - this.#votedAtMs < LEFT_BEHIND_MS * this.#voteSlowness + this.staggerMs)
       return undefined;
     this.#votedAtMs = clock.monotonicMs();
     return vote;
@@ -175,7 +175,7 @@ export class Voter {
       : { version, promised: ballot, ballot: known.ballot, layout: known.layout };
     if (isNear) this.#vote = vote;
     else this.#givingUp = vote;
-    if (isVote) this.#votedAtMs = clock.monotonicMs();
+    if (isVote) [this.#votedAtMs, this.#voteFactor] = [clock.monotonicMs(), this.#lateAnswers.factor];
     if (isVote && isNear) this.#votedForNextAtMs = this.#votedAtMs;
     const key = VOTE_KEYS[isNear ? 0 : 1];
     commit.putFlushed(key, sealVote(key, vote));
@@ -189,24 +189,18 @@ export class Voter {
     this.#longestBytes = Math.max(this.#longestBytes, length);
   }
 
-  /** An answer has come after its ballot was given up. On a slow line, the next ballot would only wait behind the bytes of this one. */
-  backOff(): void {
-    const factor = Math.min(BACKOFF_MAX, 2 * this.#backoffFactor);
-    this.#backoff = { factor, untilMs: this.#environment.clock.monotonicMs() + factor * BACKOFF_MS };
-  }
-
-  get #backoffFactor(): number {
-    const { factor, untilMs } = this.#backoff;
-    return this.#environment.clock.monotonicMs() < untilMs ? factor : 1;
-  }
-
   /**
    * How many times as long as usual everything takes. Promises bring the layout that was voted for, so they are as slow as votes. All
    * durations grow alike, because otherwise members would outbid a proposer whose layout is still on its way to them.
    */
   get slowness(): number {
     const { length } = encodeLayout(this.#environment.view.layout);
-    return Math.max(this.#backoffFactor, 1 + Math.floor(Math.max(length, this.#longestBytes) / SLOW_BYTES));
+    return 1 + Math.floor(Math.max(length, this.#longestBytes) / SLOW_BYTES);
+  }
+
+  /** A member whose own ballots were too slow leaves as much time to those of others. */
+  get #voteSlowness(): number {
+    return Math.max(this.slowness, this.#voteFactor);
   }
 
   nextBallot(): number {
@@ -279,6 +273,6 @@ export class Voter {
   get #awaitsNext(): boolean {
     const { clock, view } = this.#environment;
     const hasVoted = this.#vote.layout.length > 0 && this.#vote.version === view.layout.version + 1;
-    return hasVoted && clock.monotonicMs() - this.#votedForNextAtMs < SETTLED_MS * this.slowness;
+    return hasVoted && clock.monotonicMs() - this.#votedForNextAtMs < SETTLED_MS * this.#voteSlowness;
   }
 }

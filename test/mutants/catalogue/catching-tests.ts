@@ -81,6 +81,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "slow-page-is-no-work": { file: "test/simulation/slow-lines.test.ts" },
   "each-replica-fetches-the-backlog": { file: "test/simulation/slow-lines.test.ts" },
   "watch-gives-a-slow-page-up": { file: "test/simulation/slow-lines.test.ts" },
+  "backlog-waits-for-a-neighbour": { file: "test/simulation/slow-lines.test.ts" },
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },

@@ -290,9 +290,9 @@ export const SENDING: readonly Mutant[] = [
     why: "a short layout crosses any line within a second",
     edits: [
       {
-        file: "src/replication/layouts/voter.ts",
-        find: "const BACKOFF_MAX = 32;",
-        replace: "const BACKOFF_MAX = 1;",
+        file: "src/replication/layouts/late-answers.ts",
+        find: "const FACTOR_MAX = 32;",
+        replace: "const FACTOR_MAX = 1;",
       },
     ],
   },
@@ -306,11 +306,6 @@ export const SENDING: readonly Mutant[] = [
         find: "isUnfilled(replica.doubt) && this.#environment.links.isReceiving(source)",
         replace: "isUnfilled(replica.doubt) && source < 0",
       },
-      {
-        file: "src/replication/catch-up/anti-entropy.ts",
-        find: "(isFetchingFromAfar && this.#wasFetchingFromAfar)",
-        replace: "(this.#round < 0 && this.#wasFetchingFromAfar)",
-      },
     ],
   },
   {
@@ -320,8 +315,8 @@ export const SENDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/anti-entropy.ts",
-        find: "if (isAfar && this.turns.leavesBacklog(replica)) return;",
-        replace: "if (isAfar && source < 0) return;",
+        find: "if (isRemote && this.#backlog.leaves(replica)) return;",
+        replace: "if (isRemote && source < 0) return;",
       },
     ],
   },
@@ -334,6 +329,28 @@ export const SENDING: readonly Mutant[] = [
         file: "src/replication/watches/watch.ts",
         find: "const SLOW_PAGE_MS = 300_000;",
         replace: "const SLOW_PAGE_MS = 0;",
+      },
+    ],
+  },
+  {
+    name: "backlog-waits-for-a-neighbour",
+    rule: "catch-up",
+    why: "a neighbour that is alive and sound fetches its part of a backlog",
+    edits: [
+      {
+        file: "src/replication/catch-up/shared-backlog.ts",
+        find: "!this.#wasBusy || !this.#isBusy)",
+        replace: "!this.#wasBusy)",
+      },
+      {
+        file: "src/replication/catch-up/shared-backlog.ts",
+        find: "this.#wasBusy = this.#isBusy;",
+        replace: "this.#wasBusy ||= this.#isBusy;",
+      },
+      {
+        file: "src/replication/catch-up/shared-backlog.ts",
+        find: "      if (this.#isBusy) return;",
+        replace: "      if (this.#wasBusy) return;",
       },
     ],
   },
