@@ -170,4 +170,4 @@ export {
   targetKey,
 } from "./subscription-rows.js";
 export { TextFileConverter, textOfFile } from "./text-file.js";
-export { decodeWatch, encodeWatch, type WatchPosition } from "./watch-token.js";
+export { CLUSTER_MARK_BYTES, decodeWatch, encodeWatch, type WatchPosition } from "./watch-token.js";

@@ -9,6 +9,9 @@
 import { type Actor, VersionVector } from "../causality/index.js";
 import { ByteReader, ByteWriter, CodecError } from "./bytes.js";
 
+/** A server puts the mark of its cluster behind the positions of a watch or a backup. */
+export const CLUSTER_MARK_BYTES = 4;
+
 /** The position of a watch in one partition. */
 export interface WatchPosition {
   /** The watch has shown all effects of these dots, as far as they concern it. */

@@ -1,7 +1,7 @@
 /** Compares the digests of nodes, to tell whether they hold the same data. */
 import type { NodeDigest } from "../../client/index.js";
 import { failed } from "../failure.js";
-import { wholeNumber } from "../table.js";
+import { counted } from "../table.js";
 
 /** Nodes of two clusters may have the same id. Their `identity` then tells them apart. */
 export type IdentifiedDigest = NodeDigest & { readonly identity?: string };
@@ -72,7 +72,7 @@ export function coverageText({ nodes, partitionsCompared, repeated, uncompared }
       ? []
       : [`${what}: ${endpoints.map((each) => `${ids.get(each)} (${each})`).join(", ")}`];
   return [
-    `compared ${wholeNumber(partitionsCompared)} partition${partitionsCompared === 1 ? "" : "s"}`,
+    `compared ${counted(partitionsCompared, "partition")}`,
     ...line("not compared, because they share no partition with the others", uncompared),
     ...line("named again, and counted once", repeated),
   ].join("\n");

@@ -6,14 +6,11 @@ import { basename, dirname, join, posix, resolve } from "node:path";
 import type { VersionVector } from "../../causality/index.js";
 import type { BackupClient, PartitionSink } from "../../client/backup.js";
 import { AtollError } from "../../client/index.js";
-import { CodecError, decodeWatch } from "../../codec/index.js";
+import { CLUSTER_MARK_BYTES, CodecError, decodeWatch } from "../../codec/index.js";
 import { CommandFailure } from "../failure.js";
 import { isGeneration } from "./followed-folder.js";
 import { type BackupMoment, type Manifest, type Part, partOf, type SafeLine } from "./manifest.js";
 import { momentsOf } from "./moments.js";
-
-/** A position ends with the mark of its cluster. */
-const MARK_BYTES = 4;
 
 /** The backup that a new one is compared with. */
 export interface EarlierBackup {
@@ -63,7 +60,8 @@ function heldOf({ partition, position }: Part, earlier: string): "all" | "less" 
 /** Undefined: a later version has written the position in another way. */
 function clockOf(position: string, partition: number): VersionVector | undefined {
   try {
-    return decodeWatch(Buffer.from(position, "base64").subarray(0, -MARK_BYTES)).get(partition)?.position;
+    return decodeWatch(Buffer.from(position, "base64").subarray(0, -CLUSTER_MARK_BYTES)).get(partition)
+      ?.position;
   } catch (thrown) {
     if (thrown instanceof CodecError) return undefined;
     throw thrown;

@@ -1,8 +1,7 @@
 /** The share of a bucket that a watch follows: some of the partitions, so that several watches follow all of them. */
-import { CodecError, decodeWatch } from "../../codec/index.js";
+import { CLUSTER_MARK_BYTES, CodecError, decodeWatch } from "../../codec/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { given } from "../options/given.js";
-import { MARK_BYTES } from "./watch-token.js";
 
 /** One of `count` equal parts of a bucket. `index` is from 0 to `count` - 1. */
 export interface WatchShare {
@@ -37,7 +36,7 @@ export function checkFollowed(token: Buffer, { count, index }: WatchShare): void
 
 function partitionsIn(token: Buffer): number[] {
   try {
-    return [...decodeWatch(token.subarray(0, Math.max(0, token.length - MARK_BYTES))).keys()];
+    return [...decodeWatch(token.subarray(0, Math.max(0, token.length - CLUSTER_MARK_BYTES))).keys()];
   } catch (cause) {
     if (!(cause instanceof CodecError)) throw cause;
     throw new AtollError({

@@ -28,9 +28,6 @@ export interface WatchStart {
   readonly existing: GivenUpTo | undefined;
 }
 
-/** The mark of the cluster, at the end of each token of the nodes. */
-export const MARK_BYTES = 4;
-
 const MARK = 255;
 const KINDS = ["nothing", "key", "amid"] as const;
 const NOTHING = Buffer.alloc(0);

@@ -6,9 +6,9 @@
  * The position never passes a dot of a row that is still to come, even if the row has a later dot. The next replica may lack that one.
  */
 import { actorFromInteger } from "../../causality/index.js";
-import { decodeWatch, encodeWatch, type WatchPosition } from "../../codec/index.js";
+import { CLUSTER_MARK_BYTES, decodeWatch, encodeWatch, type WatchPosition } from "../../codec/index.js";
 import type { kv } from "../../wire/index.js";
-import { encodeStart, type GivenUpTo, MARK_BYTES } from "./watch-token.js";
+import { encodeStart, type GivenUpTo } from "./watch-token.js";
 
 /** Where a watch was at one moment. Few bookmarks are ever read, so the token is made only then. */
 export interface Bookmark {
@@ -47,13 +47,13 @@ export class Trail {
   tokenAfter(steps: number): Buffer {
     if (steps === 0) return this.start;
     const made = this.#made !== undefined && this.#made.steps <= steps ? this.#made : undefined;
-    const positions = made?.positions ?? decodeWatch(this.start.subarray(0, -MARK_BYTES));
+    const positions = made?.positions ?? decodeWatch(this.start.subarray(0, -CLUSTER_MARK_BYTES));
     for (const { actor, counter, partition } of this.#steps.slice(made?.steps, steps).flat()) {
       const known = actorFromInteger(Number(actor));
       if (known !== undefined) positions.get(partition)?.position.raise(known, counter);
     }
     this.#made = { positions, steps };
-    return Buffer.concat([encodeWatch(positions), this.start.subarray(-MARK_BYTES)]);
+    return Buffer.concat([encodeWatch(positions), this.start.subarray(-CLUSTER_MARK_BYTES)]);
   }
 }
 

@@ -1,13 +1,16 @@
 /** Positions in the logs of partitions as clients carry them: behind them is the mark of their cluster. */
-import { clusterFingerprint, decodeWatch, type WatchPosition } from "../../codec/index.js";
+import {
+  CLUSTER_MARK_BYTES,
+  clusterFingerprint,
+  decodeWatch,
+  type WatchPosition,
+} from "../../codec/index.js";
 import type { Failure } from "../../replication/index.js";
 import type { Layout } from "../../topology/index.js";
 import { tokenProblem } from "./failure.js";
 
-const MARK_BYTES = 4;
-
 export function clusterMark(clusterId: string): Buffer {
-  const mark = Buffer.alloc(MARK_BYTES);
+  const mark = Buffer.alloc(CLUSTER_MARK_BYTES);
   mark.writeUInt32BE(clusterFingerprint(clusterId));
   return mark;
 }
@@ -24,7 +27,7 @@ export function decodePositions(
   name: string,
   remedy: string,
 ): ReadonlyMap<number, WatchPosition> | Failure {
-  const markAt = Math.max(0, token.length - MARK_BYTES);
+  const markAt = Math.max(0, token.length - CLUSTER_MARK_BYTES);
   const positions = decodeWatch(token.subarray(0, markAt));
   return tokenProblem(token.readUInt32BE(markAt), layout, name, remedy) ?? positions;
 }
