@@ -84,7 +84,9 @@ export class AntiEntropy {
     this.missed = new MissedWrites(
       environment,
       (partition) =>
-        this.#catchUp.isRunning(partition) || this.#waiting.has(partition) || this.#backlog.isLeft(partition),
+        this.#catchUp.isRunning(partition) ||
+        this.#waiting.has(partition) ||
+        this.#backlog.isDeferred(partition),
     );
   }
 
@@ -311,7 +313,7 @@ export class AntiEntropy {
 
   #start(replica: PartitionReplica, source: number, clock: VersionVector): void {
     const isRemote = !this.#environment.replicaPeers(replica.partition).local.includes(source);
-    if (isRemote && this.#backlog.leaves(replica)) return;
+    if (isRemote && this.#backlog.defer(replica)) return;
     if (this.#catchUp.isFullFor(replica)) this.#waiting.add(replica.partition);
     else this.#catchUp.start(replica, source, clock);
   }

@@ -24,7 +24,7 @@ export class SharedBacklog {
   readonly #environment: Environment;
   readonly #parts: SharedBacklogParts;
   /** The partitions that were left to a neighbour. Some may have come from there by now. */
-  readonly #left = new Set<number>();
+  readonly #deferred = new Set<number>();
   /** The node was busy at the end of the last round of anti-entropy. */
   #wasBusy = false;
 
@@ -39,31 +39,32 @@ export class SharedBacklog {
   }
 
   /** A catch-up from another region is about to begin. Returns true if it has to wait instead. */
-  leaves({ doubt, partition }: PartitionReplica): boolean {
-    this.#left.delete(partition);
+  defer({ doubt, partition }: PartitionReplica): boolean {
+    this.#deferred.delete(partition);
     if (doubt !== undefined || !this.#wasBusy || !this.#isBusy) return false;
     const { self, view } = this.#environment;
     const first = view
       .replicasIn(partition, self.region)
       .find((member) => member === self.number || this.#parts.isSource(partition, member));
     if (first === undefined || first === self.number) return false;
-    this.#left.add(partition);
+    this.#deferred.add(partition);
     return true;
   }
 
-  isLeft(partition: number): boolean {
-    return this.#left.has(partition);
+  isDeferred(partition: number): boolean {
+    return this.#deferred.has(partition);
   }
 
   /** Takes partitions back for as long as the node is not busy. */
   takeBack(fetch: (partition: number) => void): void {
-    for (const partition of this.#left) {
+    for (const partition of this.#deferred) {
       if (this.#isBusy) return;
-      this.#left.delete(partition);
+      this.#deferred.delete(partition);
       fetch(partition);
     }
   }
 
+  /** A simulated run that allows only one or two catch-ups is busy with these. */
   get #isBusy(): boolean {
     return this.#parts.remoteSessions() >= knob("catch-up-sessions", BUSY_SESSIONS);
   }

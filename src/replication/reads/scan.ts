@@ -69,8 +69,8 @@ interface Source {
   rows: PageRow[];
   /** The last row that was read. */
   upTo: RowKey | undefined;
-  /** The last read has passed rows, and none of them shows anything. */
-  isBarren: boolean;
+  /** The last read has returned no rows, as amid deleted or expired ones. */
+  wasPageEmpty: boolean;
 }
 
 export interface ScanPage {
@@ -87,7 +87,6 @@ export interface ScanPage {
 export class Scan {
   readonly #sources: Source[];
   readonly #range: RowKeyRange;
-  readonly #isReverse: boolean;
   readonly #hasElements: boolean;
   readonly #read: ReadPage;
   /** The size of the rows so far, or since they became much larger. Their mean size decides how many are requested. */
@@ -107,10 +106,9 @@ export class Scan {
       isNamed,
       rows: [],
       upTo: undefined,
-      isBarren: false,
+      wasPageEmpty: false,
     }));
     this.#range = range;
-    this.#isReverse = range.isReverse;
     const type = rowKeyType(range.from);
     this.#hasElements = type === DataType.set || type === DataType.map;
     this.#read = read;
@@ -137,7 +135,7 @@ export class Scan {
         const rows = this.#ready.splice(0, count);
         return done({ rows, isEnd: isRead && this.#ready.length === 0 });
       }
-      const upTo = this.#passed;
+      const upTo = count === 0 ? this.#passed : undefined;
       if (upTo !== undefined && isLong) return done(this.#emptyPage(upTo, passed));
       if (upTo !== undefined) passed.push(upTo);
       this.#refill(limit, (failure) => (failure === undefined ? goOn() : done(failure)));
@@ -180,7 +178,7 @@ export class Scan {
       const count = source.rows.findIndex(({ rowKey }) => unread !== undefined && !isBefore(rowKey, unread));
       merged.push(...source.rows.splice(0, count < 0 ? source.rows.length : count));
     }
-    merged.sort((a, b) => (a.rowKey > b.rowKey === this.#isReverse ? -1 : 1));
+    merged.sort((a, b) => this.#rowOrder(a, b));
     this.#ready.push(...merged);
   }
 
@@ -188,7 +186,7 @@ export class Scan {
   #dropDistantRows(): void {
     const large = this.#sources
       .flatMap((source) => source.rows.flatMap((row) => (isLarge(row) ? [{ source, row }] : [])))
-      .sort((a, b) => (a.row.rowKey > b.row.rowKey === this.#isReverse ? -1 : 1));
+      .sort((a, b) => this.#rowOrder(a.row, b.row));
     let bytes = 0;
     for (const { row, source } of large) {
       bytes += bytesOf(row);
@@ -200,9 +198,13 @@ export class Scan {
     }
   }
 
+  #rowOrder(a: PageRow, b: PageRow): number {
+    return a.rowKey > b.rowKey === this.#range.isReverse ? -1 : 1;
+  }
+
   /** Compares two ranges by the key at which reading continues. */
   #order(a: RowKeyRange, b: RowKeyRange): number {
-    const [first, second] = this.#isReverse ? [b.to, a.to] : [a.from, b.from];
+    const [first, second] = this.#range.isReverse ? [b.to, a.to] : [a.from, b.from];
     return first < second ? -1 : first > second ? 1 : 0;
   }
 
@@ -219,7 +221,7 @@ export class Scan {
       .sort((a, b) => (a.left === undefined || b.left === undefined ? 0 : this.#order(a.left, b.left)));
     const rowsInAll = Math.max(1, Math.floor((READ_BYTES * this.#rows) / this.#bytes));
     // A short page needs few partitions, unless their next rows turn out to be deleted.
-    const width = this.#sources.some(({ isBarren }) => isBarren) ? Math.max(limit, WIDTH) : limit;
+    const width = this.#sources.some(({ wasPageEmpty }) => wasPageEmpty) ? Math.max(limit, WIDTH) : limit;
     const sources = due.slice(0, Math.min(width, rowsInAll));
     const rowsEach = Math.min(this.#rowsOfPage(limit, sources), Math.floor(rowsInAll / sources.length));
     this.#refills++;
@@ -259,7 +261,7 @@ export class Scan {
 
   /** @param limit how many rows the caller asks for */
   #rowsOfPage(limit: number, sources: readonly Source[]): number {
-    if (this.#hasElements && sources[0]?.isBarren === true) {
+    if (this.#hasElements && sources[0]?.wasPageEmpty === true) {
       const share = Math.floor(EXPIRED_ELEMENTS / sources.length);
       return knob("scan-page-rows", Math.min(ROWS_MAX, Math.max(ELEMENTS_MAX, share)));
     }
@@ -276,7 +278,7 @@ export class Scan {
     this.#rows += Math.max(1, rows.length);
     source.rows.push(...(this.#hasElements ? firstOfEachKey(rows) : rows));
     source.upTo = upTo;
-    source.isBarren = rows.length === 0;
+    source.wasPageEmpty = rows.length === 0;
     source.left = upTo === undefined ? undefined : this.#rangeBehind(range, upTo, rows.at(-1));
     source.isNamed = this.#sources.length === 1;
   }

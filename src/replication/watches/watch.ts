@@ -177,14 +177,14 @@ export class Watch {
       const { asked } = part;
       if (asked === undefined) {
         if (!this.#due.has(part)) this.#ask(part);
-      } else if (this.#isInVain(asked, nowMs)) {
+      } else if (this.#isOverdue(asked, nowMs)) {
         asked.cancel();
         this.#answered(part, asked, undefined);
       }
     }
   }
 
-  #isInVain({ giveUpAtMs, member }: Asked, nowMs: number): boolean {
+  #isOverdue({ giveUpAtMs, member }: Asked, nowMs: number): boolean {
     const { links, liveness } = this.#environment;
     if (nowMs < giveUpAtMs && liveness.isAlive(member)) return false;
     return nowMs >= giveUpAtMs + SLOW_PAGE_MS || !links.isReceiving(member);

@@ -315,7 +315,7 @@ export const SENDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/anti-entropy.ts",
-        find: "if (isRemote && this.#backlog.leaves(replica)) return;",
+        find: "if (isRemote && this.#backlog.defer(replica)) return;",
         replace: "if (isRemote && source < 0) return;",
       },
     ],

@@ -1,6 +1,6 @@
 /**
  * The risks that lie between two members. Both may be alive and well, so that neither tells of anything wrong. But they do not count for
- * each other's quorums, and requests fail once a third member stops.
+ * each other's quorums, and requests fail once a third member stops. A member that has a link and does not answer is such a risk, too.
  */
 import type { ClusterParts, Risk } from "./risk.js";
 
