@@ -16,14 +16,13 @@ const RANGE_ROOM = 1_000;
 
 /**
  * `count` different ports on which nobody listens now, and which no other search has just chosen. With `from`, they are the next
- * ones from there on, chosen or not: the caller may have chosen them itself. Rejects with `FAILED` when there are not that many.
+ * ones from there on. Rejects with `FAILED` when there are not that many.
  */
 export async function findFreePorts(count: number, from?: number): Promise<number[]> {
   const ports: number[] = [];
   for (const port of candidates(from ?? anywhere())) {
     if (ports.length === count) break;
-    if (from === undefined && !(await claimPort(port))) continue;
-    if ((await listenProblem(port)) === undefined) ports.push(port);
+    if ((await claimPort(port)) && (await listenProblem(port)) === undefined) ports.push(port);
   }
   if (ports.length < count) throw new ClusterError("FAILED", `this machine has no ${count} free ports`);
   return ports;

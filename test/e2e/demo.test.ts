@@ -94,8 +94,8 @@ class DemoRun {
 describe("the demo", () => {
   it("converges with every check held, and leaves the cluster that it was asked to keep", async () => {
     const run = new DemoRun(["--rows", String(ROWS), "--json", "--keep"]);
-    const code = await run.exit();
-    expect([code, run.stderr.match(/^ *FAILED.*$/gm)]).toEqual([0, null]);
+    // The story ends with the check that has failed, or with the error that has ended it.
+    expect(await run.exit(), run.stderr).toBe(0);
     const report = Report.parse(JSON.parse(run.stdout));
     expect(report.ok).toBe(true);
     expect(report.checks.filter((check) => !check.ok)).toEqual([]);

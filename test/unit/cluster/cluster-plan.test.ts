@@ -8,7 +8,7 @@ import {
   planMove,
   withoutNodes,
 } from "../../../cluster/cluster-plan.js";
-import { findFreeRange } from "../../../cluster/free-ports.js";
+import { findFreePorts, findFreeRange } from "../../../cluster/free-ports.js";
 
 describe("a plan", () => {
   it("has a link from every node to every other, and no port twice", async () => {
@@ -69,18 +69,26 @@ describe("the ports of a cluster", () => {
     expect(portsOf(plan)).toEqual(inARow(firstPort, 25));
   });
 
-  it("go on above the others when nodes join, or from a port that is chosen", async () => {
+  async function portsOfGrowth(plan: ClusterFile, firstPort?: number): Promise<number[]> {
+    const { cluster } = await planGrowth(plan, { region: "b", count: 1, firstPort }, () => false);
+    return portsOf(cluster)
+      .filter((port) => !portsOf(plan).includes(port))
+      .sort((a, b) => a - b);
+  }
+
+  it("go on from a port that is chosen when nodes join", async () => {
     const firstPort = await findFreeRange(60);
     const plan = await planCluster({ ...shape, firstPort }, false);
-    const portsAfter = async (chosen?: number) => {
-      const growth = { region: "b", count: 1, firstPort: chosen };
-      const { cluster } = await planGrowth(plan, growth, () => false);
-      return portsOf(cluster)
-        .filter((port) => port >= firstPort + 25)
-        .sort((a, b) => a - b);
-    };
-    expect(await portsAfter()).toEqual(inARow(firstPort + 25, 11));
-    expect(await portsAfter(firstPort + 40)).toEqual(inARow(firstPort + 40, 11));
+    expect(await portsOfGrowth(plan, firstPort + 40)).toEqual(inARow(firstPort + 40, 11));
+  });
+
+  it("go on above the others when nodes join, without those of a cluster that is about to start", async () => {
+    const firstPort = await findFreeRange(25);
+    const plan = await planCluster({ ...shape, firstPort }, false);
+    const starting = await findFreePorts(6, firstPort + 25);
+    const added = await portsOfGrowth(plan);
+    expect(added).toHaveLength(11);
+    expect(added.filter((port) => port < firstPort || starting.includes(port))).toEqual([]);
   });
 
   it("can be changed, and no address of the member list is there twice", async () => {

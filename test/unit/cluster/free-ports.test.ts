@@ -40,7 +40,8 @@ describe("ports that somebody chose", () => {
 
 describe("free ports", () => {
   it("are the next ones from a port on, without those that are taken", async () => {
-    const first = await findFreeRange(4);
+    // No other search begins so low.
+    const first = 16_000 + (process.pid % 200) * 4;
     await listenOn(first + 1);
     expect(await findFreePorts(3, first)).toEqual([first, first + 2, first + 3]);
   });
