@@ -15,4 +15,5 @@ export {
   MEMBER_NUMBER_MAX,
 } from "./dot.js";
 export { type Hlc, HybridClock, hlcAt, hlcWallMs, latestCredibleHlc, ZERO_HLC } from "./hlc.js";
+export { type Rise, stepsOf } from "./position-steps.js";
 export { type Covers, VersionVector } from "./version-vector.js";

@@ -1,3 +1,4 @@
+import { stepsOf } from "../../causality/index.js";
 import type { kv } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { onAbort } from "../options/on-abort.js";
@@ -15,7 +16,7 @@ import type { WatchConnection } from "./watch-outage.js";
 import { readSnapshot } from "./watch-snapshot.js";
 import { type WatchQuery, watchReplies } from "./watch-stream.js";
 import { decodeStart, type GivenUpTo, type WatchStart } from "./watch-token.js";
-import { type Bookmark, stepsOf, Trail } from "./watch-trail.js";
+import { type Bookmark, Trail } from "./watch-trail.js";
 
 const NOTHING = Buffer.alloc(0);
 

@@ -111,7 +111,7 @@ export class SimulatedNetwork implements NetworkPort {
     this.#measure(a, b);
   }
 
-  /** From now on, all links from one region to another share this bandwidth. It can be set once. */
+  /** From now on, all links from one region to another share this bandwidth. The line must have no limit yet. */
   limitBandwidth(fromRegion: string, toRegion: string, bytesPerSecond: number): SlowLine {
     const name = `${fromRegion} ${toRegion}`;
     if (this.#lines.has(name))
@@ -119,6 +119,17 @@ export class SimulatedNetwork implements NetworkPort {
     const line = new SlowLine(this.#time, bytesPerSecond);
     this.#lines.set(name, line);
     return line;
+  }
+
+  hasLimit(fromRegion: string, toRegion: string): boolean {
+    return this.#lines.has(`${fromRegion} ${toRegion}`);
+  }
+
+  /** Undoes `limitBandwidth`. What has waited for the line begins its way at once. */
+  liftLimit(fromRegion: string, toRegion: string): void {
+    const name = `${fromRegion} ${toRegion}`;
+    this.#lines.get(name)?.drain();
+    this.#lines.delete(name);
   }
 
   /** Whether a link between the two is up, as both see it. */

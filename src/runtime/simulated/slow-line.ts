@@ -44,6 +44,11 @@ export class SlowLine {
     this.#queues.delete(user);
   }
 
+  /** Carries at once all that waits. */
+  drain(): void {
+    for (const user of [...this.#queues.keys()]) this.#carry(user, Number.POSITIVE_INFINITY);
+  }
+
   #tickSoon(): void {
     if (this.#isTicking || this.#queues.size === 0) return;
     this.#isTicking = true;

@@ -3,9 +3,11 @@
  * changes page by page. After a while, or if its node is down, it continues from its token at another node. If the
  * token is too old, it begins a new watch, as the answer says. At the end of the run, it stays at its node as long as
  * that is up.
+ *
+ * A slow client rests in the middle of each page. Its token is then one that it has raised itself, as the SDK does.
  */
-import { type Hlc, ZERO_HLC } from "../../causality/index.js";
-import { decodeWatch } from "../../codec/index.js";
+import { type Hlc, stepsOf, ZERO_HLC } from "../../causality/index.js";
+import { decodeWatch, encodeWatch } from "../../codec/index.js";
 import { type PageRow, Scan, type WatchChange, type WatchHandle } from "../../replication/index.js";
 import type { ClusterProcesses, RunningNode } from "../cluster/cluster-processes.js";
 import type { Following, History, Sight, TokenTaken } from "../ledgers/history.js";
@@ -64,6 +66,8 @@ class WatchClient {
   #handle: WatchHandle | undefined;
   #token: Buffer | undefined;
   #tokenMoves = 0;
+  /** The token is one that the client has raised, and it has not taken the rest of the page. */
+  #isAmidPage = false;
   /** Increased when the watch begins anew or is set back. It may then show older rows than before. */
   #era = 0;
   #stepsBack = 0;
@@ -98,6 +102,9 @@ class WatchClient {
     this.#token = token;
     this.#stepsBack = stepsBackAt(node);
     if (token === undefined) this.#beginAnew();
+    // A raised token does not say what was shown beyond its position.
+    else if (this.#isAmidPage) this.#era++;
+    this.#isAmidPage = false;
     let isOver = false;
     const end = (delayMs: number, from: () => Buffer | undefined): void => {
       if (isOver) return;
@@ -122,13 +129,10 @@ class WatchClient {
           this.#handle?.pull();
         },
         changed: (changes) => {
-          if (isOver) return;
-          this.#takeToken(node);
-          for (const change of changes) this.#show(change);
-          this.#noteToken();
-          this.#after(this.#planned.pauseMs, () => {
-            if (!isOver) this.#handle?.pull();
-          });
+          if (!isOver) this.#takePage(node, changes, () => isOver);
+        },
+        steppedBack: () => {
+          if (!isOver) this.#takeToken(node);
         },
         failed: ({ message, reason }) => {
           this.#tell(`  ${what}: ${reason} (${message})`);
@@ -141,7 +145,7 @@ class WatchClient {
     const look = (): void => {
       if (isOver) return;
       if (!node.isUp || node.api !== api) return end(AGAIN_MS, () => this.#token);
-      if (this.#token !== undefined && handle.tokenVersion !== this.#tokenMoves) {
+      if (this.#token !== undefined && !this.#isAmidPage && handle.tokenVersion !== this.#tokenMoves) {
         this.#takeToken(node);
         this.#noteToken();
       }
@@ -153,6 +157,33 @@ class WatchClient {
       this.#after(stay.forMs, () => {
         if (node.isUp && node.api === api && !this.#following.isToStay) end(stay.restMs, () => this.#token);
       });
+  }
+
+  /** Shows the changes, and asks for the next page after the planned pause. */
+  #takePage(node: RunningNode, changes: readonly WatchChange[], isOver: () => boolean): void {
+    const { pauseMs } = this.#planned;
+    const before = this.#token;
+    this.#takeToken(node);
+    const after = this.#token;
+    const takeFrom = (first: number): void => {
+      this.#isAmidPage = false;
+      this.#token = after;
+      for (const change of changes.slice(first)) this.#show(change);
+      this.#noteToken();
+    };
+    const half = pauseMs === 0 ? 0 : Math.floor(changes.length / 2);
+    if (half === 0 || before === undefined) takeFrom(0);
+    else {
+      this.#isAmidPage = true;
+      this.#token = raised(before, changes, half);
+      for (const change of changes.slice(0, half)) this.#show(change);
+      this.#noteToken();
+    }
+    this.#after(pauseMs, () => {
+      if (isOver()) return;
+      if (this.#isAmidPage) takeFrom(half);
+      this.#handle?.pull();
+    });
   }
 
   #beginAnew(): void {
@@ -239,6 +270,14 @@ class WatchClient {
   #after(delayMs: number, task: () => void): void {
     this.#cluster.world.time.schedule(delayMs, task);
   }
+}
+
+/** The token from before a page, once the first `taken` of its changes were taken. */
+function raised(token: Buffer, changes: readonly WatchChange[], taken: number): Buffer {
+  const positions = decodeWatch(token);
+  for (const { actor, counter, partition } of stepsOf(changes).slice(0, taken).flat())
+    positions.get(partition)?.position.raise(actor, counter);
+  return encodeWatch(positions);
 }
 
 function sightOf(

@@ -8,6 +8,8 @@ type Direction = "both" | "a-to-b";
 
 /** The latency of a bad connection across an ocean. */
 const DELAY_MS_MAX = 1_000;
+/** The narrowest line carries less than the heartbeats and clocks of a small cluster, and the widest is full only during bursts. */
+const LINE_BYTES_PER_SECOND = { least: 300, most: 30_000 };
 
 function cut(
   stage: FaultStage,
@@ -67,6 +69,25 @@ function disturb(
   stage.during(fault.forMs, () => {
     if (stage.messageFaults.counts[fate] > before) stage.fired(fault);
   });
+}
+
+/** Narrows the line from one region to another, and half of the time also the line back. */
+function congest(stage: FaultStage, fault: PlannedFault): void {
+  const [pair] = regionPairsOf(stage, fault);
+  if (pair === undefined) return;
+  const { least, most } = LINE_BYTES_PER_SECOND;
+  const bytesPerSecond = least * (most / least) ** fault.amount;
+  const narrow = (from: string, to: string): void => {
+    if (stage.network.hasLimit(from, to)) return;
+    const line = stage.network.limitBandwidth(from, to, bytesPerSecond);
+    stage.during(fault.forMs, () => {
+      if (line.carriedBytes > 0) stage.fired(fault);
+      stage.network.liftLimit(from, to);
+    });
+  };
+  const [{ member: one }, { member: other }] = pair;
+  narrow(one.region, other.region);
+  if (fault.forMs % 2 === 0) narrow(other.region, one.region);
 }
 
 export const NETWORK_FAULTS: readonly FaultKind[] = [
@@ -144,6 +165,13 @@ export const NETWORK_FAULTS: readonly FaultKind[] = [
     summary: "one direction stalls, then delivers all at once",
     forMs: [700, 2_900],
     inject: (stage, fault) => ifLinked(stage, fault, (from, to) => stage.network.clog(from, to, fault.forMs)),
+  },
+  {
+    name: "line-congested",
+    family: "network",
+    summary: "all links from one region to another share a few kilobytes a second, and frames queue up",
+    forMs: [3_000, 20_000],
+    inject: congest,
   },
   {
     name: "link-drop",

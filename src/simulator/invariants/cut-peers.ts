@@ -8,7 +8,7 @@ import { Violation } from "../violation.js";
 /** Much more than the failure timeout and two heartbeats. */
 const NOTICED_WITHIN_MS = 6_000;
 /** With these faults, messages from before the cut may arrive long after it. */
-const DELAYING_FAULTS = ["pause", "slow-node", "packet-loss", "link-clog", "message-delay"];
+const DELAYING_FAULTS = ["pause", "slow-node", "packet-loss", "link-clog", "line-congested", "message-delay"];
 
 /** What is observed of a node. */
 interface Watched {

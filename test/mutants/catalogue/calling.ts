@@ -1,4 +1,4 @@
-/** The bugs of the SDK's batches, watches and subscriptions. The simulator has clients of its own, so tests catch them. */
+/** The bugs of the SDK's batches, watches and subscriptions. The simulator has clients of its own, so tests catch most of them. */
 import type { Mutant } from "../mutant.js";
 
 export const CALLING: readonly Mutant[] = [
@@ -140,7 +140,7 @@ export const CALLING: readonly Mutant[] = [
     why: "the dots of a change are lower than those of all later changes",
     edits: [
       {
-        file: "src/client/calls/watch-trail.ts",
+        file: "src/causality/position-steps.ts",
         find: "bounds.set(name, Math.min(bound, Number(counter) - 1));",
         replace: "",
       },

@@ -59,7 +59,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "silence-wakes-no-lane": { file: "test/unit/client/calls/batch-lanes.test.ts" },
   "token-waits-for-the-reply": { file: "test/unit/client/calls/watch.test.ts" },
   "token-rises-at-earlier-nodes": { file: "test/unit/client/calls/watch.test.ts" },
-  "token-passes-what-is-to-come": { file: "test/unit/client/calls/watch.test.ts" },
   "step-back-is-not-told": { file: "test/unit/replication/watches/watch.test.ts" },
   "open-change-holds-those-before": { file: "test/unit/client/subscriptions/acknowledgements.test.ts" },
   "asked-addresses-forgotten": { file: "test/unit/server/host/joining.test.ts" },
