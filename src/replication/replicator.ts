@@ -129,7 +129,7 @@ export class Replicator {
       isInDoubt: (partition, peer) => this.#antiEntropy.isInDoubt(partition, peer),
       adopted: (replica, source, isAllOfSource) => this.#adopted(replica, source, isAllOfSource),
       refused: (replica, source) => this.#antiEntropy.refused(replica, source),
-      ended: () => this.#antiEntropy.sessionEnded(),
+      ended: () => this.#antiEntropy.startWaiting(),
     });
     this.#views = new Views(
       nameOf(environment.view.layout),
@@ -409,6 +409,7 @@ export class Replicator {
     this.layouts.tellAll();
     this.#antiEntropy.layoutChanged(opened);
     for (const partition of opened) this.#hearEarlyClocks(partition);
+    this.stability.layoutChanged();
     this.#writes.layoutChanged();
     this.#environment.fence.layoutChanged(members);
     this.votes.layoutChanged();

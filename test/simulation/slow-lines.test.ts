@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { rowKeysOfBucket } from "../../src/codec/index.js";
 import { DataType } from "../../src/crdt/index.js";
 import type { WatchHandle } from "../../src/replication/index.js";
-import { SimulatedCluster } from "../../src/simulator/index.js";
+import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
 
 const LOCAL_QUORUM = { consistency: { level: "LOCAL_QUORUM" } } as const;
 const US = ["us-1", "us-2", "us-3"];
@@ -89,6 +89,41 @@ describe("a long backlog", () => {
     };
     expect(crossings(cluster, US, heal)).toBeLessThan(2.5);
   });
+
+  it("does not wait for that replica while new writes keep the others busy", () => {
+    const cluster = twoRegions(64);
+    cluster.cutRegions("eu", "us");
+    cluster.runFor(6_000);
+    let left = fill(cluster, 150, 10_000);
+    slowDown(cluster, 1_000);
+    cluster.healAll();
+    for (const source of ["eu-1", "eu-2", "eu-3"]) cluster.cut("us-1", source);
+    // They take four fifths of the line.
+    for (let written = 0; written < 6_000 && left.length > 0; written++) {
+      const node = cluster.node(`eu-${1 + (written % 3)}`);
+      cluster.submit(node, putOf(`new-${written}`, "x".repeat(10_000)), {}, () => undefined);
+      cluster.runFor(100);
+      if (written % 100 === 0) left = left.filter((key) => cluster.held("us-2", key).length === 0);
+    }
+    expect(left).toEqual([]);
+  });
+
+  it("does not keep a restarted node from being ready once its sources are gone", () => {
+    const cluster = twoRegions(64);
+    const node = cluster.node("us-2");
+    cluster.cutRegions("eu", "us");
+    cluster.runFor(6_000);
+    fill(cluster, 400, ROW_BYTES);
+    cluster.kill(node);
+    slowDown(cluster, 512);
+    cluster.healAll();
+    cluster.start(node);
+    cluster.runFor(15_000);
+    expect(node.api.status().state).toBe("CATCHING_UP");
+    cluster.cutRegions("eu", "us");
+    cluster.runFor(30_000);
+    expect(node.api.status().state).toBe("READY");
+  });
 });
 
 it("a watch in a region without replicas waits for a page that takes seconds", () => {
@@ -114,4 +149,22 @@ it("a watch in a region without replicas waits for a page that takes seconds", (
   cluster.waitUntil("the watch has told something", () => told.length > 0, WITHIN_MS);
   expect([told, line.carriedBytes < 1_500_000]).toEqual([["changed"], true]);
   watch.close();
+});
+
+it("a member that has lost its votes recalls them, although a round trip takes longer than it usually waits", () => {
+  const cluster = twoRegions(4);
+  const { network } = cluster.world;
+  for (const { member: a } of cluster.inRegion("eu"))
+    for (const { member: b } of cluster.inRegion("us")) {
+      network.setLatency(a.number, b.number, { baseMs: 490, jitterMs: 0 });
+      network.setLatency(b.number, a.number, { baseMs: 490, jitterMs: 0 });
+    }
+  cluster.wipe(cluster.node("us-3"));
+  cluster.start(cluster.node("us-3"));
+  cluster.runFor(20_000);
+  const outcomes: string[] = [];
+  const edit = { capacities: new Map([["eu-1", 2]]) };
+  cluster.node("eu-2").api.changeLayout({ kind: "stage", edit }, ({ kind }) => outcomes.push(kind));
+  cluster.waitUntil("the operator has an answer", () => outcomes.length > 0, WITHIN_MS);
+  expect(outcomes).toEqual(["changed"]);
 });

@@ -178,6 +178,7 @@ export class AntiEntropy {
    * @param isAllOfSource false: another source had begun it, and this one has more. Until that is here, too, it is not heard.
    */
   adopted(replica: PartitionReplica, source: number, isAllOfSource: boolean): void {
+    this.#backlog.noteFetched(replica.partition, source);
     if (isAllOfSource)
       this.#markHeard(
         replica,
@@ -197,10 +198,10 @@ export class AntiEntropy {
   }
 
   /**
-   * A catch-up session has ended, so waiting partitions can begin one now instead of in the next round. Replicas that serve
-   * clients come first, and those in doubt after them.
+   * Lets the partitions that wait begin a catch-up, as far as there is room. Replicas that serve clients come first, and those in doubt
+   * after them. A partition without a source waits no longer.
    */
-  sessionEnded(): void {
+  startWaiting(): void {
     const waiting = [...this.#waiting].flatMap((partition) => this.#environment.replica(partition) ?? []);
     for (const isInDoubt of [false, true])
       for (const replica of waiting) {
@@ -243,6 +244,7 @@ export class AntiEntropy {
     if (replica === undefined || !this.#environment.view.isReplica(message.partition, from)) return;
     const isNew = this.#remember(from, message);
     this.missed.told(from, message.partition, message.clock);
+    this.#backlog.noteClock(replica, from, message.clock);
     const isOwing = message.owesRows === true && !message.isInDoubt;
     this.#doubts.noteOwing(replica, from, isOwing, () => this.#clockGossip.sendToAllPeers(replica.partition));
     if (message.isInDoubt) {
@@ -378,6 +380,8 @@ export class AntiEntropy {
     this.#missing = 0;
     if (this.#catchUp.isFilling) this.turns.tell();
     this.#backlog.noteRound();
+    // A session that has lost its source has made room, too, although it has not ended.
+    this.startWaiting();
     this.#stability.noteBlockers(
       this.#held.flatMap((partition) => this.#environment.replica(partition) ?? []),
     );

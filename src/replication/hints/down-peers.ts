@@ -347,6 +347,8 @@ export class DownPeers {
   }
 
   #save(member: number): void {
+    // An acknowledgement may arrive after the removal of its sender.
+    if (this.#environment.view.memberByNumber(member) === undefined) return this.#peerClocks.drop(member);
     const clocks = new Map(
       this.#sharedWith(member).map((partition) => [partition, this.#peerClocks.get(partition, member)]),
     );

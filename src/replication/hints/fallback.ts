@@ -182,12 +182,13 @@ export class Fallback {
     return true;
   }
 
-  /** The replica that a copy is for. If that gives up the partition, or has, the first other one that is alive. */
+  /** The replica that a copy is for. If that gives up the partition, or has, another one that is alive, of this region if possible. */
   #recipientOf(key: StoreKey): number | undefined {
     const { liveness, self, view } = this.#environment;
     const { home, partition } = copyAddressOf(key);
     const stays = (member: number): boolean => view.isVoter(partition, member);
-    const recipients = stays(home) ? [home] : view.replicaSet(partition).filter(stays);
+    const others = [...view.replicasIn(partition, self.region), ...view.replicaSet(partition)];
+    const recipients = stays(home) ? [home] : others.filter(stays);
     return recipients.find((member) => member !== self.number && liveness.isAlive(member));
   }
 

@@ -7,6 +7,7 @@
  */
 import { FEATURES, type VoteReply } from "../../codec/index.js";
 import type { Environment } from "../environment.js";
+import type { LateAnswers } from "./late-answers.js";
 
 const ANSWER_MS = 800;
 const NOTHING = Buffer.alloc(0);
@@ -24,11 +25,11 @@ export function knowsNothing(
   return !reply.isGranted && reply.version === version && reply.ballot === 0;
 }
 
-/** @param slowness how many times as long as usual the answers may take */
+/** @param slowness how many times as long as usual the answers may take, because of their length */
 export function recallVotes(
   environment: Environment,
   ballot: number,
-  slowness: number,
+  { lateAnswers, slowness }: { readonly lateAnswers: LateAnswers; readonly slowness: number },
   done: (recalled: Recalled) => void,
 ): void {
   const { calls, liveness, self, timers, view } = environment;
@@ -43,7 +44,10 @@ export function recallVotes(
     for (const id of asked.splice(0)) calls.cancel(id);
     done({ isEnough, replies });
   };
-  const timer = timers.after(ANSWER_MS * slowness, () => end(false));
+  const timer = timers.after(ANSWER_MS * Math.max(slowness, lateAnswers.factor), () => {
+    lateAnswers.giveUp(asked);
+    end(false);
+  });
   const asked: number[] = [];
   let unanswered = 0;
   const answered = (reply: VoteReply | undefined): void => {

@@ -228,7 +228,8 @@ export class Voter {
     this.#isRecalling = true;
     const version = this.#environment.view.layout.version + 1;
     const ballot = this.nextBallot();
-    recallVotes(this.#environment, ballot, this.slowness, ({ isEnough, replies }) => {
+    const patience = { lateAnswers: this.#lateAnswers, slowness: this.slowness };
+    recallVotes(this.#environment, ballot, patience, ({ isEnough, replies }) => {
       this.#isRecalling = false;
       for (const reply of replies) this.noteBallot(reply.ballot);
       if (isEnough) this.recalled({ version, ballot }, replies);

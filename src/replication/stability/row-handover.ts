@@ -14,10 +14,10 @@ import type { Environment } from "../environment.js";
 
 /** Rows under way at once, to each of the others. */
 const IN_FLIGHT_MAX = 8;
-/** How long the first try of some rows waits for its answers. Each further try waits twice as long, for lines that are slow. */
+/** How long some rows wait for their answers before the receivers are probed. Each further wait is twice as long. */
 const ANSWER_MS = 10_000;
 const ANSWER_MS_MAX = 600_000;
-/** After a try of which too many were refused, the next one waits. */
+/** After a try of which too many were refused, the next one waits. A receiver also has so long to flush after a probe. */
 const PAUSE_MS = 1_000;
 
 interface Receivers {
@@ -28,6 +28,12 @@ interface Receivers {
   readonly isEnough: (members: ReadonlySet<number>) => boolean;
   /** Whether they have to get rows, too, that come while it is under way. */
   readonly withLater: boolean;
+}
+
+/** A row on its way to one receiver. */
+interface Unanswered {
+  readonly member: number;
+  readonly giveUp: () => void;
 }
 
 export class RowHandover {
@@ -73,7 +79,11 @@ class ReplicaHandover {
   #afterRow: RowKey | undefined;
   /** Who has which of the rows after that one. */
   readonly #holders = new Map<RowKey, Set<number>>();
-  #calls: readonly number[] = [];
+  /** Of the present try, with its probes. */
+  #calls: number[] = [];
+  readonly #unanswered = new Set<Unanswered>();
+  /** The receivers that have answered a probe of the present try. */
+  readonly #probed = new Set<number>();
   #state: "waits" | "asks" | "done" = "waits";
   /** Of the next try, or of the end of this one. */
   #dueAtMs = 0;
@@ -98,26 +108,55 @@ class ReplicaHandover {
   /** Returns whether all is handed over. */
   goOn(): boolean {
     const nowMs = this.#environment.clock.monotonicMs();
-    if (this.#state === "done" || nowMs < this.#dueAtMs) return this.#state === "done";
-    if (this.#state === "asks") {
-      this.cancel();
-      this.#patienceMs = Math.min(this.#patienceMs * 2, ANSWER_MS_MAX);
-    }
-    // To search the disk for nothing, for each of many partitions at once, would hold up requests.
-    if (!this.#replica.rows.mayBeAhead) this.#state = "done";
-    else this.#try();
+    if (this.#state !== "done" && nowMs >= this.#dueAtMs) this.#step();
     return this.#state === "done";
+  }
+
+  #step(): void {
+    if (this.#state === "asks") this.#patienceMs = Math.min(this.#patienceMs * 2, ANSWER_MS_MAX);
+    // To search the disk for nothing, for each of many partitions at once, would hold up requests.
+    if (!this.#replica.rows.mayBeAhead) this.#finish();
+    else if (this.#unanswered.size > 0) this.#probe();
+    else this.#try();
   }
 
   cancel(): void {
     this.#attempt++;
     for (const call of this.#calls) this.#environment.calls.cancel(call);
     this.#calls = [];
+    this.#unanswered.clear();
+    this.#probed.clear();
     this.#state = "waits";
   }
 
+  #finish(): void {
+    this.cancel();
+    this.#state = "done";
+  }
+
+  /**
+   * On a slow line, a row that is sent again would only wait behind its first copy. So a short question follows the rows. A link keeps
+   * its order: if the receiver answers that question and not a row, the row or its answer was dropped.
+   */
+  #probe(): void {
+    const { calls, clock } = this.#environment;
+    this.#dueAtMs = clock.monotonicMs() + this.#patienceMs;
+    const unanswered = [...this.#unanswered];
+    for (const member of new Set(unanswered.map(({ member }) => member))) {
+      if (this.#probed.has(member)) continue;
+      const heard = (reply: unknown): void => {
+        if (reply === undefined) return;
+        this.#probed.add(member);
+        this.#dueAtMs = clock.monotonicMs() + PAUSE_MS;
+      };
+      this.#calls.push(calls.call(member, "stamp-reply", (id) => ({ type: "stamp-request", id }), heard));
+    }
+    for (const { giveUp } of unanswered.filter(({ member }) => this.#probed.has(member))) giveUp();
+  }
+
   #try(): void {
-    const attempt = ++this.#attempt;
+    this.cancel();
+    const attempt = this.#attempt;
     const isOver = (): boolean => attempt !== this.#attempt;
     this.#state = "asks";
     this.#dueAtMs = this.#environment.clock.monotonicMs() + this.#patienceMs;
@@ -127,10 +166,7 @@ class ReplicaHandover {
       this.#replica.aheadRows.list(this.#afterRow, (rowKeys) => {
         if (isOver()) return;
         if (rowKeys === undefined) return this.#pause();
-        if (rowKeys.length === 0) {
-          this.#state = "done";
-          return;
-        }
+        if (rowKeys.length === 0) return this.#finish();
         this.#give(rowKeys.slice(0, IN_FLIGHT_MAX), () => {
           if (!isOver()) this.#given(rowKeys.slice(0, IN_FLIGHT_MAX));
         });
@@ -148,7 +184,7 @@ class ReplicaHandover {
   }
 
   #pause(): void {
-    this.#state = "waits";
+    this.cancel();
     this.#dueAtMs = this.#environment.clock.monotonicMs() + PAUSE_MS;
   }
 
@@ -156,7 +192,6 @@ class ReplicaHandover {
   #give(rowKeys: readonly RowKey[], done: () => void): void {
     const { calls, hlc, liveness, self } = this.#environment;
     const { partition, rows } = this.#replica;
-    const given: number[] = [];
     let waiting = 1;
     const answered = (): void => {
       if (--waiting === 0) done();
@@ -171,19 +206,23 @@ class ReplicaHandover {
         if (holders.has(member) || !liveness.isAlive(member)) continue;
         waiting++;
         const state = this.#stateOf(row);
+        const end = (): void => {
+          if (this.#unanswered.delete(way)) answered();
+        };
+        const way: Unanswered = { member, giveUp: end };
+        this.#unanswered.add(way);
         const call = calls.call(
           member,
           "repair-reply",
           (id) => ({ type: "repair-request", id, partition, rowKey, hlc: hlc.last, state }),
           (reply) => {
             if (reply?.outcome === "done") holders.add(member);
-            answered();
+            end();
           },
         );
-        given.push(call);
+        this.#calls.push(call);
       }
     }
-    this.#calls = given;
     answered();
   }
 

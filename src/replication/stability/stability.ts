@@ -45,6 +45,8 @@ interface Rest {
 }
 
 interface Distance {
+  readonly partition: number;
+  readonly member: number;
   readonly ours: VersionVector;
   readonly theirs: VersionVector;
   readonly sinceMs: number;
@@ -130,8 +132,16 @@ export class Stability {
     const known = this.#distances.get(key);
     if (known !== undefined && !(clock.includes(known.ours) && durableClock.includes(known.theirs)))
       return nowMs - known.sinceMs >= BEHIND_MS;
-    this.#distances.set(key, { ours: durableClock.copy(), theirs: clock, sinceMs: nowMs });
+    this.#distances.set(key, { partition, member, ours: durableClock.copy(), theirs: clock, sinceMs: nowMs });
     return false;
+  }
+
+  /** Partitions may have left this node, and members the cluster. */
+  layoutChanged(): void {
+    const { self, view } = this.#environment;
+    for (const [key, { member, partition }] of this.#distances)
+      if (!view.isReplica(partition, self.number) || view.memberByNumber(member) === undefined)
+        this.#distances.delete(key);
   }
 
   /** Purges, announces or closes what is safe for one partition. */

@@ -354,4 +354,52 @@ export const SENDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "waits-without-a-source",
+    rule: "catch-up",
+    why: "a partition stops waiting when some catch-up ends",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "has not ended.\n    this.startWaiting();",
+        replace: "has not ended.",
+      },
+    ],
+  },
+  {
+    name: "busy-node-waits-for-a-neighbour",
+    rule: "catch-up",
+    why: "a node takes partitions back when its own backlog is gone",
+    edits: [
+      {
+        file: "src/replication/catch-up/shared-backlog.ts",
+        find: "this.#leads.set(member, lead + 1)",
+        replace: "this.#leads.set(member, lead)",
+      },
+    ],
+  },
+  {
+    name: "recall-never-backs-off",
+    rule: "layouts",
+    why: "every member answers within 800 ms",
+    edits: [
+      {
+        file: "src/replication/layouts/recalled-votes.ts",
+        find: "Math.max(slowness, lateAnswers.factor)",
+        replace: "slowness",
+      },
+    ],
+  },
+  {
+    name: "overdue-rows-go-again",
+    rule: "25",
+    why: "a row without an answer was lost",
+    edits: [
+      {
+        file: "src/replication/stability/row-handover.ts",
+        find: "else if (this.#unanswered.size > 0) this.#probe();",
+        replace: "else if (this.#unanswered.size < 0) this.#probe();",
+      },
+    ],
+  },
 ];

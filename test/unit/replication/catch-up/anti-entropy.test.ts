@@ -298,11 +298,11 @@ describe("the clock of a peer", () => {
     const { antiEntropy, started, state, tell } = deciding();
     state.isFull = true;
     tell(2, 5);
-    antiEntropy.sessionEnded();
+    antiEntropy.startWaiting();
     expect(started()).toEqual([]);
     state.isFull = false;
-    antiEntropy.sessionEnded();
-    antiEntropy.sessionEnded();
+    antiEntropy.startWaiting();
+    antiEntropy.startWaiting();
     expect(started()).toEqual([[0, 2, 5]]);
   });
 });

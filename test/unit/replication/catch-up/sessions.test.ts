@@ -51,7 +51,7 @@ function filling() {
     isInDoubt: () => false,
     adopted: () => undefined,
     refused: () => undefined,
-    ended: () => antiEntropy.sessionEnded(),
+    ended: () => antiEntropy.startWaiting(),
   });
   const antiEntropy = new AntiEntropy(own, {
     peerClocks: new PeerClocks(),

@@ -380,7 +380,7 @@ describe("a change of the layout", () => {
   });
 
   it("forgets a member that was removed, with its hints, its clocks and its record", () => {
-    const { node, peerClocks, peers, stored } = withSevenHints();
+    const { holds, node, peerClocks, peers, stored } = withSevenHints();
     const members = node.environment.view.layout.members.filter(({ number }) => number !== 2);
     node.place(
       [
@@ -393,6 +393,10 @@ describe("a change of the layout", () => {
     expect(node.counts).toEqual({ hints_created: 7, hints_dropped: 7 });
     expect([stored(), peerClocks.get(0, 2).size]).toEqual([undefined, 0]);
     expect(node.logged.at(-1)?.fields).toEqual({ peer: 2, hints: 0, dropped: 7 });
+    // Its last acknowledgement comes late.
+    holds(2, 4);
+    node.runFor(WINDOW_MS);
+    expect([stored(), peerClocks.get(0, 2).size]).toEqual([undefined, 0]);
   });
 });
 

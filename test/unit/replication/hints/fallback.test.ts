@@ -72,8 +72,8 @@ it("keeps the copies for itself where all replicas were given up, and it is the 
 const HOME = 3;
 
 /** Node 1 holds no replica. Member 2 writes, and asks it to keep copies for member 3, which is down. */
-function standingIn(keys: readonly string[]) {
-  const node = new ScriptedNode([[2, HOME, 4]]);
+function standingIn(keys: readonly string[], regions = ["eu", "eu", "eu", "eu"]) {
+  const node = new ScriptedNode([[2, HOME, 4]], { regions });
   const { calls, commit } = node.environment;
   const copies = new FallbackCopies(commit, 2 ** 20, []);
   /** The partitions that the view names, each time that peers are told of it. */
@@ -215,6 +215,13 @@ describe("a copy that a fallback takes", () => {
     const { answer, node } = standingIn(["a"]);
     node.place([[2, 4]]);
     node.dead.add(2);
+    node.runFor(2_100);
+    expect(answer("done")).toEqual([[4, rowOf("a")]]);
+  });
+
+  it("stays in the region of the fallback then, if a replica there is alive", () => {
+    const { answer, node } = standingIn(["a"], ["us", "eu", "us", "us"]);
+    node.place([[2, 4]]);
     node.runFor(2_100);
     expect(answer("done")).toEqual([[4, rowOf("a")]]);
   });

@@ -1,6 +1,7 @@
 /** When a member that has forgotten its votes has heard enough of those of the others. */
 import { expect, it } from "vitest";
 import { FEATURES } from "../../../../src/codec/index.js";
+import { LateAnswers } from "../../../../src/replication/layouts/late-answers.js";
 import { recallVotes } from "../../../../src/replication/layouts/recalled-votes.js";
 import { ScriptedNode } from "../scripted-node.js";
 
@@ -26,7 +27,8 @@ function among(...peers: readonly (keyof typeof ANSWERS | "silent" | "unlinked")
 
 function recall(member: ScriptedNode, slowness = 1): { isEnough: boolean; replies: number }[] {
   const ends: { isEnough: boolean; replies: number }[] = [];
-  recallVotes(member.environment, BALLOT, slowness, ({ isEnough, replies }) =>
+  const lateAnswers = new LateAnswers(member.environment.clock);
+  recallVotes(member.environment, BALLOT, { lateAnswers, slowness }, ({ isEnough, replies }) =>
     ends.push({ isEnough, replies: replies.length }),
   );
   return ends;

@@ -95,18 +95,28 @@ describe("rows that are ahead", () => {
     expect(isDone()).toBe(true);
   });
 
-  it("go again if no answer comes, with twice the patience each time, and the old calls end", () => {
+  it("do not go again while they may still be on a slow line, and late answers count", () => {
+    const { goOnFor, isDone, member } = handoverOf(1);
+    const given = goOnFor(200);
+    expect(goOnFor(300_000)).toEqual([]);
+    expect(member.take("stamp-request").length).toBeLessThan(12);
+    for (const { id, to } of given)
+      member.environment.calls.reply(to, { type: "repair-reply", id, outcome: "done" });
+    goOnFor(400);
+    expect([isDone(), member.environment.calls.inFlight]).toEqual([true, 0]);
+  });
+
+  it("go again to a receiver that answers a later question and not them", () => {
     const { goOnFor, member } = handoverOf(1);
-    goOnFor(200);
-    const waitMs = (): number => {
-      let ms = 200;
-      while (goOnFor(200).length === 0 && ms < 100_000) ms += 200;
-      return ms;
+    member.answers = (message, to) => {
+      if (message.type === "stamp-request")
+        return { type: "stamp-reply", id: message.id, hlc: 0n, inDoubt: [] };
+      return message.type === "repair-request" && to === 2
+        ? { type: "repair-reply", id: message.id, outcome: "done" }
+        : undefined;
     };
-    const first = waitMs();
-    expect(first).toBeGreaterThan(2_000);
-    expect(waitMs() / first).toBeCloseTo(2, 1);
-    expect(member.environment.calls.inFlight).toBe(2);
+    expect(goOnFor(15_000).map(({ to }) => to)).toEqual([2, 3, 3]);
+    expect(member.environment.calls.inFlight).toBe(1);
   });
 
   it("are looked for again after a pause if they could not be listed", () => {
