@@ -16,12 +16,23 @@ describe("the last administrator", () => {
     for (const name of ["ann", "ben", "eve"]) await user("add", name);
     for (const name of ["ann", "ben"]) await user("grant", name, "admin");
     await user("grant", "eve", "admin", "--bucket", "orders");
-    expect(await user("remove", "ben")).toMatchObject({ code: 0, stderr: "" });
+    expect(await user("remove", "ben")).toMatchObject({ code: 0 });
     const refused = await user("remove", "ann");
     expect([refused.code, refused.stderr]).toEqual([1, expect.stringContaining("With --last")]);
-    expect(await user("remove", "eve")).toMatchObject({ code: 0, stderr: "" });
-    expect(await user("remove", "ann", "--last")).toMatchObject({ code: 0, stderr: "" });
+    expect(await user("remove", "eve")).toMatchObject({ code: 0 });
+    expect(await user("remove", "ann", "--last")).toMatchObject({ code: 0 });
     expect(JSON.parse((await user("list", "--json")).stdout)).toEqual({ users: [] });
+  });
+});
+
+describe("the removal of a user", () => {
+  it("warns that it shuts nobody out where nobody has to sign in", async () => {
+    await node.run(["admin", "user", "add", "shop"]);
+    expect(await node.run(["admin", "user", "remove", "shop"])).toMatchObject({
+      code: 0,
+      stdout: "",
+      stderr: expect.stringMatching(/a certificate that names shop.*"auth: required"/),
+    });
   });
 });
 

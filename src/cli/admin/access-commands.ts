@@ -124,7 +124,11 @@ export function userCommand(): Command {
             `${name} is the last administrator of the cluster, and was not removed`,
             `${ANOTHER_FIRST}. With --last it is removed all the same; ${THEN_ONLY_A_TOKEN}`,
           );
-        return await access.removeUser(name, callOf(options));
+        // Afterwards, a user who removes itself could not ask any more.
+        const { isSignInRequired } = await access.caller(callOf(options));
+        const changed = await access.removeUser(name, callOf(options));
+        if (!isSignInRequired && options.json !== true) warnOfOpenNode(name);
+        return changed;
       }),
     );
   for (const kind of ["grant", "revoke"] as const)
@@ -248,6 +252,12 @@ async function change(
 }
 
 /** On stderr, so that what a command prints can be used as it is. */
+function warnOfOpenNode(removed: string): void {
+  process.stderr.write(
+    `this node requires no sign-in, so a client without credentials, or with a certificate that names ${removed}, may do everything: to shut it out, set "auth: required" at every node\n`,
+  );
+}
+
 function warnOf(nodesLacking: readonly string[]): void {
   if (nodesLacking.length === 0) return;
   process.stderr.write(
