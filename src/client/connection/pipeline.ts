@@ -18,7 +18,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import { onceUnanswered } from "./answer-timer.js";
 import { type KvStub, RECEIVE_BYTES_MAX } from "./channel.js";
 import type { NodeCalls } from "./node-calls.js";
-import type { Backlog, PipelinedOperation } from "./pipelined-operation.js";
+import type { AskAgain, Backlog, PipelinedOperation } from "./pipelined-operation.js";
 import { neverSent, notResponding, TransportFailure } from "./transport-failure.js";
 
 /** Most bytes handed to the connection and not sent yet. Further requests wait unencoded. */
@@ -42,6 +42,11 @@ const ENDING_MS = 1_000;
 
 const NOTHING = Buffer.alloc(0);
 
+interface SignInRefusal {
+  readonly error: Error;
+  readonly atMs: number;
+}
+
 /**
  * One stream to a node. Nothing is asked before the node has greeted: one that hangs takes connections, and what was never
  * sent to it may go to another node, where nobody has to find out whether it arrived. From then on, what one turn of the
@@ -51,6 +56,7 @@ const NOTHING = Buffer.alloc(0);
 export class Pipeline implements Backlog {
   readonly #stream: ClientDuplexStream<kv.PipelineRequest, kv.PipelineResponse__Output>;
   readonly #alone: NodeCalls;
+  readonly #askAgain: AskAgain;
   readonly #sent = new NumberMap<PipelinedOperation>();
   /** The node has not answered everything in time. */
   #isOverdue = false;
@@ -65,6 +71,7 @@ export class Pipeline implements Backlog {
   #isClosing = false;
   #isOver = false;
   #refusedAtMs: number | undefined;
+  #signInRefusal: SignInRefusal | undefined;
   readonly #openedAtMs = performance.now();
   readonly #look: NodeJS.Timeout;
   #lastIdAtLook = 0;
@@ -73,8 +80,9 @@ export class Pipeline implements Backlog {
   #timerAtMs = Number.POSITIVE_INFINITY;
 
   /** @param alone how a node is asked that takes no frames of ours */
-  constructor(stub: KvStub, clusterId: string, alone: NodeCalls) {
+  constructor(stub: KvStub, clusterId: string, alone: NodeCalls, askAgain: AskAgain = () => false) {
     this.#alone = alone;
+    this.#askAgain = askAgain;
     this.#stream = stub.pipeline();
     this.#stream.on("data", ({ frame }) => this.#take(frame));
     this.#stream.on("error", (error) => this.#fail(error));
@@ -94,6 +102,11 @@ export class Pipeline implements Backlog {
   /** When the node said that it knows no pipelines, or none with frames like ours: it is of another version. */
   get refusedAtMs(): number | undefined {
     return this.#refusedAtMs;
+  }
+
+  /** Undefined unless the node has refused the whole stream for its credentials. */
+  get signInRefusal(): SignInRefusal | undefined {
+    return this.#signInRefusal;
   }
 
   get isMoving(): boolean {
@@ -187,7 +200,7 @@ export class Pipeline implements Backlog {
     // Its deadline may have passed.
     if (operation === undefined) return;
     // One that throws is still out, and fails with the stream.
-    if (!operation.isCancelled) operation.answered(item, this.#header);
+    if (!operation.isCancelled) operation.answered(item, this.#header, this.#askAgain);
     this.#sent.delete(item.id);
   }
 
@@ -260,6 +273,7 @@ export class Pipeline implements Backlog {
     // was written may have been done.
     const isTooLarge = code === "RESOURCE_EXHAUSTED" && reason === undefined;
     if (isRefused) this.#refusedAtMs = performance.now();
+    if (reason === "NOT_SIGNED_IN") this.#signInRefusal = { error, atMs: performance.now() };
     const unsent = reason === undefined ? neverSent(told) : error;
     for (const operation of failed)
       if (isTooLarge && !operation.isWrite) operation.goAlone(this.#alone);

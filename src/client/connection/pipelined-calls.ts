@@ -1,5 +1,6 @@
 /** Decides for each request to a node whether the pipeline carries it or a gRPC call of its own. */
 import { kvService } from "../../wire/index.js";
+import type { Authorization } from "../options/sign-in.js";
 import type { KvStub } from "./channel.js";
 import type { AttemptOptions, NodeCall, NodeCalls } from "./node-calls.js";
 import { Pipeline } from "./pipeline.js";
@@ -14,6 +15,8 @@ import { unaryCalls } from "./unary-calls.js";
 const REQUEST_BYTES_MAX = 64 * 1024;
 /** After a node has refused a pipeline, the client tries again after this time: the node may have been upgraded. */
 const REFUSED_FOR_MS = 30_000;
+/** After a node has refused credentials, requests with the same ones fail for this time without a new stream. */
+const SIGN_IN_REFUSED_FOR_MS = 1_000;
 
 /** A unary method, as the generated code has it. */
 interface Method<Request, Reply> {
@@ -29,7 +32,11 @@ export class PipelinedCalls implements NodeCalls {
   readonly #stub: KvStub;
   readonly #clusterId: string;
   readonly #beside: NodeCalls;
+  readonly #authorization: Authorization | undefined;
   #pipeline: Pipeline | undefined;
+  /** The header with which the latest pipeline has signed in. */
+  #signedInWith: string | undefined;
+  #isClosed = false;
 
   readonly get: NodeCalls["get"];
   readonly delete: NodeCalls["delete"];
@@ -41,8 +48,17 @@ export class PipelinedCalls implements NodeCalls {
   readonly watch: NodeCalls["watch"];
   readonly traced: NodeCalls["traced"];
 
-  /** @param clusterId a node of another one does nothing for this client */
-  constructor(stub: KvStub, clusterId: string, watches: Pick<NodeCalls, "watch">) {
+  /**
+   * @param clusterId a node of another one does nothing for this client
+   * @param authorization the one with which the stub signs in
+   */
+  constructor(
+    stub: KvStub,
+    clusterId: string,
+    watches: Pick<NodeCalls, "watch">,
+    authorization?: Authorization,
+  ) {
+    this.#authorization = authorization;
     this.#stub = stub;
     this.#clusterId = clusterId;
     this.#beside = unaryCalls(stub, watches);
@@ -75,6 +91,7 @@ export class PipelinedCalls implements NodeCalls {
 
   /** What was asked may end. Idempotent. */
   close(): void {
+    this.#isClosed = true;
     this.#pipeline?.close();
   }
 
@@ -99,9 +116,35 @@ export class PipelinedCalls implements NodeCalls {
   }
 
   #ask(operation: PipelinedOperation): PipelinedOperation {
-    if (this.#pipeline === undefined || this.#pipeline.isOver)
-      this.#pipeline = new Pipeline(this.#stub, this.#clusterId, this.#beside);
-    this.#pipeline.ask(operation);
+    const refusal = this.#standingRefusal();
+    if (refusal === undefined) this.#openPipeline().ask(operation);
+    else
+      setImmediate(() => {
+        if (!operation.isCancelled) operation.failed(refusal);
+      });
     return operation;
+  }
+
+  /** Returns the error with which the node has just refused the credentials that the client still has. */
+  #standingRefusal(): Error | undefined {
+    const refusal = this.#pipeline?.signInRefusal;
+    if (refusal === undefined || performance.now() - refusal.atMs >= SIGN_IN_REFUSED_FOR_MS) return undefined;
+    return this.#authorization?.() === this.#signedInWith ? refusal.error : undefined;
+  }
+
+  #openPipeline(): Pipeline {
+    if (this.#pipeline !== undefined && !this.#pipeline.isOver) return this.#pipeline;
+    const signedInWith = this.#authorization?.();
+    const pipeline: Pipeline = new Pipeline(this.#stub, this.#clusterId, this.#beside, (operation) => {
+      // With the same credentials, another stream would be refused as well.
+      if (this.#isClosed || operation.isAskedAgain || this.#authorization?.() === signedInWith) return false;
+      if (!pipeline.isOver) pipeline.close();
+      operation.startOver();
+      this.#ask(operation);
+      return true;
+    });
+    this.#pipeline = pipeline;
+    this.#signedInWith = signedInWith;
+    return pipeline;
   }
 }

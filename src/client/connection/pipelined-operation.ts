@@ -12,7 +12,10 @@ export interface Backlog {
   readonly isMoving: boolean;
 }
 
-/** Something that is asked on a pipeline, once. */
+/** Takes an operation that was refused because the sign-in of its stream has ended. Returns whether another stream carries it. */
+export type AskAgain = (operation: PipelinedOperation) => boolean;
+
+/** Something that is asked on a pipeline, and on a second one only if the first has refused it for its sign-in. */
 export abstract class PipelinedOperation implements AttemptCall {
   /** Of `performance.now()`. */
   readonly deadlineMs: number;
@@ -22,6 +25,8 @@ export abstract class PipelinedOperation implements AttemptCall {
   isCancelled = false;
   /** Set once it has had to wait behind other requests of its stream. */
   backlog: Backlog | undefined;
+  /** It is on its second stream, which is its last. */
+  isAskedAgain = false;
 
   constructor(deadlineMs: number) {
     this.deadlineMs = deadlineMs;
@@ -44,6 +49,13 @@ export abstract class PipelinedOperation implements AttemptCall {
     this.#alone?.cancel();
   }
 
+  /** Prepares it for its second stream. The first one has done nothing with it, so it counts as not sent. */
+  startOver(): void {
+    this.isAskedAgain = true;
+    this.id = 0;
+    this.backlog = undefined;
+  }
+
   /** Sends the request as a gRPC call of its own, because the node does not support pipelines, or one answer on it was too large. */
   goAlone(calls: NodeCalls): void {
     try {
@@ -60,8 +72,8 @@ export abstract class PipelinedOperation implements AttemptCall {
   abstract get bytes(): number;
   /** Into a frame. */
   abstract write(writer: ByteWriter, timeoutMs: number): void;
-  /** Called once, unless `failed` is. @throws CodecError for the answer to something else */
-  abstract answered(answer: PipelineAnswer, header: kv.ReplyHeader__Output): void;
+  /** Called once for each stream, unless `failed` is. @throws CodecError for the answer to something else */
+  abstract answered(answer: PipelineAnswer, header: kv.ReplyHeader__Output, askAgain: AskAgain): void;
   abstract failed(error: Error): void;
   protected abstract askAlone(calls: NodeCalls): AttemptCall;
 }

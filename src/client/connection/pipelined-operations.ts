@@ -17,7 +17,7 @@ import { ENCODINGS, type Encoding } from "../values/value-codec.js";
 import type { ShownValue, ValueRead, ValueWritten } from "../values/values.js";
 import type { CallTerms } from "./call-terms.js";
 import type { AttemptCall, AttemptCallback, NodeCall, NodeCalls, ValueGet, ValuePut } from "./node-calls.js";
-import { type PipelineAnswer, PipelinedOperation } from "./pipelined-operation.js";
+import { type AskAgain, type PipelineAnswer, PipelinedOperation } from "./pipelined-operation.js";
 
 /** What the answers of all operations have in common. */
 abstract class Operation<Reply> extends PipelinedOperation {
@@ -28,9 +28,13 @@ abstract class Operation<Reply> extends PipelinedOperation {
     this.done = done;
   }
 
-  override answered(answer: PipelineAnswer, header: kv.ReplyHeader__Output): void {
-    if (answer.kind === "failed") this.done(refusalOf(answer));
-    else this.done(null, this.replyOf(answer, header));
+  override answered(answer: PipelineAnswer, header: kv.ReplyHeader__Output, askAgain: AskAgain): void {
+    if (answer.kind === "failed") {
+      if (answer.reason !== "NOT_SIGNED_IN" || !askAgain(this)) this.done(refusalOf(answer));
+      return;
+    }
+    const reply = this.replyOf(answer, header);
+    if (!isSignedOutBatch(reply) || !askAgain(this)) this.done(null, reply);
   }
 
   override failed(error: Error): void {
@@ -220,6 +224,12 @@ function withSession(
   sessionToken: Buffer | undefined,
 ): kv.ReplyHeader__Output {
   return sessionToken === undefined ? header : { ...header, sessionToken };
+}
+
+/** A node refuses the items of a batch one by one. Only a batch of which nothing was done may be asked again. */
+function isSignedOutBatch(reply: unknown): boolean {
+  const { results = [] } = reply as Partial<kv.BatchGetResponse__Output | kv.BatchWriteResponse__Output>;
+  return results.length > 0 && results.every(({ error }) => error?.reason === "ERROR_REASON_NOT_SIGNED_IN");
 }
 
 function refusalOf({ code, message, metadata, reason }: PipelinedFailure): AtollError {

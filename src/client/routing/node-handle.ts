@@ -115,7 +115,7 @@ export class NodeHandle implements Candidate {
     const { pipelineTo } = this.#terms;
     this.#watches = new WatchConnections(stub, () => this.#newStub());
     if (pipelineTo === undefined) return unaryCalls(stub, this.#watches);
-    this.#pipelined = new PipelinedCalls(stub, pipelineTo, this.#watches);
+    this.#pipelined = new PipelinedCalls(stub, pipelineTo, this.#watches, this.#terms.authorization);
     return this.#pipelined;
   }
 

@@ -3,16 +3,21 @@
  * token says who somebody is. What that user may do stands in the cluster's own list.
  */
 import type { JWTVerifyGetKey } from "jose";
-import type { Failure } from "../../replication/index.js";
+import { type Failure, failure } from "../../replication/index.js";
 import type { JwtConfig } from "../config/server-config.js";
 import { SECRETS_UNREADABLE } from "./admin-token.js";
 import type { AuditLog } from "./audit-log.js";
 import { IssuerKeys } from "./issuer-keys.js";
-import { SIGNED_OUT } from "./user-caller.js";
+import { TOKEN_ENDED } from "./user-caller.js";
 
 /** With a key pair alone: whoever can check a token cannot make one. */
 const ALGORITHMS = ["RS256", "PS256", "ES256", "ES384", "EdDSA"];
 const CLOCK_TOLERANCE_S = 5;
+const KEY_REMOVED = failure(
+  "NOT_SIGNED_IN",
+  "the token is refused, because the key that has signed it is no longer in jwt.keys; nothing was done: sign in with a new one",
+  TOKEN_ENDED,
+);
 
 interface NamedUser {
   readonly user: string;
@@ -77,7 +82,7 @@ export class JsonWebTokens {
   #refusalOf(key: string): Failure | undefined {
     const { present } = this.keys;
     if (present === undefined) return SECRETS_UNREADABLE;
-    return present.has(key) ? undefined : SIGNED_OUT;
+    return present.has(key) ? undefined : KEY_REMOVED;
   }
 }
 

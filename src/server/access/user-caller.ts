@@ -117,8 +117,10 @@ export const SIGNED_OUT = failure(
   "NOT_SIGNED_IN",
   "the user has been removed, or what it signed in with is no longer valid; nothing was done: connect again with other credentials",
 );
+/** This metadata tells a client that another stream may sign in with a new token. Released SDKs know no other value. */
+export const TOKEN_ENDED = { token: "expired" };
 const TOKEN_EXPIRED = failure(
   "NOT_SIGNED_IN",
   "the token is refused, because it has expired; nothing was done: sign in with a new one",
-  { token: "expired" },
+  TOKEN_ENDED,
 );

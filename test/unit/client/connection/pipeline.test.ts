@@ -11,6 +11,7 @@ import { WatchConnections } from "../../../../src/client/connection/watch-connec
 import { AtollError } from "../../../../src/client/errors/atoll-error.js";
 import { attemptFailure } from "../../../../src/client/errors/attempt-failure.js";
 import type { PipelineReply } from "../../../../src/codec/index.js";
+import { kvService } from "../../../../src/wire/index.js";
 import { FakeCluster } from "../fake-cluster.js";
 import { HELLO, type OpenedPipeline, PipelinedNode, POLL } from "../pipelined-node.js";
 
@@ -71,11 +72,13 @@ class Told {
 class Client {
   readonly node: PipelinedNode;
   readonly calls: PipelinedCalls;
+  /** What the program's function returns. */
+  token = "first";
 
   private constructor(node: PipelinedNode) {
     this.node = node;
     const stub = openKvStub(node.address, credentials.createInsecure());
-    this.calls = new PipelinedCalls(stub, "test", new WatchConnections(stub, () => stub));
+    this.calls = new PipelinedCalls(stub, "test", new WatchConnections(stub, () => stub), () => this.token);
     onTestFinished(() => {
       this.calls.close();
       stub.close();
@@ -576,5 +579,99 @@ describe("a client without pipelining", () => {
     const other = (await cluster.connect()).register("b");
     await other.get("k");
     expect(cluster.node("eu-1").pipelines).toBe(1);
+  });
+});
+
+describe("a pipeline whose sign-in has ended", () => {
+  const SIGNED_OUT = { reason: "NOT_SIGNED_IN" };
+  const refusalOf = (id: number): PipelineReply => ({
+    kind: "failed",
+    id,
+    code: 16,
+    ...SIGNED_OUT,
+    message: "ended",
+    metadata: {},
+  });
+
+  it("hands what it has refused to one stream with the renewed token, and ends", async () => {
+    const client = await Client.start();
+    const old = await client.begun();
+    const [first, second, done] = [client.get(), client.get(), client.get()];
+    await old.askedSoFar(4);
+    client.token = "second";
+    old.answer(refusalOf(2), refusalOf(3));
+    const next = await client.node.pipeline(2);
+    const later = client.get();
+    await next.askedSoFar(3);
+    next.answer(readOf(1), readOf(2), readOf(3));
+    old.answer(readOf(4));
+    for (const told of [first, second, done, later])
+      expect(await told.outcome()).toMatchObject({ values: [] });
+    await expect.poll(() => old.hasEnded, POLL).toBe(true);
+    expect(old.asked).toHaveLength(4);
+  });
+
+  it("has a request asked only once more", async () => {
+    const client = await Client.start();
+    const told = client.put();
+    for (const count of [1, 2]) {
+      const pipeline = await client.node.pipeline(count);
+      await pipeline.askedSoFar(1);
+      client.token += " renewed";
+      pipeline.answer(refusalOf(1));
+    }
+    expect(await told.failure()).toMatchObject(SIGNED_OUT);
+    expect(client.node.pipelines).toHaveLength(2);
+  });
+
+  it.each([
+    ["again if all its items were refused", true],
+    ["only once if an item was written", false],
+  ])("has a batch asked %s", async (_name, isAllRefused) => {
+    const client = await Client.start();
+    const old = await client.begun();
+    const told = new Told();
+    client.calls.batchWrite({ items: [{}, {}] }, { deadlineMs: performance.now() + 60_000 }, told.done);
+    await old.askedSoFar(2);
+    client.token = "second";
+    const refused = { error: { code: 16, reason: "ERROR_REASON_NOT_SIGNED_IN" } } as const;
+    const body = kvService.BatchWrite.responseSerialize({ results: [isAllRefused ? refused : {}, refused] });
+    old.answer({ kind: "reply", id: 2, body });
+    if (isAllRefused) await (await client.node.pipeline(2)).askedSoFar(1);
+    else await told.outcome();
+    expect(client.node.pipelines).toHaveLength(isAllRefused ? 2 : 1);
+  });
+
+  it.each(["has no other token", "is closed"])("fails the request if the client %s", async (state) => {
+    const client = await Client.start();
+    const old = await client.begun();
+    const told = client.get();
+    await old.askedSoFar(2);
+    if (state === "is closed") {
+      client.token = "second";
+      client.calls.close();
+    }
+    old.answer(refusalOf(2));
+    expect(await told.failure()).toMatchObject(SIGNED_OUT);
+    expect(client.node.pipelines).toHaveLength(1);
+  });
+
+  it("is followed by one stream a second while the node refuses the token, and by one at once for another token", async () => {
+    let nowMs = performance.now();
+    const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+    onTestFinished(() => clock.mockRestore());
+    const client = await Client.start();
+    client.node.greets = false;
+    const isRefusedOnStream = async (count: number): Promise<void> => {
+      const told = client.get();
+      (await client.node.pipeline(count)).refuse("UNAUTHENTICATED", "NOT_SIGNED_IN");
+      expect(await told.failure()).toMatchObject(SIGNED_OUT);
+    };
+    await isRefusedOnStream(1);
+    for (let count = 0; count < 5; count++) expect(await client.put().failure()).toMatchObject(SIGNED_OUT);
+    nowMs += 1_001;
+    await isRefusedOnStream(2);
+    client.token = "second";
+    await isRefusedOnStream(3);
   });
 });

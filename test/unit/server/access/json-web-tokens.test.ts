@@ -121,6 +121,16 @@ describe("a user who has signed in with a token", () => {
     expect(refusal()).toBe("NOT_SIGNED_IN");
   });
 
+  it("hears that its key was taken out, and that another stream may sign in with a new token", async () => {
+    const { change, tokens } = await checking(await asSet(ours));
+    const named = await tokens.userOf(await tokenOf());
+    await change(await asSet(others));
+    expect(named !== undefined && "keyRefusal" in named && named.keyRefusal()).toMatchObject({
+      message: expect.stringContaining("is no longer in jwt.keys"),
+      metadata: { token: "expired" },
+    });
+  });
+
   it("outlasts one look at a file that is half written, and is refused for as long as the file stays so", async () => {
     const { change, signIn, tokens } = await checking(await asSet(ours));
     const refusal = await signIn();
