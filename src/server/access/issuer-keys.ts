@@ -9,9 +9,9 @@ import * as z from "zod";
 import { textOfFile } from "../../codec/index.js";
 import { isCutOff } from "../../wire/index.js";
 import type { AuditLog } from "./audit-log.js";
+import { signerBlocks } from "./signer-blocks.js";
 
 const LOOK_MS = 1_000;
-const PEM = /-----BEGIN ((?:RSA )?PUBLIC KEY)-----[^-]+-----END \1-----/g;
 const KEY_SET = z.object({ keys: z.array(z.record(z.string(), z.unknown())) });
 
 /** By the public key as SPKI in base64, which is the same for JWK and PEM. A set may list one key under several ids. */
@@ -73,7 +73,7 @@ async function textAt(path: string): Promise<string> {
   return textOfFile(await readFile(path), "replace");
 }
 
-/** A set of keys in JSON, as issuers publish it, or public keys in PEM. An error quotes nothing, because a wrong file may hold a secret. */
+/** A set of keys in JSON, as issuers publish it, or keys and certificates in PEM. An error quotes nothing, because a wrong file may hold a secret. */
 async function keysIn(text: string, path: string): Promise<Keys> {
   if (isCutOff(text)) throw new Error(`${path} is cut off: a block of PEM has no end`);
   const { createLocalJWKSet } = await import("jose");
@@ -84,8 +84,7 @@ async function keysIn(text: string, path: string): Promise<Keys> {
     keys.set(name, [...(keys.get(name) ?? []), getKey(key)]);
   };
   if (text.includes("-----BEGIN"))
-    // Of certificates with their authorities, the first one alone is that of the issuer.
-    for (const pem of text.match(PEM) ?? [text]) add(publicKeyOf(pem), (key) => async () => key);
+    for (const pem of signerBlocks(text)) add(publicKeyOf(pem), (key) => async () => key);
   else
     for (const key of entriesOfSet(text))
       add(publicKeyOf({ key, format: "jwk" }), () => createLocalJWKSet({ keys: [key] }));

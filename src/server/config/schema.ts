@@ -408,7 +408,7 @@ export const settingsSchema = z.strictObject({
       keys: path
         .optional()
         .describe(
-          "The issuer's public keys: a JSON Web Key Set, or keys in PEM. The file is read again every second.",
+          "The issuer's public keys: a JSON Web Key Set, or keys and certificates in PEM. The file is read again every second.",
         ),
       user_claim: z
         .string()
