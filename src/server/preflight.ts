@@ -15,7 +15,13 @@ import { readAdminToken } from "./access/admin-token.js";
 import { readIssuerKeys } from "./access/issuer-keys.js";
 import { tryPort } from "./bind-error.js";
 import { formatHostPort, parseHostPort } from "./config/addresses.js";
-import { authorityEnds, authorityWarning, certificateFaults, hostsOf } from "./config/certificate-faults.js";
+import {
+  authorityEnds,
+  authorityFaults,
+  authorityWarning,
+  certificateFaults,
+  hostsOf,
+} from "./config/certificate-faults.js";
 import { tlsFilesProblem } from "./config/certificates.js";
 import { JOINED_FILE } from "./config/cluster-layout.js";
 import { completeConfig, type GivenConfig } from "./config/given-config.js";
@@ -105,7 +111,10 @@ async function certificateFindings(config: ServerConfig): Promise<readonly Findi
   const files = await readTlsFiles(tls).catch((error: Error) => error);
   if (files instanceof Error) return [{ subject, state: "problem", message: files.message }];
   const problem = tlsFilesProblem(files, tls);
-  const faults = problem === undefined ? certificateFaults(files, tls.cert, hostsOf(config)) : [problem];
+  const faults =
+    problem === undefined
+      ? [...certificateFaults(files, tls.cert, hostsOf(config)), ...authorityFaults(files)]
+      : [problem];
   if (faults.length > 0) return faults.map((message) => ({ subject, state: "problem", message }));
   return [
     { subject, state: "ok", message: `${tls.cert} is valid` },

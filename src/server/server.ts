@@ -22,7 +22,7 @@ import { ServerMetrics } from "./admin/metrics.js";
 import { describeSelf, encodeReport } from "./admin/status/member-report.js";
 import { ClientPort } from "./client-port.js";
 import { formatHostPort, type HostPort } from "./config/addresses.js";
-import { certificateFaults, hostsOf } from "./config/certificate-faults.js";
+import { authorityFaults, certificateFaults, hostsOf } from "./config/certificate-faults.js";
 import { Certificates } from "./config/certificates.js";
 import { clusterIdOf, keptRejoining, layoutOf } from "./config/cluster-layout.js";
 import { QUARANTINE_ALL, refuseCoresFolder } from "./config/cores-folder.js";
@@ -378,9 +378,10 @@ function faultsOf(config: ServerConfig, certificates: Certificates | undefined):
   return certificateFaults(certificates.files, config.tls.cert, hostsOf(config));
 }
 
-/** Says in the log what is wrong with the node's certificate. */
+/** Says in the log what is wrong with the node's certificate and its authorities. */
 function tellFaults(config: ServerConfig, certificates: Certificates | undefined, log: Log): void {
-  for (const fault of faultsOf(config, certificates))
+  if (certificates === undefined) return;
+  for (const fault of [...faultsOf(config, certificates), ...authorityFaults(certificates.files)])
     log.error({}, `a certificate will be refused: ${fault}`);
 }
 

@@ -17,6 +17,8 @@ const SERVER_USE = "1.3.6.1.5.5.7.3.1";
 /** The extension "subject key identifier", by its number in RFC 5280 and as DER has it. */
 const KEY_IDENTIFIER = Buffer.from("0603551d0e", "hex");
 const PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
+/** The damage may be in the first or the last line of a block. */
+const BLOCK_EDGES = [/^-----BEGIN CERTIFICATE-----/gm, /^-----END CERTIFICATE-----/gm];
 
 /** At which others reach the node, as far as its configuration says. */
 export function hostsOf({ announce, cluster, listen, nodeId }: ServerConfig): readonly string[] {
@@ -51,8 +53,6 @@ export function certificateFaults(
   const confusion = confusionAmong(authorities);
   if (distrust !== undefined) faults.push(`${file} ${distrust}`);
   else if (confusion !== undefined) faults.push(confusion);
-  if (isCutOff(ca))
-    faults.push("tls.ca is cut off: a block of PEM has no end, and its authority is not trusted");
   const missing = hosts.filter((host) => !isNamed(own, host));
   if (missing.length > 0)
     faults.push(`${file} does not name ${missing.join(", ")}, where others reach this node`);
@@ -61,6 +61,19 @@ export function certificateFaults(
     faults.push(`${file} is for servers only, and nodes show it as clients, too: it needs "clientAuth"`);
   if (!uses.includes(SERVER_USE)) faults.push(`${file} is for clients only: it needs "serverAuth"`);
   return faults;
+}
+
+/** Names the files of authorities that TLS reads only in part. TLS itself stops at the first block that it cannot read, and reports nothing. */
+export function authorityFaults({ ca, clientCa }: Pick<TlsFiles, "ca" | "clientCa">): string[] {
+  return Object.entries({ "tls.ca": ca, "tls.client_ca": clientCa }).flatMap(([setting, pem]) => {
+    if (pem === undefined) return [];
+    if (isCutOff(pem))
+      return `${setting} is cut off: a block of PEM has no end, and its authority is not trusted`;
+    const blocks = Math.max(...BLOCK_EDGES.map((edge) => pem.toString("latin1").match(edge)?.length ?? 0));
+    return certificatesIn(pem).length < blocks
+      ? `${setting} has a damaged certificate: its authority is not trusted, and those after it may not be`
+      : [];
+  });
 }
 
 /** When the authority that a setting names expires. */

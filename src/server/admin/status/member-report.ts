@@ -3,7 +3,7 @@
  * version may have more or fewer fields: what is missing is unknown, and the rest is ignored.
  */
 import * as z from "zod";
-import { certificateFaults, trustNamesOf } from "../../config/certificate-faults.js";
+import { authorityFaults, certificateFaults, trustNamesOf } from "../../config/certificate-faults.js";
 import type { Certificates } from "../../config/certificates.js";
 import type { AuthConfig } from "../../config/server-config.js";
 import type { DiskUsage } from "../../host/disk-watch.js";
@@ -135,6 +135,7 @@ export function describeSelf({
 function faultsOf({ files, problem }: OwnCertificates, hosts: readonly string[]): string[] {
   return [
     ...certificateFaults(files, "its certificate", hosts),
+    ...authorityFaults(files),
     ...(problem === undefined
       ? []
       : [`do not restart it before its certificate files are mended: ${problem}`]),

@@ -10,7 +10,11 @@ import {
   makeClientCertificate,
   makeNodeCertificate,
 } from "../../../../src/cli/certs/authority.js";
-import { authorityEnds, certificateFaults } from "../../../../src/server/config/certificate-faults.js";
+import {
+  authorityEnds,
+  authorityFaults,
+  certificateFaults,
+} from "../../../../src/server/config/certificate-faults.js";
 import { peerCheck } from "../../../../src/server/host/peer-certificate.js";
 import { fakeLayout } from "../fake-node.js";
 import { SILENT } from "../server-fixture.js";
@@ -96,6 +100,28 @@ it("finds the authority of a certificate as TLS does, by name", async () => {
     const faults = certificateFaults({ cert: Buffer.from(shown.cert), ca: Buffer.from(ca) }, "node.crt", []);
     expect(faults.join("; ")).toMatch(fault);
   }
+});
+
+it("tells of a block that is damaged or cut off in a file of authorities", async () => {
+  const [first, second] = [await makeAuthority("first", 10), await makeAuthority("second", 10)];
+  const whole = Buffer.from(`# two authorities\n${first.cert}${second.cert}`);
+  expect(authorityFaults({ ca: whole, clientCa: whole })).toEqual([]);
+  for (const [block, fault] of [
+    [second.cert.replace("\nMII", "\nAAA"), "has a damaged certificate"],
+    [second.cert.replace("\nMII", "\n-II"), "has a damaged certificate"],
+    [second.cert.slice(1), "has a damaged certificate"],
+    [second.cert.slice(0, 200), "is cut off"],
+  ]) {
+    const file = Buffer.from(first.cert + block);
+    expect(authorityFaults({ ca: file, clientCa: undefined })).toEqual([
+      expect.stringContaining(`tls.ca ${fault}`),
+    ]);
+    expect(authorityFaults({ ca: whole, clientCa: file })).toEqual([
+      expect.stringContaining(`tls.client_ca ${fault}`),
+    ]);
+  }
+  const hidden = first.cert + first.cert.replace("\nMII", "\nAAA") + second.cert;
+  expect(await verdictOf(await makeNodeCertificate(second, ["127.0.0.1"], 5), hidden)).toBe("refused");
 });
 
 /** What the TLS of Node.js makes of a server with this certificate. */
