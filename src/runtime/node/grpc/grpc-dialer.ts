@@ -8,6 +8,7 @@ import type { PeerAddress } from "../../transport.js";
 import { BACKOFF_MAX_MS, BACKOFF_MIN_MS, nextBackoffMs } from "./grpc-backoff.js";
 import type { Ending } from "./grpc-ending.js";
 import { type DialSettings, type IncomingEnding, IncomingStream } from "./grpc-incoming-stream.js";
+import { certificateProblem } from "./grpc-link-problem.js";
 import { PeerName } from "./grpc-peer-name.js";
 
 export interface DialerOptions extends DialSettings {
@@ -35,6 +36,8 @@ export class PeerDialer {
   #redialTimer: NodeJS.Timeout | undefined;
   #backoffMs = BACKOFF_MIN_MS;
   #lastFailure = "";
+  /** The log has warned of this since the link was last up. */
+  #warnedProblem: string | undefined;
   #isClosed = false;
 
   constructor(peer: PeerAddress, options: DialerOptions, events: DialerEvents) {
@@ -81,9 +84,23 @@ export class PeerDialer {
     // Links that come up only to break at once are dialled ever more slowly too.
     if (ending.upMs !== undefined) this.#lastFailure = "";
     if (ending.upMs !== undefined && ending.upMs >= BACKOFF_MAX_MS) this.#backoffMs = BACKOFF_MIN_MS;
+    this.#warnOfCertificate(ending);
     this.#redialLater(ending);
     this.#events.onOver(ending);
     if (ending.isAnswer && ending.code === status.FAILED_PRECONDITION) this.#events.onRefused(ending.reason);
+  }
+
+  /** A peer that is down comes back by itself, but a certificate that is refused needs an operator. */
+  #warnOfCertificate({ reason, upMs }: IncomingEnding): void {
+    if (upMs !== undefined) this.#warnedProblem = undefined;
+    const problem = certificateProblem(reason);
+    if (problem === undefined || problem === this.#warnedProblem) return;
+    this.#warnedProblem = problem;
+    const { nodeId, address } = this.#peer;
+    this.#options.log.warn(
+      { peer: nodeId, address, problem },
+      "this node refuses the certificate of a peer, and has no link with it",
+    );
   }
 
   #redialLater({ code, reason }: Ending): void {

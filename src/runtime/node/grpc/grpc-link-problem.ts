@@ -1,27 +1,35 @@
 /** Why a dial has failed, in words for operators. */
-type Account = (address: string, found: string | undefined) => string;
+type Account = (found: string | undefined) => string;
 
 /** The first that matches what gRPC says counts. The names of the causes are those of Node.js and OpenSSL. */
-const ACCOUNTS: readonly (readonly [RegExp, Account])[] = [
-  [/ECONNREFUSED/, (address) => `nothing listens on ${address}`],
+const CERTIFICATE_ACCOUNTS: readonly (readonly [RegExp, Account])[] = [
   [
     /certificate signature failure|self[- ]signed certificate|unable to (?:get (?:local )?issuer|verify the first) certificate/,
     () => "its certificate is signed by no authority in tls.ca",
   ],
-  [/certificate (has expired|is not yet valid)/, (_address, state) => `its certificate ${state}`],
+  [/certificate (has expired|is not yet valid)/, (state) => `its certificate ${state}`],
   [
     /does not match certificate's altnames: (.*?)\.?(?: Resolution note: .*)?$/,
-    (_address, names) => `its certificate is for other addresses (${names})`,
+    (names) => `its certificate is for other addresses (${names})`,
   ],
 ];
 
+/** Why this node has refused the certificate of a peer. Undefined if the dial has failed for another reason. */
+export function certificateProblem(said: string): string | undefined {
+  for (const [pattern, account] of CERTIFICATE_ACCOUNTS) {
+    const found = pattern.exec(said);
+    if (found !== null) return account(found[1]);
+  }
+  return undefined;
+}
+
 /** @param said what gRPC or the peer has said */
 export function linkProblem(said: string, address: string): string {
-  for (const [pattern, account] of ACCOUNTS) {
-    const found = pattern.exec(said);
-    if (found !== null) return account(address, found[1]);
-  }
-  return said
-    .replace(/^No connection established\. Last error: (?:Error: )?/, "")
-    .replace(/\s*\.? Resolution note: $/, "");
+  if (said.includes("ECONNREFUSED")) return `nothing listens on ${address}`;
+  return (
+    certificateProblem(said) ??
+    said
+      .replace(/^No connection established\. Last error: (?:Error: )?/, "")
+      .replace(/\s*\.? Resolution note: $/, "")
+  );
 }

@@ -64,6 +64,34 @@ describe("GrpcTransport", () => {
     expect([one.events, two.events]).toEqual([["up 2"], ["up 1"]]);
   });
 
+  it("warns once that it refuses the certificate of a peer, also of one that was down before", async () => {
+    const [ours, theirs] = [await makeAuthority("ours", 1), await makeAuthority("theirs", 1)];
+    const { cert, key } = await makeNodeCertificate(theirs, ["127.0.0.1"], 1);
+    const warnings: object[] = [];
+    let dials = 0;
+    const count = (): void => void dials++;
+    const one = await started(1, {
+      channelCredentials: credentials.createSsl(Buffer.from(ours.cert)),
+      log: { debug: count, info: count, warn: (fields) => void warnings.push(fields), error: count },
+    });
+    const away = await started(2);
+    await new Promise<void>((resolve) => away.transport.close(resolve));
+    one.transport.setPeers([one.peer, away.peer]);
+    await until(() => dials > 0);
+    expect(warnings).toEqual([]);
+    await started(2, {
+      listenAddress: away.address,
+      serverCredentials: ServerCredentials.createSsl(null, [
+        { cert_chain: Buffer.from(cert), private_key: Buffer.from(key) },
+      ]),
+    });
+    const problem = "its certificate is signed by no authority in tls.ca";
+    await until(() => one.transport.problem(2) === problem);
+    const before = dials;
+    await until(() => dials > before);
+    expect(warnings).toEqual([{ peer: "node-2", address: away.address, problem }]);
+  });
+
   it("links three nodes, and each frame reaches the one it is for", async () => {
     const nodes = await mesh(3);
     running.push(...nodes);
