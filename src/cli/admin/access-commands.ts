@@ -251,13 +251,13 @@ async function change(
   else warnOf(nodesLacking);
 }
 
-/** On stderr, so that what a command prints can be used as it is. */
 function warnOfOpenNode(removed: string): void {
   process.stderr.write(
     `this node requires no sign-in, so a client without credentials, or with a certificate that names ${removed}, may do everything: to shut it out, set "auth: required" at every node\n`,
   );
 }
 
+/** On stderr, so that what a command prints can be used as it is. */
 function warnOf(nodesLacking: readonly string[]): void {
   if (nodesLacking.length === 0) return;
   process.stderr.write(

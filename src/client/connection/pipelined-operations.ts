@@ -228,8 +228,9 @@ function withSession(
 
 /** A node refuses the items of a batch one by one. Only a batch of which nothing was done may be asked again. */
 function isSignedOutBatch(reply: unknown): boolean {
-  const { results = [] } = reply as Partial<kv.BatchGetResponse__Output | kv.BatchWriteResponse__Output>;
-  return results.length > 0 && results.every(({ error }) => error?.reason === "ERROR_REASON_NOT_SIGNED_IN");
+  const { results } = reply as Partial<kv.BatchGetResponse__Output | kv.BatchWriteResponse__Output>;
+  if (results === undefined || results.length === 0) return false;
+  return results.every(({ error }) => error?.reason === "ERROR_REASON_NOT_SIGNED_IN");
 }
 
 function refusalOf({ code, message, metadata, reason }: PipelinedFailure): AtollError {
