@@ -2,7 +2,8 @@
 import { type Failure, failure } from "../replication/index.js";
 import type { Runtime, Timer } from "../runtime/index.js";
 import type { Layout } from "../topology/index.js";
-import { inspect, inspectRows } from "./inspection.js";
+import { NodeStartError } from "./folder/node-start-error.js";
+import { openNodeStore } from "./folder/open-store.js";
 import { StartedNode } from "./node.js";
 import type {
   NodeApi,
@@ -13,10 +14,9 @@ import type {
   RowsInspected,
 } from "./node-api.js";
 import { NodeFront } from "./node-front.js";
-import { NodeStartError } from "./node-start-error.js";
-import { openNodeStore } from "./open-store.js";
-import { emptyStatus, statusOf } from "./report.js";
-import { collectUnreplicated, countUnconfirmed } from "./unreplicated.js";
+import { inspect, inspectRows } from "./reports/inspection.js";
+import { emptyStatus, statusOf } from "./reports/report.js";
+import { collectUnreplicated, countUnconfirmed } from "./reports/unreplicated.js";
 
 /** How long `stop` lets operations in flight finish. */
 const DRAIN_MS_MAX = 2_000;

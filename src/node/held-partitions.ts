@@ -13,7 +13,7 @@ import {
 } from "../replica/index.js";
 import { catchUpKey, sealCopy } from "../replication/index.js";
 import { logRanges, markedRowRanges, partitionKey, sketchKey } from "../storage/index.js";
-import type { StoredLogs } from "./stored-logs.js";
+import type { StoredLogs } from "./folder/stored-logs.js";
 
 type ReplicaEnvironment = ConstructorParameters<typeof PartitionReplica>[3];
 

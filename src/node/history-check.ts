@@ -12,7 +12,7 @@ import { type Actor, actorIncarnation } from "../causality/index.js";
 import { mayCoordinate, type PartitionReplica } from "../replica/index.js";
 import type { Environment } from "../replication/index.js";
 import type { PeerHello } from "../runtime/index.js";
-import { ORIGINS_KEY, type Origins, openOrigins, sealOrigins } from "./origins.js";
+import { ORIGINS_KEY, type Origins, openOrigins, sealOrigins } from "./folder/origins.js";
 
 type Surroundings = Pick<
   Environment,

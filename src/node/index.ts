@@ -3,6 +3,7 @@
 export { CATCH_UP_PAGE_BYTES } from "../replica/index.js";
 export { AUDIT_INTERVAL_MS } from "../replication/index.js";
 export { createNode } from "./create-node.js";
+export { NodeStartError } from "./folder/node-start-error.js";
 export type {
   ConflictPage,
   ConflictQuery,
@@ -26,6 +27,5 @@ export type {
 } from "./node-api.js";
 export { NO_CATCH_UP, NO_COUNTS } from "./node-api.js";
 export { AbsentNode } from "./node-front.js";
-export { NodeStartError } from "./node-start-error.js";
-export type { KeyCopies, ReplicaCopy } from "./replica-copies.js";
-export { emptyStatus } from "./report.js";
+export type { KeyCopies, ReplicaCopy } from "./reports/replica-copies.js";
+export { emptyStatus } from "./reports/report.js";

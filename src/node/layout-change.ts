@@ -18,8 +18,8 @@ import {
   withListedAddresses,
   withMember,
 } from "../topology/index.js";
+import { incarnationKey, LAYOUT_KEY, sealLayout } from "./folder/node-record.js";
 import type { LayoutOutcome, LayoutRequest, RemovalOutcome } from "./node-api.js";
-import { incarnationKey, LAYOUT_KEY, sealLayout } from "./node-record.js";
 
 interface LayoutChangeParts {
   readonly present: () => Layout;

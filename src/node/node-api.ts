@@ -24,8 +24,8 @@ import {
   type WatchPlan,
 } from "../replication/index.js";
 import type { Layout, LayoutEdit, Newcomer } from "../topology/index.js";
-import type { FoundBuckets } from "./cluster-contents.js";
-import type { KeyCopies } from "./replica-copies.js";
+import type { FoundBuckets } from "./reports/cluster-contents.js";
+import type { KeyCopies } from "./reports/replica-copies.js";
 
 /** When a batch counts as durable. `always`: flushed before anything that it holds leaves the node. */
 export type FsyncPolicy = "always" | "interval" | "never";

@@ -22,6 +22,7 @@ import {
   type WatchListener,
   type WatchPlan,
 } from "../replication/index.js";
+import { NodeStartError } from "./folder/node-start-error.js";
 import type { StartedNode } from "./node.js";
 import type {
   ConflictPage,
@@ -35,9 +36,8 @@ import type {
   NodeCounters,
   RemovalOutcome,
 } from "./node-api.js";
-import { NodeStartError } from "./node-start-error.js";
-import { NO_COPIES } from "./replica-copies.js";
-import { lagOf } from "./report.js";
+import { NO_COPIES } from "./reports/replica-copies.js";
+import { lagOf } from "./reports/report.js";
 
 export abstract class NodeFront implements FrontApi {
   /** The parts are there from the moment that the store is open, also after a stop. */

@@ -34,16 +34,14 @@ import {
 import { type PeerHello, type Runtime, StoreError } from "../runtime/index.js";
 import { GroupCommit, rangesApartFrom, sketchKey } from "../storage/index.js";
 import { encodeLayout, type Layout, type LayoutView, type Member, viewOf } from "../topology/index.js";
-import { BatchCount } from "./batch-count.js";
-import { sealCheckpoint } from "./checkpoint.js";
-import { ClusterContents } from "./cluster-contents.js";
-import { conflictPage } from "./conflicts.js";
 import { DamageReports } from "./damage-reports.js";
-import { digestOf } from "./digest.js";
+import { BatchCount } from "./folder/batch-count.js";
+import { sealCheckpoint } from "./folder/checkpoint.js";
+import { incarnationKey, PROGRESS_KEY, sealIncarnation, sealProgress } from "./folder/node-record.js";
+import type { OpenedStore } from "./folder/open-store.js";
 import { HeldPartitions } from "./held-partitions.js";
 import { HistoryCheck } from "./history-check.js";
 import { LayoutChange } from "./layout-change.js";
-import { MemberReports } from "./member-reports.js";
 import type {
   ConflictPage,
   ConflictQuery,
@@ -52,12 +50,14 @@ import type {
   NodeEnd,
   NodeSettings,
 } from "./node-api.js";
-import { incarnationKey, PROGRESS_KEY, sealIncarnation, sealProgress } from "./node-record.js";
-import type { OpenedStore } from "./open-store.js";
 import { OperationsInFlight } from "./operations-in-flight.js";
-import { readCopies } from "./replica-copies.js";
+import { ClusterContents } from "./reports/cluster-contents.js";
+import { conflictPage } from "./reports/conflicts.js";
+import { digestOf } from "./reports/digest.js";
+import { MemberReports } from "./reports/member-reports.js";
+import { readCopies } from "./reports/replica-copies.js";
+import { SharedRead } from "./reports/shared-read.js";
 import { ScopedTimers } from "./scoped-timers.js";
-import { SharedRead } from "./shared-read.js";
 
 /** Beside the store's own flushes: at most one more in so many milliseconds. */
 const MARK_SYNC_MS = 2_000;

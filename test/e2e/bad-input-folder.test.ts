@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Level } from "level";
 import { expect, it } from "vitest";
 import { connect } from "../../src/client/index.js";
-import { FORMAT_VERSION, IDENTITY_KEY, sealIdentity } from "../../src/node/node-record.js";
+import { FORMAT_VERSION, IDENTITY_KEY, sealIdentity } from "../../src/node/folder/node-record.js";
 import { atoll } from "./cli-fixture.js";
 import { ANY_PORTS, configFile, NodeProcess, temporaryFolder } from "./support/node-process.js";
 

@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import type { AtollClient } from "../../src/client/index.js";
-import { FORMAT_VERSION } from "../../src/node/node-record.js";
+import { FORMAT_VERSION } from "../../src/node/folder/node-record.js";
 import { FolderCluster } from "./support/folder-cluster.js";
 import { formatsOf, recordsIn } from "./support/store-records.js";
 

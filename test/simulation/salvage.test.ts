@@ -1,8 +1,8 @@
 /** A store whose files were damaged or lost, and repaired with losses that nothing tells. */
 import { describe, expect, it } from "vitest";
 import { DataType } from "../../src/crdt/index.js";
+import { LAYOUT_KEY } from "../../src/node/folder/node-record.js";
 import type { LayoutOutcome, LayoutRequest } from "../../src/node/index.js";
-import { LAYOUT_KEY } from "../../src/node/node-record.js";
 import type { Outcome } from "../../src/replication/index.js";
 import { putOf, type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 

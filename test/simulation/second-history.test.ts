@@ -1,8 +1,8 @@
 /** The founders of a cluster that has grown lose their disks, and begin it a second time. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { sealOrigins } from "../../src/node/folder/origins.js";
 import { HistoryCheck } from "../../src/node/history-check.js";
 import type { LayoutOutcome, LayoutRequest } from "../../src/node/index.js";
-import { sealOrigins } from "../../src/node/origins.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 
 type Node = SimulatedCluster["nodes"][number];

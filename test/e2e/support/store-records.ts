@@ -1,7 +1,7 @@
 /** The records in the data folder of a node that does not run. */
 import { join } from "node:path";
 import { Level } from "level";
-import { IDENTITY_KEY } from "../../../src/node/node-record.js";
+import { IDENTITY_KEY } from "../../../src/node/folder/node-record.js";
 
 /** By store key, in the order of the keys. */
 export type Records = ReadonlyMap<string, Buffer>;

@@ -168,7 +168,7 @@ export const ANSWERING: readonly Mutant[] = [
     why: "a replica that has restarted applies a late first attempt, although it had promised a retry not to",
     edits: [
       {
-        file: "src/node/stored-state.ts",
+        file: "src/node/folder/stored-state.ts",
         find: 'readFences("promised", end)',
         replace: "end(undefined)",
       },

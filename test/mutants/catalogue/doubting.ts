@@ -8,7 +8,7 @@ export const DOUBTING: readonly Mutant[] = [
     why: "a store that went backwards is doubted, and its mark set right, before that doubt is on the disk",
     edits: [
       {
-        file: "src/node/open-store.ts",
+        file: "src/node/folder/open-store.ts",
         find: "const doubted = hasRegressed ? [...opened.partitions] : [];",
         replace: "const doubted = hasRegressed ? [...opened.partitions].slice(0, 0) : [];",
       },
@@ -20,7 +20,7 @@ export const DOUBTING: readonly Mutant[] = [
     why: "the store opens, so what was repaired of it is all that there ever was",
     edits: [
       {
-        file: "src/node/open-store.ts",
+        file: "src/node/folder/open-store.ts",
         find: "runtime.disk.openStore((error, store, wasRepaired) => {",
         replace:
           "runtime.disk.openStore((error, store, isRepaired) => {\n    const wasRepaired = isRepaired && false;",
@@ -103,7 +103,7 @@ export const DOUBTING: readonly Mutant[] = [
     why: "a store that opens is taken for the one that was closed",
     edits: [
       {
-        file: "src/node/open-store.ts",
+        file: "src/node/folder/open-store.ts",
         find: "return mark.incarnation > progress.incarnation || mark.batches > progress.batches;",
         replace: "return mark.incarnation < 0 && progress.incarnation < 0;",
       },
@@ -269,7 +269,7 @@ export const DOUBTING: readonly Mutant[] = [
     why: "a replica that is in no doubt is of use to every quorum",
     edits: [
       {
-        file: "src/node/report.ts",
+        file: "src/node/reports/report.ts",
         find: "doubtful.length > 0 || behind > 0",
         replace: "doubtful.length > 0",
       },

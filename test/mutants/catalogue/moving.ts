@@ -473,7 +473,7 @@ export const MOVING: readonly Mutant[] = [
     why: "a vote on the disk is for the next version if its version is less than an epoch ahead",
     edits: [
       {
-        file: "src/node/stored-state.ts",
+        file: "src/node/folder/stored-state.ts",
         find: "vote.version < layout.version + EPOCH_VERSIONS ? [] : [vote];",
         replace: "vote.version < 0 ? [] : [vote];",
       },
@@ -630,7 +630,7 @@ export const MOVING: readonly Mutant[] = [
     why: "a write is safe if any member that stays has it, also one that still copies the partition",
     edits: [
       {
-        file: "src/node/unreplicated.ts",
+        file: "src/node/reports/unreplicated.ts",
         find: "node.view.layout.replicaSets[partition] ?? []",
         replace: "node.view.layout.moves?.[0]?.replicas ?? node.view.layout.replicaSets[partition] ?? []",
       },
@@ -679,7 +679,7 @@ export const MOVING: readonly Mutant[] = [
     why: "a node that holds no partitions has nothing to wait for",
     edits: [
       {
-        file: "src/node/report.ts",
+        file: "src/node/reports/report.ts",
         find: "return replicas.size === 0 && !replicator.layouts.isShared;",
         replace: "return replicas.size < 0 && !replicator.layouts.isShared;",
       },

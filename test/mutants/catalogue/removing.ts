@@ -33,7 +33,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "what a removed node held was its copy of what the others have",
     edits: [
       {
-        file: "src/node/unreplicated.ts",
+        file: "src/node/reports/unreplicated.ts",
         find: "return isRemoved ||",
         replace: "return (isRemoved && member !== node.self.number) ||",
       },
@@ -45,7 +45,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "a member that was removed with this one saves its writes by itself",
     edits: [
       {
-        file: "src/node/unreplicated.ts",
+        file: "src/node/reports/unreplicated.ts",
         find: "const isRemoved = member === node.self.number || node.isRemoved(member);",
         replace: "const isRemoved = member === node.self.number;",
       },
@@ -57,12 +57,12 @@ export const REMOVING: readonly Mutant[] = [
     why: "the author of a write has it, and all replicas have what is closed",
     edits: [
       {
-        file: "src/node/unreplicated.ts",
+        file: "src/node/reports/unreplicated.ts",
         find: "node.history.isSecond || isLastCopy;",
         replace: "node.history.isSecond;",
       },
       {
-        file: "src/node/unreplicated.ts",
+        file: "src/node/reports/unreplicated.ts",
         find: "!this.#isLogWhole || !this.#shared.includesClosed(clock)",
         replace: "!this.#isLogWhole",
       },
@@ -74,7 +74,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "a member that stays has its own writes",
     edits: [
       {
-        file: "src/node/unreplicated.ts",
+        file: "src/node/reports/unreplicated.ts",
         find: "node.view.layout.replicaSets[partition]?.includes(member) !== true;",
         replace: "false;",
       },
@@ -86,7 +86,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "every replica has what is closed, also one that is being filled",
     edits: [
       {
-        file: "src/node/unreplicated.ts",
+        file: "src/node/reports/unreplicated.ts",
         find: "return mayBeLost && !this.#shared.covers(actor, counter);",
         replace:
           "return mayBeLost && !this.#shared.covers(actor, counter) && !this.#replica.durableClock.isClosed(actor);",
@@ -111,7 +111,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "bucket and key say which row a write is about",
     edits: [
       {
-        file: "src/node/unreplicated.ts",
+        file: "src/node/reports/unreplicated.ts",
         find: "key, element, dot:",
         replace: "key, element: element.slice(0, 0), dot:",
       },
@@ -123,7 +123,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "what only this node has was written since it started",
     edits: [
       {
-        file: "src/node/unreplicated.ts",
+        file: "src/node/reports/unreplicated.ts",
         find: "return isRemoved ||",
         replace:
           "return (member === node.self.number ? actorIncarnation(actor) === node.incarnation : isRemoved) ||",
@@ -136,7 +136,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "the coordinator of a sloppy write has it, too",
     edits: [
       {
-        file: "src/node/unreplicated.ts",
+        file: "src/node/reports/unreplicated.ts",
         find: "node.history.isSecond || mayAuthorLack(node, partition, actor);",
         replace: "node.history.isSecond;",
       },
@@ -257,7 +257,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "each node holds a part of each bucket",
     edits: [
       {
-        file: "src/node/cluster-contents.ts",
+        file: "src/node/reports/cluster-contents.ts",
         find: "if (this.#countLeft(own, known) === 0) return done(known);",
         replace: "if (this.#countLeft(own, known) >= 0) return done(known);",
       },
@@ -269,7 +269,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "a quorum is there if all nodes are",
     edits: [
       {
-        file: "src/node/report.ts",
+        file: "src/node/reports/report.ts",
         find: " && !reached.some((member) => replicator.hasDoubt(member))",
         replace: " && replicator !== undefined",
       },

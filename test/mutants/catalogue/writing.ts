@@ -129,7 +129,7 @@ export const WRITING: readonly Mutant[] = [
     why: "a node that starts on its own folder goes on as who it was",
     edits: [
       {
-        file: "src/node/open-store.ts",
+        file: "src/node/folder/open-store.ts",
         find: "least > byClock ? exceeding(runtime, least) : byClock;",
         replace: `progress.incarnation > 0 && plan.minimumIncarnation <= progress.incarnation
       ? progress.incarnation

@@ -4,7 +4,7 @@ import { VersionVector } from "../../../src/causality/index.js";
 import { FEATURE_LEVEL, rowKeysOfBucket } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
 import { createNode, NO_CATCH_UP, type NodeApi, type NodeSettings } from "../../../src/node/index.js";
-import { NO_COPIES } from "../../../src/node/replica-copies.js";
+import { NO_COPIES } from "../../../src/node/reports/replica-copies.js";
 import { FEATURE_LEVEL_KEY, sealFeatureLevel } from "../../../src/replication/gossip/feature-level.js";
 import { type Failure, failure, type WatchListener } from "../../../src/replication/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../../src/simulator/index.js";

@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 import { VersionVector } from "../../../src/causality/index.js";
 import { openRecord, readPartition } from "../../../src/codec/index.js";
+import { StoredLogs } from "../../../src/node/folder/stored-logs.js";
 import { HeldPartitions } from "../../../src/node/held-partitions.js";
-import { StoredLogs } from "../../../src/node/stored-logs.js";
 import { DotJournal, newDoubt, SketchItems } from "../../../src/replica/index.js";
 import { catchUpKey, sealCopy } from "../../../src/replication/index.js";
 import { chunkHeadKey, partitionKey, sketchKey } from "../../../src/storage/index.js";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { FEATURES } from "../../../src/codec/index.js";
+import { incarnationKey, LAYOUT_KEY, sealLayout } from "../../../src/node/folder/node-record.js";
 import type { LayoutOutcome, LayoutRequest, NodeApi, RemovalOutcome } from "../../../src/node/index.js";
 import { LayoutChange } from "../../../src/node/layout-change.js";
-import { incarnationKey, LAYOUT_KEY, sealLayout } from "../../../src/node/node-record.js";
 import { type Failure, failure, type Propose, type Replicator } from "../../../src/replication/index.js";
 import { SimulatedCluster } from "../../../src/simulator/index.js";
 import type { GroupCommit } from "../../../src/storage/index.js";

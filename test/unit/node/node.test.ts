@@ -9,9 +9,9 @@ import {
   rowKeysBelow,
 } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
+import { decodeMark, encodeMark } from "../../../src/node/folder/mark.js";
 import type { RemovalOutcome } from "../../../src/node/index.js";
-import { decodeMark, encodeMark } from "../../../src/node/mark.js";
-import { statusOf } from "../../../src/node/report.js";
+import { statusOf } from "../../../src/node/reports/report.js";
 import { WITNESS_KEY } from "../../../src/replication/index.js";
 import { StoreError } from "../../../src/runtime/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../../src/simulator/index.js";

@@ -7,9 +7,9 @@ import {
   PROTOCOL_VERSION,
   readFrame,
 } from "../../../src/codec/index.js";
+import { type OpenedStore, openNodeStore } from "../../../src/node/folder/open-store.js";
 import type { NodeEnd, NodeSettings } from "../../../src/node/index.js";
 import { StartedNode } from "../../../src/node/node.js";
-import { type OpenedStore, openNodeStore } from "../../../src/node/open-store.js";
 import type { Operation, Outcome } from "../../../src/replication/index.js";
 import type { PeerAddress, PeerHello, Transport, TransportHandler } from "../../../src/runtime/index.js";
 import { createLayout, type Layout, type Member } from "../../../src/topology/index.js";

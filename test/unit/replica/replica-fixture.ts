@@ -11,8 +11,8 @@ import {
   rowKeyType,
 } from "../../../src/codec/index.js";
 import { compileDelete, compilePut, DataType, type LiveDot, type Row } from "../../../src/crdt/index.js";
-import { convertLogs } from "../../../src/node/log-conversion.js";
-import { readStoredLogs, type StoredLogs } from "../../../src/node/stored-logs.js";
+import { convertLogs } from "../../../src/node/folder/log-conversion.js";
+import { readStoredLogs, type StoredLogs } from "../../../src/node/folder/stored-logs.js";
 import {
   ConflictLog,
   type ConflictLogSettings,

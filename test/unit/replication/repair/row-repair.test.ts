@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from "vitest";
 import { type Actor, actorIncarnation } from "../../../../src/causality/index.js";
 import { type AuditPart, encodeRowKey } from "../../../../src/codec/index.js";
 import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
-import { readCopies } from "../../../../src/node/replica-copies.js";
+import { readCopies } from "../../../../src/node/reports/replica-copies.js";
 import { RowRepair, type Views } from "../../../../src/replication/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";

@@ -9,7 +9,7 @@ import {
   writeRow,
 } from "../../../../src/codec/index.js";
 import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
-import { LAYOUT_KEY, sealLayout } from "../../../../src/node/node-record.js";
+import { LAYOUT_KEY, sealLayout } from "../../../../src/node/folder/node-record.js";
 import { checkBroughtHome, checkCopied, checkNoCopies } from "../../../../src/simulator/invariants/copies.js";
 import { CopyLedger } from "../../../../src/simulator/ledgers/copy-ledger.js";
 import { copyKey, partitionKey, rowStoreKey, type StoreKey } from "../../../../src/storage/index.js";

@@ -72,6 +72,7 @@ const ROOMS: ReadonlyMap<string, readonly string[]> = new Map([
       "audit",
     ],
   ],
+  ["node", ["folder", "reports"]],
   ["server", ["config", "host", "requests", "access", "pipeline", "admin", "console"]],
   ["simulator", ["plan", "ledgers", "cluster", "faults", "invariants", "clients", "measure"]],
   ["cli", ["data", "admin", "backup", "bench", "certs", "cluster", "sim", "start"]],

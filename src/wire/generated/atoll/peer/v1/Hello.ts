@@ -35,7 +35,7 @@ export interface Hello {
    */
   'layout'?: (Buffer | Uint8Array | string);
   /**
-   * The earliest incarnation of each member that the sender has heard of, as its store has the record (src/node/origins.ts). By it, a
+   * The earliest incarnation of each member that the sender has heard of, as its store has the record (src/node/folder/origins.ts). By it, a
    * node with an empty folder learns that the cluster existed before. Empty from earlier versions.
    */
   'origins'?: (Buffer | Uint8Array | string);
@@ -74,7 +74,7 @@ export interface Hello__Output {
    */
   'layout': (Buffer);
   /**
-   * The earliest incarnation of each member that the sender has heard of, as its store has the record (src/node/origins.ts). By it, a
+   * The earliest incarnation of each member that the sender has heard of, as its store has the record (src/node/folder/origins.ts). By it, a
    * node with an empty folder learns that the cluster existed before. Empty from earlier versions.
    */
   'origins': (Buffer);

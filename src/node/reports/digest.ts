@@ -1,0 +1,107 @@
+/**
+ * Digests of live data, for operators and tests. Two replicas with equal data have equal digests. Tombstones are left
+ * out because replicas purge them at different times, and so is everything that is a replica's own.
+ */
+import type { RowKey } from "../../codec/index.js";
+import { hash64, rowDigest } from "../../codec/index.js";
+import { type PartitionReplica, rowBytes } from "../../replica/index.js";
+import { StoreError } from "../../runtime/index.js";
+import type { DigestReport } from "../node-api.js";
+
+const PAGE_ROWS = 1_000;
+/** What is read in one turn: live requests wait for that long. */
+const TURN_BYTES = 256 * 1024;
+
+type Done = (error: Error | undefined, report: DigestReport | undefined) => void;
+
+interface PartitionDigest {
+  digest: bigint;
+  rows: number;
+}
+
+/** @param pause calls back in a later turn */
+export function digestOf(
+  replicas: readonly PartitionReplica[],
+  pause: (next: () => void) => void,
+  done: Done,
+): void {
+  const partitions = new Map<number, string>();
+  const queue = [...replicas].sort((a, b) => a.partition - b.partition);
+  let rows = 0;
+  const next = (): void => {
+    const replica = queue.shift();
+    if (replica === undefined) {
+      const text = [...partitions].map(([partition, digest]) => `${partition}=${digest}`).join(",");
+      return done(undefined, { partitions, all: hex(hash64(text)), rows });
+    }
+    const digest: PartitionDigest = { digest: 0n, rows: 0 };
+    addRows({ replica, digest, pause }, undefined, (error) => {
+      if (error !== undefined) return done(error, undefined);
+      // A partition that has left the node meanwhile was being emptied while it was read.
+      if (replica.isHeld) {
+        partitions.set(replica.partition, hex(digest.digest));
+        rows += digest.rows;
+      }
+      next();
+    });
+  };
+  next();
+}
+
+interface Reading {
+  readonly replica: PartitionReplica;
+  readonly digest: PartitionDigest;
+  readonly pause: (next: () => void) => void;
+}
+
+/** Rows are combined with exclusive or: their order does not matter. */
+function addRows(
+  reading: Reading,
+  after: RowKey | undefined,
+  done: (error: Error | undefined) => void,
+): void {
+  reading.replica.rows.scan(after, PAGE_ROWS, "durable", (error, rowKeys) => {
+    if (error !== undefined) return done(error);
+    addPage(reading, rowKeys, 0, (unreadable) => {
+      if (unreadable !== undefined || rowKeys.length < PAGE_ROWS) done(unreadable);
+      else addRows(reading, rowKeys.at(-1), done);
+    });
+  });
+}
+
+function addPage(
+  reading: Reading,
+  rowKeys: readonly RowKey[],
+  from: number,
+  done: (error: Error | undefined) => void,
+): void {
+  const { digest, pause, replica } = reading;
+  let at = from;
+  try {
+    for (let bytes = 0; at < rowKeys.length && bytes < TURN_BYTES; at++) {
+      const rowKey = rowKeys[at];
+      if (rowKey !== undefined) bytes += addRow(replica, digest, rowKey);
+    }
+  } catch (unreadable) {
+    // Whoever asks hears of it, and the node ends for it.
+    if (unreadable instanceof StoreError) done(unreadable);
+    throw unreadable;
+  }
+  if (at === rowKeys.length) done(undefined);
+  else pause(() => addPage(reading, rowKeys, at, done));
+}
+
+/** @returns how large the row is */
+function addRow(replica: PartitionReplica, digest: PartitionDigest, rowKey: RowKey): number {
+  const row = replica.rows.readDurable(rowKey);
+  const live = row.live.filter((dot) => !dot.payload.isTombstone);
+  if (live.length > 0) {
+    digest.digest ^= rowDigest(rowKey, live);
+    digest.rows++;
+  }
+  return rowBytes(row);
+}
+
+function hex(value: bigint): string {
+  return value.toString(16).padStart(16, "0");
+}
