@@ -76,7 +76,7 @@ export abstract class NodeFront implements FrontApi {
   }
 
   unstable(partition: number, dots: VersionVector): VersionVector {
-    return this.started?.replicator.sessions.unstableDots(partition, dots) ?? dots;
+    return this.started?.replicator.sessions.shortened(partition, dots) ?? dots;
   }
 
   lag(): LagReport {

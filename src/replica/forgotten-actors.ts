@@ -45,9 +45,14 @@ export class ForgottenActors {
     this.#unknown.close(actorMember(oldest), actorIncarnation(oldest));
   }
 
-  /** Whether all replicas held this dot of an actor when the actor was forgotten, as far as this process knows. */
-  covers(actor: Actor, counter: number): boolean {
-    return counter <= (this.#lastCounters.get(actor) ?? 0);
+  /**
+   * A clock covers all dots of a closed actor, also those that died with a disk. This says whether a dot may be such a one: the actor
+   * was closed before it, or this process does not know where.
+   */
+  mayBeLost(clock: VersionVector, actor: Actor, counter: number): boolean {
+    return (
+      clock.isClosed(actor) && counter > Math.max(clock.counterOf(actor), this.#lastCounters.get(actor) ?? 0)
+    );
   }
 
   /** Whether a position covers everything that was forgotten. */

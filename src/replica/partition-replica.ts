@@ -79,7 +79,7 @@ type RequestTrace =
       readonly kind: "applied" | "announced";
       readonly dot: RequestRecord;
     }
-  /** Some node applied the request, but the record of it cannot be read. */
+  /** Some node applied the request, but the record of it cannot be read, or its write may be lost. */
   | { readonly kind: "damaged" };
 
 export class PartitionReplica {
@@ -350,6 +350,8 @@ export class PartitionReplica {
     const dot = this.log.findRequest(requestId);
     if (dot === undefined) return undefined;
     if (dot === "damaged") return { kind: "damaged" };
+    // A catch-up has brought the pointer, and its source was lost before the end. The rows may have come or not.
+    if (this.forgotten.mayBeLost(this.#clock, dot.actor, dot.counter)) return { kind: "damaged" };
     const isHere =
       this.#clock.covers(dot.actor, dot.counter) &&
       rowsOfRequest(this.log, dot, requestId).every(

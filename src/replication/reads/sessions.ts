@@ -78,7 +78,19 @@ export class Sessions {
   }
 
   /**
-   * Does the same for several partitions, and leaves out those that need no dots. Dots of closed actors are left out,
+   * What a token has to keep of a partition that the present call does not touch. It also keeps the dots that are lost, because the session
+   * would otherwise go back in time there without an error.
+   */
+  shortened(partition: number, dots: VersionVector): VersionVector {
+    const replica = this.#environment.replica(partition);
+    if (replica === undefined) return dots;
+    const named = this.unstableDots(partition, dots);
+    for (const [actor, counter] of lostDots(replica, dots)) named.raise(actor, counter);
+    return named;
+  }
+
+  /**
+   * Does what `unstableDots` does for several partitions, and leaves out those that need no dots. Dots of closed actors are left out,
    * because all replicas hold them.
    */
   unstableDotsByPartition(seen: Iterable<readonly [number, VersionVector]>): Map<number, VersionVector> {
@@ -92,14 +104,17 @@ export class Sessions {
   }
 
   #judge(replica: PartitionReplica, dots: VersionVector): "covered" | "behind" | Failure {
-    const { doubt, durableClock, forgotten } = replica;
-    const isLost = ([actor, counter]: readonly [Actor, number]): boolean =>
-      durableClock.isClosed(actor) &&
-      counter > durableClock.counterOf(actor) &&
-      !forgotten.covers(actor, counter);
-    if (dots.entries().some(isLost)) return LOST;
+    const { doubt, durableClock } = replica;
+    if (lostDots(replica, dots).length > 0) return LOST;
     return doubt === undefined && durableClock.includes(dots) ? "covered" : "behind";
   }
+}
+
+function lostDots(
+  { durableClock, forgotten }: PartitionReplica,
+  dots: VersionVector,
+): readonly (readonly [Actor, number])[] {
+  return dots.entries().filter(([actor, counter]) => forgotten.mayBeLost(durableClock, actor, counter));
 }
 
 /**

@@ -402,4 +402,28 @@ export const SENDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "closed-pointer-counts-as-applied",
+    rule: "17",
+    why: "a dot that the clock covers was applied",
+    edits: [
+      {
+        file: "src/replica/partition-replica.ts",
+        find: 'if (this.forgotten.mayBeLost(this.#clock, dot.actor, dot.counter)) return { kind: "damaged" };',
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "token-drops-what-is-lost",
+    rule: "19",
+    why: "all replicas hold the dots of a closed actor",
+    edits: [
+      {
+        file: "src/replication/reads/sessions.ts",
+        find: "for (const [actor, counter] of lostDots(replica, dots)) named.raise(actor, counter);",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -11,11 +11,18 @@ function closed(member: number, incarnation: number): VersionVector {
 }
 
 describe("the actors that a replica has forgotten", () => {
-  it("cover each dot up to the last counter of its actor, and no dot of another actor", () => {
+  it("account for each dot up to the last counter of its actor, and for no dot of another closed actor", () => {
     const forgotten = new ForgottenActors(new VersionVector());
     forgotten.add(FIRST, 4);
-    expect([1, 4, 5].map((counter) => forgotten.covers(FIRST, counter))).toEqual([true, true, false]);
-    expect(forgotten.covers(SECOND, 1)).toBe(false);
+    const clock = new VersionVector();
+    expect(forgotten.mayBeLost(clock, SECOND, 1)).toBe(false);
+    clock.closeAll([FIRST, SECOND]);
+    expect([1, 4, 5].map((counter) => forgotten.mayBeLost(clock, FIRST, counter))).toEqual([
+      false,
+      false,
+      true,
+    ]);
+    expect(forgotten.mayBeLost(clock, SECOND, 1)).toBe(true);
   });
 
   it("are covered by a position that has the last dot of each of them", () => {
@@ -42,7 +49,7 @@ describe("the actors that a replica has forgotten", () => {
     const forgotten = new ForgottenActors(new VersionVector());
     const actors = Array.from({ length: 500 }, (_, at) => actorOf(1_000, at + 1));
     for (const actor of actors) forgotten.add(actor, 3);
-    const kept = actors.filter((actor) => forgotten.covers(actor, 3));
+    const kept = actors.filter((actor) => !forgotten.mayBeLost(closed(1_000, 500), actor, 3));
     const gone = actors.length - kept.length;
     expect(kept.length).toBeGreaterThan(8);
     expect(gone).toBeGreaterThan(0);

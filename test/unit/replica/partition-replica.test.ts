@@ -1,5 +1,14 @@
 import { describe, expect, it } from "vitest";
-import { actorOf, Context, type Dot, type Hlc, hlcAt, VersionVector } from "../../../src/causality/index.js";
+import {
+  actorIncarnation,
+  actorMember,
+  actorOf,
+  Context,
+  type Dot,
+  type Hlc,
+  hlcAt,
+  VersionVector,
+} from "../../../src/causality/index.js";
 import type { Delta, RowKey } from "../../../src/codec/index.js";
 import { DataType, rowState } from "../../../src/crdt/index.js";
 import { newDoubt } from "../../../src/replica/index.js";
@@ -195,6 +204,20 @@ describe("request ids", () => {
     });
     f.replica.adopt(VersionVector.from([[B, 1]]), undefined);
     expect(f.replica.findRequest(REQUEST)).toMatchObject({ kind: "applied" });
+  });
+
+  it("stay unknown if the catch-up that brought their pointer never ends, and their actor is closed", () => {
+    const f = new ReplicaFixture();
+    const other = "b".repeat(32);
+    f.replica.apply(delta(1, [], { requestId: other }));
+    f.replica.addPointers([
+      { actor: B, counter: 2, entry: { rowKey: K, requestId: REQUEST, following: 0, hlc: 9n } },
+    ]);
+    const kinds = () => [other, REQUEST].map((id) => f.replica.findRequest(id)?.kind);
+    f.replica.closeActors(actorMember(B), actorIncarnation(B));
+    expect(kinds()).toEqual(["applied", "damaged"]);
+    f.replica.forgetActors(actorMember(B), actorIncarnation(B));
+    expect(kinds()).toEqual(["applied", "damaged"]);
   });
 
   it("do not count as applied while a row that they wrote is damaged", () => {

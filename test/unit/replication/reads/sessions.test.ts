@@ -237,6 +237,18 @@ it("names no partition in a token whose dots all replicas hold", () => {
   expect([named(1), named(2)]).toEqual([[], [0]]);
 });
 
+it("keeps a write in a token that the cluster has lost, so that the session hears of that", () => {
+  const lab = new Lab({ eu: 1 });
+  const { replica, replicator } = lab.node(1);
+  const gone = actorOf(9, 7);
+  replica.adopt(VersionVector.from([[gone, 2]]), undefined);
+  replica.closeActors(9, 7);
+  lab.runFor(100);
+  const kept = (counter: number) =>
+    replicator.sessions.shortened(0, VersionVector.from([[gone, counter]])).entries();
+  expect([kept(2), kept(3)]).toEqual([[], [[gone, 3]]]);
+});
+
 it("takes a single dot of a context for all dots of its actor up to it", () => {
   const actor = actorOf(2, 7);
   expect(dotsSeen(Context.ofDots([{ actor, counter: 5 }])).entries()).toEqual([[actor, 5]]);
