@@ -66,6 +66,27 @@ describe("rows that a disk lost while its clock stayed", () => {
     cluster.stopAll();
   });
 
+  it.each([1, 2, 3, 4, 5, 6])(
+    "are healed by a repair while their partition is being written (seed %i)",
+    (seed) => {
+      const cluster = filled(0, { seed, regions: ["eu"], nodesPerRegion: 3, partitions: 1, settings: {} });
+      cluster.put("eu-1", "lost", "v", { consistency: { level: "ALL" } });
+      betray(cluster, "eu-1", (disk) => disk.loseRecord(isRow));
+      let isDone = false;
+      for (let written = 0; !isDone && written < 10_000; written++) {
+        cluster.submit(cluster.node("eu-2"), putOf("hot", String(written)), {}, () => undefined);
+        cluster.runFor(2);
+        if (written !== 100) continue;
+        expect(cluster.held("eu-1", "lost")).toEqual([]);
+        cluster.node("eu-1").api.repair(true, ({ kind }) => {
+          isDone = kind !== "progress";
+        });
+      }
+      expect(cluster.held("eu-1", "lost")).toHaveLength(1);
+      cluster.stopAll();
+    },
+  );
+
   it("all of them, too: more than can be decoded is walked in order", () => {
     const cluster = filled(200, { partitions: 1 });
     const digest = cluster.digests()[0];

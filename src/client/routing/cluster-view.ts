@@ -56,7 +56,7 @@ export class ClusterView {
     channel: ChannelTerms,
     budget: RetryBudget,
   ) {
-    this.#source = new LayoutSource(endpoints, channel, budget, this.#closing.signal);
+    this.#source = new LayoutSource(endpoints, channel, budget, this.#closing.signal, layout.partitionCount);
     this.#channel = channel;
     this.#homeRegion = homeRegion;
     this.#table = this.#adopt(layout);

@@ -8,10 +8,11 @@ import { NodeHandle } from "./node-handle.js";
 import { RETRY_BUDGET_LIMITS, RetryBudget } from "./retry-budget.js";
 
 /** Endpoints are tried until the time is up; each gets a quarter of a second before the next is asked as well. */
+const PATIENCE_MS = 250;
 const LIMITS: FailoverLimits = {
   roundsMax: Number.POSITIVE_INFINITY,
   attemptsMax: Number.POSITIVE_INFINITY,
-  patienceMs: () => 250,
+  patienceMs: () => PATIENCE_MS,
 };
 
 /** Connecting is rare and bounded by its own pauses. */
@@ -150,7 +151,12 @@ function twoClusters(
 }
 
 const REFRESH_TIMEOUT_MS = 2_000;
-const REFRESH_LIMITS: FailoverLimits = { ...LIMITS, roundsMax: 1, attemptsMax: 8 };
+const REFRESH_ATTEMPTS = 8;
+/**
+ * A layout of more partitions is given more time, in proportion. On a slow line, the next node would only send the same bytes again, and
+ * each of them would count as silent.
+ */
+const QUICK_PARTITIONS = 4_096;
 
 /** What a client knows when it looks for a newer layout. */
 interface KnownLayout {
@@ -164,6 +170,7 @@ export class LayoutSource {
   readonly #terms: Omit<ChannelTerms, "pipelineTo">;
   readonly #budget: RetryBudget;
   readonly #signal: AbortSignal;
+  readonly #slowness: number;
   #turn = 0;
 
   constructor(
@@ -171,7 +178,9 @@ export class LayoutSource {
     terms: Omit<ChannelTerms, "pipelineTo">,
     budget: RetryBudget,
     signal: AbortSignal,
+    partitionCount = 0,
   ) {
+    this.#slowness = Math.max(1, partitionCount / QUICK_PARTITIONS);
     this.#endpoints = endpoints;
     this.#terms = terms;
     this.#budget = budget;
@@ -188,7 +197,7 @@ export class LayoutSource {
     known: KnownLayout,
   ): Promise<kv.Layout__Output | undefined> {
     try {
-      return await askForNewer(nodes, known, this.#budget, this.#signal);
+      return await askForNewer(nodes, known, this.#budget, this.#signal, this.#slowness);
     } catch (thrown) {
       if (this.#signal.aborted) throw thrown;
       // An endpoint that is away must not hide a refused sign-in, after which the client stops asking.
@@ -235,7 +244,13 @@ export class LayoutSource {
     this.#turn += 1;
     const inTurn = [...all.slice(start), ...all.slice(0, start)];
     try {
-      return await askForNewer(inTurn, { clusterId, version: 0n }, this.#budget, this.#signal);
+      return await askForNewer(
+        inTurn,
+        { clusterId, version: 0n },
+        this.#budget,
+        this.#signal,
+        this.#slowness,
+      );
     } finally {
       for (const handle of handles) handle.close();
     }
@@ -244,6 +259,7 @@ export class LayoutSource {
 
 /**
  * Asks the nodes for a layout newer than the known one; undefined when the first that answers has none.
+ * @param slowness how many times as long as usual an answer may take
  * @throws AtollError when none of them answers
  */
 export async function askForNewer(
@@ -251,6 +267,7 @@ export async function askForNewer(
   { clusterId, version }: KnownLayout,
   budget: RetryBudget,
   signal: AbortSignal,
+  slowness = 1,
 ): Promise<kv.Layout__Output | undefined> {
   const reply = await FailoverCall.run<kv.GetLayoutResponse__Output>({
     send: (stub, _isRetry, options, done) =>
@@ -260,10 +277,10 @@ export async function askForNewer(
       }),
     candidates: () => nodes.values(),
     isWrite: false,
-    deadlineMs: performance.now() + REFRESH_TIMEOUT_MS,
+    deadlineMs: performance.now() + slowness * REFRESH_TIMEOUT_MS,
     signal,
     budget,
-    limits: REFRESH_LIMITS,
+    limits: { roundsMax: 1, attemptsMax: REFRESH_ATTEMPTS, patienceMs: () => slowness * PATIENCE_MS },
   });
   return reply.layout ?? undefined;
 }

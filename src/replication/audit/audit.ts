@@ -127,7 +127,8 @@ export class Audit {
         for (const { partition } of forced) busy.delete(partition);
         for (const { partition } of auditable)
           leftOut.set(partition, busy.has(partition) ? (leftOut.get(partition) ?? 0) + 1 : 0);
-        done(result);
+        // A repair asks again for what was being written, be it here or at the peer.
+        done({ ...result, busy: [...new Set([...result.busy, ...busy])] });
       },
     }).begin();
     return true;

@@ -115,4 +115,16 @@ export const COMPARING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "repair-passes-what-is-written-here",
+    rule: "14",
+    why: "only the peer leaves partitions out of an audit",
+    edits: [
+      {
+        file: "src/replication/audit/audit.ts",
+        find: "done({ ...result, busy: [...new Set([...result.busy, ...busy])] });",
+        replace: "done(result);",
+      },
+    ],
+  },
 ];

@@ -19,3 +19,19 @@ it("tells that a node has refused the sign-in, although the endpoint that is ask
     reason: "NOT_SIGNED_IN",
   });
 });
+
+it("waits longer for a layout of many partitions, and fetches it from one node", async () => {
+  const cluster = await FakeCluster.start({ eu: 2 });
+  const terms = { security: credentials.createInsecure(), pipelineTo: undefined };
+  const nodes = [cluster.node("eu-1"), cluster.node("eu-2")].map((node) => {
+    node.behaviour = { does: "answer", afterMs: 600 };
+    const handle = new NodeHandle(node.nodeId, node.region, node.address, terms);
+    onTestFinished(() => handle.close());
+    return handle;
+  });
+  const budget = new RetryBudget(RETRY_BUDGET_LIMITS, 0);
+  const source = new LayoutSource([], terms, budget, new AbortController().signal, 65_536);
+  const known = { clusterId: cluster.clusterId, version: 0n };
+  expect(await source.newerLayout(nodes, known)).toBeDefined();
+  expect([nodes[0]?.isAvoided, cluster.node("eu-2").received]).toEqual([false, []]);
+});
