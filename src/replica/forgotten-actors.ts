@@ -55,6 +55,11 @@ export class ForgottenActors {
     );
   }
 
+  /** The counter with which an actor was forgotten. It is 0 if there was none to forget, and undefined if that is not known here. */
+  lastCounterOf(actor: Actor): number | undefined {
+    return this.#lastCounters.get(actor) ?? (this.#unknown.isClosed(actor) ? undefined : 0);
+  }
+
   /** Whether a position covers everything that was forgotten. */
   isCoveredBy(position: VersionVector): boolean {
     if (!position.includesClosed(this.#unknown)) return false;

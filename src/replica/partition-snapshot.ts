@@ -119,6 +119,22 @@ export class PartitionSnapshot {
   }
 
   /**
+   * Whether the replica has applied all these dots. Undefined if it no longer knows. The clock covers every dot of a closed actor,
+   * also those that were lost, so the last counter of the actor decides.
+   */
+  hasApplied(dots: readonly Dot[]): boolean | undefined {
+    const { clock } = this.record ?? NOTHING;
+    let isKnown = true;
+    for (const { actor, counter } of dots) {
+      const entry = clock.counterOf(actor);
+      const last = entry === 0 && clock.isClosed(actor) ? this.#forgotten.lastCounterOf(actor) : entry;
+      if (last === undefined) isKnown = false;
+      else if (last < counter) return false;
+    }
+    return isKnown ? true : undefined;
+  }
+
+  /**
    * The last dot of each actor that has dots beyond a position. Undefined if the log has been trimmed beyond the
    * position for at least one actor.
    */

@@ -1,10 +1,10 @@
 /**
  * Finds out which writes a backup lacks, and says so. A cluster may lose writes that an earlier backup has, as with a region. The
- * positions of the two backups show that, whichever version the nodes have.
+ * positions of the two backups show that until the writer is closed. After that, only the replica that was read can tell.
  */
 import { basename, dirname, join, posix, resolve } from "node:path";
 import type { VersionVector } from "../../causality/index.js";
-import type { BackupClient, PartitionSink } from "../../client/backup.js";
+import type { BackupClient, PartitionMoment, PartitionSink } from "../../client/backup.js";
 import { AtollError } from "../../client/index.js";
 import { CLUSTER_MARK_BYTES, CodecError, decodeWatch } from "../../codec/index.js";
 import { CommandFailure } from "../failure.js";
@@ -26,7 +26,10 @@ export function withNotes(line: SafeLine, notesOf: (part: Part) => Partial<Part>
 }
 
 /** The result tells what a part lacks of the earlier backup, and still lacks of those before that one. */
-export function lacksSince(earlier: EarlierBackup | undefined): (part: Part) => Pick<Part, "lacks"> {
+export function lacksSince(
+  earlier: EarlierBackup | undefined,
+  reader: Pick<NotingReader, "holdsSince">,
+): (part: Part) => Pick<Part, "lacks"> {
   if (earlier === undefined) return () => ({});
   const { folder, manifest } = earlier;
   const at = momentsOf(manifest).at(-1)?.at ?? manifest.startedAt;
@@ -40,8 +43,14 @@ export function lacksSince(earlier: EarlierBackup | undefined): (part: Part) => 
       lacks.push({ ...lack, folder: posix.join(folder, lack.folder), ...doubt });
     }
     // A restore puts changes on top of the earlier rows, so only a part with all rows can drop any.
-    if (before !== undefined && part.holds === "full" && heldOf(part, before.position) === "less")
-      lacks.push({ folder, at, position: before.position });
+    if (before !== undefined && part.holds === "full" && reader.holdsSince(part) !== true) {
+      const { position, unheardRegions = [] } = before;
+      const held = reader.holdsSince(part) === false ? "less" : heldOf(part, position);
+      if (held === "less") lacks.push({ folder, at, position });
+      // Ordinary restarts leave it unknown, too. So only a backup that was taken across a cut is doubted.
+      if (held === "unknown" && unheardRegions.length > 0)
+        lacks.push({ folder, at, position, isUnsure: true });
+    }
     return lacks.length === 0 ? {} : { lacks };
   };
 }
@@ -92,12 +101,12 @@ export function lackLines(moment: BackupMoment | undefined, path: string): reado
 
 type Reader = Pick<BackupClient, "clusterId" | "partitionCount" | "readPartition">;
 
-/** Reads partitions through a client, and takes note of the regions that their replicas did not hear. */
+/** Reads partitions through a client, and takes note of what their replicas say that they may lack. */
 export class NotingReader implements Reader {
   readonly clusterId: string;
   readonly partitionCount: number;
   readonly #client: Reader;
-  readonly #unheard = new Map<number, readonly string[]>();
+  readonly #moments = new Map<number, PartitionMoment>();
 
   constructor(client: Reader) {
     this.clusterId = client.clusterId;
@@ -108,7 +117,7 @@ export class NotingReader implements Reader {
   readonly readPartition: Reader["readPartition"] = (partition, selection, sink, patience) => {
     const noting: PartitionSink = {
       begin: (moment) => {
-        this.#unheard.set(partition, moment.unheardRegions ?? []);
+        this.#moments.set(partition, moment);
         return sink.begin(moment);
       },
       take: (frame, runs) => sink.take(frame, runs),
@@ -116,8 +125,13 @@ export class NotingReader implements Reader {
     return this.#client.readPartition(partition, selection, noting, patience);
   };
 
+  /** Whether the replica had all writes of the backup that the part builds on. Undefined: it did not say. */
+  holdsSince({ partition }: Part): boolean | undefined {
+    return this.#moments.get(partition)?.holdsSince;
+  }
+
   notesOf({ partition }: Part): Pick<Part, "unheardRegions"> {
-    const regions = this.#unheard.get(partition) ?? [];
+    const regions = this.#moments.get(partition)?.unheardRegions ?? [];
     return regions.length === 0 ? {} : { unheardRegions: [...regions] };
   }
 }

@@ -75,7 +75,7 @@ export async function createBackup(options: CreateOptions): Promise<Manifest> {
     segments += 1;
     return `segment-${String(segments).padStart(5, "0")}.atoll`;
   };
-  const lacksOf = lacksSince(options.earlier ?? base);
+  const lacksOf = lacksSince(options.earlier ?? base, client);
   const onSafe = async (written: SafeLine): Promise<void> => {
     const line = withNotes(written, (part) => ({ ...lacksOf(part), ...client.notesOf(part) }));
     await log?.add(line);

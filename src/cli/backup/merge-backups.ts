@@ -14,6 +14,7 @@ import {
   MANIFEST,
   type Manifest,
   type OpenBackup,
+  type Part,
   partOf,
   type SafeLine,
 } from "./manifest.js";
@@ -61,7 +62,11 @@ export async function mergeBackups(options: MergeOptions): Promise<Manifest | un
       return `segment-${String(segments).padStart(5, "0")}.atoll`;
     },
     onSafe: async (line) => {
-      safe.push(withNotes(line, ({ partition }) => ({ lacks: partOf(last.manifest, partition)?.lacks })));
+      const notesOf = ({ partition }: Part): Partial<Part> => {
+        const { lacks, unheardRegions } = partOf(last.manifest, partition) ?? {};
+        return { lacks, unheardRegions };
+      };
+      safe.push(withNotes(line, notesOf));
     },
     onRows: () => {},
   });

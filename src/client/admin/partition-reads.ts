@@ -30,6 +30,8 @@ export interface PartitionMoment {
   readonly takenAtMs: number;
   /** The read may lack writes that were acknowledged in these regions. A node of an earlier version names none. */
   readonly unheardRegions?: readonly string[];
+  /** Whether the replica has all writes that `since` covers. Undefined: it cannot tell, or no `since` was given. */
+  readonly holdsSince?: boolean | undefined;
 }
 
 /** Takes the rows of one partition. Its failures end the read: no other replica is asked for them. */
@@ -178,8 +180,8 @@ function openRaw(stub: AdminStub, request: admin.ReadPartitionRequest, options: 
 }
 
 function momentOf(head: Buffer): PartitionMoment {
-  const { isComplete, position, takenAtMs, unheardRegions } = responseDeserialize(head);
-  return { position, isComplete, takenAtMs: Number(takenAtMs), unheardRegions };
+  const { holdsSince, isComplete, position, takenAtMs, unheardRegions } = responseDeserialize(head);
+  return { position, isComplete, takenAtMs: Number(takenAtMs), unheardRegions, holdsSince };
 }
 
 /** The request itself or its user is refused, or the node is of a release that has no such method. */

@@ -41,6 +41,7 @@ interface ReadParts {
   /** What has expired by then is not shown. */
   readonly takenAtMs: number;
   readonly unheardRegions: readonly string[];
+  readonly holdsSince: boolean | undefined;
   /** A row of the snapshot cannot be read. */
   damaged(rowKey: RowKey): void;
   closed(): void;
@@ -55,6 +56,8 @@ export class PartitionRead {
   readonly takenAtMs: number;
   /** The read may lack writes that were acknowledged in these regions. */
   readonly unheardRegions: readonly string[];
+  /** Whether the replica has all writes of the earlier read. Undefined: there was none, or the replica no longer knows. */
+  readonly holdsSince: boolean | undefined;
   readonly #parts: ReadParts;
   #rest: Rest;
   #waiting: ((page: PartitionPage | Failure) => void) | undefined;
@@ -65,6 +68,7 @@ export class PartitionRead {
     this.isComplete = rest.kind === "all";
     this.takenAtMs = parts.takenAtMs;
     this.unheardRegions = parts.unheardRegions;
+    this.holdsSince = parts.holdsSince;
     this.#rest = rest;
     this.#parts = parts;
   }
@@ -140,7 +144,7 @@ export class PartitionRead {
 /** What its reader sees of a read. */
 export type PartitionReadHandle = Pick<
   PartitionRead,
-  "position" | "isComplete" | "takenAtMs" | "unheardRegions" | "next" | "close"
+  "position" | "isComplete" | "takenAtMs" | "unheardRegions" | "holdsSince" | "next" | "close"
 >;
 
 const CLOSED = failure("INTERNAL", "the read of the partition was closed by its reader");

@@ -115,7 +115,8 @@ export class PartitionReads {
           return opening.fail(IN_DOUBT);
         }
         const selection = new RowSelection(plan.bucket, plan.prefix);
-        const since = plan.since && record.clock.includes(openDots(plan.since)) ? plan.since : undefined;
+        const holdsSince = plan.since && snapshot.hasApplied(openDots(plan.since).dots);
+        const since = holdsSince === true ? plan.since : undefined;
         restOf(snapshot, since, selection, (rest) => {
           if (!this.#open.has(opening)) return snapshot.close();
           const read: PartitionRead = new PartitionRead(record.clock, rest, {
@@ -123,6 +124,7 @@ export class PartitionReads {
             selection,
             takenAtMs,
             unheardRegions,
+            holdsSince,
             // The replica finds the damage in its own row, and heals it.
             damaged: (rowKey) => replica.rows.readStored(rowKey),
             closed: () => this.#open.delete(read),

@@ -119,7 +119,7 @@ async function sendAll(
 }
 
 function headOf(
-  { isComplete, position, takenAtMs, unheardRegions }: PartitionReadHandle,
+  { holdsSince, isComplete, position, takenAtMs, unheardRegions }: PartitionReadHandle,
   partition: number,
   clusterId: string,
 ): Buffer {
@@ -129,6 +129,7 @@ function headOf(
     isComplete,
     takenAtMs,
     unheardRegions: [...unheardRegions],
+    ...(holdsSince === undefined ? {} : { holdsSince }),
   };
   return adminService.ReadPartition.responseSerialize(head);
 }

@@ -1167,6 +1167,13 @@ export const descriptor = `{
          }
         },
         "ReadPartitionResponse": {
+         "oneofs": {
+          "_holdsSince": {
+           "oneof": [
+            "holdsSince"
+           ]
+          }
+         },
          "fields": {
           "position": {
            "type": "bytes",
@@ -1197,6 +1204,13 @@ export const descriptor = `{
            "rule": "repeated",
            "type": "string",
            "id": 7
+          },
+          "holdsSince": {
+           "type": "bool",
+           "id": 8,
+           "options": {
+            "proto3_optional": true
+           }
           }
          }
         },

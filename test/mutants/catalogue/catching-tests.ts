@@ -36,6 +36,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "full-page-not-verified": { file: "test/unit/runtime/node/level/level-iterator.test.ts" },
   "stall-counts-as-usual": { file: "test/unit/replication/operations/live-load.test.ts" },
   "backup-of-what-is-under-way": { file: "test/unit/storage/group-commit.test.ts" },
+  "backup-trusts-a-closed-actor": { file: "test/unit/replication/backups/partition-reads.test.ts" },
   "lost-ids-stay-with-the-source": { file: "test/simulation/copied-logs.test.ts" },
   "gap-loses-no-ids": { file: "test/simulation/copied-logs.test.ts" },
   "unreadable-chunk-is-empty": { file: "test/simulation/copied-logs.test.ts" },

@@ -232,6 +232,18 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "backup-trusts-a-closed-actor",
+    rule: "backups",
+    why: "a clock that has closed an actor covers all its dots, so the replica has what an earlier backup has of it",
+    edits: [
+      {
+        file: "src/replication/backups/partition-reads.ts",
+        find: "snapshot.hasApplied(openDots(plan.since).dots)",
+        replace: "record.clock.includes(openDots(plan.since))",
+      },
+    ],
+  },
+  {
     name: "followed-replica-is-never-cut-off",
     rule: "20",
     why: "a replica that answers a watch hears of all writes",

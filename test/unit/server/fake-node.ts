@@ -127,6 +127,7 @@ export class FakeNode implements NodeApi {
       isComplete: true,
       takenAtMs: this.#wallMs,
       unheardRegions: [],
+      holdsSince: undefined,
     };
     done(
       this.failure ?? {

@@ -74,6 +74,31 @@ test("a backup says that it may lack writes once the clocks no longer tell wheth
   expect(linesOf(await series.next())).toEqual([expect.stringMatching(/b1 .* may have writes that/)]);
 });
 
+test("a backup names the earlier one if the writer of the lost writes was closed in between", async () => {
+  const series = new Series();
+  await series.next();
+  series.cluster.lose();
+  series.cluster.isWriterClosed = true;
+  const behind = await series.next();
+  expect(linesOf(behind)).toEqual([expect.stringMatching(/b1 .* has writes that/)]);
+  expect(forgottenParts(behind)).toBe(0);
+});
+
+test.each([
+  [["us"], false, [expect.stringMatching(/b1 .* may have writes that/)]],
+  [["us"], true, []],
+  [[], false, []],
+])(
+  "a backup doubts an earlier one only if that missed a region (%j), and the nodes cannot tell (they can: %s)",
+  async (unheardRegions, tellsWhatItHolds, lines) => {
+    const series = new Series();
+    series.cluster.unheardRegions = unheardRegions;
+    await series.next();
+    Object.assign(series.cluster, { hasForgotten: true, isWriterClosed: true, tellsWhatItHolds });
+    expect(linesOf(await series.next())).toEqual(lines);
+  },
+);
+
 test("a backup keeps the regions that were not heard, and the next one does not inherit them", async () => {
   const series = new Series();
   series.cluster.unheardRegions = ["us"];

@@ -44,6 +44,8 @@ export class FakeBackupCluster implements Client {
   hasForgotten = false;
   /** Its clocks have closed the writer, and no longer say how many writes that made. */
   isWriterClosed = false;
+  /** Its nodes can tell whether they have all writes of an earlier position. */
+  tellsWhatItHolds = true;
   /** Its replicas cannot ask these regions. */
   unheardRegions: readonly string[] = [];
   /** Called before each message of a read, each restore and each delete. */
@@ -99,6 +101,7 @@ export class FakeBackupCluster implements Client {
         isComplete,
         takenAtMs: this.nowMs,
         unheardRegions: this.unheardRegions,
+        holdsSince: since === undefined || !this.tellsWhatItHolds ? undefined : since <= writes.length,
       });
       const sent = attempt < this.failuresOfEach ? rows.slice(attempt * 5) : rows;
       for (let at = 0; at < sent.length; at += this.rowsOfMessage) {

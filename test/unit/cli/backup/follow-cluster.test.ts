@@ -448,3 +448,16 @@ test.each([
     expect(momentAt(backups, Date.parse(first)).moment.lacks).toBeUndefined();
   },
 );
+
+test("the follower names the moment whose writes are lost, although their writer was closed since", async () => {
+  const changing = new Changing();
+  const { troubles } = await changing.follow(newFolder(), (moments) => {
+    if (moments === 1) {
+      changing.cluster.lose();
+      changing.cluster.isWriterClosed = true;
+    }
+    return moments === 2;
+  });
+  const [first] = changing.states.keys();
+  expect(troubles).toEqual([expect.stringContaining(`the earlier moment ${first} has writes`)]);
+});

@@ -1,6 +1,6 @@
 /** When a node reads a partition for a backup, what it waits for, and what it sends. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { actorOf, type VersionVector } from "../../../../src/causality/index.js";
+import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { decodeRowKey, encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
@@ -444,4 +444,47 @@ it("a read names the regions in which too few replicas answered to know of all a
   expect(open(lab, 1).unheardRegions).toEqual(["us"]);
   lab.loses = (_message, from) => from === 5;
   expect(open(lab, 1).unheardRegions).toEqual(["ap", "us"]);
+});
+
+describe("a read since a position whose writer has been closed", () => {
+  const WRITER = actorOf(9, 1);
+
+  /** The earlier read has `seen` writes of the writer, and the replica has `held` of them. */
+  function readSince(seen: number, held: number, state: "closed" | "forgotten" | "unknown") {
+    const lab = new Lab({ eu: 1 });
+    put(lab, 1, "a", "1");
+    const since = open(lab, 1).position.copy();
+    since.raise(WRITER, seen);
+    const { replica } = lab.node(1);
+    replica.adopt(VersionVector.from([[WRITER, held]]), undefined);
+    replica.closeActors(9, 1);
+    if (state === "forgotten") replica.forgetActors(9, 1);
+    lab.runFor(100);
+    if (state === "unknown") replica.forgotten.markUnknown(replica.durableClock);
+    const { holdsSince, isComplete } = open(lab, 1, { ...ALL, since });
+    return { holdsSince, isComplete };
+  }
+
+  it.each([
+    [2, "closed"],
+    [0, "closed"],
+    [2, "forgotten"],
+  ] as const)("has all rows if only %i of 3 writes are left, and the writer is %s", (held, state) => {
+    expect(readSince(3, held, state)).toEqual({ isComplete: true, holdsSince: false });
+  });
+
+  it.each(["closed", "forgotten"] as const)(
+    "has only changes if none is lost, and the writer is %s",
+    (state) => {
+      expect(readSince(3, 3, state)).toEqual({ isComplete: false, holdsSince: true });
+    },
+  );
+
+  it("has all rows, and has lost none, if later writes are forgotten", () => {
+    expect(readSince(3, 4, "forgotten")).toEqual({ isComplete: true, holdsSince: true });
+  });
+
+  it("has all rows if the node no longer knows how many writes were left", () => {
+    expect(readSince(3, 0, "unknown")).toEqual({ isComplete: true, holdsSince: undefined });
+  });
 });

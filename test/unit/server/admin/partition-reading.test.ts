@@ -61,6 +61,7 @@ class Reading {
       isComplete: true,
       takenAtMs: 1,
       unheardRegions: [],
+      holdsSince: undefined,
       next,
       close: this.close,
     };

@@ -30,6 +30,12 @@ export interface ReadPartitionResponse {
    * A node of an earlier version names none.
    */
   'unheardRegions'?: (string)[];
+  /**
+   * Of the first message: whether the replica has all writes that `since` covers. It is missing without `since`, if the replica no
+   * longer knows, and from a node of an earlier version.
+   */
+  'holdsSince'?: (boolean);
+  '_holdsSince'?: "holdsSince";
 }
 
 /**
@@ -59,4 +65,10 @@ export interface ReadPartitionResponse__Output {
    * A node of an earlier version names none.
    */
   'unheardRegions': (string)[];
+  /**
+   * Of the first message: whether the replica has all writes that `since` covers. It is missing without `since`, if the replica no
+   * longer knows, and from a node of an earlier version.
+   */
+  'holdsSince'?: (boolean);
+  '_holdsSince'?: "holdsSince";
 }
