@@ -7,7 +7,7 @@ import * as z from "zod";
 import type { BackupClient, RowRefusal, RowToRestore } from "../../client/backup.js";
 import { failed } from "../failure.js";
 import type { BackupSource, BackupTarget } from "./backup-files.js";
-import { BackupSeal } from "./backup-seal.js";
+import { BackupSeal, peekDocument } from "./backup-seal.js";
 import {
   bytesOf,
   damageFailure,
@@ -126,6 +126,17 @@ interface Run {
   readonly isResumed: boolean;
   readonly lines: readonly StepLine[];
   readonly log: ProgressLog;
+}
+
+/** The moment of an interrupted restore, and the id of the backup that has it. Undefined: there is none, or it chose no moment. */
+export async function notedMoment({
+  files,
+  name,
+}: RestoreOptions["progress"]): Promise<{ readonly atMs: number; readonly id: string } | undefined> {
+  const [first = ""] = (await readLog(files, name)) ?? [];
+  const [moment = "", id] = HeadLine.safeParse(peekDocument(first)).data?.backups ?? [];
+  const atMs = /^at (\d+)$/.exec(moment)?.[1];
+  return atMs === undefined || id === undefined ? undefined : { atMs: Number(atMs), id };
 }
 
 async function beginOrGoOn(options: RestoreOptions): Promise<Run> {

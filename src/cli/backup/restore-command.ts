@@ -25,7 +25,7 @@ import { isGeneration } from "./followed-folder.js";
 import { readKeyFile } from "./key-file.js";
 import { type LongRun, runLong } from "./long-run.js";
 import { type FoundMoment, momentAt, momentsOf } from "./moments.js";
-import { type RestoreOutcome, restoreBackup } from "./restore-backup.js";
+import { notedMoment, type RestoreOptions, type RestoreOutcome, restoreBackup } from "./restore-backup.js";
 import {
   type InPlaceOptions,
   type InPlaceOutcome,
@@ -123,7 +123,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
     const outcome = await runLong(options.dryRun !== true, async (run) => {
       const source = new BackupFolder(unpacked ?? folder);
       if (unpacked !== undefined) await unpackBackup(process.stdin, source);
-      found = await momentIn(source, options.at);
+      found = await momentIn(source, options, progress);
       const newest = found === undefined ? source : new BackupFolder(found.folder);
       const chain = await openChain(newest, key, options.base ?? []);
       const momentMs = found && Date.parse(found.moment.at);
@@ -131,7 +131,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
       const at = found?.moment.at ?? last?.at ?? "";
       const moment = momentText(at, options.at);
       if (found !== undefined || options.inPlace === true) {
-        const again = options.at === undefined && found !== undefined;
+        const again = options.inPlace === true && options.at === undefined && found !== undefined;
         const advice = again ? ` To go on after an interruption, add --at ${at}` : "";
         const does = options.dryRun === true ? "Compares the cluster with" : "Restores";
         process.stderr.write(`${does} ${moment}.${advice}\n`);
@@ -243,9 +243,18 @@ async function confirmedInPlace(
 }
 
 /** Undefined: the backup as a whole is asked for. */
-async function momentIn(source: BackupFolder, atMs: number | undefined): Promise<FoundMoment | undefined> {
+async function momentIn(
+  source: BackupFolder,
+  { at, inPlace = false }: RestoreFlags,
+  progress: RestoreOptions["progress"],
+): Promise<FoundMoment | undefined> {
   const isFollowed = (await source.names()).some(isGeneration);
-  return atMs === undefined && !isFollowed ? undefined : momentAt(await datedBackupsIn(source.path), atMs);
+  if (at === undefined && !isFollowed) return undefined;
+  const backups = await datedBackupsIn(source.path);
+  // An interrupted restore goes on at its own moment, which is no longer the last one.
+  const noted = at === undefined && !inPlace ? await notedMoment(progress) : undefined;
+  const begun = backups.filter(({ manifest }) => manifest.id === noted?.id);
+  return begun.length > 0 ? momentAt(begun, noted?.atMs) : momentAt(backups, at);
 }
 
 function summarize(outcome: RestoreOutcome, tookMs: number, at: string | undefined, isJson: boolean): void {
