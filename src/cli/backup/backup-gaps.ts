@@ -95,7 +95,8 @@ export function lackLines(moment: BackupMoment | undefined, path: string): reado
     const advice = isFollowed
       ? `Restore them with --at ${at}, or copy the folder, before --keep is over`
       : "Keep that backup, and restore them from it";
-    return `the earlier ${name} ${isUnsure ? "may have" : "has"} writes that this one lacks: the replicas that were read afterwards were behind it, as after the loss of a region. ${advice}`;
+    const end = isFollowed ? "--keep is over and the backup is renewed" : "you take a backup without --since";
+    return `the earlier ${name} ${isUnsure ? "may have" : "has"} writes that this one lacks: the replicas that were read afterwards were behind it, as after the loss of a region. ${advice}. Restored writes are new ones, so this warning stays until ${end}`;
   });
 }
 

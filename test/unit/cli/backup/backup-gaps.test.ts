@@ -115,3 +115,13 @@ test("a restore learns which regions are not heard, and does without a node that
   expect(await unheardNow(async () => ({ regions }))).toEqual(["us"]);
   expect(await unheardNow(() => Promise.reject(AtollError.invalid("method", "unknown")))).toEqual([]);
 });
+
+test.each([
+  ["backups/new", "until you take a backup without --since"],
+  ["live/from-20260101T000000000Z/whole", "until --keep is over and the backup is renewed"],
+])("the warning for %s says that restoring the writes does not end it", (path, end) => {
+  const at = "2026-01-01T00:00:01.000Z";
+  expect(lackLines({ startedAt: at, at, lacks: [{ at, folder: "../b1" }] }, path)).toEqual([
+    expect.stringContaining(`Restored writes are new ones, so this warning stays ${end}`),
+  ]);
+});
