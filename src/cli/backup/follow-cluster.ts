@@ -16,7 +16,14 @@ import { setTimeout as pause } from "node:timers/promises";
 import { AtollError } from "../../client/index.js";
 import { failureOf } from "../client-session.js";
 import { CommandFailure, failed } from "../failure.js";
-import { type EarlierBackup, forgottenParts, lackLines, withoutLacksBefore } from "./backup-gaps.js";
+import {
+  type EarlierBackup,
+  forgottenParts,
+  lackLines,
+  unheardIn,
+  unheardText,
+  withoutLacksBefore,
+} from "./backup-gaps.js";
 import { BackupSeal, keyIdOf } from "./backup-seal.js";
 import { ChainUpkeep } from "./chain-upkeep.js";
 import { type BackupBase, type CreateOptions, createBackup } from "./create-backup.js";
@@ -100,6 +107,8 @@ class Follower {
   #trouble: string | undefined;
   /** What was said of the writes that the last moment lacks. */
   #lacks: readonly string[] = [];
+  /** The regions that the last moment did not hear. */
+  #unheard: readonly string[] = [];
   /** Of a chore. */
   #untidy: string | undefined;
 
@@ -239,6 +248,7 @@ class Follower {
         this.#options.onTrouble(`the backup is current again${but}`);
         this.#trouble = undefined;
       }
+      this.#tellUnheard(unheardIn(manifest));
       const rows = manifest.buckets.reduce((sum, count) => sum + count.rows, 0);
       if (moment !== undefined) this.#options.onMoment(moment, rows);
     } catch (thrown) {
@@ -247,6 +257,16 @@ class Follower {
       if (trouble === undefined) throw thrown;
       this.#tell(`the backup falls behind: ${trouble}`);
     }
+  }
+
+  #tellUnheard(regions: readonly string[]): void {
+    if (regions.join() === this.#unheard.join()) return;
+    this.#unheard = regions;
+    this.#options.onTrouble(
+      regions.length === 0
+        ? "all regions are heard again"
+        : `${unheardText(regions)}, so moments may lack writes that were acknowledged there`,
+    );
   }
 
   /** @param reason the same trouble may come with other numbers */

@@ -461,3 +461,15 @@ test("the follower names the moment whose writes are lost, although their writer
   const [first] = changing.states.keys();
   expect(troubles).toEqual([expect.stringContaining(`the earlier moment ${first} has writes`)]);
 });
+
+test("the follower names a region once that is not heard, and says when it is heard again", async () => {
+  const changing = new Changing();
+  const { troubles } = await changing.follow(newFolder(), (moments) => {
+    changing.cluster.unheardRegions = moments < 3 ? ["us"] : [];
+    return moments === 5;
+  });
+  expect(troubles).toEqual([
+    "region us was not heard, so moments may lack writes that were acknowledged there",
+    "all regions are heard again",
+  ]);
+});
