@@ -53,3 +53,33 @@ test("an interrupted restore goes on at its moment, although the backup has late
   session.cluster = new FakeBackupCluster("newer");
   expect((await session.run("restore", live)).stderr).toBe(`Restores ${later}.\n`);
 });
+
+test.each(["--yes", "--dry-run"])("--in-place %s exits with 4 while a region is not heard", async (flag) => {
+  const session = new FakeSession();
+  const live = session.path("live");
+  session.cluster.write(register("a", "1"));
+  const at = await takeMoment(session.cluster, live);
+  session.cluster.write(register("a", "2"));
+  session.cluster.unheardRegions = ["us"];
+  const { code, stderr, stdout } = await session.run("restore", live, "--in-place", flag, "--json");
+  expect([code, JSON.parse(stdout)]).toMatchObject([4, { restored: 1, unheardRegions: ["us"] }]);
+  expect(stderr).toContain(
+    `To go on after an interruption, add --at ${at}\nincomplete: region us was not heard`,
+  );
+  session.cluster.unheardRegions = [];
+  expect((await session.run("restore", live, "--in-place", flag)).code).toBe(0);
+});
+
+test("a restore warns of writes that its backup lacks and of an unheard region, and exits with 0", async () => {
+  const session = new FakeSession();
+  const [sun, mon] = [session.path("sun"), session.path("mon")];
+  session.cluster.write(register("a", "1"));
+  await session.run("backup", "create", sun);
+  session.cluster.lose();
+  await session.run("backup", "create", mon, "--since", sun);
+  session.cluster.unheardRegions = ["us"];
+  const { code, stderr } = await session.run("restore", mon);
+  expect(code).toBe(0);
+  expect(stderr).toContain(`warning: the earlier backup ${sun} (`);
+  expect(stderr).toContain("warning: region us was not heard, so the buckets may hold keys");
+});
