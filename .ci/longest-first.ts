@@ -36,7 +36,7 @@ const LONGEST = [
   "test/e2e/backup-follow.test.ts",
   "test/simulation/runs.test.ts",
   "test/unit/crdt/history.test.ts",
-  "test/unit/cli/backup/follow-cluster.test.ts",
+  "test/unit/cli/backup/taking/follow-cluster.test.ts",
   "test/simulation/hints.test.ts",
   "test/unit/cluster/move-data.test.ts",
   "test/simulation/log-trimming.test.ts",

@@ -102,7 +102,7 @@ const VERBS: readonly Verb[] = [
   {
     name: "restore",
     summary: "put a backup, or a part of it, into a cluster",
-    load: async () => (await import("./backup/restore-command.js")).restoreCommand(),
+    load: async () => (await import("./backup/restoring/restore-command.js")).restoreCommand(),
   },
   {
     name: "certs",

@@ -11,23 +11,23 @@ import { withBackupClient } from "../client-session.js";
 import { EXIT, failed, printDocument, usageError } from "../failure.js";
 import { packageVersion } from "../package-version.js";
 import { counted, duration, sizeText } from "../table.js";
-import { BackupFolder } from "./backup-files.js";
 import { forgottenParts, lackLines, unheardIn, unheardText } from "./backup-gaps.js";
-import { backupsIn, type ListedBackup } from "./backup-listing.js";
 import { backupLines, listLines, momentLine, summaryOf } from "./backup-text.js";
-import { type BackupBase, createBackup } from "./create-backup.js";
+import { BackupFolder } from "./format/backup-files.js";
+import { backupsIn, type ListedBackup } from "./format/backup-listing.js";
+import { newKeyText, readKeyFile } from "./format/key-file.js";
+import { openBackup, type Selection } from "./format/manifest.js";
+import { momentsOf, rangeOf } from "./format/moments.js";
+import { TarTarget } from "./format/tar-stream.js";
+import { runLong } from "./long-run.js";
+import { type BackupBase, createBackup } from "./taking/create-backup.js";
 import {
   addFollowOptions,
   FOLLOW_HELP,
   type FollowFlags,
   follow,
   refuseFollowFlags,
-} from "./follow-command.js";
-import { newKeyText, readKeyFile } from "./key-file.js";
-import { runLong } from "./long-run.js";
-import { openBackup, type Selection } from "./manifest.js";
-import { momentsOf, rangeOf } from "./moments.js";
-import { TarTarget } from "./tar-stream.js";
+} from "./taking/follow-command.js";
 import { verifyBackups } from "./verify-backups.js";
 
 export const KEY_FILE = new Option(

@@ -8,9 +8,9 @@ import type { BackupClient, PartitionMoment, PartitionSink } from "../../client/
 import { AtollError } from "../../client/index.js";
 import { CLUSTER_MARK_BYTES, CodecError, decodeWatch } from "../../codec/index.js";
 import { CommandFailure } from "../failure.js";
-import { isGeneration } from "./followed-folder.js";
-import { type BackupMoment, type Manifest, type Part, partOf, type SafeLine } from "./manifest.js";
-import { momentsOf } from "./moments.js";
+import { isGeneration } from "./format/followed-folder.js";
+import { type BackupMoment, type Manifest, type Part, partOf, type SafeLine } from "./format/manifest.js";
+import { momentsOf } from "./format/moments.js";
 
 /** The backup that a new one is compared with. */
 export interface EarlierBackup {

@@ -1,8 +1,8 @@
 /** Shows backups to people. */
 import { counted, duration, fieldLines, sizeText, tableLines, wholeNumber } from "../table.js";
-import { type ListedBackup, strangerIn } from "./backup-listing.js";
-import type { Manifest, Selection } from "./manifest.js";
-import type { MomentRange } from "./moments.js";
+import { type ListedBackup, strangerIn } from "./format/backup-listing.js";
+import type { Manifest, Selection } from "./format/manifest.js";
+import type { MomentRange } from "./format/moments.js";
 
 /** All rows of a backup, and the bytes of its segments. */
 export function summaryOf({ buckets, segments }: Pick<Manifest, "buckets" | "segments">): {

@@ -1,12 +1,12 @@
 /** Reads all files of a backup, or of several, and names those that are missing or damaged. */
 import { join, relative } from "node:path";
-import { missingBase } from "./backup-chain.js";
-import { BackupFolder } from "./backup-files.js";
-import { backupsIn } from "./backup-listing.js";
 import { summaryOf } from "./backup-text.js";
+import { missingBase } from "./format/backup-chain.js";
+import { BackupFolder } from "./format/backup-files.js";
+import { backupsIn } from "./format/backup-listing.js";
+import { MANIFEST, type Manifest, type OpenBackup, openBackup } from "./format/manifest.js";
+import { contentFault } from "./format/segment-reading.js";
 import type { LongRun } from "./long-run.js";
-import { MANIFEST, type Manifest, type OpenBackup, openBackup } from "./manifest.js";
-import { contentFault } from "./segment-reading.js";
 
 interface Verified {
   /** Of the last backup. */

@@ -2,11 +2,16 @@
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { describe, expect, test } from "vitest";
-import { type CreateOptions, createBackup } from "../../../../src/cli/backup/create-backup.js";
-import { type OpenBackup, openBackup, PROGRESS, sealFor } from "../../../../src/cli/backup/manifest.js";
-import { type RestoreOptions, restoreBackup } from "../../../../src/cli/backup/restore-backup.js";
-import { RowSelection } from "../../../../src/cli/backup/row-selection.js";
-import { checkSegment, DamagedSegment } from "../../../../src/cli/backup/segment-reading.js";
+import {
+  type OpenBackup,
+  openBackup,
+  PROGRESS,
+  sealFor,
+} from "../../../../src/cli/backup/format/manifest.js";
+import { checkSegment, DamagedSegment } from "../../../../src/cli/backup/format/segment-reading.js";
+import { type RestoreOptions, restoreBackup } from "../../../../src/cli/backup/restoring/restore-backup.js";
+import { RowSelection } from "../../../../src/cli/backup/restoring/row-selection.js";
+import { type CreateOptions, createBackup } from "../../../../src/cli/backup/taking/create-backup.js";
 import { AtollError } from "../../../../src/client/index.js";
 import { counter, deleted, FakeBackupCluster, member, register } from "./fake-backup-cluster.js";
 import { MemoryFiles } from "./memory-files.js";

@@ -1,8 +1,8 @@
 /** What `backup list` says of a folder with several backups. */
 import { expect, it } from "vitest";
-import type { ListedBackup } from "../../../../src/cli/backup/backup-listing.js";
 import { listLines, momentLine } from "../../../../src/cli/backup/backup-text.js";
-import type { Selection } from "../../../../src/cli/backup/manifest.js";
+import type { ListedBackup } from "../../../../src/cli/backup/format/backup-listing.js";
+import type { Selection } from "../../../../src/cli/backup/format/manifest.js";
 
 const AT = "2026-12-20T14:02:30.000Z";
 const ALL = { bucket: null, prefix: null };

@@ -1,6 +1,6 @@
 /** A cluster in memory, as backups see one: rows by partition, with all that was written since the beginning. */
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
-import { addressOf } from "../../../../src/cli/backup/key-states.js";
+import { addressOf } from "../../../../src/cli/backup/restoring/key-states.js";
 import {
   type AddressedKey,
   type BackupClient,

@@ -1,5 +1,5 @@
 /** A folder in memory: it can be full, and its files can be damaged. */
-import type { BackupSource, BackupTarget } from "../../../../src/cli/backup/backup-files.js";
+import type { BackupSource, BackupTarget } from "../../../../src/cli/backup/format/backup-files.js";
 
 export class MemoryFiles implements BackupSource, BackupTarget {
   readonly path: string;

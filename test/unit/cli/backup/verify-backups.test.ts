@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync, w
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { BackupFolder } from "../../../../src/cli/backup/backup-files.js";
-import { datedBackupsIn } from "../../../../src/cli/backup/backup-listing.js";
-import { type BackupBase, createBackup } from "../../../../src/cli/backup/create-backup.js";
+import { BackupFolder } from "../../../../src/cli/backup/format/backup-files.js";
+import { datedBackupsIn } from "../../../../src/cli/backup/format/backup-listing.js";
+import { type BackupBase, createBackup } from "../../../../src/cli/backup/taking/create-backup.js";
 import { verifyBackups } from "../../../../src/cli/backup/verify-backups.js";
 import { FakeBackupCluster, register } from "./fake-backup-cluster.js";
 

@@ -1,0 +1,18 @@
+/** Says what a restore is about to do, before it changes anything. */
+import { counted, duration, wholeNumber } from "../../table.js";
+import type { InPlaceOutcome } from "./restore-in-place.js";
+
+/** @param askedMs the time in `--at`: the moment may be long before it, if nobody made backups then */
+export function momentText(at: string, askedMs: number | undefined): string {
+  if (askedMs === undefined) return at;
+  return `${at}, ${duration(askedMs - Date.parse(at))} before the time that you named`;
+}
+
+/** @param moment as `momentText` has it */
+export function questionText(
+  { deleted, restored }: Pick<InPlaceOutcome, "deleted" | "restored">,
+  moment: string,
+): string {
+  const who = `${counted(restored, "key")} ${restored === 1 ? "gets the state back that it" : "get the state back that they"} had`;
+  return `${who} at ${moment}, and ${wholeNumber(deleted)} ${deleted === 1 ? "is" : "are"} deleted. What they hold now is lost. Type yes to go on: `;
+}

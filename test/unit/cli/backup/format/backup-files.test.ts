@@ -1,0 +1,104 @@
+/** Backups in real folders and streams, and their key files. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { PassThrough, Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import { BackupFolder } from "../../../../../src/cli/backup/format/backup-files.js";
+import { newKeyText, readKeyFile } from "../../../../../src/cli/backup/format/key-file.js";
+import { TarTarget, unpackBackup } from "../../../../../src/cli/backup/format/tar-stream.js";
+import { MemoryFiles } from "../memory-files.js";
+
+function folder(): string {
+  const path = mkdtempSync(join(tmpdir(), "atoll-test-"));
+  onTestFinished(() => rmSync(path, { recursive: true, force: true }));
+  return path;
+}
+
+test("a folder keeps files, lines and their sizes, and has no file that is unfinished", async () => {
+  const files = new BackupFolder(join(folder(), "new"));
+  expect(await files.names()).toEqual([]);
+  await files.write("one", [Buffer.from("a"), Buffer.from("bc")]);
+  await files.append("lines", "first\n");
+  await files.append("lines", "second\n");
+  expect((await files.names()).toSorted()).toEqual(["lines", "one"]);
+  expect((await files.read("one"))?.toString()).toBe("abc");
+  expect(await files.size("lines")).toBe(13);
+  await files.remove("one");
+  await files.remove("one");
+  expect(await files.read("one")).toBeUndefined();
+  expect(await files.size("one")).toBeUndefined();
+});
+
+test("a file is no folder, and is called what it is", async () => {
+  const file = join(folder(), "file");
+  writeFileSync(file, "");
+  const files = new BackupFolder(file);
+  await expect(files.names()).rejects.toThrow(`${file} is a file`);
+  await expect(files.read("manifest.json")).rejects.toThrow(`${file} is a file`);
+});
+
+async function packed(files: Readonly<Record<string, Buffer>>): Promise<Buffer> {
+  const output = new PassThrough();
+  const sent = buffer(output);
+  const target = new TarTarget(output);
+  await Promise.all(Object.entries(files).map(([name, file]) => target.write(name, [file])));
+  await target.end();
+  output.end();
+  return await sent;
+}
+
+const FILES = {
+  "segment-00001.atoll": Buffer.alloc(3 * 2 ** 20, 7),
+  "segment-00002.atoll": Buffer.from("x"),
+  "manifest.json": Buffer.from("{}"),
+};
+
+test("a stream brings the same files", async () => {
+  const target = new MemoryFiles();
+  await unpackBackup(Readable.from([await packed(FILES)]), target);
+  expect([...target.files.keys()]).toEqual(Object.keys(FILES));
+  for (const [name, file] of Object.entries(FILES)) expect(target.files.get(name)?.equals(file)).toBe(true);
+});
+
+test.each([
+  ["is cut off", async () => (await packed(FILES)).subarray(0, 2 ** 20)],
+  ["lacks its manifest", () => packed({ "segment-00001.atoll": Buffer.from("x") })],
+  ["is no tar", async () => Buffer.alloc(2_000, "no tar ")],
+  ["is empty", async () => Buffer.alloc(0)],
+])("a stream that %s is refused", async (_fault, bytes) => {
+  const unpacking = unpackBackup(Readable.from([await bytes()]), new MemoryFiles());
+  await expect(unpacking).rejects.toThrow("stdin is no whole backup");
+});
+
+test("a reader that goes away ends the stream", async () => {
+  const output = new PassThrough();
+  const target = new TarTarget(output);
+  output.on("error", () => {});
+  output.destroy(new Error("gone"));
+  await new Promise((resolve) => output.once("close", resolve));
+  const writing = async (): Promise<void> => {
+    for (let number = 0; number < 8; number += 1)
+      await target.write(`segment-${number}.atoll`, [Buffer.alloc(2 ** 22)]);
+    await target.end();
+  };
+  await expect(writing()).rejects.toThrow();
+});
+
+test("a key is read in hex and in base64, and nothing else is a key", async () => {
+  const file = join(folder(), "key");
+  const text = newKeyText();
+  writeFileSync(file, text);
+  const key = await readKeyFile(file);
+  expect(key.toString("hex")).toBe(text.trim());
+  for (const encoding of ["base64", "base64url"] as const) {
+    writeFileSync(file, `${key.toString(encoding)}\n`);
+    expect(await readKeyFile(file)).toEqual(key);
+  }
+  for (const wrong of ["", "secret", text.slice(2), key.subarray(1).toString("base64")]) {
+    writeFileSync(file, wrong);
+    await expect(readKeyFile(file)).rejects.toThrow("holds no key");
+  }
+  await expect(readKeyFile(`${file}.none`)).rejects.toThrow("cannot read it");
+});

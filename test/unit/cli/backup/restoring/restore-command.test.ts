@@ -1,0 +1,85 @@
+/** Which moment `atoll restore` chooses, what it says, and how it exits. */
+import { expect, test } from "vitest";
+import { followCluster } from "../../../../../src/cli/backup/taking/follow-cluster.js";
+import { AtollError } from "../../../../../src/client/index.js";
+import { FakeBackupCluster, register } from "../fake-backup-cluster.js";
+import { FakeSession } from "../fake-session.js";
+
+/** Adds one moment to a backup that is kept current, and returns its time. */
+async function takeMoment(client: FakeBackupCluster, folder: string): Promise<string> {
+  const end = new AbortController();
+  client.nowMs += 1_000;
+  const { last } = await followCluster({
+    client,
+    folder,
+    version: "1.2.3",
+    selection: { bucket: null, prefix: null },
+    key: undefined,
+    everyMs: 1,
+    keepMs: 1_000_000,
+    renewMs: 1_000_000,
+    timeoutMs: 1_000,
+    signal: end.signal,
+    onProgress: () => {},
+    onMoment: () => end.abort(),
+    onTrouble: () => {},
+  });
+  return last?.at ?? "";
+}
+
+test("an interrupted restore goes on at its moment, although the backup has later ones by now", async () => {
+  const session = new FakeSession();
+  const [old, live] = [session.cluster, session.path("live")];
+  old.write(register("a", "1"), register("b", "1"));
+  const [at, rows] = [await takeMoment(old, live), old.rows()];
+  session.cluster = new FakeBackupCluster("new");
+  let requests = 0;
+  session.cluster.before = () => {
+    if (++requests === 2) throw AtollError.invalid("row", "the cluster fails");
+  };
+  expect((await session.run("restore", live)).stderr).toContain("the cluster fails");
+  old.write(register("a", "2"), register("c", "2"));
+  const later = await takeMoment(old, live);
+
+  for (const other of [
+    ["--at", later],
+    ["--bucket", "people"],
+  ])
+    expect((await session.run("restore", live, ...other)).stderr).toContain("is of another restore");
+  const { code, stderr } = await session.run("restore", live);
+  expect(stderr).toContain(`Restores ${at}.\nGoes on with the restore`);
+  expect([code, session.cluster.rows()]).toEqual([0, rows]);
+
+  session.cluster = new FakeBackupCluster("newer");
+  expect((await session.run("restore", live)).stderr).toBe(`Restores ${later}.\n`);
+});
+
+test.each(["--yes", "--dry-run"])("--in-place %s exits with 4 while a region is not heard", async (flag) => {
+  const session = new FakeSession();
+  const live = session.path("live");
+  session.cluster.write(register("a", "1"));
+  const at = await takeMoment(session.cluster, live);
+  session.cluster.write(register("a", "2"));
+  session.cluster.unheardRegions = ["us"];
+  const { code, stderr, stdout } = await session.run("restore", live, "--in-place", flag, "--json");
+  expect([code, JSON.parse(stdout)]).toMatchObject([4, { restored: 1, unheardRegions: ["us"] }]);
+  expect(stderr).toContain(
+    `To go on after an interruption, add --at ${at}\nincomplete: region us was not heard`,
+  );
+  session.cluster.unheardRegions = [];
+  expect((await session.run("restore", live, "--in-place", flag)).code).toBe(0);
+});
+
+test("a restore warns of writes that its backup lacks and of an unheard region, and exits with 0", async () => {
+  const session = new FakeSession();
+  const [sun, mon] = [session.path("sun"), session.path("mon")];
+  session.cluster.write(register("a", "1"));
+  await session.run("backup", "create", sun);
+  session.cluster.lose();
+  await session.run("backup", "create", mon, "--since", sun);
+  session.cluster.unheardRegions = ["us"];
+  const { code, stderr } = await session.run("restore", mon);
+  expect(code).toBe(0);
+  expect(stderr).toContain(`warning: the earlier backup ${sun} (`);
+  expect(stderr).toContain("warning: region us was not heard, so the buckets may hold keys");
+});

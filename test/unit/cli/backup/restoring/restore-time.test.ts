@@ -1,0 +1,44 @@
+import { InvalidArgumentError } from "commander";
+import { expect, test } from "vitest";
+import { parseRestoreTime } from "../../../../../src/cli/backup/restoring/restore-time.js";
+
+/** In the time zone of this machine, whatever that is. */
+const NOW_MS = new Date(2026, 11, 20, 14, 5, 30).getTime();
+
+test.each([
+  ["2026-12-20T14:02:30Z", Date.UTC(2026, 11, 20, 14, 2, 30)],
+  ["2026-12-20T14:02:30.250+02:00", Date.UTC(2026, 11, 20, 12, 2, 30, 250)],
+  ["2026-12-20 14:02", new Date(2026, 11, 20, 14, 2).getTime()],
+  ["2026-02-28T23:59:59", new Date(2026, 1, 28, 23, 59, 59).getTime()],
+  ["2024-02-29 00:00", new Date(2024, 1, 29).getTime()],
+  ["14:02", new Date(2026, 11, 20, 14, 2).getTime()],
+  ["9:30:07", new Date(2026, 11, 20, 9, 30, 7).getTime()],
+  // It was yesterday.
+  ["14:06", new Date(2026, 11, 19, 14, 6).getTime()],
+])("%s is a time", (text, atMs) => {
+  // Far enough from any time zone.
+  const nowMs = text.length > 8 ? NOW_MS + 86_400_000 : NOW_MS;
+  expect(parseRestoreTime(text, nowMs)).toBe(atMs);
+});
+
+test.each([
+  "yesterday",
+  "",
+  "now",
+  "14",
+  "24:00",
+  "14:60",
+  "2026-12-20",
+  "2026-02-29 10:00",
+  "2026-13-01 10:00",
+  "2026-12-20 25:00",
+  "1766239350",
+  "2026-12-20T14:02:30Zulu",
+])("%j is none, and the error names the forms", (text) => {
+  expect(() => parseRestoreTime(text, NOW_MS)).toThrow(InvalidArgumentError);
+  expect(() => parseRestoreTime(text, NOW_MS)).toThrow("Use a time like 14:02, ");
+});
+
+test("a time to come is refused", () => {
+  expect(() => parseRestoreTime("2027-01-01 00:00", NOW_MS)).toThrow("That is to come");
+});
