@@ -5,11 +5,13 @@
 import { type Actor, type Dot, VersionVector } from "../causality/index.js";
 import { type CodedCells, type PartitionRecord, sealRecord, writePartition } from "../codec/index.js";
 import {
+  forgottenKey,
   newDoubt,
   PartitionReplica,
   PartitionSketch,
   type SketchItems,
   type StoredLog,
+  type StoredReplica,
 } from "../replica/index.js";
 import { catchUpKey, sealCopy } from "../replication/index.js";
 import { logRanges, markedRowRanges, partitionKey, sketchKey } from "../storage/index.js";
@@ -66,13 +68,13 @@ export class HeldPartitions {
   }
 
   /** Opens a partition with what the store has of it. */
-  open(partition: number, record: PartitionRecord, cells: CodedCells | "empty" | undefined): void {
+  open(partition: number, record: StoredReplica, cells: CodedCells | "empty" | undefined): void {
     this.#open(partition, record, cells, this.#logs?.take(partition));
   }
 
   #open(
     partition: number,
-    record: PartitionRecord,
+    record: StoredReplica,
     cells: CodedCells | "empty" | undefined,
     log: StoredLog | undefined,
   ): void {
@@ -125,7 +127,7 @@ export class HeldPartitions {
 
   #build(
     partition: number,
-    record: PartitionRecord,
+    record: StoredReplica,
     cells: CodedCells | "empty" | undefined,
     log?: StoredLog,
   ): PartitionReplica {
@@ -172,6 +174,7 @@ export class HeldPartitions {
     this.#emptying.add(partition);
     commit.put(partitionKey(partition), undefined);
     commit.put(sketchKey(partition), undefined);
+    commit.put(forgottenKey(partition), undefined);
     commit.put(catchUpKey(partition), sealCopy(partition));
     replica.copy.discard(() => {
       commit.put(catchUpKey(partition), undefined);

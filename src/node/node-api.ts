@@ -337,7 +337,7 @@ export interface NodeApi {
    */
   readPartition(plan: PartitionReadPlan, done: (read: PartitionReadHandle | Failure) => void): void;
   /**
-   * What of these dots of a partition some replica may still lack, or all have lost, as far as this node knows: the token of a session that has
+   * What of these dots of a partition some replica may still lack, or all may have lost, as far as this node knows: the token of a session that has
    * seen them has to name only those.
    */
   unstable(partition: number, dots: VersionVector): VersionVector;

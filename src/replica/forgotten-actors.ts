@@ -2,21 +2,55 @@
  * The last counter in this replica's log of each actor that was closed and forgotten. A watch position from before then
  * names no closed member, and it lacks nothing if it covers these counters. Without them, a watch that was disconnected
  * for a moment would have to begin anew whenever a node restarts, and a session that saw one of these dots would take it
- * for lost. They are kept in memory only, since the start of this process, and a copy of the partition takes them along.
+ * for lost. They have a record of their own, which earlier versions pass over, and a copy of the partition takes them along.
  */
 import { type Actor, actorIncarnation, actorMember, VersionVector } from "../causality/index.js";
+import { openRecord, readVector, sealRecord, writeVector } from "../codec/index.js";
+import { metaKey, type StoreKey } from "../storage/index.js";
 
 /** The most actors that are kept. Beyond it the oldest go, and a watch that needs them has to begin anew. */
 const ACTORS_MAX = 64;
 
+export interface StoredForgotten {
+  /** What the floor had closed when the record was written. An earlier version may have forgotten more since, and noted nothing. */
+  readonly closed: VersionVector;
+  /** See `toVector`. */
+  readonly known: VersionVector;
+}
+
+export function forgottenKey(partition: number): StoreKey {
+  return metaKey(`forgotten/${partition}`);
+}
+
+/** Throws `RecordDamagedError`. */
+export function openForgotten(partition: number, record: Buffer): StoredForgotten {
+  return openRecord(forgottenKey(partition), record, (reader) => ({
+    closed: readVector(reader),
+    known: readVector(reader),
+  }));
+}
+
 export class ForgottenActors {
-  /** The closed members whose last counters were forgotten before this process began, or are not known here. */
+  /** The closed members whose last counters are not known here. */
   readonly #unknown = new VersionVector();
   readonly #lastCounters = new Map<Actor, number>();
 
   /** @param floor the replica's floor when the process began */
-  constructor(floor: VersionVector) {
-    this.markUnknown(floor);
+  constructor(floor: VersionVector, stored?: StoredForgotten) {
+    // A replica that has begun anew has closed less than its former record says.
+    const usable = stored !== undefined && floor.includesClosed(stored.closed) ? stored : undefined;
+    if (usable !== undefined) this.takeOver(usable.known);
+    this.#unknown.closeAll(floor.lastClosed.filter((last) => usable?.closed.isClosed(last) !== true));
+  }
+
+  /** The record for the store. It has to be in one batch with this floor. */
+  seal(partition: number, floor: VersionVector): Buffer {
+    const closed = new VersionVector();
+    closed.closeAll(floor.lastClosed);
+    return sealRecord(forgottenKey(partition), (writer) => {
+      writeVector(writer, closed);
+      writeVector(writer, this.toVector());
+    });
   }
 
   /** Notes that these members are closed, and that their last counters are not known here. */
@@ -31,10 +65,11 @@ export class ForgottenActors {
     return vector;
   }
 
-  /** Takes over what `toVector` gave at the source of a copy. */
+  /** Takes over what `toVector` gave, before a restart or at the source of a copy. */
   takeOver(vector: VersionVector): void {
     this.markUnknown(vector);
-    for (const [actor, counter] of vector.entries()) this.add(actor, counter);
+    const byAge = vector.entries().toSorted(([a], [b]) => actorIncarnation(a) - actorIncarnation(b));
+    for (const [actor, counter] of byAge) this.add(actor, counter);
   }
 
   add(actor: Actor, lastCounter: number): void {
@@ -47,7 +82,7 @@ export class ForgottenActors {
 
   /**
    * A clock covers all dots of a closed actor, also those that died with a disk. This says whether a dot may be such a one: the actor
-   * was closed before it, or this process does not know where.
+   * was closed before it, or this replica does not know where.
    */
   mayBeLost(clock: VersionVector, actor: Actor, counter: number): boolean {
     return (

@@ -14,11 +14,12 @@ export {
   type ReplicaPeers,
 } from "./doubt.js";
 export { rowExpiryMs } from "./expirations.js";
+export { forgottenKey, openForgotten } from "./forgotten-actors.js";
 export { DotJournal, type JournalRecord, type StoredJournal } from "./log/dot-journal.js";
 export type { StoredLog } from "./log/dot-log.js";
 export type { JournaledDot, LogChunk } from "./log/log-contents.js";
 export { lossIn } from "./log/partition-log.js";
-export { PartitionReplica } from "./partition-replica.js";
+export { PartitionReplica, type StoredReplica } from "./partition-replica.js";
 export { PartitionSketch } from "./partition-sketch.js";
 export type { PartitionSnapshot, SnapshotRow } from "./partition-snapshot.js";
 export { type RangeQuestion, readRange } from "./range-view.js";

@@ -33,7 +33,7 @@ import { type GroupCommit, partitionKey, type StoreKey } from "../storage/index.
 import { AheadRows } from "./ahead-rows.js";
 import type { ConflictLog } from "./conflict-log.js";
 import { reclaimOfRow, rowExpiryMs } from "./expirations.js";
-import { ForgottenActors } from "./forgotten-actors.js";
+import { ForgottenActors, forgottenKey, type StoredForgotten } from "./forgotten-actors.js";
 import type { DotJournal } from "./log/dot-journal.js";
 import { DotLog, type StoredLog } from "./log/dot-log.js";
 import { FormerLog } from "./log/former-log.js";
@@ -82,6 +82,11 @@ type RequestTrace =
   /** Some node applied the request, but the record of it cannot be read, or its write may be lost. */
   | { readonly kind: "damaged" };
 
+/** What the store has of a replica, beside its rows and its log. */
+export interface StoredReplica extends PartitionRecord {
+  readonly forgotten?: StoredForgotten | undefined;
+}
+
 export class PartitionReplica {
   readonly partition: number;
   readonly rows: RowStore;
@@ -110,7 +115,7 @@ export class PartitionReplica {
 
   constructor(
     partition: number,
-    record: PartitionRecord,
+    record: StoredReplica,
     sketch: PartitionSketch,
     environment: ReplicaEnvironment,
     stored?: StoredLog,
@@ -122,7 +127,7 @@ export class PartitionReplica {
     this.#clock = record.clock;
     this.#durableClock = record.clock.copy();
     this.#floor = record.floor;
-    this.forgotten = new ForgottenActors(record.floor);
+    this.forgotten = new ForgottenActors(record.floor, record.forgotten);
     this.#doubt = record.doubt;
     this.rows = new RowStore(
       partition,
@@ -265,6 +270,7 @@ export class PartitionReplica {
       if (this.#floor.isClosed(actor)) this.forgotten.add(actor, counter);
     for (const vector of [this.#clock, this.#saved, this.#durableClock, this.#floor])
       vector?.forget(this.#floor);
+    this.#saveForgotten();
     this.#saveSoon();
   }
 
@@ -323,6 +329,7 @@ export class PartitionReplica {
       if (incarnation > this.#clock.closedUpTo(member)) this.#floor.close(member, incarnation);
     if (forgotten !== undefined) this.forgotten.takeOver(forgotten);
     else if (floor !== undefined) this.forgotten.markUnknown(this.#floor);
+    if (floor !== undefined) this.#saveForgotten();
     this.#clock.join(target);
     this.#clock.forget(this.#floor);
     this.#saveSoon();
@@ -350,7 +357,7 @@ export class PartitionReplica {
     const dot = this.log.findRequest(requestId);
     if (dot === undefined) return undefined;
     if (dot === "damaged") return { kind: "damaged" };
-    // A catch-up has brought the pointer, and its source was lost before the end. The rows may have come or not.
+    // A catch-up may have brought the pointer, and lost its source before the rows came.
     if (this.forgotten.mayBeLost(this.#clock, dot.actor, dot.counter)) return { kind: "damaged" };
     const isHere =
       this.#clock.covers(dot.actor, dot.counter) &&
@@ -407,6 +414,14 @@ export class PartitionReplica {
     this.#isSaveDue = true;
     this.#environment.markDirty(this);
     this.#environment.commit.firstWhenDurable(this.#noteDurable);
+  }
+
+  #saveForgotten(): void {
+    if (!this.isHeld || this.#floor.lastClosed.length === 0) return;
+    this.#environment.commit.put(
+      forgottenKey(this.partition),
+      this.forgotten.seal(this.partition, this.#floor),
+    );
   }
 
   readonly #noteDurable = (): void => {

@@ -36,3 +36,19 @@ it.each([
   if (read.kind === "flag") expect(read.isEnabled).toBe(true);
   cluster.stopAll();
 });
+
+it("goes on after a long pause in which all nodes were restarted twice", () => {
+  const settings = { logWindowMs: 5_000, requestIdWindowMs: 5_000 };
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1, settings });
+  const written = cluster.put("eu-1", "k", "v", { session: new VersionVector() });
+  const session = "seen" in written ? written.seen : undefined;
+  expect(session?.size).toBe(1);
+  for (const node of [...cluster.nodes, ...cluster.nodes]) {
+    cluster.kill(node);
+    cluster.start(node);
+    cluster.runFor(30_000);
+  }
+  const kinds = cluster.nodes.map(({ member }) => cluster.get(member.nodeId, "k", { session }).kind);
+  expect(kinds).toEqual(["read", "read", "read"]);
+  cluster.stopAll();
+});

@@ -4,14 +4,9 @@
  */
 import type { AccessList } from "../../access/index.js";
 import { type Hlc, INCARNATION_MAX, incarnationAt } from "../../causality/index.js";
-import {
-  type CodedCells,
-  FEATURE_LEVEL,
-  FEATURES,
-  type PartitionRecord,
-  RecordDamagedError,
-} from "../../codec/index.js";
+import { type CodedCells, FEATURE_LEVEL, FEATURES, RecordDamagedError } from "../../codec/index.js";
 import { INCARNATION_LEAD_MAX } from "../../membership/index.js";
+import type { StoredReplica } from "../../replica/index.js";
 import {
   type CatchUpRecord,
   catchUpKey,
@@ -96,7 +91,7 @@ export interface OpenedStore extends StoredEntries, StoredWitness {
   readonly catchUps: ReadonlyMap<number, CatchUpRecord>;
   readonly logAges: ReadonlyMap<number, readonly LogAge[]>;
   /** Of every partition that the node holds. */
-  readonly partitions: ReadonlyMap<number, PartitionRecord>;
+  readonly partitions: ReadonlyMap<number, StoredReplica>;
   /** What is known of their rows without reading them. */
   readonly sketches: ReadonlyMap<number, CodedCells | "empty">;
   /** Undefined: they are as format 1 has them. */
@@ -290,7 +285,7 @@ function prepare(runtime: Runtime, plan: FormedPlan, store: Store, hasHoles: boo
     peers: readPeers(runtime, store, place),
     catchUps: readCatchUps(runtime, store, place),
     logAges: readLogAges(runtime, store, place),
-    partitions: readPartitions(store, place, hasRegressed),
+    partitions: readPartitions(runtime, store, place, hasRegressed),
     sketches: readSketches(store, place, found === undefined ? undefined : progress, mark, hasHoles),
     left: place.left,
     kept: place.kept,

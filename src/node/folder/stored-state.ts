@@ -8,7 +8,7 @@ import {
   sealRecord,
   writePartition,
 } from "../../codec/index.js";
-import { newDoubt } from "../../replica/index.js";
+import { forgottenKey, newDoubt, openForgotten, type StoredReplica } from "../../replica/index.js";
 import {
   ACCESS_KEY,
   abstention,
@@ -253,16 +253,23 @@ function readEach<Value>(
 }
 
 export function readPartitions(
+  runtime: Runtime,
   store: Store,
   { held }: NodePlacement,
   hasRegressed: boolean,
-): Map<number, PartitionRecord> {
-  const partitions = new Map<number, PartitionRecord>();
+): Map<number, StoredReplica> {
+  const partitions = new Map<number, StoredReplica>();
+  const forgotten = readEach(held, store, forgottenKey, openForgotten, (partition) =>
+    runtime.log.error(
+      { partition },
+      "the record of past writers is damaged; old sessions and watches may have to begin anew",
+    ),
+  );
   for (const partition of held) {
     const record = readPartitionRecord(store, partition);
     // Whom it had heard out by then counts no more: what was heard since is forgotten, too.
     const doubt = hasRegressed ? newDoubt(record.doubt?.cause ?? "regressed") : record.doubt;
-    partitions.set(partition, { ...record, doubt });
+    partitions.set(partition, { ...record, doubt, forgotten: forgotten.get(partition) });
   }
   return partitions;
 }

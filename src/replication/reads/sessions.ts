@@ -78,7 +78,7 @@ export class Sessions {
   }
 
   /**
-   * What a token has to keep of a partition that the present call does not touch. It also keeps the dots that are lost, because the session
+   * What a token has to keep of a partition that the present call does not touch. It also keeps the dots that may be lost, because the session
    * would otherwise go back in time there without an error.
    */
   shortened(partition: number, dots: VersionVector): VersionVector {

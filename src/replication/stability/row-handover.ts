@@ -14,7 +14,7 @@ import type { Environment } from "../environment.js";
 
 /** Rows under way at once, to each of the others. */
 const IN_FLIGHT_MAX = 8;
-/** How long some rows wait for their answers before the receivers are probed. Each further wait is twice as long. */
+/** How long some rows wait for their answers before the receivers are probed. The wait doubles while no probe is answered. */
 const ANSWER_MS = 10_000;
 const ANSWER_MS_MAX = 600_000;
 /** After a try of which too many were refused, the next one waits. A receiver also has so long to flush after a probe. */
@@ -113,7 +113,8 @@ class ReplicaHandover {
   }
 
   #step(): void {
-    if (this.#state === "asks") this.#patienceMs = Math.min(this.#patienceMs * 2, ANSWER_MS_MAX);
+    if (this.#state === "asks" && this.#probed.size === 0)
+      this.#patienceMs = Math.min(this.#patienceMs * 2, ANSWER_MS_MAX);
     // To search the disk for nothing, for each of many partitions at once, would hold up requests.
     if (!this.#replica.rows.mayBeAhead) this.#finish();
     else if (this.#unanswered.size > 0) this.#probe();
@@ -147,6 +148,7 @@ class ReplicaHandover {
       const heard = (reply: unknown): void => {
         if (reply === undefined) return;
         this.#probed.add(member);
+        this.#patienceMs = ANSWER_MS;
         this.#dueAtMs = clock.monotonicMs() + PAUSE_MS;
       };
       this.#calls.push(calls.call(member, "stamp-reply", (id) => ({ type: "stamp-request", id }), heard));

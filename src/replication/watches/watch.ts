@@ -433,7 +433,7 @@ function beyond(seen: VersionVector, position: VersionVector): VersionVector {
   );
 }
 
-/** A replica that has started anew does not know what was trimmed before: the log may be there all the same. */
+/** A replica may not know the last counters of past actors (see `ForgottenActors`), so the log may be there all the same. */
 const RESYNC = failure(
   "RESYNC",
   "the log no longer reaches back to the position of the watch, or the nodes have restarted since and cannot tell whether it does; nothing was done: begin a new watch, and scan the range after it has begun",

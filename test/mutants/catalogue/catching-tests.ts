@@ -89,6 +89,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "closed-pointer-counts-as-applied": { file: "test/unit/replica/partition-replica.test.ts" },
   "token-drops-what-is-lost": { file: "test/unit/replication/reads/sessions.test.ts" },
   "repair-passes-what-is-written-here": { file: "test/simulation/audit.test.ts" },
+  "forgotten-actors-in-memory": { file: "test/simulation/session-reads.test.ts" },
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },

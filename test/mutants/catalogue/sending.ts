@@ -426,4 +426,16 @@ export const SENDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "forgotten-actors-in-memory",
+    rule: "8",
+    why: "a node restarts only once while a token is kept",
+    edits: [
+      {
+        file: "src/replica/partition-replica.ts",
+        find: "new ForgottenActors(record.floor, record.forgotten)",
+        replace: "new ForgottenActors(record.floor)",
+      },
+    ],
+  },
 ];

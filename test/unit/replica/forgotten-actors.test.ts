@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../src/causality/index.js";
-import { ForgottenActors } from "../../../src/replica/forgotten-actors.js";
+import { ForgottenActors, openForgotten } from "../../../src/replica/forgotten-actors.js";
 
 const [FIRST, SECOND] = [actorOf(2, 5), actorOf(3, 1)];
 
@@ -43,6 +43,17 @@ describe("the actors that a replica has forgotten", () => {
     const forgotten = new ForgottenActors(closed(2, 5));
     const positions = [VersionVector.from([[FIRST, 1_000]]), closed(2, 4), closed(2, 5)];
     expect(positions.map((position) => forgotten.isCoveredBy(position))).toEqual([false, false, true]);
+  });
+
+  it("are known after a restart, except those that an earlier version has forgotten since", () => {
+    const before = new ForgottenActors(new VersionVector());
+    before.add(actorOf(2, 5), 4);
+    const stored = openForgotten(7, before.seal(7, closed(2, 5)));
+    const lastOf = (floor: VersionVector) =>
+      [5, 6].map((incarnation) => new ForgottenActors(floor, stored).lastCounterOf(actorOf(2, incarnation)));
+    expect(lastOf(closed(2, 5))).toEqual([4, 0]);
+    expect(lastOf(closed(2, 6))).toEqual([4, undefined]);
+    expect(lastOf(closed(2, 4))).toEqual([0, 0]);
   });
 
   it("are limited in number: the oldest go, and a position must have closed those from then on", () => {

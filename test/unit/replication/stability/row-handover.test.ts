@@ -117,6 +117,8 @@ describe("rows that are ahead", () => {
     };
     expect(goOnFor(15_000).map(({ to }) => to)).toEqual([2, 3, 3]);
     expect(member.environment.calls.inFlight).toBe(1);
+    // The wait does not grow, because the line is not slow.
+    expect(goOnFor(60_000).length).toBeGreaterThan(3);
   });
 
   it("are looked for again after a pause if they could not be listed", () => {
