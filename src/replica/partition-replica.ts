@@ -20,6 +20,7 @@ import {
 } from "../codec/index.js";
 import {
   applyNext,
+  DataType,
   type Intent,
   joinRow,
   type LiveDot,
@@ -358,13 +359,33 @@ export class PartitionReplica {
     if (dot === undefined) return undefined;
     if (dot === "damaged") return { kind: "damaged" };
     // A catch-up may have brought the pointer, and lost its source before the rows came.
-    if (this.forgotten.mayBeLost(this.#clock, dot.actor, dot.counter)) return { kind: "damaged" };
+    const mayBeLost = this.forgotten.mayBeLost(this.#clock, dot.actor, dot.counter);
+    if (mayBeLost && !this.#showsRequest(dot, requestId)) return { kind: "damaged" };
     const isHere =
       this.#clock.covers(dot.actor, dot.counter) &&
       rowsOfRequest(this.log, dot, requestId).every(
         (row) => this.rows.readPending(row).damagedAt === undefined,
       );
     return { kind: isHere ? "applied" : "announced", dot };
+  }
+
+  /**
+   * Whether each row of a request has its dot, or a later one of the same actor, which has taken its place. Only in a multi may a later
+   * dot stand beside an earlier one.
+   */
+  #showsRequest(last: Dot, requestId: string): boolean {
+    const rowKeys = rowsOfRequest(this.log, last, requestId);
+    const isShown = (rowKey: RowKey, back: number): boolean => {
+      const written = last.counter - back;
+      const isMulti = rowKeyType(rowKey) === DataType.multi;
+      return this.rows
+        .readPending(rowKey)
+        .live.some(
+          ({ actor, counter }) =>
+            actor === last.actor && (isMulti ? counter === written : counter >= written),
+        );
+    };
+    return rowKeys.length > 0 && rowKeys.every(isShown);
   }
 
   /**

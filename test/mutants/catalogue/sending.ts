@@ -409,7 +409,7 @@ export const SENDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replica/partition-replica.ts",
-        find: 'if (this.forgotten.mayBeLost(this.#clock, dot.actor, dot.counter)) return { kind: "damaged" };',
+        find: 'if (mayBeLost && !this.#showsRequest(dot, requestId)) return { kind: "damaged" };',
         replace: "",
       },
     ],

@@ -14,7 +14,7 @@ import { DataType, rowState } from "../../../src/crdt/index.js";
 import { newDoubt } from "../../../src/replica/index.js";
 import { withKnobs } from "../../../src/runtime/index.js";
 import { aheadKey, chunkHeadKey, partitionKey, rowStoreKey } from "../../../src/storage/index.js";
-import { clockOf } from "../crdt/row-builders.js";
+import { clockOf, live } from "../crdt/row-builders.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
 import { keysOfKind } from "./replica-probes.js";
 
@@ -218,6 +218,23 @@ describe("request ids", () => {
     expect(kinds()).toEqual(["applied", "damaged"]);
     f.replica.forgetActors(actorMember(B), actorIncarnation(B));
     expect(kinds()).toEqual(["applied", "damaged"]);
+  });
+
+  it.each([
+    ["its dot", DataType.multi, 2, "applied"],
+    ["an earlier dot", DataType.register, 1, "damaged"],
+    ["a later dot in its place", DataType.register, 3, "applied"],
+    ["a later dot that may stand beside it", DataType.multi, 3, "damaged"],
+  ] as const)("of such a catch-up are judged by their row, if that has %s", (_what, type, counter, kind) => {
+    const { replica } = new ReplicaFixture();
+    const rowKey = rowKeyOf("k", type);
+    replica.addPointers([
+      { actor: B, counter: 2, entry: { rowKey, requestId: REQUEST, following: 0, hlc: 9n } },
+    ]);
+    const dot = live(B, counter, 1_000);
+    replica.join(rowKey, { live: [dot], context: Context.ofDots([dot]) });
+    replica.closeActors(actorMember(B), actorIncarnation(B));
+    expect(replica.findRequest(REQUEST)?.kind).toBe(kind);
   });
 
   it("do not count as applied while a row that they wrote is damaged", () => {
