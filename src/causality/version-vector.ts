@@ -117,6 +117,16 @@ export class VersionVector implements Covers {
     return this.includesClosed(other);
   }
 
+  /**
+   * Like `includes`, but a closed actor stands only for its dots up to its entry, unless the other has closed it, too. The actor may have been
+   * closed because its later dots were lost.
+   */
+  reaches(other: VersionVector): boolean {
+    const isReached = ({ actor, counter }: Dot): boolean =>
+      other.isClosed(actor) || counter <= this.counterOf(actor);
+    return other.dots.every(isReached) && this.includesClosed(other);
+  }
+
   /** Every member that is closed in the other is closed here, at least up to there. */
   includesClosed(other: VersionVector): boolean {
     const [ours, theirs] = [this.#lastClosed, other.#lastClosed];

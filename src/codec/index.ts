@@ -20,9 +20,11 @@ export { CELL_WORDS } from "./audit-messages.js";
 export { ByteReader, ByteWriter, CodecError, written } from "./bytes.js";
 export {
   readContext,
+  readDots,
   readLive,
   readVector,
   writeContext,
+  writeDots,
   writeLive,
   writeVector,
 } from "./causal.js";

@@ -32,7 +32,7 @@ export const ORPHANED_MAX = 1_000;
 export interface AheadReport {
   /** By past actor, the highest of its dots that are ahead in some row and were not announced. */
   readonly orphans: VersionVector;
-  /** By past actor, the highest of its dots that are ahead in some row and were announced. */
+  /** By past actor, the highest of its dots that are ahead in some row and were announced. It has closed what some row's `ahead` has closed. */
   readonly announced: VersionVector;
   readonly orphaned: readonly RowKey[];
 }
@@ -124,6 +124,7 @@ export class AheadRows {
     if (ahead.isEmpty) return;
     sweep.found++;
     if (damagedAt !== undefined) return;
+    sweep.announced.closeAll(ahead.vector.lastClosed);
     const left = new Set(this.unannounced(rowKey, ahead, isPast));
     if (left.size > 0 && sweep.orphaned.length < ORPHANED_MAX) sweep.orphaned.push(rowKey);
     for (const { actor, counter } of tops(ahead))

@@ -42,7 +42,7 @@ export function buildPage(
 ): void {
   const target = request.target ?? replica.durableClock.copy();
   if (replica.doubt !== undefined && !isAskerInDoubt) return done(refused("the source is itself in doubt"));
-  if (!replica.durableClock.includes(target)) return done(refused("the source does not cover the target"));
+  if (!replica.durableClock.reaches(target)) return done(refused("the source does not cover the target"));
   if (request.rows !== undefined)
     buildRowPage(replica, target, { after: request.rows.after, pageBytes }, done);
   else done(new LogPageBuilder(replica, target, request.position, pageBytes).build());

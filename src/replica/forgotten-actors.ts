@@ -4,8 +4,8 @@
  * for a moment would have to begin anew whenever a node restarts, and a session that saw one of these dots would take it
  * for lost. They have a record of their own, which earlier versions pass over, and a copy of the partition takes them along.
  */
-import { type Actor, actorIncarnation, actorMember, VersionVector } from "../causality/index.js";
-import { openRecord, readVector, sealRecord, writeVector } from "../codec/index.js";
+import { type Actor, actorIncarnation, actorMember, type Dot, VersionVector } from "../causality/index.js";
+import { openRecord, readDots, readVector, sealRecord, writeDots, writeVector } from "../codec/index.js";
 import { metaKey, type StoreKey } from "../storage/index.js";
 
 /** The most actors that are kept. Beyond it the oldest go, and a watch that needs them has to begin anew. */
@@ -14,8 +14,9 @@ const ACTORS_MAX = 64;
 export interface StoredForgotten {
   /** What the floor had closed when the record was written. An earlier version may have forgotten more since, and noted nothing. */
   readonly closed: VersionVector;
-  /** See `toVector`. */
-  readonly known: VersionVector;
+  readonly unknown: VersionVector;
+  /** In the order in which their actors were forgotten. */
+  readonly lastDots: readonly Dot[];
 }
 
 export function forgottenKey(partition: number): StoreKey {
@@ -26,7 +27,8 @@ export function forgottenKey(partition: number): StoreKey {
 export function openForgotten(partition: number, record: Buffer): StoredForgotten {
   return openRecord(forgottenKey(partition), record, (reader) => ({
     closed: readVector(reader),
-    known: readVector(reader),
+    unknown: readVector(reader),
+    lastDots: readDots(reader),
   }));
 }
 
@@ -39,7 +41,8 @@ export class ForgottenActors {
   constructor(floor: VersionVector, stored?: StoredForgotten) {
     // A replica that has begun anew has closed less than its former record says.
     const usable = stored !== undefined && floor.includesClosed(stored.closed) ? stored : undefined;
-    if (usable !== undefined) this.takeOver(usable.known);
+    if (usable !== undefined) this.markUnknown(usable.unknown);
+    for (const { actor, counter } of usable?.lastDots ?? []) this.add(actor, counter);
     this.#unknown.closeAll(floor.lastClosed.filter((last) => usable?.closed.isClosed(last) !== true));
   }
 
@@ -49,7 +52,11 @@ export class ForgottenActors {
     closed.closeAll(floor.lastClosed);
     return sealRecord(forgottenKey(partition), (writer) => {
       writeVector(writer, closed);
-      writeVector(writer, this.toVector());
+      writeVector(writer, this.#unknown);
+      writeDots(
+        writer,
+        Array.from(this.#lastCounters, ([actor, counter]) => ({ actor, counter })),
+      );
     });
   }
 
@@ -65,7 +72,7 @@ export class ForgottenActors {
     return vector;
   }
 
-  /** Takes over what `toVector` gave, before a restart or at the source of a copy. */
+  /** Takes over what `toVector` gave at the source of a copy. A vector does not keep the order, so the starts of the actors stand in for it. */
   takeOver(vector: VersionVector): void {
     this.markUnknown(vector);
     const byAge = vector.entries().toSorted(([a], [b]) => actorIncarnation(a) - actorIncarnation(b));

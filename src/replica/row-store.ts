@@ -2,7 +2,7 @@
  * The rows of one partition, in the pending and the durable view of the group commit. A record that fails its checksum
  * reads as damaged and never as absent. The damage is stored, so that a restart does not forget it (rule 12).
  */
-import type { Actor, VersionVector } from "../causality/index.js";
+import type { Actor, Dot, VersionVector } from "../causality/index.js";
 import {
   checkedRowKey,
   openRecord,
@@ -167,12 +167,18 @@ export class RowStore {
 
   /**
    * Whether a full sync under way has brought a part of this state. Then the state must not be joined: the sync has passed the row
-   * already, and would not remove again what the source knows to be removed.
+   * already, and would not remove again what the source knows to be removed. A dot that the row knows does not count, because a join
+   * cannot bring it back.
    */
   isPartOfSync(rowKey: RowKey, { live }: Pick<RowState, "live">): boolean {
     if (this.isFrozen) return true;
     if (this.syncedUpTo !== undefined && rowKey > this.syncedUpTo) return false;
-    return live.some(({ actor, counter }) => this.syncTarget?.covers(actor, counter) === true);
+    const synced = live.filter(({ actor, counter }) => this.syncTarget?.covers(actor, counter) === true);
+    if (synced.length === 0) return false;
+    const { ahead, damagedAt } = this.readPending(rowKey);
+    const isKnown = ({ actor, counter }: Dot): boolean =>
+      this.#clocks.clock.covers(actor, counter) || ahead.covers(actor, counter);
+    return damagedAt !== undefined || !synced.every(isKnown);
   }
 
   /** Whether all rows are durable as `readPending` shows them. */

@@ -7,7 +7,7 @@
  */
 import { Context, VersionVector } from "../../causality/index.js";
 import { openUnlessDamaged, type RowKey, readRow, sealRecord, writeRow } from "../../codec/index.js";
-import { lossIn, newDoubt } from "../../replica/index.js";
+import { forgottenKey, lossIn, newDoubt } from "../../replica/index.js";
 import { catchUpKey } from "../../replication/index.js";
 import {
   type Change,
@@ -107,13 +107,14 @@ function salvagedRow(partition: number, [key, record]: Entry): Change[] {
   ];
 }
 
-/** And no sketch: the rows that are gone are in it. Nor a catch-up under way: what it brought may be gone, too. */
+/** The sketch, a catch-up under way and the last counters of past actors go with the clock, because they speak of rows that may be gone. */
 function emptyPartition(partition: number): Change[] {
   const record = { clock: new VersionVector(), floor: new VersionVector(), doubt: newDoubt("empty") };
   return [
     partitionChange(partition, record),
     { key: bytesOf(sketchKey(partition)), value: undefined },
     { key: bytesOf(catchUpKey(partition)), value: undefined },
+    { key: bytesOf(forgottenKey(partition)), value: undefined },
   ];
 }
 

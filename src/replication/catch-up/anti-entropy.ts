@@ -392,7 +392,7 @@ export class AntiEntropy {
     const replica = this.#environment.replica(partition);
     if (replica === undefined) return;
     this.#stability.advance(replica);
-    this.#catchUp.dropIfOutdated(replica);
+    this.#catchUp.dropIfOutdated(replica, (target) => this.#mayBeReached(partition, target));
     const missing = this.#missingIn(replica);
     this.#missing += missing;
     if (missing === 0 && replica.doubt === undefined) {
@@ -402,6 +402,17 @@ export class AntiEntropy {
     if (!this.#isLayoutConfirmed) this.#markEmptyPeers(partition);
     if (replica.doubt !== undefined || this.#behind.has(partition)) this.fetch(partition);
     this.#behind.add(partition);
+  }
+
+  /** A peer that has told no clock over its present link may have anything. */
+  #mayBeReached(partition: number, target: VersionVector): boolean {
+    return this.#environment
+      .replicaPeers(partition)
+      .others.some(
+        (peer) =>
+          this.#sources.get(peer)?.has(partition) !== true ||
+          this.#peerClocks.get(partition, peer).reaches(target),
+      );
   }
 
   get #held(): readonly number[] {

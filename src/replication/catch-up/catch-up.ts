@@ -276,12 +276,18 @@ export class CatchUp {
   }
 
   /**
-   * Drops an interrupted catch-up whose target the clock covers by now, as it does once a lost source was removed and its actors were
-   * closed. While a full sync is kept, the rows that it has passed take no repairs.
+   * Drops an interrupted catch-up whose target the clock covers by now, or that no replica can finish, as after the loss of its source.
+   * While a full sync is kept, the rows that it has passed refuse some repairs.
+   *
+   * @param mayBeReached whether some other replica may have all of a target
    */
-  dropIfOutdated({ clock, partition, rows }: PartitionReplica): void {
+  dropIfOutdated(
+    { clock, partition, rows }: PartitionReplica,
+    mayBeReached: (target: VersionVector) => boolean,
+  ): void {
     const target = this.#kept.get(partition)?.target ?? rows.syncTarget;
-    if (target !== undefined && !this.isRunning(partition) && clock.includes(target)) this.#drop(partition);
+    if (target === undefined || this.isRunning(partition)) return;
+    if (clock.includes(target) || !mayBeReached(target)) this.#drop(partition);
   }
 
   /** Ends the copies for peers that are no replicas any more. */
@@ -599,7 +605,7 @@ export class CatchUp {
   #resumable(replica: PartitionReplica, sourceClock: VersionVector): Progress {
     const kept = this.#kept.get(replica.partition);
     const isWanted = (target: VersionVector): boolean =>
-      sourceClock.includes(target) && !replica.clock.includes(target);
+      sourceClock.reaches(target) && !replica.clock.includes(target);
     if (kept?.target !== undefined && isWanted(kept.target)) return kept;
     if (kept !== undefined) this.#drop(replica.partition);
     return progressFrom(replica.clock);

@@ -306,8 +306,56 @@ export const DOUBTING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/anti-entropy.ts",
-        find: "    this.#catchUp.dropIfOutdated(replica);\n",
+        find: "    this.#catchUp.dropIfOutdated(replica, (target) => this.#mayBeReached(partition, target));\n",
         replace: "",
+      },
+    ],
+  },
+  {
+    name: "sync-ends-at-who-closed-its-writer",
+    rule: "7",
+    why: "a source that has closed an actor has all of its dots",
+    edits: [
+      {
+        file: "src/causality/version-vector.ts",
+        find: "other.isClosed(actor) || counter <= this.counterOf(actor)",
+        replace: "this.covers(actor, counter)",
+      },
+    ],
+  },
+  {
+    name: "sync-refuses-what-the-row-knows",
+    rule: "7",
+    why: "every dot of the target may come back with a repair",
+    edits: [
+      {
+        file: "src/replica/row-store.ts",
+        find: "damagedAt !== undefined || !synced.every(isKnown)",
+        replace: "damagedAt !== undefined || synced.length > 0 || !synced.every(isKnown)",
+      },
+    ],
+  },
+  {
+    name: "closed-in-rows-alone",
+    rule: "8",
+    why: "every member that rows know of is in some clock",
+    edits: [
+      {
+        file: "src/replica/ahead-rows.ts",
+        find: "sweep.announced.closeAll(ahead.vector.lastClosed);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "sync-kept-for-a-lost-source",
+    rule: "7",
+    why: "the clock covers the target of a catch-up once its source is removed",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "clock.includes(target) || !mayBeReached(target)",
+        replace: "clock.includes(target)",
       },
     ],
   },

@@ -56,6 +56,17 @@ describe("the actors that a replica has forgotten", () => {
     expect(lastOf(closed(2, 4))).toEqual([0, 0]);
   });
 
+  it("go in the order in which they came, also after a restart", () => {
+    const before = new ForgottenActors(new VersionVector());
+    for (let incarnation = 101; incarnation < 200; incarnation++) before.add(actorOf(2, incarnation), 3);
+    const longLived = actorOf(1, 1);
+    before.add(longLived, 7);
+    const floor = closed(2, 199);
+    const after = new ForgottenActors(floor, openForgotten(0, before.seal(0, floor)));
+    after.add(actorOf(2, 200), 3);
+    expect(after.lastCounterOf(longLived)).toBe(7);
+  });
+
   it("are limited in number: the oldest go, and a position must have closed those from then on", () => {
     const forgotten = new ForgottenActors(new VersionVector());
     const actors = Array.from({ length: 500 }, (_, at) => actorOf(1_000, at + 1));

@@ -1,0 +1,147 @@
+/** What a catch-up or a full sync leaves behind when its source is gone misleads nobody, and holds nothing up for good. */
+import { expect, it, onTestFinished } from "vitest";
+import { INCARNATION_MAX, VersionVector } from "../../src/causality/index.js";
+import { SimulatedCluster } from "../../src/simulator/index.js";
+import { change } from "./moving.js";
+
+const ALL = { consistency: { level: "ALL" } } as const;
+const LOCAL_QUORUM = { consistency: { level: "LOCAL_QUORUM" } } as const;
+const ROWS = 900;
+/** After a cut of this length, the logs no longer reach back, and a full sync is due. */
+const LONG_CUT_MS = 90_000;
+
+function twoRegions(): SimulatedCluster {
+  const settings = { maxHintWindowMs: 20_000, requestIdWindowMs: 10_000 };
+  const shape = { regions: ["eu", "us"], nodesPerRegion: 2, partitions: 1, replicas: 2 };
+  const cluster = SimulatedCluster.ready({ ...shape, settings });
+  onTestFinished(() => cluster.stopAll());
+  return cluster;
+}
+
+/** Cuts the regions apart, and writes some pages of rows in us. Returns what a session has seen that wrote the last one. */
+function backlog(cluster: SimulatedCluster): VersionVector | undefined {
+  cluster.cutRegions("eu", "us");
+  cluster.runFor(6_000);
+  for (let at = 0; at < ROWS; at++) cluster.put("us-1", `k${at}`, "x".repeat(500));
+  const last = cluster.put("us-1", "the last one", "v", { session: new VersionVector() });
+  cluster.world.network.limitBandwidth("us", "eu", 250_000);
+  return "seen" in last ? last.seen : undefined;
+}
+
+/** Heals the cut until each node of eu has more than so many rows, and then ends all nodes of us. */
+function loseUsAmidSync(cluster: SimulatedCluster, rows = 0): void {
+  cluster.healAll();
+  const hasRows = (nodeId: string): boolean => cluster.counter(nodeId, "catch_up_rows") > rows;
+  cluster.waitUntil("rows have come", () => ["eu-1", "eu-2"].every(hasRows));
+  for (const node of cluster.inRegion("us")) cluster.kill(node);
+  cluster.cutRegions("eu", "us");
+  cluster.runFor(10_000);
+}
+
+function giveUpUs(cluster: SimulatedCluster): void {
+  expect(change(cluster, "eu-2", { kind: "give-up", nodeIds: ["us-1", "us-2"] }).kind).toBe("changed");
+}
+
+/** The members whose actors the node has closed for good. */
+function closedAt({ api }: SimulatedCluster["nodes"][number]): number[] {
+  const closed = api.inspect()?.partitions[0]?.closed ?? [];
+  return closed.flatMap(([member, incarnation]) => (incarnation === INCARNATION_MAX ? [member] : []));
+}
+
+it("a replica does not finish it from a neighbour that has only closed the lost writer", () => {
+  const cluster = twoRegions();
+  cluster.put("us-1", "first", "v", ALL);
+  cluster.runFor(30_000);
+  const session = backlog(cluster);
+  cluster.runFor(LONG_CUT_MS);
+  loseUsAmidSync(cluster);
+  giveUpUs(cluster);
+  const eu = cluster.inRegion("eu");
+  const hasClosed = (node: (typeof eu)[number]): boolean => closedAt(node).includes(3);
+  cluster.waitUntil("one has closed us-1", () => eu.some(hasClosed));
+  const late = eu.filter((node) => !hasClosed(node));
+  expect(late).toHaveLength(1);
+  for (const node of late) {
+    cluster.stop(node);
+    cluster.start(node);
+  }
+  cluster.runFor(30_000);
+  for (const { member } of eu)
+    expect(cluster.get(member.nodeId, "the last one", { session })).toMatchObject({ reason: "SESSION_LOST" });
+});
+
+it("a replica with a new disk is ready once the source of its full sync was given up", () => {
+  const cluster = twoRegions();
+  const node = cluster.node("eu-1");
+  cluster.put("us-1", "first", "v", ALL);
+  cluster.runFor(30_000);
+  backlog(cluster);
+  cluster.wipe(node);
+  cluster.start(node);
+  cluster.runFor(LONG_CUT_MS);
+  loseUsAmidSync(cluster);
+  cluster.stop(node);
+  cluster.start(node);
+  cluster.runFor(20_000);
+  giveUpUs(cluster);
+  cluster.runFor(60_000);
+  expect([node.api.status().state, cluster.values("eu-2", "first", ALL)]).toEqual(["READY", ["v"]]);
+});
+
+it("a region that is cut off again reads a row that its replicas have fetched at different moments", () => {
+  const cluster = twoRegions();
+  const addSibling = (text: string, level = LOCAL_QUORUM as typeof ALL | typeof LOCAL_QUORUM): void =>
+    void cluster.put("us-1", "a", text, { type: "multi", ...level });
+  addSibling("shared", ALL);
+  cluster.cutRegions("eu", "us");
+  cluster.runFor(6_000);
+  for (let at = 0; at < ROWS; at++) cluster.put("us-1", `k${at}`, "x".repeat(500), { type: "multi" });
+  cluster.runFor(LONG_CUT_MS);
+  cluster.world.network.limitBandwidth("us", "eu", 250_000);
+  for (const [nodeId, other] of [
+    ["eu-1", "eu-2"],
+    ["eu-2", "eu-1"],
+  ] as const) {
+    addSibling(`before ${nodeId}`);
+    cluster.healAll();
+    for (const source of ["us-1", "us-2"]) cluster.cut(other, source);
+    cluster.waitUntil("a page has come", () => cluster.counter(nodeId, "catch_up_rows") > 0);
+    cluster.cutRegions("eu", "us");
+    cluster.runFor(5_000);
+  }
+  expect(cluster.held("eu-1", "a", "multi")).toHaveLength(2);
+  expect(cluster.values("eu-1", "a", { type: "multi", ...LOCAL_QUORUM })).toHaveLength(3);
+});
+
+it("a lost member is closed although only the contexts of fetched rows name it", () => {
+  const cluster = twoRegions();
+  cluster.runFor(30_000);
+  backlog(cluster);
+  loseUsAmidSync(cluster, 500);
+  giveUpUs(cluster);
+  cluster.runFor(120_000);
+  expect(cluster.inRegion("eu").map(closedAt)).toEqual([
+    [3, 4],
+    [3, 4],
+  ]);
+});
+
+it("one that no replica can finish is dropped, although it has brought no row", () => {
+  const cluster = twoRegions();
+  cluster.runFor(30_000);
+  cluster.cutRegions("eu", "us");
+  cluster.runFor(6_000);
+  // The row comes with the last of its log entries.
+  for (let at = 0; at < ROWS; at++) cluster.put("us-1", "hot", String(at));
+  cluster.world.network.limitBandwidth("us", "eu", 20_000);
+  cluster.healAll();
+  const unfinished = (): number => cluster.node("eu-1").api.status().catchUp.partitions;
+  cluster.waitUntil("a page has come", () => cluster.node("eu-1").api.status().catchUp.dotsDone > 0);
+  for (const node of cluster.inRegion("us")) cluster.kill(node);
+  cluster.cutRegions("eu", "us");
+  cluster.runFor(30_000);
+  expect([unfinished(), cluster.held("eu-1", "hot")]).toEqual([1, []]);
+  giveUpUs(cluster);
+  cluster.runFor(10_000);
+  expect(unfinished()).toBe(0);
+});
