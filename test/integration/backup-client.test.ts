@@ -218,6 +218,19 @@ describe("a partition", () => {
     expect(sink.rows.map(({ key }) => key.toString())).toEqual(["1", "2", "3"]);
   });
 
+  it("is read thousands of times over one connection, which takes only so many resets", async () => {
+    const connections = new Set<string>();
+    const client = await replicas((stream) => {
+      connections.add(stream.getPeer());
+      ALL(stream);
+    });
+    const reader = async (): Promise<void> => {
+      for (let read = 0; read < 125; read += 1) await client.readPartition(0, {}, new Kept(), PATIENCE);
+    };
+    await Promise.all(Array.from({ length: 16 }, reader));
+    expect(connections.size).toBe(1);
+  });
+
   it("is asked for again while its replicas cannot serve it", async () => {
     let refusals = 3;
     const client = await replicas((stream) => {

@@ -137,6 +137,7 @@ export class PartitionReads {
         return firstPageError(thrown);
       }
     };
+    let isOver = false;
     try {
       const isIncrement = (request.since?.length ?? 0) > 0;
       const head = await next(Math.max(patience.timeoutMs, isIncrement ? FIRST_MESSAGE_MS_MIN : 0));
@@ -147,13 +148,15 @@ export class PartitionReads {
         const { frame, isLast, runs } = message;
         for (const { rows } of runs) rowsTotal += rows;
         if (runs.length > 0) await sink.take(frame, runs);
+        isOver = isLast;
         if (isLast) return rowsTotal === message.rowsTotal ? undefined : cutOff();
         const following = await next();
         if (following instanceof AtollError) return withAddress(following, address);
         message = following;
       }
     } finally {
-      stream.cancel();
+      if (isOver) stream.finish();
+      else stream.cancel();
     }
   }
 
