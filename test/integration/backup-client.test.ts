@@ -12,7 +12,9 @@ import {
   type PartitionSink,
 } from "../../src/client/backup.js";
 import { type AtollClient, connect, counter } from "../../src/client/index.js";
+import { failure } from "../../src/replication/index.js";
 import { AtollServer, parseConfig } from "../../src/server/index.js";
+import { toStatus } from "../../src/server/requests/failure.js";
 import { type admin, adminService, type kv, kvService } from "../../src/wire/index.js";
 import { SILENT } from "../unit/server/server-fixture.js";
 
@@ -149,8 +151,15 @@ describe("rows of a backup", () => {
 
 type ReadStream = ServerWritableStream<admin.ReadPartitionRequest__Output, admin.ReadPartitionResponse>;
 
+type Read = (stream: ReadStream) => void;
+
 /** Nodes of one region that all hold the only partition, each with its own way to read it. */
-async function replicas(...reads: readonly ((stream: ReadStream) => void)[]): Promise<BackupClient> {
+function replicas(...reads: readonly Read[]): Promise<BackupClient> {
+  return replicasIn(reads, []);
+}
+
+/** The client is in the region `eu`. */
+async function replicasIn(eu: readonly Read[], us: readonly Read[]): Promise<BackupClient> {
   const members: kv.Member[] = [];
   const layout = (): kv.Layout => ({
     version: "1",
@@ -159,10 +168,11 @@ async function replicas(...reads: readonly ((stream: ReadStream) => void)[]): Pr
     members,
     replicaSets: [{ members: members.map(({ number = 0 }) => number) }],
   });
-  for (const [at, read] of reads.entries()) {
+  for (const [at, read] of [...eu, ...us].entries()) {
+    const region = at < eu.length ? "eu" : "us";
     const server = new Server();
     const asked = (_call: unknown, done: (error: null, reply: kv.GetLayoutResponse) => void): void =>
-      done(null, { header: { region: "eu" }, layout: layout() });
+      done(null, { header: { region }, layout: layout() });
     server.addService({ GetLayout: kvService.GetLayout }, { GetLayout: asked });
     server.addService({ ReadPartition: adminService.ReadPartition }, { ReadPartition: read });
     const port = await new Promise<number>((resolve, reject) =>
@@ -173,12 +183,13 @@ async function replicas(...reads: readonly ((stream: ReadStream) => void)[]): Pr
     onTestFinished(() => server.forceShutdown());
     members.push({
       number: at + 1,
-      nodeId: `eu-${at + 1}`,
-      region: "eu",
+      nodeId: `${region}-${at + 1}`,
+      region,
       clientAddress: `127.0.0.1:${port}`,
     });
   }
-  const client = await connectBackup({ endpoints: members.map(({ clientAddress = "" }) => clientAddress) });
+  const endpoints = members.map(({ clientAddress = "" }) => clientAddress);
+  const client = await connectBackup({ endpoints, region: "eu" });
   onTestFinished(() => client.close());
   return client;
 }
@@ -204,8 +215,31 @@ function refuses(code: status): (stream: ReadStream) => void {
 }
 
 const ALL = sends({ rows: [row("1"), row("2")] }, { rows: [row("3")], isLast: true, rowsTotal: 3 });
+const BUSY: Read = (stream) => void stream.emit("error", toStatus(failure("OVERLOADED", "busy")));
+const BEHIND: Read = (stream) => void stream.emit("error", toStatus(failure("NOT_READY", "behind")));
+const BREAKS: Read = (stream) =>
+  void stream.emit("error", { code: status.INTERNAL, details: "Received RST_STREAM with code 2" });
+
+/** A replica that fails once, and sends all from then on. */
+function once(fault: Read): Read {
+  const faults = [fault];
+  return (stream) => (faults.pop() ?? ALL)(stream);
+}
 
 describe("a partition", () => {
+  it.each([
+    ["the own region, whose replica is busy at first", [once(BUSY)], "123"],
+    ["the own region, where one replica is busy at first and one is behind", [once(BUSY), BEHIND], "123"],
+    ["the own region, whose connection breaks once", [once(BREAKS)], "123"],
+    ["another region if the own replica is behind", [BEHIND], "us"],
+    ["another region if the own connection breaks again", [BREAKS], "us"],
+  ])("comes from %s", async (_where, eu, keys) => {
+    const client = await replicasIn(eu, [sends({ rows: [row("us")], isLast: true, rowsTotal: 1 })]);
+    const sink = new Kept();
+    await client.readPartition(0, {}, sink, PATIENCE);
+    expect(sink.rows.map(({ key }) => key.toString()).join("")).toBe(keys);
+  });
+
   it.each([
     ["refuses", refuses(status.UNAVAILABLE)],
     ["holds a damaged row", refuses(status.DATA_LOSS)],

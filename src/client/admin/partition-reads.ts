@@ -1,4 +1,7 @@
-/** Reads whole partitions for a backup, each from one of its replicas, and from the next one when that fails. */
+/**
+ * Reads whole partitions for a backup, each from one of its replicas, and from the next one when that fails. Another region may lack
+ * writes of the own one, so it serves only if the own one cannot.
+ */
 import { setTimeout as pause } from "node:timers/promises";
 import type { CallOptions as GrpcCallOptions } from "@grpc/grpc-js";
 import { AdminServiceClient, type admin, adminService } from "../../wire/index.js";
@@ -6,6 +9,7 @@ import { firstPageError, PageStream } from "../calls/page-stream.js";
 import { channelOptions, channelSecurity, closeStub } from "../connection/channel.js";
 import { withAddress } from "../connection/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
+import { attemptFailure } from "../errors/attempt-failure.js";
 import { moreInformative } from "../errors/failure-messages.js";
 import type { ConnectOptions } from "../options/settings.js";
 import { authorizationOf, type SignInOptions } from "../options/sign-in.js";
@@ -91,9 +95,16 @@ export class PartitionReads {
     let failure: AtollError | undefined;
     for (let round = 1; ; round += 1) {
       let mayPass = false;
+      let isHomeBusy = false;
+      const home = this.#view.routeTo(partition).home.replicas;
       for (const node of this.#replicas(partition)) {
-        const error = await this.#readFrom(node, request, sink, patience);
+        const isHome = home.includes(node);
+        if (isHomeBusy && !isHome) continue;
+        let error = await this.#readFrom(node, request, sink, patience);
+        if (isHome && error !== undefined && hasBroken(error))
+          error = await this.#readFrom(node, request, sink, patience);
         if (error === undefined) return;
+        isHomeBusy ||= isHome && error.reason === "OVERLOADED";
         if (error.code === "CANCELLED" && patience.signal.aborted) throw error;
         failure = moreInformative(failure, error);
         mayPass ||= !FINAL.has(error.code);
@@ -195,6 +206,12 @@ const FINAL: ReadonlySet<AtollError["code"]> = new Set([
   "PERMISSION_DENIED",
   "UNAUTHENTICATED",
 ]);
+
+/** Whether the connection broke under the read. The node may be well, and answer on a new one. */
+function hasBroken(error: AtollError): boolean {
+  const { mayHaveArrived, scope } = attemptFailure(error);
+  return error.reason === undefined && scope === "node" && mayHaveArrived;
+}
 
 function cutOff(): AtollError {
   return new AtollError({
