@@ -137,11 +137,6 @@ export class NotingReader implements Reader {
   }
 }
 
-/** The backup may lack the latest writes of these regions. */
-export function unheardIn({ parts }: Manifest): readonly string[] {
-  return [...new Set(parts.flatMap(({ unheardRegions = [] }) => unheardRegions))].sort();
-}
-
 interface RegionQuorums {
   readonly regions: readonly { readonly region: string; readonly partitionsWithoutQuorum: number }[];
 }

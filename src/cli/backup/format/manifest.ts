@@ -78,6 +78,8 @@ const BackupMoment = z.object({
   readAt: Moment.optional(),
   /** What its partitions lack, with each earlier backup once. */
   lacks: z.array(Lack).optional(),
+  /** It may lack the latest writes of these regions. Earlier releases leave them out when they merge backups. */
+  unheardRegions: z.array(z.string()).optional(),
 });
 
 const Manifest = BackupHead.extend({

@@ -8,9 +8,19 @@ import type { BackupMoment, Lack, Manifest, Part } from "./manifest.js";
 
 /** The oldest first. */
 export function momentsOf({ moments, parts, startedAt }: Manifest): readonly BackupMoment[] {
+  const unheardRegions = unheardIn({ parts });
+  const unheard = unheardRegions.length === 0 ? {} : { unheardRegions: [...unheardRegions] };
+  // The parts of a merged backup tell of its last moment, even if an earlier release has merged it.
+  if (moments !== undefined)
+    return moments.map((moment, at) => (at === moments.length - 1 ? { ...moment, ...unheard } : moment));
   // ISO times sort as text.
   const taken = parts.map(({ takenAt }: Part) => takenAt).sort();
-  return moments ?? [{ startedAt, at: taken.at(-1) ?? startedAt, readAt: taken[0], ...lacksOf(parts) }];
+  return [{ startedAt, at: taken.at(-1) ?? startedAt, readAt: taken[0], ...lacksOf(parts), ...unheard }];
+}
+
+/** The backup may lack the latest writes of these regions. */
+export function unheardIn({ parts }: Pick<Manifest, "parts">): readonly string[] {
+  return [...new Set(parts.flatMap(({ unheardRegions = [] }) => unheardRegions))].sort();
 }
 
 function lacksOf(parts: readonly Part[]): Pick<BackupMoment, "lacks"> {

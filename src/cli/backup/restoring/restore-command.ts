@@ -33,7 +33,7 @@ import {
   type InPlaceRefusal,
   restoreInPlace,
 } from "./restore-in-place.js";
-import { momentText, questionText } from "./restore-text.js";
+import { momentText, questionText, unheardLines } from "./restore-text.js";
 import { parseRestoreTime } from "./restore-time.js";
 import { RowSelection, type SelectionOptions } from "./row-selection.js";
 
@@ -136,7 +136,9 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
         const does = options.dryRun === true ? "Compares the cluster with" : "Restores";
         process.stderr.write(`${does} ${moment}.${advice}\n`);
       }
-      for (const line of lackLines(found?.moment ?? last, unpacked === undefined ? newest.path : "."))
+      const chosen = found?.moment ?? last;
+      const lacks = lackLines(chosen, unpacked === undefined ? newest.path : ".");
+      for (const line of [...lacks, ...unheardLines(chosen, options.inPlace === true)])
         process.stderr.write(`warning: ${line}\n`);
       const shared = { chain, momentMs, selection, progress, timeoutMs: options.timeout, ...run };
       return await withBackupClient(options, async (client) => {

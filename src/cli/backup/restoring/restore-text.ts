@@ -1,5 +1,7 @@
 /** Says what a restore is about to do, before it changes anything. */
 import { counted, duration, wholeNumber } from "../../table.js";
+import { unheardText } from "../backup-gaps.js";
+import type { BackupMoment } from "../format/manifest.js";
 import type { InPlaceOutcome } from "./restore-in-place.js";
 
 /** @param askedMs the time in `--at`: the moment may be long before it, if nobody made backups then */
@@ -15,4 +17,16 @@ export function questionText(
 ): string {
   const who = `${counted(restored, "key")} ${restored === 1 ? "gets the state back that it" : "get the state back that they"} had`;
   return `${who} at ${moment}, and ${wholeNumber(deleted)} ${deleted === 1 ? "is" : "are"} deleted. What they hold now is lost. Type yes to go on: `;
+}
+
+/** One sentence if a region was not heard when this moment was taken, and otherwise none. */
+export function unheardLines(moment: BackupMoment | undefined, isInPlace: boolean): readonly string[] {
+  const regions = moment?.unheardRegions ?? [];
+  if (regions.length === 0) return [];
+  const undone = isInPlace
+    ? ". --in-place undoes such writes, and deletes the keys that they have created"
+    : "";
+  return [
+    `${unheardText(regions)} when this backup was taken, so it may lack writes that were acknowledged there${undone}`,
+  ];
 }

@@ -20,14 +20,13 @@ import {
   type EarlierBackup,
   forgottenParts,
   lackLines,
-  unheardIn,
   unheardText,
   withoutLacksBefore,
 } from "../backup-gaps.js";
 import { BackupSeal, keyIdOf } from "../format/backup-seal.js";
 import { FOLLOW_LOG, FollowedFolder, WHOLE } from "../format/followed-folder.js";
 import { type BackupMoment, type Manifest, openBackup } from "../format/manifest.js";
-import { momentsOf } from "../format/moments.js";
+import { momentsOf, unheardIn } from "../format/moments.js";
 import { ProgressLog, readEntries, readLog } from "../format/progress-log.js";
 import { DamagedSegment } from "../format/segment-reading.js";
 import { isDiskFull } from "../long-run.js";

@@ -1,8 +1,8 @@
 /** A backup takes note of the writes that it lacks, and the commands say so. */
 import { expect, test } from "vitest";
-import { forgottenParts, lackLines, unheardIn, unheardNow } from "../../../../src/cli/backup/backup-gaps.js";
+import { forgottenParts, lackLines, unheardNow } from "../../../../src/cli/backup/backup-gaps.js";
 import { type Manifest, openBackup } from "../../../../src/cli/backup/format/manifest.js";
-import { momentsOf } from "../../../../src/cli/backup/format/moments.js";
+import { momentsOf, unheardIn } from "../../../../src/cli/backup/format/moments.js";
 import { createBackup } from "../../../../src/cli/backup/taking/create-backup.js";
 import { AtollError } from "../../../../src/client/index.js";
 import { FakeBackupCluster, register } from "./fake-backup-cluster.js";

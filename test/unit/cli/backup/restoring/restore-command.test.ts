@@ -1,6 +1,9 @@
 /** Which moment `atoll restore` chooses, what it says, and how it exits. */
 import { expect, test } from "vitest";
+import { FollowedFolder, WHOLE } from "../../../../../src/cli/backup/format/followed-folder.js";
+import { openBackup } from "../../../../../src/cli/backup/format/manifest.js";
 import { followCluster } from "../../../../../src/cli/backup/taking/follow-cluster.js";
+import { mergeBackups } from "../../../../../src/cli/backup/taking/merge-backups.js";
 import { AtollError } from "../../../../../src/client/index.js";
 import { FakeBackupCluster, register } from "../fake-backup-cluster.js";
 import { FakeSession } from "../fake-session.js";
@@ -82,4 +85,51 @@ test("a restore warns of writes that its backup lacks and of an unheard region, 
   expect(code).toBe(0);
   expect(stderr).toContain(`warning: the earlier backup ${sun} (`);
   expect(stderr).toContain("warning: region us was not heard, so the buckets may hold keys");
+});
+
+test("a restore warns of a region that its backup did not hear, and in place of what that deletes", async () => {
+  const session = new FakeSession();
+  const sun = session.path("sun");
+  session.cluster.unheardRegions = ["us"];
+  await session.run("backup", "create", sun);
+  session.cluster.unheardRegions = [];
+  const warning =
+    "warning: region us was not heard when this backup was taken, so it may lack writes that were acknowledged there";
+  expect(await session.run("restore", sun)).toMatchObject({ code: 0, stderr: `${warning}\n` });
+  expect(await session.run("restore", sun, "--in-place", "--dry-run")).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining(`${warning}. --in-place undoes such writes`),
+  });
+});
+
+test("a restore warns only at the moments that did not hear a region, also when they are merged", async () => {
+  const session = new FakeSession();
+  const [{ cluster }, live] = [session, session.path("live")];
+  const times: string[] = [];
+  for (const unheard of [[], ["us"], []]) {
+    cluster.unheardRegions = unheard;
+    times.push(await takeMoment(cluster, live));
+  }
+  const folder = new FollowedFolder(live);
+  const [generation = ""] = await folder.generations();
+  const names = (await folder.backups(generation)).filter((name) => name !== WHOLE);
+  const warnings = async (): Promise<readonly boolean[]> => {
+    const warned: boolean[] = [];
+    for (const at of times) {
+      const { stderr } = await session.run("restore", live, "--at", at, "--in-place", "--dry-run");
+      warned.push(stderr.includes("warning: region us was not heard when"));
+    }
+    return warned;
+  };
+  expect(await warnings()).toEqual([false, true, false]);
+  await mergeBackups({
+    backups: await Promise.all(names.map((name) => openBackup(folder.backup(generation, name), undefined))),
+    names,
+    target: folder.backup(generation, folder.newIncrement(new Date())),
+    segmentBytes: 2 ** 20,
+    isWanted: async () => true,
+    signal: new AbortController().signal,
+  });
+  for (const name of names) await folder.removeIncrement(generation, name);
+  expect(await warnings()).toEqual([false, true, false]);
 });
