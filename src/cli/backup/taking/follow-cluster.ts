@@ -263,7 +263,7 @@ class Follower {
     this.#unheard = regions;
     this.#options.onTrouble(
       regions.length === 0
-        ? "all regions are heard again"
+        ? "each region that was not heard has come back or was given up"
         : `${unheardText(regions)}, so moments may lack writes that were acknowledged there`,
     );
   }

@@ -462,7 +462,7 @@ test("the follower names the moment whose writes are lost, although their writer
   expect(troubles).toEqual([expect.stringContaining(`the earlier moment ${first} has writes`)]);
 });
 
-test("the follower names a region once that is not heard, and says when it is heard again", async () => {
+test("the follower names a region once that is not heard, and says when that is over", async () => {
   const changing = new Changing();
   const { troubles } = await changing.follow(newFolder(), (moments) => {
     changing.cluster.unheardRegions = moments < 3 ? ["us"] : [];
@@ -470,6 +470,6 @@ test("the follower names a region once that is not heard, and says when it is he
   });
   expect(troubles).toEqual([
     "region us was not heard, so moments may lack writes that were acknowledged there",
-    "all regions are heard again",
+    "each region that was not heard has come back or was given up",
   ]);
 });
