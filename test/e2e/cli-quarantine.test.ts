@@ -24,6 +24,22 @@ function line(key: string, encoding: string, data: string, expiresAt?: string): 
   return `${JSON.stringify({ ...write, writtenAt: "2026-01-01T00:00:00.000Z", state: "value", ...value, expiresAt })}\n`;
 }
 
+describe("quarantine list", () => {
+  it("tells a folder that is no data folder from one without a quarantine", async () => {
+    const list = (data: string) => atoll(["admin", "quarantine", "list", "--data", data]);
+    const data = join(folder, "data");
+    const other = await list(folder);
+    expect(other).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(`${folder} is no data folder\n`),
+    });
+    expect(other.stderr).not.toContain("start it once");
+    mkdirSync(join(data, "store"), { recursive: true });
+    expect((await list(folder)).stderr).toContain(`${folder} is no data folder, but ${data} is one`);
+    expect((await list(data)).stderr).toContain(`${data} has no quarantine file`);
+  });
+});
+
 describe("quarantine export", () => {
   it("names a value that cannot be decoded, and exports those after it", async () => {
     const lines = [line("a", "text", "one"), line("b", "msgpack", "\xc1"), line("c", "json", '{"n":3}')];
@@ -67,7 +83,7 @@ describe("the quarantines of nodes that were removed together", () => {
       };
       return `${JSON.stringify({ ...JSON.parse(line(key, "text", value)), ...fields })}\n`;
     });
-    mkdirSync(join(folder, name));
+    mkdirSync(join(folder, name, "store"), { recursive: true });
     if (lines.length > 0) writeFileSync(join(folder, name, "quarantine.jsonl"), lines.join(""));
     return join(folder, name);
   }

@@ -44,16 +44,29 @@ export type QuarantinedWrite = z.infer<typeof Line>;
 /** Those of each folder, oldest first. Throws `CommandFailure` when there is none at all, and names a folder without one otherwise. */
 export async function quarantineFiles(folders: readonly string[]): Promise<readonly string[]> {
   const files = await Promise.all(folders.map(filesIn));
-  const lacking = folders
-    .filter((_, at) => files[at]?.length === 0)
-    .map((folder) => `${folder} has no quarantine file`);
+  const without = folders.filter((_, at) => files[at]?.length === 0);
+  const lacking = await Promise.all(without.map(lackText));
   if (lacking.length === folders.length)
     throw failed(
       lacking.join("; "),
-      "A node that was removed from its cluster leaves one in its data folder, if it has writes that no other has. It writes the file when it hears of its removal, so start it once where it reaches a member.",
+      (await Promise.all(folders.map(isDataFolder))).includes(true)
+        ? "A node that was removed from its cluster leaves one in its data folder, if it has writes that no other has. It writes the file when it hears of its removal, so start it once where it reaches a member."
+        : "Name the data folder of the removed node, or a folder with its quarantine file.",
     );
   for (const line of lacking) process.stderr.write(`${line}\n`);
   return files.flat();
+}
+
+/** A node of a local cluster has its data folder inside of its own one. */
+async function lackText(folder: string): Promise<string> {
+  if (await isDataFolder(folder)) return `${folder} has no quarantine file`;
+  const inner = join(folder, "data");
+  return `${folder} is no data folder${(await isDataFolder(inner)) ? `, but ${inner} is one` : ""}`;
+}
+
+async function isDataFolder(folder: string): Promise<boolean> {
+  const names = await readdir(folder).catch(() => []);
+  return names.some((name) => name === "store" || CORE.test(name));
 }
 
 async function filesIn(folder: string): Promise<readonly string[]> {
