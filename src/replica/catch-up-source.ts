@@ -42,10 +42,17 @@ export function buildPage(
 ): void {
   const target = request.target ?? replica.durableClock.copy();
   if (replica.doubt !== undefined && !isAskerInDoubt) return done(refused("the source is itself in doubt"));
-  if (!replica.durableClock.reaches(target)) return done(refused("the source does not cover the target"));
+  if (!hasAll(replica, target)) return done(refused("the source does not cover the target"));
   if (request.rows !== undefined)
     buildRowPage(replica, target, { after: request.rows.after, pageBytes }, done);
   else done(new LogPageBuilder(replica, target, request.position, pageBytes).build());
+}
+
+/** Whether the replica has had every dot of a target. To have closed an actor is not enough, because its last dots may be lost. */
+function hasAll({ durableClock, forgotten }: PartitionReplica, target: VersionVector): boolean {
+  const isLost = ({ actor, counter }: Dot): boolean =>
+    !target.isClosed(actor) && forgotten.mayBeLost(durableClock, actor, counter);
+  return durableClock.includes(target) && !target.dots.some(isLost);
 }
 
 function refused(reason: string): CatchUpBody {

@@ -321,6 +321,7 @@ export const DOUBTING: readonly Mutant[] = [
         find: "other.isClosed(actor) || counter <= this.counterOf(actor)",
         replace: "this.covers(actor, counter)",
       },
+      { file: "src/replica/catch-up-source.ts", find: " && !target.dots.some(isLost)", replace: "" },
     ],
   },
   {

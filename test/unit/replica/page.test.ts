@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
-import { VersionVector } from "../../../src/causality/index.js";
+import { actorIncarnation, actorMember, VersionVector } from "../../../src/causality/index.js";
 import {
   type CatchUpBody,
   type CatchUpLogPage,
@@ -200,6 +200,20 @@ describe("a source", () => {
     f.replica.setDoubt(newDoubt("empty"));
     expect(pageOf(f, request())).toMatchObject({ kind: "refused" });
   });
+
+  it.each(["closeActors", "forgetActors"] as const)(
+    "tells lost dots of a target from its own after %s",
+    (step) => {
+      const f = withRows(2);
+      f.replica.closeActors(actorMember(f.actor), actorIncarnation(f.actor));
+      f.replica[step](actorMember(f.actor), actorIncarnation(f.actor));
+      f.settle();
+      const kindUpTo = (counter: number) =>
+        pageOf(f, request({ target: VersionVector.from([[f.actor, counter]]), rows: { after: undefined } }))
+          .kind;
+      expect([kindUpTo(2), kindUpTo(3)]).toEqual(["rows", "refused"]);
+    },
+  );
 
   it("refuses a target that is not on its disk yet", () => {
     const f = new ReplicaFixture();
