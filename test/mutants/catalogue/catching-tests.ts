@@ -90,7 +90,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "token-drops-what-is-lost": { file: "test/unit/replication/reads/sessions.test.ts" },
   "repair-passes-what-is-written-here": { file: "test/simulation/audit.test.ts" },
   "forgotten-actors-in-memory": { file: "test/simulation/session-reads.test.ts" },
-  "sync-ends-at-who-closed-its-writer": { file: "test/simulation/interrupted-syncs.test.ts" },
+  "sync-ends-at-who-closed-its-writer": { file: "test/unit/replica/page.test.ts" },
   "sync-refuses-what-the-row-knows": { file: "test/simulation/interrupted-syncs.test.ts" },
   "closed-in-rows-alone": { file: "test/simulation/interrupted-syncs.test.ts" },
   "sync-kept-for-a-lost-source": { file: "test/simulation/interrupted-syncs.test.ts" },

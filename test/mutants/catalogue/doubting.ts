@@ -315,14 +315,7 @@ export const DOUBTING: readonly Mutant[] = [
     name: "sync-ends-at-who-closed-its-writer",
     rule: "7",
     why: "a source that has closed an actor has all of its dots",
-    edits: [
-      {
-        file: "src/causality/version-vector.ts",
-        find: "other.isClosed(actor) || counter <= this.counterOf(actor)",
-        replace: "this.covers(actor, counter)",
-      },
-      { file: "src/replica/catch-up-source.ts", find: " && !target.dots.some(isLost)", replace: "" },
-    ],
+    edits: [{ file: "src/replica/catch-up-source.ts", find: " && !target.dots.some(isLost)", replace: "" }],
   },
   {
     name: "sync-refuses-what-the-row-knows",

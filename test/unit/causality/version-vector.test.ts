@@ -182,3 +182,16 @@ describe("a vector with many closed members", () => {
     expect(looks).toBeLessThan(50);
   });
 });
+
+it("reaches the dots of a closed actor only up to its entry, unless the other vector has closed it, too", () => {
+  const closedAtTwo = VersionVector.from([[A, 2]]);
+  closedAtTwo.closeAll([A]);
+  const [two, three] = [VersionVector.from([[A, 2]]), VersionVector.from([[A, 3]])];
+  expect([closedAtTwo.reaches(two), closedAtTwo.reaches(three), two.reaches(closedAtTwo)]).toEqual([
+    true,
+    false,
+    false,
+  ]);
+  three.closeAll([A]);
+  expect(closedAtTwo.reaches(three)).toBe(true);
+});
