@@ -172,8 +172,9 @@ export class RowStore {
    */
   isPartOfSync(rowKey: RowKey, { live }: Pick<RowState, "live">): boolean {
     if (this.isFrozen) return true;
-    if (this.syncedUpTo !== undefined && rowKey > this.syncedUpTo) return false;
-    const synced = live.filter(({ actor, counter }) => this.syncTarget?.covers(actor, counter) === true);
+    const { syncedUpTo, syncTarget } = this;
+    if (syncTarget === undefined || (syncedUpTo !== undefined && rowKey > syncedUpTo)) return false;
+    const synced = live.filter(({ actor, counter }) => syncTarget.covers(actor, counter));
     if (synced.length === 0) return false;
     const { ahead, damagedAt } = this.readPending(rowKey);
     const isKnown = ({ actor, counter }: Dot): boolean =>
