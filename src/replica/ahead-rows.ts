@@ -32,7 +32,7 @@ export const ORPHANED_MAX = 1_000;
 export interface AheadReport {
   /** By past actor, the highest of its dots that are ahead in some row and were not announced. */
   readonly orphans: VersionVector;
-  /** By past actor, the highest of its dots that are ahead in some row and were announced. It has closed what some row's `ahead` has closed. */
+  /** By past actor, the highest of its dots that are ahead in some row and were announced. It also names the closed members of these rows. */
   readonly announced: VersionVector;
   readonly orphaned: readonly RowKey[];
 }

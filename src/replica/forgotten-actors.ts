@@ -14,6 +14,7 @@ const ACTORS_MAX = 64;
 export interface StoredForgotten {
   /** What the floor had closed when the record was written. An earlier version may have forgotten more since, and noted nothing. */
   readonly closed: VersionVector;
+  /** The closed members whose last counters were not known. */
   readonly unknown: VersionVector;
   /** In the order in which their actors were forgotten. */
   readonly lastDots: readonly Dot[];
@@ -37,7 +38,7 @@ export class ForgottenActors {
   readonly #unknown = new VersionVector();
   readonly #lastCounters = new Map<Actor, number>();
 
-  /** @param floor the replica's floor when the process began */
+  /** @param floor the replica's floor when it was opened */
   constructor(floor: VersionVector, stored?: StoredForgotten) {
     // A replica that has begun anew has closed less than its former record says.
     const usable = stored !== undefined && floor.includesClosed(stored.closed) ? stored : undefined;
@@ -72,7 +73,7 @@ export class ForgottenActors {
     return vector;
   }
 
-  /** Takes over what `toVector` gave at the source of a copy. A vector does not keep the order, so the starts of the actors stand in for it. */
+  /** Takes over what `toVector` gave at the source of a copy. A vector does not say in which order the actors were forgotten, so they are sorted by their start. */
   takeOver(vector: VersionVector): void {
     this.markUnknown(vector);
     const byAge = vector.entries().toSorted(([a], [b]) => actorIncarnation(a) - actorIncarnation(b));
@@ -88,8 +89,8 @@ export class ForgottenActors {
   }
 
   /**
-   * A clock covers all dots of a closed actor, also those that died with a disk. This says whether a dot may be such a one: the actor
-   * was closed before it, or this replica does not know where.
+   * A clock covers all dots of a closed actor, also those that died with a disk. A dot may be lost in this way if it lies
+   * above the actor's last counter, or if this replica does not know that counter.
    */
   mayBeLost(clock: VersionVector, actor: Actor, counter: number): boolean {
     return (

@@ -35,7 +35,7 @@ export class SharedBacklog {
   #wasBusy = false;
   /** A catch-up from another region was completed in this round. */
   #hasFetched = false;
-  /** By neighbour that partitions were left to, the number of such rounds since it last told of something that it has fetched. */
+  /** For each neighbour that partitions were left to: in how many rounds this node has fetched since that neighbour last made progress. */
   readonly #leads = new Map<number, number>();
 
   constructor(environment: Environment, parts: SharedBacklogParts) {
