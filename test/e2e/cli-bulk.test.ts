@@ -247,6 +247,11 @@ describe("an export", () => {
     ]);
   });
 
+  it("says which type it has looked for if it finds nothing", async () => {
+    const { code, stderr, stdout } = await node.run(["export", "--bucket", "unused"]);
+    expect([code, stdout, stderr]).toEqual([0, "", expect.stringContaining("no key of the type register")]);
+  });
+
   it("fails where it cannot write", async () => {
     const to = join(folder, "nowhere", "x");
     const outcome = await node.run(["export", to, "--keys", "-"], { stdin: "one\n" });

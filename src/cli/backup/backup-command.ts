@@ -12,7 +12,7 @@ import { EXIT, failed, printDocument, usageError } from "../failure.js";
 import { packageVersion } from "../package-version.js";
 import { counted, duration, sizeText } from "../table.js";
 import { forgottenParts, lackLines, unheardText } from "./backup-gaps.js";
-import { backupLines, listLines, momentLine, summaryOf } from "./backup-text.js";
+import { backupLines, listLines, momentLine, summaryOf, unheardBy } from "./backup-text.js";
 import { BackupFolder } from "./format/backup-files.js";
 import { backupsIn, type ListedBackup } from "./format/backup-listing.js";
 import { newKeyText, readKeyFile } from "./format/key-file.js";
@@ -60,8 +60,9 @@ const LIST_HELP = `
 Shows what a backup holds, or lists the backups in a folder, and which moments \`atoll restore --at\` can go back to. It needs no key:
 what an encrypted backup says of itself is shown unchecked.
 With --json: {backups: [{folder, id, startedAt, finishedAt, clusterId, since, keyId, selection: {bucket, prefix}, rows, bytes,
-buckets: [{bucket, type, rows}]}], moments: {count, first, last, longestGapMs, longestGapEndedAt}}. A selection says which keys the backup
-is of; null is for all. The moments are those of all backups together, but --at takes only a folder whose backups are of the same keys.`;
+buckets: [{bucket, type, rows}], unheardRegions}], moments: {count, first, last, longestGapMs, longestGapEndedAt}}. A selection says which keys the
+backup is of; null is for all. A backup may lack the latest writes of its unheardRegions. The moments are those of all backups together,
+but --at takes only a folder whose backups are of the same keys.`;
 
 interface CreateFlags extends RoutingOptions, FollowFlags {
   readonly since?: string;
@@ -257,7 +258,8 @@ async function list(path: string, options: LookFlags): Promise<void> {
   process.stdout.write(`${lines.join("\n")}\n`);
 }
 
-function listedDocument({ folder, manifest }: ListedBackup): object {
+function listedDocument(backup: ListedBackup): object {
+  const { folder, manifest } = backup;
   const { buckets, cluster, encryption, finishedAt, id, selection, since, startedAt } = manifest;
   const { bucket, prefix } = selection;
   return {
@@ -271,5 +273,6 @@ function listedDocument({ folder, manifest }: ListedBackup): object {
     selection: { bucket, prefix: prefix && Buffer.from(prefix, "base64").toString() },
     ...summaryOf(manifest),
     buckets,
+    unheardRegions: unheardBy(backup),
   };
 }

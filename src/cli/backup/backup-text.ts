@@ -15,8 +15,15 @@ export function summaryOf({ buckets, segments }: Pick<Manifest, "buckets" | "seg
   };
 }
 
+/** The regions whose latest writes the last moment of a backup may lack. */
+export function unheardBy({ moments }: ListedBackup): readonly string[] {
+  return moments.at(-1)?.unheardRegions ?? [];
+}
+
 /** One backup with all that it says of itself. */
-export function backupLines({ folder, manifest }: ListedBackup): string[] {
+export function backupLines(backup: ListedBackup): string[] {
+  const { folder, manifest } = backup;
+  const unheard = unheardBy(backup).join(", ");
   const { buckets, cluster, encryption, finishedAt, id, selection, since, startedAt, version } = manifest;
   const { bytes, rows } = summaryOf(manifest);
   return [
@@ -28,6 +35,7 @@ export function backupLines({ folder, manifest }: ListedBackup): string[] {
       ["by version", version],
       ["builds on", since === null ? "nothing" : `${since.id} in ${since.folder}`],
       ["holds", keysText(selection)],
+      ...(unheard === "" ? [] : [["not heard", unheard] as const]),
       ["encrypted", encryption === null ? "no" : `with key ${encryption.keyId}`],
       ["size", `${counted(rows, "row")}, ${sizeText(bytes)}`],
     ]),
@@ -49,6 +57,7 @@ function keysText({ bucket, prefix }: Selection): string {
 
 /** One line for each backup. */
 export function listLines(backups: readonly ListedBackup[]): string[] {
+  const isAnyUnheard = backups.some((backup) => unheardBy(backup).length > 0);
   return tableLines(
     [
       { title: "folder" },
@@ -57,13 +66,16 @@ export function listLines(backups: readonly ListedBackup[]): string[] {
       { title: "size", align: "right" },
       { title: "holds" },
       { title: "builds on" },
+      ...(isAnyUnheard ? [{ title: "not heard" }] : []),
     ],
-    backups.map(({ folder, manifest }) => {
+    backups.map((backup) => {
+      const { folder, manifest } = backup;
       const { bytes, rows } = summaryOf(manifest);
       const base = backups.find((other) => other.manifest.id === manifest.since?.id);
       const since = manifest.since === null ? "" : (base?.folder ?? `${manifest.since.id}, not here`);
       const holds = keysText(manifest.selection);
-      return [folder, manifest.startedAt, wholeNumber(rows), sizeText(bytes), holds, since];
+      const unheard = isAnyUnheard ? [unheardBy(backup).join(", ")] : [];
+      return [folder, manifest.startedAt, wholeNumber(rows), sizeText(bytes), holds, since, ...unheard];
     }),
   );
 }

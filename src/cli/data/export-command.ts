@@ -54,6 +54,10 @@ export function exportCommand(): Command {
       options,
     );
     summarize(counts, (performance.now() - startedAtMs) / 1_000, options.json === true);
+    if (counts.rows + counts.problems.count === 0 && options.keys === undefined)
+      process.stderr.write(
+        `The bucket has no key of the type ${options.type}. It may have others: --type chooses between register and multi, and \`atoll scan\` reads every type.\n`,
+      );
   });
 }
 

@@ -1,6 +1,6 @@
 /** What `backup list` says of a folder with several backups. */
 import { expect, it } from "vitest";
-import { listLines, momentLine } from "../../../../src/cli/backup/backup-text.js";
+import { backupLines, listLines, momentLine } from "../../../../src/cli/backup/backup-text.js";
 import type { ListedBackup } from "../../../../src/cli/backup/format/backup-listing.js";
 import type { Selection } from "../../../../src/cli/backup/format/manifest.js";
 
@@ -37,6 +37,18 @@ it("names the keys that each one is of", () => {
     "bucket carts",
     "bucket carts, keys that begin with eu/",
   ]);
+});
+
+it("names the regions that a backup has not heard, if there are any", () => {
+  const whole = backup("a", ALL);
+  const cutOff = { ...backup("b", ALL), moments: [{ startedAt: AT, at: AT, unheardRegions: ["ap", "us"] }] };
+  expect([...listLines([whole]), ...backupLines(whole)].join()).not.toMatch(/not heard/i);
+  expect(listLines([whole, cutOff]).map((line) => line.split(/ {2,}/).at(-1))).toEqual([
+    "not heard",
+    "all buckets",
+    "ap, us",
+  ]);
+  expect(backupLines(cutOff)).toContainEqual(expect.stringMatching(/^not heard +ap, us$/));
 });
 
 it("promises moments only where a restore finds them in the folder", () => {
