@@ -18,6 +18,7 @@ import { drawLifetimes } from "./plan/draw-lifetimes.js";
 import { drawListed } from "./plan/draw-listed.js";
 import { withOrders } from "./plan/draw-orders.js";
 import { drawRevisions } from "./plan/draw-revisions.js";
+import { drawStranded } from "./plan/draw-stranded.js";
 import { drawTrail } from "./plan/draw-trail.js";
 import { drawUserChanges } from "./plan/draw-users.js";
 import type { Action, Plan, PlannedFault } from "./plan/plan.js";
@@ -53,20 +54,26 @@ const OFFSET_MAX_MS = 450;
 /** @param kinds the kinds of faults to choose from; by default, all of them */
 export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Plan {
   const random = new SeededRandom(seed).split("plan");
-  const shape = shapeOf(random.split("shape"));
+  const drawnShape = shapeOf(random.split("shape"));
   const faults = random.split("faults");
   const share = pick(faults.split("share"), SWARM_SHARES);
   const isOn = ({ isForSparse = false, name, nodesPerRegionMin = 1 }: FaultKind): boolean => {
     const own = faults.split(`on/${name}`);
-    if (isForSparse) return isSparse(shape) && own.chance(SPARSE_CHANCE);
+    if (isForSparse) return isSparse(drawnShape) && own.chance(SPARSE_CHANCE);
     return (
-      shape.nodesPerRegion >= nodesPerRegionMin &&
+      drawnShape.nodesPerRegion >= nodesPerRegionMin &&
       own.chance(nodesPerRegionMin > 1 ? LARGE_FACTOR * share : share)
     );
   };
   const drawn = kinds.filter(isOn);
   const swarm = drawn.filter(
     ({ isAloneAmong = [] }) => !drawn.some(({ name }) => isAloneAmong.includes(name)),
+  );
+  const settings = Object.assign({}, drawnShape.settings, ...swarm.map((kind) => kind.settings));
+  const shape: Shape = { ...drawnShape, settings };
+  const planned = drawFaults(faults, shape, swarm);
+  const stranding = planned.findLast(({ fault }) =>
+    swarm.some((kind) => kind.name === fault && kind.strandsWrites),
   );
   const isOffset = swarm.some(({ name }) => name === "clock-offset");
   const calls = [
@@ -84,7 +91,8 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
   ];
   const actions: Action[] = [
     ...withOrders(random.split("orders"), calls),
-    ...drawFaults(faults, shape, swarm),
+    ...(stranding === undefined ? [] : drawStranded(random.split("stranded"), shape, stranding)),
+    ...planned,
   ];
   return {
     seed,
@@ -93,7 +101,7 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
     partitions: shape.partitions,
     keys: [...shape.keys, ...JOURNEY_KEYS],
     compounds: shape.compounds,
-    settings: shape.settings,
+    settings,
     knobs: Object.assign({}, drawKnobs(random.split("knobs")), ...swarm.map(({ knobs }) => knobs)),
     clockOffsetsMs: isOffset ? drawOffsets(faults.split("offsets"), nodesOf(shape)) : [],
     victim: shape.victim,

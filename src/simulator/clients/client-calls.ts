@@ -34,9 +34,14 @@ interface Call {
 
 /**
  * Receives an answer. If a member was asked, it also receives that member, and the layouts by which the member went when
- * it took the call and when it answered.
+ * it took the call and when it answered, and the time at which it was asked.
  */
-type Answered = (outcome: Outcome, askedOf: number | undefined, layouts: readonly Layout[]) => void;
+type Answered = (
+  outcome: Outcome,
+  askedOf: number | undefined,
+  layouts: readonly Layout[],
+  askedAtMs?: number,
+) => void;
 
 export class ClientCalls {
   readonly #cluster: ClusterProcesses;
@@ -75,7 +80,16 @@ export class ClientCalls {
   write(
     call: Pick<Call, "planned" | "operation" | "name" | "session"> & {
       readonly requestId: string;
-      readonly told: Pick<Write, "partition" | "fate" | "endedAtMs" | "acksReceived" | "fallbackAcks">;
+      readonly told: Pick<
+        Write,
+        | "partition"
+        | "fate"
+        | "endedAtMs"
+        | "acksReceived"
+        | "fallbackAcks"
+        | "answeredAttemptAtMs"
+        | "askedOf"
+      >;
     },
     written: (outcome: Outcome & { kind: "written" }, answeredBy: number | undefined) => void = () =>
       undefined,
@@ -84,13 +98,15 @@ export class ClientCalls {
     const address = addressOf(operation);
     told.partition = address && this.#cluster.view.partitionOf(address.bucket, address.key);
     const made = newCall(call, call.requestId, told, this.nowMs + this.#retriesWithinMs);
-    this.#attempt(made, call.planned.node, (outcome, answeredBy) => {
+    this.#attempt(made, call.planned.node, (outcome, answeredBy, _layouts, askedAtMs) => {
       if (told.fate === "acknowledged") return;
       told.endedAtMs = this.nowMs;
       if (outcome.kind === "written") {
         told.fate = "acknowledged";
         told.acksReceived = outcome.acksReceived;
         told.fallbackAcks = outcome.fallbackAcks;
+        told.answeredAttemptAtMs = askedAtMs;
+        told.askedOf = answeredBy;
         const only = made.attempts === 1 ? made.first : undefined;
         this.#checks.written(call.requestId, call.planned, outcome, only, this.#cluster.view);
         written(outcome, answeredBy);
@@ -122,6 +138,7 @@ export class ClientCalls {
       session: session?.seen,
     };
     const { api } = node;
+    const askedAtMs = this.nowMs;
     const execute = (): void => {
       if (!isRetry && call.told !== undefined)
         call.first = this.#checks.attempted(
@@ -139,7 +156,7 @@ export class ClientCalls {
         session?.saw(outcome);
         this.#history.count(outcome);
         this.#tell(`  ${call.name}: ${inWords(outcome)}`);
-        answered(outcome, node.member.number, [takenBy, api.layout]);
+        answered(outcome, node.member.number, [takenBy, api.layout], askedAtMs);
       });
     };
     // The call arrives as if over the network: a paused process takes it later, and a dead one never does.

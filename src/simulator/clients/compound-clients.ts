@@ -42,7 +42,7 @@ export class CompoundClients {
     const operation = lookOf(key, planned.element, isWhole);
     const what = isWhole ? "" : ` ${row}`;
     const name = `c${planned.client} look ${key.name}${what} ${planned.level}`;
-    this.#calls.read({ planned, operation, name, session }, planned.node, (outcome) => {
+    this.#calls.read({ planned, operation, name, session }, planned.node, (outcome, askedOf) => {
       const shown = shownBy(outcome, row);
       if (shown === undefined) return;
       this.#history.looks.push({
@@ -50,6 +50,7 @@ export class CompoundClients {
         row: isWhole ? undefined : row,
         isStrict: planned.level === "QUORUM",
         session: session?.name,
+        askedOf,
         startedAtMs,
         endedAtMs: this.#calls.nowMs,
         shown,

@@ -8,6 +8,7 @@ import { PROCESS_FAULTS } from "./process-faults.js";
 import { REGION_FAULTS } from "./region-faults.js";
 import { REST_FAULTS } from "./rest-faults.js";
 import { RETURN_FAULTS } from "./return-faults.js";
+import { SOURCE_FAULTS } from "./source-faults.js";
 import { STEP_FAULTS } from "./step-faults.js";
 
 export const FAULTS: readonly FaultKind[] = [
@@ -18,6 +19,7 @@ export const FAULTS: readonly FaultKind[] = [
   ...PROCESS_FAULTS,
   ...MEMBER_FAULTS,
   ...REGION_FAULTS,
+  ...SOURCE_FAULTS,
   ...RETURN_FAULTS,
   ...STEP_FAULTS,
 ];

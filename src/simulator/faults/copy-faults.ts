@@ -31,7 +31,7 @@ export function loseAllButCopies(stage: FaultStage, fault: PlannedFault): boolea
     heal();
     if (!stage.keeper.crash(node, { loseUnsynced: true }, RESTART_MS)) return;
     node.host.disk.wipe();
-    stage.destroyed(node, "seen");
+    stage.destroyed(node, "wiped");
     stage.fired(fault);
     for (const from of fallbacks)
       for (const to of replicas)

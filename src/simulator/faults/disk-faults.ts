@@ -53,7 +53,7 @@ function flip(stage: FaultStage, fault: PlannedFault, letters: string): void {
 
 function wipe(stage: FaultStage, node: RunningNode): void {
   node.host.disk.wipe();
-  stage.destroyed(node, "seen");
+  stage.destroyed(node, "wiped");
 }
 
 /**
@@ -339,6 +339,7 @@ export const DISK_FAULTS: readonly FaultKind[] = [
     summary: "a node that was cut off loses its disk, with writes that few other nodes have, or none",
     forMs: [500, 5_000],
     isDestructive: true,
+    strandsWrites: true,
     inject: loseWhatFewHave,
   },
   {

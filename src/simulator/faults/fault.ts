@@ -7,7 +7,7 @@ import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { MessageFaults } from "../cluster/message-faults.js";
 import type { NodeKeeper } from "../cluster/node-keeper.js";
 import type { Damage } from "../ledgers/damage-budget.js";
-import type { PlannedFault } from "../plan/plan.js";
+import type { PlannedFault, PlannedSettings } from "../plan/plan.js";
 
 export interface FaultKind {
   readonly name: string;
@@ -25,6 +25,10 @@ export interface FaultKind {
   readonly aimsAt?: "farewell" | "older" | "trail";
   /** Limits of the core that have to be this small, or the few rows of a run would not show the fault. */
   readonly knobs?: DrawnKnobs;
+  /** Settings that the fault needs. They replace those that the run has drawn. */
+  readonly settings?: Partial<PlannedSettings>;
+  /** The victim is cut off for the duration of the fault, and then lost. See `drawStranded`. */
+  readonly strandsWrites?: boolean;
   /** A run has the fault once at most, and only if it has none of these kinds. */
   readonly isAloneAmong?: readonly string[];
   /** The fault is never turned on in smaller clusters. */

@@ -13,7 +13,6 @@ const RESTART_MS = 200;
 /** @param isGivenUp as a lost region is, which begins a new epoch */
 function removeAndReturn(stage: FaultStage, fault: PlannedFault, isGivenUp: boolean): void {
   const gone = nodeOf(stage, fault.node);
-  const { nodeId } = gone.member;
   const others = stage.nodes.filter((node) => node !== gone);
   if (!gone.isUp) return;
   const isCutOff = fault.amount < CUT_OFF_SHARE;
@@ -22,6 +21,14 @@ function removeAndReturn(stage: FaultStage, fault: PlannedFault, isGivenUp: bool
   else stage.keeper.crash(gone, { loseUnsynced: false }, fault.forMs);
   if (fault.amount < RESTARTED_SHARE)
     stage.later(fault.forMs / 2, () => stage.keeper.crash(gone, { loseUnsynced: false }, RESTART_MS));
+  removeWhileAway(stage, fault, isGivenUp);
+}
+
+/** An operator asks one node after the other to remove the victim, for the duration of the fault. */
+export function removeWhileAway(stage: FaultStage, fault: PlannedFault, isGivenUp: boolean): void {
+  const gone = nodeOf(stage, fault.node);
+  const { nodeId } = gone.member;
+  const others = stage.nodes.filter((node) => node !== gone);
   stage.watchEnds((node, end) => {
     if (node !== gone || end instanceof Error || end.kind !== "removed") return;
     stage.destroyed(gone, "removed");
@@ -206,6 +213,7 @@ export const MEMBER_FAULTS: readonly FaultKind[] = [
     summary: "a member dies or is cut off from all others, is removed from the cluster, and comes back",
     forMs: [5_000, 12_000],
     isDestructive: true,
+    strandsWrites: true,
     // The last member of a region cannot be removed.
     nodesPerRegionMin: 2,
     inject: (stage, fault) => removeAndReturn(stage, fault, false),
@@ -217,6 +225,7 @@ export const MEMBER_FAULTS: readonly FaultKind[] = [
       "a member dies or is cut off, is given up as lost, with its region if it was the only node there, and comes back",
     forMs: [5_000, 12_000],
     isDestructive: true,
+    strandsWrites: true,
     inject: (stage, fault) => removeAndReturn(stage, fault, true),
   },
 ];

@@ -81,6 +81,7 @@ export const REGION_FAULTS: readonly FaultKind[] = [
       "one region, or two with the majority of the members, lose their power or are cut off, are given up in one step, are often begun again under the same names, and come back",
     forMs: [5_000, 12_000],
     isDestructive: true,
+    strandsWrites: true,
     // If the lost side has given up members, too, there are two clusters for good.
     isAloneAmong: ["member-given-up"],
     inject: loseRegions,

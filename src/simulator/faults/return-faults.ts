@@ -20,7 +20,7 @@ function comeBack(stage: FaultStage, fault: PlannedFault, node: RunningNode, isE
   if (!stage.keeper.crash(node, { loseUnsynced: false }, UNTIL_CALM_MS)) return;
   if (isEmpty) {
     node.host.disk.wipe();
-    stage.destroyed(node, "seen");
+    stage.destroyed(node, "wiped");
   }
   const { api, member } = node;
   const { host, nodeId, number, region, zone } = member;

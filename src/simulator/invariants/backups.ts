@@ -30,7 +30,7 @@ export function checkBackups(
 ): void {
   for (const backup of backups) {
     // What a disk has lost or got wrong, the batches that it was told do not say.
-    if (budget.hasDestroyed && (budget.isVictim(backup.node) || !backup.isComplete)) continue;
+    if (budget.hasLostPart && (budget.isVictim(backup.node) || !backup.isComplete)) continue;
     checkRows(backup, held);
     if (budget.hasDestroyed) continue;
     for (const { endedAtMs, fallbackAcks, fate, level, requestId, text } of listedWrites) {

@@ -46,6 +46,7 @@ const PLACES_CHANGE = [
   "node-joined",
   "regions-changed",
   "member-given-up",
+  "catch-up-source-lost",
   "leaders-die",
   "newcomer-fails",
 ];

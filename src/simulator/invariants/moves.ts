@@ -41,7 +41,13 @@ export type LayoutVersions = ReadonlyMap<number, number>;
 type Clocks = Pick<DiskClocks, "clockOf" | "heldBy">;
 type Budget = Pick<DamageBudget, "hasLostDisk" | "mayHaveForgotten" | "victim">;
 
-const REMOVALS = ["member-removed", "member-given-up", "regions-lost"];
+const REMOVALS = [
+  "member-removed",
+  "member-given-up",
+  "regions-lost",
+  "catch-up-source-lost",
+  "sync-source-lost",
+];
 
 export class MoveChecks {
   readonly #clocks: Clocks;

@@ -1,7 +1,7 @@
 /**
  * (r) A session reads its own writes, never goes back behind what it has read, and stamps its writes later than what it
  * has written and read, whatever nodes serve it (Terry et al., "Session Guarantees for Weakly Consistent Replicated
- * Data", 1994). What one disk alone held, and lost, is excused.
+ * Data", 1994). A session that has seen a lost write must be refused. Only a disk that has lost a part of its data excuses it.
  */
 import { actorMember } from "../../causality/index.js";
 import type { DamageBudget } from "../ledgers/damage-budget.js";
@@ -37,7 +37,7 @@ export function checkSessions(
   }
 }
 
-type Timed = Pick<Read, "session" | "startedAtMs" | "endedAtMs">;
+type Timed = Pick<Read, "session" | "startedAtMs" | "endedAtMs"> & { readonly askedOf?: number | undefined };
 
 /** Longer than any fault keeps a node down or away from all others, which would tell it that it has lost something. */
 const UNTOLD_MS = 15_000;
@@ -49,7 +49,7 @@ const UNTOLD_MS = 15_000;
  * dots that it had acknowledged before.
  */
 function follows(later: Timed, earlier: Timed, budget: DamageBudget): boolean {
-  if (budget.hasRemovedBy(later.endedAtMs)) return false;
+  if (budget.hasRemovedBy(later.endedAtMs) && budget.isVictim(later.askedOf)) return false;
   if (budget.mayHaveForgotten(earlier.startedAtMs - UNTOLD_MS, later.endedAtMs)) return false;
   if (later.session === undefined || later.session !== earlier.session) return false;
   return isOrdered(earlier, later, budget);
@@ -61,6 +61,7 @@ function checkValues(key: KeyUnderTest, history: History, budget: DamageBudget, 
   const check = key.type === "register" ? checkRegisterReads : checkSiblingReads;
   /** Whether a read had shown something that a disk may have lost since. */
   const hasLost = ({ texts }: Read, untilMs: number): boolean =>
+    budget.hasLostPart &&
     writes.some((write) => texts.includes(write.value) && budget.mayBeLost(write, untilMs));
   check({
     invariant: "r",
@@ -69,7 +70,7 @@ function checkValues(key: KeyUnderTest, history: History, budget: DamageBudget, 
     sees: (read, write) =>
       write.fate === "acknowledged" &&
       follows(read, write, budget) &&
-      !budget.mayBeLost(write, read.endedAtMs),
+      !(budget.hasLostPart && budget.mayBeLost(write, read.endedAtMs)),
     follows: (read, earlier) => follows(read, earlier, budget) && !hasLost(earlier, read.endedAtMs),
     mayHaveHappened: (write) => mayHaveHappened(write, disks, budget),
     isAppliedAgain: (write) => isAppliedAgain(write, disks),
@@ -104,7 +105,7 @@ function checkLook(look: Look, history: History, budget: DamageBudget): void {
   const updates = history.updatesOf(look.key);
   // Of a write that one disk alone held, and has lost since.
   const mayBeLost = (update: Update): boolean =>
-    budget.mayBeLost({ ...update, minter: undefined }, look.endedAtMs);
+    budget.hasLostPart && budget.mayBeLost({ ...update, minter: undefined }, look.endedAtMs);
   const own = updates.filter(
     (update) => update.fate === "acknowledged" && follows(look, update, budget) && !mayBeLost(update),
   );

@@ -21,14 +21,21 @@
 import type { Write } from "./history.js";
 
 /**
- * Whether something on the disk shows the node that it has lost data. `removed` means that the node was removed from
- * the cluster, so that the others have lost its disk.
+ * How a disk lost data. `seen` and `unseen` say whether something on the disk shows the node that it has lost a part. `wiped` means that
+ * the disk is empty, and `removed` that the node was removed from the cluster, so that the others have lost its disk.
  */
-export type Damage = "seen" | "unseen" | "removed";
+export type Damage = "seen" | "unseen" | "wiped" | "removed";
 
 type Acknowledgement = Pick<
   Write,
-  "fate" | "partition" | "startedAtMs" | "acksReceived" | "fallbackAcks" | "minter" | "soleHolder"
+  | "fate"
+  | "partition"
+  | "startedAtMs"
+  | "answeredAttemptAtMs"
+  | "acksReceived"
+  | "fallbackAcks"
+  | "minter"
+  | "soleHolder"
 >;
 
 interface Handover {
@@ -49,6 +56,7 @@ export class DamageBudget {
   readonly #destroyedAtMs: number[] = [];
   readonly #unseenAtMs: number[] = [];
   #hasLostDisk = false;
+  #hasLostPart = false;
   #hasRemoved = false;
   #hasReplaced = false;
   #mayBringBack = false;
@@ -88,6 +96,14 @@ export class DamageBudget {
     return this.#hasLostDisk;
   }
 
+  /**
+   * Whether the victim's disk has lost a part of its data, and kept the rest. A clock may then cover writes that its rows lack. If whole disks are
+   * lost, every replica can still tell which writes it has.
+   */
+  get hasLostPart(): boolean {
+    return this.#hasLostPart;
+  }
+
   /** Whether the victim was removed by then. It may keep serving clients for a while, cut off from the others. */
   hasRemovedBy(atMs: number): boolean {
     return this.#hasRemoved && this.#destroyedAtMs.some((each) => each <= atMs);
@@ -116,6 +132,7 @@ export class DamageBudget {
     this.#destroyedAtMs.push(atMs);
     if (damage === "removed") this.#hasRemoved = true;
     else this.#hasLostDisk = true;
+    this.#hasLostPart ||= damage === "seen" || damage === "unseen";
     if (damage === "unseen") this.#unseenAtMs.push(atMs);
     if (damage === "removed" && this.#split !== undefined) this.#split.untilMs = atMs;
   }
@@ -159,7 +176,9 @@ export class DamageBudget {
 
   /** Whether a write may have been on the disks of victims alone when these lost data, until the given time. */
   mayBeLost(write: Acknowledgement, untilMs: number): boolean {
-    const isAfter = this.#destroyedAtMs.some((atMs) => atMs >= write.startedAtMs && atMs <= untilMs);
+    // A retry that began after the loss is only acknowledged if the write still exists, or is applied again.
+    const sinceMs = (this.#hasLostPart ? undefined : write.answeredAttemptAtMs) ?? write.startedAtMs;
+    const isAfter = this.#destroyedAtMs.some((atMs) => atMs >= sinceMs && atMs <= untilMs);
     if (!isAfter) return false;
     const gone = new Set<number | undefined>(this.#victims);
     // One victim is no majority of the replicas that took a partition over.

@@ -36,6 +36,10 @@ interface Told {
   /** Set for acknowledged writes. */
   acksReceived: number;
   fallbackAcks: number;
+  /** When the attempt began that was acknowledged. */
+  answeredAttemptAtMs?: number | undefined;
+  /** The member that was asked in that attempt. */
+  askedOf?: number | undefined;
 }
 
 /** One put or delete of a client, with all its attempts. */
@@ -233,6 +237,8 @@ export interface Look {
   readonly row: string | undefined;
   readonly isStrict: boolean;
   readonly session: string | undefined;
+  /** The number of the member that was asked. */
+  readonly askedOf?: number | undefined;
   readonly startedAtMs: number;
   readonly endedAtMs: number;
   readonly shown: ReadonlyMap<string, Shown>;

@@ -20,9 +20,10 @@ describe("a plan", () => {
     }
   });
 
-  it("has the same clients and the same cluster whatever faults there are", () => {
+  it("has the same clients and the same cluster whatever faults there are, unless they strand writes", () => {
+    const kinds = FAULTS.filter(({ strandsWrites }) => strandsWrites !== true);
     for (const seed of SEEDS) {
-      const { actions, swarm: _on, clockOffsetsMs: _clocks, knobs, ...rest } = drawPlan(seed);
+      const { actions, swarm: _on, clockOffsetsMs: _clocks, knobs, ...rest } = drawPlan(seed, kinds);
       const quiet = drawPlan(seed, []);
       expect(quiet).toMatchObject(rest);
       // Some faults need limits of their own.

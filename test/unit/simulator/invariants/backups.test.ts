@@ -114,6 +114,8 @@ describe("(z) a backup", () => {
     expect(() => story.judge()).not.toThrow();
     story.take(4, ["c"], first);
     expect(() => story.judge()).toThrow("shows a as there, and it was nothing");
+    story.budget.destroyed(VICTIM, 50, "wiped");
+    expect(() => story.judge()).toThrow("shows a as there, and it was nothing");
     story.budget.destroyed(VICTIM, 50, "seen");
     expect(() => story.judge()).not.toThrow();
   });

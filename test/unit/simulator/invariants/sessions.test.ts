@@ -122,6 +122,24 @@ describe("(r) a session that writes values", () => {
     expect(check(siblings)).toThrow("does not see v1");
   });
 
+  it.each(["wiped", "removed"] as const)("is not served without a write whose only node was %s", (damage) => {
+    const story = new Story();
+    story.write(story.register, "v1", 10, { ...MINE, acksReceived: 1, minter: 3 });
+    story.history.reads.push({ ...story.read(story.register, 40, {}), ...MINE, askedOf: 1 });
+    const budget = new DamageBudget(3);
+    budget.destroyed(3, 30, damage);
+    expect(check(story, budget)).toThrow("does not see v1");
+  });
+
+  it("may see less at a member that was removed", () => {
+    const story = new Story();
+    story.write(story.register, "v1", 10, MINE);
+    story.history.reads.push({ ...story.read(story.register, 40, {}), ...MINE, askedOf: 3 });
+    const budget = new DamageBudget(3);
+    budget.destroyed(3, 30, "removed");
+    expect(check(story, budget)).not.toThrow();
+  });
+
   it("need not read what one disk alone held, and has lost since", () => {
     const story = new Story();
     story.write(story.register, "v1", 10, { ...MINE, acksReceived: 1, minter: 3 });

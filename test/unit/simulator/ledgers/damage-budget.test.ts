@@ -18,6 +18,12 @@ describe("after members were given up", () => {
     expect([holds(2, 2), holds(2, 3), holds(3, 1)]).toEqual([false, true, true]);
   });
 
+  it("a retry that began after the loss and was acknowledged must hold", () => {
+    const holds = (answeredAttemptAtMs: number): boolean =>
+      afterLoss(false).mustHold({ ...WRITE, minter: 2, acksReceived: 2, answeredAttemptAtMs });
+    expect([holds(35), holds(45)]).toEqual([false, true]);
+  });
+
   it("a member that has handed a partition over since does not vouch for a write", () => {
     const holds = (handedOverAtMs: number, minter: number, acksReceived: number): boolean => {
       const budget = afterLoss(true);
