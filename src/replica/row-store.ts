@@ -72,6 +72,8 @@ export class RowStore {
   syncTarget: VersionVector | undefined;
   /** Up to which row it has come, and not beyond. Undefined: it has been through all. */
   syncedUpTo: RowKey | undefined;
+  /** The sync has kept a repair out since it last lost its source. */
+  hasRefusedRepair = false;
   /** How many rows other nodes have repaired here. See `RowHandover`. */
   repaired = 0;
   /** A copy of the partition is under way, or did not end before the last start. See `PartitionCopy`. */
@@ -166,11 +168,11 @@ export class RowStore {
   }
 
   /**
-   * Whether a full sync under way has brought a part of this state. Then the state must not be joined: the sync has passed the row
+   * Whether this state must not be joined, because a full sync under way has brought a part of it. The sync has passed the row
    * already, and would not remove again what the source knows to be removed. A dot that the row knows does not count, because a join
    * cannot bring it back.
    */
-  isPartOfSync(rowKey: RowKey, { live }: Pick<RowState, "live">): boolean {
+  refusesRepair(rowKey: RowKey, { live }: Pick<RowState, "live">): boolean {
     if (this.isFrozen) return true;
     const { syncedUpTo, syncTarget } = this;
     if (syncTarget === undefined || (syncedUpTo !== undefined && rowKey > syncedUpTo)) return false;
@@ -179,7 +181,9 @@ export class RowStore {
     const { ahead, damagedAt } = this.readPending(rowKey);
     const isKnown = ({ actor, counter }: Dot): boolean =>
       this.#clocks.clock.covers(actor, counter) || ahead.covers(actor, counter);
-    return damagedAt !== undefined || !synced.every(isKnown);
+    const isRefused = damagedAt !== undefined || !synced.every(isKnown);
+    this.hasRefusedRepair ||= isRefused;
+    return isRefused;
   }
 
   /** Whether all rows are durable as `readPending` shows them. */

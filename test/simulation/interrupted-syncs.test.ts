@@ -1,9 +1,14 @@
 /** What a catch-up or a full sync leaves behind when its source is gone misleads nobody, and holds nothing up for good. */
 import { expect, it, onTestFinished } from "vitest";
 import { INCARNATION_MAX, VersionVector } from "../../src/causality/index.js";
+import { DataType } from "../../src/crdt/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
+import type { Level } from "../../src/simulator/plan/plan.js";
 import { change } from "./moving.js";
 
+type Deed = "add-members" | "remove-members";
+
+const SET = { type: DataType.set, bucket: "b", key: Buffer.from("jobs") } as const;
 const ALL = { consistency: { level: "ALL" } } as const;
 const LOCAL_QUORUM = { consistency: { level: "LOCAL_QUORUM" } } as const;
 const ROWS = 900;
@@ -144,4 +149,89 @@ it("one that no replica can finish is dropped, although it has brought no row", 
   giveUpUs(cluster);
   cluster.runFor(10_000);
   expect(unfinished()).toBe(0);
+});
+
+/** Adds members to the set, or removes them. */
+function update(cluster: SimulatedCluster, nodeId: string, kind: Deed, member: string, level: Level): string {
+  const changes = [{ path: [], action: { kind, members: [Buffer.from(member)] } }];
+  const options = { consistency: { level } };
+  return cluster.execute(cluster.node(nodeId), { kind: "update", address: SET, changes }, options).kind;
+}
+
+function hasMember(
+  cluster: SimulatedCluster,
+  nodeId: string,
+  member: string,
+  level: Level,
+): boolean | string {
+  const get = { kind: "get", address: SET, element: [Buffer.from(member)] } as const;
+  const outcome = cluster.execute(cluster.node(nodeId), get, { consistency: { level } });
+  return outcome.kind === "flag" ? outcome.isEnabled : outcome.kind;
+}
+
+/** Writes some pages of members, of which a third lie before "m". */
+function fillSet(cluster: SimulatedCluster, nodeId: string): void {
+  for (let at = 0; at < ROWS; at++)
+    update(cluster, nodeId, "add-members", `${at % 3 === 0 ? "a" : "z"}${at}${"x".repeat(400)}`, "LOCAL_ONE");
+}
+
+it.each(["goes on", "restarts"])(
+  "a replica that %s does not take a row for removed when the removal was lost with the source of its sync",
+  (receiver) => {
+    const cluster = twoRegions();
+    const [synced, source] = [cluster.node("eu-1"), cluster.node("eu-2")];
+    update(cluster, "eu-2", "add-members", "0", "ALL");
+    cluster.isolate("eu-1");
+    cluster.runFor(6_000);
+    update(cluster, "eu-2", "add-members", "m", "QUORUM");
+    fillSet(cluster, "eu-2");
+    cluster.runFor(LONG_CUT_MS);
+    cluster.world.network.limitBandwidth("eu", "eu", 100_000);
+    cluster.healAll();
+    cluster.cutRegions("eu", "us");
+    const rows = (): number => cluster.counter("eu-1", "catch_up_rows");
+    cluster.waitUntil("the first page has come", () => rows() > 0);
+    expect(update(cluster, "eu-2", "remove-members", "m", "LOCAL_ONE")).toBe("written");
+    cluster.waitUntil("the sync has passed the member", () => rows() > ROWS / 2);
+    cluster.runFor(100);
+    cluster.wipe(source);
+    // The live delta of the removal waits for its predecessors, and is given up meanwhile.
+    cluster.runFor(20_000);
+    if (receiver === "restarts") {
+      cluster.stop(synced);
+      cluster.start(synced);
+    }
+    cluster.healAll();
+    cluster.waitUntil("the sync is over", () =>
+      (synced.api.inspect()?.partitions[0]?.clock ?? []).some(([, counter]) => counter > ROWS),
+    );
+    expect(hasMember(cluster, "eu-1", "m", "LOCAL_ONE")).toBe(true);
+  },
+);
+
+it("a region that is cut off again reads a row that was removed between the syncs of its replicas", () => {
+  const cluster = twoRegions();
+  update(cluster, "us-1", "add-members", "0", "ALL");
+  cluster.cutRegions("eu", "us");
+  cluster.runFor(6_000);
+  update(cluster, "us-1", "add-members", "1", "LOCAL_QUORUM");
+  fillSet(cluster, "us-1");
+  cluster.runFor(LONG_CUT_MS);
+  cluster.world.network.limitBandwidth("us", "eu", 250_000);
+  const fetchPage = (nodeId: string, other: string): void => {
+    cluster.healAll();
+    for (const source of ["us-1", "us-2"]) cluster.cut(other, source);
+    cluster.waitUntil("a page has come", () => cluster.counter(nodeId, "catch_up_rows") > 0);
+  };
+  fetchPage("eu-1", "eu-2");
+  update(cluster, "us-1", "remove-members", "1", "LOCAL_QUORUM");
+  fetchPage("eu-2", "eu-1");
+  cluster.cutRegions("eu", "us");
+  expect([
+    hasMember(cluster, "eu-1", "1", "LOCAL_ONE"),
+    hasMember(cluster, "eu-2", "1", "LOCAL_ONE"),
+  ]).toEqual([true, false]);
+  cluster.waitUntil("a quorum answers", () => hasMember(cluster, "eu-1", "1", "LOCAL_QUORUM") === true);
+  cluster.healAll();
+  cluster.waitUntil("the removal has come", () => hasMember(cluster, "eu-2", "1", "LOCAL_ONE") === false);
 });

@@ -101,7 +101,7 @@ export class AuditRows {
     const ours = this.snapshot({ replica, rowKey });
     const { items } = replica.sketch;
     if (ours === undefined || items.versionOf(ours.live) === items.versionOf(row.live)) return done(false);
-    if (mayHaveTouched(replica, rowKey, clock) || replica.rows.isPartOfSync(rowKey, row)) return done(false);
+    if (mayHaveTouched(replica, rowKey, clock) || replica.rows.refusesRepair(rowKey, row)) return done(false);
     const theirContext = new Context(clock).joined(row.ahead);
     const ourContext = new Context(replica.durableClock).joined(ours.ahead);
     if (!ourContext.includesDotsOf(row.ahead)) {

@@ -29,6 +29,7 @@ import {
   type CatchUpReport,
   notBrought,
   noteLeftOut,
+  noteShown,
   type Progress,
   progressFrom,
   reportOf,
@@ -133,7 +134,12 @@ export class CatchUp {
         this.#discardCopy(replica);
         continue;
       }
-      this.#kept.set(partition, { ...record, copy: undefined, rowsReceived: 0 });
+      this.#kept.set(partition, {
+        ...record,
+        shown: record.rows && record.target.copy(),
+        copy: undefined,
+        rowsReceived: 0,
+      });
       replica.rows.syncTarget = record.floor && record.target;
       replica.rows.syncedUpTo = record.rows?.after;
     }
@@ -277,17 +283,20 @@ export class CatchUp {
 
   /**
    * Drops an interrupted catch-up whose target the clock covers by now, or that no replica can finish, as after the loss of its source.
-   * While a full sync is kept, the rows that it has passed refuse some repairs.
+   * While a full sync is kept, the rows that it has passed refuse some repairs, and quorum reads of these rows fail. So a replica that votes
+   * also gives up a sync that has no source for the time being, once it has had to refuse a repair.
    *
    * @param mayBeReached whether some other replica may have all of a target
    */
   dropIfOutdated(
-    { clock, partition, rows }: PartitionReplica,
+    { clock, doubt, partition, rows }: PartitionReplica,
     mayBeReached: (target: VersionVector) => boolean,
   ): void {
-    const target = this.#kept.get(partition)?.target ?? rows.syncTarget;
+    const kept = this.#kept.get(partition);
+    const target = kept?.target ?? rows.syncTarget;
     if (target === undefined || this.isRunning(partition)) return;
-    if (clock.includes(target) || !mayBeReached(target)) this.#drop(partition);
+    const holdsUpReads = doubt === undefined && rows.hasRefusedRepair;
+    if (clock.includes(target) || !mayBeReached(kept?.shown ?? target) || holdsUpReads) this.#drop(partition);
   }
 
   /** Ends the copies for peers that are no replicas any more. */
@@ -412,6 +421,7 @@ export class CatchUp {
         this.#environment.counters.add("full_syncs");
         // A removal in the old target may be of a write beyond it. The log would have told, and is gone.
         session.progress.target = undefined;
+        session.progress.shown = undefined;
         session.progress.rows = { after: undefined };
         session.progress.leftOut = new Set();
         return this.#request(session);
@@ -475,6 +485,7 @@ export class CatchUp {
     // Of another source, or cut since, it may be higher. Ours has to be above all that was skipped, whoever skipped it.
     if (after === undefined || progress.floor === undefined)
       progress.floor = aboveFloor(progress.floor ?? new VersionVector(), page.floor);
+    noteShown(progress, page.clock);
     replica.rows.syncTarget = progress.target;
     replica.rows.syncedUpTo = page.upTo;
     this.#joinRows(session, new PageRows(replica, page, undefined), () => {
@@ -485,6 +496,7 @@ export class CatchUp {
         if (page.upTo !== undefined) progress.rows = { after: page.upTo };
         else {
           progress.rows = undefined;
+          progress.target = progress.shown;
           progress.position = aboveFloor(progress.position, progress.floor ?? new VersionVector());
         }
         this.#save(session);
@@ -571,7 +583,8 @@ export class CatchUp {
 
   /** Stores the progress in the batch of the page or a later one, so that it never claims more than is on disk. */
   #save({ progress, replica: { partition } }: Session): void {
-    const { begin, floor, leftOut, position, rows, target } = progress;
+    const { begin, floor, leftOut, position, rows } = progress;
+    const target = progress.shown ?? progress.target;
     if (target === undefined) return;
     const record = { begin, target, position, rows, floor, leftOut, isCopy: false };
     this.#environment.commit.put(catchUpKey(partition), sealCatchUp(partition, record));
@@ -583,6 +596,7 @@ export class CatchUp {
     this.#sessions.delete(session.replica.partition);
     // No other session can go on with a copy, because its source keeps the snapshot for this session only.
     if (session.progress.copy !== undefined) return this.#discardCopy(session.replica);
+    session.replica.rows.hasRefusedRepair = false;
     if (session.progress.target !== undefined) this.#kept.set(session.replica.partition, session.progress);
   }
 

@@ -17,6 +17,8 @@ export interface Progress {
   position: VersionVector;
   /** The full sync of the rows, while it is under way. */
   rows: { readonly after: RowKey | undefined } | undefined;
+  /** The clocks under which the pages of the full sync have shown their rows. See `noteShown`. */
+  shown: VersionVector | undefined;
   /** The copy of the whole partition, while it is under way. */
   copy: { readonly after: Buffer | undefined } | undefined;
   /** Where the source's log began, once a full sync was needed. */
@@ -44,10 +46,22 @@ export function progressFrom(clock: VersionVector): Progress {
     target: undefined,
     position: clock.copy(),
     rows: undefined,
+    shown: undefined,
     copy: undefined,
     floor: undefined,
     leftOut: new Set(),
   };
+}
+
+/**
+ * A page of a full sync came. It does not list a row that was removed since the sync began, and nothing here records that removal. If the clock then
+ * rose to the first target, it would cover the writes of the row, and not what has removed them. So the log is read up to the clocks of all pages.
+ *
+ * Another source may have closed an actor without its last dots. These stay open, so that such a source refuses to finish the sync.
+ */
+export function noteShown(progress: Progress, clock: VersionVector): void {
+  if (progress.shown === undefined || clock.reaches(progress.shown)) progress.shown = clock.copy();
+  else for (const { actor, counter } of clock.dots) progress.shown.raise(actor, counter);
 }
 
 /** A page of the log came: its rows are here, and the others of its pointers come later. */

@@ -175,7 +175,7 @@ export class Fallback {
     }
     const replica = this.#environment.replica(copy.partition);
     const { rowKey, state } = rowStateOf(copy, 0, this.#environment.hlc.last);
-    if (replica === undefined || replica.rows.isPartOfSync(rowKey, state)) return false;
+    if (replica === undefined || replica.rows.refusesRepair(rowKey, state)) return false;
     replica.join(rowKey, state);
     this.#environment.counters.add("fallback_delivered");
     this.#copies.remove(key);

@@ -159,7 +159,7 @@ export class RowRepair {
   #take(patient: Patient, state: RowState, others: readonly number[]): void {
     const { replica, rowKey } = patient;
     this.#answerBytes = Math.max(rowBytes(state), this.#answerBytes / 2);
-    if (replica.rows.isPartOfSync(rowKey, state)) return;
+    if (replica.rows.refusesRepair(rowKey, state)) return;
     replica.join(rowKey, state);
     patient.heard++;
     if (isCovered(replica, rowKey)) return replica.acceptLoss(rowKey);

@@ -348,8 +348,44 @@ export const DOUBTING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/catch-up.ts",
-        find: "clock.includes(target) || !mayBeReached(target)",
-        replace: "clock.includes(target)",
+        find: " || !mayBeReached(kept?.shown ?? target)",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "sync-ends-at-its-first-target",
+    rule: "7",
+    why: "a row that a full sync does not list was removed within its target",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "          progress.target = progress.shown;\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "first-target-is-stored",
+    rule: "7",
+    why: "the clocks of the pages matter only to the process that got them",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "const target = progress.shown ?? progress.target;",
+        replace: "const { target } = progress;",
+      },
+    ],
+  },
+  {
+    name: "kept-sync-refuses-for-ever",
+    rule: "7",
+    why: "a full sync that waits for its source is in nobody's way",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "doubt === undefined && rows.hasRefusedRepair",
+        replace: "doubt === undefined && false",
       },
     ],
   },

@@ -303,4 +303,16 @@ export const READING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "session-trusts-a-closed-actor",
+    rule: "19",
+    why: "a clock that covers the dots of a session has seen them",
+    edits: [
+      {
+        file: "src/replication/reads/sessions.ts",
+        find: "    if (lostDots(replica, dots).length > 0) return LOST;\n",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -123,7 +123,7 @@ function rowCount(f: ReplicaFixture): number {
 
 describe("a state of a row is part of a sync under way", () => {
   const isPart = (f: ReplicaFixture, name: string, ...counters: readonly number[]): boolean =>
-    f.replica.rows.isPartOfSync(rowKeyOf(name), { live: counters.map((counter) => live(B, counter, 1)) });
+    f.replica.rows.refusesRepair(rowKeyOf(name), { live: counters.map((counter) => live(B, counter, 1)) });
 
   it("if the target of the sync covers one of its dots", () => {
     const f = new ReplicaFixture();

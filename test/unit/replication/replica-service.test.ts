@@ -100,7 +100,10 @@ describe("a row that a coordinator writes back", () => {
       "has a slow disk",
       ({ environment }) => vi.spyOn(environment.commit, "isBehind", "get").mockReturnValue(true),
     ],
-    ["gets it by a full sync", ({ replica }) => vi.spyOn(replica.rows, "isPartOfSync").mockReturnValue(true)],
+    [
+      "gets it by a full sync",
+      ({ replica }) => vi.spyOn(replica.rows, "refusesRepair").mockReturnValue(true),
+    ],
   ])("is put off by a node that %s", (_, hinder) => {
     const { held, lab, request } = offered();
     hinder(lab.node(1));

@@ -357,7 +357,8 @@ describe("a catch-up that loses its source", () => {
     };
     catchUp.restore(new Map([0, 1, 2].map((partition) => [partition, record])));
     expect(catchUp.report()).toEqual({ ...NO_REPORT, partitions: 1, fullSyncs: 1, dotsTotal: 8 });
-    const isSynced = (key: string): boolean => node.replica().rows.isPartOfSync(rowOf(key), shownRow(key, 7));
+    const isSynced = (key: string): boolean =>
+      node.replica().rows.refusesRepair(rowOf(key), shownRow(key, 7));
     expect([isSynced("a"), isSynced("z")]).toEqual([true, false]);
     for (const partition of [0, 1]) start(2, 10, partition);
     expect(asked()).toEqual([

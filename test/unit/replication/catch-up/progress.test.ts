@@ -12,6 +12,7 @@ import { ABSENT_ROW, type LiveDot } from "../../../../src/crdt/index.js";
 import {
   notBrought,
   noteLeftOut,
+  noteShown,
   progressFrom,
   reportOf,
   skipHeld,
@@ -200,4 +201,19 @@ test.each([
   const progress = { ...progressFrom(clockAt(0)), target: clockAt(2), ...state };
   skipHeld(progress, node.replica());
   expect(progress.position.get(WRITER)).toBe(position);
+});
+
+test("a full sync has to reach the clocks of all its pages, and a source that has only closed their actor does not", () => {
+  const progress = progressFrom(new VersionVector());
+  noteShown(progress, VersionVector.from([[B, 1]]));
+  noteShown(progress, TARGET);
+  expect(progress.shown).toEqual(TARGET);
+  const other = VersionVector.from([
+    [B, 1],
+    [C, 5],
+  ]);
+  other.close(2, 1);
+  noteShown(progress, other);
+  const { shown } = progress;
+  expect([shown?.counterOf(B), shown?.isClosed(B), shown?.counterOf(C)]).toEqual([2, false, 5]);
 });

@@ -43,7 +43,7 @@ it.each([
   lab.execute(2, updateOf(DataType.set, { kind: "add-members", members: membersOf(3) }));
   const { replica } = lab.node(1);
   replica.setDoubt({ ...newDoubt("empty"), hasCaughtUp: true });
-  vi.spyOn(replica.rows, "isPartOfSync").mockReturnValue(true);
+  vi.spyOn(replica.rows, "refusesRepair").mockReturnValue(true);
   const pending = lab.begin(1, write);
   lab.runFor(200);
   expect(pending.outcome).toMatchObject({
