@@ -6,7 +6,7 @@ import type { ChangeOf, Watch, WatchOptions } from "../calls/watch.js";
 import { decodeStart } from "../calls/watch-token.js";
 import type { Bookmark } from "../calls/watch-trail.js";
 import { AtollError, type ErrorCode } from "../errors/atoll-error.js";
-import { isTooLarge } from "../errors/attempt-failure.js";
+import { attemptFailure, isTooLarge } from "../errors/attempt-failure.js";
 import type { Key } from "../values/key.js";
 import { Acknowledgements } from "./acknowledgements.js";
 import { LEASE_MS } from "./subscription-store.js";
@@ -65,6 +65,8 @@ const TOKEN_REFUSED: ReadonlySet<ErrorCode> = new Set(["FAILED_PRECONDITION", "I
 export function mayPass(error: AtollError): boolean {
   // A new watch reads the existing values in a session. The next one fails with RESYNC if its position is the cause.
   if (error.reason === "SESSION_LOST") return true;
+  // A connection that breaks under a call may end it with CANCELLED or INTERNAL.
+  if (error.reason === undefined && attemptFailure(error).scope === "node") return true;
   return PASSING.has(error.code) && !isTooLarge(error);
 }
 

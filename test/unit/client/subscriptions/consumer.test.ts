@@ -1,6 +1,7 @@
 /** Consumers of one subscription on virtual time, over a store and a log in memory. */
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { decodeStart, encodeStart } from "../../../../src/client/calls/watch-token.js";
+import { budgetSpent } from "../../../../src/client/errors/failure-messages.js";
 import { AtollError } from "../../../../src/client/index.js";
 import { Consumer } from "../../../../src/client/subscriptions/consumer.js";
 import type { ShareWatch, Taken } from "../../../../src/client/subscriptions/share-feed.js";
@@ -41,6 +42,8 @@ class MemoryStore {
   readonly consumers = new Map<string, number>();
   /** For one consumer alone. */
   isDown = false;
+  /** Calls fail with this while it is down. */
+  outage = unavailable();
   /** A write of a share is made, and its writer hears that it may not have been. */
   losesAnswers = false;
 
@@ -94,7 +97,7 @@ class MemoryStore {
   }
 
   #check(): void {
-    if (this.isDown) throw unavailable();
+    if (this.isDown) throw this.outage;
   }
 }
 
@@ -404,6 +407,40 @@ describe("a consumer", () => {
     expect(new Set(first.names)).toEqual(new Set(["a1", "a2", "a3"]));
     expect(store.shares.get(0)?.value).toMatchObject({ oldestMs: undefined, resyncs: 0 });
     await leave(first);
+  });
+
+  it.each([
+    ["CANCELLED", "Call cancelled"],
+    ["INTERNAL", "Received RST_STREAM with code 2 (Internal server error)"],
+  ] as const)("goes on after a connection broke with %s and was not retried", async (code, details) => {
+    const cause = Object.assign(new Error("grpc"), { details });
+    const broken = budgetSpent(new AtollError({ code, reason: undefined, message: "it broke", cause }));
+    const reader = await join(store);
+    store.outage = broken;
+    store.isDown = true;
+    await pass(3_000);
+    store.isDown = false;
+    log.failure = broken;
+    log.write(0, "a1", "a2");
+    await pass(3_000);
+    log.failure = undefined;
+    await pass(5_000);
+    expect(reader.failure).toBeUndefined();
+    expect(new Set(reader.names)).toEqual(new Set(["a1", "a2"]));
+    await leave(reader);
+  });
+
+  it.each([
+    ["CANCELLED", undefined],
+    ["INTERNAL", undefined],
+    ["FAILED_PRECONDITION", "WRONG_CLUSTER"],
+  ] as const)("ends with %s where no connection broke", async (code, reason) => {
+    const reader = await join(store);
+    store.outage = new AtollError({ code, reason, message: "something else" });
+    store.isDown = true;
+    await pass(3_000);
+    expect(reader.failure).toBe(store.outage);
+    await leave(reader);
   });
 
   it("begins anew if the cluster does not take its token, as after a restore", async () => {
