@@ -2,6 +2,7 @@
 export type * as admin from "./admin-messages.js";
 export { CLIENT_FEATURE_LEVEL, CLIENT_FEATURES, type ClientFeature } from "./client-features.js";
 export { describedFiles } from "./described-files.js";
+export { HandshakeLimit, UNANSWERED } from "./handshake-limit.js";
 export {
   type HealthCheckRequest,
   type HealthCheckResponse,

@@ -10,7 +10,13 @@ import {
   Metadata,
   status,
 } from "@grpc/grpc-js";
-import { identityProblem, isCertificate, KvServiceClient, separateBlocks } from "../../wire/index.js";
+import {
+  HandshakeLimit,
+  identityProblem,
+  isCertificate,
+  KvServiceClient,
+  separateBlocks,
+} from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { checkOptions, optionNames } from "../options/option-names.js";
 import type { TlsOptions } from "../options/settings.js";
@@ -99,6 +105,10 @@ const FILES_MS = 10_000;
 
 /** @throws AtollError INVALID_ARGUMENT for what is no PEM, and for a key that is not the certificate's. */
 export function channelSecurity(tls: TlsOptions | undefined): ChannelCredentials {
+  return new HandshakeLimit(credentialsOf(tls));
+}
+
+function credentialsOf(tls: TlsOptions | undefined): ChannelCredentials {
   if (tls === undefined) return credentials.createInsecure();
   checkOptions(tls, TLS_OPTIONS);
   if (tls.caFile !== undefined || tls.certFile !== undefined || tls.keyFile !== undefined)

@@ -3,6 +3,7 @@
  * check. Errors with a reason come from an AtollDB server and keep its message; the SDK only adds the address when
  * that server belongs to another cluster.
  */
+import { UNANSWERED } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { grpcText } from "../errors/attempt-failure.js";
 import { RECEIVE_BYTES_MAX } from "./channel.js";
@@ -108,6 +109,11 @@ const FAILURES: readonly (readonly [RegExp, Account])[] = [
   [
     /\b(ETIMEDOUT|EHOSTUNREACH|ENETUNREACH)\b/,
     (address, [, code]) => `${address} cannot be reached (${code})`,
+  ],
+  [
+    new RegExp(UNANSWERED),
+    (address) =>
+      `${address} ${UNANSWERED}: its host hangs, the network is interrupted, or this is not the client port of an AtollDB node`,
   ],
   [
     /Received HTTP status code (\d+)/,

@@ -11,7 +11,7 @@ import { type ChannelCredentials, Metadata, type ServiceError, status } from "@g
 import type { Log } from "../../runtime/index.js";
 import { cannotRead, NodeDisk, replaceDurably } from "../../runtime/node/index.js";
 import { decodeLayout, type Layout, type Member, tellsOfRemoval } from "../../topology/index.js";
-import { KvServiceClient, type kv, PeerServiceClient, type peer } from "../../wire/index.js";
+import { HandshakeLimit, KvServiceClient, type kv, PeerServiceClient, type peer } from "../../wire/index.js";
 import { checkPorts } from "../bind-error.js";
 import { clusterIdInFolder, createFolder, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
@@ -232,7 +232,7 @@ function askPeer(
   request: peer.JoinRequest,
   credentials: ChannelCredentials,
 ): Promise<peer.JoinResponse__Output> {
-  const client = new PeerServiceClient(address, credentials, {
+  const client = new PeerServiceClient(address, new HandshakeLimit(credentials), {
     "grpc.max_receive_message_length": 16 * 2 ** 20,
   });
   return new Promise<peer.JoinResponse__Output>((resolve, reject) => {
@@ -250,7 +250,7 @@ function layoutAt(
 ): Promise<kv.GetLayoutResponse__Output> {
   const metadata = new Metadata();
   if (adminToken !== undefined) metadata.set("authorization", `Bearer ${adminToken}`);
-  const client = new KvServiceClient(address, credentials, {
+  const client = new KvServiceClient(address, new HandshakeLimit(credentials), {
     "grpc.max_receive_message_length": 16 * 2 ** 20,
   });
   return new Promise<kv.GetLayoutResponse__Output>((resolve, reject) => {

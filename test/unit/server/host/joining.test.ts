@@ -1,5 +1,7 @@
 /** A member that comes back at other addresses, and asks the cluster first. */
+import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
+import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import {
   credentials,
@@ -76,7 +78,7 @@ async function freeAddresses(): Promise<object> {
 function start(
   data: string,
   listen: object,
-  asked: string,
+  asked: string | string[],
   signal?: AbortSignal,
 ): ReturnType<typeof joinCluster> {
   const config = parseConfig({ region: "eu", data, listen, join: asked });
@@ -111,6 +113,23 @@ it("asks the member whose client port it was given, however the layout spells th
   };
   await start(await joinedFolder(), await freeAddresses(), await serving(kvService, handlers));
   expect([first.mock.calls.length, answering.mock.calls.length]).toEqual([0, 1]);
+});
+
+it("leaves no connection open to an address that accepts it and never answers", async () => {
+  const silent = createServer((socket) => socket.on("error", () => undefined).resume());
+  await once(silent.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void silent.close());
+  const asked = [`127.0.0.1:${(silent.address() as AddressInfo).port}`, await memberWith(BEFORE)];
+  const [data, listen] = [await joinedFolder(), await freeAddresses()];
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const joining = start(data, listen, asked);
+  const [socket] = (await once(silent, "connection")) as [Socket];
+  await once(socket, "data");
+  vi.advanceTimersByTime(12_000);
+  vi.useRealTimers();
+  expect((await joining).nodeId).toBe("n2");
+  await expect.poll(() => socket.closed).toBe(true);
 });
 
 describe("a node that was stopped while it asked for other addresses, and is back at its former ones", () => {

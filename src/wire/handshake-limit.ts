@@ -1,0 +1,107 @@
+/**
+ * Gives up connections that are accepted and never answered.
+ *
+ * gRPC for Node has no time limit for a handshake, and its pings begin only after one. A channel would wait for ever for a host that
+ * hung and was then reset, and the socket would outlive the channel. The credentials are where gRPC hands over its sockets, so this
+ * wraps the real ones. Once a socket is closed, gRPC dials again by itself.
+ */
+import type { Socket } from "node:net";
+import { ChannelCredentials } from "@grpc/grpc-js";
+
+type ConnectorOptions = Parameters<ChannelCredentials["_createSecureConnector"]>;
+type Connector = ReturnType<ChannelCredentials["_createSecureConnector"]>;
+
+/** The specification of gRPC gives an attempt to connect at least this long. Here, each byte that comes begins the time anew. */
+const SILENT_SECONDS_MAX = 20;
+
+/** A connection that was given up fails with this text. */
+export const UNANSWERED = `has accepted a connection and said nothing for ${SILENT_SECONDS_MAX} s`;
+
+export class HandshakeLimit extends ChannelCredentials {
+  readonly #real: ChannelCredentials;
+
+  constructor(real: ChannelCredentials) {
+    super();
+    this.#real = real;
+  }
+
+  override _isSecure(): boolean {
+    return this.#real._isSecure();
+  }
+
+  override _equals(other: ChannelCredentials): boolean {
+    return this === other;
+  }
+
+  /** A connector serves one address of a channel, and makes one attempt at a time. */
+  override _createSecureConnector(...options: ConnectorOptions): Connector {
+    const real = this.#real._createSecureConnector(...options);
+    let latest: Handshake | undefined;
+    let isDestroyed = false;
+    return {
+      connect: (socket) => {
+        // gRPC closes the socket of an attempt that fails.
+        if (isDestroyed) return Promise.reject(new Error(CLOSED));
+        latest = new Handshake(socket, real);
+        return latest.secured;
+      },
+      waitForReady: () => real.waitForReady(),
+      getCallCredentials: () => real.getCallCredentials(),
+      destroy: () => {
+        isDestroyed = true;
+        latest?.end(CLOSED);
+        real.destroy();
+      },
+    };
+  }
+}
+
+const CLOSED = "the channel was closed";
+
+/** Watches one connection until the server has begun to speak HTTP/2. */
+class Handshake {
+  readonly secured: ReturnType<Connector["connect"]>;
+  readonly #socket: Socket;
+  readonly #timer: NodeJS.Timeout;
+  /** This socket carries HTTP/2. It is undefined during the handshake of TLS. */
+  #inner: Socket | undefined;
+  #reject: (error: Error) => void = () => undefined;
+  #bytesRead = 0;
+  #silentSeconds = 0;
+
+  constructor(socket: Socket, real: Connector) {
+    this.#socket = socket;
+    this.secured = new Promise((resolve, reject) => {
+      this.#reject = reject;
+      real.connect(socket).then((result) => {
+        this.#inner = result.socket;
+        resolve(result);
+      }, reject);
+    });
+    // Seconds are counted one by one, so that a program that was busy reads what has come before it gives up.
+    this.#timer = setInterval(() => this.#look(), 1_000).unref();
+    socket.once("close", () => clearInterval(this.#timer));
+  }
+
+  /** Closes the connection unless it was answered. Calls may still be under way on one that was. */
+  end(reason: string): void {
+    clearInterval(this.#timer);
+    if (this.#isAnswered || this.#socket.destroyed) return;
+    const error = new Error(reason);
+    this.#reject(error);
+    this.#inner?.on("error", () => undefined).destroy(error);
+    this.#socket.destroy();
+  }
+
+  get #isAnswered(): boolean {
+    return this.#inner !== undefined && this.#inner.bytesRead > 0;
+  }
+
+  #look(): void {
+    if (this.#isAnswered) return clearInterval(this.#timer);
+    const { bytesRead } = this.#socket;
+    this.#silentSeconds = bytesRead > this.#bytesRead ? 0 : this.#silentSeconds + 1;
+    this.#bytesRead = bytesRead;
+    if (this.#silentSeconds >= SILENT_SECONDS_MAX) this.end(`the server ${UNANSWERED}`);
+  }
+}
