@@ -45,13 +45,22 @@ export function admission({ audit, isSignInRequired, node, peerAddresses }: Admi
       audit.joinRefused({ nodeId: newcomer.nodeId, peerAddress: newcomer.peerAddress, reason: fault });
       throw new Error(fault);
     }
-    const isUnchanged = hasMember(before, newcomer, number);
-    const layout = isUnchanged ? before : await joined(present, newcomer, number);
+    // This member may have missed a layout, so only a vote tells that the cluster has these addresses.
+    let layout: Layout;
+    try {
+      layout = await joined(present, newcomer, number);
+    } catch (error) {
+      if (!hasMember(present.layout, newcomer, number)) throw error;
+      // The node has to be able to start, because a majority may need it.
+      return { nodeId: newcomer.nodeId, layout: encodeLayout(present.layout), isUnconfirmed: true };
+    }
+    // A layout between the two may have had other addresses.
+    const isUnchanged = hasMember(before, newcomer, number) && layout.version <= before.version + 1;
     const member = layout.members.find(({ peerAddress }) => peerAddress === newcomer.peerAddress);
     const nodeId = member?.nodeId ?? newcomer.nodeId;
     const isNew = before.members.every((each) => each.nodeId !== nodeId);
     if (!isUnchanged) audit.joined({ nodeId, peerAddress: newcomer.peerAddress, isNew });
-    return { nodeId, layout: encodeLayout(layout) };
+    return { nodeId, layout: encodeLayout(layout), isUnconfirmed: false };
   };
 }
 

@@ -21,6 +21,8 @@ import { causeIn, joinRefusal, unreachable, withoutMajority } from "./join-refus
 const ANSWER_MS = 12_000;
 const RETRY_MS = 1_000;
 const GIVE_UP_MS = 20_000;
+const IN_DOUBT =
+  "the cluster may have other addresses for this node; it starts all the same, and asks again at its next start";
 
 type JoinConfig = Extract<ClusterConfig, { kind: "join" }>;
 type Addresses = Pick<Member, "adminAddress" | "clientAddress" | "peerAddress">;
@@ -36,7 +38,7 @@ interface Kept {
   readonly joined: Joined;
   /** The layout as the member has sent it. */
   readonly text: string;
-  /** The node has asked again since then, so the cluster may have other addresses for it than this layout has. */
+  /** No majority has confirmed it, or the node has asked again since then. So the cluster may have other addresses for it than this layout has. */
   readonly isInDoubt: boolean;
 }
 
@@ -75,19 +77,23 @@ export async function joinCluster(
     const asking = { ...showing, usesTls: config.tls !== undefined };
     if (kept?.isInDoubt === false) keep(file, { ...kept, isInDoubt: true });
     try {
-      const { layout, nodeId } = await untilTaken(cluster.addresses, request, asking, log, signal);
+      const { isUnconfirmed, layout, nodeId } = await untilTaken(
+        cluster.addresses,
+        request,
+        asking,
+        log,
+        signal,
+      );
       const joined = { nodeId, layout: decodeLayout(layout) };
-      keep(file, { joined, text: layout.toString("utf8"), isInDoubt: false });
+      keep(file, { joined, text: layout.toString("utf8"), isInDoubt: isUnconfirmed });
+      if (isUnconfirmed) log.warn({ reason: "no majority has confirmed its addresses" }, IN_DOUBT);
       return joined;
     } catch (error) {
       // All others refuse a removed member, too. Its node then saves the writes that only it has, and ends.
       if (known !== undefined && error instanceof Error && tellsOfRemoval(error.message)) return known;
       if (unmoved === undefined || signal?.aborted === true) throw error;
       // All members may be in doubt at once, after a cluster was moved as a whole and back. None could start if each needed another.
-      log.warn(
-        { reason: error instanceof Error ? error.message : String(error) },
-        "the cluster may have other addresses for this node; it starts all the same, and asks again at its next start",
-      );
+      log.warn({ reason: error instanceof Error ? error.message : String(error) }, IN_DOUBT);
       return unmoved;
     }
   });

@@ -81,6 +81,10 @@ export const descriptor = `{
           "layout": {
            "type": "bytes",
            "id": 2
+          },
+          "isUnconfirmed": {
+           "type": "bool",
+           "id": 3
           }
          }
         },

@@ -1,11 +1,18 @@
 import { X509Certificate } from "node:crypto";
-import { expect, it, vi } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { makeAuthority, makeNodeCertificate } from "../../../../src/cli/certs/authority.js";
 import type { NodeApi } from "../../../../src/node/index.js";
 import { failure } from "../../../../src/replication/index.js";
 import { JoinLaterError } from "../../../../src/runtime/node/index.js";
 import { admission } from "../../../../src/server/host/admission.js";
-import { createLayout, type Layout, removeMember, withMember } from "../../../../src/topology/index.js";
+import {
+  createLayout,
+  decodeLayout,
+  encodeLayout,
+  type Layout,
+  removeMember,
+  withMember,
+} from "../../../../src/topology/index.js";
 
 const ADDRESSES = {
   clientAddress: "127.0.0.1:1",
@@ -112,4 +119,41 @@ it("tells a removed member with its former folder that it was removed", async ()
   await expect(admit({ ...NEWCOMER, hasStore: true, nodeId: "n3" }, undefined)).rejects.toThrow(
     "no member is named n3",
   );
+});
+
+describe("a member that asks at the addresses that this one knows", () => {
+  const RETURNING = { ...NEWCOMER, number: 2, hasStore: true };
+  const MOVED = withMember(TWO, { ...SECOND, peerAddress: "127.0.0.1:7" }, 2);
+  const NO_MAJORITY = failure("LAYOUT_REFUSED", "no majority", { not_heard: "n3" });
+
+  /** The member has the layout `TWO` at first, and `learned` once its vote has ended with `outcome`. */
+  function asked(learned: Layout, outcome: Parameters<Parameters<NodeApi["changeLayout"]>[1]>[0]) {
+    const member = {
+      layout: TWO,
+      changeLayout: (_request: unknown, done: (end: typeof outcome) => void) => {
+        member.layout = learned;
+        done(outcome);
+      },
+    };
+    return admission({ ...PARTS, node: () => member })(RETURNING, undefined);
+  }
+
+  it("is voted on, because the others may have later ones", async () => {
+    const layout = withMember(MOVED, SECOND, 2);
+    const answer = await asked(layout, { kind: "changed", layout });
+    expect(decodeLayout(answer.layout as Buffer).version).toBe(layout.version);
+    expect(answer).toMatchObject({ isUnconfirmed: false });
+  });
+
+  it("gets the layout without a majority, too, and hears that it is not confirmed", async () => {
+    expect(await asked(TWO, NO_MAJORITY)).toEqual({
+      nodeId: "n2",
+      layout: encodeLayout(TWO),
+      isUnconfirmed: true,
+    });
+  });
+
+  it("is told to ask again if the vote fails, and has shown that it has other ones", async () => {
+    await expect(asked(MOVED, NO_MAJORITY)).rejects.toBeInstanceOf(JoinLaterError);
+  });
 });

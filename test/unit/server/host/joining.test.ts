@@ -151,6 +151,17 @@ describe("a node that was stopped while it asked for other addresses, and is bac
     expect(onAsked).toHaveBeenCalledTimes(1);
   });
 
+  it("starts with an answer that no majority has confirmed, and asks again at its next start", async () => {
+    const { before, data, home, member, onAsked } = await interrupted();
+    const alone: Pick<peer.PeerServiceHandlers, "Join"> = {
+      Join: (_call, answer) =>
+        answer(null, { nodeId: "n2", layout: encodeLayout(before.layout), isUnconfirmed: true }),
+    };
+    expect(await start(data, home, await serving(peerService, alone))).toEqual(before);
+    await start(data, home, member);
+    expect(onAsked).toHaveBeenCalledTimes(1);
+  });
+
   it("starts all the same if no member takes it in, and asks again at its next start", async () => {
     const { before, data, home, member, onAsked } = await interrupted();
     vi.useFakeTimers({ toFake: ["performance"] });
