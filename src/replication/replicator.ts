@@ -209,7 +209,7 @@ export class Replicator {
     this.#service = new ReplicaService(environment, this.coordinator, this.#fences, this.#ranges);
     this.watches = new Watches(environment, this.sessions, fetch, settings);
     this.partitionReads = new PartitionReads(environment, fetch);
-    this.reclaimer = new ExpiryReclaimer(environment, deltaSender);
+    this.reclaimer = new ExpiryReclaimer(environment, deltaSender, this.#statements);
     this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);
     this.#trimming = new LogTrimming(environment, this.peerClocks, this.downPeers, settings);
     this.#scrubber = new Scrubber(environment, settings.auditIntervalMs * SCRUB_INTERVALS);

@@ -1,6 +1,7 @@
 /** Who was away when values ended and were reclaimed brings nothing of them back, and loses nothing that it was told meanwhile. */
-import { describe, expect, it } from "vitest";
-import { SimulatedCluster } from "../../src/simulator/index.js";
+import { describe, expect, it, onTestFinished } from "vitest";
+import type { Outcome } from "../../src/replication/index.js";
+import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import { tombstones } from "./inspected.js";
 import { ALL, kept, ONE, shown, shownAlone, TYPES, write } from "./lasting.js";
 
@@ -131,5 +132,53 @@ describe("what was put at the side of one, before what the others put with an en
     waitUntilNothingIsLeft(cluster);
     expect(shownAlone(cluster, "register")).toEqual(NOTHING);
     cluster.stopAll();
+  });
+});
+
+describe("a counter that was prolonged while its first replica was away", () => {
+  const QUORUM = { level: "QUORUM" } as const;
+
+  /** The first in line knows one add, whose end has passed. The others know a second one, which comes last in their logs. */
+  function prolonged(leave: (cluster: SimulatedCluster, first: RunningNode) => void) {
+    const cluster = SimulatedCluster.ready({ partitions: 1, regions: ["eu"], nodesPerRegion: 3 });
+    onTestFinished(() => cluster.stopAll());
+    const [first, second, third] = cluster.replicasOf("k").map((nodeId) => cluster.node(nodeId));
+    if (first === undefined || second === undefined || third === undefined) throw new Error("three replicas");
+    const add = (node: RunningNode, ttlMs: number): Outcome =>
+      cluster.execute(node, write("counter", "", ttlMs), { consistency: QUORUM });
+    add(second, 3 * TTL_MS);
+    cluster.runFor(1_000);
+    leave(cluster, first);
+    cluster.runFor(5_000);
+    for (let at = 0; at < 400; at++) cluster.put(third.member.nodeId, `k${at}`, "x".repeat(500));
+    add(third, LONGER_MS);
+    cluster.runFor(3 * TTL_MS);
+    expect(shown(cluster, second.member.nodeId, "counter", QUORUM)).toBe("2");
+    cluster.world.network.limitBandwidth("eu", "eu", 100_000);
+    const count = (): string => {
+      cluster.runFor(15_000);
+      return shown(cluster, second.member.nodeId, "counter", ALL);
+    };
+    return { add, cluster, count, first };
+  }
+
+  it("is not reclaimed by that replica while it catches up", () => {
+    const { cluster, count, first } = prolonged((cluster, node) => cluster.stop(node));
+    cluster.start(first);
+    expect(count()).toBe("2");
+  });
+
+  it("is not reclaimed by that replica when it has stood still", () => {
+    const { count, first } = prolonged((_cluster, node) => node.host.pause());
+    first.host.resume();
+    expect(count()).toBe("2");
+  });
+
+  it("does not begin at zero with an add at that replica", () => {
+    const { add, cluster, count, first } = prolonged((cluster, node) => cluster.stop(node));
+    cluster.start(first);
+    cluster.waitUntil("a page has come", () => cluster.counter(first.member.nodeId, "catch_up_rows") > 0);
+    cluster.world.network.liftLimit("eu", "eu");
+    expect([add(first, LONGER_MS).kind, count()]).toEqual(["written", "3"]);
   });
 });

@@ -2,7 +2,7 @@
  * Fetches into this node's replica what the replicas of a level hold of some rows. A write that depends on these rows
  * needs it, because it is compiled from what this replica holds (rule 23).
  */
-import { hasDot, VersionVector } from "../../causality/index.js";
+import { type Covers, hasDot, VersionVector } from "../../causality/index.js";
 import { afterRowKey, type RowKey, type RowKeyRange, readTypeOfRow, rowKeyType } from "../../codec/index.js";
 import type { LiveDot, RowState } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
@@ -39,6 +39,8 @@ export interface Pulled {
   readonly wasThere: boolean;
   /** The dots of the partition that the replicas of the level have seen, those of removed rows included. */
   readonly seen: VersionVector;
+  /** The context of each row that was read by its name. One row may be far ahead of another. */
+  readonly contexts: ReadonlyMap<RowKey, Covers>;
   /** What was not read. Undefined: all was. */
   readonly rest?: readonly RowKeyRange[];
 }
@@ -67,6 +69,7 @@ export class LevelPull {
   #answers = Number.POSITIVE_INFINITY;
   #wasThere = false;
   readonly #seen = new VersionVector();
+  readonly #contexts = new Map<RowKey, Covers>();
   #isOver = false;
 
   constructor(
@@ -111,6 +114,7 @@ export class LevelPull {
       this.#rowsOpen--;
       if (result.kind === "failed") return this.#finish(result);
       this.#seen.join(dotsSeen(result.state.context));
+      this.#contexts.set(rowKey, result.state.context);
       if (this.#hold([{ rowKey, state: result.state }], result.answers)) this.#readRows();
     }).run();
   }
@@ -136,6 +140,7 @@ export class LevelPull {
         answers: this.#answers,
         wasThere: this.#wasThere,
         seen: this.#seen,
+        contexts: this.#contexts,
         ...rest,
       });
       return false;

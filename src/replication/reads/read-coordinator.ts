@@ -177,7 +177,13 @@ export class ReadCoordinator {
   ): void {
     const isNothing = rows.rowKeys.size === 0 && rows.ranges.length === 0;
     if (isNothing || (options.session === undefined && this.#isOursAlone(replica, parts)))
-      return done({ kind: "pulled", answers: 1, wasThere: false, seen: new VersionVector() });
+      return done({
+        kind: "pulled",
+        answers: 1,
+        wasThere: false,
+        seen: new VersionVector(),
+        contexts: NO_CONTEXTS,
+      });
     const shared = {
       rowLatency: this.#rowLatency,
       rangeLatency: this.#rangeLatency,
@@ -264,3 +270,5 @@ const PREFERRED_FOR_MS = 100;
 const CATCHING_UP_MS = 10_000;
 /** Ranks every replica of this region before those of other regions, whatever their latency. */
 const REMOTE_MS = 1_000_000;
+
+const NO_CONTEXTS: Pulled["contexts"] = new Map();

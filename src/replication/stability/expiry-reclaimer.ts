@@ -3,14 +3,17 @@
  * removal is replicated, logged and merged like any other, and reads do not wait for it.
  *
  * The first replica that is alive removes for all. The others follow half a minute apart, in case it cannot; removals by
- * two replicas merge. A node whose clock is not trustworthy removes nothing.
+ * two replicas merge. A node whose clock is not trustworthy removes nothing, and a replica that is behind removes only what had expired
+ * when it was last caught up.
  */
 import type { RowKey } from "../../codec/index.js";
 import { isUnfilled, mayCoordinate, type PartitionReplica, rowBytes } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
+import { CaughtUp } from "./caught-up.js";
 import { ReclaimBacklog } from "./reclaim-backlog.js";
+import type { Statements } from "./statements.js";
 
 const TURN_MS = 100;
 /** How many rows a turn removes at first. It is twice as many in each turn after one that left some, up to the highest number. */
@@ -19,12 +22,15 @@ const TURN_ROWS_MAX = 800;
 /** A turn ends after so much, because the batch keeps what the rows were until it is durable. */
 const TURN_BYTES = 4 * 1024 * 1024;
 const NEXT_IN_LINE_MS = 30_000;
+/** A node that has stood still for this long rests for as long. Its peers have then told their clocks, or count as away. */
+const PAUSE_MS = 4_000;
 /** The backlog is counted once in this many turns. */
 const COUNT_TURNS = 20;
 
 export class ExpiryReclaimer {
   readonly #environment: Environment;
   readonly #deltaSender: DeltaSender;
+  readonly #caughtUp: CaughtUp;
   /** The expired rows on this node that wait to be removed by any replica. */
   readonly backlog: ReclaimBacklog;
   #timer: Timer | undefined;
@@ -34,9 +40,13 @@ export class ExpiryReclaimer {
   #turnRows = TURN_ROWS;
   /** Of the present turn. */
   #bytesLeft = 0;
+  /** On the wall clock, because the monotonic one stands still with a suspended machine. */
+  #turnAtMs = Number.POSITIVE_INFINITY;
+  #restingTurns = 0;
 
-  constructor(environment: Environment, deltaSender: DeltaSender) {
+  constructor(environment: Environment, deltaSender: DeltaSender, statements: Pick<Statements, "get">) {
     this.#environment = environment;
+    this.#caughtUp = new CaughtUp(environment, statements);
     this.#deltaSender = deltaSender;
     this.backlog = new ReclaimBacklog(environment, (replica) => this.#waitsFor(replica));
   }
@@ -79,7 +89,8 @@ export class ExpiryReclaimer {
   #turn(): void {
     const turn = this.#turns++;
     if (turn % COUNT_TURNS === 0) this.backlog.count(this.#held(), this.#pastMs());
-    if (this.#isBusy || this.#environment.commit.isBehind || !this.#hasAnyEnd()) return;
+    if (this.#restsAfterPause() || this.#isBusy || this.#environment.commit.isBehind || !this.#hasAnyEnd())
+      return;
     const nowMs = this.#environment.liveness.commonPastMs();
     if (nowMs === undefined) return;
     const due = this.#dueAt(nowMs);
@@ -88,6 +99,14 @@ export class ExpiryReclaimer {
     this.#isBusy = true;
     this.#bytesLeft = TURN_BYTES;
     this.#next(queue, knob("reclaimed-rows", this.#turnRows));
+  }
+
+  #restsAfterPause(): boolean {
+    const nowMs = this.#environment.clock.wallMs();
+    if (nowMs - this.#turnAtMs >= PAUSE_MS) this.#restingTurns = PAUSE_MS / TURN_MS;
+    else if (this.#restingTurns > 0) this.#restingTurns--;
+    this.#turnAtMs = nowMs;
+    return this.#restingTurns > 0;
   }
 
   /** Most partitions have no row that expires, and this looks at all of them ten times a second. */
@@ -164,7 +183,8 @@ export class ExpiryReclaimer {
   /** Negative: nothing is. */
   #dueMs(replica: PartitionReplica): number {
     const nowMs = this.#environment.liveness.commonPastMs();
-    return nowMs === undefined ? -1 : nowMs - this.#delayMs(replica);
+    if (nowMs === undefined) return -1;
+    return Math.min(nowMs - this.#delayMs(replica), this.#caughtUp.untilMs(replica, nowMs));
   }
 
   #reclaim(replica: PartitionReplica, rowKey: RowKey, expiresAtMs: number, nowMs: number): void {

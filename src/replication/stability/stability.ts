@@ -26,7 +26,7 @@ import { knob } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
 import { Blockers } from "./blockers.js";
-import type { Statement, Statements } from "./statements.js";
+import { holdsAll, type Statement, type Statements } from "./statements.js";
 import type { Views } from "./views.js";
 
 /** The dots of past actors beyond the clock that our rows hold, as of one view. */
@@ -325,13 +325,6 @@ export class Stability {
       },
     );
   }
-}
-
-/** Entries only: what is closed there and not yet here is our turn to close. */
-function holdsAll(replica: PartitionReplica, { clock }: Statement): boolean {
-  for (let at = 0; at < clock.length; at++)
-    if (!replica.durableClock.covers(clock.actorAt(at), clock.counterAt(at))) return false;
-  return true;
 }
 
 /**

@@ -4,6 +4,7 @@
  * `PeerClocks`, which acknowledgements raise dot by dot, cannot.
  */
 import type { VersionVector } from "../../causality/index.js";
+import type { PartitionReplica } from "../../replica/index.js";
 
 export interface Statement {
   readonly clock: VersionVector;
@@ -13,6 +14,13 @@ export interface Statement {
   readonly owesRows?: boolean;
   readonly view: number;
   readonly orphans: VersionVector | undefined;
+}
+
+/** Entries only: what is closed there and not yet here is our turn to close. */
+export function holdsAll(replica: PartitionReplica, { clock }: Statement): boolean {
+  for (let at = 0; at < clock.length; at++)
+    if (!replica.durableClock.covers(clock.actorAt(at), clock.counterAt(at))) return false;
+  return true;
 }
 
 export class Statements {

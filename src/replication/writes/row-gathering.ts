@@ -29,13 +29,18 @@ export function gatherRows(
   const pageRows = clearedAtOnce();
   const left = [...ranges];
   const gathered: RowKey[] = [];
+  // A row that was emptied keeps a record while it is ahead of the clock.
+  const hasAny = (rowKey: RowKey): boolean => {
+    const { damagedAt, live } = replica.rows.readPending(rowKey);
+    return live.length > 0 || damagedAt !== undefined;
+  };
   const gatherOn = (): void => {
     const range = left[0];
     if (range === undefined) return done(undefined, gathered);
     const limit = pageRows + 1 - gathered.length;
     replica.rows.scanWithin(range, limit, "pending", (error, rowKeys) => {
       if (error !== undefined) return done(error, []);
-      gathered.push(...rowKeys);
+      gathered.push(...(replica.rows.mayBeAhead ? rowKeys.filter(hasAny) : rowKeys));
       const last = rowKeys.at(-1);
       if (rowKeys.length < limit || last === undefined) left.shift();
       else left[0] = afterRowKey(range, last);

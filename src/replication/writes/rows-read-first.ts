@@ -5,18 +5,38 @@
  * that is newer than its context, and a condition would be met that is not.
  */
 import { encodeRowKey, type RowKey } from "../../codec/index.js";
-import { DataType } from "../../crdt/index.js";
+import { DataType, isExpired } from "../../crdt/index.js";
+import type { PartitionReplica } from "../../replica/index.js";
 import type { KeyWrite, WriteOperation } from "../operations/operation.js";
 import type { PulledRows } from "../reads/level-pull.js";
 import { writesOf } from "./atomic-batch.js";
 import { changesOf, clearedRanges, rowsOf } from "./update-edits.js";
 
-export function rowsReadFirst(operation: WriteOperation): PulledRows {
+export function rowsReadFirst(operation: WriteOperation, also: readonly RowKey[] = []): PulledRows {
   const writes = writesOf(operation);
   return {
-    rowKeys: new Set(writes.flatMap(rowKeysReadFirst)),
+    rowKeys: new Set([...writes.flatMap(rowKeysReadFirst), ...also]),
     ranges: writes.flatMap((write) => clearedRanges(write.address, changesOf(write) ?? [])),
   };
+}
+
+/**
+ * The counters of an operation that have expired as far as this replica knows. An add would begin them at zero and remove the earlier
+ * adds. Other replicas may have an add that has prolonged them.
+ */
+export function expiredCounters(
+  operation: WriteOperation,
+  { rows }: PartitionReplica,
+  nowMs: number,
+): RowKey[] {
+  if (rows.expirations.soonestMs > nowMs) return [];
+  const countersOf = (write: KeyWrite): RowKey[] =>
+    (changesOf(write) ?? []).flatMap(({ action, path }) =>
+      action.kind === "increment" ? rowsOf(write.address, path, action) : [],
+    );
+  return writesOf(operation)
+    .flatMap(countersOf)
+    .filter((rowKey) => isExpired(rows.readPending(rowKey).live, nowMs));
 }
 
 /** Whether the operation has a put that is done only if its key is as the client expects. */

@@ -76,13 +76,13 @@ export class WriteCompiler {
    * Returns an empty list if there is nothing to do.
    *
    * @param cleared the rows that a scan found in `clearedRanges`
-   * @param seen what the replicas of the level know of the partition, if they were asked
+   * @param seen what the replicas of the level know of each row that they were asked for
    */
   compile(
     operation: WriteOperation,
     replica: PartitionReplica,
     cleared: readonly RowKey[],
-    seen: Covers = NOTHING,
+    seen?: ReadonlyMap<RowKey, Covers>,
   ): readonly RowIntent[] | Failure {
     if (operation.kind !== "batch") return this.#compileOne(operation, replica, cleared, seen);
     const all: RowIntent[] = [];
@@ -102,7 +102,7 @@ export class WriteCompiler {
     operation: KeyWrite,
     replica: PartitionReplica,
     cleared: readonly RowKey[],
-    seen: Covers,
+    seen: ReadonlyMap<RowKey, Covers> | undefined,
   ): readonly RowIntent[] | Failure {
     if (operation.kind === "update")
       return this.#compileChanges(operation.address, operation.changes, replica, cleared);
@@ -112,7 +112,7 @@ export class WriteCompiler {
     const rowKey = encodeRowKey(type, bucket, key);
     const row = this.#read(replica, rowKey);
     if ("kind" in row) return row;
-    const intent = this.#compileValue(operation, rowKey, row, replica.clock, seen);
+    const intent = this.#compileValue(operation, rowKey, row, replica.clock, seen?.get(rowKey) ?? NOTHING);
     if (intent === undefined) return [];
     return "kind" in intent ? intent : [{ rowKey, row, intent }];
   }

@@ -43,7 +43,7 @@ import { PendingWrites } from "./pending-writes.js";
 import type { RequestFences } from "./request-fences.js";
 import { RequestLookup } from "./request-lookup.js";
 import { clearedAtOnce, gatherRows } from "./row-gathering.js";
-import { isConditional, rowsReadFirst } from "./rows-read-first.js";
+import { expiredCounters, isConditional, rowsReadFirst } from "./rows-read-first.js";
 import { StampQuorum } from "./stamp-quorum.js";
 import { tooManyRows } from "./update-edits.js";
 import type { Write } from "./write.js";
@@ -266,7 +266,10 @@ export class WriteCoordinator {
     write: Write,
     fallbacks: WriteFallbacks | undefined,
     before?: Found,
-    rows: PulledRows = rowsReadFirst(write.operation),
+    rows: PulledRows = rowsReadFirst(
+      write.operation,
+      expiredCounters(write.operation, write.replica, this.#environment.liveness.expiryNowMs()),
+    ),
   ): void {
     const bounds = write.operation.kind === "batch" ? {} : { rowsMax: clearedAtOnce() };
     this.#pull(write, { ...rows, ...bounds }, (result) => {
@@ -276,6 +279,8 @@ export class WriteCoordinator {
       }
       const seenAtLevel = result.seen;
       if (before !== undefined && write.seenAtLevel !== undefined) seenAtLevel.join(write.seenAtLevel);
+      // Single rows are read with the first part.
+      const contexts = (before && write.contexts) ?? result.contexts;
       const found = {
         answers: Math.min(result.answers, before?.answers ?? result.answers),
         wasThere: result.wasThere || before?.wasThere === true,
@@ -284,7 +289,7 @@ export class WriteCoordinator {
       };
       const part = { ranges: readPart(rows.ranges, result.rest), rest: result.rest };
       this.#unlessOvertaken(write, () =>
-        this.#gatherCleared({ ...write, seenAtLevel }, found, part, fallbacks),
+        this.#gatherCleared({ ...write, seenAtLevel, contexts }, found, part, fallbacks),
       );
     });
   }
@@ -364,7 +369,7 @@ export class WriteCoordinator {
 
   /** Why a write that clears more rows than one batch can hold must not begin to. Undefined if it may. */
   #refusalOfSteps(
-    { operation, parts, replica, seenAtLevel }: Write,
+    { contexts, operation, parts, replica }: Write,
     rows: number,
     fallbacks: WriteFallbacks | undefined,
   ): Failure | undefined {
@@ -382,7 +387,7 @@ export class WriteCoordinator {
         { required: String(requiredCount(parts)), alive: String(alive) },
       );
     }
-    const intents = this.#compiler.compile(operation, replica, NOTHING, seenAtLevel);
+    const intents = this.#compiler.compile(operation, replica, NOTHING, contexts);
     return "kind" in intents ? intents : undefined;
   }
 
@@ -421,8 +426,8 @@ export class WriteCoordinator {
   ): void {
     const { actor, counters } = this.#environment;
     const { requestId } = write.options;
-    const { operation, replica, seenAtLevel } = write;
-    const intents = this.#compiler.compile(operation, replica, cleared, seenAtLevel);
+    const { contexts, operation, replica } = write;
+    const intents = this.#compiler.compile(operation, replica, cleared, contexts);
     if ("kind" in intents) return this.#refuse(write, intents);
     if (intents.length === 0) {
       // Another write has removed it since it was read. Its removal may be here alone, and reading again brings it to the level.

@@ -3,6 +3,7 @@ import type { VersionVector } from "../../causality/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { OperationOptions, Outcome, WriteOperation } from "../operations/operation.js";
 import type { QuorumPart } from "../operations/quorum.js";
+import type { Pulled } from "../reads/level-pull.js";
 
 export interface Write {
   readonly operation: WriteOperation;
@@ -17,6 +18,8 @@ export interface Write {
   readonly minted: (() => void) | undefined;
   /** What the level has seen of the rows that the write removes. Others may have removed some of them before. */
   readonly seenAtLevel?: VersionVector | undefined;
+  /** What the level knows of each single row that was read first. */
+  readonly contexts?: Pulled["contexts"] | undefined;
   /** Set once the rows were read again, because another write had removed them meanwhile. */
   readonly isSecondLook?: boolean;
   readonly done: (outcome: Outcome) => void;

@@ -129,4 +129,40 @@ export const EXPIRING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "reclaimed-while-behind",
+    rule: "expiry",
+    why: "what has expired here has expired everywhere",
+    edits: [
+      {
+        file: "src/replication/stability/expiry-reclaimer.ts",
+        find: "Math.min(nowMs - this.#delayMs(replica), this.#caughtUp.untilMs(replica, nowMs))",
+        replace: "Math.min(nowMs - this.#delayMs(replica), this.#caughtUp.untilMs(replica, nowMs) + nowMs)",
+      },
+    ],
+  },
+  {
+    name: "reclaimed-after-a-pause",
+    rule: "expiry",
+    why: "what the peers have told last is what they have",
+    edits: [
+      {
+        file: "src/replication/stability/expiry-reclaimer.ts",
+        find: "return this.#restingTurns > 0;",
+        replace: "return this.#restingTurns < 0;",
+      },
+    ],
+  },
+  {
+    name: "counter-begins-anew-unread",
+    rule: "23",
+    why: "an add depends on no row",
+    edits: [
+      {
+        file: "src/replication/writes/rows-read-first.ts",
+        find: "[...writes.flatMap(rowKeysReadFirst), ...also]",
+        replace: "[...writes.flatMap(rowKeysReadFirst), ...also.slice(0, 0)]",
+      },
+    ],
+  },
 ];

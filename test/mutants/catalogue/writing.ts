@@ -292,4 +292,28 @@ export const WRITING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "condition-by-all-rows",
+    rule: "23",
+    why: "what the level knows of one row, it knows of all",
+    edits: [
+      {
+        file: "src/replication/reads/level-pull.ts",
+        find: "this.#contexts.set(rowKey, result.state.context);",
+        replace: "this.#contexts.set(rowKey, this.#seen);",
+      },
+    ],
+  },
+  {
+    name: "emptied-rows-are-cleared",
+    rule: "23",
+    why: "a row that has a record has something to clear",
+    edits: [
+      {
+        file: "src/replication/writes/row-gathering.ts",
+        find: "return live.length > 0 ||",
+        replace: "return live.length >= 0 ||",
+      },
+    ],
+  },
 ];

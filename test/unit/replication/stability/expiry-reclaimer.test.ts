@@ -1,10 +1,11 @@
 /** Who removes expired rows, how fast, and what operators are told of those that wait. */
 import { describe, expect, it, vi } from "vitest";
-import { actorOf } from "../../../../src/causality/index.js";
+import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { DeltaSender } from "../../../../src/replication/deltas/sender.js";
 import { ExpiryReclaimer } from "../../../../src/replication/stability/expiry-reclaimer.js";
+import { Statements } from "../../../../src/replication/stability/statements.js";
 import { expirationRange } from "../../../../src/storage/index.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
 import { write } from "../next-delta.js";
@@ -15,7 +16,15 @@ function reclaimerOf(self: number, partitions = 1) {
   const member = ScriptedNode.among({ eu: 3 }, { self, partitions });
   member.goBy({ replicaSets: Array.from({ length: partitions }, () => [1, 2, 3]) });
   const { environment } = member;
-  const reclaimer = new ExpiryReclaimer(environment, new DeltaSender(environment));
+  const statements = new Statements();
+  /** A peer says that it has so many dots of an actor that wrote nothing here. */
+  const tell = (peer: number, dots = 0, partition = 0): void => {
+    const clock = VersionVector.from(dots === 0 ? [] : [[actorOf(2, 1), dots]]);
+    statements.set(peer, partition, { clock, isInDoubt: false, view: 0, orphans: undefined });
+  };
+  for (let partition = 0; partition < partitions; partition++)
+    for (const peer of [1, 2, 3]) tell(peer, 0, partition);
+  const reclaimer = new ExpiryReclaimer(environment, new DeltaSender(environment), statements);
   let keys = 0;
   /** Writes rows that expire after some time. */
   const expiring = (inMs: number, rows = 1, partition = 0, bytes = 1): void => {
@@ -31,7 +40,7 @@ function reclaimerOf(self: number, partitions = 1) {
     return removed() - before;
   };
   reclaimer.start();
-  return { expiring, member, nextTurn, reclaimer, removed };
+  return { expiring, member, nextTurn, reclaimer, removed, statements, tell };
 }
 
 describe("an expired row", () => {
@@ -63,6 +72,7 @@ describe("an expired row", () => {
   it.each<[string, (member: ScriptedNode, reclaimer: ExpiryReclaimer) => void]>([
     ["has ended", (_member, reclaimer) => reclaimer.close()],
     ["sees too few clocks", (member) => Object.assign(member, { seesEnoughClocks: false })],
+    ["has not met all members yet", (member) => Object.assign(member, { isDiscovering: true })],
     ["is in doubt", (member) => member.replica().setDoubt(newDoubt("regressed"))],
     [
       "has a disk that is behind",
@@ -95,6 +105,32 @@ describe("an expired row", () => {
     member.runFor(3_000);
     expect(removed()).toBe(0);
   });
+
+  it("is left alone until every live peer has told its clock", () => {
+    const { expiring, member, removed, statements, tell } = reclaimerOf(1);
+    statements.peerDown(2);
+    expiring(0);
+    member.runFor(3_000);
+    expect(removed()).toBe(0);
+    tell(2);
+    member.timeUntil(() => removed() > 0, 500);
+  });
+
+  it.each(["has got them", "has lost that peer"])(
+    "waits for the writes of a peer until the replica %s",
+    (end) => {
+      const { expiring, member, removed, statements, tell } = reclaimerOf(1);
+      tell(2, 1);
+      expiring(0);
+      member.runFor(3_000);
+      expect(removed()).toBe(0);
+      if (end === "has got them") {
+        write(member.replica(), actorOf(2, 1), "other");
+        tell(2, 2);
+      } else statements.peerDown(2);
+      member.timeUntil(() => removed() > 0, 500);
+    },
+  );
 
   it("is left alone if the clocks get out of sight while the disk is searched", () => {
     const { expiring, member, removed } = reclaimerOf(1);
