@@ -65,6 +65,8 @@ class Handshake {
   readonly #timer: NodeJS.Timeout;
   /** This socket carries HTTP/2. It is undefined during the handshake of TLS. */
   #inner: Socket | undefined;
+  /** A proxy has answered on it before. */
+  #bytesBefore = 0;
   #reject: (error: Error) => void = () => undefined;
   #bytesRead = 0;
   #silentSeconds = 0;
@@ -75,6 +77,7 @@ class Handshake {
       this.#reject = reject;
       real.connect(socket).then((result) => {
         this.#inner = result.socket;
+        this.#bytesBefore = result.socket.bytesRead;
         resolve(result);
       }, reject);
     });
@@ -94,7 +97,7 @@ class Handshake {
   }
 
   get #isAnswered(): boolean {
-    return this.#inner !== undefined && this.#inner.bytesRead > 0;
+    return this.#inner !== undefined && this.#inner.bytesRead > this.#bytesBefore;
   }
 
   #look(): void {
