@@ -5,7 +5,7 @@
 import { X509Certificate } from "node:crypto";
 import type { NodeApi } from "../../node/index.js";
 import { JoinLaterError } from "../../runtime/node/index.js";
-import { encodeLayout, type Layout, type Newcomer } from "../../topology/index.js";
+import { encodeLayout, hostIdOf, type Layout, type Newcomer } from "../../topology/index.js";
 import type { peer } from "../../wire/index.js";
 import { parseHostPort } from "../config/addresses.js";
 import { isNamed } from "../config/certificate-faults.js";
@@ -22,7 +22,7 @@ export interface JoinAudit {
 }
 
 interface AdmissionParts {
-  readonly node: () => Pick<NodeApi, "changeLayout" | "layout"> | undefined;
+  readonly node: () => Pick<NodeApi, "changeLayout" | "layout" | "status"> | undefined;
   /** Whether this node has `auth: required`. */
   readonly isSignInRequired: boolean;
   /** Where this node reaches a member, by id, if not at its address in the layout. */
@@ -45,7 +45,8 @@ export function admission({ audit, isSignInRequired, node, peerAddresses }: Admi
       audit.joinRefused({ nodeId: newcomer.nodeId, peerAddress: newcomer.peerAddress, reason: fault });
       throw new Error(fault);
     }
-    // This member may have missed a layout, so only a vote tells that the cluster has these addresses.
+    if (hasMember(before, newcomer, number) && !mayHaveMissedLayout(present, newcomer))
+      return { nodeId: newcomer.nodeId, layout: encodeLayout(before), isUnconfirmed: false };
     let layout: Layout;
     try {
       layout = await joined(present, newcomer, number);
@@ -54,12 +55,10 @@ export function admission({ audit, isSignInRequired, node, peerAddresses }: Admi
       // The node has to be able to start, because a majority may need it.
       return { nodeId: newcomer.nodeId, layout: encodeLayout(present.layout), isUnconfirmed: true };
     }
-    // A layout between the two may have had other addresses.
-    const isUnchanged = hasMember(before, newcomer, number) && layout.version <= before.version + 1;
     const member = layout.members.find(({ peerAddress }) => peerAddress === newcomer.peerAddress);
     const nodeId = member?.nodeId ?? newcomer.nodeId;
     const isNew = before.members.every((each) => each.nodeId !== nodeId);
-    if (!isUnchanged) audit.joined({ nodeId, peerAddress: newcomer.peerAddress, isNew });
+    audit.joined({ nodeId, peerAddress: newcomer.peerAddress, isNew });
     return { nodeId, layout: encodeLayout(layout), isUnconfirmed: false };
   };
 }
@@ -97,6 +96,17 @@ function hasMember({ members }: Layout, newcomer: Newcomer, number: number): boo
     known.clientAddress === newcomer.clientAddress &&
     known.adminAddress === newcomer.adminAddress
   );
+}
+
+/**
+ * Whether the members that this one does not hear are half of all, or more. They may then have made a layout with other addresses for the newcomer, and only
+ * a vote tells. The newcomer and the other cores of its host do not count, because they do not vote while they ask.
+ */
+function mayHaveMissedLayout(node: Pick<NodeApi, "layout" | "status">, newcomer: Newcomer): boolean {
+  const unheard = node
+    .status()
+    .peers.filter(({ isAlive, nodeId }) => !isAlive && hostIdOf(nodeId) !== hostIdOf(newcomer.nodeId));
+  return 2 * unheard.length >= node.layout.members.length;
 }
 
 function joined(node: Pick<NodeApi, "changeLayout">, newcomer: Newcomer, number: number): Promise<Layout> {

@@ -38,10 +38,17 @@ const PARTS = {
   audit: { joined: () => undefined, joinRefused: () => undefined },
 };
 
+/** The status of a member that hears none of these peers. */
+function without(...nodeIds: readonly string[]): NodeApi["status"] {
+  const peers = nodeIds.map((nodeId) => ({ nodeId, isAlive: false }));
+  return () => ({ peers }) as unknown as ReturnType<NodeApi["status"]>;
+}
+
 /** What a newcomer hears from a member whose change of the layout ends like this. */
 function answerTo(outcome: ReturnType<typeof failure>): Promise<unknown> {
   const member = {
     layout: LAYOUT,
+    status: without(),
     changeLayout: (_request: unknown, done: (end: typeof outcome) => void) => done(outcome),
   };
   return admission({ ...PARTS, node: () => member })(REQUEST, undefined);
@@ -72,7 +79,12 @@ function memberWith(layout: Layout, parts: Partial<Parameters<typeof admission>[
     done({ kind: "changed", layout: TWO }),
   );
   const audit = { joined: vi.fn(), joinRefused: vi.fn() };
-  const admit = admission({ ...PARTS, audit, node: () => ({ layout, changeLayout }), ...parts });
+  const admit = admission({
+    ...PARTS,
+    audit,
+    node: () => ({ layout, changeLayout, status: without() }),
+    ...parts,
+  });
   return { admit, audit, changeLayout };
 }
 
@@ -130,6 +142,7 @@ describe("a member that asks at the addresses that this one knows", () => {
   function asked(learned: Layout, outcome: Parameters<Parameters<NodeApi["changeLayout"]>[1]>[0]) {
     const member = {
       layout: TWO,
+      status: without("n3"),
       changeLayout: (_request: unknown, done: (end: typeof outcome) => void) => {
         member.layout = learned;
         done(outcome);
@@ -138,11 +151,18 @@ describe("a member that asks at the addresses that this one knows", () => {
     return admission({ ...PARTS, node: () => member })(RETURNING, undefined);
   }
 
-  it("is voted on, because the others may have later ones", async () => {
+  it("is voted on if this one does not hear half of the members, because these may have later ones", async () => {
     const layout = withMember(MOVED, SECOND, 2);
     const answer = await asked(layout, { kind: "changed", layout });
     expect(decodeLayout(answer.layout as Buffer).version).toBe(layout.version);
     expect(answer).toMatchObject({ isUnconfirmed: false });
+  });
+
+  it("needs no vote if only its own host is not heard", async () => {
+    const changeLayout = vi.fn();
+    const member = { layout: TWO, status: without("n2", "n2-core-2"), changeLayout };
+    const answer = await admission({ ...PARTS, node: () => member })(RETURNING, undefined);
+    expect([answer.isUnconfirmed, changeLayout.mock.calls]).toEqual([false, []]);
   });
 
   it("gets the layout without a majority, too, and hears that it is not confirmed", async () => {
