@@ -1,5 +1,6 @@
 /** What expires, through three replicas: who sees it until when, and what is left of it. */
 import { describe, expect, it } from "vitest";
+import { VersionVector } from "../../../src/causality/index.js";
 import { encodeRowKey } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
 import type { Action, KeyAddress, Operation, Outcome } from "../../../src/replication/index.js";
@@ -82,7 +83,20 @@ const THREE = { eu: 3 };
 /** Three replicas that reclaim what is over. */
 function reclaimingLab(): Lab {
   const lab = new Lab(THREE);
-  for (const { replicator } of lab.nodes) replicator.reclaimer.start();
+  const told = {
+    partition: 0,
+    clock: new VersionVector(),
+    hlc: 0n,
+    isInDoubt: false,
+    view: 0,
+    orphans: undefined,
+  };
+  for (const { number, replicator } of lab.nodes) {
+    // The nodes of a lab tell no clocks by themselves.
+    for (const peer of lab.nodes)
+      if (peer.number !== number) replicator.receive(peer.number, { type: "clock", ...told });
+    replicator.reclaimer.start();
+  }
   return lab;
 }
 
