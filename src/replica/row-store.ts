@@ -72,7 +72,9 @@ export class RowStore {
   syncTarget: VersionVector | undefined;
   /** Up to which row it has come, and not beyond. Undefined: it has been through all. */
   syncedUpTo: RowKey | undefined;
-  /** The sync has kept a repair out since it last lost its source. */
+  /** The sync will read the log from here on, and then fetch the rows of all later dots again. Undefined if it may read none. */
+  syncFloor: VersionVector | undefined;
+  /** The sync has kept a read repair out since it last lost its source. */
   hasRefusedRepair = false;
   /** How many rows other nodes have repaired here. See `RowHandover`. */
   repaired = 0;
@@ -170,18 +172,26 @@ export class RowStore {
   /**
    * Whether this state must not be joined, because a full sync under way has brought a part of it. The sync has passed the row
    * already, and would not remove again what the source knows to be removed. A dot that the row knows does not count, because a join
-   * cannot bring it back.
+   * cannot bring it back. Nor does a dot whose log entry the sync will read.
    */
   refusesRepair(rowKey: RowKey, { live }: Pick<RowState, "live">): boolean {
     if (this.isFrozen) return true;
-    const { syncedUpTo, syncTarget } = this;
+    const { syncedUpTo, syncFloor, syncTarget } = this;
     if (syncTarget === undefined || (syncedUpTo !== undefined && rowKey > syncedUpTo)) return false;
-    const synced = live.filter(({ actor, counter }) => syncTarget.covers(actor, counter));
+    const synced = live.filter(
+      ({ actor, counter }) =>
+        syncTarget.covers(actor, counter) && syncFloor?.covers(actor, counter) !== false,
+    );
     if (synced.length === 0) return false;
     const { ahead, damagedAt } = this.readPending(rowKey);
     const isKnown = ({ actor, counter }: Dot): boolean =>
       this.#clocks.clock.covers(actor, counter) || ahead.covers(actor, counter);
-    const isRefused = damagedAt !== undefined || !synced.every(isKnown);
+    return damagedAt !== undefined || !synced.every(isKnown);
+  }
+
+  /** Like `refusesRepair`, for a repair that a client may wait for. A refusal is noted, so that a sync without a source gives way. */
+  refusesReadRepair(rowKey: RowKey, state: Pick<RowState, "live">): boolean {
+    const isRefused = this.refusesRepair(rowKey, state);
     this.hasRefusedRepair ||= isRefused;
     return isRefused;
   }

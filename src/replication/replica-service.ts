@@ -100,7 +100,8 @@ export class ReplicaService {
     // It has moved away, or is about to come. Whoever has a copy of the row for it must keep that until then.
     if (replica === undefined) return reply("later");
     hlc.observe(request.hlc);
-    if (commit.isBehind || replica.rows.refusesRepair(request.rowKey, request.state)) return reply("later");
+    if (commit.isBehind || replica.rows.refusesReadRepair(request.rowKey, request.state))
+      return reply("later");
     replica.join(request.rowKey, request.state);
     replica.rows.repaired++;
     // The node may have given up the replica meanwhile, and with it the row.

@@ -392,7 +392,11 @@ export class AntiEntropy {
     const replica = this.#environment.replica(partition);
     if (replica === undefined) return;
     this.#stability.advance(replica);
-    this.#catchUp.dropIfOutdated(replica, (target) => this.#mayBeReached(partition, target));
+    this.#catchUp.dropIfOutdated(
+      replica,
+      (target) => this.#mayBeReached(partition, target),
+      (target) => this.#hasSource(partition, target),
+    );
     const missing = this.#missingIn(replica);
     this.#missing += missing;
     if (missing === 0 && replica.doubt === undefined) {
@@ -402,6 +406,14 @@ export class AntiEntropy {
     if (!this.#isLayoutConfirmed) this.#markEmptyPeers(partition);
     if (replica.doubt !== undefined || this.#behind.has(partition)) this.fetch(partition);
     this.#behind.add(partition);
+  }
+
+  #hasSource(partition: number, target: VersionVector): boolean {
+    return this.#environment
+      .replicaPeers(partition)
+      .others.some(
+        (peer) => this.#isSource(partition, peer) && this.#peerClocks.get(partition, peer).reaches(target),
+      );
   }
 
   /** A peer that has told no clock over its present link may have anything. */

@@ -141,6 +141,7 @@ export class CatchUp {
         rowsReceived: 0,
       });
       replica.rows.syncTarget = record.floor && record.target;
+      replica.rows.syncFloor = record.floor && aboveFloor(record.position, record.floor);
       replica.rows.syncedUpTo = record.rows?.after;
     }
   }
@@ -287,15 +288,17 @@ export class CatchUp {
    * also gives up a sync that has no source for the time being, once it has had to refuse a repair.
    *
    * @param mayBeReached whether some other replica may have all of a target
+   * @param hasSource whether one that can be asked is known to have it
    */
   dropIfOutdated(
     { clock, doubt, partition, rows }: PartitionReplica,
     mayBeReached: (target: VersionVector) => boolean,
+    hasSource: (target: VersionVector) => boolean,
   ): void {
     const kept = this.#kept.get(partition);
     const target = kept?.target ?? rows.syncTarget;
     if (target === undefined || this.isRunning(partition)) return;
-    const holdsUpReads = doubt === undefined && rows.hasRefusedRepair;
+    const holdsUpReads = doubt === undefined && rows.hasRefusedRepair && !hasSource(target);
     if (clock.includes(target) || !mayBeReached(kept?.shown ?? target) || holdsUpReads) this.#drop(partition);
   }
 
@@ -487,6 +490,7 @@ export class CatchUp {
       progress.floor = aboveFloor(progress.floor ?? new VersionVector(), page.floor);
     noteShown(progress, page.clock);
     replica.rows.syncTarget = progress.target;
+    replica.rows.syncFloor = aboveFloor(progress.position, progress.floor);
     replica.rows.syncedUpTo = page.upTo;
     this.#joinRows(session, new PageRows(replica, page, undefined), () => {
       this.#noteRows(session, page);

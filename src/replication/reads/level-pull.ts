@@ -206,7 +206,7 @@ function holdOrJoin(replica: PartitionReplica, rowKey: RowKey, state: RowState):
   const isRemoved = (dot: LiveDot): boolean =>
     state.context.covers(dot.actor, dot.counter) && !hasDot(state.live, dot);
   if ((isHere && !row.live.some(isRemoved)) || row.damagedAt !== undefined) return true;
-  if (replica.rows.refusesRepair(rowKey, state)) return false;
+  if (replica.rows.refusesReadRepair(rowKey, state)) return false;
   replica.join(rowKey, state);
   return true;
 }

@@ -181,7 +181,7 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
     if (this.#isOfThePast())
       return this.#fail(failure("NOT_READY", "a replica that answered has restarted meanwhile; read again"));
     if (this.#isSelf(member)) {
-      if (commit.isBehind || replica.rows.refusesRepair(rowKey, state)) return done(false);
+      if (commit.isBehind || replica.rows.refusesReadRepair(rowKey, state)) return done(false);
       replica.join(rowKey, state);
       return commit.whenDurable(() => done(true));
     }

@@ -193,8 +193,8 @@ export const ANSWERING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/reads/level-pull.ts",
-        find: "if (replica.rows.refusesRepair(rowKey, state)) return false;",
-        replace: "if (replica.rows.refusesRepair(rowKey, state)) return true;",
+        find: "if (replica.rows.refusesReadRepair(rowKey, state)) return false;",
+        replace: "if (replica.rows.refusesReadRepair(rowKey, state)) return true;",
       },
     ],
   },

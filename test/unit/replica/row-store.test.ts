@@ -132,6 +132,22 @@ describe("a state of a row is part of a sync under way", () => {
     expect([isPart(f, "a", 5, 6), isPart(f, "a", 6), isPart(f, "a")]).toEqual([true, false, false]);
   });
 
+  it("unless the sync will read the log entry of that dot", () => {
+    const f = new ReplicaFixture();
+    f.replica.rows.syncTarget = clockOf([B, 5]);
+    f.replica.rows.syncFloor = clockOf([B, 3]);
+    expect([isPart(f, "a", 3), isPart(f, "a", 4)]).toEqual([true, false]);
+  });
+
+  it("which is noted only where a client may wait", () => {
+    const f = new ReplicaFixture();
+    const { rows } = f.replica;
+    rows.syncTarget = clockOf([B, 5]);
+    expect([isPart(f, "a", 5), rows.hasRefusedRepair]).toEqual([true, false]);
+    expect(rows.refusesReadRepair(rowKeyOf("a"), { live: [live(B, 5, 1)] })).toBe(true);
+    expect(rows.hasRefusedRepair).toBe(true);
+  });
+
   it("only if the sync has come as far as the row", () => {
     const f = new ReplicaFixture();
     f.replica.rows.syncTarget = clockOf([B, 5]);

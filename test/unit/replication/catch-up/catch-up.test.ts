@@ -357,9 +357,9 @@ describe("a catch-up that loses its source", () => {
     };
     catchUp.restore(new Map([0, 1, 2].map((partition) => [partition, record])));
     expect(catchUp.report()).toEqual({ ...NO_REPORT, partitions: 1, fullSyncs: 1, dotsTotal: 8 });
-    const isSynced = (key: string): boolean =>
-      node.replica().rows.refusesRepair(rowOf(key), shownRow(key, 7));
-    expect([isSynced("a"), isSynced("z")]).toEqual([true, false]);
+    const isSynced = (key: string, counter: number): boolean =>
+      node.replica().rows.refusesRepair(rowOf(key), shownRow(key, counter));
+    expect([isSynced("a", 5), isSynced("a", 6), isSynced("z", 5)]).toEqual([true, false, false]);
     for (const partition of [0, 1]) start(2, 10, partition);
     expect(asked()).toEqual([
       { peer: 2, position: 2, target: 10, rows: { after: rowOf("m") } },
