@@ -271,8 +271,7 @@ export class WriteCoordinator {
       expiredCounters(write.operation, write.replica, this.#environment.liveness.expiryNowMs()),
     ),
   ): void {
-    const bounds = write.operation.kind === "batch" ? {} : { rowsMax: clearedAtOnce() };
-    this.#pull(write, { ...rows, ...bounds }, (result) => {
+    this.#pull(write, { ...rows, rowsMax: clearedAtOnce() }, (result) => {
       if (result.kind === "failed") {
         const isLate = before?.lastStep !== undefined && result.reason === "QUORUM_TIMEOUT";
         return write.done(isLate ? writeTimeout(requiredCount(write.parts), 0) : result);
@@ -287,7 +286,9 @@ export class WriteCoordinator {
         lastStep: before?.lastStep,
         keptBack: before?.keptBack,
       };
-      const part = { ranges: readPart(rows.ranges, result.rest), rest: result.rest };
+      // A batch clears nothing before its end, so it looks at all that it has read so far.
+      const { ranges } = write.operation.kind === "batch" ? rowsReadFirst(write.operation) : rows;
+      const part = { ranges: readPart(ranges, result.rest), rest: result.rest };
       this.#unlessOvertaken(write, () =>
         this.#gatherCleared({ ...write, seenAtLevel, contexts }, found, part, fallbacks),
       );
@@ -355,9 +356,12 @@ export class WriteCoordinator {
       if (error !== undefined) return begun.done(failure("STORAGE_FAILED", error.message));
       const rowKeys = keptBack === undefined ? gathered : [keptBack, ...gathered];
       if (rest !== undefined) {
+        const unread = { rowKeys: new Set<RowKey>(), ranges: rest };
+        // The batch still fits, because some of the rows that were read had been removed.
+        if (write.operation.kind === "batch") return this.#readFirst(write, fallbacks, found, unread);
         const goOn = (): void => {
           const before = { ...found, lastStep, keptBack: rowKeys.at(-1) };
-          this.#readFirst(begun, fallbacks, before, { rowKeys: new Set(), ranges: rest });
+          this.#readFirst(begun, fallbacks, before, unread);
         };
         return rowKeys.length < 2 ? goOn() : clear(rowKeys.slice(0, -1), goOn);
       }

@@ -44,6 +44,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "handover-to-the-lost-counts": { file: "test/unit/topology/layout-steps.test.ts" },
   "handed-to-a-dead-replica": { file: "test/simulation/removal-during-moves.test.ts" },
   "came-back-unawares": { file: "test/simulation/removal-during-moves.test.ts" },
+  "batch-reads-all-first": { file: "test/unit/replication/writes/atomic-batch.test.ts" },
+  "batch-clears-its-last-part": { file: "test/unit/replication/writes/atomic-batch.test.ts" },
   "all-rows-healed-at-once": { file: "test/unit/replication/repair/row-repair.test.ts" },
   "damaged-rows-wait-for-each-other": { file: "test/unit/replication/repair/row-repair.test.ts" },
   "sync-kept-without-a-source": { file: "test/simulation/catch-up-restarts.test.ts" },

@@ -316,4 +316,28 @@ export const WRITING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "batch-reads-all-first",
+    rule: "23",
+    why: "a batch clears in one step, so it has to read all rows first",
+    edits: [
+      {
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "rowsMax: clearedAtOnce() }",
+        replace: 'rowsMax: write.operation.kind === "batch" ? Infinity : clearedAtOnce() }',
+      },
+    ],
+  },
+  {
+    name: "batch-clears-its-last-part",
+    rule: "23",
+    why: "what a batch has read before is cleared already, as with an update",
+    edits: [
+      {
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "? rowsReadFirst(write.operation) : rows;",
+        replace: "? rows : rows;",
+      },
+    ],
+  },
 ];

@@ -49,6 +49,8 @@ const count = (key: string, amount: number): KeyWrite =>
   update(DataType.counter, key, { kind: "increment", amount });
 const add = (key: string, ...members: string[]): KeyWrite =>
   update(DataType.set, key, { kind: "add-members", members: members.map((member) => Buffer.from(member)) });
+const membersOf = (prefix: string, length: number): string[] =>
+  Array.from({ length }, (_, index) => `${prefix}${index}`);
 const batch = (...writes: KeyWrite[]): Operation => ({ kind: "batch", writes });
 
 const ORDER = batch(put("order", "o1"), count("orders", 1), add("open", "o1", "o2"));
@@ -131,6 +133,39 @@ describe("an atomic batch", () => {
     expect(shown(lab, 1, DataType.set, "large", "m0")).toBe(true);
     const many = failed(lab.execute(1, batch(add("x", ...members), add("y", ...members))));
     expect(many.message).toContain("1400 rows");
+  });
+
+  it("is refused before it has read all of a set that is too large to clear", () => {
+    const lab = new Lab({ eu: 3 });
+    for (const part of "abcd") lab.execute(1, add("huge", ...membersOf(part, 1_000)));
+    let pages = 0;
+    lab.loses = (message) => {
+      if (message.type === "range-request") pages++;
+      return false;
+    };
+    const refused = failed(lab.execute(1, batch(clear(DataType.set, "huge"), put("order", "o1"))));
+    expect([refused.reason, refused.field]).toEqual(["BAD_REQUEST", "items"]);
+    expect(pages).toBeLessThan(8);
+    expect(shown(lab, 1, DataType.set, "huge", "a0")).toBe(true);
+  });
+
+  it("clears all of a set that is too large only on a replica that has missed removals", () => {
+    const lab = new Lab({ eu: 2 });
+    const all = { consistency: { level: "ALL" } } as const;
+    for (const part of ["b", "c"]) lab.execute(1, add("set", ...membersOf(part, 600)), all);
+    lab.execute(1, add("set", "a", "z"), all);
+    lab.loses = () => true;
+    for (const part of ["b", "c"]) {
+      const members = membersOf(part, 600).map((member) => Buffer.from(member));
+      lab.execute(1, update(DataType.set, "set", { kind: "remove-members", members }), {
+        consistency: { level: "ONE" },
+      });
+    }
+    expect(shown(lab, 2, DataType.set, "set", "c0")).toBe(true);
+    lab.loses = () => false;
+    // Nothing here brings the lost removals, so only the coordinator applies the batch.
+    lab.execute(1, batch(clear(DataType.set, "set"), put("order", "o1")), all);
+    expect(["a", "z"].map((member) => shown(lab, 1, DataType.set, "set", member))).toEqual([false, false]);
   });
 
   it("is refused for keys of several partitions, and for a key that comes twice, naming them", () => {
