@@ -6,7 +6,7 @@ import { constants, existsSync } from "node:fs";
 import { access, readFile, stat, statfs } from "node:fs/promises";
 import { request } from "node:http";
 import { request as requestTls } from "node:https";
-import { isIP } from "node:net";
+import { connect, isIP } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { freeBytes } from "../runtime/node/index.js";
@@ -42,6 +42,9 @@ const CONNECT_MS = 2_000;
 const CLOCK_MS_MAX = 2_000;
 /** A new authority has to reach all nodes and clients. */
 const AUTHORITY_DAYS_MIN = 30;
+/** A node answers this beginning of HTTP/2, and most other servers refuse it. */
+const GREETING = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+const STALLED = "takes connections and does not answer: its process may be stalled";
 const MIB = 2 ** 20;
 
 /** Looks at everything at once. Never rejects. */
@@ -162,6 +165,7 @@ async function joinFinding(config: ServerConfig, addresses: readonly string[]): 
   const found = await Promise.all(
     addresses.map(async (address) => {
       if (!(await takesConnections(address, CONNECT_MS))) return [address];
+      if (config.tls === undefined && (await isStalled(address))) return [`${address} (it ${STALLED})`];
       if (config.tls === undefined && (await greetTls(address, false)) !== "nothing")
         return [`${address} (it requires TLS: set "tls" for this node, too)`];
       const fault = files && (await tlsFault(address, files));
@@ -191,11 +195,16 @@ async function memberFindings(config: ServerConfig): Promise<readonly Finding[]>
     others.map(async (member) => {
       const address = peerAddresses[member.nodeId] ?? member.peerAddress;
       const isThere = await takesConnections(address, CONNECT_MS);
+      const [hasStalled, offsetMs] = await Promise.all([
+        isThere && config.tls === undefined && isStalled(address),
+        clockOffsetMs(member.adminAddress, files),
+      ]);
       return {
         nodeId: member.nodeId,
         isReached: isThere,
+        hasStalled,
         tlsFault: isThere && files !== undefined ? await tlsFault(address, files) : undefined,
-        offsetMs: await clockOffsetMs(member.adminAddress, files),
+        offsetMs,
       };
     }),
   );
@@ -213,10 +222,11 @@ async function memberFindings(config: ServerConfig): Promise<readonly Finding[]>
           state: "warning",
           message: `not reached, not started yet, or removed since: ${silent.join(", ")}`,
         };
-  const isRefused = found.some((member) => member.tlsFault !== undefined);
+  const hasFault = found.some((member) => member.hasStalled || member.tlsFault !== undefined);
   return [
-    ...(isRefused && summary.state === "ok" ? [] : [summary]),
-    ...found.flatMap(({ nodeId: peer, tlsFault: fault }): Finding[] => {
+    ...(hasFault && summary.state === "ok" ? [] : [summary]),
+    ...found.flatMap(({ hasStalled, nodeId: peer, tlsFault: fault }): Finding[] => {
+      if (hasStalled) return [{ subject: "members", state: "warning", message: `${peer} ${STALLED}` }];
       if (fault === undefined) return [];
       const remedy = /expired/.test(fault)
         ? "renew the certificate that has expired"
@@ -246,6 +256,25 @@ function clockFindings(
   if (wrong.length === 0) return [{ subject, state: "ok", message: `it agrees with those of ${whose}` }];
   const message = `this clock differs by seconds from ${wrong.join(", ")}: see to the time services`;
   return [{ subject, state: "problem", message }];
+}
+
+/** The system takes connections for a process that is stalled, so only an answer shows that it runs. With TLS, `tlsFault` waits for one. */
+function isStalled(address: string): Promise<boolean> {
+  const target = parseHostPort(address);
+  if (target === undefined) return Promise.resolve(false);
+  return new Promise((done) => {
+    const socket = connect({ ...target, timeout: CONNECT_MS });
+    const end = (isSilent: boolean) => (): void => {
+      socket.destroy();
+      done(isSilent);
+    };
+    socket
+      .once("timeout", end(true))
+      .once("data", end(false))
+      .once("close", end(false))
+      .on("error", end(false));
+    socket.write(GREETING);
+  });
 }
 
 /** What is wrong with a TLS connection to a member's peer port. Undefined if both sides trust each other. */

@@ -182,3 +182,13 @@ it("members that were lost can be given up before the upgrade is finalized, for 
   expect(finalize(cluster, "eu-1")).toEqual(FINAL);
   cluster.stopAll();
 });
+
+it("a member that has only just gone silent does not keep an upgrade open, and learns of its end later", () => {
+  const cluster = upgraded();
+  for (const nodeId of ["eu-1", "eu-2"]) cluster.cut("eu-3", nodeId);
+  expect(finalize(cluster, "eu-1")).toEqual(FINAL);
+  expect(open(cluster)).toEqual([false, false, true]);
+  cluster.healAll();
+  cluster.waitUntil("all know", () => !open(cluster).includes(true));
+  cluster.stopAll();
+});

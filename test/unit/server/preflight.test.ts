@@ -1,6 +1,6 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createServer as createTlsServer } from "node:tls";
@@ -25,6 +25,14 @@ async function member(offsetMs = 0): Promise<string> {
     response.setHeader("date", new Date(Date.now() + offsetMs).toUTCString());
     response.end();
   });
+  await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
+  onTestFinished(() => void server.close());
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** The system takes connections for a process that is stalled, and nothing answers them. */
+async function stalledMember(): Promise<string> {
+  const server = createTcpServer((socket) => socket.on("error", () => {}).resume());
   await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
   onTestFinished(() => void server.close());
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -85,6 +93,24 @@ describe("a host before a node starts there", () => {
     );
     expect(found).toContain("members: not reached, not started yet, or removed since: eu-2");
     expect(found).toContain("clock: this clock differs by seconds from eu-3: see to the time services");
+  });
+
+  it("names a member, and a cluster to join, whose port takes connections and does not answer", async () => {
+    const stalled = await stalledMember();
+    const first = await findFreeRange(3);
+    const [client, peer, admin] = [0, 1, 2].map((step) => `127.0.0.1:${first + step}`);
+    const members = [
+      entry("eu-1", 1, `${peer}`, `${admin}`),
+      entry("eu-2", 2, stalled, await stalledMember()),
+    ];
+    const found = await Promise.all([
+      findingsOf({ node: "eu-1", cluster: { id: "c", members } }),
+      findingsOf({ region: "eu", listen: { client, peer, admin }, join: stalled }),
+    ]);
+    expect(found).toEqual([
+      [expect.stringContaining("members: eu-2 takes connections and does not answer")],
+      [expect.stringContaining(`${stalled} (it takes connections and does not answer`)],
+    ]);
   });
 
   it("names members that do not trust its certificate, or whose certificate it does not trust", async () => {
