@@ -50,6 +50,8 @@ export interface AtollServerOptions {
   readonly signal?: AbortSignal;
   /** The data folder of the host, if the node is one of its cores, and the host has drawn the id of the cluster. See `claimCheck`. */
   readonly foundingHostFolder?: string | undefined;
+  /** The server calls it when its node begins to write a quarantine, which may take long. The server ends afterwards. */
+  readonly onQuarantine?: (() => void) | undefined;
 }
 
 /** Why a server came to its end. */
@@ -88,7 +90,14 @@ export class AtollServer {
     config: ServerConfig,
     placed: (ports: Readonly<Record<ListenerName, number>>) => Layout,
     buildNode: NodeBuilder,
-    { certificates, log }: { readonly certificates: Certificates | undefined; readonly log: Log },
+    {
+      certificates,
+      log,
+      onQuarantine,
+    }: { readonly certificates: Certificates | undefined; readonly log: Log } & Pick<
+      AtollServerOptions,
+      "onQuarantine"
+    >,
   ) {
     const { client, peer, admin } = config.listen;
     this.config = config;
@@ -99,7 +108,10 @@ export class AtollServer {
       log,
       slowFromMs: config.log.slowFromMs,
       isRejoining: config.isRejoining,
-      rescue: (node, why) => rescue(config, node, why, log),
+      rescue: (node, why) => {
+        onQuarantine?.();
+        return rescue(config, node, why, log);
+      },
       onOver: (end) => this.#ended.fire(end),
       build: async (minimumIncarnation, onEnd) => {
         const layoutAt = (port: number): Layout => {
@@ -159,7 +171,8 @@ export class AtollServer {
     nodeId = config.nodeId;
     for (const exposure of exposures(config, certificates?.files.cert, members)) log.warn({}, exposure);
     const buildNode = options.buildNode ?? realNodes(config, credentials, log, claimOf, new AuditLog(log));
-    const server = new AtollServer(config, layoutAt, buildNode, { certificates, log });
+    const { onQuarantine } = options;
+    const server = new AtollServer(config, layoutAt, buildNode, { certificates, log, onQuarantine });
     try {
       await server.#open(credentials.clients, options.signal);
       tellUnlisted(config, server.#host.layout, log);

@@ -52,6 +52,7 @@ export class CoreChild {
   #peers: readonly string[] = [];
   /** What it said of its end. */
   #last: Omit<CoreEnd, "isOrderly"> | undefined;
+  #hasBegunToSave = false;
   #hasEnded = false;
 
   /** Starts the process. Its node waits for `start`. */
@@ -84,6 +85,11 @@ export class CoreChild {
 
   get hasEnded(): boolean {
     return this.#hasEnded;
+  }
+
+  /** Whether its node is writing its quarantine. */
+  get isSaving(): boolean {
+    return this.#hasBegunToSave && this.#last === undefined;
   }
 
   /** Whether its node held no partition when it became ready. */
@@ -128,6 +134,7 @@ export class CoreChild {
       this.#events.listens();
     } else if (event.kind === "waits") this.#waitsFor = event.reason;
     else if (event.kind === "signalled") this.#events.signalled();
+    else if (event.kind === "saves") this.#hasBegunToSave = true;
     else if (event.kind === "failed") {
       const { isMisuse, isRemoved, isSecondHistory, message } = event;
       this.#last = { hasLeft: false, isMisuse, isRemoved, isSecondHistory, message };

@@ -104,6 +104,14 @@ export class CoreGroup {
       this.#resolveReady();
   }
 
+  /** A stop would cut a long quarantine off, and would do so again after each start. */
+  #stopOnceSaved(): void {
+    this.#hearing = setTimeout(() => {
+      if (this.running.some(({ isSaving }) => isSaving)) this.#stopOnceSaved();
+      else this.stop();
+    }, HEARING_MS);
+  }
+
   #oneEnded(nodeId: string, end: CoreEnd): void {
     if (end.isRemoved === true) this.#removed ??= { ...end, nodeId };
     if (end.isRemoved === true || (end.hasLeft && end.isOrderly)) {
@@ -113,7 +121,7 @@ export class CoreGroup {
     } else if (end.isSecondHistory === true) {
       if (this.#failure === undefined) this.#failure = { ...end, nodeId };
       else this.#left(nodeId, end.message);
-      this.#hearing ??= setTimeout(() => this.stop(), HEARING_MS);
+      if (this.#hearing === undefined) this.#stopOnceSaved();
     } else {
       if (!this.#isStopping || !end.isOrderly) this.#failure ??= { ...end, nodeId };
       this.stop();

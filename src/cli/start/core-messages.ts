@@ -25,6 +25,8 @@ export const CoreEvent = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("ready"), isEmpty: z.boolean(), peers: z.array(z.string()) }),
   /** Somebody sent it a signal to stop: that is meant for the host. */
   z.object({ kind: z.literal("signalled") }),
+  /** Its node was removed or is of a second history, and has begun to write its quarantine. */
+  z.object({ kind: z.literal("saves") }),
   /** Its node has left the cluster in order, and it ends now. */
   z.object({ kind: z.literal("left"), message: z.string() }),
   /** It ends now, for this reason. See `CoreEnd`. */

@@ -41,7 +41,11 @@ async function run({ foundingHostFolder, settings }: CoreStart): Promise<void> {
   setLogVerbosity(logVerbosity.NONE);
   try {
     running = Promise.resolve().then(() =>
-      AtollServer.start(parseConfig(settings), { foundingHostFolder, signal: stopping.signal }),
+      AtollServer.start(parseConfig(settings), {
+        foundingHostFolder,
+        signal: stopping.signal,
+        onQuarantine: () => void tell({ kind: "saves" }),
+      }),
     );
     const server = await running;
     tuneCollector();
