@@ -168,3 +168,25 @@ it("a member that has lost its votes recalls them, although a round trip takes l
   cluster.waitUntil("the operator has an answer", () => outcomes.length > 0, WITHIN_MS);
   expect(outcomes).toEqual(["changed"]);
 });
+
+it("a large row that a disk lost is healed without crossing the lines again and again", () => {
+  const cluster = SimulatedCluster.ready({ partitions: 1 });
+  onTestFinished(() => cluster.stopAll());
+  fill(cluster, 1, 1_000_000);
+  cluster.converge();
+  const node = cluster.node("us-1");
+  // The first start makes tables of the store's log, and only they can be lost alone.
+  cluster.stop(node);
+  cluster.start(node);
+  cluster.runFor(2_000);
+  cluster.stop(node);
+  expect(node.host.disk.loseTable((key) => key.toString("latin1").startsWith("r"))).toBe(1);
+  const { network } = cluster.world;
+  network.limitBandwidth("us", "ap", 512 * BYTES_OF_KILOBIT);
+  const fromAp = network.limitBandwidth("ap", "us", 512 * BYTES_OF_KILOBIT);
+  const fromEu = slowDown(cluster, 512);
+  cluster.start(node);
+  cluster.runFor(2_000);
+  cluster.waitUntil("the row is healed", () => cluster.counter("us-1", "rows_repaired") > 0, WITHIN_MS);
+  expect(fromAp.carriedBytes + fromEu.carriedBytes).toBeLessThan(2_500_000);
+});

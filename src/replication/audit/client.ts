@@ -1,6 +1,7 @@
 /** The requests of an audit to one peer. Each ends with its reply, with the link, or with a timeout. */
 import { type AuditReplyMessage, type AuditRequestMessage, messageBytes } from "../../codec/index.js";
 import type { Environment } from "../environment.js";
+import { replyTimeout } from "../links/reply-timeout.js";
 
 const TIMEOUT_MS = 10_000;
 
@@ -26,7 +27,7 @@ export class AuditClient {
       if (isReturned) done(reply);
       else timers.endOfTurn(() => done(reply));
     };
-    const timeout = timers.after(TIMEOUT_MS, () => {
+    const timeout = replyTimeout(this.#environment, new Set([this.#peer]), TIMEOUT_MS, () => {
       calls.cancel(call);
       done(undefined);
     });

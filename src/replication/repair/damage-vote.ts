@@ -12,6 +12,7 @@ import type { RowKey } from "../../codec/index.js";
 import { type LiveDot, type RowState, rowState } from "../../crdt/index.js";
 import { mayHaveTouched, type PartitionReplica } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
+import { replyTimeout } from "../links/reply-timeout.js";
 import { RowLog } from "./row-log.js";
 
 /** Votes at a time, and waiting: what finds no room is found again by the next audit. */
@@ -111,7 +112,7 @@ export class DamageVotes {
 
   #begin(vote: HeldVote): void {
     this.#running++;
-    const { calls, liveness, timers } = this.#environment;
+    const { calls, liveness } = this.#environment;
     const { replica, rowKey } = vote;
     const { partition } = replica;
     const asked = this.#votersBeside(partition).filter(
@@ -119,7 +120,7 @@ export class DamageVotes {
     );
     const before = replica.sketch.items.versionOf(replica.rows.readDurable(rowKey).live);
     const states: RowState[] = [];
-    let left = asked.length;
+    const awaited = new Set(asked);
     let isOver = false;
     const callIds: number[] = [];
     const end = (isInTime: boolean): void => {
@@ -129,8 +130,8 @@ export class DamageVotes {
       for (const id of callIds) calls.cancel(id);
       vote.done(isInTime && this.#decide(vote, before, states, asked.length));
     };
-    const timeout = timers.after(TIMEOUT_MS, () => end(false));
-    if (left === 0) return end(true);
+    const timeout = replyTimeout(this.#environment, awaited, TIMEOUT_MS, () => end(false));
+    if (awaited.size === 0) return end(true);
     for (const member of asked) {
       const callId = calls.call(
         member,
@@ -138,7 +139,8 @@ export class DamageVotes {
         (id) => ({ type: "read-request", id, partition, rowKey, against: undefined }),
         (reply) => {
           if (reply?.body.kind === "row") states.push(rowState(reply.body, reply.body.clock));
-          if (--left === 0) end(true);
+          awaited.delete(member);
+          if (awaited.size === 0) end(true);
         },
       );
       callIds.push(callId);

@@ -151,4 +151,16 @@ export const AUDITING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "slow-row-is-given-up",
+    rule: "14",
+    why: "a peer that has not sent its row in time will not",
+    edits: [
+      {
+        file: "src/replication/links/reply-timeout.ts",
+        find: "const SLOW_REPLY_MS = 300_000;",
+        replace: "const SLOW_REPLY_MS = 0;",
+      },
+    ],
+  },
 ];

@@ -49,6 +49,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "all-rows-healed-at-once": { file: "test/unit/replication/repair/row-repair.test.ts" },
   "damaged-rows-wait-for-each-other": { file: "test/unit/replication/repair/row-repair.test.ts" },
   "sync-kept-without-a-source": { file: "test/simulation/catch-up-restarts.test.ts" },
+  "slow-row-is-given-up": { file: "test/simulation/slow-lines.test.ts" },
   "votes-begin-by-recursion": { file: "test/unit/replication/repair/damage-vote.test.ts" },
   "lost-session-is-no-resync": { file: "test/unit/client/calls/watch.test.ts" },
   "read-ahead-holds-the-position": { file: "test/unit/client/subscriptions/consumer.test.ts" },

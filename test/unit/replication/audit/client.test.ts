@@ -1,5 +1,5 @@
 /** How a request of an audit ends. */
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { messageBytes } from "../../../../src/codec/index.js";
 import { AuditClient } from "../../../../src/replication/audit/client.js";
 import { ScriptedNode } from "../scripted-node.js";
@@ -39,4 +39,15 @@ it("a request that the link does not take ends at the end of the turn, and no so
   expect(replies).toEqual([]);
   node.runFor(1);
   expect(replies).toEqual([undefined]);
+});
+
+it("a request waits while a frame of the peer arrives, but not for ever", () => {
+  const [answered, unanswered] = [asked(), asked()];
+  for (const { node } of [answered, unanswered]) {
+    vi.spyOn(node.environment.links, "isReceiving").mockReturnValue(true);
+    node.runFor(60_000);
+  }
+  answered.node.environment.calls.reply(2, REPLY);
+  unanswered.node.runFor(300_000);
+  expect([answered.replies, unanswered.replies]).toEqual([[REPLY], [undefined]]);
 });

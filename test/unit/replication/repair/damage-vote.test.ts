@@ -57,6 +57,13 @@ describe("a vote on a row that is damaged somewhere", () => {
     expect(lab.node(1).environment.counters.get("rows_repaired")).toBe(1);
   });
 
+  it("waits for a voter while a frame of it arrives", () => {
+    const lab = labWith(3, [1]);
+    vi.spyOn(lab.node(1).environment.links, "isReceiving").mockImplementation((peer) => peer === 3);
+    lab.wayMs = ({ type }) => (type === "read-reply" ? 12_000 : 1);
+    expect(vote(lab, 1, 2, 13_000)).toBe(true);
+  });
+
   it("believes the majority that there is nothing, too", () => {
     const lab = labWith(3, [1, 2]);
     expect(vote(lab, 3, 1)).toBe(true);
