@@ -33,7 +33,10 @@ export type ChangesBody =
       readonly rows: readonly ChangedRow[];
       /** The position in the log that the watch has reached after these rows. */
       readonly position: VersionVector;
-      /** The log has more entries after the position. */
+      /**
+       * The log has more entries after the position. In the answer to a question without a position, it means that the replica is in the
+       * middle of a catch-up. Earlier versions never say so there, and those that hear it only ask once more.
+       */
       readonly isMore: boolean;
     }
   /** The replica has trimmed its log beyond the position. */

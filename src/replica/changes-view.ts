@@ -48,7 +48,8 @@ export function readChanges(
   if (replica.doubt !== undefined) return { kind: "refused", reason: "in-doubt" };
   const clock = replica.durableClock.copy();
   const { seen, since } = question;
-  if (since === undefined) return { kind: "changes", clock, rows: [], position: clock, isMore: false };
+  if (since === undefined)
+    return { kind: "changes", clock, rows: [], position: clock, isMore: replica.isPartial };
   if (!holdsAll(clock, since) || !holdsAll(clock, seen)) return { kind: "behind", clock };
   return new ChangesPage(replica, clock, question, { since, pageBytes, pageEntries }).build();
 }

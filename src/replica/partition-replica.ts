@@ -5,7 +5,7 @@
  * The clock advances by an in-order change or a completed catch-up, and never because a dot appeared in some context
  * (rule 6).
  */
-import type { Actor, Dot, HybridClock, VersionVector } from "../causality/index.js";
+import { type Actor, type Dot, type HybridClock, VersionVector } from "../causality/index.js";
 import {
   type CatchUpPointer,
   type Delta,
@@ -113,6 +113,7 @@ export class PartitionReplica {
   /** The batch of this turn will save the replica. */
   #isSaveDue = false;
   #whenAdvanced: (() => void) | undefined;
+  #fetchedUnder = new VersionVector();
 
   constructor(
     partition: number,
@@ -170,6 +171,16 @@ export class PartitionReplica {
 
   get doubt(): Doubt | undefined {
     return this.#doubt;
+  }
+
+  /** The dots of the clocks under which catch-ups have brought rows ahead of this replica's clock. A vector that was returned never changes. */
+  get fetchedUnder(): VersionVector {
+    return this.#fetchedUnder;
+  }
+
+  /** Whether a catch-up has brought some rows and not the others, so that the rows on the disk are of different moments. */
+  get isPartial(): boolean {
+    return !this.#durableClock.includes(this.#fetchedUnder);
   }
 
   /** False once the node has given up the replica. Work that has waited for the disk or a peer checks this before it goes on. */
@@ -294,6 +305,12 @@ export class PartitionReplica {
     const row = this.rows.readPending(rowKey);
     this.#environment.conflicts?.noteJoin(rowKey, row, this.#clock, state);
     this.rows.write(rowKey, row, stripped(joinRow(rowKeyType(rowKey), row, this.#clock, state), soon));
+  }
+
+  /** Notes that a catch-up has brought rows as they were under this clock, which the replica does not adopt in the same batch. */
+  noteFetched(clock: VersionVector): void {
+    const dots = [...this.#fetchedUnder.entries(), ...clock.entries()];
+    this.#fetchedUnder = VersionVector.from(dots).beyond(this.#durableClock);
   }
 
   /**

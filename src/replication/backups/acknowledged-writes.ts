@@ -24,6 +24,8 @@ export interface Acknowledged {
   readonly dots: VersionVector;
   /** So few replicas of these regions have answered that the dots may lack writes which a quorum there acknowledged. */
   readonly unheardRegions: readonly string[];
+  /** Another replica of this region has answered, and is not in the middle of a catch-up. */
+  readonly hasWholeNeighbour: boolean;
 }
 
 /** May call back before it returns. */
@@ -36,6 +38,7 @@ export function acknowledgedWrites(
   const { others } = environment.replicaPeers(partition);
   const dots = new VersionVector();
   const heard = new Set<number>();
+  const whole = new Set<number>();
   const asked = new Map<number, number>();
   const waiting = new Set(others.filter((member) => liveness.isAlive(member)));
   const settle = (): void => {
@@ -53,12 +56,14 @@ export function acknowledgedWrites(
         if (region === self.region) return done(tooFew(needed, known, liveness.isDiscovering));
         unheard.add(region);
       }
-    done({ dots, unheardRegions: [...unheard].sort() });
+    const hasWholeNeighbour = view.replicasIn(partition, self.region).some((member) => whole.has(member));
+    done({ dots, unheardRegions: [...unheard].sort(), hasWholeNeighbour });
   };
   const timer = timers.after(ANSWER_MS, settle);
   const answered = (member: number, body: ChangesBody | undefined): void => {
     if (body?.kind === "changes") {
       heard.add(member);
+      if (!body.isMore) whole.add(member);
       for (const [actor, counter] of body.clock.entries())
         if (!body.clock.isClosed(actor)) dots.raise(actor, counter);
     }

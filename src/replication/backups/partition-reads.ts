@@ -1,6 +1,9 @@
 /**
  * Reads partitions for backups, each at one moment. Before it takes the snapshot, the node waits until its replica has all that
  * was acknowledged by then; a replica that stays behind, or is in doubt, refuses, and the reader goes on to another one.
+ *
+ * A replica in the middle of a catch-up may have half of a batch, and rows that its position does not tell of. It waits for the rest, or leaves
+ * the read to a neighbour. If no neighbour is better off, it serves, because a region that is cut off needs its backups most.
  */
 import { VersionVector } from "../../causality/index.js";
 import { changedRows, type PartitionReplica, type PartitionSnapshot } from "../../replica/index.js";
@@ -63,11 +66,15 @@ export class PartitionReads {
       },
     };
     this.#open.add(opening);
+    const { fetchedUnder } = replica;
     acknowledgedWrites(this.#environment, replica, (acknowledged) => {
       if ("kind" in acknowledged) return opening.fail(acknowledged);
       const wanted = acknowledged.dots.copy();
       if (plan.since !== undefined) wanted.join(openDots(plan.since));
-      this.#whenHeld(replica, wanted, opening, () => {
+      // The rest of a catch-up is not waited for if no replica that has answered can bring it.
+      const isStuck = !acknowledged.dots.includes(fetchedUnder.beyond(replica.durableClock));
+      const isReady = (): boolean => holdsAll(replica, wanted) && (isStuck || !replica.isPartial);
+      this.#whenReady(replica, isReady, opening, () => {
         // What only an earlier backup has seen may be lost for good. All rows are read then.
         if (!holdsAll(replica, acknowledged.dots)) return opening.fail(BEHIND);
         this.#take(replica, plan, acknowledged, opening, (read) => {
@@ -84,15 +91,15 @@ export class PartitionReads {
     for (const read of [...this.#open]) read.fail(why);
   }
 
-  /** Calls back once the replica has these dots, or has waited for them for long enough. */
-  #whenHeld(replica: PartitionReplica, dots: VersionVector, opening: Open, done: () => void): void {
+  /** Calls back once the replica is ready, or has waited for long enough. */
+  #whenReady(replica: PartitionReplica, isReady: () => boolean, opening: Open, done: () => void): void {
     const { clock, timers } = this.#environment;
-    if (holdsAll(replica, dots)) return done();
+    if (isReady()) return done();
     this.#fetch(replica.partition);
     const endMs = clock.monotonicMs() + BEHIND_MS;
     const timer = timers.every(LOOK_MS, () => {
       const isOpen = this.#open.has(opening);
-      if (isOpen && !holdsAll(replica, dots) && clock.monotonicMs() < endMs) return;
+      if (isOpen && !isReady() && clock.monotonicMs() < endMs) return;
       timer.cancel();
       if (isOpen) done();
     });
@@ -101,7 +108,7 @@ export class PartitionReads {
   #take(
     replica: PartitionReplica,
     plan: PartitionReadPlan,
-    { unheardRegions }: Acknowledged,
+    { hasWholeNeighbour, unheardRegions }: Acknowledged,
     opening: Open,
     done: (read: PartitionRead) => void,
   ): void {
@@ -113,6 +120,10 @@ export class PartitionReads {
         if (record === undefined || record.doubt !== undefined || !this.#open.has(opening)) {
           snapshot.close();
           return opening.fail(IN_DOUBT);
+        }
+        if (hasWholeNeighbour && !record.clock.includes(replica.fetchedUnder)) {
+          snapshot.close();
+          return opening.fail(PARTIAL);
         }
         const selection = new RowSelection(plan.bucket, plan.prefix);
         const holdsSince = plan.since && snapshot.hasApplied(openDots(plan.since).dots);
@@ -172,6 +183,10 @@ const IN_DOUBT = failure(
 const BEHIND = failure(
   "NOT_READY",
   "this node's replica of the partition lacks writes that others have, and did not get them in time; nothing was read: use another replica, or try again",
+);
+const PARTIAL = failure(
+  "NOT_READY",
+  "this node's replica of the partition is in the middle of a catch-up, so its rows are of different moments; nothing was read: use another replica",
 );
 const FULL = failure(
   "OVERLOADED",

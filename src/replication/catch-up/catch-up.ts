@@ -140,6 +140,7 @@ export class CatchUp {
         copy: undefined,
         rowsReceived: 0,
       });
+      replica.noteFetched(record.target);
       replica.rows.syncTarget = record.floor && record.target;
       replica.rows.syncFloor = record.floor && aboveFloor(record.position, record.floor);
       replica.rows.syncedUpTo = record.rows?.after;

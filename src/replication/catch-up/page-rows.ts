@@ -38,6 +38,7 @@ export class PageRows {
     const isLast = end === rows.length;
     const soon =
       isLast && this.#adopted !== undefined ? joined(this.#replica.clock, this.#adopted) : undefined;
+    if (soon?.includes(clock) !== true) this.#replica.noteFetched(clock);
     // The rows of a page share its clock as their context, each with its own `ahead`.
     const context = new Context(clock);
     for (const { rowKey, live, ahead } of rows.slice(this.#joined, end))

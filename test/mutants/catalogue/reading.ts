@@ -315,4 +315,40 @@ export const READING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "backup-amid-a-catch-up",
+    rule: "backups",
+    why: "the rows of a snapshot are those of its clock",
+    edits: [
+      {
+        file: "src/replication/backups/partition-reads.ts",
+        find: "hasWholeNeighbour && !record.clock.includes(replica.fetchedUnder)",
+        replace: "false",
+      },
+    ],
+  },
+  {
+    name: "backup-left-to-nobody",
+    rule: "backups",
+    why: "some replica of a region is in no catch-up",
+    edits: [
+      {
+        file: "src/replication/backups/acknowledged-writes.ts",
+        find: "if (!body.isMore) whole.add(member);",
+        replace: "whole.add(member);",
+      },
+    ],
+  },
+  {
+    name: "backup-before-the-last-page",
+    rule: "backups",
+    why: "a replica that has all acknowledged writes is in no catch-up",
+    edits: [
+      {
+        file: "src/replication/backups/partition-reads.ts",
+        find: " && (isStuck || !replica.isPartial)",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -326,6 +326,20 @@ describe("the beginning of a read of a partition", () => {
     expect(begin(lab, 1).read).toMatchObject({ reason: "QUORUM_UNAVAILABLE" });
   });
 
+  it("waits for the end of a catch-up that has begun since it asked for the clocks", () => {
+    const lab = new Lab({ eu: 2 });
+    put(lab, 2, "a", "1");
+    lab.runFor(100);
+    const begun = begin(lab, 1);
+    const source = lab.node(2);
+    lab.node(1).replica.noteFetched(VersionVector.from([[source.environment.actor, 2]]));
+    lab.runFor(100);
+    expect(begun.read).toBeUndefined();
+    put(lab, 2, "z", "1");
+    lab.runFor(100);
+    expect(begun.read).toMatchObject({ position: source.replica.clock });
+  });
+
   it("fetches what its replica lacks, and stops waiting for it when the node ends", () => {
     const lab = new Lab({ eu: 2 });
     lab.loses = ({ type }) => type === "delta";

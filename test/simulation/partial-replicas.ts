@@ -1,0 +1,42 @@
+/** Clusters in which a replica has taken some pages of a catch-up or a full sync, and not the last one. */
+import { onTestFinished } from "vitest";
+import { SimulatedCluster } from "../../src/simulator/index.js";
+
+export const ALL = { consistency: { level: "ALL" } } as const;
+export const REQUEST_ID_WINDOW_MS = 40_000;
+/** After a cut of this length, the logs no longer reach back, and a full sync is due. */
+export const LONG_CUT_MS = 90_000;
+
+export function clusterOf(regions: readonly string[], nodesPerRegion: number): SimulatedCluster {
+  const windows = { maxHintWindowMs: 20_000, requestIdWindowMs: REQUEST_ID_WINDOW_MS };
+  // An audit would bring the rows of the pages to the neighbours.
+  const settings = { ...windows, catchUpPageBytes: 5_000, auditIntervalMs: 3_600_000 };
+  const shape = { regions, nodesPerRegion, partitions: 1, replicas: nodesPerRegion };
+  const cluster = SimulatedCluster.ready({ ...shape, settings });
+  onTestFinished(() => cluster.stopAll());
+  return cluster;
+}
+
+/** Cuts the regions apart for so long that no live delta waits for the line any more. */
+export function cutOffUs(cluster: SimulatedCluster): void {
+  cluster.cutRegions("eu", "us");
+  cluster.runFor(6_000);
+}
+
+/** Writes some pages of rows, whose keys lie between "a" and "z". */
+export function fill(cluster: SimulatedCluster, nodeId: string): void {
+  for (let at = 0; at < 40; at++) cluster.put(nodeId, `{t}m${at}`, "x".repeat(500));
+}
+
+/** Lets these nodes of eu take a page from us, one after the other, and cuts the regions apart again. */
+export function fetchPage(cluster: SimulatedCluster, ...nodeIds: string[]): void {
+  for (const nodeId of nodeIds) {
+    cluster.healAll();
+    for (const { member } of cluster.inRegion("eu"))
+      if (member.nodeId !== nodeId)
+        for (const source of cluster.inRegion("us")) cluster.cut(member.nodeId, source.member.nodeId);
+    cluster.waitUntil("a page has come", () => cluster.counter(nodeId, "catch_up_rows") > 0);
+    cluster.cutRegions("eu", "us");
+  }
+  cluster.runFor(6_000);
+}
