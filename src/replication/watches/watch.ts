@@ -12,6 +12,8 @@
  * A partition stays with its replica until that one fails. Then another replica of the region takes over, one that has
  * all that the watch has shown. If none has it within a second, the position goes back to what the replica has, since
  * writes that only a dead node holds would block the others. Changes may then be shown twice, and none is missed.
+ *
+ * A replica in the middle of a catch-up gives the first position only if no other one does. Its clock stands still until the end, and may lie below every log.
  */
 
 import { VersionVector } from "../../causality/index.js";
@@ -80,6 +82,8 @@ interface Part {
   source: number | undefined;
   /** The replicas that refused since the last one served, with their reasons. */
   readonly tried: Map<number, Refusal | undefined>;
+  /** The first position that a replica in the middle of a catch-up has offered, while the others are asked. */
+  lastResort: { readonly asked: Asked; readonly body: Shown } | undefined;
   /** The replica that is asked; undefined if none is. */
   asked: Asked | undefined;
   /** When the partition lost its replica, on the monotonic clock; undefined while a replica serves it. */
@@ -303,7 +307,11 @@ export class Watch {
     if (this.#isOver || part.asked !== asked) return;
     part.asked = undefined;
     if (this.#fetching === part) this.#fetching = undefined;
-    if (body?.kind === "changes") this.#take(part, asked, body);
+    if (body?.kind === "changes" && body.isMore && part.position === undefined) {
+      part.lastResort ??= { asked, body };
+      part.tried.set(asked.member, undefined);
+      this.#ask(part);
+    } else if (body?.kind === "changes") this.#take(part, asked, body);
     else {
       if (this.#wasKept(asked)) part.unservedSinceMs = undefined;
       part.tried.set(asked.member, body);
@@ -337,6 +345,7 @@ export class Watch {
       part.unservedSinceMs = undefined;
     }
     part.source = member;
+    part.lastResort = undefined;
     if (isFirst || body.rows.length > 0 || part.position?.equals(body.position) === false) this.#moves++;
     part.position = body.position;
     part.seen = beyond(body.rows.length === 0 ? part.seen : shownBy(part.seen, body), body.position);
@@ -375,6 +384,7 @@ export class Watch {
     if (this.#fetching === part) this.#fetching = undefined;
     const tried = [...part.tried];
     part.tried.clear();
+    if (part.lastResort !== undefined) return this.#take(part, part.lastResort.asked, part.lastResort.body);
     const isTrimmed = tried.filter(([, refusal]) => refusal?.kind === "below-floor").length;
     if (isTrimmed > 0 && isTrimmed === this.#replicasOf(part.partition).length) return this.fail(RESYNC);
     const { position = NOTHING } = part;
@@ -408,6 +418,7 @@ function partAt(partition: number, at: WatchPosition | undefined): Part {
     seen: at?.seen ?? NOTHING,
     source: undefined,
     tried: new Map(),
+    lastResort: undefined,
     asked: undefined,
     unservedSinceMs: undefined,
     cutOffSinceMs: undefined,

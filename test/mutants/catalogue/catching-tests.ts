@@ -106,6 +106,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "backup-amid-a-catch-up": { file: "test/simulation/partial-backups.test.ts" },
   "backup-left-to-nobody": { file: "test/simulation/partial-backups.test.ts" },
   "backup-before-the-last-page": { file: "test/unit/replication/backups/partition-reads.test.ts" },
+  "watch-begins-amid-a-sync": { file: "test/simulation/partial-watches.test.ts" },
+  "watch-without-a-last-resort": { file: "test/simulation/partial-watches.test.ts" },
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },

@@ -351,4 +351,28 @@ export const READING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "watch-begins-amid-a-sync",
+    rule: "20",
+    why: "the clock of a replica in no doubt is a position that the logs reach",
+    edits: [
+      {
+        file: "src/replication/watches/watch.ts",
+        find: "body.isMore && part.position === undefined",
+        replace: "false",
+      },
+    ],
+  },
+  {
+    name: "watch-without-a-last-resort",
+    rule: "20",
+    why: "some replica of a region is in no catch-up",
+    edits: [
+      {
+        file: "src/replication/watches/watch.ts",
+        find: "part.lastResort ??= { asked, body };",
+        replace: "",
+      },
+    ],
+  },
 ];
