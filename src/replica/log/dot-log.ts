@@ -169,6 +169,13 @@ export class DotLog implements PartitionLog {
     return this.#contents.countersAfter(actor, above);
   }
 
+  actorsAhead(): readonly Actor[] {
+    const contents = this.#contents;
+    return contents.actors.filter(
+      (actor) => contents.countersAfter(actor, this.#clock.counterOf(actor)).next().done !== true,
+    );
+  }
+
   durable(readRecord: ReadRecord): LogView {
     return this.#contents.before(this.#journal.next, readRecord);
   }
@@ -193,8 +200,10 @@ export class DotLog implements PartitionLog {
   }
 
   trim(upTo: VersionVector, floor: VersionVector): ReturnType<PartitionLog["trim"]> {
+    const isOver = (actor: Actor): boolean =>
+      upTo.isClosed(actor) && upTo.counterOf(actor) >= this.#clock.counterOf(actor);
     const isDue = (actor: Actor, counter: number): boolean =>
-      counter <= upTo.counterOf(actor) || floor.isClosed(actor);
+      counter <= upTo.counterOf(actor) || floor.isClosed(actor) || isOver(actor);
     const most = knob("trim-chunks", TRIMMED_CHUNKS);
     let [chunks, entries] = [0, 0];
     for (const chunk of this.#contents.chunks.values()) {

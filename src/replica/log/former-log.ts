@@ -98,6 +98,10 @@ export class FormerLog implements PartitionLog {
       if (this.#commit.readPending(logKey(this.#partition, actor, counter)) !== undefined) yield counter;
   }
 
+  actorsAhead(): readonly Actor[] {
+    return [];
+  }
+
   findRequest(requestId: string): RequestRecord | "damaged" | undefined {
     const key = requestKey(this.#partition, requestId);
     const record = this.#commit.readPending(key);

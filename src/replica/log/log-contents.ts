@@ -78,6 +78,11 @@ export class LogContents implements LogView {
     return this.#tailSize;
   }
 
+  /** The actors that may have entries, in order. */
+  get actors(): Actor[] {
+    return [...new Set([...this.#tail.keys(), ...this.#located.keys()])].sort((a, b) => a - b);
+  }
+
   /** The oldest journal record that has an entry of the tail. */
   get oldestRecord(): number {
     let oldest = Number.POSITIVE_INFINITY;
@@ -168,8 +173,7 @@ export class LogContents implements LogView {
   }
 
   *dotsAfter(after: Dot | undefined): Generator<Dot> {
-    const actors = new Set([...this.#tail.keys(), ...this.#located.keys()]);
-    for (const actor of [...actors].sort((a, b) => a - b)) {
+    for (const actor of this.actors) {
       if (after !== undefined && actor < after.actor) continue;
       for (const counter of this.countersAfter(actor, after?.actor === actor ? after.counter : 0))
         yield { actor, counter };

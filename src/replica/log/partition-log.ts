@@ -57,6 +57,8 @@ export interface PartitionLog {
   read(actor: Actor, counter: number): LogEntry | undefined;
   /** The counters above this one for which there is an entry of the actor, in order. */
   countersAfter(actor: Actor, above: number): Iterable<number>;
+  /** The actors that have entries beyond their counter in the replica's clock, as after a page of a catch-up. A log of format 1 cannot tell, and names none. */
+  actorsAhead(): readonly Actor[];
   /** The last dot that a request id made, durable or not. Undefined if the request id is not known. */
   findRequest(requestId: string): RequestRecord | "damaged" | undefined;
   /**
@@ -64,7 +66,10 @@ export interface PartitionLog {
    * any more whether the whole write was applied, and a request for it finds that.
    */
   dropRequest(actor: Actor, counter: number, rowKey: RowKey): void;
-  /** Removes entries up to here with their request ids, and a limited number of them at once. */
+  /**
+   * Removes entries up to here with their request ids, and a limited number of them at once. If `upTo` has closed an actor, its entries
+   * beyond the replica's clock go with the last one that the clock has.
+   */
   trim(upTo: VersionVector, floor: VersionVector): Trimmed;
   /**
    * Notes the dots for whose requests no retry can come any more. Undefined: retries may still come for all that was written before the

@@ -102,6 +102,8 @@ export class LogTrimming {
         this.#heldByAll(replica, actor, Math.min(counter, answered?.get(actor) ?? 0)),
       ]),
     );
+    // A catch-up may have brought entries that no clock will reach. They all came before their actor was closed, so they age from then on.
+    upTo.closeAll(answered?.lastClosed ?? []);
     const { entries, isDone } = replica.trimLog(upTo);
     this.#environment.counters.add("log_entries_trimmed", entries);
     return isDone;

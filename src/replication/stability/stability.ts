@@ -296,7 +296,10 @@ export class Stability {
       // They wrote nothing here. To forget that would only make watches and backups doubt their positions.
       if (past.length === 0) continue;
       const isTrimmed = past.every((actor) => replica.floor.counterOf(actor) >= ours.counterOf(actor));
-      if (isTrimmed) replica.forgetActors(member, upTo);
+      // Entries beyond the clock would go with their actors, although retries of their requests may still come.
+      const isAmong = (actor: Actor): boolean =>
+        actorMember(actor) === member && actorIncarnation(actor) <= upTo && !replica.floor.isClosed(actor);
+      if (isTrimmed && !replica.log.actorsAhead().some(isAmong)) replica.forgetActors(member, upTo);
       else isDone = false;
     }
     return isDone;

@@ -438,4 +438,28 @@ export const SENDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "lost-pointers-stay-for-ever",
+    rule: "17",
+    why: "the clock reaches every entry of the log in time",
+    edits: [
+      {
+        file: "src/replication/hints/log-trimming.ts",
+        find: "    upTo.closeAll(answered?.lastClosed ?? []);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "lost-pointers-go-with-their-actor",
+    rule: "17",
+    why: "a log that is trimmed up to the clock has no more entries of an actor",
+    edits: [
+      {
+        file: "src/replication/stability/stability.ts",
+        find: " && !replica.log.actorsAhead().some(isAmong)",
+        replace: "",
+      },
+    ],
+  },
 ];
