@@ -198,7 +198,31 @@ class ReplicaCollection {
       if (!this.#isLogWhole || !this.#shared.includesClosed(clock)) this.#readRows(undefined);
       else this.#readAhead(undefined);
     };
-    next();
+    this.#each(this.#dotsAhead(), (dot) => this.#addFetchedRemoval(dot), next);
+  }
+
+  /** The log entries that an unfinished catch-up has brought. Their values are told with the rows that are ahead. */
+  #dotsAhead(): Dot[] {
+    const { durableClock, log } = this.#replica;
+    return log
+      .actorsAhead()
+      .filter((actor) => !durableClock.isClosed(actor))
+      .flatMap((actor) =>
+        Array.from(log.countersAfter(actor, durableClock.counterOf(actor)), (counter) => ({
+          actor,
+          counter,
+        })),
+      )
+      .filter((dot) => this.#isUnshared(dot));
+  }
+
+  /** A row that does not know the dot was still to come, so its absence tells nothing. */
+  #addFetchedRemoval(dot: Dot): void {
+    const entry = this.#replica.log.read(dot.actor, dot.counter);
+    if (entry === undefined || isReceipt(entry.rowKey)) return;
+    const { ahead, damagedAt, live } = this.#replica.rows.readDurable(entry.rowKey);
+    const hasCome = ahead.covers(dot.actor, dot.counter);
+    if (hasCome && damagedAt === undefined && live.length === 0) this.#addRemoval(entry.rowKey, dot, entry);
   }
 
   #isUnshared({ actor, counter }: Dot): boolean {

@@ -110,6 +110,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "watch-without-a-last-resort": { file: "test/simulation/partial-watches.test.ts" },
   "lost-pointers-stay-for-ever": { file: "test/simulation/partial-logs.test.ts" },
   "lost-pointers-go-with-their-actor": { file: "test/simulation/partial-logs.test.ts" },
+  "quarantine-without-fetched-removals": { file: "test/simulation/partial-quarantines.test.ts" },
+  "quarantine-removes-what-was-to-come": { file: "test/simulation/partial-quarantines.test.ts" },
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },

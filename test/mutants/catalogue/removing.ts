@@ -275,4 +275,28 @@ export const REMOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "quarantine-without-fetched-removals",
+    rule: "11",
+    why: "the log ends where the clock does",
+    edits: [
+      {
+        file: "src/node/reports/unreplicated.ts",
+        find: "this.#dotsAhead(),",
+        replace: "[] as Dot[],",
+      },
+    ],
+  },
+  {
+    name: "quarantine-removes-what-was-to-come",
+    rule: "11",
+    why: "a log entry comes with its row",
+    edits: [
+      {
+        file: "src/node/reports/unreplicated.ts",
+        find: "hasCome && ",
+        replace: "",
+      },
+    ],
+  },
 ];
