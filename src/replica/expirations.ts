@@ -33,6 +33,8 @@ export class Expirations {
   readonly #commit: GroupCommit;
   /** No entry of the index is earlier than this. It is set after a search through all of them. */
   #soonestMs = 0;
+  /** The bounds from before the searches that are under way. They hold until these have ended. */
+  readonly #searches = new Set<{ readonly knownMs: number }>();
 
   constructor(partition: number, commit: GroupCommit) {
     this.#partition = partition;
@@ -41,7 +43,10 @@ export class Expirations {
 
   /** No row expires before this time. Infinity if none expires at all, and 0 before the first search. */
   get soonestMs(): number {
-    return this.#soonestMs;
+    let soonestMs = this.#soonestMs;
+    if (this.#searches.size > 0)
+      for (const { knownMs } of this.#searches) soonestMs = Math.min(soonestMs, knownMs);
+    return soonestMs;
   }
 
   /**
@@ -97,11 +102,14 @@ export class Expirations {
     limit: number,
     done: (error: Error | undefined, expirations: readonly Expiration[]) => void,
   ): void {
-    const knownMs = this.#soonestMs;
+    const search = { knownMs: this.#soonestMs };
+    this.#searches.add(search);
     this.#soonestMs = Number.POSITIVE_INFINITY;
     this.#commit.scanKeys(expirationRange(this.#partition), limit, "pending", (error, keys) => {
+      this.#searches.delete(search);
       const found = keys.map(expirationOf);
-      const firstMs = error === undefined ? (found[0]?.expiresAtMs ?? Number.POSITIVE_INFINITY) : knownMs;
+      const firstMs =
+        error === undefined ? (found[0]?.expiresAtMs ?? Number.POSITIVE_INFINITY) : search.knownMs;
       this.#soonestMs = Math.min(this.#soonestMs, firstMs);
       done(error, found);
     });

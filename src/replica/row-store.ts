@@ -178,10 +178,10 @@ export class RowStore {
     if (this.isFrozen) return true;
     const { syncedUpTo, syncFloor, syncTarget } = this;
     if (syncTarget === undefined || (syncedUpTo !== undefined && rowKey > syncedUpTo)) return false;
-    const synced = live.filter(
-      ({ actor, counter }) =>
-        syncTarget.covers(actor, counter) && syncFloor?.covers(actor, counter) !== false,
-    );
+    // A dot that the target covers only because its actor is closed has no log entry.
+    const isInLog = ({ actor, counter }: Dot): boolean =>
+      syncFloor?.covers(actor, counter) === false && counter <= syncTarget.counterOf(actor);
+    const synced = live.filter((dot) => syncTarget.covers(dot.actor, dot.counter) && !isInLog(dot));
     if (synced.length === 0) return false;
     const { ahead, damagedAt } = this.readPending(rowKey);
     const isKnown = ({ actor, counter }: Dot): boolean =>

@@ -15,6 +15,8 @@ import type { LiveLoad } from "./operations/live-load.js";
 interface Liveness {
   /** Whether the member was heard within the failure timeout and hears us. Always true for this node. */
   isAlive(member: number): boolean;
+  /** For how long nothing was heard of a member that is not alive, since the start at most. Otherwise 0. */
+  silentMs(member: number): number;
   /** This node has just started and may still be connecting to its peers. */
   readonly isDiscovering: boolean;
   /** 0 for ourselves; a guess before the first measurement. */

@@ -1,5 +1,5 @@
 /**
- * Up to which time a replica has what its live peers had. A counter expires with the last of its adds, so a replica that lacks one
+ * Up to which time a replica has what its peers had, except those that are away. A counter expires with the last of its adds, so a replica that lacks one
  * takes it for expired too soon. If it then removed the row, the earlier adds would be lost everywhere.
  *
  * While anybody writes, a replica is always some writes behind. So it keeps the statements of one moment until its clock covers them.
@@ -7,6 +7,9 @@
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
 import { holdsAll, type Statement, type Statements } from "./statements.js";
+
+/** A link that was lost is made again within this time. */
+const AWAY_MS = 10_000;
 
 interface Moment {
   readonly atMs: number;
@@ -16,8 +19,10 @@ interface Moment {
 export class CaughtUp {
   readonly #environment: Environment;
   readonly #statements: Pick<Statements, "get">;
-  readonly #awaited = new WeakMap<PartitionReplica, Moment>();
+  /** The value is undefined while a statement is missing. */
+  readonly #awaited = new WeakMap<PartitionReplica, Moment | undefined>();
   readonly #untilMs = new WeakMap<PartitionReplica, number>();
+  #cutOffAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(environment: Environment, statements: Pick<Statements, "get">) {
     this.#environment = environment;
@@ -30,17 +35,26 @@ export class CaughtUp {
     if (moment !== undefined && this.#hasReached(replica, moment)) {
       this.#awaited.delete(replica);
       this.#untilMs.set(replica, moment.atMs);
-    } else if (moment !== undefined) this.#awaited.set(replica, moment);
+    } else this.#awaited.set(replica, moment);
     return this.#untilMs.get(replica) ?? 0;
   }
 
-  /** Undefined while some live replica has not told its clock. */
+  /** Whether the replica lacked a statement or a write when it was last asked. */
+  isWaiting(replica: PartitionReplica): boolean {
+    return this.#awaited.has(replica);
+  }
+
+  /** The node hears too few others. Their links will come back one after the other, and until then no peer counts as away. */
+  noteCutOff(): void {
+    this.#cutOffAtMs = this.#environment.clock.monotonicMs();
+  }
+
+  /** Undefined while a replica that is not away has not told its clock. */
   #present({ partition }: PartitionReplica, atMs: number): Moment | undefined {
-    const { liveness, replicaPeers, view } = this.#environment;
-    if (liveness.isDiscovering) return undefined;
+    const { replicaPeers, view } = this.#environment;
     const statements = new Map<number, Statement>();
     for (const member of replicaPeers(partition).others) {
-      if (!liveness.isAlive(member) || !view.isVoter(partition, member)) continue;
+      if (this.#isAway(member) || !view.isVoter(partition, member)) continue;
       const statement = this.#statements.get(member, partition);
       if (statement === undefined) return undefined;
       statements.set(member, statement);
@@ -48,11 +62,17 @@ export class CaughtUp {
     return { atMs, statements };
   }
 
-  /** A peer that has gone since, or has lost data, cannot give what it had. */
+  /** A peer that is away by now, holds the partition no longer, or has lost data, cannot give what it had. */
   #hasReached(replica: PartitionReplica, { statements }: Moment): boolean {
     return [...statements].every(([member, then]) => {
+      if (holdsAll(replica, then) || !this.#environment.view.isVoter(replica.partition, member)) return true;
       const now = this.#statements.get(member, replica.partition);
-      return now === undefined || now.isInDoubt || holdsAll(replica, then) || holdsAll(replica, now);
+      return this.#isAway(member) || (now !== undefined && (now.isInDoubt || holdsAll(replica, now)));
     });
+  }
+
+  #isAway(member: number): boolean {
+    const { clock, liveness } = this.#environment;
+    return Math.min(liveness.silentMs(member), clock.monotonicMs() - this.#cutOffAtMs) >= AWAY_MS;
   }
 }

@@ -92,7 +92,7 @@ export class ExpiryReclaimer {
     if (this.#restsAfterPause() || this.#isBusy || this.#environment.commit.isBehind || !this.#hasAnyEnd())
       return;
     const nowMs = this.#environment.liveness.commonPastMs();
-    if (nowMs === undefined) return;
+    if (nowMs === undefined) return this.#caughtUp.noteCutOff();
     const due = this.#dueAt(nowMs);
     if (due.length === 0) return;
     const queue = [...due.slice(turn % due.length), ...due.slice(0, turn % due.length)];
@@ -157,7 +157,8 @@ export class ExpiryReclaimer {
     }
     if (replica.rows.expirations.soonestMs > nowMs - this.#delayMs(replica))
       return this.#line(replica).slice(0, 1);
-    return mayCoordinate(replica.doubt, replicaPeers(replica.partition)) ? [] : [self.number];
+    const isBehind = this.#caughtUp.isWaiting(replica);
+    return mayCoordinate(replica.doubt, replicaPeers(replica.partition)) && !isBehind ? [] : [self.number];
   }
 
   #next(queue: PartitionReplica[], left: number): void {

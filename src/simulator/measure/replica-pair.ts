@@ -224,6 +224,7 @@ export class ReplicaPair {
       calls: new Calls(links),
       liveness: {
         isAlive: () => true,
+        silentMs: () => 0,
         isDiscovering: false,
         roundTripMs: () => 2 * WAY_MS,
         incarnationOf: () => 1,

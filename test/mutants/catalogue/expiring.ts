@@ -165,4 +165,40 @@ export const EXPIRING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "replicas-away-after-a-cut",
+    rule: "expiry",
+    why: "a replica that is not heard when a cut heals is away",
+    edits: [
+      {
+        file: "src/replication/stability/expiry-reclaimer.ts",
+        find: "return this.#caughtUp.noteCutOff();",
+        replace: "return;",
+      },
+    ],
+  },
+  {
+    name: "lost-link-is-caught-up",
+    rule: "expiry",
+    why: "a peer whose link was lost cannot give what it had",
+    edits: [
+      {
+        file: "src/replication/stability/caught-up.ts",
+        find: "this.#isAway(member) || (now !== undefined &&",
+        replace: "now === undefined || (now !== undefined &&",
+      },
+    ],
+  },
+  {
+    name: "no-bound-during-a-search",
+    rule: "expiry",
+    why: "nobody asks for the soonest end while the index is searched",
+    edits: [
+      {
+        file: "src/replica/expirations.ts",
+        find: "    this.#searches.add(search);\n",
+        replace: "",
+      },
+    ],
+  },
 ];

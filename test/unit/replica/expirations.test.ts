@@ -35,6 +35,15 @@ describe("the index of expirations", () => {
     expect(dueAt(f, 2_000, 1)).toEqual([early]);
   });
 
+  it("keeps its bound while it is searched, because an add asks for it", () => {
+    const f = withExpiring();
+    const { expirations } = f.replica.rows;
+    dueAt(f, 0);
+    expirations.findSoonest(() => undefined);
+    expect(expirations.soonestMs).toBe(1_000);
+    f.settle();
+  });
+
   it("counts all entries, or those that have expired, up to a limit", () => {
     const f = withExpiring();
     const count = (nowMs: number | undefined, limit: number): unknown =>

@@ -241,6 +241,7 @@ export class Lab {
       calls: new Calls(links),
       liveness: {
         isAlive: (member) => !this.dead.has(member),
+        silentMs: (member) => (this.dead.has(member) ? Number.POSITIVE_INFINITY : 0),
         isDiscovering: false,
         roundTripMs: (member) => (member === self.number ? 0 : WAY_MS * 2 + member / 100),
         incarnationOf: () => 0,

@@ -72,7 +72,6 @@ describe("an expired row", () => {
   it.each<[string, (member: ScriptedNode, reclaimer: ExpiryReclaimer) => void]>([
     ["has ended", (_member, reclaimer) => reclaimer.close()],
     ["sees too few clocks", (member) => Object.assign(member, { seesEnoughClocks: false })],
-    ["has not met all members yet", (member) => Object.assign(member, { isDiscovering: true })],
     ["is in doubt", (member) => member.replica().setDoubt(newDoubt("regressed"))],
     [
       "has a disk that is behind",
@@ -127,10 +126,34 @@ describe("an expired row", () => {
       if (end === "has got them") {
         write(member.replica(), actorOf(2, 1), "other");
         tell(2, 2);
-      } else statements.peerDown(2);
+      } else {
+        statements.peerDown(2);
+        member.runFor(3_000);
+        expect(removed()).toBe(0);
+        member.dead.add(2);
+      }
       member.timeUntil(() => removed() > 0, 500);
     },
   );
+
+  it("is left alone for a while after the node was cut off, because the links to other replicas may still come", () => {
+    const { expiring, member, removed, statements } = reclaimerOf(1);
+    member.dead.add(2);
+    statements.peerDown(2);
+    member.seesEnoughClocks = false;
+    expiring(0);
+    member.runFor(1_000);
+    member.seesEnoughClocks = true;
+    expect(Math.round(member.timeUntil(() => removed() > 0, 20_000) / 1_000)).toBe(10);
+  });
+
+  it("waits for this node while its replica is behind", () => {
+    const { expiring, member, reclaimer, tell } = reclaimerOf(1);
+    tell(2, 1);
+    expiring(0);
+    member.runFor(15_000);
+    expect(reclaimer.backlog.blockers).toMatchObject([{ member: 1 }]);
+  });
 
   it("is left alone if the clocks get out of sight while the disk is searched", () => {
     const { expiring, member, removed } = reclaimerOf(1);
