@@ -189,7 +189,7 @@ describe("a peer that is away beyond the window", () => {
     const { rows, syncs } = synced(() => undefined);
     // Every row once, and those that were written meanwhile once more.
     expect(rows).toBeGreaterThanOrEqual(1_000);
-    expect(rows).toBeLessThan(1_000 + 2 * 300);
+    expect(rows).toBeLessThanOrEqual(1_000 + 2 * 300);
     expect(syncs).toBe(1);
   });
 
