@@ -99,7 +99,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "first-target-is-stored": { file: "test/simulation/interrupted-syncs.test.ts" },
   "kept-sync-refuses-for-ever": { file: "test/simulation/interrupted-syncs.test.ts" },
   "reclaimed-while-behind": { file: "test/simulation/expiry-absence.test.ts" },
-  "reclaimed-after-a-pause": { file: "test/simulation/expiry-absence.test.ts" },
+  "reclaimed-after-a-pause": { file: "test/unit/replication/stability/expiry-reclaimer.test.ts" },
   "counter-begins-anew-unread": { file: "test/simulation/expiry-absence.test.ts" },
   "condition-by-all-rows": { file: "test/simulation/writes-amid-catch-ups.test.ts" },
   "emptied-rows-are-cleared": { file: "test/simulation/writes-amid-catch-ups.test.ts" },

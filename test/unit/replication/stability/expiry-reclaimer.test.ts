@@ -147,6 +147,14 @@ describe("an expired row", () => {
     expect(Math.round(member.timeUntil(() => removed() > 0, 20_000) / 1_000)).toBe(10);
   });
 
+  it("is left alone for a while after the machine was suspended, because what the peers have told is old", () => {
+    const { expiring, member, removed } = reclaimerOf(1);
+    expiring(60_000);
+    member.runFor(1_000);
+    member.host.clock.step(120_000);
+    expect(Math.round(member.timeUntil(() => removed() > 0, 20_000) / 1_000)).toBe(4);
+  });
+
   it("waits for this node while its replica is behind", () => {
     const { expiring, member, reclaimer, tell } = reclaimerOf(1);
     tell(2, 1);
