@@ -74,7 +74,7 @@ export class RowStore {
   syncedUpTo: RowKey | undefined;
   /** The sync will read the log from here on, and then fetch the rows of all later dots again. Undefined if it may read none. */
   syncFloor: VersionVector | undefined;
-  /** The sync has kept a read repair out since it last lost its source. */
+  /** Whether a read repair was refused since the sync last lost its source. */
   hasRefusedRepair = false;
   /** How many rows other nodes have repaired here. See `RowHandover`. */
   repaired = 0;

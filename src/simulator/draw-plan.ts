@@ -1,6 +1,7 @@
 /**
  * Draws a plan from a seed. The shape, the workload and each kind of fault use random streams of their own. So a new
- * kind of fault, or a change of the workload, does not change what is drawn for the others.
+ * kind of fault, or a change of the workload, does not change what is drawn for the others. Only faults that strand writes
+ * bring clients of their own, and a few faults bring settings.
  *
  * Each run turns on a random subset of the faults (Groce et al., "Swarm Testing", 2012), because faults that are always
  * active hide each other.

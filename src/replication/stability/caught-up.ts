@@ -1,5 +1,5 @@
 /**
- * Up to which time a replica has what its peers had, except those that are away. A counter expires with the last of its adds, so a replica that lacks one
+ * Tells when a replica last had all writes of its peers. Peers that are away do not count. A counter expires with the last of its adds, so a replica that lacks one
  * takes it for expired too soon. If it then removed the row, the earlier adds would be lost everywhere.
  *
  * While anybody writes, a replica is always some writes behind. So it keeps the statements of one moment until its clock covers them.
@@ -29,7 +29,7 @@ export class CaughtUp {
     this.#statements = statements;
   }
 
-  /** Returns the latest `nowMs` of a call at whose moment the peers had nothing that the replica still lacks. It is 0 if there is none. */
+  /** The replica has all that its peers had at the returned time, which is `nowMs` of this call or of an earlier one. It is 0 if no such time is known. */
   untilMs(replica: PartitionReplica, nowMs: number): number {
     const moment = this.#awaited.get(replica) ?? this.#present(replica, nowMs);
     if (moment !== undefined && this.#hasReached(replica, moment)) {
