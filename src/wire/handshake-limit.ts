@@ -2,14 +2,10 @@
  * Gives up connections that are accepted and never answered.
  *
  * gRPC for Node has no time limit for a handshake, and its pings begin only after one. A channel would wait for ever for a host that
- * hung and was then reset, and the socket would outlive the channel. The credentials are where gRPC hands over its sockets, so this
- * wraps the real ones. Once a socket is closed, gRPC dials again by itself.
+ * hung and was then reset, and the socket would outlive the channel. Once a socket is closed, gRPC dials again by itself.
  */
 import type { Socket } from "node:net";
-import { ChannelCredentials } from "@grpc/grpc-js";
-
-type ConnectorOptions = Parameters<ChannelCredentials["_createSecureConnector"]>;
-type Connector = ReturnType<ChannelCredentials["_createSecureConnector"]>;
+import { type Connector, WrappingCredentials } from "./wrapping-credentials.js";
 
 /** The specification of gRPC gives an attempt to connect at least this long. Here, each byte that comes begins the time anew. */
 const SILENT_SECONDS_MAX = 20;
@@ -17,25 +13,8 @@ const SILENT_SECONDS_MAX = 20;
 /** A connection that was given up fails with this text. */
 export const UNANSWERED = `has accepted a connection and said nothing for ${SILENT_SECONDS_MAX} s`;
 
-export class HandshakeLimit extends ChannelCredentials {
-  readonly #real: ChannelCredentials;
-
-  constructor(real: ChannelCredentials) {
-    super();
-    this.#real = real;
-  }
-
-  override _isSecure(): boolean {
-    return this.#real._isSecure();
-  }
-
-  override _equals(other: ChannelCredentials): boolean {
-    return this === other;
-  }
-
-  /** A connector serves one address of a channel, and makes one attempt at a time. */
-  override _createSecureConnector(...options: ConnectorOptions): Connector {
-    const real = this.#real._createSecureConnector(...options);
+export class HandshakeLimit extends WrappingCredentials {
+  protected override wrap(real: Connector): Partial<Connector> {
     let latest: Handshake | undefined;
     let isDestroyed = false;
     return {
@@ -45,8 +24,6 @@ export class HandshakeLimit extends ChannelCredentials {
         latest = new Handshake(socket, real);
         return latest.secured;
       },
-      waitForReady: () => real.waitForReady(),
-      getCallCredentials: () => real.getCallCredentials(),
       destroy: () => {
         isDestroyed = true;
         latest?.end(CLOSED);

@@ -27,3 +27,4 @@ export { statusMessage } from "./status-message.js";
 export { takesConnections } from "./takes-connections.js";
 export { greetTls } from "./tls-greeting.js";
 export { inTrace, inTraceOf, metadataOf, presentTrace, TRACER, type TraceContext } from "./trace-context.js";
+export { type Connector, WrappingCredentials } from "./wrapping-credentials.js";
