@@ -15,6 +15,7 @@ export {
 } from "./doubt.js";
 export { rowExpiryMs } from "./expirations.js";
 export { forgottenKey, openForgotten } from "./forgotten-actors.js";
+export { FullSync } from "./full-sync.js";
 export { DotJournal, type JournalRecord, type StoredJournal } from "./log/dot-journal.js";
 export type { StoredLog } from "./log/dot-log.js";
 export type { JournaledDot, LogChunk } from "./log/log-contents.js";

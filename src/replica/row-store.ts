@@ -34,6 +34,7 @@ import {
   tombstoneKey,
 } from "../storage/index.js";
 import { Expirations, rowExpiryMs } from "./expirations.js";
+import type { FullSync } from "./full-sync.js";
 import type { PartitionSketch } from "./partition-sketch.js";
 import { rowBytes } from "./row-bytes.js";
 
@@ -65,17 +66,8 @@ export class RowStore {
   #mayBeAhead = true;
   /** Searches through the rows that are marked as ahead, which have not ended. */
   #sweeps = 0;
-  /**
-   * The dots that a full sync under way will bring, with each row as it is at the source by then. Undefined if there is
-   * no sync.
-   */
-  syncTarget: VersionVector | undefined;
-  /** Up to which row it has come, and not beyond. Undefined: it has been through all. */
-  syncedUpTo: RowKey | undefined;
-  /** The sync will read the log from here on, and then fetch the rows of all later dots again. Undefined if it may read none. */
-  syncFloor: VersionVector | undefined;
-  /** Whether a read repair was refused since the sync last lost its source. */
-  hasRefusedRepair = false;
+  /** The full sync that is under way, or waits for a source. */
+  sync: FullSync | undefined;
   /** How many rows other nodes have repaired here. See `RowHandover`. */
   repaired = 0;
   /** A copy of the partition is under way, or did not end before the last start. See `PartitionCopy`. */
@@ -176,12 +168,7 @@ export class RowStore {
    */
   refusesRepair(rowKey: RowKey, { live }: Pick<RowState, "live">): boolean {
     if (this.isFrozen) return true;
-    const { syncedUpTo, syncFloor, syncTarget } = this;
-    if (syncTarget === undefined || (syncedUpTo !== undefined && rowKey > syncedUpTo)) return false;
-    // A dot that the target covers only because its actor is closed has no log entry.
-    const isInLog = ({ actor, counter }: Dot): boolean =>
-      syncFloor?.covers(actor, counter) === false && counter <= syncTarget.counterOf(actor);
-    const synced = live.filter((dot) => syncTarget.covers(dot.actor, dot.counter) && !isInLog(dot));
+    const synced = this.sync?.passed(rowKey, live) ?? [];
     if (synced.length === 0) return false;
     const { ahead, damagedAt } = this.readPending(rowKey);
     const isKnown = ({ actor, counter }: Dot): boolean =>
@@ -189,10 +176,10 @@ export class RowStore {
     return damagedAt !== undefined || !synced.every(isKnown);
   }
 
-  /** Like `refusesRepair`, for a repair that a client may wait for. A refusal is noted, so that a sync without a source gives way. */
+  /** Like `refusesRepair`, for a repair that a client or a move may wait for. A refusal is noted, so that a sync without a source gives way. */
   refusesReadRepair(rowKey: RowKey, state: Pick<RowState, "live">): boolean {
     const isRefused = this.refusesRepair(rowKey, state);
-    this.hasRefusedRepair ||= isRefused;
+    if (isRefused && this.sync !== undefined) this.sync.hasRefusedRepair = true;
     return isRefused;
   }
 

@@ -1,42 +1,28 @@
 /**
- * The receiving side of catch-up. There is one session for each partition, and the receiver asks for one page at a time,
- * so it sets the pace. Rows and pointers of a page go to the store as they arrive. The clock is adopted with the last
- * page (rule 6), after the sender's stamp was merged (rule 9).
+ * The receiving side of catch-up. It decides which sessions may run, at most one for each partition, and hands each its pages after the
+ * sender's stamp was merged (rule 9). `CatchUpSession` says what a session does.
  *
  * A session that loses its source keeps its position and continues with the next source that covers its target. One that
  * the end of the node interrupts continues after the next start. A copy can only continue with its own source; see `CopyResumption`.
  */
-import { Context, VersionVector } from "../../causality/index.js";
+import type { VersionVector } from "../../causality/index.js";
+import { type CatchUpPage, type CatchUpRequest, FEATURES } from "../../codec/index.js";
 import {
-  type CatchUpCopyPage,
-  type CatchUpLogPage,
-  type CatchUpPage,
-  type CatchUpRequest,
-  type CatchUpRowPage,
-  CodecError,
-  FEATURES,
-  type RowKey,
-} from "../../codec/index.js";
-import { aboveFloor, isUnfilled, mayCoordinate, type PartitionReplica } from "../../replica/index.js";
-import { knob, type Timer } from "../../runtime/index.js";
+  aboveFloor,
+  FullSync,
+  isUnfilled,
+  mayCoordinate,
+  type PartitionReplica,
+} from "../../replica/index.js";
+import { knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
 import type { ReplicationSettings } from "../replication-settings.js";
-import { CopyResumption } from "./copy-resumption.js";
 import { CatchUpIntake } from "./intake.js";
-import { PageRows } from "./page-rows.js";
-import {
-  type CatchUpReport,
-  notBrought,
-  noteLeftOut,
-  noteShown,
-  type Progress,
-  progressFrom,
-  reportOf,
-  skipHeld,
-} from "./progress.js";
-import { type CatchUpRecord, catchUpKey, sealCatchUp, sealCopy } from "./record.js";
+import { type CatchUpReport, notBrought, type Progress, progressFrom, reportOf } from "./progress.js";
+import { type CatchUpRecord, catchUpKey, sealCopy } from "./record.js";
 import { CatchUpSender } from "./sender.js";
+import { CatchUpSession, type SessionOwner } from "./session.js";
 
 const SESSIONS_MAX = 32;
 /**
@@ -49,22 +35,13 @@ const BOUNDED_MAX = 4;
 /** More sessions than this at once mean that much is missing, beyond the usual gaps of live traffic. */
 const BUSY_SESSIONS = 4;
 const BUSY_FOR_MS = 1_000;
-const PAGE_TIMEOUT_MS = 5_000;
 /**
  * After so many copies of a partition that did not end, a catch-up fills it. That is many times slower, but it keeps its progress, so it
  * also ends where nodes or links never last for a whole copy.
  */
 const COPY_TRIES = 2;
-/** An interrupted copy asks again after this time. */
-const REPEAT_MS = 500;
 /** A replica counts as being filled for so long after a page. It is longer than a round of anti-entropy, which asks. */
 const FILLING_FOR_MS = 3_000;
-/**
- * Of the receiver's own rows, so many are looked at in a turn, and no more are removed once they come to so many bytes. The
- * batch keeps what they were until it is durable.
- */
-const OWN_ROWS_PAGE = 256;
-const OWN_ROWS_BYTES = 256 * 1024;
 
 interface CatchUpHooks {
   /** Whether the peer last said that its replica is in doubt. */
@@ -77,23 +54,10 @@ interface CatchUpHooks {
   ended(): void;
 }
 
-interface Session {
-  readonly id: number;
-  readonly replica: PartitionReplica;
-  readonly source: number;
-  readonly progress: Progress;
-  /** What the source was known to have at the beginning. */
-  readonly sourceClock: VersionVector;
-  /** Fires when the requested page is overdue, or when the next page is to be requested. */
-  timeout: Timer | undefined;
-  /** Only a copy has it, if its source sends keys in order. */
-  resumption?: CopyResumption;
-}
-
 export class CatchUp {
   readonly #environment: Environment;
   readonly #hooks: CatchUpHooks;
-  readonly #sessions = new Map<number, Session>();
+  readonly #sessions = new Map<number, CatchUpSession>();
   /** Progress of sessions that lost their source. */
   readonly #kept = new Map<number, Progress>();
   /** By partition, how many copies did not end. */
@@ -102,6 +66,14 @@ export class CatchUp {
   readonly #sender: CatchUpSender;
   /** When a source last sent a page: behind one link it may be a long way to the next. */
   readonly #heardAtMs = new Map<number, number>();
+  readonly #owner: SessionOwner = {
+    hasSentPages: (source, sinceMs) => (this.#heardAtMs.get(source) ?? 0) > sinceMs,
+    pauseBefore: (session) => this.#pauseBefore(session),
+    suspend: (session) => this.#suspend(session),
+    refused: (session) => this.#refused(session),
+    adopted: (session) => this.#adopted(session),
+    joinedLater: ({ replica }) => this.#noteIfEnded(replica.partition),
+  };
   #busyAtMs = Number.NEGATIVE_INFINITY;
   #fillsUntilMs = Number.NEGATIVE_INFINITY;
   #lastId = 0;
@@ -141,9 +113,9 @@ export class CatchUp {
         rowsReceived: 0,
       });
       replica.noteFetched(record.target);
-      replica.rows.syncTarget = record.floor && record.target;
-      replica.rows.syncFloor = record.floor && aboveFloor(record.position, record.floor);
-      replica.rows.syncedUpTo = record.rows?.after;
+      if (record.floor === undefined) continue;
+      const logStart = aboveFloor(record.position, record.floor);
+      replica.rows.sync = new FullSync(record.target, logStart, record.rows?.after);
     }
   }
 
@@ -213,14 +185,12 @@ export class CatchUp {
   start(replica: PartitionReplica, source: number, sourceClock: VersionVector): void {
     if (this.isRunning(replica.partition) || this.isFullFor(replica)) return;
     const progress = this.#resumable(replica, sourceClock);
-    const session: Session = {
-      ...{ id: ++this.#lastId, replica, source, progress, timeout: undefined },
-      sourceClock: sourceClock.copy(),
-    };
+    const start = { id: ++this.#lastId, replica, source, progress, sourceClock };
+    const session = new CatchUpSession(this.#environment, this.#owner, start);
     this.#sessions.set(replica.partition, session);
     this.#environment.counters.add("catch_up_sessions");
     if (this.mayCopy(replica, source)) this.#beginCopy(session);
-    else this.#requestOncePaid(session);
+    else session.requestOncePaid();
   }
 
   /**
@@ -240,8 +210,8 @@ export class CatchUp {
     );
   }
 
-  #beginCopy(session: Session): void {
-    const { progress, replica } = session;
+  #beginCopy(session: CatchUpSession): void {
+    const { replica } = session;
     replica.copy.begin((hasBegun) => {
       // The node has given up the replica meanwhile. What the store has of the partition by now may be the next replica's.
       if (!replica.isHeld) return;
@@ -249,18 +219,14 @@ export class CatchUp {
         const { partition } = replica;
         const record = sealCopy(partition, this.#failedCopies.has(partition));
         this.#environment.commit.put(catchUpKey(partition), record);
-        if (!this.#isCurrent(session) || !this.mayCopy(replica, session.source)) {
+        if (session.hasEnded || !this.mayCopy(replica, session.source)) {
           // Pages that came while the store is cleared would be removed with the rest.
           this.#suspend(session);
           return this.#discardCopy(replica);
         }
-        const { clock, liveness } = this.#environment;
-        progress.copy = { after: undefined };
-        if (liveness.featuresOf(session.source) >= FEATURES.chunks)
-          session.resumption = new CopyResumption(clock.monotonicMs());
-        this.#environment.counters.add("full_syncs");
+        session.becomeCopy();
       }
-      if (this.#isCurrent(session)) this.#requestOncePaid(session);
+      session.requestOncePaid();
     });
   }
 
@@ -277,7 +243,7 @@ export class CatchUp {
 
   /** This node holds the partition no longer. */
   partitionLeft(partition: number): void {
-    this.#sessions.get(partition)?.timeout?.cancel();
+    this.#sessions.get(partition)?.end();
     if (this.#sessions.delete(partition)) this.#hooks.ended();
     this.#kept.delete(partition);
     this.#failedCopies.delete(partition);
@@ -297,9 +263,9 @@ export class CatchUp {
     hasSource: (target: VersionVector) => boolean,
   ): void {
     const kept = this.#kept.get(partition);
-    const target = kept?.target ?? rows.syncTarget;
+    const target = kept?.target ?? rows.sync?.target;
     if (target === undefined || this.isRunning(partition)) return;
-    const holdsUpReads = doubt === undefined && rows.hasRefusedRepair && !hasSource(target);
+    const holdsUpReads = doubt === undefined && rows.sync?.hasRefusedRepair === true && !hasSource(target);
     if (clock.includes(target) || !mayBeReached(kept?.shown ?? target) || holdsUpReads) this.#drop(partition);
   }
 
@@ -328,14 +294,12 @@ export class CatchUp {
     this.#heardAtMs.set(from, nowMs);
     if (this.#sessions.size >= BUSY_SESSIONS || hasMore(page)) this.#busyAtMs = nowMs;
     const session = this.#sessionOf(from, page);
-    if (session?.resumption?.takes(page, session.progress.copy?.after) === false) return;
-    // However long it waits here: its source was not silent.
-    session?.timeout?.cancel();
+    if (session?.accepts(page) === false) return;
     if (session !== undefined && page.body.kind !== "refused") this.#noteFilling(session, nowMs);
     this.#intake.add(from, page);
   }
 
-  #noteFilling({ replica }: Session, atMs: number): void {
+  #noteFilling({ replica }: CatchUpSession, atMs: number): void {
     if (isUnfilled(replica.doubt)) this.#fillsUntilMs = Math.max(this.#fillsUntilMs, atMs + FILLING_FOR_MS);
   }
 
@@ -346,7 +310,7 @@ export class CatchUp {
   }
 
   /** Undefined if the page belongs to a session that has ended. */
-  #sessionOf(from: number, { partition, session: id }: CatchUpPage): Session | undefined {
+  #sessionOf(from: number, { partition, session: id }: CatchUpPage): CatchUpSession | undefined {
     const session = this.#sessions.get(partition);
     return session?.source === from && session.id === id ? session : undefined;
   }
@@ -355,267 +319,75 @@ export class CatchUp {
     const session = this.#sessionOf(from, page);
     if (session === undefined) return;
     this.#environment.hlc.observe(page.hlc);
-    this.#take(session, page);
-    if (!this.#sessions.has(page.partition)) this.#hooks.ended();
+    session.take(page);
+    this.#noteIfEnded(page.partition);
   }
 
   peerDown(peer: number): void {
     this.#sender.peerDown(peer);
-    for (const session of [...this.#sessions.values()])
-      if (session.source === peer) this.#interrupted(session);
+    for (const session of [...this.#sessions.values()]) if (session.source === peer) session.interrupted();
   }
 
   close(): void {
-    for (const session of this.#sessions.values()) session.timeout?.cancel();
+    for (const session of this.#sessions.values()) session.end();
     this.#sessions.clear();
     this.#intake.close();
     this.#sender.close();
   }
 
-  #request(session: Session): void {
-    const { progress, replica } = session;
-    skipHeld(progress, replica);
-    this.#awaitPage(session);
-    session.resumption?.asked();
-    const isSent = this.#environment.links.send(session.source, {
-      type: "catch-up-request",
-      partition: replica.partition,
-      session: session.id,
-      target: progress.target,
-      position: progress.position,
-      rows: progress.rows,
-      copy: progress.copy,
-    });
-    if (!isSent) this.#interrupted(session);
+  #pauseBefore(session: CatchUpSession): number {
+    const { partition } = session.replica;
+    const pauseMs = this.#intake.pauseBefore(partition);
+    if (pauseMs === 0) return 0;
+    const endMs = this.#environment.clock.monotonicMs() + pauseMs;
+    // While a bounded move waits for its next page, clients find this node as fast as ever.
+    if (!this.#intake.isBounded(partition)) this.#busyAtMs = endMs;
+    this.#noteFilling(session, endMs);
+    return pauseMs;
   }
 
-  /**
-   * A source that sends pages of other sessions meanwhile is not silent: this one waits in its queue. Nor is a source silent
-   * while a frame of it arrives, which may be the page: if the session ended, the page would be asked for again and again.
-   */
-  #awaitPage(session: Session): void {
-    const { clock, links, timers } = this.#environment;
-    const askedAtMs = clock.monotonicMs();
-    session.timeout = timers.after(PAGE_TIMEOUT_MS, () => {
-      const hasSentPages = (this.#heardAtMs.get(session.source) ?? 0) > askedAtMs;
-      if (hasSentPages || links.isReceiving(session.source)) this.#awaitPage(session);
-      else this.#interrupted(session);
-    });
-  }
-
-  /** The source cannot be asked, or does not answer. A first request of a copy is not repeated, because it makes another snapshot. */
-  #interrupted(session: Session): void {
-    const { clock, timers } = this.#environment;
-    const { progress, resumption } = session;
-    if (resumption === undefined || progress.copy?.after === undefined) return this.#suspend(session);
-    if (!resumption.isAwaiting) return;
-    if (!resumption.mayRepeat(clock.monotonicMs())) return this.#suspend(session);
-    session.timeout?.cancel();
-    session.timeout = timers.after(REPEAT_MS, () => {
-      if (this.#isCurrent(session)) this.#request(session);
-    });
-  }
-
-  #take(session: Session, page: CatchUpPage): void {
-    if (page.logNotes?.hasLostRequests === true) session.replica.log.noteLoss();
-    switch (page.body.kind) {
-      case "refused":
-        return this.#refused(session, page.body.reason);
-      case "below-floor":
-        this.#environment.counters.add("full_syncs");
-        // A removal in the old target may be of a write beyond it. The log would have told, and is gone.
-        session.progress.target = undefined;
-        session.progress.shown = undefined;
-        session.progress.rows = { after: undefined };
-        session.progress.leftOut = new Set();
-        return this.#request(session);
-      case "log":
-        return this.#takeLog(session, page.body);
-      case "rows":
-        return this.#takeRows(session, page.body);
-      case "copy":
-        return this.#takeCopy(session, page.body, page.logNotes?.forgotten);
-    }
-  }
-
-  #refused(session: Session, reason: string): void {
-    this.#environment.log.debug({ partition: session.replica.partition, from: session.source }, reason);
+  #refused(session: CatchUpSession): void {
     if (session.progress.copy === undefined) this.#forget(session);
     else this.#suspend(session);
     this.#hooks.refused(session.replica, session.source);
   }
 
-  #takeCopy(
-    session: Session,
-    { entries, floor, isLast, target }: CatchUpCopyPage,
-    forgotten: VersionVector | undefined,
-  ): void {
-    const { progress, replica } = session;
-    if (progress.copy === undefined) return this.#suspend(session);
-    progress.target ??= target;
-    progress.floor ??= floor;
-    try {
-      const rows = replica.copy.take(entries);
-      this.#environment.counters.add("catch_up_rows", rows);
-      progress.rowsReceived += rows;
-    } catch (error) {
-      if (!(error instanceof CodecError)) throw error;
-      return this.#refused(session, error.message);
-    }
-    if (isLast) return this.#adopt(session, progress.target, forgotten);
-    progress.copy = { after: entries.lastKey };
-    this.#continue(session);
-  }
-
-  #takeLog(session: Session, page: CatchUpLogPage): void {
-    const { progress, replica } = session;
-    progress.target ??= page.target;
-    const { target } = progress;
-    replica.addPointers(page.entries);
-    this.#joinRows(session, new PageRows(replica, page, page.isLast ? target : undefined), () => {
-      progress.position = page.position;
-      noteLeftOut(progress, page);
-      this.#noteRows(session, page);
-      if (page.isLast) return this.#adopt(session, target);
-      this.#save(session);
-      this.#continue(session);
-    });
-  }
-
-  #takeRows(session: Session, page: CatchUpRowPage): void {
-    const { progress, replica } = session;
-    const after = progress.rows?.after;
-    progress.target ??= page.target;
-    // Of another source, or cut since, it may be higher. Ours has to be above all that was skipped, whoever skipped it.
-    if (after === undefined || progress.floor === undefined)
-      progress.floor = aboveFloor(progress.floor ?? new VersionVector(), page.floor);
-    noteShown(progress, page.clock);
-    replica.rows.syncTarget = progress.target;
-    replica.rows.syncFloor = aboveFloor(progress.position, progress.floor);
-    replica.rows.syncedUpTo = page.upTo;
-    this.#joinRows(session, new PageRows(replica, page, undefined), () => {
-      this.#noteRows(session, page);
-      const sent = new Set(page.rows.map((row) => row.rowKey));
-      this.#joinAbsent(session, page, sent, after, () => {
-        if (!this.#isCurrent(session)) return;
-        if (page.upTo !== undefined) progress.rows = { after: page.upTo };
-        else {
-          progress.rows = undefined;
-          progress.target = progress.shown;
-          progress.position = aboveFloor(progress.position, progress.floor ?? new VersionVector());
-        }
-        this.#save(session);
-        this.#continue(session);
-      });
-    });
-  }
-
-  /** Calls back in the turn that joins the last row. The progress is stored no sooner, so an interrupted page comes again. */
-  #joinRows(session: Session, rows: PageRows, done: () => void): void {
-    if (rows.joinNext()) return done();
-    this.#environment.commit.whenDurable(() => {
-      if (!this.#isCurrent(session)) return;
-      this.#joinRows(session, rows, done);
-      if (!this.#sessions.has(session.replica.partition)) this.#hooks.ended();
-    });
-  }
-
-  #noteRows({ progress }: Session, { rows }: CatchUpLogPage | CatchUpRowPage): void {
-    this.#environment.counters.add("catch_up_rows", rows.length);
-    progress.rowsReceived += rows.length;
-  }
-
-  /** A row of ours inside the stretch that the source did not list is absent there, as of the source's clock (rule 7). */
-  #joinAbsent(
-    session: Session,
-    page: CatchUpRowPage,
-    sent: ReadonlySet<RowKey>,
-    after: RowKey | undefined,
-    done: () => void,
-  ): void {
-    const { replica } = session;
-    const limit = knob("catch-up-own-rows", OWN_ROWS_PAGE);
-    replica.rows.scan(after, limit, "pending", (error, rowKeys) => {
-      if (!this.#isCurrent(session)) return;
-      if (error !== undefined) return this.#suspend(session);
-      const inStretch = rowKeys.filter((rowKey) => page.upTo === undefined || rowKey <= page.upTo);
-      const passed: RowKey[] = [];
-      let bytes = 0;
-      for (const rowKey of inStretch) {
-        if (bytes >= OWN_ROWS_BYTES) break;
-        passed.push(rowKey);
-        if (sent.has(rowKey)) continue;
-        bytes += replica.rows.pendingBytes(rowKey);
-        replica.join(rowKey, absentAt(page.clock));
-      }
-      if (passed.length === inStretch.length && inStretch.length < limit) return done();
-      this.#environment.commit.whenDurable(() => {
-        if (this.#isCurrent(session)) this.#joinAbsent(session, page, sent, passed.at(-1), done);
-      });
-    });
-  }
-
-  /** The next page is asked for once this one is durable and paid for: the disk and the budget set the pace. */
-  #continue(session: Session): void {
-    this.#environment.commit.whenDurable(() => {
-      if (this.#isCurrent(session)) this.#requestOncePaid(session);
-    });
-  }
-
-  #requestOncePaid(session: Session): void {
-    const pauseMs = this.#intake.pauseBefore(session.replica.partition);
-    if (pauseMs === 0) return this.#request(session);
-    const endMs = this.#environment.clock.monotonicMs() + pauseMs;
-    // While a bounded move waits for its next page, clients find this node as fast as ever.
-    if (!this.#intake.isBounded(session.replica.partition)) this.#busyAtMs = endMs;
-    this.#noteFilling(session, endMs);
-    session.timeout = this.#environment.timers.after(pauseMs, () => {
-      if (this.#isCurrent(session)) this.#request(session);
-    });
-  }
-
-  #isCurrent(session: Session): boolean {
-    return this.#sessions.get(session.replica.partition) === session;
-  }
-
-  #adopt(session: Session, target: VersionVector, forgotten?: VersionVector): void {
-    const { progress, replica } = session;
-    replica.adopt(target, progress.floor, forgotten);
+  #adopted(session: CatchUpSession): void {
+    const { replica, source, sourceClock } = session;
     this.#forget(session);
     // What another source began may be less than this one has.
-    this.#hooks.adopted(replica, session.source, replica.clock.includes(session.sourceClock));
+    this.#hooks.adopted(replica, source, replica.clock.includes(sourceClock));
   }
 
-  /** Stores the progress in the batch of the page or a later one, so that it never claims more than is on disk. */
-  #save({ progress, replica: { partition } }: Session): void {
-    const { begin, floor, leftOut, position, rows } = progress;
-    const target = progress.shown ?? progress.target;
-    if (target === undefined) return;
-    const record = { begin, target, position, rows, floor, leftOut, isCopy: false };
-    this.#environment.commit.put(catchUpKey(partition), sealCatchUp(partition, record));
+  #noteIfEnded(partition: number): void {
+    if (!this.#sessions.has(partition)) this.#hooks.ended();
   }
 
-  #suspend(session: Session): void {
-    session.timeout?.cancel();
-    if (!this.#isCurrent(session)) return;
-    this.#sessions.delete(session.replica.partition);
+  #suspend(session: CatchUpSession): void {
+    if (session.hasEnded) return;
+    const { progress, replica } = session;
+    this.#end(session);
     // No other session can go on with a copy, because its source keeps the snapshot for this session only.
-    if (session.progress.copy !== undefined) return this.#discardCopy(session.replica);
-    session.replica.rows.hasRefusedRepair = false;
-    if (session.progress.target !== undefined) this.#kept.set(session.replica.partition, session.progress);
+    if (progress.copy !== undefined) return this.#discardCopy(replica);
+    if (replica.rows.sync !== undefined) replica.rows.sync.hasRefusedRepair = false;
+    if (progress.target !== undefined) this.#kept.set(replica.partition, progress);
   }
 
-  #forget(session: Session): void {
-    session.timeout?.cancel();
-    this.#sessions.delete(session.replica.partition);
+  #forget(session: CatchUpSession): void {
+    this.#end(session);
     this.#drop(session.replica.partition);
+  }
+
+  #end(session: CatchUpSession): void {
+    session.end();
+    this.#sessions.delete(session.replica.partition);
   }
 
   #drop(partition: number): void {
     this.#kept.delete(partition);
     const replica = this.#environment.replica(partition);
     if (replica !== undefined) {
-      replica.rows.syncTarget = undefined;
+      replica.rows.sync = undefined;
       replica.rows.isCopying = false;
     }
     this.#environment.commit.put(catchUpKey(partition), undefined);
@@ -634,9 +406,4 @@ export class CatchUp {
 /** Whether more pages of the partition follow. */
 function hasMore({ body }: CatchUpPage): boolean {
   return body.kind === "rows" || ("isLast" in body && !body.isLast);
-}
-
-/** A row that the source of a full sync does not have. */
-function absentAt(clock: VersionVector): { live: []; context: Context } {
-  return { live: [], context: new Context(clock) };
 }

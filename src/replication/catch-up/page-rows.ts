@@ -9,7 +9,14 @@ import { knob } from "../../runtime/index.js";
 
 /** A batch takes no more rows once it replaces so much. Pages that bring about as much as they replace stay whole. */
 const REPLACED_BYTES = 1024 * 1024;
+/**
+ * Of the receiver's own rows, so many are looked at in a turn, and no more are removed once they come to so many bytes. The
+ * batch keeps what they were until it is durable.
+ */
+const OWN_ROWS_PAGE = 256;
+const OWN_ROWS_BYTES = 256 * 1024;
 
+/** The rows that a page brings. */
 export class PageRows {
   readonly #replica: PartitionReplica;
   readonly #page: CatchUpLogPage | CatchUpRowPage;
@@ -58,6 +65,43 @@ export class PageRows {
       if (bytes >= (this.#parts.has(rowKey) ? WRITE_BYTES_MAX : most)) break;
     }
     return end;
+  }
+}
+
+/** The rows of ours inside the stretch of a page that the page does not list. They are absent at the source, as of its clock (rule 7). */
+export class AbsentRows {
+  readonly #replica: PartitionReplica;
+  readonly #page: CatchUpRowPage;
+  readonly #sent: ReadonlySet<RowKey>;
+  readonly #limit = knob("catch-up-own-rows", OWN_ROWS_PAGE);
+  #after: RowKey | undefined;
+
+  /** @param after the row after which the stretch begins */
+  constructor(replica: PartitionReplica, page: CatchUpRowPage, after: RowKey | undefined) {
+    this.#replica = replica;
+    this.#page = page;
+    this.#sent = new Set(page.rows.map((row) => row.rowKey));
+    this.#after = after;
+  }
+
+  /** Lists our next rows, for `join`. */
+  listNext(done: (error: Error | undefined, rowKeys: RowKey[]) => void): void {
+    this.#replica.rows.scan(this.#after, this.#limit, "pending", done);
+  }
+
+  /** Joins what the present batch may take of the listed rows. Returns whether these were the last of the stretch. */
+  join(rowKeys: readonly RowKey[]): boolean {
+    const { clock, upTo } = this.#page;
+    const inStretch = rowKeys.filter((rowKey) => upTo === undefined || rowKey <= upTo);
+    let bytes = 0;
+    for (const rowKey of inStretch) {
+      if (bytes >= OWN_ROWS_BYTES) return false;
+      this.#after = rowKey;
+      if (this.#sent.has(rowKey)) continue;
+      bytes += this.#replica.rows.pendingBytes(rowKey);
+      this.#replica.join(rowKey, { live: [], context: new Context(clock) });
+    }
+    return inStretch.length < this.#limit;
   }
 }
 

@@ -79,7 +79,8 @@ export class DeltaReceiver {
       this.#environment.counters.add("deltas_refused");
       return;
     }
-    if (replica.rows.isFrozen || replica.rows.syncTarget?.covers(delta.actor, delta.counter) === true) return;
+    if (replica.rows.isFrozen || replica.rows.sync?.target.covers(delta.actor, delta.counter) === true)
+      return;
     // A replica with a row takes no copy, and has to merge all rows one by one. So even an actor's first dot is dropped.
     if (this.#hooks.awaitsCopy(replica)) return;
     const isNew = !replica.clock.covers(delta.actor, delta.counter);

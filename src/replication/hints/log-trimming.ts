@@ -92,7 +92,7 @@ export class LogTrimming {
     requestIds.note(nowMs, replica.durableClock);
     if (aged !== requestIds && aged.note(nowMs, replica.durableClock)) this.#save(replica.partition, aged);
     const answered = requestIds.agedAt(nowMs);
-    replica.log.noteAged(answered, isInDoubt || replica.rows.syncTarget !== undefined);
+    replica.log.noteAged(answered, isInDoubt || replica.rows.sync !== undefined);
     if (isInDoubt) return true;
     const old = aged.agedAt(nowMs);
     // What is restored of the ages does not count for request ids.

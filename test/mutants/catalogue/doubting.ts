@@ -359,7 +359,7 @@ export const DOUBTING: readonly Mutant[] = [
     why: "a row that a full sync does not list was removed within its target",
     edits: [
       {
-        file: "src/replication/catch-up/catch-up.ts",
+        file: "src/replication/catch-up/session.ts",
         find: "          progress.target = progress.shown;\n",
         replace: "",
       },
@@ -371,7 +371,7 @@ export const DOUBTING: readonly Mutant[] = [
     why: "the clocks of the pages matter only to the process that got them",
     edits: [
       {
-        file: "src/replication/catch-up/catch-up.ts",
+        file: "src/replication/catch-up/session.ts",
         find: "const target = progress.shown ?? progress.target;",
         replace: "const { target } = progress;",
       },
@@ -384,7 +384,7 @@ export const DOUBTING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/catch-up.ts",
-        find: "doubt === undefined && rows.hasRefusedRepair",
+        find: "doubt === undefined && rows.sync?.hasRefusedRepair === true",
         replace: "doubt === undefined && false",
       },
     ],

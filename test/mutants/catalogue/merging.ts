@@ -98,7 +98,7 @@ export const MERGING: readonly Mutant[] = [
     why: "the clock comes with every page of a catch-up, so it is adopted with the first",
     edits: [
       {
-        file: "src/replication/catch-up/catch-up.ts",
+        file: "src/replication/catch-up/session.ts",
         find: "      progress.floor = aboveFloor(progress.floor ?? new VersionVector(), page.floor);\n",
         replace:
           "      progress.floor = aboveFloor(progress.floor ?? new VersionVector(), page.floor);\n    replica.adopt(progress.target, progress.floor);\n",
@@ -111,7 +111,7 @@ export const MERGING: readonly Mutant[] = [
     why: "the rows of a catch-up's last page are written as they read once its clock is adopted, so those of each page may be",
     edits: [
       {
-        file: "src/replication/catch-up/catch-up.ts",
+        file: "src/replication/catch-up/session.ts",
         find: "page.isLast ? target : undefined",
         replace: "target",
       },
@@ -123,7 +123,7 @@ export const MERGING: readonly Mutant[] = [
     why: "a catch-up brings the rows, and whoever brought them has the log",
     edits: [
       {
-        file: "src/replication/catch-up/catch-up.ts",
+        file: "src/replication/catch-up/session.ts",
         find: "    replica.addPointers(page.entries);\n",
         replace: "",
       },
@@ -185,9 +185,9 @@ export const MERGING: readonly Mutant[] = [
     why: "a full sync brings every row that is there, and says nothing of those that are not",
     edits: [
       {
-        file: "src/replication/catch-up/catch-up.ts",
-        find: "        replica.join(rowKey, absentAt(page.clock));\n",
-        replace: "        void absentAt;\n",
+        file: "src/replication/catch-up/page-rows.ts",
+        find: "      this.#replica.join(rowKey, { live: [], context: new Context(clock) });\n",
+        replace: "      void clock;\n",
       },
     ],
   },
@@ -508,8 +508,8 @@ export const MERGING: readonly Mutant[] = [
       },
       {
         file: "src/replication/deltas/receiver.ts",
-        find: "replica.rows.isFrozen || replica.rows.syncTarget",
-        replace: "replica.rows.syncTarget",
+        find: "replica.rows.isFrozen || replica.rows.sync?",
+        replace: "replica.rows.sync?",
       },
       {
         file: "src/replication/deltas/receiver.ts",

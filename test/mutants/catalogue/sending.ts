@@ -153,10 +153,10 @@ export const SENDING: readonly Mutant[] = [
     why: "a page that does not come is a page that had nothing new; the next one is asked for",
     edits: [
       {
-        file: "src/replication/catch-up/catch-up.ts",
-        find: "      else this.#interrupted(session);\n",
-        replace: `      else if (session.progress.target === undefined) this.#suspend(session);
-      else this.#adopt(session, session.progress.target);
+        file: "src/replication/catch-up/session.ts",
+        find: "      else this.interrupted();\n",
+        replace: `      else if (this.progress.target === undefined) this.#owner.suspend(this);
+      else this.#adopt(this.progress.target);
 `,
       },
     ],
@@ -242,8 +242,8 @@ export const SENDING: readonly Mutant[] = [
     why: "a replica that takes over a floor needs nothing of what was below it",
     edits: [
       {
-        file: "src/replication/catch-up/catch-up.ts",
-        find: "    if (page.logNotes?.hasLostRequests === true) session.replica.log.noteLoss();\n",
+        file: "src/replication/catch-up/session.ts",
+        find: "    if (page.logNotes?.hasLostRequests === true) this.replica.log.noteLoss();\n",
         replace: "",
       },
     ],
@@ -278,7 +278,7 @@ export const SENDING: readonly Mutant[] = [
     why: "a new replica has no tokens to judge that are older than its log",
     edits: [
       {
-        file: "src/replication/catch-up/catch-up.ts",
+        file: "src/replication/catch-up/session.ts",
         find: "page.logNotes?.forgotten",
         replace: "undefined",
       },

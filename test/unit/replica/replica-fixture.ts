@@ -1,4 +1,5 @@
 /** One replica over a group commit over a simulated disk, that can crash and come back. */
+
 import { type Actor, actorOf, HybridClock, VersionVector } from "../../../src/causality/index.js";
 import {
   type ConflictRecord,
@@ -17,6 +18,7 @@ import {
   ConflictLog,
   type ConflictLogSettings,
   DotJournal,
+  FullSync,
   PartitionReplica,
   PartitionSketch,
   SketchItems,
@@ -249,4 +251,9 @@ function readRecord(store: Store): PartitionRecord {
   const record = store.get(Buffer.from(key, "latin1"));
   if (record !== undefined) return openRecord(key, record, readPartition);
   return { clock: new VersionVector(), floor: new VersionVector(), doubt: undefined };
+}
+
+/** A full sync that has passed all rows, and finds none of the target's dots in its source's log. */
+export function syncThroughAllRows(target: VersionVector): FullSync {
+  return new FullSync(target, target, undefined);
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { actorOf, Context, VersionVector } from "../../../src/causality/index.js";
 import { type RowKey, recordDigest } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
-import { PartitionSketch } from "../../../src/replica/index.js";
+import { FullSync, PartitionSketch } from "../../../src/replica/index.js";
 import {
   aheadKey,
   aheadRange,
@@ -11,7 +11,7 @@ import {
   tombstoneKey,
 } from "../../../src/storage/index.js";
 import { clockOf, live } from "../crdt/row-builders.js";
-import { PARTITION, ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
+import { PARTITION, ReplicaFixture, rowKeyOf, syncThroughAllRows } from "./replica-fixture.js";
 import { keysOfKind } from "./replica-probes.js";
 
 const B = actorOf(2, 1);
@@ -128,30 +128,28 @@ describe("a state of a row is part of a sync under way", () => {
   it("if the target of the sync covers one of its dots", () => {
     const f = new ReplicaFixture();
     expect(isPart(f, "a", 5)).toBe(false);
-    f.replica.rows.syncTarget = clockOf([B, 5]);
+    f.replica.rows.sync = syncThroughAllRows(clockOf([B, 5]));
     expect([isPart(f, "a", 5, 6), isPart(f, "a", 6), isPart(f, "a")]).toEqual([true, false, false]);
   });
 
   it("unless the sync will read the log entry of that dot", () => {
     const f = new ReplicaFixture();
-    f.replica.rows.syncTarget = clockOf([B, 5]);
-    f.replica.rows.syncFloor = clockOf([B, 3]);
+    f.replica.rows.sync = new FullSync(clockOf([B, 5]), clockOf([B, 3]), undefined);
     expect([isPart(f, "a", 3), isPart(f, "a", 4)]).toEqual([true, false]);
   });
 
-  it("which is noted only where a client may wait", () => {
+  it("which is noted only where a client or a move may wait", () => {
     const f = new ReplicaFixture();
     const { rows } = f.replica;
-    rows.syncTarget = clockOf([B, 5]);
-    expect([isPart(f, "a", 5), rows.hasRefusedRepair]).toEqual([true, false]);
+    rows.sync = syncThroughAllRows(clockOf([B, 5]));
+    expect([isPart(f, "a", 5), rows.sync.hasRefusedRepair]).toEqual([true, false]);
     expect(rows.refusesReadRepair(rowKeyOf("a"), { live: [live(B, 5, 1)] })).toBe(true);
-    expect(rows.hasRefusedRepair).toBe(true);
+    expect(rows.sync.hasRefusedRepair).toBe(true);
   });
 
   it("only if the sync has come as far as the row", () => {
     const f = new ReplicaFixture();
-    f.replica.rows.syncTarget = clockOf([B, 5]);
-    f.replica.rows.syncedUpTo = rowKeyOf("b");
+    f.replica.rows.sync = new FullSync(clockOf([B, 5]), clockOf([B, 5]), rowKeyOf("b"));
     expect(["a", "b", "c"].map((name) => isPart(f, name, 5))).toEqual([true, true, false]);
   });
 

@@ -7,6 +7,7 @@ import { AuditRows } from "../../../../src/replication/audit/rows.js";
 import { DamageVotes } from "../../../../src/replication/index.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
 import { deleteOf, putOf } from "../../../../src/simulator/index.js";
+import { syncThroughAllRows } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
 import { alike, clockAt, rowOf, ScriptedNode, shownRow } from "../scripted-node.js";
 
@@ -168,7 +169,7 @@ describe("the rows of an audit", () => {
     ["are left to a full sync that is under way", true, {}],
   ])("%s", (_name, isSyncing, counts) => {
     const { node, rows } = ofTwoPartitions();
-    if (isSyncing) node.replica().rows.syncTarget = clockAt(9);
+    if (isSyncing) node.replica().rows.sync = syncThroughAllRows(clockAt(9));
     const shown = shownRow("new", 9);
     rows.repair(
       node.replica(),

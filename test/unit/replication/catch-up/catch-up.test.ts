@@ -401,7 +401,7 @@ describe("a full sync", () => {
     expect(catchUp.report().fullSyncs).toBe(1);
     answer(logPage(15, 20, 20));
     const { clock, floor, rows } = node.replica();
-    expect([clock.get(WRITER), floor.get(WRITER), rows.syncTarget]).toEqual([20, 15, undefined]);
+    expect([clock.get(WRITER), floor.get(WRITER), rows.sync]).toEqual([20, 15, undefined]);
     expect(node.counts).toEqual({ catch_up_sessions: 1, full_syncs: 1, catch_up_rows: 7 });
   });
 

@@ -7,6 +7,7 @@ import { newDoubt } from "../../../../src/replica/index.js";
 import { AckSender } from "../../../../src/replication/deltas/acks.js";
 import { DeltaReceiver } from "../../../../src/replication/deltas/receiver.js";
 import { DeltaSender } from "../../../../src/replication/deltas/sender.js";
+import { syncThroughAllRows } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
 
 const WRITER = actorOf(1, 7);
@@ -175,7 +176,7 @@ describe("deltas of another node", () => {
 
   it("that a catch-up under way will bring are left to it, and relayed all the same", () => {
     const { lab, receiver, held } = makeReceiver();
-    lab.node(2).replica.rows.syncTarget = VersionVector.from([[WRITER, 1]]);
+    lab.node(2).replica.rows.sync = syncThroughAllRows(VersionVector.from([[WRITER, 1]]));
     receiver.receive(message(delta(1), true));
     lab.runFor(1);
     expect(held()).toBe(0);

@@ -8,6 +8,7 @@ import { FallbackCopies } from "../../../../src/replication/hints/fallback-copie
 import type { ClockGossip } from "../../../../src/replication/stability/clock-gossip.js";
 import type { Views } from "../../../../src/replication/stability/views.js";
 import { putOf } from "../../../../src/simulator/index.js";
+import { syncThroughAllRows } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
 import { clockAt, deltaOf, keysUpTo, rowOf, ScriptedNode } from "../scripted-node.js";
 
@@ -45,12 +46,13 @@ it("goes on with other copies while their home puts off the oldest, and sends th
   const keys = Array.from({ length: 12 }, (_, at) => `k${at}`);
   const { delivered, first, lab, replicas, replicator } = withCopies(keys);
   const { actor } = lab.node(first).environment;
-  for (const member of replicas) lab.node(member).replica.rows.syncTarget = VersionVector.from([[actor, 9]]);
+  for (const member of replicas)
+    lab.node(member).replica.rows.sync = syncThroughAllRows(VersionVector.from([[actor, 9]]));
   lab.dead.clear();
   replicator.start(NOTHING_STORED);
   lab.runFor(10_000);
   expect(delivered()).toBe(3);
-  for (const member of replicas) lab.node(member).replica.rows.syncTarget = undefined;
+  for (const member of replicas) lab.node(member).replica.rows.sync = undefined;
   lab.runFor(10_000);
   expect(delivered()).toBe(12);
   replicator.close();
@@ -230,10 +232,10 @@ describe("a copy that a fallback takes", () => {
     const { copies, damageFirst, node } = standingIn(["a", "b", "c"]);
     damageFirst();
     node.place([[1]]);
-    node.replica().rows.syncTarget = clockAt(2);
+    node.replica().rows.sync = syncThroughAllRows(clockAt(2));
     node.runFor(2_100);
     expect([node.present(0, ["a", "b", "c"]), copies.countFor(HOME)]).toEqual([["c"], 1]);
-    node.replica().rows.syncTarget = undefined;
+    node.replica().rows.sync = undefined;
     node.runFor(2_000);
     expect([node.present(0, ["a", "b", "c"]), copies.countFor(HOME)]).toEqual([["b", "c"], 0]);
     expect(node.logged).toEqual(droppedAs("damaged"));

@@ -5,6 +5,7 @@ import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
 import { readCopies } from "../../../../src/node/reports/replica-copies.js";
 import { RowRepair, type Views } from "../../../../src/replication/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../../../src/simulator/index.js";
+import { syncThroughAllRows } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
 import { clockAt, rowOf, ScriptedNode, shownRow, WRITER } from "../scripted-node.js";
 
@@ -286,7 +287,7 @@ describe("the repair of a damaged row", () => {
 
   it("leaves the row to a full sync that has to bring it", () => {
     const { answer, isDamaged, node } = healing();
-    node.replica().rows.syncTarget = clockAt(1);
+    node.replica().rows.sync = syncThroughAllRows(clockAt(1));
     answer([HOLDING]);
     expect(isDamaged()).toBe(true);
   });

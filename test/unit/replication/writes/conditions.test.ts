@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { DataType } from "../../../../src/crdt/index.js";
 import type { Operation, Outcome } from "../../../../src/replication/index.js";
 import { deleteOf, getOf, putOf, type Typed } from "../../../../src/simulator/index.js";
+import { syncThroughAllRows } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
 
 const QUORUM = { consistency: { level: "QUORUM" } } as const;
@@ -83,9 +84,9 @@ describe.each(["register", "multi"] as const)("a conditional put of a %s", (type
     lab.loses = (message, _from, to) => message.type === "delta" && to === 3;
     lab.execute(1, putOf("k", "there", type), QUORUM);
     const { replica } = lab.node(3);
-    replica.rows.syncTarget = lab.node(1).replica.clock.copy();
+    replica.rows.sync = syncThroughAllRows(lab.node(1).replica.clock.copy());
     expect(reasonOf(lab.execute(3, putIf("absent", "mine", type), QUORUM))).toBe("NOT_READY");
-    replica.rows.syncTarget = undefined;
+    replica.rows.sync = undefined;
     replica.setDoubt({ cause: "regressed", settled: [], hasCaughtUp: true });
     expect(reasonOf(lab.execute(3, putIf("absent", "mine", type), QUORUM))).toBe("CONDITION_FAILED");
     lab.execute(1, deleteOf("k", type), QUORUM);

@@ -7,6 +7,7 @@ import { readChanges } from "../../../../src/replica/index.js";
 import { type Action, failure, type Operation, type Outcome } from "../../../../src/replication/index.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
 import { deleteOf, getOf, putOf } from "../../../../src/simulator/index.js";
+import { syncThroughAllRows } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
 
 const QUORUM = { consistency: { level: "QUORUM" } } as const;
@@ -176,7 +177,7 @@ it("is possible at a replica that has the rows, though it is still fetching othe
   const lab = new Lab({ eu: 3 });
   lab.execute(1, update(DataType.set, [], ADD), { consistency: { level: "ALL" } });
   const { clock, rows } = lab.node(1).replica;
-  rows.syncTarget = clock.copy();
+  rows.sync = syncThroughAllRows(clock.copy());
   expect(lab.execute(1, update(DataType.set, [], REMOVE), QUORUM).kind).toBe("written");
   expect(lab.execute(2, list(DataType.set), QUORUM)).toMatchObject(NOTHING_LISTED);
 });
