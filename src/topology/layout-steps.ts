@@ -258,7 +258,9 @@ export function takenOverEarly(previous: Layout, next: Layout, number: number): 
   const { members, moves = [], replicaSets } = previous;
   const isGone = (member: Member): boolean => next.members.every((other) => other.number !== member.number);
   const hasMissed = mayHaveLeftUnawares(previous, next, number);
-  if (!hasMissed && !members.some(isGone)) return [];
+  // A member may have joined and been removed while this one was away.
+  const isAnyRemoved = next.removed?.some(({ layoutVersion }) => layoutVersion > previous.version) === true;
+  if (!hasMissed && !isAnyRemoved && !members.some(isGone)) return [];
   const moving = new Set(
     moves.filter(({ replicas }) => replicas.includes(number)).map(({ partition }) => partition),
   );

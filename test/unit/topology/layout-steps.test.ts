@@ -358,6 +358,15 @@ describe("a member that becomes a replica", () => {
     for (const { partition } of back) expect(takenOverEarly(moved, after, 1)).toContain(partition);
   });
 
+  it("has not, if a member that it has never known was removed meanwhile", () => {
+    const after = removeMember(both, "n2");
+    const unaware = { ...both, members: both.members.filter(({ nodeId }) => nodeId !== "n2") };
+    const taken = moves.map(({ partition }) => partition).filter((partition) => newcomerTo(partition) !== 2);
+    expect(taken.length).toBeGreaterThan(0);
+    for (const partition of taken)
+      expect(takenOverEarly(unaware, after, newcomerTo(partition))).toContain(partition);
+  });
+
   it("has not, if it takes the place of one that was removed meanwhile", () => {
     const taken = moves.filter(({ partition }) => newcomerTo(partition) !== 2);
     expect(taken.length).toBeGreaterThan(0);
