@@ -139,8 +139,8 @@ describe("a counter that was prolonged while its first replica was away", () => 
   const QUORUM = { level: "QUORUM" } as const;
 
   /** The first in line knows one add, whose end has passed. The others know a second one, which comes last in their logs. */
-  function prolonged(leave: (cluster: SimulatedCluster, first: RunningNode) => void) {
-    const cluster = SimulatedCluster.ready({ partitions: 1, regions: ["eu"], nodesPerRegion: 3 });
+  function prolonged(leave: (cluster: SimulatedCluster, first: RunningNode) => void, nodesPerRegion = 3) {
+    const cluster = SimulatedCluster.ready({ partitions: 1, regions: ["eu"], nodesPerRegion, replicas: 3 });
     onTestFinished(() => cluster.stopAll());
     const [first, second, third] = cluster.replicasOf("k").map((nodeId) => cluster.node(nodeId));
     if (first === undefined || second === undefined || third === undefined) throw new Error("three replicas");
@@ -171,6 +171,15 @@ describe("a counter that was prolonged while its first replica was away", () => 
   it("is not reclaimed by that replica when it has stood still", () => {
     const { count, first } = prolonged((_cluster, node) => node.host.pause());
     first.host.resume();
+    expect(count()).toBe("2");
+  });
+
+  it("is not reclaimed by that replica when it has stood still, and hears other nodes sooner than the replicas", () => {
+    const { cluster, count, first } = prolonged((_cluster, node) => node.host.pause(), 5);
+    for (const other of cluster.replicasOf("k").slice(1)) cluster.cut(first.member.nodeId, other);
+    first.host.resume();
+    cluster.runFor(8_000);
+    cluster.healAll();
     expect(count()).toBe("2");
   });
 

@@ -22,7 +22,7 @@ const TURN_ROWS_MAX = 800;
 /** A turn ends after so much, because the batch keeps what the rows were until it is durable. */
 const TURN_BYTES = 4 * 1024 * 1024;
 const NEXT_IN_LINE_MS = 30_000;
-/** A node that has stood still for this long rests for as long. Its peers have then told their clocks, or count as away. */
+/** A node that has stood still for this long rests for as long. By then, it has noticed which of its links are gone. */
 const PAUSE_MS = 4_000;
 /** The backlog is counted once in this many turns. */
 const COUNT_TURNS = 20;
@@ -106,6 +106,8 @@ export class ExpiryReclaimer {
     if (nowMs - this.#turnAtMs >= PAUSE_MS) this.#restingTurns = PAUSE_MS / TURN_MS;
     else if (this.#restingTurns > 0) this.#restingTurns--;
     this.#turnAtMs = nowMs;
+    // Its peers have closed their links meanwhile.
+    if (this.#restingTurns > 0) this.#caughtUp.noteCutOff();
     return this.#restingTurns > 0;
   }
 
