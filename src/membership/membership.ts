@@ -86,6 +86,7 @@ export class Membership {
   #inUseAtMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
   #startedAtMs = Number.POSITIVE_INFINITY;
+  #hasComparedClocks = false;
   #clockState: "well" | "drifting" | "apart" = "well";
   #offsets: ClockOffsets = { atMs: -1, peersMs: [], driftMs: undefined };
 
@@ -121,6 +122,15 @@ export class Membership {
   /** It started so short ago that it may not know yet who is there. */
   get isNew(): boolean {
     return this.#nowMs() - this.#startedAtMs < FAILURE_TIMEOUT_MS;
+  }
+
+  /** It has just started, and has too few clocks to tell whether its own is right. */
+  get isComparingClocks(): boolean {
+    this.#hasComparedClocks ||=
+      !this.isNew ||
+      this.#settings.view.layout.members.length < CLOCKS_MIN ||
+      this.#measuredOffsets().peersMs.length + 1 >= CLOCKS_MIN;
+    return !this.#hasComparedClocks;
   }
 
   /** Peers say that another live process is this node, and none has a link with it. What it writes may never reach them. */
@@ -327,6 +337,8 @@ export class Membership {
   heartbeat(from: number, message: HeartbeatMessage): void {
     this.#hlc.observe(message.hlc);
     this.#detector.heartbeat(from, message, this.#nowMs());
+    // The first heartbeat of a link is echoed at once, because the requests of a peer that has just started wait for our clock.
+    if (message.echoMs === 0 && message.sentMs > 0) this.#sendHeartbeat(from);
   }
 
   #beat(): void {

@@ -8,6 +8,7 @@ import { CodecError } from "../codec/index.js";
 import type { PartitionReplica } from "../replica/index.js";
 import type { Environment } from "./environment.js";
 import type { DiskRoom } from "./gossip/disk-room.js";
+import { ClockWait } from "./operations/clock-wait.js";
 import {
   afterHalfClear,
   CLEAR_INTERRUPTED,
@@ -66,6 +67,7 @@ export class Coordinator {
   readonly #sessions: Sessions;
   readonly #levels: Levels;
   readonly #room: DiskRoom;
+  readonly #clockWait: ClockWait;
   /** On the monotonic clock. All operations that have begun are over by then. */
   endsByMs = 0;
 
@@ -74,6 +76,7 @@ export class Coordinator {
     this.#levels = levels;
     this.#reads = reads;
     this.#room = room;
+    this.#clockWait = new ClockWait(environment);
     this.#sessions = sessions;
     this.#writes = writes;
   }
@@ -83,7 +86,7 @@ export class Coordinator {
     if (view.isAboutToLeave(self.number)) return done(ABOUT_TO_LEAVE);
     const tooLate = this.#pauseRefusal(operation, options);
     if (tooLate !== undefined) return done(tooLate);
-    this.#execute(operation, bounded(options), true, live.timed(done));
+    this.#begin(operation, bounded(options), true, live.timed(done));
   }
 
   /**
@@ -93,7 +96,7 @@ export class Coordinator {
   executeForwarded(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
     const tooLate = this.#pauseRefusal(operation, options);
     if (tooLate !== undefined) return done(tooLate);
-    this.#execute(operation, bounded(options), false, this.#environment.live.timed(done));
+    this.#begin(operation, bounded(options), false, this.#environment.live.timed(done));
   }
 
   /**
@@ -106,6 +109,28 @@ export class Coordinator {
     return failure(
       "NOT_READY",
       `this node has stood still for ${Math.round(unreadMs)} ms, and the write may have waited for longer than it allows; nothing was done, try again`,
+    );
+  }
+
+  #begin(
+    operation: Operation,
+    options: OperationOptions,
+    mayForward: boolean,
+    done: (outcome: Outcome) => void,
+  ): void {
+    if (this.#environment.liveness.isComparingClocks)
+      this.#executeLater(operation, options, mayForward, done);
+    else this.#execute(operation, options, mayForward, done);
+  }
+
+  #executeLater(
+    operation: Operation,
+    options: OperationOptions,
+    mayForward: boolean,
+    done: (outcome: Outcome) => void,
+  ): void {
+    this.#clockWait.hold(options.timeoutMs, (timeoutMs) =>
+      this.#execute(operation, { ...options, timeoutMs }, mayForward, done),
     );
   }
 
