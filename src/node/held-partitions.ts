@@ -5,6 +5,7 @@
 import { type Actor, type Dot, VersionVector } from "../causality/index.js";
 import { type CodedCells, type PartitionRecord, sealRecord, writePartition } from "../codec/index.js";
 import {
+  fetchedKey,
   forgottenKey,
   newDoubt,
   PartitionReplica,
@@ -174,6 +175,7 @@ export class HeldPartitions {
     this.#emptying.add(partition);
     commit.put(partitionKey(partition), undefined);
     commit.put(sketchKey(partition), undefined);
+    commit.put(fetchedKey(partition), undefined);
     commit.put(forgottenKey(partition), undefined);
     commit.put(catchUpKey(partition), sealCopy(partition));
     replica.copy.discard(() => {

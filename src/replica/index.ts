@@ -14,6 +14,7 @@ export {
   type ReplicaPeers,
 } from "./doubt.js";
 export { rowExpiryMs } from "./expirations.js";
+export { fetchedKey, openFetched } from "./fetched-clock.js";
 export { forgottenKey, openForgotten } from "./forgotten-actors.js";
 export { FullSync } from "./full-sync.js";
 export { DotJournal, type JournalRecord, type StoredJournal } from "./log/dot-journal.js";

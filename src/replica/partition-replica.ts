@@ -5,7 +5,7 @@
  * The clock advances by an in-order change or a completed catch-up, and never because a dot appeared in some context
  * (rule 6).
  */
-import { type Actor, type Dot, type HybridClock, VersionVector } from "../causality/index.js";
+import type { Actor, Dot, HybridClock, VersionVector } from "../causality/index.js";
 import {
   type CatchUpPointer,
   type Delta,
@@ -34,6 +34,7 @@ import { type GroupCommit, partitionKey, type StoreKey } from "../storage/index.
 import { AheadRows } from "./ahead-rows.js";
 import type { ConflictLog } from "./conflict-log.js";
 import { reclaimOfRow, rowExpiryMs } from "./expirations.js";
+import { FetchedClock } from "./fetched-clock.js";
 import { ForgottenActors, forgottenKey, type StoredForgotten } from "./forgotten-actors.js";
 import type { DotJournal } from "./log/dot-journal.js";
 import { DotLog, type StoredLog } from "./log/dot-log.js";
@@ -86,6 +87,7 @@ type RequestTrace =
 /** What the store has of a replica, beside its rows and its log. */
 export interface StoredReplica extends PartitionRecord {
   readonly forgotten?: StoredForgotten | undefined;
+  readonly fetchedUnder?: VersionVector | undefined;
 }
 
 export class PartitionReplica {
@@ -113,7 +115,7 @@ export class PartitionReplica {
   /** The batch of this turn will save the replica. */
   #isSaveDue = false;
   #whenAdvanced: (() => void) | undefined;
-  #fetchedUnder = new VersionVector();
+  readonly #fetched: FetchedClock;
 
   constructor(
     partition: number,
@@ -131,10 +133,11 @@ export class PartitionReplica {
     this.#floor = record.floor;
     this.forgotten = new ForgottenActors(record.floor, record.forgotten);
     this.#doubt = record.doubt;
+    this.#fetched = new FetchedClock(partition, environment.commit, record.fetchedUnder);
     this.rows = new RowStore(
       partition,
       environment.commit,
-      { clock: this.#clock, durableClock: this.#durableClock },
+      { clock: this.#clock, durableClock: this.#durableClock, fetched: this.#fetched },
       sketch,
       (rowKey, news) => environment.reportDamage(partition, rowKey, news),
     );
@@ -173,14 +176,14 @@ export class PartitionReplica {
     return this.#doubt;
   }
 
-  /** The dots of the clocks under which catch-ups have brought rows ahead of this replica's clock. A vector that was returned never changes. */
+  /** See `FetchedClock`. A vector that was returned never changes. */
   get fetchedUnder(): VersionVector {
-    return this.#fetchedUnder;
+    return this.#fetched.dots;
   }
 
   /** Whether a catch-up has brought some rows and not the others, so that the rows on the disk are of different moments. */
   get isPartial(): boolean {
-    return !this.#durableClock.includes(this.#fetchedUnder);
+    return !this.#durableClock.includes(this.fetchedUnder);
   }
 
   /** False once the node has given up the replica. Work that has waited for the disk or a peer checks this before it goes on. */
@@ -309,8 +312,7 @@ export class PartitionReplica {
 
   /** Notes that a catch-up has brought rows as they were under this clock, which the replica does not adopt in the same batch. */
   noteFetched(clock: VersionVector): void {
-    const dots = [...this.#fetchedUnder.entries(), ...clock.entries()];
-    this.#fetchedUnder = VersionVector.from(dots).beyond(this.#durableClock);
+    if (this.isHeld) this.#fetched.add(clock, this.#durableClock);
   }
 
   /**
@@ -435,6 +437,7 @@ export class PartitionReplica {
     this.#isSaveDue = false;
     this.#saved = this.#clock.copy();
     if (!this.isHeld) return;
+    this.#fetched.removeIfCovered(this.#clock);
     const key = this.#key;
     const record = { clock: this.#clock, floor: this.#floor, doubt: this.#doubt };
     this.#environment.commit.put(

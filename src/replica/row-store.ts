@@ -34,6 +34,7 @@ import {
   tombstoneKey,
 } from "../storage/index.js";
 import { Expirations, rowExpiryMs } from "./expirations.js";
+import type { FetchedClock } from "./fetched-clock.js";
 import type { FullSync } from "./full-sync.js";
 import type { PartitionSketch } from "./partition-sketch.js";
 import { rowBytes } from "./row-bytes.js";
@@ -44,6 +45,7 @@ const EMPTY = Buffer.alloc(0);
 interface ReplicaClocks {
   readonly clock: VersionVector;
   readonly durableClock: VersionVector;
+  readonly fetched: Pick<FetchedClock, "dots">;
 }
 
 /**
@@ -302,9 +304,12 @@ export class RowStore {
 
   /** Stores a row as damaged, unless a pending write already replaces its record. */
   #markDamaged(rowKey: RowKey, key: StoreKey, record: Buffer): Row {
-    const damaged = damagedRow(this.#clocks.clock);
+    const wasAhead = this.#commit.readPending(aheadKey(this.#partition, rowKey)) !== undefined;
+    const held = this.#clocks.clock.copy();
+    // A catch-up does not bring a row twice, and the clock will cover what it has brought.
+    if (wasAhead) held.join(this.#clocks.fetched.dots);
+    const damaged = damagedRow(held);
     if (this.#isHeld && this.#commit.readPending(key)?.equals(record) === true) {
-      const wasAhead = this.#commit.readPending(aheadKey(this.#partition, rowKey)) !== undefined;
       this.#reportDamage(rowKey, wasAhead ? "found-ahead" : "found");
       this.write(rowKey, ABSENT_ROW, damaged);
       this.#sketch.markUnreadable(rowKey);

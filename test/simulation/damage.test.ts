@@ -46,6 +46,31 @@ describe("a damaged row", () => {
     cluster.stopAll();
   });
 
+  it("that an unfinished catch-up had brought is not made whole by a replica that lacks its write", () => {
+    const settings = { ...NO_AUDIT, rowCacheBytes: 0, catchUpPageBytes: 5_000 };
+    const cluster = SimulatedCluster.ready({ partitions: 1, settings });
+    cluster.put("us-1", "key", "old", { consistency: { level: "ALL" } });
+    cluster.isolate("us-1");
+    cluster.runFor(6_000);
+    cluster.put("us-1", "key", "new");
+    for (let at = 0; at < 40; at++) cluster.put("us-1", `m${at}`, "x".repeat(500));
+    cluster.healAll();
+    cluster.cut("ap-1", "us-1");
+    cluster.waitUntil("a page has come", () => cluster.counter("eu-1", "catch_up_rows") > 0);
+    cluster.isolate("us-1");
+    cluster.runFor(6_000);
+    expect(cluster.held("eu-1", "key")).toEqual(["new"]);
+    cluster.node("eu-1").host.disk.flipBit((key) => isRow(key) && key.includes("key"));
+    cluster.held("eu-1", "key");
+    cluster.runFor(3_000);
+    expect(["rows_damaged", "rows_healed"].map((name) => cluster.counter("eu-1", name))).toEqual([1, 0]);
+    cluster.healAll();
+    cluster.cut("ap-1", "us-1");
+    cluster.runFor(15_000);
+    expect([cluster.held("eu-1", "key"), cluster.held("ap-1", "key")]).toEqual([["new"], ["new"]]);
+    cluster.stopAll();
+  });
+
   it("is named in the log by its type, its bucket and a hash of its key, and never by its key", () => {
     const cluster = withDamage();
     cluster.execute(cluster.node("eu-1"), putOf("k", "w"));

@@ -58,3 +58,19 @@ it("a region that is cut off takes a backup at once if all its replicas are amid
   fetchPage(cluster, "eu-1", "eu-2");
   expect([backUp(cluster, "eu-1"), backUp(cluster, "eu-2")]).toEqual(["new old", "new old"]);
 });
+
+it("a replica knows after a restart that it is partial, although a later catch-up has taken the place of the unfinished one", () => {
+  const cluster = withBatchInUs(0);
+  fetchPage(cluster, "eu-1");
+  for (const value of ["first", "second"]) {
+    cluster.stop(cluster.node("eu-1"));
+    cluster.runFor(4_000);
+    cluster.put("eu-2", "{t}m", value, { consistency: { level: "ONE" } });
+    cluster.start(cluster.node("eu-1"));
+    cluster.runFor(8_000);
+  }
+  expect([cluster.held("eu-1", "{t}m"), backUp(cluster, "eu-1")]).toEqual([["second"], "NOT_READY"]);
+  cluster.healAll();
+  cluster.runFor(10_000);
+  expect(cluster.node("eu-1").host.disk.flipBit((key) => key.includes("fetched/"))).toBeUndefined();
+});

@@ -7,7 +7,7 @@
  */
 import { Context, VersionVector } from "../../causality/index.js";
 import { openUnlessDamaged, type RowKey, readRow, sealRecord, writeRow } from "../../codec/index.js";
-import { forgottenKey, lossIn, newDoubt } from "../../replica/index.js";
+import { fetchedKey, forgottenKey, lossIn, newDoubt } from "../../replica/index.js";
 import { catchUpKey } from "../../replication/index.js";
 import {
   type Change,
@@ -114,6 +114,7 @@ function emptyPartition(partition: number): Change[] {
     partitionChange(partition, record),
     { key: bytesOf(sketchKey(partition)), value: undefined },
     { key: bytesOf(catchUpKey(partition)), value: undefined },
+    { key: bytesOf(fetchedKey(partition)), value: undefined },
     { key: bytesOf(forgottenKey(partition)), value: undefined },
   ];
 }

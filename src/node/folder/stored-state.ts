@@ -8,7 +8,14 @@ import {
   sealRecord,
   writePartition,
 } from "../../codec/index.js";
-import { forgottenKey, newDoubt, openForgotten, type StoredReplica } from "../../replica/index.js";
+import {
+  fetchedKey,
+  forgottenKey,
+  newDoubt,
+  openFetched,
+  openForgotten,
+  type StoredReplica,
+} from "../../replica/index.js";
 import {
   ACCESS_KEY,
   abstention,
@@ -265,11 +272,22 @@ export function readPartitions(
       "the record of past writers is damaged; old sessions and watches may have to begin anew",
     ),
   );
+  const fetched = readEach(held, store, fetchedKey, openFetched, (partition) =>
+    runtime.log.error(
+      { partition },
+      "the record of unfinished catch-ups is damaged; until the replica has caught up, a backup may have a part of a batch",
+    ),
+  );
   for (const partition of held) {
     const record = readPartitionRecord(store, partition);
     // Whom it had heard out by then counts no more: what was heard since is forgotten, too.
     const doubt = hasRegressed ? newDoubt(record.doubt?.cause ?? "regressed") : record.doubt;
-    partitions.set(partition, { ...record, doubt, forgotten: forgotten.get(partition) });
+    partitions.set(partition, {
+      ...record,
+      doubt,
+      forgotten: forgotten.get(partition),
+      fetchedUnder: fetched.get(partition),
+    });
   }
   return partitions;
 }

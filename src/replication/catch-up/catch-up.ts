@@ -112,6 +112,7 @@ export class CatchUp {
         copy: undefined,
         rowsReceived: 0,
       });
+      // An earlier version has stored no `FetchedClock`.
       replica.noteFetched(record.target);
       if (record.floor === undefined) continue;
       const logStart = aboveFloor(record.position, record.floor);

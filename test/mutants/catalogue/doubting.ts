@@ -389,4 +389,28 @@ export const DOUBTING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "fetched-row-heals-from-a-stale-peer",
+    rule: "12",
+    why: "a damaged row is whole with the dots of the clock, although a catch-up had brought it later ones",
+    edits: [
+      {
+        file: "src/replica/row-store.ts",
+        find: "    if (wasAhead) held.join(this.#clocks.fetched.dots);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "unknown-member-removed-unawares",
+    rule: "13",
+    why: "a member notices only the removal of members that it has known",
+    edits: [
+      {
+        file: "src/topology/layout-steps.ts",
+        find: " && !isAnyRemoved",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -375,4 +375,28 @@ export const READING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "restart-forgets-fetched-rows",
+    rule: "backups",
+    why: "only the record of a catch-up says that a replica is partial",
+    edits: [
+      {
+        file: "src/node/folder/stored-state.ts",
+        find: "fetchedUnder: fetched.get(partition)",
+        replace: "fetchedUnder: undefined",
+      },
+    ],
+  },
+  {
+    name: "clock-used-before-it-is-compared",
+    rule: "21",
+    why: "a node that has just started serves by its own clock",
+    edits: [
+      {
+        file: "src/membership/membership.ts",
+        find: "return !this.#hasComparedClocks;",
+        replace: "return false;",
+      },
+    ],
+  },
 ];
