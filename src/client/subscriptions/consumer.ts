@@ -7,7 +7,9 @@
  */
 import { randomBytes } from "node:crypto";
 import {
+  isDeletedBy,
   SUBSCRIPTION_BUCKET,
+  type SubscriptionGeneration,
   type SubscriptionState,
   type SubscriptionTarget,
   shareKey,
@@ -59,8 +61,8 @@ export class Consumer<Item extends AnyChange> {
   readonly #name: string;
   readonly #store: Store;
   #target: SubscriptionTarget;
-  /** The subscription as this consumer has joined it. */
-  #joined: Pick<Stored, "deletion" | "writtenMs"> | undefined;
+  /** The consumer learns its generation when it joins, and writes nothing before that. */
+  #generation: SubscriptionGeneration = { after: "", sinceMs: 0 };
   readonly #open: OpenWatch<Item>;
   readonly #followed = new Map<number, Followed<Item>>();
   /** Shares with a change to take, those that have waited longest first. */
@@ -172,7 +174,7 @@ export class Consumer<Item extends AnyChange> {
     // The shares of a subscription that was deleted are gone, and those of a new one are not its own.
     if (this.#failure?.code !== "NOT_FOUND") {
       const saved = followed.map(([index, { context, feed }]) =>
-        this.#store.putShare(index, { holder: "", ...feed.progress }, context),
+        this.#store.putShare(index, { holder: "", ...feed.progress }, context, this.#generation),
       );
       await Promise.allSettled(saved);
     }
@@ -200,7 +202,7 @@ export class Consumer<Item extends AnyChange> {
     const stored = await this.#store.read();
     if (stored === undefined || this.#isOther(stored)) throw deleted(this.#name);
     if (startedAtMs - this.#keptAtMs >= SAVED_MS) {
-      await this.#store.keep(stored);
+      await this.#store.keep(stored, this.#generation);
       this.#keptAtMs = startedAtMs;
     }
     await this.#shareOut(stored.state, stored.contexts);
@@ -221,7 +223,7 @@ export class Consumer<Item extends AnyChange> {
     const isNews = progress.token !== saved.token || progress.oldestMs !== saved.oldestMs;
     if (!feed.isDrained && !isNews && nowMs - savedAtMs < SAVED_MS) return;
     const holder = feed.isDrained ? "" : this.#id;
-    const next = await this.#store.putShare(index, { holder, ...progress }, context);
+    const next = await this.#store.putShare(index, { holder, ...progress }, context, this.#generation);
     if (next === undefined) return;
     if (holder === "") this.#drop(index);
     else Object.assign(followed, { context: next, saved: progress, savedAtMs: nowMs });
@@ -244,7 +246,8 @@ export class Consumer<Item extends AnyChange> {
         const { oldestMs, resyncs = 0, token = "", writtenMs } = state.shares.get(index) ?? {};
         // The lag goes on from what is known to be done, also if this consumer dies at once.
         const start = { token, oldestMs: oldestMs ?? writtenMs, resyncs };
-        const context = await this.#store.putShare(index, { holder: this.#id, ...start }, contextOf(index));
+        const share = { holder: this.#id, ...start };
+        const context = await this.#store.putShare(index, share, contextOf(index), this.#generation);
         if (context !== undefined) this.#follow(index, start, context);
       }),
     );
@@ -272,14 +275,9 @@ export class Consumer<Item extends AnyChange> {
     this.#followed.delete(index);
   }
 
-  /**
-   * Whether the name stands for a new subscription since this consumer joined. The cluster forgets a deletion after some days, and
-   * releases before this one do not note theirs: that it knows of none says nothing. A deletion of before may also come late, out of
-   * another region.
-   */
+  /** Whether the name stands for a new subscription since this consumer joined. */
   #isOther({ deletion, state: { target } }: Stored): boolean {
-    const { deletion: known, writtenMs = 0 } = this.#joined ?? {};
-    const isDeleted = deletion !== undefined && deletion.id !== known?.id && deletion.writtenMs > writtenMs;
+    const isDeleted = isDeletedBy(this.#generation, deletion);
     return isDeleted || target.bucket !== this.#target.bucket || target.type !== this.#target.type;
   }
 
@@ -290,7 +288,7 @@ export class Consumer<Item extends AnyChange> {
       const stored = await this.#store.read();
       if (stored !== undefined) {
         this.#target = this.#checkedTarget(stored.state.target);
-        this.#joined = stored;
+        this.#generation = stored.state.generation;
         return;
       }
       await this.#store.create(this.#target, await this.#firstTokens(withExisting));

@@ -2,14 +2,20 @@
 import { randomBytes } from "node:crypto";
 import {
   consumerKey,
+  copyKey,
+  deletionIn,
   deletionKey,
   SUBSCRIPTION_BUCKET,
   SUBSCRIPTION_TAG,
+  type SubscriptionDeletion,
+  type SubscriptionGeneration,
   type SubscriptionRow,
+  type SubscriptionRows,
   type SubscriptionShare,
   type SubscriptionState,
   type SubscriptionTarget,
   shareKey,
+  standingRow,
   subscriptionPrefix,
   subscriptionsIn,
   targetKey,
@@ -26,6 +32,8 @@ import type { Codec } from "../values/value-codec.js";
 export const LEASE_MS = 10_000;
 /** A subscription ends so long after its last consumer. */
 const KEPT_MS = 7 * 24 * 60 * 60 * 1_000;
+/** A deletion has to outlive the rows that consumers write until they hear of it. This is enough for a cut of `KEPT_MS`. */
+const DELETION_KEPT_MS = 2 * KEPT_MS;
 /** Of each call. Shorter than the lease, so that one that hangs does not end it. */
 const CALL_MS = 3_000;
 
@@ -34,19 +42,11 @@ const JSON_TEXT: Codec<string> = {
   decode: ({ data }) => Buffer.from(data).toString(),
 };
 
-/** Each deletion has another id. */
-export interface Deletion {
-  readonly id: string;
-  readonly writtenMs: number;
-}
-
 /** A subscription, with what a change of its rows needs. */
 export interface Stored {
   readonly state: SubscriptionState;
-  /** When the row that says what is followed was written last. */
-  readonly writtenMs: number;
   /** The last deletion of a subscription of this name. Undefined if none is known. */
-  readonly deletion: Deletion | undefined;
+  readonly deletion: SubscriptionDeletion | undefined;
   /** The contexts of the rows, by key. */
   readonly contexts: ReadonlyMap<string, Uint8Array>;
 }
@@ -79,31 +79,34 @@ export class SubscriptionStore {
    * make it a second time and miss what this one has not delivered yet. If somebody else was first, nothing changes.
    */
   async create(target: SubscriptionTarget, tokens: readonly string[]): Promise<void> {
-    const options = { ttlMs: KEPT_MS };
-    await this.#ifUnchanged(async () => {
-      await this.#db.atomic(
+    const { contexts, rows } = await scanRows(this.#rows, this.#name, { ...CALL, consistency: "QUORUM" });
+    const deletion = deletionIn(rows, this.#name);
+    const key = targetKey(this.#name);
+    if (standingRow(rows, key, deletion) !== undefined) return;
+    const values = new Map<string, SubscriptionTarget | SubscriptionShare>([[key, target]]);
+    for (const [index, token] of tokens.entries())
+      values.set(shareKey(this.#name, index), { holder: "", token, resyncs: 0 });
+    if (deletion !== undefined)
+      for (const [original, value] of [...values]) values.set(copyKey(original, deletion.id), value);
+    // A consumer of the deleted subscription may have written the target again.
+    const condition = conditionOf(contexts.get(key));
+    await this.#ifUnchanged(() =>
+      this.#db.atomic(
         (to) => {
-          const rows = to.register(SUBSCRIPTION_BUCKET, { codec: JSON_TEXT });
-          return [
-            rows.put(targetKey(this.#name), JSON.stringify(target), { ...options, ifAbsent: true }),
-            ...tokens.map((token, index) =>
-              rows.put(
-                shareKey(this.#name, index),
-                JSON.stringify({ holder: "", token, resyncs: 0 } satisfies SubscriptionShare),
-                options,
-              ),
-            ),
-          ];
+          const made = to.register(SUBSCRIPTION_BUCKET, { codec: JSON_TEXT });
+          return [...values].map(([at, value]) =>
+            made.put(at, JSON.stringify(value), { ttlMs: KEPT_MS, ...(at === key ? condition : {}) }),
+          );
         },
         { consistency: "QUORUM" },
-      );
-    });
+      ),
+    );
   }
 
   /** The subscription lives on for days from now. */
-  async keep({ contexts, state }: Stored): Promise<void> {
+  async keep({ contexts, state }: Stored, generation: SubscriptionGeneration): Promise<void> {
     const key = targetKey(this.#name);
-    await this.#put(key, state.target, contexts.get(key), KEPT_MS);
+    await this.#put(key, state.target, contexts.get(key), generation);
   }
 
   /**
@@ -115,8 +118,9 @@ export class SubscriptionStore {
     index: number,
     share: SubscriptionShare,
     context: Uint8Array | undefined,
+    generation: SubscriptionGeneration,
   ): Promise<Uint8Array | undefined> {
-    return this.#put(shareKey(this.#name, index), share, context, KEPT_MS);
+    return this.#put(shareKey(this.#name, index), share, context, generation);
   }
 
   /** The consumer is alive for `LEASE_MS` from now. */
@@ -129,29 +133,23 @@ export class SubscriptionStore {
   }
 
   async #read(consistency: ConsistencyLevel): Promise<Stored | undefined> {
-    const contexts = new Map<string, Uint8Array>();
-    const rows: SubscriptionRow[] = [];
-    const prefix = subscriptionPrefix(this.#name);
-    for await (const row of this.#rows.scan({ ...CALL, consistency, prefix })) {
-      contexts.set(row.key, row.context);
-      rows.push(rowOf(row));
-    }
-    const [state] = subscriptionsIn(rows);
-    const rowOfKey = (wanted: string) => rows.find(({ key }) => key === wanted);
-    const deleted = rowOfKey(deletionKey(this.#name));
-    const deletion = deleted && { id: deleted.json, writtenMs: deleted.writtenMs };
-    return state && { state, contexts, deletion, writtenMs: rowOfKey(targetKey(this.#name))?.writtenMs ?? 0 };
+    const { contexts, rows } = await scanRows(this.#rows, this.#name, { ...CALL, consistency });
+    const [state] = subscriptionsIn(rows.values());
+    return state && { state, contexts, deletion: deletionIn(rows, this.#name) };
   }
 
+  /** Writes a row, and then its copy if the subscription follows a deletion. */
   #put(
     key: string,
     value: object,
     context: Uint8Array | undefined,
-    ttlMs: number,
+    generation: SubscriptionGeneration,
   ): Promise<Uint8Array | undefined> {
-    const condition = context === undefined ? { ifAbsent: true } : { ifUnchanged: context };
+    const json = JSON.stringify({ ...value, generation });
+    const options = { ...CALL, ttlMs: KEPT_MS };
     return this.#ifUnchanged(async () => {
-      const put = await this.#rows.put(key, JSON.stringify(value), { ...CALL, ...condition, ttlMs });
+      const put = await this.#rows.put(key, json, { ...options, ...conditionOf(context) });
+      if (generation.after !== "") await this.#rows.put(copyKey(key, generation.after), json, options);
       return put.context;
     });
   }
@@ -169,6 +167,25 @@ export class SubscriptionStore {
 
 const CALL = { consistency: "LOCAL_QUORUM", timeoutMs: CALL_MS } as const;
 
+function conditionOf(context: Uint8Array | undefined): { ifAbsent: true } | { ifUnchanged: Uint8Array } {
+  return context === undefined ? { ifAbsent: true } : { ifUnchanged: context };
+}
+
+/** Reads all rows of one name, and their contexts. */
+async function scanRows(
+  bucket: Register<string>,
+  name: string,
+  call: { readonly consistency: ConsistencyLevel; readonly timeoutMs?: number },
+): Promise<Pick<Stored, "contexts"> & { readonly rows: SubscriptionRows }> {
+  const contexts = new Map<string, Uint8Array>();
+  const rows = new Map<string, SubscriptionRow>();
+  for await (const row of bucket.scan({ ...call, prefix: subscriptionPrefix(name) })) {
+    contexts.set(row.key, row.context);
+    rows.set(row.key, rowOf(row));
+  }
+  return { contexts, rows };
+}
+
 /** All subscriptions of the cluster, as this region knows them. */
 export async function readSubscriptions(db: Buckets): Promise<SubscriptionState[]> {
   const rows: SubscriptionRow[] = [];
@@ -180,20 +197,18 @@ export async function readSubscriptions(db: Buckets): Promise<SubscriptionState[
 
 /** Returns false if there is none. */
 export async function removeSubscription(db: Buckets, name: string): Promise<boolean> {
-  const rows = db.register(SUBSCRIPTION_BUCKET, { codec: JSON_TEXT });
-  const keys: string[] = [];
+  const bucket = db.register(SUBSCRIPTION_BUCKET, { codec: JSON_TEXT });
   const consistency = "LOCAL_QUORUM";
-  for await (const key of rows.keys({ consistency, prefix: subscriptionPrefix(checkSubscription(name)) }))
-    keys.push(key);
-  if (!keys.includes(targetKey(name))) return false;
+  const { rows } = await scanRows(bucket, checkSubscription(name), { consistency });
+  if (standingRow(rows, targetKey(name), deletionIn(rows, name)) === undefined) return false;
   const deletion = deletionKey(name);
   const id = randomBytes(8).toString("hex");
   await db.atomic(
     (to) => {
       const changed = to.register(SUBSCRIPTION_BUCKET, { codec: JSON_TEXT });
       return [
-        ...keys.filter((key) => key !== deletion).map((key) => changed.delete(key)),
-        changed.put(deletion, JSON.stringify({ id }), { ttlMs: KEPT_MS }),
+        ...[...rows.keys()].filter((key) => key !== deletion).map((key) => changed.delete(key)),
+        changed.put(deletion, JSON.stringify({ id }), { ttlMs: DELETION_KEPT_MS }),
       ];
     },
     { consistency },

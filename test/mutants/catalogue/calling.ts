@@ -171,6 +171,30 @@ export const CALLING: readonly Mutant[] = [
     ],
   },
   {
+    name: "deleted-generation-counts",
+    rule: "watches",
+    why: "no consumer writes the rows of a subscription after its deletion",
+    edits: [
+      {
+        file: "src/codec/subscription-rows.ts",
+        find: "return isStale ? rows.get(copyKey(key, deletion.id)) : row;",
+        replace: "return isStale ? rows.get(key) : row;",
+      },
+    ],
+  },
+  {
+    name: "copies-keep-the-first-position",
+    rule: "watches",
+    why: "the copies from the beginning of a subscription are enough",
+    edits: [
+      {
+        file: "src/client/subscriptions/subscription-store.ts",
+        find: 'if (generation.after !== "") await',
+        replace: "if (generation.sinceMs < 0) await",
+      },
+    ],
+  },
+  {
     name: "members-share-their-dots",
     rule: "watches",
     why: "news of a set is news of each member",

@@ -1,6 +1,8 @@
 import { describe, expect, it } from "vitest";
 import {
   consumerKey,
+  copyKey,
+  deletionKey,
   type SubscriptionRow,
   shareKey,
   subscriptionLagMs,
@@ -36,6 +38,29 @@ describe("the rows of subscriptions", () => {
     expect(b?.target).toEqual(TARGET);
     expect([...(b?.shares ?? [])]).toEqual([[1, { ...share("c1"), writtenMs: 1_000 }]]);
     expect([...(b?.consumers ?? [])]).toEqual(["c1"]);
+  });
+
+  it.each([
+    ["began before the deletion", { after: "", sinceMs: 100 }, "copy"],
+    ["follows the deletion before", { after: "first", sinceMs: 100 }, "copy"],
+    ["follows the deletion, by a clock that is behind", { after: "second", sinceMs: 100 }, "orders"],
+    ["began after a deletion that came late", { after: "first", sinceMs: 600 }, "orders"],
+    ["is not told", undefined, "orders"],
+    ["cannot be read", { after: 1 }, "orders"],
+  ])("tell whether the row or its copy counts if its generation %s", (_, generation, bucket) => {
+    const [state] = subscriptionsIn([
+      row(deletionKey("a"), { id: "second" }, 500),
+      row(targetKey("a"), { ...TARGET, generation }),
+      row(copyKey(targetKey("a"), "first"), { ...TARGET, bucket: "deleted" }),
+      row(copyKey(targetKey("a"), "second"), { ...TARGET, bucket: "copy" }),
+    ]);
+    expect(state?.target.bucket).toBe(bucket);
+  });
+
+  it("tell a consumer that joins since when the subscription exists, however often it was renewed", () => {
+    const generation = { after: "forgotten", sinceMs: 100 };
+    const [state] = subscriptionsIn([row(targetKey("a"), { ...TARGET, generation }, 9_000)]);
+    expect(state?.generation).toEqual({ after: "", sinceMs: 100 });
   });
 
   it("tell the lag: of what is delivered, and of shares that nobody follows", () => {

@@ -5,8 +5,11 @@ import { budgetSpent } from "../../../../src/client/errors/failure-messages.js";
 import { AtollError } from "../../../../src/client/index.js";
 import { Consumer } from "../../../../src/client/subscriptions/consumer.js";
 import type { ShareWatch, Taken } from "../../../../src/client/subscriptions/share-feed.js";
-import type { Deletion } from "../../../../src/client/subscriptions/subscription-store.js";
-import type { SubscriptionShare, SubscriptionTarget } from "../../../../src/codec/index.js";
+import type {
+  SubscriptionDeletion,
+  SubscriptionShare,
+  SubscriptionTarget,
+} from "../../../../src/codec/index.js";
 
 const TARGET: SubscriptionTarget = { type: "register", bucket: "b", shares: 2 };
 const LEASE_MS = 10_000;
@@ -36,7 +39,7 @@ interface Kept<Value> {
 
 class MemoryStore {
   target: SubscriptionTarget | undefined;
-  deletion: Deletion | undefined;
+  deletion: SubscriptionDeletion | undefined;
   readonly shares = new Map<number, Kept<SubscriptionShare>>();
   /** Until when each is alive. */
   readonly consumers = new Map<string, number>();
@@ -59,11 +62,18 @@ class MemoryStore {
     if (this.target === undefined) return undefined;
     const shares = [...this.shares].map(([at, { value }]) => [at, { ...value, writtenMs: 0 }] as const);
     const alive = [...this.consumers].flatMap(([id, untilMs]) => (untilMs > Date.now() ? id : []));
-    const state = { name: "s", target: this.target, shares: new Map(shares), consumers: new Set(alive) };
+    const generation = { after: this.deletion?.id ?? "", sinceMs: 10 };
+    const state = {
+      name: "s",
+      target: this.target,
+      generation,
+      shares: new Map(shares),
+      consumers: new Set(alive),
+    };
     const contexts = [...this.shares].map(
       ([at, { context }]) => [`{subscriptions}s/share/${at}`, context] as const,
     );
-    return { state, contexts: new Map(contexts), deletion: this.deletion, writtenMs: 10 };
+    return { state, contexts: new Map(contexts), deletion: this.deletion };
   }
 
   async create(target: SubscriptionTarget, tokens: readonly string[]): Promise<void> {

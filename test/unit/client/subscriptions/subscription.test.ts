@@ -8,13 +8,13 @@ import { FakeCluster } from "../fake-cluster.js";
 const STORED = {
   state: {
     name: "s",
+    generation: { after: "", sinceMs: 0 },
     target: { type: "register", bucket: "b", shares: 1 },
     shares: new Map(),
     consumers: new Set<string>(),
   },
   contexts: new Map(),
   deletion: undefined,
-  writtenMs: 0,
 };
 const NOT_ALLOWED = new AtollError({
   code: "PERMISSION_DENIED",
