@@ -59,6 +59,10 @@ export abstract class NodeFront implements FrontApi {
     return started === undefined || started.membership.isNew || started.replicator.catchUp.isBusy;
   }
 
+  get finalizedLevel(): number {
+    return this.started?.replicator.featureLevel.level ?? 0;
+  }
+
   get access(): AccessList | undefined {
     return this.started?.replicator.access.list;
   }

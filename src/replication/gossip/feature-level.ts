@@ -68,6 +68,11 @@ export class FeatureLevel {
     });
   }
 
+  /** The cluster is finalized for this level, as far as this node has heard. */
+  get level(): number {
+    return this.#level;
+  }
+
   /** The cluster was upgraded, and its nodes can still go back. */
   get isOpen(): boolean {
     return this.#level !== LEVEL_UNTOLD && this.#level < FEATURE_LEVEL;

@@ -22,7 +22,7 @@ export interface JoinAudit {
 }
 
 interface AdmissionParts {
-  readonly node: () => Pick<NodeApi, "changeLayout" | "layout" | "status"> | undefined;
+  readonly node: () => Pick<NodeApi, "changeLayout" | "finalizedLevel" | "layout" | "status"> | undefined;
   /** Whether this node has `auth: required`. */
   readonly isSignInRequired: boolean;
   /** Where this node reaches a member, by id, if not at its address in the layout. */
@@ -32,13 +32,14 @@ interface AdmissionParts {
 
 export function admission({ audit, isSignInRequired, node, peerAddresses }: AdmissionParts): Admit {
   return async (request, certificate) => {
-    const { clusterId: _, hasStore: __, isOpen, number, ...newcomer } = request;
+    const { clusterId: _, hasStore: __, featureLevel: ___, isOpen, number, ...newcomer } = request;
     const present = node();
     if (present === undefined) throw new JoinLaterError("this node is starting; try again");
     const before = present.layout;
     const dialled = peerAddresses()[newcomer.nodeId] ?? newcomer.peerAddress;
     const fault =
       folderFault(before, request) ??
+      levelFault(before, present.finalizedLevel, request) ??
       (certificate && certificateFault(certificate, dialled)) ??
       (isOpen && isSignInRequired ? OPEN_NODE : undefined);
     if (fault !== undefined) {
@@ -74,6 +75,19 @@ function folderFault(layout: Layout, request: peer.JoinRequest__Output): string 
   return layout.removed?.some((member) => member.nodeId === nodeId) === true
     ? `${nodeId} has been removed from the cluster, and its data folder cannot come back; nothing was done: start the node without --join, and it saves what only it has, or give a new node an empty folder. If its side has given up this one, too, it saves nothing, and goes on as a separate cluster: back that cluster up`
     : `the data folder of the node is that of a member, and no member is named ${nodeId}; nothing was done: give --node the name that belongs to the folder, or give a new node an empty one`;
+}
+
+/** A node below the cluster's level refuses every link. As a member, it would only be missing in every vote. */
+function levelFault(
+  { members }: Layout,
+  finalizedLevel: number,
+  { featureLevel, number }: peer.JoinRequest__Output,
+): string | undefined {
+  // Earlier versions tell no level, and may well have that of the cluster.
+  if (featureLevel === 0 || featureLevel >= finalizedLevel) return undefined;
+  // A removed member has to hear of its removal instead, so that it saves what only it has.
+  if (number !== 0 && members.every((member) => member.number !== number)) return undefined;
+  return `the cluster was finalized for a later version of AtollDB (level ${finalizedLevel}, and the node knows ${featureLevel}); nothing was done: start it with the version that the members have`;
 }
 
 /** Peers check the certificate against the host that they dial. A member that they cannot dial would only be missing in every vote. */

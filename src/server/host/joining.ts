@@ -8,6 +8,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { type ChannelCredentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
+import { FEATURE_LEVEL } from "../../codec/index.js";
 import type { Log } from "../../runtime/index.js";
 import { cannotRead, NodeDisk, replaceDurably } from "../../runtime/node/index.js";
 import { decodeLayout, type Layout, type Member, tellsOfRemoval } from "../../topology/index.js";
@@ -131,6 +132,7 @@ async function requestOf(
     ...addressesOf(config),
     hasStore,
     isOpen: !config.auth.isRequired,
+    featureLevel: FEATURE_LEVEL,
   };
 }
 

@@ -69,6 +69,10 @@ export const descriptor = `{
           "isOpen": {
            "type": "bool",
            "id": 11
+          },
+          "featureLevel": {
+           "type": "uint32",
+           "id": 12
           }
          }
         },

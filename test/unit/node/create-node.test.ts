@@ -415,10 +415,12 @@ describe("a node that runs", () => {
     cluster.runFor(500);
     const alter = (): unknown[] => answerOf(cluster, (api, tell) => api.changeAccess(ALTERATION, tell));
     expect(node.api.status().isUpgradeOpen).toBe(true);
+    expect(node.api.finalizedLevel).toBe(1);
     expect(alter()).toMatchObject([{ reason: "NOT_FINALIZED" }]);
     expect(answerOf(cluster, (api, tell) => api.finalize(tell))).toEqual([
       { kind: "finalized", level: FEATURE_LEVEL, isRepeated: false },
     ]);
+    expect(node.api.finalizedLevel).toBe(FEATURE_LEVEL);
     expect(alter()).toEqual([{ kind: "changed", lacking: [] }]);
   });
 

@@ -30,6 +30,7 @@ const REQUEST = {
   peerAddress: "127.0.0.1:4",
   hasStore: false,
   isOpen: true,
+  featureLevel: 13,
 };
 
 const PARTS = {
@@ -48,6 +49,7 @@ function without(...nodeIds: readonly string[]): NodeApi["status"] {
 function answerTo(outcome: ReturnType<typeof failure>): Promise<unknown> {
   const member = {
     layout: LAYOUT,
+    finalizedLevel: 13,
     status: without(),
     changeLayout: (_request: unknown, done: (end: typeof outcome) => void) => done(outcome),
   };
@@ -82,7 +84,7 @@ function memberWith(layout: Layout, parts: Partial<Parameters<typeof admission>[
   const admit = admission({
     ...PARTS,
     audit,
-    node: () => ({ layout, changeLayout, status: without() }),
+    node: () => ({ layout, finalizedLevel: 13, changeLayout, status: without() }),
     ...parts,
   });
   return { admit, audit, changeLayout };
@@ -133,6 +135,36 @@ it("tells a removed member with its former folder that it was removed", async ()
   );
 });
 
+describe("a cluster that is finalized for a level", () => {
+  it.each([
+    ["a new node", LAYOUT, {}],
+    ["an empty node in the place of a member", TWO, {}],
+    ["a member at other addresses", TWO, { number: 2, hasStore: true, clientAddress: "127.0.0.1:7" }],
+  ])("refuses %s of a lower one, and keeps its layout", async (_who, layout, asked) => {
+    const { admit, audit, changeLayout } = memberWith(layout);
+    await expect(admit({ ...NEWCOMER, ...asked, featureLevel: 12 }, undefined)).rejects.toThrow(
+      /later version .*level 13, and the node knows 12.*start it with the version that the members have/,
+    );
+    expect([changeLayout.mock.calls.length, audit.joinRefused.mock.calls.length]).toEqual([0, 1]);
+  });
+
+  it.each([
+    ["the same level", 13],
+    ["a higher level", 14],
+    ["a version that tells no level", 0],
+  ])("takes a node of %s in", async (_what, featureLevel) => {
+    const { admit, changeLayout } = memberWith(LAYOUT);
+    await admit({ ...NEWCOMER, featureLevel }, undefined);
+    expect(changeLayout.mock.calls[0]?.[0]).toEqual({ kind: "join", newcomer: SECOND, number: undefined });
+  });
+
+  it("leaves a removed member of a lower one to the vote, which tells it of its removal", async () => {
+    const { admit, changeLayout } = memberWith(removeMember(TWO, "n2"));
+    await admit({ ...NEWCOMER, number: 2, hasStore: true, featureLevel: 12 }, undefined);
+    expect(changeLayout).toHaveBeenCalledOnce();
+  });
+});
+
 describe("a member that asks at the addresses that this one knows", () => {
   const RETURNING = { ...NEWCOMER, number: 2, hasStore: true };
   const MOVED = withMember(TWO, { ...SECOND, peerAddress: "127.0.0.1:7" }, 2);
@@ -142,6 +174,7 @@ describe("a member that asks at the addresses that this one knows", () => {
   function asked(learned: Layout, outcome: Parameters<Parameters<NodeApi["changeLayout"]>[1]>[0]) {
     const member = {
       layout: TWO,
+      finalizedLevel: 13,
       status: without("n3"),
       changeLayout: (_request: unknown, done: (end: typeof outcome) => void) => {
         member.layout = learned;
@@ -160,7 +193,7 @@ describe("a member that asks at the addresses that this one knows", () => {
 
   it("needs no vote if only its own host is not heard", async () => {
     const changeLayout = vi.fn();
-    const member = { layout: TWO, status: without("n2", "n2-core-2"), changeLayout };
+    const member = { layout: TWO, finalizedLevel: 13, status: without("n2", "n2-core-2"), changeLayout };
     const answer = await admission({ ...PARTS, node: () => member })(RETURNING, undefined);
     expect([answer.isUnconfirmed, changeLayout.mock.calls]).toEqual([false, []]);
   });

@@ -13,6 +13,7 @@ import {
 } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { findFreePorts } from "../../../../cluster/free-ports.js";
+import { FEATURE_LEVEL } from "../../../../src/codec/index.js";
 import { parseConfig } from "../../../../src/server/config/config.js";
 import { joinCluster } from "../../../../src/server/host/joining.js";
 import {
@@ -49,7 +50,8 @@ async function serving(service: ServiceDefinition, handlers: UntypedServiceImple
 /** A member that goes by this layout, and takes nobody in for good. */
 function memberWith(layout: Layout, onAsked = (): void => undefined): Promise<string> {
   const handlers: Pick<peer.PeerServiceHandlers, "Join"> = {
-    Join: ({ request: { clusterId: _, hasStore: __, isOpen: ___, number, ...newcomer } }, answer) => {
+    Join: ({ request }, answer) => {
+      const { clusterId: _, hasStore: __, isOpen: ___, featureLevel: ____, number, ...newcomer } = request;
       onAsked();
       try {
         answer(null, { nodeId: newcomer.nodeId, layout: encodeLayout(withMember(layout, newcomer, number)) });
@@ -100,6 +102,15 @@ it("gets a layout with its present addresses", async () => {
 
 it("starts as it was if it was removed, so that it can save what only it has", async () => {
   expect(await comeBack(removeMember(BEFORE, "n2"))).toEqual({ nodeId: "n2", layout: BEFORE });
+});
+
+it("tells its level of features, and ends at once if the member refuses it", async () => {
+  const refusing: Pick<peer.PeerServiceHandlers, "Join"> = {
+    Join: ({ request }, answer) =>
+      answer({ code: status.FAILED_PRECONDITION, details: `it knows ${request.featureLevel}` }),
+  };
+  const joining = start(await folders.make(), await freeAddresses(), await serving(peerService, refusing));
+  await expect(joining).rejects.toThrow(`does not take this node in: it knows ${FEATURE_LEVEL}`);
 });
 
 it("asks the member whose client port it was given, however the layout spells that address", async () => {

@@ -31,6 +31,11 @@ export interface JoinRequest {
    * The node serves clients that have not signed in. A member that refuses these does not take it in.
    */
   'isOpen'?: (boolean);
+  /**
+   * The node knows the features up to this level. A cluster that is finalized for a higher one does not take it in.
+   * Earlier builds say 0, and are taken in, because their level is unknown.
+   */
+  'featureLevel'?: (number);
 }
 
 export interface JoinRequest__Output {
@@ -63,4 +68,9 @@ export interface JoinRequest__Output {
    * The node serves clients that have not signed in. A member that refuses these does not take it in.
    */
   'isOpen': (boolean);
+  /**
+   * The node knows the features up to this level. A cluster that is finalized for a higher one does not take it in.
+   * Earlier builds say 0, and are taken in, because their level is unknown.
+   */
+  'featureLevel': (number);
 }
