@@ -17,7 +17,14 @@ import { checkPorts } from "../bind-error.js";
 import { clusterIdInFolder, createFolder, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
-import { causeIn, joinRefusal, unreachable, withoutMajority } from "./join-refusal.js";
+import {
+  causeIn,
+  isSilence,
+  joinRefusal,
+  takesNoNodes,
+  unreachable,
+  withoutMajority,
+} from "./join-refusal.js";
 
 const ANSWER_MS = 12_000;
 const RETRY_MS = 1_000;
@@ -171,7 +178,10 @@ function isAt(member: Member, addresses: Addresses): boolean {
   );
 }
 
-/** Asks one address after the other. Whoever answers and refuses has the last word. */
+/**
+ * Asks one address after the other. Whoever answers and refuses has the last word. A server that does not know the request is not asked
+ * again, and ends the asking unless a member answers at another address.
+ */
 async function untilTaken(
   addresses: readonly string[],
   request: peer.JoinRequest,
@@ -185,29 +195,38 @@ async function untilTaken(
   // An answer says more than the silence of the address that is asked last.
   let answer: string | undefined;
   const logged = new Map<string, string>();
-  for (let attempt = 0; ; attempt++) {
-    const address = addresses[attempt % addresses.length] ?? "";
-    try {
-      return await Promise.race([ask(address, request, asking), leaving]);
-    } catch (error) {
-      signal?.throwIfAborted();
-      const { details = String(error) } = error as ServiceError;
-      const refusal = await joinRefusal({ code: (error as ServiceError).code, details }, address, asking);
-      if (refusal !== undefined) throw new Error(refusal, { cause: error });
-      answer = withoutMajority(address, details) ?? answer;
-      if (performance.now() >= giveUpAtMs)
-        throw new Error(answer ?? unreachable(addresses, details, asking.certificateFaults), {
-          cause: error,
-        });
-      const state = answer === undefined ? "no member has answered yet" : "too few members are up";
-      if (logged.get(address) !== state)
-        log.warn(
-          { address, reason: causeIn(details) },
-          `${state}; asking again for up to ${GIVE_UP_MS / 1_000} s to join the cluster`,
-        );
-      logged.set(address, state);
-      await pause(RETRY_MS, undefined, signal === undefined ? {} : { signal });
+  let left = addresses;
+  for (;;) {
+    const silent: string[] = [];
+    for (const address of left) {
+      try {
+        return await Promise.race([ask(address, request, asking), leaving]);
+      } catch (error) {
+        signal?.throwIfAborted();
+        const { code, details = String(error) } = error as ServiceError;
+        if (code === status.UNIMPLEMENTED) {
+          left = left.filter((other) => other !== address);
+          continue;
+        }
+        const refusal = await joinRefusal({ code, details }, address, asking);
+        if (refusal !== undefined) throw new Error(refusal, { cause: error });
+        if (isSilence(details)) silent.push(address);
+        answer = withoutMajority(address, details) ?? answer;
+        if (performance.now() >= giveUpAtMs)
+          throw new Error(answer ?? unreachable(left, details, asking.certificateFaults), { cause: error });
+        const state = answer === undefined ? "no member has answered yet" : "too few members are up";
+        if (logged.get(address) !== state)
+          log.warn(
+            { address, reason: causeIn(details) },
+            `${state}; asking again for up to ${GIVE_UP_MS / 1_000} s to join the cluster`,
+          );
+        logged.set(address, state);
+        await pause(RETRY_MS, undefined, signal === undefined ? {} : { signal });
+      }
     }
+    const unable = addresses.filter((address) => !left.includes(address));
+    if (silent.length === left.length && unable.length > 0)
+      throw new Error(answer ?? takesNoNodes(unable, silent));
   }
 }
 

@@ -126,6 +126,36 @@ it("asks the member whose client port it was given, however the layout spells th
   expect([first.mock.calls.length, answering.mock.calls.length]).toEqual([0, 1]);
 });
 
+describe("an address that does not know the request to join", () => {
+  const NO_JOINS = /takes no nodes in, or is no AtollDB node.*`atoll admin finalize`/;
+  const earlier = (): Promise<string> => serving(peerService, {});
+
+  it("ends the start once the others were tried, be it a peer port or a client port", async () => {
+    const members = [{ nodeId: "n1", peerAddress: await earlier() }];
+    const handlers: Pick<kv.KvServiceHandlers, "GetLayout"> = {
+      GetLayout: (_call, answer) => answer(null, { layout: { members } }),
+    };
+    const [peerPort, clientPort] = [await earlier(), await serving(kvService, handlers)];
+    const away = `127.0.0.1:${(await findFreePorts(1))[0]}`;
+    const joining = start(await folders.make(), await freeAddresses(), [peerPort, clientPort, away]);
+    await expect(joining).rejects.toThrow(NO_JOINS);
+    await expect(joining).rejects.toThrow(`at ${peerPort}, ${clientPort} is`);
+    await expect(joining).rejects.toThrow(`could be reached at ${away}`);
+  });
+
+  it("is passed over for a member that takes the node in later", async () => {
+    let refusals = 1;
+    const starting: Pick<peer.PeerServiceHandlers, "Join"> = {
+      Join: (_call, answer) =>
+        refusals-- > 0
+          ? answer({ code: status.UNAVAILABLE, details: "this node is starting; try again" })
+          : answer(null, { nodeId: "n2", layout: encodeLayout(BEFORE) }),
+    };
+    const asked = [await earlier(), await serving(peerService, starting)];
+    expect((await start(await folders.make(), await freeAddresses(), asked)).nodeId).toBe("n2");
+  });
+});
+
 it("leaves no connection open to an address that accepts it and never answers", async () => {
   const silent = createServer((socket) => socket.on("error", () => undefined).resume());
   await once(silent.listen(0, "127.0.0.1"), "listening");
