@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Server, ServerCredentials, type ServerWritableStream, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { failureOf } from "../../src/cli/client-session.js";
 import {
   type BackupClient,
   connectBackup,
@@ -217,6 +218,11 @@ function refuses(code: status): (stream: ReadStream) => void {
 const ALL = sends({ rows: [row("1"), row("2")] }, { rows: [row("3")], isLast: true, rowsTotal: 3 });
 const BUSY: Read = (stream) => void stream.emit("error", toStatus(failure("OVERLOADED", "busy")));
 const BEHIND: Read = (stream) => void stream.emit("error", toStatus(failure("NOT_READY", "behind")));
+const EARLIER: Read = (stream) =>
+  void stream.emit("error", {
+    code: status.UNIMPLEMENTED,
+    details: "The server does not implement the method",
+  });
 const BREAKS: Read = (stream) =>
   void stream.emit("error", { code: status.INTERNAL, details: "Received RST_STREAM with code 2" });
 
@@ -287,6 +293,22 @@ describe("a partition", () => {
     const sink = new Kept();
     await client.readPartition(0, { since: Buffer.from("there") }, sink, { ...PATIENCE, timeoutMs: 200 });
     expect(sink.rows).toHaveLength(3);
+  });
+
+  it("is said to be held only by nodes without backups, which is no wrong endpoint", async () => {
+    const client = await replicas(EARLIER, EARLIER);
+    const error = await client.readPartition(0, {}, new Kept(), PATIENCE).catch((thrown) => thrown);
+    expect(error.message).toMatch(
+      /^partition 0 is held only by nodes of a version without backups \(eu-\d, eu-\d\)/,
+    );
+    expect(failureOf(error).exitCode).toBe(1);
+  });
+
+  it("fails for the reason of a replica that knows backups, if it has one", async () => {
+    const client = await replicasIn([refuses(status.FAILED_PRECONDITION)], [EARLIER]);
+    await expect(client.readPartition(0, {}, new Kept(), PATIENCE)).rejects.toMatchObject({
+      code: "FAILED_PRECONDITION",
+    });
   });
 
   it("is not asked for again where that mends nothing, nor after a failure of who takes it", async () => {

@@ -97,7 +97,9 @@ export class PartitionReads {
       let mayPass = false;
       let isHomeBusy = false;
       const home = this.#view.routeTo(partition).home.replicas;
-      for (const node of this.#replicas(partition)) {
+      const replicas = this.#replicas(partition);
+      let earlierCount = 0;
+      for (const node of replicas) {
         const isHome = home.includes(node);
         if (isHomeBusy && !isHome) continue;
         let error = await this.#readFrom(node, request, sink, patience);
@@ -106,9 +108,12 @@ export class PartitionReads {
         if (error === undefined) return;
         isHomeBusy ||= isHome && error.reason === "OVERLOADED";
         if (error.code === "CANCELLED" && patience.signal.aborted) throw error;
-        failure = moreInformative(failure, error);
+        // The address is from the layout, so a server that does not know the method is a node of an earlier version.
+        if (error.code === "UNIMPLEMENTED") earlierCount += 1;
+        else failure = moreInformative(failure, error);
         mayPass ||= !FINAL.has(error.code);
       }
+      if (earlierCount > 0 && earlierCount === replicas.length) throw withoutBackups(partition, replicas);
       if (!mayPass || round >= ROUNDS_MAX) throw failure ?? noReplica(partition);
       await pause(Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** round), undefined, {
         signal: patience.signal,
@@ -218,6 +223,15 @@ function cutOff(): AtollError {
     code: "UNAVAILABLE",
     reason: undefined,
     message: "the node ended the read of a partition before all rows had come",
+  });
+}
+
+function withoutBackups(partition: number, replicas: readonly NodeHandle[]): AtollError {
+  const names = replicas.map(({ nodeId }) => nodeId).join(", ");
+  return new AtollError({
+    code: "UNIMPLEMENTED",
+    reason: undefined,
+    message: `partition ${partition} is held only by nodes of a version without backups (${names}): upgrade them, and try again`,
   });
 }
 
