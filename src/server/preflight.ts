@@ -162,13 +162,17 @@ async function usableTlsFiles({ tls }: ServerConfig): Promise<TlsFiles | undefin
 
 async function joinFinding(config: ServerConfig, addresses: readonly string[]): Promise<Finding> {
   const files = await usableTlsFiles(config);
+  let stalledCount = 0;
   const found = await Promise.all(
     addresses.map(async (address) => {
       if (!(await takesConnections(address, CONNECT_MS))) return [address];
-      if (config.tls === undefined && (await isStalled(address))) return [`${address} (it ${STALLED})`];
+      const { fault, hasStalled } = await greetPeer(address, config, files);
+      if (hasStalled) {
+        stalledCount += 1;
+        return [`${address} (it ${STALLED})`];
+      }
       if (config.tls === undefined && (await greetTls(address, false)) !== "nothing")
         return [`${address} (it requires TLS: set "tls" for this node, too)`];
-      const fault = files && (await tlsFault(address, files));
       return fault === undefined ? [] : [`${address} (no TLS connection with a peer port: ${fault})`];
     }),
   );
@@ -178,7 +182,8 @@ async function joinFinding(config: ServerConfig, addresses: readonly string[]): 
   // A node that has joined before needs nobody for its start.
   const isMember = existsSync(join(config.dataFolder, JOINED_FILE));
   const state = isMember || left.length < addresses.length ? "warning" : "problem";
-  const causes = files === undefined ? "addresses and firewalls" : "addresses, firewalls and tls.ca";
+  const mayBeTls = files !== undefined && stalledCount < left.length;
+  const causes = mayBeTls ? "addresses, firewalls and tls.ca" : "addresses and firewalls";
   return { subject: "members", state, message: `not reached: ${left.join(", ")}; see to ${causes}` };
 }
 
@@ -195,15 +200,15 @@ async function memberFindings(config: ServerConfig): Promise<readonly Finding[]>
     others.map(async (member) => {
       const address = peerAddresses[member.nodeId] ?? member.peerAddress;
       const isThere = await takesConnections(address, CONNECT_MS);
-      const [hasStalled, offsetMs] = await Promise.all([
-        isThere && config.tls === undefined && isStalled(address),
+      const [greeting, offsetMs] = await Promise.all([
+        isThere ? greetPeer(address, config, files) : undefined,
         clockOffsetMs(member.adminAddress, files),
       ]);
       return {
         nodeId: member.nodeId,
         isReached: isThere,
-        hasStalled,
-        tlsFault: isThere && files !== undefined ? await tlsFault(address, files) : undefined,
+        hasStalled: greeting?.hasStalled === true,
+        tlsFault: greeting?.fault,
         offsetMs,
       };
     }),
@@ -258,7 +263,22 @@ function clockFindings(
   return [{ subject, state: "problem", message }];
 }
 
-/** The system takes connections for a process that is stalled, so only an answer shows that it runs. With TLS, `tlsFault` waits for one. */
+interface Greeting {
+  readonly hasStalled: boolean;
+  /** This has gone wrong with TLS. Silence is no such fault, because a peer that refuses a certificate says so, or hangs up. */
+  readonly fault?: string | undefined;
+}
+
+/** The system takes connections for a process that is stalled, so only an answer shows that it runs. */
+async function greetPeer(
+  address: string,
+  { tls }: ServerConfig,
+  files: TlsFiles | undefined,
+): Promise<Greeting> {
+  if (files !== undefined) return await greetWithTls(address, files);
+  return { hasStalled: tls === undefined && (await isStalled(address)) };
+}
+
 function isStalled(address: string): Promise<boolean> {
   const target = parseHostPort(address);
   if (target === undefined) return Promise.resolve(false);
@@ -277,19 +297,19 @@ function isStalled(address: string): Promise<boolean> {
   });
 }
 
-/** What is wrong with a TLS connection to a member's peer port. Undefined if both sides trust each other. */
-function tlsFault(address: string, { ca, cert, key }: TlsFiles): Promise<string | undefined> {
+/** Connects to a member's peer port. The result has no fault if both sides trust each other. */
+function greetWithTls(address: string, { ca, cert, key }: TlsFiles): Promise<Greeting> {
   const target = parseHostPort(address);
-  if (target === undefined) return Promise.resolve(undefined);
+  if (target === undefined) return Promise.resolve({ hasStalled: false });
   return new Promise((done) => {
     const names = isIP(target.host) === 0 ? { servername: target.host } : {};
     const socket = connectTls({ ...target, ...names, ca, cert, key, ALPNProtocols: ["h2"] });
-    const end = (fault?: string): void => {
+    const end = (fault?: string, hasStalled = false): void => {
       clearTimeout(timer);
       socket.destroy();
-      done(fault);
+      done({ fault, hasStalled });
     };
-    const timer = setTimeout(() => end("it does not answer"), CONNECT_MS);
+    const timer = setTimeout(() => end(undefined, true), CONNECT_MS);
     // Who does not trust this node's certificate says so only after the handshake. Anybody else speaks first in HTTP/2.
     socket.once("data", () => end());
     socket.on("error", (error) => end("reason" in error ? String(error.reason) : error.message));

@@ -113,6 +113,33 @@ describe("a host before a node starts there", () => {
     ]);
   });
 
+  it("names such a port with TLS, too, and gives no advice on certificates", async () => {
+    const authority = await makeAuthority("ours", 90);
+    const at = await folder();
+    const files = Object.entries({
+      ...(await makeNodeCertificate(authority, ["127.0.0.1"], 365)),
+      ca: authority.cert,
+    });
+    await Promise.all(files.map(([name, pem]) => writeFile(join(at, name), pem)));
+    const tls = Object.fromEntries(files.map(([name]) => [name, join(at, name)]));
+    const stalled = await stalledMember();
+    const first = await findFreeRange(3);
+    const [client, peer, admin] = [0, 1, 2].map((step) => `127.0.0.1:${first + step}`);
+    const members = [
+      entry("eu-1", 1, `${peer}`, `${admin}`),
+      entry("eu-2", 2, stalled, await stalledMember()),
+    ];
+    const found = await Promise.all([
+      findingsOf({ tls, node: "eu-1", cluster: { id: "c", members } }),
+      findingsOf({ tls, region: "eu", listen: { client, peer, admin }, join: stalled }),
+    ]);
+    const told = "takes connections and does not answer: its process may be stalled";
+    expect(found.map((all) => all.filter((finding) => finding.startsWith("members")))).toEqual([
+      [`members: eu-2 ${told}`],
+      [`members: not reached: ${stalled} (it ${told}); see to addresses and firewalls`],
+    ]);
+  });
+
   it("names members that do not trust its certificate, or whose certificate it does not trust", async () => {
     const [ours, theirs] = [await makeAuthority("ours", 90), await makeAuthority("theirs", 90)];
     const [own, other] = [
