@@ -14,8 +14,6 @@ const SSL_REASON = /SSL routines:[^:]*:([^:]+)/;
 const UNTRUSTED = /self.signed|unable to (?:verify|get)|signature failure/;
 /** What a member says that could not get the next layout voted for. */
 const NO_MAJORITY = /^no majority of the members /;
-/** gRPC begins with these words if nobody was there, or nobody has answered. */
-const SILENCE = /^(?:No connection established|Name resolution failed|Deadline exceeded)/;
 const PEER_PORT = "give --join the peer port of a member, which is 7401 by default";
 const OTHER_AUTHORITY = `${PEER_PORT}, because client ports may have an authority of their own`;
 
@@ -91,20 +89,11 @@ export function unreachable(
   return `no member could be reached at ${addresses.join(", ")} (${causeIn(details)}): check that it runs, and ${PEER_PORT}${also(certificateFaults)}`;
 }
 
-/** Tells whether nobody has answered an attempt of which gRPC has said this. */
-export function isSilence(details: string): boolean {
-  return SILENCE.test(details);
-}
-
-/**
- * @param addresses the servers there do not know the request to join
- * @param silent nobody has answered there
- */
-export function takesNoNodes(addresses: readonly string[], silent: readonly string[]): string {
-  const rest = silent.length === 0 ? "" : `. No member could be reached at ${silent.join(", ")}`;
+/** @param addresses the servers there do not know the request to join */
+export function takesNoNodes(addresses: readonly string[]): string {
   return (
     `the server at ${addresses.join(", ")} is a node of a version that takes no nodes in, or is no AtollDB node; nothing was done: ` +
-    `upgrade all members and run \`atoll admin finalize\`, or correct the address in --join${rest}`
+    `upgrade all members and run \`atoll admin finalize\`, or correct the address in --join`
   );
 }
 

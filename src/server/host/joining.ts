@@ -17,14 +17,7 @@ import { checkPorts } from "../bind-error.js";
 import { clusterIdInFolder, createFolder, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
-import {
-  causeIn,
-  isSilence,
-  joinRefusal,
-  takesNoNodes,
-  unreachable,
-  withoutMajority,
-} from "./join-refusal.js";
+import { causeIn, joinRefusal, takesNoNodes, unreachable, withoutMajority } from "./join-refusal.js";
 
 const ANSWER_MS = 12_000;
 const RETRY_MS = 1_000;
@@ -180,7 +173,7 @@ function isAt(member: Member, addresses: Addresses): boolean {
 
 /**
  * Asks one address after the other. Whoever answers and refuses has the last word. A server that does not know the request is not asked
- * again, and ends the asking unless a member answers at another address.
+ * again.
  */
 async function untilTaken(
   addresses: readonly string[],
@@ -196,8 +189,7 @@ async function untilTaken(
   let answer: string | undefined;
   const logged = new Map<string, string>();
   let left = addresses;
-  for (;;) {
-    const silent: string[] = [];
+  while (left.length > 0) {
     for (const address of left) {
       try {
         return await Promise.race([ask(address, request, asking), leaving]);
@@ -206,11 +198,11 @@ async function untilTaken(
         const { code, details = String(error) } = error as ServiceError;
         if (code === status.UNIMPLEMENTED) {
           left = left.filter((other) => other !== address);
+          log.warn({ address }, takesNoNodes([address]));
           continue;
         }
         const refusal = await joinRefusal({ code, details }, address, asking);
         if (refusal !== undefined) throw new Error(refusal, { cause: error });
-        if (isSilence(details)) silent.push(address);
         answer = withoutMajority(address, details) ?? answer;
         if (performance.now() >= giveUpAtMs)
           throw new Error(answer ?? unreachable(left, details, asking.certificateFaults), { cause: error });
@@ -224,10 +216,8 @@ async function untilTaken(
         await pause(RETRY_MS, undefined, signal === undefined ? {} : { signal });
       }
     }
-    const unable = addresses.filter((address) => !left.includes(address));
-    if (silent.length === left.length && unable.length > 0)
-      throw new Error(answer ?? takesNoNodes(unable, silent));
   }
+  throw new Error(takesNoNodes(addresses));
 }
 
 /** Rejects once the signal is aborted, and never resolves. */

@@ -130,17 +130,15 @@ describe("an address that does not know the request to join", () => {
   const NO_JOINS = /takes no nodes in, or is no AtollDB node.*`atoll admin finalize`/;
   const earlier = (): Promise<string> => serving(peerService, {});
 
-  it("ends the start once the others were tried, be it a peer port or a client port", async () => {
+  it("ends the start if there is no other, be it a peer port or a client port", async () => {
     const members = [{ nodeId: "n1", peerAddress: await earlier() }];
     const handlers: Pick<kv.KvServiceHandlers, "GetLayout"> = {
       GetLayout: (_call, answer) => answer(null, { layout: { members } }),
     };
     const [peerPort, clientPort] = [await earlier(), await serving(kvService, handlers)];
-    const away = `127.0.0.1:${(await findFreePorts(1))[0]}`;
-    const joining = start(await folders.make(), await freeAddresses(), [peerPort, clientPort, away]);
+    const joining = start(await folders.make(), await freeAddresses(), [peerPort, clientPort]);
     await expect(joining).rejects.toThrow(NO_JOINS);
     await expect(joining).rejects.toThrow(`at ${peerPort}, ${clientPort} is`);
-    await expect(joining).rejects.toThrow(`could be reached at ${away}`);
   });
 
   it("is passed over for a member that takes the node in later", async () => {
