@@ -13,7 +13,8 @@
  * all that the watch has shown. If none has it within a second, the position goes back to what the replica has, since
  * writes that only a dead node holds would block the others. Changes may then be shown twice, and none is missed.
  *
- * A replica in the middle of a catch-up gives the first position only if no other one does. Its clock stands still until the end, and may lie below every log.
+ * A replica in the middle of a catch-up gives the first position only if the others have less or do not answer. Its
+ * clock stands still until the end, and may lie below every log. So may the clock of one whose sync has not begun yet.
  */
 
 import { VersionVector } from "../../causality/index.js";
@@ -82,7 +83,7 @@ interface Part {
   source: number | undefined;
   /** The replicas that refused since the last one served, with their reasons. */
   readonly tried: Map<number, Refusal | undefined>;
-  /** The first position that a replica in the middle of a catch-up has offered, while the others are asked. */
+  /** The best first position that a replica in the middle of a catch-up has offered, while the others are asked. */
   lastResort: { readonly asked: Asked; readonly body: Shown } | undefined;
   /** The replica that is asked; undefined if none is. */
   asked: Asked | undefined;
@@ -307,11 +308,8 @@ export class Watch {
     if (this.#isOver || part.asked !== asked) return;
     part.asked = undefined;
     if (this.#fetching === part) this.#fetching = undefined;
-    if (body?.kind === "changes" && body.isMore && part.position === undefined) {
-      part.lastResort ??= { asked, body };
-      part.tried.set(asked.member, undefined);
-      this.#ask(part);
-    } else if (body?.kind === "changes") this.#take(part, asked, body);
+    if (body?.kind === "changes" && part.position === undefined) this.#offered(part, asked, body);
+    else if (body?.kind === "changes") this.#take(part, asked, body);
     else {
       if (this.#wasKept(asked)) part.unservedSinceMs = undefined;
       part.tried.set(asked.member, body);
@@ -319,6 +317,16 @@ export class Watch {
       this.#ask(part);
     }
     this.#pump();
+  }
+
+  /** Takes the first position that a replica offers, or asks the next replica for a better one. */
+  #offered(part: Part, asked: Asked, body: Shown): void {
+    const held = part.lastResort?.body.clock;
+    const hasLess = held !== undefined && held.countBeyond(body.clock) > body.clock.countBeyond(held);
+    if (!hasLess && !body.isMore) return this.#take(part, asked, body);
+    if (!hasLess) part.lastResort = { asked, body };
+    part.tried.set(asked.member, undefined);
+    this.#ask(part);
   }
 
   /** Whether a replica has served the partition until now. One that cannot says so at once. */

@@ -121,6 +121,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "unknown-member-removed-unawares": { file: "test/unit/topology/layout-steps.test.ts" },
   "restart-forgets-fetched-rows": { file: "test/simulation/partial-backups.test.ts" },
   "clock-used-before-it-is-compared": { file: "test/simulation/liveness.test.ts" },
+  "watch-begins-at-a-stale-neighbour": { file: "test/unit/replication/watches/watch.test.ts" },
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },

@@ -358,8 +358,8 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/watches/watch.ts",
-        find: "body.isMore && part.position === undefined",
-        replace: "false",
+        find: "!hasLess && !body.isMore",
+        replace: "!hasLess",
       },
     ],
   },
@@ -370,7 +370,7 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/watches/watch.ts",
-        find: "part.lastResort ??= { asked, body };",
+        find: "if (!hasLess) part.lastResort = { asked, body };",
         replace: "",
       },
     ],
@@ -396,6 +396,18 @@ export const READING: readonly Mutant[] = [
         file: "src/membership/membership.ts",
         find: "return !this.#hasComparedClocks;",
         replace: "return false;",
+      },
+    ],
+  },
+  {
+    name: "watch-begins-at-a-stale-neighbour",
+    rule: "20",
+    why: "a replica in no catch-up has more than one that is in one",
+    edits: [
+      {
+        file: "src/replication/watches/watch.ts",
+        find: "!hasLess && !body.isMore",
+        replace: "!body.isMore",
       },
     ],
   },

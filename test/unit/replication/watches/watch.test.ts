@@ -177,6 +177,28 @@ describe("a watch that goes on at a replica that lacks what was shown", () => {
   });
 });
 
+describe("a new watch at a replica in the middle of a catch-up", () => {
+  /** The first position of a watch at node 1, when only one of two replicas has a write of its own. */
+  function firstCounter(writer: number, partial: readonly number[]): number | undefined {
+    const lab = new Lab({ eu: 2 });
+    lab.loses = ({ type }) => !type.startsWith("changes");
+    put(lab, writer, "k", "v", ONE);
+    for (const member of partial)
+      lab.node(member).replica.noteFetched(VersionVector.from([[actorOf(9, 1), 1]]));
+    const { handle, shown } = follow(lab, 1);
+    expect(shown).toEqual([]);
+    return decodeWatch(handle.token()).get(0)?.position.get(lab.node(writer).environment.actor);
+  }
+
+  it("passes over a neighbour that is in no catch-up, and has less", () => {
+    expect(firstCounter(1, [1])).toBe(1);
+  });
+
+  it("begins at the one that has most, if all are in a catch-up", () => {
+    expect([firstCounter(1, [1, 2]), firstCounter(2, [1, 2])]).toEqual([1, 1]);
+  });
+});
+
 describe("a watch whose log is gone", () => {
   const ALL = { consistency: { level: "ALL" } } as const;
 
