@@ -41,7 +41,10 @@ export type ChangesBody =
     }
   /** The replica has trimmed its log beyond the position. */
   | { readonly kind: "below-floor" }
-  /** The replica lacks something that the watch has already shown. */
+  /**
+   * The replica lacks something that the watch has already shown. The clock covers what it has, and what it can fetch
+   * from live peers. Earlier versions send only what it has.
+   */
   | { readonly kind: "behind"; readonly clock: VersionVector }
   | { readonly kind: "refused"; readonly reason: "damaged" | "in-doubt" | "not-held" };
 

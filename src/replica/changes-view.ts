@@ -58,7 +58,7 @@ export function readChanges(
  * Whether the replica has everything that the watch was shown. Dots of closed actors need no check, because all
  * replicas hold the same ones, even those that have not closed the actor yet.
  */
-function holdsAll(clock: VersionVector, shown: VersionVector): boolean {
+export function holdsAll(clock: VersionVector, shown: VersionVector): boolean {
   for (const [actor, counter] of shown.entries())
     if (!shown.isClosed(actor) && !clock.covers(actor, counter)) return false;
   return true;

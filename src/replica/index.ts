@@ -3,7 +3,7 @@
 export { type AheadReport, ORPHANED_MAX } from "./ahead-rows.js";
 export { aboveFloor, buildPage, CATCH_UP_PAGE_BYTES, WRITE_BYTES_MAX } from "./catch-up-source.js";
 export { changedRows } from "./changed-rows.js";
-export { readChanges } from "./changes-view.js";
+export { holdsAll, readChanges } from "./changes-view.js";
 export { ConflictLog, type ConflictLogSettings } from "./conflict-log.js";
 export {
   afterHearing,

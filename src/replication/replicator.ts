@@ -207,7 +207,7 @@ export class Replicator {
       room: this.room,
     });
     this.#service = new ReplicaService(environment, this.coordinator, this.#fences, this.#ranges);
-    this.watches = new Watches(environment, this.sessions, fetch, settings);
+    this.watches = new Watches(environment, this.sessions, this.#statements, fetch, settings);
     this.partitionReads = new PartitionReads(environment, fetch);
     this.reclaimer = new ExpiryReclaimer(environment, deltaSender, this.#statements);
     this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);

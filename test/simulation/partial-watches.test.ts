@@ -1,5 +1,6 @@
-/** The clock of a replica in the middle of a full sync lies below every log, so a new watch does not begin there if it can help it. */
+/** The clock of a replica that needs a full sync lies below every log, so a watch neither begins there nor steps back to it if it can help it. */
 import { expect, it } from "vitest";
+import type { SimulatedCluster } from "../../src/simulator/index.js";
 import { ALL, clusterOf, cutOffUs, fetchPage, fill, LONG_CUT_MS } from "./partial-replicas.js";
 import { WatchReader } from "./watch-reader.js";
 
@@ -35,4 +36,67 @@ it("a watch begins in a region that is cut off, although all its replicas are in
   cluster.put("eu-2", "k", "2");
   reader.waitFor({ k: "2" });
   expect(reader.history.get("k")).toEqual(["2"]);
+});
+
+/** Returns a current token of a node after a long cut, and deletes "k" there afterwards. */
+function tokenBeforeDelete(cluster: SimulatedCluster, nodeId: string): Buffer {
+  fill(cluster, nodeId);
+  cluster.runFor(LONG_CUT_MS);
+  const reader = new WatchReader(cluster);
+  reader.begin(nodeId);
+  const { token } = reader;
+  reader.close();
+  cluster.delete(nodeId, "k");
+  return token;
+}
+
+/** The region eu has begun a full sync that takes over twenty seconds, and a watch goes on there from a token of us. */
+function resumedAmidSync(nodesPerRegion: number) {
+  const cluster = clusterOf(["eu", "us"], nodesPerRegion);
+  cluster.put("us-1", "k", "1", ALL);
+  cutOffUs(cluster);
+  for (let at = 0; at < 50; at++) cluster.put("us-1", `n${at}`, "x".repeat(4_000));
+  const token = tokenBeforeDelete(cluster, "us-1");
+  cluster.world.network.limitBandwidth("us", "eu", 10_000);
+  cluster.healAll();
+  cluster.waitUntil("a page has come", () => cluster.total("catch_up_rows") > 0);
+  const reader = new WatchReader(cluster);
+  reader.begin("eu-1", token);
+  return { cluster, reader, token };
+}
+
+it.each([1, 2])(
+  "a watch keeps its position while the region fetches it, and ends if that takes long (%i)",
+  (nodes) => {
+    const { cluster, reader, token } = resumedAmidSync(nodes);
+    cluster.waitUntil("the watch ends", () => reader.failure !== undefined, 15_000);
+    expect(reader.failure).toMatchObject({ reason: "QUORUM_UNAVAILABLE" });
+    expect(reader.token).toEqual(token);
+    cluster.converge();
+    reader.begin("eu-1", reader.token);
+    cluster.waitUntil("the delete is shown", () => reader.shown.has("k"), 10_000);
+    expect([...reader.history]).toEqual([["k", [undefined]]]);
+  },
+);
+
+it("a watch that waits for a sync shows the writes of its region once the source is cut off", () => {
+  const { cluster, reader } = resumedAmidSync(1);
+  cluster.cutRegions("eu", "us");
+  cluster.put("eu-1", "k2", "local");
+  reader.waitFor({ k2: "local" });
+});
+
+it("a watch keeps its position at a node that has just started, and has not met its peers yet", () => {
+  const cluster = clusterOf(["eu", "us"], 1);
+  cluster.put("us-1", "k", "1", ALL);
+  cluster.kill(cluster.node("eu-1"));
+  const token = tokenBeforeDelete(cluster, "us-1");
+  cluster.start(cluster.node("eu-1"));
+  cluster.waitUntil("the node serves", () =>
+    ["READY", "CATCHING_UP"].includes(cluster.node("eu-1").api.status().state),
+  );
+  const reader = new WatchReader(cluster);
+  reader.begin("eu-1", token);
+  cluster.waitUntil("the delete is shown", () => reader.shown.has("k"), 10_000);
+  expect(cluster.total("watch_steps_back")).toBe(0);
 });

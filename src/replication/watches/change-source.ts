@@ -9,6 +9,7 @@ import { type PartitionReplica, readChanges } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
+import type { Statements } from "../stability/statements.js";
 
 /** Questions of peers that are kept; beyond it they are answered at once, and the peer asks again later. */
 const KEPT_MAX = 65_536;
@@ -29,6 +30,7 @@ interface Kept {
 
 export class ChangeSource {
   readonly #environment: Environment;
+  readonly #statements: Statements;
   readonly #fetch: (partition: number) => void;
   readonly #pageBytes: number;
   readonly #kept = new Map<number, Set<Kept>>();
@@ -39,8 +41,14 @@ export class ChangeSource {
    * @param fetch asks for what a partition lacks, soon
    * @param pageBytes about the most rows of one answer
    */
-  constructor(environment: Environment, fetch: (partition: number) => void, pageBytes: number) {
+  constructor(
+    environment: Environment,
+    statements: Statements,
+    fetch: (partition: number) => void,
+    pageBytes: number,
+  ) {
     this.#environment = environment;
+    this.#statements = statements;
     this.#fetch = fetch;
     this.#pageBytes = pageBytes;
   }
@@ -92,7 +100,7 @@ export class ChangeSource {
     }
     const body = readChanges(replica, question, this.#pageBytes);
     if (isTelling(question, body) || waitMs === 0) {
-      answer(body);
+      answer(this.#withFetchable(question.partition, body));
       return () => undefined;
     }
     const kept: Kept = { from, replica, answer, timers: [], question: movedOn(question, body), last: body };
@@ -140,7 +148,23 @@ export class ChangeSource {
   }
 
   #answer(kept: Kept, body: ChangesBody): void {
-    if (this.#drop(kept)) kept.answer(body);
+    if (this.#drop(kept)) kept.answer(this.#withFetchable(kept.replica.partition, body));
+  }
+
+  /**
+   * Adds the dots that a replica can fetch from live peers to the clock with which it says that it is behind. A watch
+   * steps back to that clock, and so gives up only what is out of reach. A peer in doubt serves no catch-up.
+   */
+  #withFetchable(partition: number, body: ChangesBody): ChangesBody {
+    if (body.kind !== "behind") return body;
+    const clock = body.clock.copy();
+    for (const peer of this.#environment.replicaPeers(partition).others) {
+      const statement = this.#statements.get(peer, partition);
+      if (statement === undefined || statement.isInDoubt || !this.#environment.liveness.isAlive(peer))
+        continue;
+      for (const [actor, counter] of statement.clock.entries()) clock.raise(actor, counter);
+    }
+    return { kind: "behind", clock };
   }
 
   /** Drops a request. Returns false if it was dropped before. */

@@ -13,12 +13,17 @@
  * all that the watch has shown. If none has it within a second, the position goes back to what the replica has, since
  * writes that only a dead node holds would block the others. Changes may then be shown twice, and none is missed.
  *
+ * The position does not go back over dots that a replica can still fetch, nor at a node that knows too little of its
+ * peers. The replica may have been away for long, and its clock would then lead to RESYNC. The watch waits instead, and
+ * ends with its position intact if that takes long.
+ *
  * A replica in the middle of a catch-up gives the first position only if the others have less or do not answer. Its
  * clock stands still until the end, and may lie below every log. So may the clock of one whose sync has not begun yet.
  */
 
 import { VersionVector } from "../../causality/index.js";
 import type { ChangesBody, ChangesRequest, RowKeyRange, WatchPosition } from "../../codec/index.js";
+import { holdsAll } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
@@ -95,6 +100,13 @@ interface Part {
 
 type Refusal = Exclude<ChangesBody, { kind: "changes" }>;
 type Shown = Extract<ChangesBody, { kind: "changes" }>;
+
+/** A replica that lacks something that the watch has shown. */
+interface Behind {
+  readonly member: number;
+  /** The dots that it has or can fetch. */
+  readonly held: VersionVector;
+}
 
 interface Asked {
   readonly member: number;
@@ -197,12 +209,17 @@ export class Watch {
 
   /** Whether a majority of the region may have taken writes for a while that do not reach this node: the replica that it follows may show none of them. */
   #isCutOff(part: Part, nowMs: number): boolean {
-    const { liveness, self, view } = this.#environment;
-    const replicas = view.replicasIn(part.partition, self.region);
-    const reached = replicas.filter((member) => member === self.number || liveness.isAlive(member));
-    if (part.asked === undefined || reached.length * 2 >= replicas.length) part.cutOffSinceMs = undefined;
+    if (part.asked === undefined || this.#reachesHalf(part)) part.cutOffSinceMs = undefined;
     else part.cutOffSinceMs ??= nowMs;
     return part.cutOffSinceMs !== undefined && nowMs - part.cutOffSinceMs >= UNSERVED_MS;
+  }
+
+  /** Whether this node reaches at least half of the partition's replicas in its region. */
+  #reachesHalf({ partition }: Part): boolean {
+    const { liveness, self, view } = this.#environment;
+    const replicas = view.replicasIn(partition, self.region);
+    const reached = replicas.filter((member) => member === self.number || liveness.isAlive(member));
+    return reached.length * 2 >= replicas.length;
   }
 
   fail(why: Failure): void {
@@ -311,7 +328,7 @@ export class Watch {
     if (body?.kind === "changes" && part.position === undefined) this.#offered(part, asked, body);
     else if (body?.kind === "changes") this.#take(part, asked, body);
     else {
-      if (this.#wasKept(asked)) part.unservedSinceMs = undefined;
+      if (body?.kind !== "behind" && this.#wasKept(asked)) part.unservedSinceMs = undefined;
       part.tried.set(asked.member, body);
       if (part.source === asked.member) part.source = undefined;
       this.#ask(part);
@@ -329,7 +346,7 @@ export class Watch {
     this.#ask(part);
   }
 
-  /** Whether a replica has served the partition until now. One that cannot says so at once. */
+  /** Whether a replica has served the partition until now. One that cannot says so at once, unless it is behind. */
   #wasKept({ atMs, giveUpAtMs }: Asked): boolean {
     const nowMs = this.#environment.clock.monotonicMs();
     return nowMs - atMs >= KEPT_FROM_MS && nowMs < giveUpAtMs;
@@ -388,32 +405,48 @@ export class Watch {
 
   /** Every replica of the region that can be asked was. `look` tries again. */
   #unserved(part: Part): void {
-    const { clock, counters } = this.#environment;
+    const { clock } = this.#environment;
     if (this.#fetching === part) this.#fetching = undefined;
     const tried = [...part.tried];
     part.tried.clear();
     if (part.lastResort !== undefined) return this.#take(part, part.lastResort.asked, part.lastResort.body);
     const isTrimmed = tried.filter(([, refusal]) => refusal?.kind === "below-floor").length;
     if (isTrimmed > 0 && isTrimmed === this.#replicasOf(part.partition).length) return this.fail(RESYNC);
+    const behind = tried.flatMap(([member, refusal]) =>
+      refusal?.kind === "behind" ? [{ member, held: refusal.clock }] : [],
+    );
     const { position = NOTHING } = part;
     // A replica that was away for long may be below the floor of the others, and the watch would have to begin anew.
-    const [nearest] = tried
-      .flatMap(([member, refusal]) => (refusal?.kind === "behind" ? [{ member, held: refusal.clock }] : []))
-      .sort((one, other) => position.countBeyond(one.held) - position.countBeyond(other.held));
-    if (nearest !== undefined && part.position !== undefined) {
-      counters.add("watch_steps_back");
-      // The token that tells of the step covers the page.
-      if (this.#page.changes.length > 0) this.#handOut();
-      if (this.#isOver) return;
-      part.position = position.meet(nearest.held);
-      part.seen = NOTHING;
-      part.source = nearest.member;
-      this.#isStepBackUntold = this.#unbegun === 0;
-      return this.#ask(part);
-    }
+    const [nearest] = behind.sort(
+      (one, other) => position.countBeyond(one.held) - position.countBeyond(other.held),
+    );
+    if (nearest !== undefined && this.#mayStepBack(part, behind)) return this.#stepBack(part, nearest);
     const nowMs = clock.monotonicMs();
     part.unservedSinceMs ??= nowMs;
-    if (nowMs - part.unservedSinceMs >= UNSERVED_MS) this.fail(isTrimmed > 0 ? RESYNC : UNSERVED);
+    // A replica that is behind may have the log once it has caught up.
+    const isLogGone = isTrimmed > 0 && nearest === undefined;
+    if (nowMs - part.unservedSinceMs >= UNSERVED_MS) this.fail(isLogGone ? RESYNC : UNSERVED);
+  }
+
+  /** Whether some dots that the watch has shown are out of reach, and this node knows enough of its peers to tell. */
+  #mayStepBack(part: Part, behind: readonly Behind[]): boolean {
+    const { position, seen } = part;
+    if (position === undefined || this.#environment.liveness.isDiscovering) return false;
+    const isComing = behind.some(({ held }) => holdsAll(held, position) && holdsAll(held, seen));
+    return !isComing && this.#reachesHalf(part);
+  }
+
+  #stepBack(part: Part, { held, member }: Behind): void {
+    this.#environment.counters.add("watch_steps_back");
+    // The token that tells of the step covers the page.
+    if (this.#page.changes.length > 0) this.#handOut();
+    if (this.#isOver) return;
+    part.position = part.position?.meet(held);
+    part.seen = NOTHING;
+    part.source = member;
+    part.unservedSinceMs = undefined;
+    this.#isStepBackUntold = this.#unbegun === 0;
+    this.#ask(part);
   }
 }
 

@@ -9,6 +9,7 @@ import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import type { Sessions } from "../reads/sessions.js";
 import type { ReplicationSettings } from "../replication-settings.js";
+import type { Statements } from "../stability/statements.js";
 import { ChangeSource } from "./change-source.js";
 import { Watch, type WatchListener, type WatchPlan } from "./watch.js";
 
@@ -43,6 +44,7 @@ export class Watches {
   constructor(
     environment: Environment,
     sessions: Sessions,
+    statements: Statements,
     fetch: (partition: number) => void,
     {
       catchUpPageBytes,
@@ -50,7 +52,7 @@ export class Watches {
     }: Pick<ReplicationSettings, "catchUpPageBytes" | "watchedPartitionsMax">,
   ) {
     this.#environment = environment;
-    this.#source = new ChangeSource(environment, fetch, catchUpPageBytes);
+    this.#source = new ChangeSource(environment, statements, fetch, catchUpPageBytes);
     this.#sessions = sessions;
     this.#partitionsMax = watchedPartitionsMax;
   }

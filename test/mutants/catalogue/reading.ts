@@ -251,7 +251,7 @@ export const READING: readonly Mutant[] = [
       {
         file: "src/replication/watches/watch.ts",
         find: "if (part.asked === undefined ||",
-        replace: "if (part.asked?.member !== self.number ||",
+        replace: "if (part.asked?.member !== this.#environment.self.number ||",
       },
     ],
   },
@@ -408,6 +408,42 @@ export const READING: readonly Mutant[] = [
         file: "src/replication/watches/watch.ts",
         find: "!hasLess && !body.isMore",
         replace: "!body.isMore",
+      },
+    ],
+  },
+  {
+    name: "watch-steps-back-amid-a-fetch",
+    rule: "20",
+    why: "dots that a replica lacks for a second are out of its reach",
+    edits: [
+      {
+        file: "src/replication/watches/change-source.ts",
+        find: "for (const [actor, counter] of statement.clock.entries()) clock.raise(actor, counter);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "watch-steps-back-while-cut-off",
+    rule: "20",
+    why: "a node that reaches few replicas of its region knows what the region has",
+    edits: [
+      {
+        file: "src/replication/watches/watch.ts",
+        find: "!isComing && this.#reachesHalf(part)",
+        replace: "!isComing",
+      },
+    ],
+  },
+  {
+    name: "watch-steps-back-at-the-start",
+    rule: "20",
+    why: "a node that serves has met its peers",
+    edits: [
+      {
+        file: "src/replication/watches/watch.ts",
+        find: " || this.#environment.liveness.isDiscovering",
+        replace: "",
       },
     ],
   },

@@ -2,6 +2,7 @@
 import { expect, it, vi } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
 import { rowKeysBelow } from "../../../../src/codec/index.js";
+import { Statements } from "../../../../src/replication/stability/statements.js";
 import { ChangeSource } from "../../../../src/replication/watches/change-source.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
@@ -20,7 +21,9 @@ const NOT_HELD = { kind: "refused", reason: "not-held" };
 function sourceAtOne() {
   const lab = new Lab({ eu: 3 });
   const [fetch, answer] = [vi.fn(), vi.fn()];
-  return { lab, fetch, answer, source: new ChangeSource(lab.node(1).environment, fetch, 2 ** 16) };
+  const statements = new Statements();
+  const source = new ChangeSource(lab.node(1).environment, statements, fetch, 2 ** 16);
+  return { lab, fetch, answer, statements, source };
 }
 
 it("drops the questions of a peer that is lost, and answers the others when the range changes", () => {
@@ -69,4 +72,19 @@ it("fetches nothing for a question that lacks nothing, and counts a question out
   takeBack();
   lab.execute(1, putOf("k", "v"));
   expect([fetch.mock.calls.length, answer.mock.calls.length]).toEqual([0, 1]);
+});
+
+it.each([
+  ["counts what a live peer has", { isAlive: true, isInDoubt: false }, 3],
+  ["leaves out what a dead peer has", { isAlive: false, isInDoubt: false }, 0],
+  ["leaves out what a peer in doubt has", { isAlive: true, isInDoubt: true }, 0],
+])("a replica that is behind %s", (_name, { isAlive, isInDoubt }, counter) => {
+  const { answer, lab, source, statements } = sourceAtOne();
+  const { actor } = lab.node(3).environment;
+  statements.set(2, 0, { clock: VersionVector.from([[actor, 3]]), isInDoubt, view: 1, orphans: undefined });
+  if (!isAlive) lab.dead.add(2);
+  const question = { ...QUESTION, since: VersionVector.from([[actor, 5]]) };
+  for (const waitMs of [0, 5_000]) source.ask(question, waitMs, answer);
+  lab.runFor(2_000);
+  expect(answer.mock.calls.map(([{ clock }]) => clock.get(actor))).toEqual([counter, counter]);
 });

@@ -12,6 +12,7 @@ import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import type { Failure, OperationOptions, WatchHandle } from "../../../../src/replication/index.js";
 import { failure } from "../../../../src/replication/index.js";
+import { Statements } from "../../../../src/replication/stability/statements.js";
 import { ChangeSource } from "../../../../src/replication/watches/change-source.js";
 import { Watch } from "../../../../src/replication/watches/watch.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
@@ -152,6 +153,16 @@ describe("a watch that goes on at a replica that lacks what was shown", () => {
     second.handle.close();
   });
 
+  it("keeps its position and ends at a node that reaches less than half of the region", () => {
+    const { lab, token } = shownAtOneOnly();
+    lab.dead.add(1).add(3);
+    lab.loses = () => true;
+    const second = follow(lab, 2, token);
+    lab.runFor(13_000);
+    expect(second.failure).toMatchObject({ reason: "QUORUM_UNAVAILABLE" });
+    expect(second.handle.token()).toEqual(token);
+  });
+
   it("steps back where nobody has it, and shows it again once it is there", () => {
     const { lab, token } = shownAtOneOnly();
     lab.dead.add(1);
@@ -259,6 +270,19 @@ describe("a watch whose log is gone", () => {
     lab.runFor(100);
     expect(decodeWatch(first.handle.token()).get(0)?.position.closed()).toEqual([[2, 1]]);
     first.handle.close();
+  });
+
+  it("does not end with RESYNC while it waits for a replica that is behind", () => {
+    const lab = new Lab({ eu: 5 });
+    lab.loses = ({ type }, _from, to) => to === 2 && !type.startsWith("changes");
+    put(lab, 1, "k", "v");
+    const token = follow(lab, 1).handle.token();
+    put(lab, 1, "k", "trimmed");
+    forgetLog(lab, [1]);
+    lab.dead.add(3).add(4).add(5);
+    const second = follow(lab, 2, token);
+    lab.runFor(13_000);
+    expect(second.failure).toMatchObject({ reason: "QUORUM_UNAVAILABLE" });
   });
 
   it("ends with RESYNC also where the log has some of it, that comes first", () => {
@@ -559,7 +583,7 @@ function scripted(partitionCount: number) {
   const lab = new Lab({ eu: 1 });
   const partitions = Array.from({ length: partitionCount }, (_, partition) => partition);
   const view = new LayoutView({ ...lab.view.layout, partitionCount, replicaSets: partitions.map(() => [1]) });
-  const source = new ChangeSource(lab.node(1).environment, () => undefined, 2 ** 16);
+  const source = new ChangeSource(lab.node(1).environment, new Statements(), () => undefined, 2 ** 16);
   const asked = new Map<number, (body: ChangesBody) => void>();
   source.ask = ({ partition }, _waitMs, answer) => {
     asked.set(partition, answer);
@@ -699,7 +723,7 @@ describe("the pages of a watch whose partitions answer at once", () => {
       partitionCount,
       replicaSets: partitions.map(() => [1]),
     });
-    const source = new ChangeSource(lab.node(1).environment, () => undefined, 2 ** 16);
+    const source = new ChangeSource(lab.node(1).environment, new Statements(), () => undefined, 2 ** 16);
     const clock = new VersionVector();
     const dot = live(actorOf(1, 7), 1, 5, { data: Buffer.alloc(bytes) });
     const row = { rowKey: registerRow("k"), live: [dot], ahead: new Context(), dots: [dot], hlc: 1n };

@@ -4,6 +4,7 @@ import { VersionVector } from "../../../../src/causality/index.js";
 import { rowKeysBelow } from "../../../../src/codec/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { failure, type WatchHandle } from "../../../../src/replication/index.js";
+import { Statements } from "../../../../src/replication/stability/statements.js";
 import { Watches } from "../../../../src/replication/watches/watches.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
@@ -17,7 +18,7 @@ function watching() {
   const lab = new Lab({ eu: 1 });
   const { environment, replicator } = lab.node(1);
   const settings = { catchUpPageBytes: 2 ** 16, watchedPartitionsMax: 2 };
-  const watches = new Watches(environment, replicator.sessions, () => undefined, settings);
+  const watches = new Watches(environment, replicator.sessions, new Statements(), () => undefined, settings);
   const listener = { began: vi.fn(), changed: vi.fn(), failed: vi.fn() };
   const begin = (): WatchHandle => {
     const handle = watches.begin(PLAN, listener);
