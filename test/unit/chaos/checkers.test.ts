@@ -96,19 +96,26 @@ describe.each<["register" | "session", Checker]>([
   const home = { region: "eu" };
   const start = () => new PlantedHistory(workload).put("k", "a", { hlc: "9", ...home });
   const read = (value: string | null, hlc: string) => ({ value, hlc, ...home });
+  /** Begins a put of b, and reads b while the put is open. */
+  const shownEarly = () => {
+    const history = start();
+    const end = history.begin({ f: "put", key: "k", value: "b" });
+    history.get("k", read("b", "10"));
+    return end;
+  };
 
   it("accepts reads that go forward", () => {
     const history = start()
       .get("k", read("a", "9"))
       .put("k", "b", { hlc: "10", ...home });
-    expect(complaint(check, history.get("k", read("b", "10")))).toBeUndefined();
+    expect(complaint(check, history.finally("k", read("b", "10")))).toBeUndefined();
   });
 
   it("accepts either value while a write is under way", () => {
     const history = start();
     const end = history.begin({ f: "put", key: "k", value: "b" });
     history.get("k", read("a", "9"));
-    end({ hlc: "10", ...home });
+    end({ hlc: "10", ...home }).finally("k", read("b", "10"));
     expect(complaint(check, history)).toBeUndefined();
   });
 
@@ -116,7 +123,7 @@ describe.each<["register" | "session", Checker]>([
     const history = start();
     const end = history.begin({ f: "get", key: "k" });
     history.put("k", "b", { hlc: "10", ...home });
-    expect(complaint(check, end(read("a", "9")))).toBeUndefined();
+    expect(complaint(check, end(read("a", "9")).finally("k", read("b", "10")))).toBeUndefined();
   });
 
   it("sees a read that is older than an acknowledged write", () => {
@@ -140,6 +147,43 @@ describe.each<["register" | "session", Checker]>([
     expect(complaint(check, start().get("k", read("a", "11")))).toMatch(/another stamp/);
     expect(complaint(check, start().put("k", "b", FAIL).get("k", read("b", "11")))).toMatch(/was refused/);
   });
+
+  it.each<[string, PlantedHistory]>([
+    ["a put is read before its answer", shownEarly()({ hlc: "10", ...home }).finally("k", read("b", "10"))],
+    ["a put is read, and ends in doubt", shownEarly()(INFO).finally("k", read("b", "10"))],
+    [
+      "a put in doubt replaces a later one",
+      start()
+        .put("k", "b", INFO)
+        .put("k", "c", { hlc: "10", ...home })
+        .finally("k", read("b", "11")),
+    ],
+    [
+      "a put in doubt never shows",
+      new PlantedHistory(workload).put("k", "a", INFO).finally("k", read(null, "0")),
+    ],
+  ])("accepts that %s", (_, history) => {
+    expect(complaint(check, history)).toBeUndefined();
+  });
+
+  it.each<[string, PlantedHistory, RegExp]>([
+    ["a put that is read, and then refused", shownEarly()(FAIL), /was refused/],
+    [
+      "a put that is read under one stamp, and answered with another",
+      shownEarly()({ hlc: "11", ...home }),
+      /another stamp/,
+    ],
+    [
+      "a put in doubt that shows under two stamps",
+      shownEarly()(INFO).get("k", read("b", "11")),
+      /two stamps/,
+    ],
+    ["no value under the stamp of a put", start().finally("k", read(null, "9")), /a stamp and no value/],
+    ["a key that nobody read", start().get("k", read("a", "9")), /nobody read/],
+    ["a key whose last read failed", start().finally("k", FAIL), /nobody read/],
+  ])("sees %s", (_, history, what) => {
+    expect(complaint(check, history)).toMatch(what);
+  });
 });
 
 describe("the session checker", () => {
@@ -152,8 +196,46 @@ describe("the session checker", () => {
   ])("promises nothing of a write that was %s in another region", (_, end) => {
     const history = new PlantedHistory("session").put("k", "a", { hlc: "9", region: "eu" });
     history.put("k", "b", end).get("k", { value: "a", hlc: "9", region: "eu" });
+    history.finally("k", { value: "b", hlc: "10", region: "eu" });
     expect(complaint(checkSession, history)).toBeUndefined();
     expect(checkSession(history.lines).counted["put elsewhere"]).toBe(1);
+  });
+
+  const at = (hlc: string, region = "eu") => ({ hlc, region });
+  const start = (end: object = at("9")) => new PlantedHistory("session").put("k", "a", end);
+  const endsWithA = (history: PlantedHistory) => history.finally("k", { value: "a", ...at("9") });
+
+  it.each(["8", "9"])("sees a later put at home that has the stamp %s after 9", (hlc) => {
+    expect(complaint(checkSession, endsWithA(start().put("k", "b", at(hlc))))).toMatch(/not stamped above/);
+  });
+
+  it.each<[string, PlantedHistory]>([
+    ["the first was answered elsewhere", start(at("9", "us")).put("k", "b", at("8"))],
+    ["the first was logged elsewhere", start({ ...at("9"), minted: "us" }).put("k", "b", at("8"))],
+    ["the first is in doubt", start(INFO).put("k", "b", at("8"))],
+    ["the second was answered elsewhere", start().put("k", "b", at("8", "us"))],
+    ["the second was logged elsewhere", start().put("k", "b", { ...at("8"), minted: "us" })],
+  ])("accepts that the second of two puts loses if %s", (_, history) => {
+    expect(complaint(checkSession, endsWithA(history))).toBeUndefined();
+  });
+
+  it("accepts that the put which ends later loses if the two overlap", () => {
+    const history = new PlantedHistory("session");
+    const end = history.begin({ f: "put", key: "k", value: "b" });
+    history.put("k", "a", at("9"));
+    expect(complaint(checkSession, endsWithA(end(at("8"))))).toBeUndefined();
+  });
+
+  it.each<[string, PlantedHistory]>([
+    ["acknowledged", start().put("k", "b", away)],
+    [
+      "read",
+      start()
+        .put("k", "b", INFO)
+        .get("k", { value: "b", ...away }),
+    ],
+  ])("sees that a put which another region has %s is lost at last", (_, history) => {
+    expect(complaint(checkSession, endsWithA(history))).toMatch(/went back from 10 to 9/);
   });
 });
 
@@ -217,6 +299,7 @@ describe("the counter checker", () => {
 describe("the check of linearizability", () => {
   it("sees a write that was stamped below what had ended before it, and promises nothing", () => {
     const history = new PlantedHistory("register").put("k", "a", { hlc: "9" }).put("k", "b", { hlc: "8" });
+    history.finally("k", { value: "a", hlc: "9" });
     expect(complaint(checkLinearizable, history)).toMatch(/stands before/);
     expect(checkLinearizable(history.lines).isPromised).toBe(false);
     expect(complaint(checkRegister, history)).toBeUndefined();
@@ -237,6 +320,7 @@ it("takes time in proportion to the history", () => {
     history.put(`k${n % 6}`, `v${n}`, { hlc: String(n) });
     history.get(`k${n % 6}`, { value: `v${n}`, hlc: String(n) });
   }
+  for (let n = 49_995; n <= 50_000; n++) history.finally(`k${n % 6}`, { value: `v${n}`, hlc: String(n) });
   const startMs = performance.now();
   expect(complaint(checkRegister, history)).toBeUndefined();
   // A check that looked at all writes for each read would take minutes.
