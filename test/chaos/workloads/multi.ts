@@ -2,6 +2,7 @@
  * Few keys that everybody writes to: blindly, which adds a sibling, or with the context of a read, which replaces what
  * that read returned. Also of a read some time ago, when others have written since.
  */
+import { DataType } from "../../../src/crdt/index.js";
 import type { Step, Worker } from "./worker.js";
 
 export const MULTI_BUCKET = "chaos-multi";
@@ -17,7 +18,7 @@ interface Seen {
   readonly context: Uint8Array;
 }
 
-export function multiWorkload({ name, db, random, recorder }: Worker): Step {
+export function multiWorkload({ name, db, random, recorder, mintedIn }: Worker): Step {
   const bucket = db.multi<string>(MULTI_BUCKET);
   const seenBefore = new Map<string, Seen>();
   let puts = 0;
@@ -30,7 +31,14 @@ export function multiWorkload({ name, db, random, recorder }: Worker): Step {
           consistency: CONSISTENCY,
           ...(seen === undefined ? {} : { context: seen.context }),
         }),
-      ({ hlc, region }) => ({ hlc: String(hlc), region }),
+      (written) => {
+        const minted = mintedIn(DataType.multi, MULTI_BUCKET, key, written);
+        return {
+          hlc: String(written.hlc),
+          region: written.region,
+          ...(minted === undefined ? {} : { minted }),
+        };
+      },
     );
   };
   return async () => {

@@ -3,6 +3,7 @@
  * of each region, shared by its clients, at `LOCAL_QUORUM`.
  */
 import type { ConsistencyLevel } from "../../../src/client/index.js";
+import { DataType } from "../../../src/crdt/index.js";
 import type { Step, Worker } from "./worker.js";
 
 export const REGISTER_BUCKET = "chaos-register";
@@ -40,7 +41,7 @@ function overAndOver(
         { f: "put", key, value },
         () => bucket.put(key, value, { consistency }),
         (written) => {
-          const minted = mintedIn(bucketName, key, written);
+          const minted = mintedIn(DataType.register, bucketName, key, written);
           return {
             hlc: String(written.hlc),
             region: written.region,

@@ -1,5 +1,6 @@
 /** One client of a chaos run: it does one kind of work, one call after the other. */
 import type { AtollClient, PutResult } from "../../../src/client/index.js";
+import type { DataType } from "../../../src/crdt/index.js";
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import type { Recorder } from "../history/recorder.js";
 import type { Increments } from "./counter.js";
@@ -10,8 +11,8 @@ export interface Worker {
   readonly db: AtollClient;
   readonly random: SeededRandom;
   readonly recorder: Recorder;
-  /** The region whose log a write to a register went into. */
-  readonly mintedIn: (bucket: string, key: string, put: PutResult) => string | undefined;
+  /** The region whose log a put went into. */
+  readonly mintedIn: (type: DataType, bucket: string, key: string, put: PutResult) => string | undefined;
   /** All workers of a run share them. */
   readonly increments: Increments;
 }

@@ -7,6 +7,7 @@ import { checkMulti } from "../../chaos/checkers/multi.js";
 import { checkRegister, checkSession } from "../../chaos/checkers/register.js";
 import { checkSet } from "../../chaos/checkers/set.js";
 import type { Checker } from "../../chaos/checkers/verdict.js";
+import type { ClientLine } from "../../chaos/history/history-line.js";
 import { PlantedHistory } from "./planted-history.js";
 
 const INFO = { type: "info" } as const;
@@ -60,11 +61,63 @@ describe("the set checker", () => {
 describe("the multi checker", () => {
   const multi = () => new PlantedHistory("multi").put("k", "a");
   const end = (history: PlantedHistory, ...value: string[]) => history.finally("k", { value });
+  const EU = { region: "eu", minted: "eu" };
+  const DELETE_A = { f: "delete", key: "k", observed: ["a"] } satisfies Partial<ClientLine>;
+  const atHome = () => new PlantedHistory("multi").put("k", "a", EU);
+  const shows = (...value: string[]) => ({ value, region: "eu" });
+  const during = (
+    call: Partial<ClientLine> & Pick<ClientLine, "f">,
+    meanwhile: (history: PlantedHistory) => void,
+    answer: Partial<ClientLine>,
+  ) => {
+    const history = atHome();
+    const finish = history.begin({ key: "k", ...call });
+    meanwhile(history);
+    return finish(answer);
+  };
 
   it.each<[string, PlantedHistory]>([
     ["siblings stay", end(multi().put("k", "b"), "a", "b")],
     ["what was seen is replaced", end(multi().put("k", "b", {}, ["a"]), "b")],
-    ["what may have been replaced is gone", end(multi().put("k", "b", INFO, ["a"]))],
+    ["what may have been replaced is gone", end(multi().put("k", "b", INFO, ["a"]), "b")],
+    ["what may have been deleted is gone", end(multi().call(DELETE_A, INFO))],
+    ["what may have been deleted stays", end(multi().call(DELETE_A, INFO), "a")],
+    [
+      "a put in doubt replaces a value, and is replaced itself",
+      end(multi().put("k", "b", INFO, ["a"]).get("k", shows("b")).put("k", "c", {}, ["b"]), "c"),
+    ],
+    ["a put in doubt shows late", end(multi().put("k", "b", INFO).get("k", shows("a")), "a", "b")],
+    ["another region lacks a put for a while", end(atHome().get("k", { value: [], region: "us" }), "a")],
+    [
+      "a region lacks a put that it has passed on",
+      end(multi().put("k", "b", { region: "eu", minted: "us" }).get("k", shows("a")), "a", "b"),
+    ],
+    [
+      "a region shows what another one has replaced",
+      end(atHome().put("k", "b", { region: "us" }, ["a"]).get("k", shows("a")), "b"),
+    ],
+    [
+      "a region shows what a delete has removed, which it may have passed on",
+      end(atHome().call(DELETE_A, EU).get("k", shows("a"))),
+    ],
+    [
+      "a region has the second of two replacements before the first",
+      end(
+        atHome().put("k", "b", { region: "us" }, ["a"]).put("k", "c", EU, ["b"]).get("k", shows("a", "c")),
+        "c",
+      ),
+    ],
+    [
+      "a read lacks a put that ended after it began",
+      end(
+        during({ f: "get" }, (history) => history.put("k", "b", EU, ["a"]), shows("a")),
+        "b",
+      ),
+    ],
+    [
+      "a read lacks a value while its delete is open",
+      end(during(DELETE_A, (history) => history.get("k", shows()), {})),
+    ],
     ["what may have been replaced stays", end(multi().put("k", "b", INFO, ["a"]), "a")],
     ["what was seen is deleted", end(multi().call({ f: "delete", key: "k", observed: ["a"] }))],
   ])("accepts that %s", (_, history) => {
@@ -84,6 +137,48 @@ describe("the multi checker", () => {
     ["a refused put that happened", end(multi().put("k", "b", FAIL), "a", "b"), /was refused/],
     ["a value of nobody", multi().get("k", { value: ["x"] }), /never written/],
     ["a key that nobody read", multi(), /nobody read/],
+    ["one put that is there twice", end(multi(), "a", "a"), /twice/],
+    [
+      "a put that is read, and then refused",
+      during({ f: "put", value: "b" }, (history) => history.get("k", shows("a", "b")), FAIL),
+      /b is there, and was refused/,
+    ],
+    [
+      "a put in doubt that was read and is lost",
+      end(multi().put("k", "b", INFO).get("k", shows("a", "b")), "a"),
+      /b was read and is lost/,
+    ],
+    [
+      "a put in doubt beside what it replaced",
+      end(multi().put("k", "b", INFO, ["a"]), "a", "b"),
+      /a was replaced/,
+    ],
+    [
+      "the same before the end",
+      multi().put("k", "b", INFO, ["a"]).get("k", shows("a", "b")),
+      /a was replaced/,
+    ],
+    [
+      "the loss of a value and of its only replacer",
+      end(multi().put("k", "b", INFO, ["a"])),
+      /a was acknowledged/,
+    ],
+    ["a read that lacks a put of its region", atHome().get("k", shows()), /a was acknowledged and is lost/],
+    [
+      "a read that lacks what its region has shown",
+      multi().put("k", "b", INFO).get("k", shows("a", "b")).get("k", shows("a")),
+      /b was read and is lost/,
+    ],
+    [
+      "a read that shows what its region has replaced",
+      atHome().put("k", "b", EU, ["a"]).get("k", shows("a")),
+      /a was replaced and is back/,
+    ],
+    [
+      "a read that shows what its region has shown as deleted",
+      atHome().call(DELETE_A, INFO).get("k", shows()).get("k", shows("a")),
+      /a was replaced and is back/,
+    ],
   ])("sees %s", (_, history, what) => {
     expect(complaint(checkMulti, history)).toMatch(what);
   });
