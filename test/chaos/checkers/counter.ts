@@ -68,7 +68,7 @@ function judge(counter: Counter, invoked: ClientLine, read: ClientLine, findings
     counter.told.add(what);
   };
   if (read.isFinal === true) counter.finalReads += 1;
-  if (sum < 0 || sum >= amountOf(INCREMENTS_PER_COUNTER))
+  if (!Number.isInteger(sum) || sum < 0 || sum >= amountOf(INCREMENTS_PER_COUNTER))
     return violated(`${read.key} is ${sum}, which no increments come to`);
   for (let n = 0; n < INCREMENTS_PER_COUNTER; n++) {
     const amount = amountOf(n);

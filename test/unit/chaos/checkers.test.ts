@@ -373,6 +373,7 @@ describe("the counter checker", () => {
     ["one that counts twice for a while", end(counted().get("k", { value: 6 }), 5), /by 1 counts 2 times/],
     ["an invented one", end(counted(), 21), /by 16 was invented/],
     ["a sum beyond all increments", end(counted(), 2 ** 52), /no increments come to/],
+    ["a sum that is no whole number", end(counted(), 5.5), /no increments come to/],
     ["a sum below nothing", end(counted(), -1), /no increments come to/],
     ["a refused one that counts", end(counted(FAIL), 5), /by 4 was refused, and counts/],
     [
