@@ -4,24 +4,30 @@ import { createHash } from "node:crypto";
 const ABSENT = "nothing";
 
 export class KeyModel {
-  #acknowledged = ABSENT;
-  /** A write in doubt may still arrive after later ones, so it stays possible. */
-  readonly #inDoubt = new Set<string>();
+  /** What the last acknowledged write left, or what a read has shown since. */
+  #present = ABSENT;
+  /** A write in doubt may still arrive after later ones, but it takes effect only once. So it stays here until a read shows it. */
+  readonly #inDoubt: string[] = [];
 
   /** @param value undefined for a delete, here and below */
   acknowledged(value: Uint8Array | undefined): void {
-    this.#acknowledged = nameOf(value);
+    this.#present = nameOf(value);
   }
 
   maybeApplied(value: Uint8Array | undefined): void {
-    this.#inDoubt.add(nameOf(value));
+    this.#inDoubt.push(nameOf(value));
   }
 
-  /** Says what is wrong with the result of a quorum read. Undefined if it is right. */
+  /** Says what is wrong with the result of a quorum read. Undefined if it is right; later reads must not go back behind it then. */
   faultOf(value: Uint8Array | undefined): string | undefined {
     const name = nameOf(value);
-    if (name === this.#acknowledged || this.#inDoubt.has(name)) return undefined;
-    return `shows ${name}, and the last acknowledged write left ${this.#acknowledged}`;
+    if (name === this.#present) return undefined;
+    const at = this.#inDoubt.indexOf(name);
+    if (at < 0)
+      return `shows ${name}, and the last write that was acknowledged or read left ${this.#present}`;
+    this.#inDoubt.splice(at, 1);
+    this.#present = name;
+    return undefined;
   }
 }
 
