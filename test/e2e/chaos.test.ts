@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
+import { workloadsWithoutWrites } from "../chaos/checkers/index.js";
 import { report } from "./support/report.js";
 
 const PROGRAM = join(import.meta.dirname, "..", "chaos", "main.ts");
@@ -42,6 +43,7 @@ it(
     expect(rest.problems, stderr).toEqual([]);
     expect(code).toBe(0);
     // A verdict over nothing is worth nothing, nor is a cluster that promises and never serves. How much, the machine decides.
+    expect(workloadsWithoutWrites(verdicts)).toEqual([]);
     for (const { name, counted } of verdicts)
       expect(Math.max(0, ...Object.values(counted)), name).toBeGreaterThan(3);
     expect(Object.values(rest.faults).reduce((sum, count) => sum + count, 0)).toBeGreaterThan(0);

@@ -11,7 +11,7 @@
  */
 import { z } from "zod";
 
-const WORKLOADS = ["set", "multi", "register", "session", "counter"] as const;
+export const WORKLOADS = ["set", "multi", "register", "session", "counter"] as const;
 export type WorkloadName = (typeof WORKLOADS)[number];
 
 const place = {

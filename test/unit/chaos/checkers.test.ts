@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { checkConvergence } from "../../chaos/checkers/convergence.js";
 import { checkCounter } from "../../chaos/checkers/counter.js";
+import { checkHistory, workloadsWithoutWrites } from "../../chaos/checkers/index.js";
 import { checkLinearizable } from "../../chaos/checkers/linearizable.js";
 import { checkMulti } from "../../chaos/checkers/multi.js";
 import { checkRegister, checkSession } from "../../chaos/checkers/register.js";
@@ -408,6 +409,21 @@ describe("the check of convergence", () => {
     expect(complaint(checkConvergence, same.finally("k", { value: ["b", "a"] }, "us"))).toBeUndefined();
     expect(complaint(checkConvergence, same.finally("k", { value: ["b"] }, "us"))).toMatch(/differs/);
   });
+});
+
+it("names the workloads in which no write succeeded, however much was read", () => {
+  const written = new PlantedHistory("set").put("k", "a", { hlc: "1" });
+  expect(workloadsWithoutWrites(checkHistory(written.lines))).toEqual([
+    "multi",
+    "register",
+    "session",
+    "counter",
+  ]);
+  const added = new PlantedHistory("counter").add("k", 1);
+  expect(workloadsWithoutWrites(checkHistory(added.lines))).not.toContain("counter");
+  const refused = new PlantedHistory("register").put("k", "a", FAIL);
+  for (let n = 0; n < 4; n++) refused.finally("k", { value: null, hlc: "0" });
+  expect(workloadsWithoutWrites(checkHistory(refused.lines))).toContain("register");
 });
 
 it("takes time in proportion to the history", () => {
