@@ -1,10 +1,9 @@
 /** The clients of a chaos run: in every region several, each with one worker for every kind of work. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { LocalCluster } from "../../cluster/index.js";
-import { actorMember } from "../../src/causality/index.js";
-import { type AtollClient, connect, type PutResult } from "../../src/client/index.js";
-import { decodeToken, encodeRowKey, type RowKey } from "../../src/codec/index.js";
+import { type AtollClient, connect } from "../../src/client/index.js";
 import type { SeededRandom } from "../../src/runtime/simulated/index.js";
+import { coordinatingRegion } from "../e2e/support/coordinators.js";
 import type { FinalReader } from "./final-reads.js";
 import type { LineSink } from "./history/history-file.js";
 import type { WorkloadName } from "./history/history-line.js";
@@ -56,8 +55,7 @@ export class Fleet {
           db,
           random: luck.split("steps"),
           recorder: recorder(workload, db.region),
-          mintedIn: (type, bucket, key, put) =>
-            mintingRegion(cluster, encodeRowKey(type, bucket, Buffer.from(key)), put),
+          mintedIn: (type, bucket, key, put) => coordinatingRegion(cluster, bucket, key, put, type),
           increments,
         };
         return { step: steps(worker), random: luck.split("pauses") };
@@ -98,12 +96,6 @@ export class Fleet {
   async close(): Promise<void> {
     await Promise.all(this.#clients.map((client) => client.close()));
   }
-}
-
-/** The context of a put names the actor that minted its dot. */
-function mintingRegion({ nodes }: LocalCluster, rowKey: RowKey, { context }: PutResult): string | undefined {
-  const [dot] = decodeToken(rowKey, Buffer.from(context)).live;
-  return dot && nodes.find(({ number }) => number === actorMember(dot.actor))?.region;
 }
 
 function missing(region: string): never {

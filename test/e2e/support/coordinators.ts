@@ -6,14 +6,14 @@ import type { PutResult } from "../../../src/client/index.js";
 import { decodeToken, encodeRowKey } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
 
-/** Of a put to a register. */
 export function coordinatingRegion(
   cluster: LocalCluster,
   bucket: string,
   key: string,
   { context }: PutResult,
+  type: DataType = DataType.register,
 ): string | undefined {
-  const rowKey = encodeRowKey(DataType.register, bucket, Buffer.from(key));
+  const rowKey = encodeRowKey(type, bucket, Buffer.from(key));
   const [dot] = decodeToken(rowKey, Buffer.from(context)).live;
   const member = dot === undefined ? undefined : actorMember(dot.actor);
   return cluster.nodes.find(({ number }) => number === member)?.region;
