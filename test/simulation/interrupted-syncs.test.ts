@@ -195,7 +195,8 @@ it.each(["goes on", "restarts"])(
     cluster.waitUntil("the sync has passed the member", () => rows() > ROWS / 2);
     cluster.runFor(100);
     cluster.wipe(source);
-    // The live delta of the removal waits for its predecessors, and is given up meanwhile.
+    // The live delta of the removal waits for its predecessors. It is refused once its writer has a later incarnation.
+    cluster.start(source);
     cluster.runFor(20_000);
     if (receiver === "restarts") {
       cluster.stop(synced);
