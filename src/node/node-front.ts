@@ -59,6 +59,10 @@ export abstract class NodeFront implements FrontApi {
     return started === undefined || started.membership.isNew || started.replicator.catchUp.isBusy;
   }
 
+  get isComparingClocks(): boolean {
+    return this.started?.membership.isComparingClocks === true;
+  }
+
   get finalizedLevel(): number {
     return this.started?.replicator.featureLevel.level ?? 0;
   }

@@ -86,7 +86,7 @@ export class Coordinator {
     if (view.isAboutToLeave(self.number)) return done(ABOUT_TO_LEAVE);
     const tooLate = this.#pauseRefusal(operation, options);
     if (tooLate !== undefined) return done(tooLate);
-    this.#begin(operation, bounded(options), true, live.timed(done));
+    this.#execute(operation, bounded(options), true, live.timed(done));
   }
 
   /**
@@ -96,7 +96,7 @@ export class Coordinator {
   executeForwarded(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
     const tooLate = this.#pauseRefusal(operation, options);
     if (tooLate !== undefined) return done(tooLate);
-    this.#begin(operation, bounded(options), false, this.#environment.live.timed(done));
+    this.#execute(operation, bounded(options), false, this.#environment.live.timed(done));
   }
 
   /**
@@ -109,28 +109,6 @@ export class Coordinator {
     return failure(
       "NOT_READY",
       `this node has stood still for ${Math.round(unreadMs)} ms, and the write may have waited for longer than it allows; nothing was done, try again`,
-    );
-  }
-
-  #begin(
-    operation: Operation,
-    options: OperationOptions,
-    mayForward: boolean,
-    done: (outcome: Outcome) => void,
-  ): void {
-    if (this.#environment.liveness.isComparingClocks)
-      this.#executeLater(operation, options, mayForward, done);
-    else this.#execute(operation, options, mayForward, done);
-  }
-
-  #executeLater(
-    operation: Operation,
-    options: OperationOptions,
-    mayForward: boolean,
-    done: (outcome: Outcome) => void,
-  ): void {
-    this.#clockWait.hold(options.timeoutMs, (timeoutMs) =>
-      this.#execute(operation, { ...options, timeoutMs }, mayForward, done),
     );
   }
 
@@ -147,7 +125,9 @@ export class Coordinator {
     const replica = this.#voter(partition);
     const refusal = replica === undefined ? undefined : this.#refusal(operation, replica);
     if (replica !== undefined && refusal === undefined)
-      return this.#admit(operation, options, replica, mayForward, done);
+      return this.#environment.liveness.isComparingClocks
+        ? this.#admitLater(operation, options, replica, mayForward, done)
+        : this.#admit(operation, options, replica, mayForward, done);
     if (mayForward) return this.#forward(operation, options, partition, refusal, done);
     done(refusal ?? failure("NOT_READY", "this node does not hold the key's partition; nothing was done"));
   }
@@ -175,6 +155,26 @@ export class Coordinator {
     return isWrite(operation) ? this.#writes.refusal(replica) : undefined;
   }
 
+  /** During a wait, the partition may have left this node, its replica may have come into doubt, or its clock may have proved wrong. */
+  #isStillFit(operation: Operation, replica: PartitionReplica): boolean {
+    return this.#voter(replica.partition) === replica && this.#refusal(operation, replica) === undefined;
+  }
+
+  /** See `ClockWait`. */
+  #admitLater(
+    operation: Operation,
+    options: OperationOptions,
+    replica: PartitionReplica,
+    mayForward: boolean,
+    done: (outcome: Outcome) => void,
+  ): void {
+    this.#clockWait.hold(options.timeoutMs, (timeoutMs) => {
+      const left = { ...options, timeoutMs };
+      if (this.#isStillFit(operation, replica)) this.#admit(operation, left, replica, mayForward, done);
+      else this.#execute(operation, left, mayForward, done);
+    });
+  }
+
   /** Waits until this replica has what the session has seen, or passes the session on to one that has it. */
   #admit(
     operation: Operation,
@@ -196,9 +196,7 @@ export class Coordinator {
     };
     this.#sessions.admit(replica, session, timeoutMs, (refusal) => {
       const left = { ...options, timeoutMs: endMs - clock.monotonicMs() };
-      // During the wait, the partition may have left this node, or its replica may have come into doubt.
-      const isFit = this.#voter(partition) === replica && this.#refusal(operation, replica) === undefined;
-      if (!isFit) return this.#execute(operation, left, mayForward, done);
+      if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);
       if (refusal === undefined) return this.#coordinate(operation, left, replica, mayForward, finish);
       if (refusal.reason !== "SESSION_BEHIND" || !mayForward) return done(refusal);
       this.#forward(operation, left, partition, refusal, done);

@@ -166,7 +166,7 @@ describe("a node whose disk was wiped", () => {
     cluster.runFor(50);
     expect(node.api.status().state).toBe("JOINING");
     expect(cluster.put("eu-1", "k", "too early")).toMatchObject({ reason: "NOT_READY" });
-    expect(cluster.execute(node, getOf("k"))).toMatchObject({ reason: "NOT_READY" });
+    expect(cluster.execute(node, getOf("k"), { timeoutMs: 200 })).toMatchObject({ reason: "NOT_READY" });
     cluster.healAll();
     cluster.waitUntil("it may coordinate", () => node.api.status().state !== "JOINING");
     const written = cluster.put("eu-1", "k", "again", { consistency: { level: "ONE" } });
@@ -250,7 +250,9 @@ describe("a node that loses its disk twice in a second", () => {
       startedMs = cluster.world.time.nowMs;
       cluster.start(node);
       cluster.waitUntil("it may write", () => node.api.status().state === "CATCHING_UP");
-      expect(cluster.put("eu-1", "k", `with ${met}`, one)).toMatchObject({ kind: "written" });
+      expect(cluster.put("eu-1", "k", `with ${met}`, { ...one, timeoutMs: 200 })).toMatchObject({
+        kind: "written",
+      });
       incarnations.push(node.api.status().incarnation);
     }
     expect(startedMs - beginMs).toBeLessThan(1_000);

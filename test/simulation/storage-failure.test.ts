@@ -134,6 +134,10 @@ describe("a store that finds its files damaged", () => {
       cluster.runFor(2_500);
       expect(node.ends.at(-1)).toMatchObject({ kind: "storage-failed" });
       cluster.replace(node);
+      cluster.waitUntil(
+        "it serves without delay",
+        () => node.api.status().state !== "JOINING" && !node.api.isComparingClocks,
+      );
     }
     cluster.converge();
     expect(acknowledged.length).toBeGreaterThan(200);

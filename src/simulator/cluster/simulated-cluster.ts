@@ -16,12 +16,12 @@ interface Pending {
 }
 
 export class SimulatedCluster extends ClusterProcesses {
-  /** Starts all nodes and waits until they are ready. */
+  /** Starts all nodes and waits until they are ready, and serve without delay. */
   static ready(options: ClusterOptions = {}): SimulatedCluster {
     const cluster = new SimulatedCluster(options);
     for (const node of cluster.nodes) cluster.start(node);
     cluster.waitUntil("all nodes are ready", () =>
-      cluster.nodes.every((node) => node.api.status().state === "READY"),
+      cluster.nodes.every(({ api }) => api.status().state === "READY" && !api.isComparingClocks),
     );
     return cluster;
   }

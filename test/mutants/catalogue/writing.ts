@@ -287,7 +287,7 @@ export const WRITING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/coordinator.ts",
-        find: "      if (!isFit) return this.#execute(operation, left, mayForward, done);\n",
+        find: "      if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);\n",
         replace: "",
       },
     ],

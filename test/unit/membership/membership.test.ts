@@ -124,12 +124,19 @@ describe("heartbeats", () => {
   it("go to the linked peers alone, and echo the last one of each with how long it was kept", () => {
     const f = new MembershipFixture().link(3);
     f.runFor(120);
-    f.hear(3, { sentMs: 4_242, hlc: 99n });
+    f.hear(3, { sentMs: 4_242, echoMs: 1, hlc: 99n });
     f.runFor(HEARTBEAT_MS - 120);
     const echo = { echoMs: 4_242, echoDelayMs: HEARTBEAT_MS - 120, isHeard: true };
     expect(f.sent).toEqual([
       [3, { type: "heartbeat", sentMs: f.nowMs, wallMs: f.wallMs, hlc: 99n, ...echo }],
     ]);
+  });
+
+  it("answer the first one of a link at once, and no answer", () => {
+    const f = new MembershipFixture().link(3);
+    f.hear(3, { sentMs: 4_242, echoMs: 0 });
+    f.hear(3, { sentMs: 4_243, echoMs: 1 });
+    expect(f.sent).toMatchObject([[3, { type: "heartbeat", echoMs: 4_242, echoDelayMs: 0 }]]);
   });
 
   it("end when the membership is closed", () => {

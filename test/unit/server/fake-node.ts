@@ -63,6 +63,7 @@ export class FakeNode implements NodeApi {
   writeProblem = "";
   startError: Error | undefined;
   isCatchingUp = false;
+  isComparingClocks = false;
   finalizedLevel = 0;
   isStopped = false;
   stopCalls = 0;
