@@ -207,7 +207,11 @@ export class Replicator {
       room: this.room,
     });
     this.#service = new ReplicaService(environment, this.coordinator, this.#fences, this.#ranges);
-    this.watches = new Watches(environment, this.sessions, this.#statements, fetch, settings);
+    const sources: Pick<Statements, "get"> = {
+      get: (peer, partition) =>
+        this.#antiEntropy.hasRefused(partition, peer) ? undefined : this.#statements.get(peer, partition),
+    };
+    this.watches = new Watches(environment, this.sessions, sources, fetch, settings);
     this.partitionReads = new PartitionReads(environment, fetch);
     this.reclaimer = new ExpiryReclaimer(environment, deltaSender, this.#statements);
     this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);

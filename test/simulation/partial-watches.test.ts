@@ -1,6 +1,6 @@
 /** The clock of a replica that needs a full sync lies below every log, so a watch neither begins there nor steps back to it if it can help it. */
-import { expect, it } from "vitest";
-import type { SimulatedCluster } from "../../src/simulator/index.js";
+import { expect, it, onTestFinished } from "vitest";
+import { SimulatedCluster } from "../../src/simulator/index.js";
 import { ALL, clusterOf, cutOffUs, fetchPage, fill, LONG_CUT_MS } from "./partial-replicas.js";
 import { WatchReader } from "./watch-reader.js";
 
@@ -86,17 +86,60 @@ it("a watch that waits for a sync shows the writes of its region once the source
   reader.waitFor({ k2: "local" });
 });
 
-it("a watch keeps its position at a node that has just started, and has not met its peers yet", () => {
+it.each([0, 100, 150])(
+  "a watch keeps its position at a node that has served for %i ms, and has not heard its peers yet",
+  (servedMs) => {
+    const cluster = clusterOf(["eu", "us"], 1);
+    cluster.put("us-1", "k", "1", ALL);
+    cluster.kill(cluster.node("eu-1"));
+    const token = tokenBeforeDelete(cluster, "us-1");
+    cluster.start(cluster.node("eu-1"));
+    cluster.waitUntil("the node serves", () =>
+      ["READY", "CATCHING_UP"].includes(cluster.node("eu-1").api.status().state),
+    );
+    cluster.runFor(servedMs);
+    const reader = new WatchReader(cluster);
+    reader.begin("eu-1", token);
+    cluster.waitUntil("the delete is shown", () => reader.shown.has("k"), 10_000);
+    expect(cluster.total("watch_steps_back")).toBe(0);
+  },
+);
+
+it("a watch goes on from its own token during a long catch-up, after it has shown a row that the catch-up had brought", () => {
   const cluster = clusterOf(["eu", "us"], 1);
-  cluster.put("us-1", "k", "1", ALL);
-  cluster.kill(cluster.node("eu-1"));
-  const token = tokenBeforeDelete(cluster, "us-1");
-  cluster.start(cluster.node("eu-1"));
-  cluster.waitUntil("the node serves", () =>
-    ["READY", "CATCHING_UP"].includes(cluster.node("eu-1").api.status().state),
-  );
   const reader = new WatchReader(cluster);
+  reader.begin("eu-1");
+  cutOffUs(cluster);
+  cluster.put("us-1", "k", "us");
+  fill(cluster, "us-1");
+  cluster.world.network.limitBandwidth("us", "eu", 2_000);
+  cluster.healAll();
+  cluster.waitUntil("the row has come", () => cluster.held("eu-1", "k").length > 0);
+  cluster.put("eu-1", "k", "eu");
+  reader.waitFor({ k: "eu" });
+  reader.begin("eu-1", reader.token);
+  cluster.put("eu-1", "k2", "local");
+  cluster.waitUntil("the local write is shown", () => reader.shown.has("k2"), 3_000);
+  expect(cluster.node("eu-1").api.status().catchUp.partitions).toBe(1);
+});
+
+it("a watch does not wait for dots whose only source refuses catch-ups", () => {
+  const cluster = SimulatedCluster.ready({ partitions: 1, settings: { rowCacheBytes: 0 } });
+  onTestFinished(() => cluster.stopAll());
+  cluster.isolate("eu-1");
+  cluster.runFor(6_000);
+  const reader = new WatchReader(cluster);
+  reader.begin("ap-1");
+  cluster.put("ap-1", "key", "v", { consistency: { level: "QUORUM" } });
+  reader.waitFor({ key: "v" });
+  const { token } = reader;
+  cluster.kill(cluster.node("ap-1"));
+  cluster.node("us-1").host.disk.flipBit((key) => key[0] === "r".charCodeAt(0));
+  cluster.held("us-1", "key");
+  cluster.healAll();
+  cluster.runFor(10_000);
   reader.begin("eu-1", token);
-  cluster.waitUntil("the delete is shown", () => reader.shown.has("k"), 10_000);
-  expect(cluster.total("watch_steps_back")).toBe(0);
+  cluster.put("eu-1", "k2", "local");
+  cluster.waitUntil("the local write is shown", () => reader.shown.has("k2"), 5_000);
+  expect(cluster.held("eu-1", "key")).toEqual([]);
 });

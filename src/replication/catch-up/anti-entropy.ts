@@ -230,6 +230,11 @@ export class AntiEntropy {
     this.#clockGossip.tellAll();
   }
 
+  /** Whether a source has refused a catch-up since the last round. */
+  hasRefused(partition: number, source: number): boolean {
+    return this.#refusers.get(partition)?.has(source) === true;
+  }
+
   /** The replica has to hear the others before it votes: they may have acknowledged what it has not got yet. */
   distrust(partition: number): void {
     const replica = this.#environment.replica(partition);
@@ -327,7 +332,7 @@ export class AntiEntropy {
       if (replica.doubt === undefined || !this.isInDoubt(partition, member)) continue;
       const clock = this.#peerClocks.get(partition, member);
       if (!replica.clock.includes(clock)) {
-        if (this.#refusers.get(partition)?.has(member) !== true) return this.#start(replica, member, clock);
+        if (!this.hasRefused(partition, member)) return this.#start(replica, member, clock);
       } else if (clock.size > 0) this.#markHeard(replica, member, "is-in-doubt");
     }
   }
@@ -359,7 +364,7 @@ export class AntiEntropy {
     const sources = others
       .filter((member) => this.#isSource(partition, member))
       .filter((member) => gain(member) > 0 || this.#doubts.needsToHear(replica, member))
-      .filter((member) => this.#refusers.get(partition)?.has(member) !== true)
+      .filter((member) => !this.hasRefused(partition, member))
       .sort((a, b) => Number(local.includes(b)) - Number(local.includes(a)) || worth(b) - worth(a));
     const best = sources[0];
     if (best !== undefined) {

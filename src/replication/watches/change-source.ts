@@ -5,7 +5,7 @@
  */
 import { VersionVector } from "../../causality/index.js";
 import type { ChangesBody, ChangesRequest } from "../../codec/index.js";
-import { type PartitionReplica, readChanges } from "../../replica/index.js";
+import { holdsAll, type PartitionReplica, readChanges } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
@@ -30,7 +30,7 @@ interface Kept {
 
 export class ChangeSource {
   readonly #environment: Environment;
-  readonly #statements: Statements;
+  readonly #sources: Pick<Statements, "get">;
   readonly #fetch: (partition: number) => void;
   readonly #pageBytes: number;
   readonly #kept = new Map<number, Set<Kept>>();
@@ -38,17 +38,18 @@ export class ChangeSource {
   #keptForPeers = 0;
 
   /**
+   * @param sources the statements of the peers that a catch-up can ask
    * @param fetch asks for what a partition lacks, soon
    * @param pageBytes about the most rows of one answer
    */
   constructor(
     environment: Environment,
-    statements: Statements,
+    sources: Pick<Statements, "get">,
     fetch: (partition: number) => void,
     pageBytes: number,
   ) {
     this.#environment = environment;
-    this.#statements = statements;
+    this.#sources = sources;
     this.#fetch = fetch;
     this.#pageBytes = pageBytes;
   }
@@ -100,7 +101,7 @@ export class ChangeSource {
     }
     const body = readChanges(replica, question, this.#pageBytes);
     if (isTelling(question, body) || waitMs === 0) {
-      answer(this.#withFetchable(question.partition, body));
+      answer(this.#withFetchable(question, body));
       return () => undefined;
     }
     const kept: Kept = { from, replica, answer, timers: [], question: movedOn(question, body), last: body };
@@ -148,18 +149,19 @@ export class ChangeSource {
   }
 
   #answer(kept: Kept, body: ChangesBody): void {
-    if (this.#drop(kept)) kept.answer(this.#withFetchable(kept.replica.partition, body));
+    if (this.#drop(kept)) kept.answer(this.#withFetchable(kept.question, body));
   }
 
   /**
    * Adds the dots that a replica can fetch from live peers to the clock with which it says that it is behind. A watch
-   * steps back to that clock, and so gives up only what is out of reach. A peer in doubt serves no catch-up.
+   * steps back to that clock, and so gives up only what is out of reach. A peer in doubt serves no catch-up. If the replica
+   * lacks only dots beyond the position, nothing is added: the watch gives them up, and its position stays.
    */
-  #withFetchable(partition: number, body: ChangesBody): ChangesBody {
-    if (body.kind !== "behind") return body;
+  #withFetchable({ partition, since }: ChangesQuestion, body: ChangesBody): ChangesBody {
+    if (body.kind !== "behind" || since === undefined || holdsAll(body.clock, since)) return body;
     const clock = body.clock.copy();
     for (const peer of this.#environment.replicaPeers(partition).others) {
-      const statement = this.#statements.get(peer, partition);
+      const statement = this.#sources.get(peer, partition);
       if (statement === undefined || statement.isInDoubt || !this.#environment.liveness.isAlive(peer))
         continue;
       for (const [actor, counter] of statement.clock.entries()) clock.raise(actor, counter);

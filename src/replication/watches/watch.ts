@@ -50,6 +50,8 @@ const PAGE_CHANGES = 256;
 const OWN_PAGES_A_TURN = 8;
 /** Longer than the way to a replica and back takes. */
 const KEPT_FROM_MS = 1_000;
+/** Within this time, writes that are on their way have come, and peers whose links are new have told their clocks. */
+const STEP_BACK_AFTER_MS = 1_000;
 /** A partition that no replica of the region serves for so long ends the watch: another node may reach one. */
 const UNSERVED_MS = 10_000;
 
@@ -139,6 +141,7 @@ export class Watch {
   /** Handed out before anybody can ask where the watch is. */
   #page = new Page();
   #moves = 0;
+  #hasStarted = false;
   #isOver = false;
 
   constructor(
@@ -170,6 +173,7 @@ export class Watch {
 
   start(): void {
     if (this.#isOver) return;
+    this.#hasStarted = true;
     if (this.#unbegun === 0) this.#listener.began();
     const { self } = this.#environment;
     // Where the watch goes on, there may be much to read. Of this node's own logs, that is done page by page.
@@ -187,6 +191,7 @@ export class Watch {
 
   /** Called at intervals. It gives up on replicas that do not answer, and retries partitions that no replica served. */
   checkProgress(): void {
+    if (!this.#hasStarted) return;
     const nowMs = this.#environment.clock.monotonicMs();
     for (const part of this.#parts) {
       if (this.#isOver) return;
@@ -328,7 +333,8 @@ export class Watch {
     if (body?.kind === "changes" && part.position === undefined) this.#offered(part, asked, body);
     else if (body?.kind === "changes") this.#take(part, asked, body);
     else {
-      if (body?.kind !== "behind" && this.#wasKept(asked)) part.unservedSinceMs = undefined;
+      if (body?.kind === "behind") part.unservedSinceMs ??= asked.atMs;
+      else if (this.#wasKept(asked)) part.unservedSinceMs = undefined;
       part.tried.set(asked.member, body);
       if (part.source === asked.member) part.source = undefined;
       this.#ask(part);
@@ -415,25 +421,27 @@ export class Watch {
     const behind = tried.flatMap(([member, refusal]) =>
       refusal?.kind === "behind" ? [{ member, held: refusal.clock }] : [],
     );
-    const { position = NOTHING } = part;
-    // A replica that was away for long may be below the floor of the others, and the watch would have to begin anew.
-    const [nearest] = behind.sort(
-      (one, other) => position.countBeyond(one.held) - position.countBeyond(other.held),
-    );
-    if (nearest !== undefined && this.#mayStepBack(part, behind)) return this.#stepBack(part, nearest);
     const nowMs = clock.monotonicMs();
     part.unservedSinceMs ??= nowMs;
+    const goal =
+      nowMs - part.unservedSinceMs >= STEP_BACK_AFTER_MS ? this.#goalOfStep(part, behind) : undefined;
+    if (goal !== undefined) return this.#stepBack(part, goal);
     // A replica that is behind may have the log once it has caught up.
-    const isLogGone = isTrimmed > 0 && nearest === undefined;
+    const isLogGone = isTrimmed > 0 && behind.length === 0;
     if (nowMs - part.unservedSinceMs >= UNSERVED_MS) this.fail(isLogGone ? RESYNC : UNSERVED);
   }
 
-  /** Whether some dots that the watch has shown are out of reach, and this node knows enough of its peers to tell. */
-  #mayStepBack(part: Part, behind: readonly Behind[]): boolean {
-    const { position, seen } = part;
-    if (position === undefined || this.#environment.liveness.isDiscovering) return false;
-    const isComing = behind.some(({ held }) => holdsAll(held, position) && holdsAll(held, seen));
-    return !isComing && this.#reachesHalf(part);
+  /** The replica to step back to. Undefined if the position can be fetched, or if this node knows too little of its peers to tell. */
+  #goalOfStep(part: Part, behind: readonly Behind[]): Behind | undefined {
+    const { position = NOTHING, seen } = part;
+    const holders = behind.filter(({ held }) => holdsAll(held, position));
+    // A catch-up may take minutes to bring what was shown beyond the position. To give that up does not move the position.
+    if (holders.length > 0) return holders.find(({ held }) => !holdsAll(held, seen));
+    if (this.#environment.liveness.isDiscovering || !this.#reachesHalf(part)) return undefined;
+    // A replica that was away for long may be below the floor of the others, and the watch would have to begin anew.
+    return behind.toSorted(
+      (one, other) => position.countBeyond(one.held) - position.countBeyond(other.held),
+    )[0];
   }
 
   #stepBack(part: Part, { held, member }: Behind): void {

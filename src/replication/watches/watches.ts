@@ -44,7 +44,7 @@ export class Watches {
   constructor(
     environment: Environment,
     sessions: Sessions,
-    statements: Statements,
+    sources: Pick<Statements, "get">,
     fetch: (partition: number) => void,
     {
       catchUpPageBytes,
@@ -52,7 +52,7 @@ export class Watches {
     }: Pick<ReplicationSettings, "catchUpPageBytes" | "watchedPartitionsMax">,
   ) {
     this.#environment = environment;
-    this.#source = new ChangeSource(environment, statements, fetch, catchUpPageBytes);
+    this.#source = new ChangeSource(environment, sources, fetch, catchUpPageBytes);
     this.#sessions = sessions;
     this.#partitionsMax = watchedPartitionsMax;
   }
