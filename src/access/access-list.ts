@@ -44,8 +44,9 @@ export type AccessChange =
       readonly settings: Readonly<Record<string, string>>;
     };
 
+const DAY_MS = 24 * 3_600_000;
 /** Tokens are forgotten this long after their end. Until then, lists show them. */
-const TOKEN_KEPT_MS = 30 * 24 * 3_600_000;
+const TOKEN_KEPT_MS = 30 * DAY_MS;
 /** The list travels in one message, and each change writes all of it. */
 const BYTES_MAX = 2 ** 20;
 const USER = "user/";
@@ -137,6 +138,8 @@ export class AccessList {
     const problem = this.#apply(next.grants, change, author);
     if (problem !== undefined) return problem;
     next.keptSinceMs = Math.max(next.keptSinceMs, nowMs - TOKEN_KEPT_MS);
+    if (change.kind === "add-token" && endOfToken(change.token.id) < next.keptSinceMs)
+      return `the cluster forgets tokens that end as early as this one, because a clock was far ahead; check the clocks, and give it an end at least ${Math.ceil((next.keptSinceMs - endOfToken(change.token.id)) / DAY_MS)} days later`;
     const content = withoutOrphans(next);
     if (encoded(content).length > BYTES_MAX && change.kind !== "revoke" && !change.kind.startsWith("remove"))
       return `the list of users, rights and tokens would take more than ${BYTES_MAX} bytes: remove some first`;

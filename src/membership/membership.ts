@@ -60,6 +60,8 @@ interface MembershipSettings {
 /** As measured at one moment of the monotonic clock. */
 interface ClockOffsets {
   readonly atMs: number;
+  /** The offsets hold for this reading of our wall clock. The clock may have been set before the next one. */
+  readonly wallMs: number;
   readonly peersMs: readonly number[];
   /** Of our own from the median; undefined with too few to tell. */
   readonly driftMs: number | undefined;
@@ -88,7 +90,7 @@ export class Membership {
   #startedAtMs = Number.POSITIVE_INFINITY;
   #hasComparedClocks = false;
   #clockState: "well" | "drifting" | "apart" = "well";
-  #offsets: ClockOffsets = { atMs: -1, peersMs: [], driftMs: undefined };
+  #offsets: ClockOffsets = { atMs: -1, wallMs: 0, peersMs: [], driftMs: undefined };
 
   constructor(
     runtime: Runtime,
@@ -124,13 +126,18 @@ export class Membership {
     return this.#nowMs() - this.#startedAtMs < FAILURE_TIMEOUT_MS;
   }
 
-  /** It has just started, and has too few clocks to tell whether its own is right. */
+  /** It has just started, and neither does a majority confirm its clock, nor does it know all clocks. Its neighbours may be as wrong. */
   get isComparingClocks(): boolean {
-    this.#hasComparedClocks ||=
-      !this.isNew ||
-      this.#settings.view.layout.members.length < CLOCKS_MIN ||
-      this.#measuredOffsets().peersMs.length + 1 >= CLOCKS_MIN;
+    this.#hasComparedClocks ||= !this.isNew || this.#hasEnoughClocks();
     return !this.#hasComparedClocks;
+  }
+
+  #hasEnoughClocks(): boolean {
+    const { maxClockDriftMs, view } = this.#settings;
+    const { length } = view.layout.members;
+    const { peersMs } = this.#measuredOffsets();
+    const agreeing = peersMs.filter((offsetMs) => Math.abs(offsetMs) <= maxClockDriftMs).length + 1;
+    return length < CLOCKS_MIN || peersMs.length + 1 === length || 2 * agreeing > length;
   }
 
   /** Peers say that another live process is this node, and none has a link with it. What it writes may never reach them. */
@@ -183,8 +190,7 @@ export class Membership {
 
   /** Our wall clock; the median of all, while ours is beyond the bound. */
   expiryNowMs(): number {
-    const wallMs = this.#runtime.clock.wallMs();
-    const driftMs = this.#measuredOffsets().driftMs ?? 0;
+    const { driftMs = 0, wallMs } = this.#measuredOffsets();
     return Math.abs(driftMs) <= this.#settings.maxClockDriftMs ? wallMs : Math.floor(wallMs - driftMs);
   }
 
@@ -195,11 +201,11 @@ export class Membership {
    */
   commonPastMs(): number | undefined {
     const { maxClockDriftMs, view } = this.#settings;
-    const { driftMs, peersMs } = this.#measuredOffsets();
+    const { driftMs, peersMs, wallMs } = this.#measuredOffsets();
     if (peersMs.length + 1 < Math.min(CLOCKS_MIN, view.layout.members.length)) return undefined;
     if (driftMs !== undefined && Math.abs(driftMs) > maxClockDriftMs) return undefined;
     const behindMs = driftMs === undefined ? Math.min(0, ...peersMs) : 0;
-    return Math.floor(this.#runtime.clock.wallMs() + behindMs - 2 * maxClockDriftMs);
+    return Math.floor(wallMs + behindMs - 2 * maxClockDriftMs);
   }
 
   /** Why a peer may have no link with us; undefined when it may. */
@@ -386,12 +392,9 @@ export class Membership {
     const atMs = Math.floor(this.#nowMs());
     if (this.#offsets.atMs !== atMs) {
       const { maxClockDriftMs, view } = this.#settings;
-      const peersMs = this.#detector.clockOffsetsMs(
-        view.layout.members,
-        this.#nowMs(),
-        this.#runtime.clock.wallMs(),
-      );
-      this.#offsets = { atMs, peersMs, driftMs: driftFromMedian(peersMs, maxClockDriftMs) };
+      const wallMs = this.#runtime.clock.wallMs();
+      const peersMs = this.#detector.clockOffsetsMs(view.layout.members, this.#nowMs(), wallMs);
+      this.#offsets = { atMs, wallMs, peersMs, driftMs: driftFromMedian(peersMs, maxClockDriftMs) };
     }
     return this.#offsets;
   }

@@ -6,7 +6,7 @@
  * flight and reports its end once. Its owner closes it and creates another node on the same folder, which takes a new
  * incarnation. So there is no half-broken state to repair in place.
  */
-import { type Actor, actorOf, type Hlc, HybridClock, hlcAt } from "../causality/index.js";
+import { type Actor, actorOf, HybridClock } from "../causality/index.js";
 import { FEATURE_LEVEL, FEATURES, type Message, PROTOCOL_VERSION } from "../codec/index.js";
 import { isUnknownMember, Membership } from "../membership/index.js";
 import type { ReplicaPeers } from "../replica/index.js";
@@ -144,7 +144,10 @@ export class StartedNode {
     const { catchUps, left, logAges, peers } = opened;
     this.#stored = { catchUps, left, logAges, peers };
     this.operations = new OperationsInFlight(settings.maxOperationsInFlight);
-    this.#hlc = new HybridClock(() => runtime.clock.wallMs(), lowestStamp(opened, runtime.clock.wallMs()));
+    this.#hlc = new HybridClock(
+      stampTime(runtime, opened, () => this.membership.expiryNowMs()),
+      opened.hlc,
+    );
     this.#hello = helloOf(runtime, opened);
     this.#commit = new GroupCommit(
       opened.store,
@@ -612,13 +615,14 @@ export class StartedNode {
 }
 
 /**
- * A crash may have lost a batch whose writes had been sent. Their stamps may lie above all that the store knows, and above the wall
- * clock by as much as clocks differ. A new write must not lose to them.
+ * Returns the time of new stamps. A crash may have lost a batch whose writes had been sent. Their stamps may lie above all that the store
+ * knows, and above the wall clock by as much as clocks differ. A new write must not lose to them.
+ *
+ * The hybrid clock does not begin at that time, because peers would adopt it before anybody has checked the wall clock (rule 21).
  */
-function lowestStamp({ batches, hlc }: OpenedStore, wallMs: number): Hlc {
-  if (batches === 0) return hlc;
-  const aboveLost = hlcAt(wallMs + LOST_STAMPS_MS);
-  return hlc > aboveLost ? hlc : aboveLost;
+function stampTime({ clock }: Runtime, { batches }: OpenedStore, checkedWallMs: () => number): () => number {
+  const aboveLostAtMs = batches === 0 ? 0 : clock.monotonicMs() + LOST_STAMPS_MS;
+  return () => checkedWallMs() + Math.ceil(Math.max(0, aboveLostAtMs - clock.monotonicMs()));
 }
 
 function helloOf(runtime: Runtime, { layout, self, incarnation }: OpenedStore): PeerHello {

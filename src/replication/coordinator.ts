@@ -215,7 +215,7 @@ export class Coordinator {
     const parts = this.#levels.of(consistency, replica.partition);
     if ("kind" in parts) return done(parts);
     const refusal = isWrite(operation)
-      ? (this.#backlogRefusal() ?? this.#room.refusal(operation, replica.partition))
+      ? (lateRefusal(options) ?? this.#backlogRefusal() ?? this.#room.refusal(operation, replica.partition))
       : undefined;
     if (refusal !== undefined) return done(refusal);
     const finish = this.#againIfChanged(operation, options, mayForward, done);
@@ -346,6 +346,13 @@ export class Coordinator {
     const covers = (member: number): boolean => this.#sessions.isKnownToCover(partition, member, session);
     return [...candidates.filter(covers), ...candidates.filter((member) => !covers(member))];
   }
+}
+
+/** The node may have stood still while a write waited for clocks, a session or a layout. See `#pauseRefusal`. */
+function lateRefusal({ timeoutMs }: OperationOptions): Failure | undefined {
+  return timeoutMs > 0
+    ? undefined
+    : failure("NOT_READY", "the write has waited for longer than it allows; nothing was done, try again");
 }
 
 function outcomeOf(body: Buffer): Outcome {

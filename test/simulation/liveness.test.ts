@@ -84,46 +84,6 @@ describe("a clock that is wrong", () => {
     cluster.stopAll();
   });
 
-  it.each([1, -1])(
-    "by %i hour at a start decides nothing before it was compared with the others",
-    (hours) => {
-      const cluster = SimulatedCluster.ready({ partitions: 1 });
-      const node = cluster.node("eu-1");
-      const lasting = (value: string) => ({ ...putOf("k", value), ttlMs: 60_000 });
-      cluster.execute(node, lasting("first"), { consistency: { level: "ALL" } });
-      cluster.stop(node);
-      node.host.clock.step(hours * 3_600_000);
-      cluster.start(node);
-      cluster.waitUntil("it serves", () => node.api.status().state === "READY");
-      const askedAtMs = cluster.world.time.nowMs;
-      expect(cluster.values("eu-1", "k")).toEqual(["first"]);
-      expect(cluster.world.time.nowMs - askedAtMs).toBeLessThan(600);
-      expect(cluster.execute(node, lasting("second")).kind).toBe("written");
-      cluster.runFor(1_000);
-      expect([cluster.counter("eu-1", "writes_coordinated"), cluster.values("us-1", "k")]).toEqual([
-        0,
-        ["second"],
-      ]);
-      cluster.stopAll();
-    },
-  );
-
-  it("cannot be found by a node that starts alone, which serves within the timeout of each request", () => {
-    const cluster = SimulatedCluster.ready({ partitions: 1 });
-    const node = cluster.node("eu-1");
-    cluster.isolate("eu-1");
-    cluster.stop(node);
-    cluster.start(node);
-    cluster.waitUntil("it serves", () => node.api.status().state === "READY");
-    const waitedMs = [200, 60_000, 60_000].map((timeoutMs) => {
-      const askedAtMs = cluster.world.time.nowMs;
-      expect(cluster.put("eu-1", "k", "v", { timeoutMs }).kind).toBe("written");
-      return cluster.world.time.nowMs - askedAtMs;
-    });
-    expect(waitedMs.map((ms) => Math.round(ms / 1_000))).toEqual([0, 3, 0]);
-    cluster.stopAll();
-  });
-
   it("within the bound keeps nobody", () => {
     const cluster = SimulatedCluster.ready({
       partitions: 1,

@@ -1,26 +1,8 @@
 /** A replica in the middle of a catch-up shows no one moment, so it leaves backups to the others if it can. */
 import { expect, it } from "vitest";
-import { decodeRowKey } from "../../src/codec/index.js";
-import type { Failure, Operation, PartitionPage, PartitionReadHandle } from "../../src/replication/index.js";
+import type { Operation } from "../../src/replication/index.js";
 import { putOf, type SimulatedCluster } from "../../src/simulator/index.js";
-import { ALL, clusterOf, cutOffUs, fetchPage, fill, LONG_CUT_MS } from "./partial-replicas.js";
-
-/** What a backup at the node has of the two keys of the batch, or the reason of its refusal. */
-function backUp(cluster: SimulatedCluster, nodeId: string): string {
-  const got: { read?: PartitionReadHandle | Failure; page?: PartitionPage | Failure } = {};
-  const plan = { partition: 0, since: undefined, bucket: undefined, prefix: Buffer.alloc(0) };
-  cluster.node(nodeId).api.readPartition(plan, (read) => Object.assign(got, { read }));
-  cluster.waitUntil("the read begins", () => got.read !== undefined, 1_000);
-  const { read } = got;
-  if (read === undefined || "kind" in read) return String(read?.reason);
-  read.next((page) => Object.assign(got, { page }));
-  cluster.waitUntil("a page is read", () => got.page !== undefined);
-  read.close();
-  return (got.page?.kind === "failed" ? [] : (got.page?.rows ?? []))
-    .filter(({ rowKey }) => !decodeRowKey(rowKey).key.includes("m"))
-    .map(({ reading }) => (reading.kind === "values" ? reading.values[0]?.data.toString() : ""))
-    .join(" ");
-}
+import { ALL, backUp, clusterOf, cutOffUs, fetchPage, fill, LONG_CUT_MS } from "./partial-replicas.js";
 
 /** The first page brings one row of the batch, and the last page the other. */
 function withBatchInUs(cutMs: number): SimulatedCluster {

@@ -1,5 +1,7 @@
 /** Clusters in which a replica has taken some pages of a catch-up or a full sync, and not the last one. */
 import { onTestFinished } from "vitest";
+import { decodeRowKey } from "../../src/codec/index.js";
+import type { Failure, PartitionPage, PartitionReadHandle } from "../../src/replication/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 
 export const ALL = { consistency: { level: "ALL" } } as const;
@@ -39,4 +41,21 @@ export function fetchPage(cluster: SimulatedCluster, ...nodeIds: string[]): void
     cluster.cutRegions("eu", "us");
   }
   cluster.runFor(6_000);
+}
+
+/** What a backup at the node has of the keys that `fill` has not written, or the reason of its refusal. */
+export function backUp(cluster: SimulatedCluster, nodeId: string): string {
+  const got: { read?: PartitionReadHandle | Failure; page?: PartitionPage | Failure } = {};
+  const plan = { partition: 0, since: undefined, bucket: undefined, prefix: Buffer.alloc(0) };
+  cluster.node(nodeId).api.readPartition(plan, (read) => Object.assign(got, { read }));
+  cluster.waitUntil("the read begins", () => got.read !== undefined, 1_000);
+  const { read } = got;
+  if (read === undefined || "kind" in read) return String(read?.reason);
+  read.next((page) => Object.assign(got, { page }));
+  cluster.waitUntil("a page is read", () => got.page !== undefined);
+  read.close();
+  return (got.page?.kind === "failed" ? [] : (got.page?.rows ?? []))
+    .filter(({ rowKey }) => !decodeRowKey(rowKey).key.includes("m"))
+    .map(({ reading }) => (reading.kind === "values" ? reading.values[0]?.data.toString() : ""))
+    .join(" ");
 }

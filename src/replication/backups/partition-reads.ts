@@ -73,7 +73,10 @@ export class PartitionReads {
       if (plan.since !== undefined) wanted.join(openDots(plan.since));
       // The rest of a catch-up is not waited for if no replica that has answered can bring it.
       const isStuck = !acknowledged.dots.includes(fetchedUnder.beyond(replica.durableClock));
-      const isReady = (): boolean => holdsAll(replica, wanted) && (isStuck || !replica.isPartial);
+      const isReady = (): boolean =>
+        !this.#environment.liveness.isComparingClocks &&
+        holdsAll(replica, wanted) &&
+        (isStuck || !replica.isPartial);
       this.#whenReady(replica, isReady, opening, () => {
         // What only an earlier backup has seen may be lost for good. All rows are read then.
         if (!holdsAll(replica, acknowledged.dots)) return opening.fail(BEHIND);

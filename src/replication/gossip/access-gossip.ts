@@ -9,6 +9,7 @@ import type { Timer } from "../../runtime/index.js";
 import { metaKey } from "../../storage/index.js";
 import type { Member } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
+import { ClockWait } from "../operations/clock-wait.js";
 import { badRequest, failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import { Spreading } from "./spreading.js";
@@ -47,10 +48,13 @@ export class AccessGossip {
   #isKnown = false;
   /** Until then, on the monotonic clock, the users from the disk count only if peers confirm them. Undefined if the disk had none. */
   readonly #waitsUntilMs: number | undefined;
+  readonly #clockWait: ClockWait;
   #timer: Timer | undefined;
+  #isClosed = false;
 
   constructor(environment: Environment, list: AccessList) {
     this.#environment = environment;
+    this.#clockWait = new ClockWait(environment);
     this.#list = list;
     if (list.hasUsers) this.#waitsUntilMs = environment.clock.monotonicMs() + OLD_USERS_WAIT_MS;
     this.#spreading = new Spreading<AccessOutcome>(environment, {
@@ -111,6 +115,8 @@ export class AccessGossip {
 
   close(): void {
     this.#timer?.cancel();
+    this.#isClosed = true;
+    this.#clockWait.close();
     this.#spreading.close();
   }
 
@@ -124,15 +130,21 @@ export class AccessGossip {
 
   /** Answers once the change is durable here, and known to all members that can be reached. */
   change(change: AccessChange, done: (outcome: AccessOutcome) => void): void {
-    const { clock, hlc, liveness, self } = this.#environment;
+    this.#clockWait.after(() => this.#change(change, done));
+  }
+
+  #change(change: AccessChange, done: (outcome: AccessOutcome) => void): void {
+    const { hlc, liveness, self } = this.#environment;
+    if (this.#isClosed) return done(failure("NOT_READY", "this node is shutting down; nothing was done"));
     if (this.list === undefined)
       return done(
         failure("NOT_READY", "this node has not heard from enough others yet which users there are"),
       );
-    // With each change, tokens are forgotten that ended long ago. By a clock that is far ahead, those would be all.
     const drift = liveness.clockDrift();
     if (drift !== undefined) return done(failure("CLOCK_DRIFT", drift));
-    const problem = this.#list.change(change, { member: self.number, hlc: hlc.next() }, clock.wallMs());
+    // With each change, tokens are forgotten that ended long ago. By a clock that is far ahead, those would be all.
+    const pastMs = liveness.commonPastMs() ?? 0;
+    const problem = this.#list.change(change, { member: self.number, hlc: hlc.next() }, pastMs);
     if (problem !== undefined) return done(badRequest("change", problem));
     this.#save();
     this.#spreading.add(() => this.#tellAll(), done);

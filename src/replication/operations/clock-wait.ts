@@ -1,8 +1,8 @@
 /**
- * Holds operations back while a node that has just started compares its clock with those of its peers (rule 21). A clock is most often wrong
+ * Holds requests back while a node that has just started compares its clock with those of its peers (rule 21). A clock is most often wrong
  * after a restart of the machine. One write with it could replace a value that has not expired, or put the stamps of all nodes far ahead.
  *
- * The operations wait and are not refused, because a node that stays alone has to serve by its own clock.
+ * The requests wait and are not refused, because a node that stays alone has to serve by its own clock.
  */
 import type { Timer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
@@ -26,16 +26,34 @@ export class ClockWait {
 
   /** Calls back with the rest of the timeout once the comparison is over, or half of the timeout has passed. */
   hold(timeoutMs: number, done: (leftMs: number) => void): void {
-    const { clock, timers } = this.#environment;
+    const { clock } = this.#environment;
     const endMs = clock.monotonicMs() + timeoutMs;
-    const begin = (): void => done(Math.max(0, endMs - clock.monotonicMs()));
-    this.#held.push({ untilMs: endMs - timeoutMs / 2, begin });
-    this.#timer ??= timers.every(LOOK_MS, () => this.#release());
+    this.#add({
+      untilMs: endMs - timeoutMs / 2,
+      begin: () => done(Math.max(0, endMs - clock.monotonicMs())),
+    });
   }
 
-  #release(): void {
-    const { clock, liveness } = this.#environment;
-    const upToMs = liveness.isComparingClocks ? clock.monotonicMs() : Number.POSITIVE_INFINITY;
+  /** Calls back once the comparison is over, which may be at once. */
+  after(begin: () => void): void {
+    if (this.#environment.liveness.isComparingClocks) this.#add({ untilMs: Number.POSITIVE_INFINITY, begin });
+    else begin();
+  }
+
+  /** Calls all back that still wait, because the node ends. */
+  close(): void {
+    this.#release(Number.POSITIVE_INFINITY);
+  }
+
+  #add(held: Held): void {
+    const { clock, liveness, timers } = this.#environment;
+    this.#held.push(held);
+    this.#timer ??= timers.every(LOOK_MS, () =>
+      this.#release(liveness.isComparingClocks ? clock.monotonicMs() : Number.POSITIVE_INFINITY),
+    );
+  }
+
+  #release(upToMs: number): void {
     const due = this.#held.filter(({ untilMs }) => untilMs <= upToMs);
     this.#held = this.#held.filter(({ untilMs }) => untilMs > upToMs);
     if (this.#held.length === 0) {

@@ -5,6 +5,7 @@ import { type ChangesRequest, encodeWatch } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
+import { ClockWait } from "../operations/clock-wait.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import type { Sessions } from "../reads/sessions.js";
@@ -32,6 +33,7 @@ export interface WatchHandle {
 export class Watches {
   readonly #environment: Environment;
   readonly #source: ChangeSource;
+  readonly #clockWait: ClockWait;
   readonly #sessions: Sessions;
   readonly #partitionsMax: number;
   readonly #open = new Map<Watch, number>();
@@ -52,6 +54,7 @@ export class Watches {
     }: Pick<ReplicationSettings, "catchUpPageBytes" | "watchedPartitionsMax">,
   ) {
     this.#environment = environment;
+    this.#clockWait = new ClockWait(environment);
     this.#source = new ChangeSource(environment, sources, fetch, catchUpPageBytes);
     this.#sessions = sessions;
     this.#partitionsMax = watchedPartitionsMax;
@@ -105,7 +108,7 @@ export class Watches {
     this.#partitions += count;
     counters.add("watches_begun");
     this.#timer ??= timers.every(LOOK_MS, () => this.#look());
-    timers.endOfTurn(() => watch.start());
+    timers.endOfTurn(() => this.#clockWait.after(() => watch.start()));
     return {
       pull: () => timers.endOfTurn(() => watch.pull()),
       token: () => encodeWatch(watch.positions()),

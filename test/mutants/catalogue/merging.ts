@@ -340,8 +340,8 @@ export const MERGING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/node.ts",
-        find: "new HybridClock(() => runtime.clock.wallMs(), lowestStamp(opened, runtime.clock.wallMs()))",
-        replace: "new HybridClock(() => runtime.clock.wallMs())",
+        find: "      opened.hlc,\n",
+        replace: "",
       },
     ],
   },
@@ -352,8 +352,8 @@ export const MERGING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/node.ts",
-        find: "  return hlc > aboveLost ? hlc : aboveLost;\n",
-        replace: "  return hlc;\n",
+        find: "batches === 0 ? 0 :",
+        replace: "batches >= 0 ? 0 :",
       },
     ],
   },

@@ -346,8 +346,8 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/backups/partition-reads.ts",
-        find: " && (isStuck || !replica.isPartial)",
-        replace: "",
+        find: "(isStuck || !replica.isPartial)",
+        replace: "true",
       },
     ],
   },
@@ -430,8 +430,8 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/watches/watch.ts",
-        find: "!isComing && this.#reachesHalf(part)",
-        replace: "!isComing",
+        find: " || !this.#reachesHalf(part)",
+        replace: "",
       },
     ],
   },
@@ -442,8 +442,80 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/watches/watch.ts",
-        find: " || this.#environment.liveness.isDiscovering",
+        find: "this.#environment.liveness.isDiscovering || ",
         replace: "",
+      },
+    ],
+  },
+  {
+    name: "start-spreads-an-unchecked-stamp",
+    rule: "21",
+    why: "the hybrid clock may begin at the wall clock",
+    edits: [
+      {
+        file: "src/node/node.ts",
+        find: "      opened.hlc,\n",
+        replace: "      BigInt(Math.floor(runtime.clock.wallMs())) << 16n,\n",
+      },
+    ],
+  },
+  {
+    name: "stamp-of-an-unchecked-reading",
+    rule: "21",
+    why: "the wall clock is not set between its check and the stamp",
+    edits: [
+      {
+        file: "src/node/node.ts",
+        find: "() => this.membership.expiryNowMs()",
+        replace: "() => runtime.clock.wallMs()",
+      },
+    ],
+  },
+  {
+    name: "tokens-forgotten-by-its-own-clock",
+    rule: "21",
+    why: "a clock that nobody contradicts is right",
+    edits: [
+      {
+        file: "src/replication/gossip/access-gossip.ts",
+        find: "liveness.commonPastMs() ?? 0",
+        replace: "liveness.expiryNowMs()",
+      },
+    ],
+  },
+  {
+    name: "watch-waits-for-what-it-has-seen",
+    rule: "20",
+    why: "a watch waits for all that it has shown, also beyond its position",
+    edits: [
+      {
+        file: "src/replication/watches/change-source.ts",
+        find: " || holdsAll(body.clock, since)",
+        replace: " || holdsAll === undefined",
+      },
+    ],
+  },
+  {
+    name: "watch-waits-for-a-source-that-refuses",
+    rule: "20",
+    why: "what a live peer has can be fetched",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "this.#antiEntropy.hasRefused(partition, peer) ?",
+        replace: "peer < 0 ?",
+      },
+    ],
+  },
+  {
+    name: "watch-steps-back-at-once",
+    rule: "20",
+    why: "a peer whose link is up has told its clocks",
+    edits: [
+      {
+        file: "src/replication/watches/watch.ts",
+        find: "const STEP_BACK_AFTER_MS = 1_000;",
+        replace: "const STEP_BACK_AFTER_MS = 0;",
       },
     ],
   },

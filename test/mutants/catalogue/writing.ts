@@ -340,4 +340,16 @@ export const WRITING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "write-minted-after-its-wait",
+    rule: "24",
+    why: "a write that has waited is still wanted",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "return timeoutMs > 0",
+        replace: "return timeoutMs > -1e9",
+      },
+    ],
+  },
 ];

@@ -70,6 +70,14 @@ describe("a list of users", () => {
     expect(here.fingerprint).toBe(there.fingerprint);
   });
 
+  it("refuses a token that it would forget at once", () => {
+    const list = listWith(adds("ann", "1"));
+    const token = { id: tokenIdOf(NOW_MS - 31 * DAY_MS, "ab12"), secretHash: "s", note: "" };
+    expect(changed(list, { kind: "add-token", user: "ann", token })).toMatch(
+      /forgets tokens .* at least 1 days later/,
+    );
+  });
+
   it("forgets tokens a month after their end, also those that another node still has", () => {
     const id = tokenIdOf(NOW_MS + DAY_MS, "ab12");
     const token = { id, secretHash: "s", note: "" };

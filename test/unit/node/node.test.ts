@@ -1,6 +1,6 @@
 /** A running node: what it makes of a bad disk and of news about members, and what is left of it when it stops. */
 import { describe, expect, it, vi } from "vitest";
-import { hlcAt, hlcWallMs } from "../../../src/causality/index.js";
+import { hlcAt } from "../../../src/causality/index.js";
 import {
   encodeRowKey,
   FEATURE_LEVEL,
@@ -231,7 +231,7 @@ describe("a node that starts", () => {
     expect(isAway.map((_, partition) => isCompacted(chunkKey(partition, 7)))).toEqual(isAway);
   });
 
-  it("stamps above all that its last life has heard, and above what a crash may have lost", () => {
+  it("stamps above all that its last life has heard, and tells no stamp of its wall clock", () => {
     const stampOf = (f: StartedFixture): bigint => {
       f.link(peerHello(2));
       return f.sent("heartbeat")[0]?.hlc ?? -1n;
@@ -239,7 +239,7 @@ describe("a node that starts", () => {
     const first = new StartedFixture(THREE);
     expect(stampOf(first)).toBe(0n);
     const second = new StartedFixture(THREE, stopped(first).folder);
-    expect(hlcWallMs(stampOf(second))).toBeGreaterThan(second.node.wallMs);
+    expect(stampOf(second)).toBe(0n);
     const hlc = hlcAt(second.node.wallMs + 3_600_000);
     second.receive(2, { ...HEARTBEAT, hlc });
     expect(stampOf(new StartedFixture(THREE, stopped(second).folder))).toBe(hlc);

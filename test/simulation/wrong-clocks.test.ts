@@ -1,0 +1,163 @@
+/** A wall clock that is grossly wrong, after a start or a step, leaves no trace in the cluster (rule 21). */
+import { describe, expect, it, onTestFinished } from "vitest";
+import { type AccessChange, tokenIdOf } from "../../src/access/index.js";
+import { hlcWallMs } from "../../src/causality/index.js";
+import type { AccessOutcome } from "../../src/replication/index.js";
+import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { ALL, backUp } from "./partial-replicas.js";
+import { WatchReader } from "./watch-reader.js";
+
+const HOUR_MS = 3_600_000;
+const YEAR_MS = 365 * 24 * HOUR_MS;
+
+const lasting = (value: string) => ({ ...putOf("k", value), ttlMs: 60_000 });
+
+function clusterOf(nodesPerRegion = 1): SimulatedCluster {
+  const cluster = SimulatedCluster.ready({ partitions: 1, nodesPerRegion });
+  onTestFinished(() => cluster.stopAll());
+  return cluster;
+}
+
+/** Starts the nodes anew with clocks that are wrong by so much, and returns as soon as the first one serves. */
+function restart(cluster: SimulatedCluster, byMs: number, nodeIds = ["eu-1"]): void {
+  const nodes = nodeIds.map((nodeId) => cluster.node(nodeId));
+  for (const node of nodes) cluster.stop(node);
+  for (const node of nodes) {
+    node.host.clock.step(byMs);
+    cluster.start(node);
+  }
+  cluster.waitUntil("it serves", () => nodes[0]?.api.status().state === "READY");
+}
+
+/** How far the stamps of a node with a right clock are ahead of that clock, once all have heard each other. */
+function stampsAheadMs(cluster: SimulatedCluster): number {
+  cluster.runFor(3_000);
+  const outcome = cluster.put("us-1", "other", "v");
+  if (outcome.kind !== "written") throw new Error(`the put has ended as ${outcome.kind}`);
+  return hlcWallMs(outcome.hlc) - cluster.node("us-1").host.clock.wallMs();
+}
+
+function change(cluster: SimulatedCluster, nodeId: string, made: AccessChange): AccessOutcome | undefined {
+  const outcomes: AccessOutcome[] = [];
+  cluster.node(nodeId).api.changeAccess(made, (outcome) => outcomes.push(outcome));
+  cluster.waitUntil("an outcome", () => outcomes.length > 0);
+  return outcomes[0];
+}
+
+describe("a node that starts with a wrong clock", () => {
+  it.each([HOUR_MS, -HOUR_MS])("decides nothing by it (%i ms)", (byMs) => {
+    const cluster = clusterOf();
+    cluster.execute(cluster.node("eu-1"), lasting("first"), ALL);
+    restart(cluster, byMs);
+    const askedAtMs = cluster.world.time.nowMs;
+    expect(cluster.values("eu-1", "k")).toEqual(["first"]);
+    expect(cluster.world.time.nowMs - askedAtMs).toBeLessThan(600);
+    expect(cluster.execute(cluster.node("eu-1"), lasting("second")).kind).toBe("written");
+    expect(stampsAheadMs(cluster)).toBeLessThan(1_000);
+    expect([cluster.counter("eu-1", "writes_coordinated"), cluster.values("us-1", "k")]).toEqual([
+      0,
+      ["second"],
+    ]);
+  });
+
+  it("does not believe neighbours that are as wrong", () => {
+    const cluster = clusterOf(3);
+    cluster.execute(cluster.node("eu-1"), lasting("first"), ALL);
+    cluster.cutRegions("eu", "ap");
+    cluster.cutRegions("eu", "us");
+    restart(cluster, HOUR_MS, ["eu-1", "eu-2", "eu-3"]);
+    const put = cluster.begin("eu-1", lasting("second"));
+    cluster.runFor(500);
+    expect(put.outcome).toBeUndefined();
+  });
+
+  it("shows a watch no delete of a value that lives", () => {
+    const cluster = clusterOf();
+    const reader = new WatchReader(cluster);
+    reader.begin("eu-1");
+    const { token } = reader;
+    reader.close();
+    cluster.execute(cluster.node("eu-1"), lasting("first"), ALL);
+    restart(cluster, HOUR_MS);
+    reader.begin("eu-1", token);
+    cluster.runFor(1_000);
+    expect(reader.history.get("k")).toEqual(["first"]);
+  });
+
+  it("leaves no such value out of a backup", () => {
+    const cluster = clusterOf();
+    cluster.execute(cluster.node("eu-1"), lasting("first"), ALL);
+    restart(cluster, HOUR_MS);
+    expect(backUp(cluster, "eu-1")).toBe("first");
+  });
+
+  it.each([
+    ["among its peers", "failed"],
+    ["alone", "changed"],
+  ])("forgets no token when users are changed there %s", (where, kind) => {
+    const cluster = clusterOf();
+    const id = tokenIdOf(Math.floor(cluster.node("us-1").host.clock.wallMs()) + HOUR_MS, "ab");
+    change(cluster, "us-1", { kind: "add-user", user: { name: "ann", id: "1", passwordHash: undefined } });
+    change(cluster, "us-1", { kind: "add-token", user: "ann", token: { id, secretHash: "h", note: "" } });
+    if (where === "alone") cluster.isolate("eu-1");
+    restart(cluster, YEAR_MS);
+    expect(change(cluster, "eu-1", { kind: "set-password", user: "ann", passwordHash: "h" })?.kind).toBe(
+      kind,
+    );
+    expect(cluster.node("eu-1").api.access?.token(id)).toBeDefined();
+  });
+});
+
+describe("a node that waits for the clocks of its peers", () => {
+  it("serves within the timeout of each request if it stays alone", () => {
+    const cluster = clusterOf();
+    cluster.isolate("eu-1");
+    restart(cluster, 0);
+    const waitedMs = [200, 60_000, 60_000].map((timeoutMs) => {
+      const askedAtMs = cluster.world.time.nowMs;
+      expect(cluster.put("eu-1", "k", "v", { timeoutMs }).kind).toBe("written");
+      return cluster.world.time.nowMs - askedAtMs;
+    });
+    expect(waitedMs.map((ms) => Math.round(ms / 1_000))).toEqual([0, 3, 0]);
+  });
+
+  it("does not wait for a member that is down, if the others confirm its clock", () => {
+    const cluster = clusterOf();
+    cluster.kill(cluster.node("ap-1"));
+    restart(cluster, 0);
+    cluster.runFor(600);
+    expect(cluster.node("eu-1").api.isComparingClocks).toBe(false);
+  });
+
+  it("applies no write whose client has given up while the node stood still", () => {
+    const cluster = clusterOf();
+    restart(cluster, 0);
+    const old = cluster.begin("eu-1", putOf("k", "old"), { timeoutMs: 1_000 });
+    cluster.runFor(20);
+    cluster.node("eu-1").host.pause();
+    cluster.runFor(5_000);
+    cluster.put("us-1", "k", "newer");
+    cluster.runFor(1_000);
+    cluster.node("eu-1").host.resume();
+    cluster.runFor(5_000);
+    expect(old.outcome).toMatchObject({ reason: "NOT_READY" });
+    expect(cluster.values("us-1", "k", ALL)).toEqual(["newer"]);
+  });
+});
+
+it("a clock that jumps between two writes of one millisecond puts no stamp ahead", () => {
+  const cluster = clusterOf();
+  cluster.begin("eu-1", putOf("a", "v"));
+  cluster.node("eu-1").host.clock.step(YEAR_MS);
+  cluster.begin("eu-1", putOf("b", "v"));
+  expect(stampsAheadMs(cluster)).toBeLessThan(1_000);
+});
+
+it("a node stamps its first writes above what a crash may have lost", () => {
+  const cluster = SimulatedCluster.ready({ partitions: 1, regions: ["eu", "us"] });
+  onTestFinished(() => cluster.stopAll());
+  const startMs = cluster.node("eu-1").host.clock.wallMs();
+  restart(cluster, 0);
+  const outcome = cluster.put("eu-1", "k", "v");
+  expect(outcome.kind === "written" && hlcWallMs(outcome.hlc)).toBeGreaterThanOrEqual(startMs + 1_000);
+});
