@@ -160,7 +160,6 @@ export {
   deletionIn,
   deletionKey,
   isDeletedBy,
-  isDeletionKey,
   SUBSCRIPTION_BUCKET,
   SUBSCRIPTION_TAG,
   type SubscriptionDeletion,

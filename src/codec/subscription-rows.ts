@@ -104,11 +104,6 @@ export function deletionKey(name: string): string {
   return `${subscriptionPrefix(name)}${DELETED}`;
 }
 
-/** Whether the key is only what a deletion leaves for some days. */
-export function isDeletionKey(key: string): boolean {
-  return key.startsWith(SUBSCRIPTION_TAG) && key.endsWith(`/${DELETED}`);
-}
-
 export function copyKey(key: string, deletionId: string): string {
   return `${key}@${deletionId}`;
 }

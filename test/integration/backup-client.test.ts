@@ -138,7 +138,7 @@ describe("rows of a backup", () => {
     expect(await holds("DATA_TYPE_FLAG", "")).toBe(false);
   });
 
-  it("are not what a deleted subscription leaves", async () => {
+  it("include the deletion of a subscription, which would hide its restored rows", async () => {
     const holds = () =>
       client.holdsKeys("DATA_TYPE_REGISTER", "atoll.subscriptions", Buffer.alloc(0), PATIENCE);
     const consumer = db.subscribe("index", db.register("held"));
@@ -146,7 +146,7 @@ describe("rows of a backup", () => {
     await consumer.return();
     expect(await holds()).toBe(true);
     await db.deleteSubscription("index");
-    expect(await holds()).toBe(false);
+    expect(await holds()).toBe(true);
   });
 });
 

@@ -98,6 +98,16 @@ describe("what a consumer of a deleted subscription writes", () => {
   });
 });
 
+it("the deletion that hides restored rows can be removed", async () => {
+  await consume("restored", "back");
+  const saved = await writtenOf("restored");
+  await db.register("back").put("missed", 1);
+  await db.deleteSubscription("restored");
+  await rows().putMany(saved);
+  await rows().delete(deletionKey("restored"));
+  expect(await consume("restored", "back", 1)).toEqual(["missed"]);
+});
+
 describe("a subscription whose rows tell no generation", () => {
   it("goes on from its position, also after an earlier deletion of its name", async () => {
     await consume("plain", "kept");

@@ -1,5 +1,4 @@
 /** What the backup program needs of a cluster: whole partitions as they are at one moment, and a way to put rows back. */
-import { isDeletionKey, SUBSCRIPTION_BUCKET } from "../../codec/index.js";
 import { type admin, adminService } from "../../wire/index.js";
 import { BucketCalls } from "../calls/bucket-calls.js";
 import { scanPages } from "../calls/scan-calls.js";
@@ -64,10 +63,7 @@ export class BackupClient implements AsyncDisposable {
     return this.#reads.read(partition, selection, sink, patience);
   }
 
-  /**
-   * Whether a key that begins with the prefix holds anything; every key begins with an empty one. What a deleted subscription leaves
-   * for some days does not count.
-   */
+  /** Whether a key that begins with the prefix holds anything; every key begins with an empty one. */
   async holdsKeys(
     type: KeyType,
     bucket: string,
@@ -85,10 +81,7 @@ export class BackupClient implements AsyncDisposable {
       limit: 0,
     };
     const calls = new BucketCalls(this.#dispatcher, type, bucket, undefined);
-    const isLeftOver = (key: Uint8Array): boolean =>
-      bucket === SUBSCRIPTION_BUCKET && isDeletionKey(Buffer.from(key).toString());
-    for await (const { rows } of scanPages(calls, query, patience))
-      if (rows.some(({ key }) => !isLeftOver(key))) return true;
+    for await (const { rows } of scanPages(calls, query, patience)) if (rows.length > 0) return true;
     return false;
   }
 

@@ -201,6 +201,8 @@ export class Consumer<Item extends AnyChange> {
     await Promise.all([...this.#followed.keys()].map((index) => this.#save(index)));
     const stored = await this.#store.read();
     if (stored === undefined || this.#isOther(stored)) throw deleted(this.#name);
+    // An earlier deletion may have come late. A restore gives it a new stamp, and then only its id shows that it has ended nothing.
+    if (stored.deletion !== undefined) this.#generation = { ...this.#generation, after: stored.deletion.id };
     if (startedAtMs - this.#keptAtMs >= SAVED_MS) {
       await this.#store.keep(stored, this.#generation);
       this.#keptAtMs = startedAtMs;
