@@ -67,6 +67,8 @@ interface ClockOffsets {
   readonly driftMs: number | undefined;
 }
 
+const NO_OFFSETS: ClockOffsets = { atMs: -1, wallMs: 0, peersMs: [], driftMs: undefined };
+
 export class Membership {
   readonly #runtime: Runtime;
   #settings: MembershipSettings;
@@ -89,8 +91,9 @@ export class Membership {
   #timer: Timer | undefined;
   #startedAtMs = Number.POSITIVE_INFINITY;
   #hasComparedClocks = false;
+  #hasFirstStamp = false;
   #clockState: "well" | "drifting" | "apart" = "well";
-  #offsets: ClockOffsets = { atMs: -1, wallMs: 0, peersMs: [], driftMs: undefined };
+  #offsets = NO_OFFSETS;
 
   constructor(
     runtime: Runtime,
@@ -126,18 +129,21 @@ export class Membership {
     return this.#nowMs() - this.#startedAtMs < FAILURE_TIMEOUT_MS;
   }
 
-  /** It has just started, and neither does a majority confirm its clock, nor does it know all clocks. Its neighbours may be as wrong. */
+  /** It has just started, and neither do most members agree on the time, nor does it know all clocks. Its neighbours may be as wrong as it is. */
   get isComparingClocks(): boolean {
-    this.#hasComparedClocks ||= !this.isNew || this.#hasEnoughClocks();
+    if (this.#hasComparedClocks) return false;
+    const { length } = this.#settings.view.layout.members;
+    const hasAll = this.#measuredOffsets().peersMs.length + 1 === length;
+    this.#hasComparedClocks = !this.isNew || length < CLOCKS_MIN || hasAll || this.#isTimeAgreed();
     return !this.#hasComparedClocks;
   }
 
-  #hasEnoughClocks(): boolean {
+  /** Whether the clocks of a majority of the members are near the median, or near ours while there is no median. */
+  #isTimeAgreed(): boolean {
     const { maxClockDriftMs, view } = this.#settings;
-    const { length } = view.layout.members;
-    const { peersMs } = this.#measuredOffsets();
-    const agreeing = peersMs.filter((offsetMs) => Math.abs(offsetMs) <= maxClockDriftMs).length + 1;
-    return length < CLOCKS_MIN || peersMs.length + 1 === length || 2 * agreeing > length;
+    const { driftMs = 0, peersMs } = this.#measuredOffsets();
+    const near = [0, ...peersMs].filter((offsetMs) => Math.abs(offsetMs + driftMs) <= maxClockDriftMs);
+    return 2 * near.length > view.layout.members.length;
   }
 
   /** Peers say that another live process is this node, and none has a link with it. What it writes may never reach them. */
@@ -345,6 +351,14 @@ export class Membership {
     this.#detector.heartbeat(from, message, this.#nowMs());
     // The first heartbeat of a link is echoed at once, because the requests of a peer that has just started wait for our clock.
     if (message.echoMs === 0 && message.sentMs > 0) this.#sendHeartbeat(from);
+    if (!this.#hasFirstStamp && this.isNew) this.#takeFirstStamp();
+  }
+
+  /** Raises the hybrid clock above the stamps that a crash has lost, once the time is known. Peers ask for that clock before they write (rule 24). */
+  #takeFirstStamp(): void {
+    this.#offsets = NO_OFFSETS;
+    this.#hasFirstStamp = this.#isTimeAgreed();
+    if (this.#hasFirstStamp) this.#hlc.next();
   }
 
   #beat(): void {

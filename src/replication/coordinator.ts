@@ -52,6 +52,11 @@ const ABOUT_TO_LEAVE = failure(
   "this node is about to leave the cluster; nothing was done, use another node",
 );
 
+const CLOCK_UNCHECKED = failure(
+  "NOT_READY",
+  "this node has just started, and waits up to three seconds for the clocks of its peers; nothing was done, try again",
+);
+
 interface CoordinatorParts {
   readonly reads: ReadCoordinator;
   readonly writes: WriteCoordinator;
@@ -170,8 +175,12 @@ export class Coordinator {
   ): void {
     this.#clockWait.hold(options.timeoutMs, (timeoutMs) => {
       const left = { ...options, timeoutMs };
-      if (this.#isStillFit(operation, replica)) this.#admit(operation, left, replica, mayForward, done);
-      else this.#execute(operation, left, mayForward, done);
+      if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);
+      // A read by a wrong clock does no lasting harm.
+      if (!isWrite(operation) || !this.#environment.liveness.isComparingClocks)
+        return this.#admit(operation, left, replica, mayForward, done);
+      if (mayForward) this.#forward(operation, left, replica.partition, CLOCK_UNCHECKED, done);
+      else done(CLOCK_UNCHECKED);
     });
   }
 
@@ -215,7 +224,7 @@ export class Coordinator {
     const parts = this.#levels.of(consistency, replica.partition);
     if ("kind" in parts) return done(parts);
     const refusal = isWrite(operation)
-      ? (lateRefusal(options) ?? this.#backlogRefusal() ?? this.#room.refusal(operation, replica.partition))
+      ? (this.#backlogRefusal() ?? this.#room.refusal(operation, replica.partition))
       : undefined;
     if (refusal !== undefined) return done(refusal);
     const finish = this.#againIfChanged(operation, options, mayForward, done);
@@ -346,13 +355,6 @@ export class Coordinator {
     const covers = (member: number): boolean => this.#sessions.isKnownToCover(partition, member, session);
     return [...candidates.filter(covers), ...candidates.filter((member) => !covers(member))];
   }
-}
-
-/** The node may have stood still while a write waited for clocks, a session or a layout. See `#pauseRefusal`. */
-function lateRefusal({ timeoutMs }: OperationOptions): Failure | undefined {
-  return timeoutMs > 0
-    ? undefined
-    : failure("NOT_READY", "the write has waited for longer than it allows; nothing was done, try again");
 }
 
 function outcomeOf(body: Buffer): Outcome {

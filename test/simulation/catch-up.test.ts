@@ -250,9 +250,7 @@ describe("a node that loses its disk twice in a second", () => {
       startedMs = cluster.world.time.nowMs;
       cluster.start(node);
       cluster.waitUntil("it may write", () => node.api.status().state === "CATCHING_UP");
-      expect(cluster.put("eu-1", "k", `with ${met}`, { ...one, timeoutMs: 200 })).toMatchObject({
-        kind: "written",
-      });
+      expect(cluster.put("eu-1", "k", `with ${met}`, one)).toMatchObject({ kind: "written" });
       incarnations.push(node.api.status().incarnation);
     }
     expect(startedMs - beginMs).toBeLessThan(1_000);

@@ -109,31 +109,38 @@ describe("a node that starts with a wrong clock", () => {
 });
 
 describe("a node that waits for the clocks of its peers", () => {
-  it("serves within the timeout of each request if it stays alone", () => {
+  it("serves a read within its timeout if it stays alone, and writes after three seconds", () => {
     const cluster = clusterOf();
     cluster.isolate("eu-1");
     restart(cluster, 0);
-    const waitedMs = [200, 60_000, 60_000].map((timeoutMs) => {
+    expect(cluster.values("eu-1", "k", { timeoutMs: 200 })).toEqual([]);
+    expect(cluster.put("eu-1", "k", "v", { timeoutMs: 200 })).toMatchObject({ reason: "NOT_READY" });
+    const waitedMs = [0, 1].map(() => {
       const askedAtMs = cluster.world.time.nowMs;
-      expect(cluster.put("eu-1", "k", "v", { timeoutMs }).kind).toBe("written");
+      expect(cluster.put("eu-1", "k", "v", { timeoutMs: 60_000 }).kind).toBe("written");
       return cluster.world.time.nowMs - askedAtMs;
     });
-    expect(waitedMs.map((ms) => Math.round(ms / 1_000))).toEqual([0, 3, 0]);
+    expect(waitedMs.map((ms) => Math.round(ms / 1_000))).toEqual([3, 0]);
   });
 
-  it("does not wait for a member that is down, if the others confirm its clock", () => {
-    const cluster = clusterOf();
-    cluster.kill(cluster.node("ap-1"));
-    restart(cluster, 0);
-    cluster.runFor(600);
-    expect(cluster.node("eu-1").api.isComparingClocks).toBe(false);
-  });
+  it.each([0, HOUR_MS])(
+    "does not wait for a member that is down, if most agree on the time (%i ms)",
+    (byMs) => {
+      const cluster = clusterOf(2);
+      cluster.kill(cluster.node("ap-1"));
+      restart(cluster, byMs);
+      cluster.runFor(600);
+      expect(cluster.node("eu-1").api.isComparingClocks).toBe(false);
+    },
+  );
+});
 
-  it("applies no write whose client has given up while the node stood still", () => {
-    const cluster = clusterOf();
-    restart(cluster, 0);
+describe("a write whose client has given up while its node stood still", () => {
+  it.each(["clocks", "stamps"])("is not applied after a wait for %s", (awaited) => {
+    const cluster = clusterOf(awaited === "clocks" ? 1 : 3);
+    if (awaited === "clocks") restart(cluster, 0);
     const old = cluster.begin("eu-1", putOf("k", "old"), { timeoutMs: 1_000 });
-    cluster.runFor(20);
+    cluster.runFor(0.2);
     cluster.node("eu-1").host.pause();
     cluster.runFor(5_000);
     cluster.put("us-1", "k", "newer");
@@ -159,5 +166,14 @@ it("a node stamps its first writes above what a crash may have lost", () => {
   const startMs = cluster.node("eu-1").host.clock.wallMs();
   restart(cluster, 0);
   const outcome = cluster.put("eu-1", "k", "v");
+  expect(outcome.kind === "written" && hlcWallMs(outcome.hlc)).toBeGreaterThanOrEqual(startMs + 1_000);
+});
+
+it("a node tells its peers a stamp above what a crash may have lost, before it has written anything", () => {
+  const cluster = clusterOf();
+  const startMs = cluster.node("eu-1").host.clock.wallMs();
+  restart(cluster, 0);
+  cluster.runFor(300);
+  const outcome = cluster.put("us-1", "k", "v", { consistency: { level: "QUORUM" }, isOrdered: true });
   expect(outcome.kind === "written" && hlcWallMs(outcome.hlc)).toBeGreaterThanOrEqual(startMs + 1_000);
 });

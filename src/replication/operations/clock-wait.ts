@@ -2,12 +2,14 @@
  * Holds requests back while a node that has just started compares its clock with those of its peers (rule 21). A clock is most often wrong
  * after a restart of the machine. One write with it could replace a value that has not expired, or put the stamps of all nodes far ahead.
  *
- * The requests wait and are not refused, because a node that stays alone has to serve by its own clock.
+ * The requests wait and are not refused at once, because a node that stays alone has to serve by its own clock.
  */
 import type { Timer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 
 const LOOK_MS = 5;
+/** An operation keeps this part of its timeout for its work. One with five seconds then outlasts the longest comparison. */
+const KEPT_PART = 1 / 3;
 
 interface Held {
   readonly untilMs: number;
@@ -24,12 +26,12 @@ export class ClockWait {
     this.#environment = environment;
   }
 
-  /** Calls back with the rest of the timeout once the comparison is over, or half of the timeout has passed. */
+  /** Calls back with the rest of the timeout once the comparison is over, or only `KEPT_PART` of the timeout is left. */
   hold(timeoutMs: number, done: (leftMs: number) => void): void {
     const { clock } = this.#environment;
     const endMs = clock.monotonicMs() + timeoutMs;
     this.#add({
-      untilMs: endMs - timeoutMs / 2,
+      untilMs: endMs - timeoutMs * KEPT_PART,
       begin: () => done(Math.max(0, endMs - clock.monotonicMs())),
     });
   }

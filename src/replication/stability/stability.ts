@@ -228,6 +228,7 @@ export class Stability {
     const mayAnnounce =
       view.isVoter(replica.partition, self.number) &&
       mayCoordinate(replica.doubt, replicaPeers(replica.partition)) &&
+      !liveness.isComparingClocks &&
       liveness.clockDrift() === undefined;
     if (!mayAnnounce) {
       toAnnounce.length = 0;

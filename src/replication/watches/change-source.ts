@@ -154,11 +154,14 @@ export class ChangeSource {
 
   /**
    * Adds the dots that a replica can fetch from live peers to the clock with which it says that it is behind. A watch
-   * steps back to that clock, and so gives up only what is out of reach. A peer in doubt serves no catch-up. If the replica
-   * lacks only dots beyond the position, nothing is added: the watch gives them up, and its position stays.
+   * steps back to that clock, and so gives up only what is out of reach. A peer in doubt serves no catch-up.
+   *
+   * Nothing is added amid a catch-up if the replica lacks only dots beyond the position. The watch may have been shown them
+   * right here, with a row of that catch-up, and would wait for its end.
    */
   #withFetchable({ partition, since }: ChangesQuestion, body: ChangesBody): ChangesBody {
-    if (body.kind !== "behind" || since === undefined || holdsAll(body.clock, since)) return body;
+    if (body.kind !== "behind" || since === undefined) return body;
+    if (this.#environment.replica(partition)?.isPartial === true && holdsAll(body.clock, since)) return body;
     const clock = body.clock.copy();
     for (const peer of this.#environment.replicaPeers(partition).others) {
       const statement = this.#sources.get(peer, partition);

@@ -433,11 +433,11 @@ export class Watch {
 
   /** The replica to step back to. Undefined if the position can be fetched, or if this node knows too little of its peers to tell. */
   #goalOfStep(part: Part, behind: readonly Behind[]): Behind | undefined {
+    if (this.#environment.liveness.isDiscovering || !this.#reachesHalf(part)) return undefined;
     const { position = NOTHING, seen } = part;
     const holders = behind.filter(({ held }) => holdsAll(held, position));
-    // A catch-up may take minutes to bring what was shown beyond the position. To give that up does not move the position.
+    // To give up what was shown beyond the position does not move the position.
     if (holders.length > 0) return holders.find(({ held }) => !holdsAll(held, seen));
-    if (this.#environment.liveness.isDiscovering || !this.#reachesHalf(part)) return undefined;
     // A replica that was away for long may be below the floor of the others, and the watch would have to begin anew.
     return behind.toSorted(
       (one, other) => position.countBeyond(one.held) - position.countBeyond(other.held),

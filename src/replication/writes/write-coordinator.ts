@@ -428,7 +428,10 @@ export class WriteCoordinator {
     { answers, cleared, lastStep, wasThere }: Gathered,
     fallbacks: WriteFallbacks | undefined,
   ): void {
-    const { actor, counters } = this.#environment;
+    const { actor, clock, counters } = this.#environment;
+    // The node may have stood still while the write waited. Its client has given up, and may have written something newer since.
+    if (lastStep === undefined && clock.monotonicMs() >= write.deadlineMs)
+      return this.#refuse(write, OVERDUE);
     const { requestId } = write.options;
     const { contexts, operation, replica } = write;
     const intents = this.#compiler.compile(operation, replica, cleared, contexts);
@@ -517,6 +520,11 @@ export class WriteCoordinator {
 }
 
 const NOTHING: readonly RowKey[] = [];
+const OVERDUE = failure(
+  "NOT_READY",
+  "the write has waited for longer than it allows; nothing was done, try again",
+);
+
 const NOTHING_GATHERED: Gathered = { cleared: NOTHING, answers: 0, wasThere: false };
 
 /** A write that clears more rows than one batch can hold, after its first step. */

@@ -490,8 +490,8 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/watches/change-source.ts",
-        find: " || holdsAll(body.clock, since)",
-        replace: " || holdsAll === undefined",
+        find: "holdsAll(body.clock, since)",
+        replace: "holdsAll(body.clock, since) && partition < 0",
       },
     ],
   },

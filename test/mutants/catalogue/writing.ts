@@ -287,8 +287,8 @@ export const WRITING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/coordinator.ts",
-        find: "      if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);\n",
-        replace: "",
+        find: "      if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);\n      if (refusal",
+        replace: "      if (refusal",
       },
     ],
   },
@@ -346,9 +346,9 @@ export const WRITING: readonly Mutant[] = [
     why: "a write that has waited is still wanted",
     edits: [
       {
-        file: "src/replication/coordinator.ts",
-        find: "return timeoutMs > 0",
-        replace: "return timeoutMs > -1e9",
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "return this.#refuse(write, OVERDUE);",
+        replace: "void OVERDUE;",
       },
     ],
   },
