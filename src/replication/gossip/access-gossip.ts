@@ -138,7 +138,10 @@ export class AccessGossip {
     if (this.#isClosed) return done(failure("NOT_READY", "this node is shutting down; nothing was done"));
     if (this.list === undefined)
       return done(
-        failure("NOT_READY", "this node has not heard from enough others yet which users there are"),
+        failure(
+          "NOT_READY",
+          "this node has not heard from enough others yet which users and settings of buckets there are; if it is alone, start another member",
+        ),
       );
     const drift = liveness.clockDrift();
     if (drift !== undefined) return done(failure("CLOCK_DRIFT", drift));

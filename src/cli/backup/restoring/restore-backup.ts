@@ -5,6 +5,7 @@
 import { randomUUID } from "node:crypto";
 import * as z from "zod";
 import type { BackupClient, RowRefusal, RowToRestore } from "../../../client/backup.js";
+import { SUBSCRIPTION_BUCKET, SUBSCRIPTION_TAG } from "../../../codec/index.js";
 import { failed } from "../../failure.js";
 import type { BackupSource, BackupTarget } from "../format/backup-files.js";
 import { BackupSeal, peekDocument } from "../format/backup-seal.js";
@@ -185,11 +186,17 @@ async function beginOrGoOn(options: RestoreOptions): Promise<Run> {
   if (holds !== undefined)
     throw failed(
       `${holds} already, and a restore writes only where nothing is`,
-      "Restore under another name with --bucket and --as-bucket, or give the keys their old state back with --in-place.",
+      holds.includes(`"${SUBSCRIPTION_BUCKET}"`) ? SUBSCRIPTIONS_IN_THE_WAY : KEYS_IN_THE_WAY,
     );
   const log = await ProgressLog.begin(progress.files, progress.name, seal, [fresh]);
   return { head: fresh, isResumed: false, lines: [], log };
 }
+
+const KEYS_IN_THE_WAY =
+  "Restore under another name with --bucket and --as-bucket, or give the keys their old state back with --in-place.";
+const SUBSCRIPTIONS_IN_THE_WAY =
+  `It holds the subscriptions, and their deletions of the last 14 days. Remove all of them first with \`atoll bucket drop ${SUBSCRIPTION_BUCKET}\`, ` +
+  `or bring one back with --in-place --bucket ${SUBSCRIPTION_BUCKET} --prefix '${SUBSCRIPTION_TAG}NAME/'.`;
 
 /** How much of a piece is done. */
 interface PieceState {
