@@ -357,7 +357,9 @@ export class Membership {
   /** Raises the hybrid clock above the stamps that a crash has lost, once the time is known. Peers ask for that clock before they write (rule 24). */
   #takeFirstStamp(): void {
     this.#offsets = NO_OFFSETS;
-    this.#hasFirstStamp = this.#isTimeAgreed();
+    const isNear = (offsetMs: number): boolean => Math.abs(offsetMs) <= this.#settings.maxClockDriftMs;
+    // A majority may be wrong, too, and a stamp cannot be taken back.
+    this.#hasFirstStamp = this.#isTimeAgreed() && this.#measuredOffsets().peersMs.every(isNear);
     if (this.#hasFirstStamp) this.#hlc.next();
   }
 

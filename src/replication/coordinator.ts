@@ -176,11 +176,10 @@ export class Coordinator {
     this.#clockWait.hold(options.timeoutMs, (timeoutMs) => {
       const left = { ...options, timeoutMs };
       if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);
-      // A read by a wrong clock does no lasting harm.
-      if (!isWrite(operation) || !this.#environment.liveness.isComparingClocks)
-        return this.#admit(operation, left, replica, mayForward, done);
-      if (mayForward) this.#forward(operation, left, replica.partition, CLOCK_UNCHECKED, done);
-      else done(CLOCK_UNCHECKED);
+      // A read by a wrong clock does no lasting harm. A write is not forwarded, because its level may mean other replicas elsewhere.
+      const hasWaitedInVain = this.#environment.liveness.isComparingClocks || timeoutMs === 0;
+      if (hasWaitedInVain && isWrite(operation)) done(CLOCK_UNCHECKED);
+      else this.#admit(operation, left, replica, mayForward, done);
     });
   }
 

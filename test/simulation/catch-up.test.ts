@@ -356,7 +356,7 @@ describe("a store that went backwards", () => {
     cluster.isolate("eu-1");
     cluster.start(node);
     cluster.runFor(100);
-    const alone = { type: "multi", consistency: { level: "ONE" } } as const;
+    const alone = { type: "multi", consistency: { level: "ONE" }, timeoutMs: 20_000 } as const;
     expect(cluster.put("eu-1", "k", "since", alone)).toMatchObject({ kind: "written" });
     cluster.healAll();
     cluster.waitUntil("it is back", () => {

@@ -143,3 +143,15 @@ it("a watch does not wait for dots whose only source refuses catch-ups", () => {
   cluster.waitUntil("the local write is shown", () => reader.shown.has("k2"), 5_000);
   expect(cluster.held("eu-1", "key")).toEqual([]);
 });
+
+it("a watch keeps its position at a node whose first link takes two seconds", () => {
+  const cluster = clusterOf(["eu", "us"], 1);
+  cluster.kill(cluster.node("eu-1"));
+  const token = tokenBeforeDelete(cluster, "us-1");
+  cluster.isolate("eu-1");
+  cluster.start(cluster.node("eu-1"));
+  cluster.runFor(100);
+  new WatchReader(cluster).begin("eu-1", token);
+  cluster.runFor(2_000);
+  expect(cluster.total("watch_steps_back")).toBe(0);
+});

@@ -152,6 +152,17 @@ describe("a write whose client has given up while its node stood still", () => {
   });
 });
 
+it("a node whose clock is right takes no stamp from a wrong majority at its start", () => {
+  const cluster = clusterOf();
+  const wrong = ["ap-1", "eu-1"].map((nodeId) => cluster.node(nodeId).host.clock);
+  for (const clock of wrong) clock.step(YEAR_MS);
+  restart(cluster, 0, ["us-1"]);
+  cluster.runFor(2_000);
+  for (const clock of wrong) clock.step(-YEAR_MS);
+  cluster.runFor(5_000);
+  expect(stampsAheadMs(cluster)).toBeLessThan(1_000);
+});
+
 it("a clock that jumps between two writes of one millisecond puts no stamp ahead", () => {
   const cluster = clusterOf();
   cluster.begin("eu-1", putOf("a", "v"));

@@ -8,8 +8,8 @@ import type { Timer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 
 const LOOK_MS = 5;
-/** An operation keeps this part of its timeout for its work. One with five seconds then outlasts the longest comparison. */
-const KEPT_PART = 1 / 3;
+/** An operation waits for this part of its timeout. After a third, the SDK sends a write again, and both attempts could then end in doubt. */
+const HELD_PART = 1 / 4;
 
 interface Held {
   readonly untilMs: number;
@@ -26,12 +26,12 @@ export class ClockWait {
     this.#environment = environment;
   }
 
-  /** Calls back with the rest of the timeout once the comparison is over, or only `KEPT_PART` of the timeout is left. */
+  /** Calls back with the rest of the timeout once the comparison is over, or `HELD_PART` of the timeout has passed. */
   hold(timeoutMs: number, done: (leftMs: number) => void): void {
     const { clock } = this.#environment;
     const endMs = clock.monotonicMs() + timeoutMs;
     this.#add({
-      untilMs: endMs - timeoutMs * KEPT_PART,
+      untilMs: clock.monotonicMs() + timeoutMs * HELD_PART,
       begin: () => done(Math.max(0, endMs - clock.monotonicMs())),
     });
   }

@@ -430,8 +430,7 @@ export class WriteCoordinator {
   ): void {
     const { actor, clock, counters } = this.#environment;
     // The node may have stood still while the write waited. Its client has given up, and may have written something newer since.
-    if (lastStep === undefined && clock.monotonicMs() >= write.deadlineMs)
-      return this.#refuse(write, OVERDUE);
+    if (clock.monotonicMs() >= write.deadlineMs) return this.#refuse(write, OVERDUE);
     const { requestId } = write.options;
     const { contexts, operation, replica } = write;
     const intents = this.#compiler.compile(operation, replica, cleared, contexts);
