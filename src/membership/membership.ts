@@ -129,7 +129,10 @@ export class Membership {
     return this.#nowMs() - this.#startedAtMs < FAILURE_TIMEOUT_MS;
   }
 
-  /** It has just started, and neither do most members agree on the time, nor does it know all clocks. Its neighbours may be as wrong as it is. */
+  /**
+   * Whether the node has just started, and cannot judge its clock yet. It needs a majority that agrees on the time, or all clocks, because its
+   * neighbours may be as wrong as it is.
+   */
   get isComparingClocks(): boolean {
     if (this.#hasComparedClocks) return false;
     const { length } = this.#settings.view.layout.members;

@@ -365,7 +365,7 @@ export interface NodeApi {
   readonly layout: Layout;
   /** It has just started, or fetches much that it missed: another node answers sooner, and knows more. */
   readonly isCatchingUp: boolean;
-  /** It has just started, and holds back the operations that it would coordinate (rule 21). */
+  /** The node has just started, and holds back the operations that it would coordinate (rule 21). */
   readonly isComparingClocks: boolean;
   /** The cluster is finalized for this level of `FEATURES`. It is 0 while the node does not know that. */
   readonly finalizedLevel: number;

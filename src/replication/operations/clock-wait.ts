@@ -18,7 +18,7 @@ interface Held {
 
 export class ClockWait {
   readonly #environment: Environment;
-  /** The limits on requests in flight bound this list. */
+  /** The list holds the requests of three seconds at most, and only those that the node's limits have admitted. */
   #held: Held[] = [];
   #timer: Timer | undefined;
 
@@ -42,7 +42,7 @@ export class ClockWait {
     else begin();
   }
 
-  /** Calls all back that still wait, because the node ends. */
+  /** Releases all requests that still wait, because the node ends. */
   close(): void {
     this.#release(Number.POSITIVE_INFINITY);
   }

@@ -436,7 +436,7 @@ export class Watch {
     if (this.#environment.liveness.isDiscovering || !this.#reachesHalf(part)) return undefined;
     const { position = NOTHING, seen } = part;
     const holders = behind.filter(({ held }) => holdsAll(held, position));
-    // To give up what was shown beyond the position does not move the position.
+    // The position stays if the watch gives up only what it has shown beyond it.
     if (holders.length > 0) return holders.find(({ held }) => !holdsAll(held, seen));
     // A replica that was away for long may be below the floor of the others, and the watch would have to begin anew.
     return behind.toSorted(

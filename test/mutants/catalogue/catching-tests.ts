@@ -207,7 +207,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "joined-layout-is-a-list": fixture("rejoined-after-the-cluster-grew"),
   "copy-over-rows": { file: "test/unit/replica/partition-copy.test.ts" },
   "copy-takes-a-damaged-row": { file: "test/unit/replica/partition-copy.test.ts" },
-  "starts-at-its-stored-stamp": { file: "test/unit/node/node.test.ts" },
+  "starts-at-its-stored-stamp": { file: "test/simulation/wrong-clocks.test.ts" },
   "layout-counts-before-durable": { file: "test/unit/node/layout-change.test.ts" },
   "old-users-count-at-once": { file: "test/unit/replication/gossip/access-gossip.test.ts" },
   "ready-before-caught-up": { file: "test/simulation/restart-readiness.test.ts" },
