@@ -26,7 +26,9 @@ function kept(options: Options = {}): SimulatedCluster {
     mayLose: () => false,
   });
   keeper.startAll();
-  cluster.waitUntil("all are ready", () => cluster.nodes.every(({ api }) => api.status().state === "READY"));
+  cluster.waitUntil("all are ready", () =>
+    cluster.nodes.every(({ api }) => api.status().state === "READY" && !api.isComparingClocks),
+  );
   return cluster;
 }
 
