@@ -95,7 +95,8 @@ describe("a host before a node starts there", () => {
     expect(found).toContain("clock: this clock differs by seconds from eu-3: see to the time services");
   });
 
-  it("names a member, and a cluster to join, whose port takes connections and does not answer", async () => {
+  /** The findings of a member whose list names a stalled one, and of a node that joins there. */
+  async function besideStalledMember(settings: object) {
     const stalled = await stalledMember();
     const first = await findFreeRange(3);
     const [client, peer, admin] = [0, 1, 2].map((step) => `127.0.0.1:${first + step}`);
@@ -104,9 +105,14 @@ describe("a host before a node starts there", () => {
       entry("eu-2", 2, stalled, await stalledMember()),
     ];
     const found = await Promise.all([
-      findingsOf({ node: "eu-1", cluster: { id: "c", members } }),
-      findingsOf({ region: "eu", listen: { client, peer, admin }, join: stalled }),
+      findingsOf({ ...settings, node: "eu-1", cluster: { id: "c", members } }),
+      findingsOf({ ...settings, region: "eu", listen: { client, peer, admin }, join: stalled }),
     ]);
+    return { found, stalled };
+  }
+
+  it("names a member, and a cluster to join, whose port takes connections and does not answer", async () => {
+    const { found, stalled } = await besideStalledMember({});
     expect(found).toEqual([
       [expect.stringContaining("members: eu-2 takes connections and does not answer")],
       [expect.stringContaining(`${stalled} (it takes connections and does not answer`)],
@@ -122,17 +128,7 @@ describe("a host before a node starts there", () => {
     });
     await Promise.all(files.map(([name, pem]) => writeFile(join(at, name), pem)));
     const tls = Object.fromEntries(files.map(([name]) => [name, join(at, name)]));
-    const stalled = await stalledMember();
-    const first = await findFreeRange(3);
-    const [client, peer, admin] = [0, 1, 2].map((step) => `127.0.0.1:${first + step}`);
-    const members = [
-      entry("eu-1", 1, `${peer}`, `${admin}`),
-      entry("eu-2", 2, stalled, await stalledMember()),
-    ];
-    const found = await Promise.all([
-      findingsOf({ tls, node: "eu-1", cluster: { id: "c", members } }),
-      findingsOf({ tls, region: "eu", listen: { client, peer, admin }, join: stalled }),
-    ]);
+    const { found, stalled } = await besideStalledMember({ tls });
     const told = "takes connections and does not answer: its process may be stalled";
     expect(found.map((all) => all.filter((finding) => finding.startsWith("members")))).toEqual([
       [`members: eu-2 ${told}`],
