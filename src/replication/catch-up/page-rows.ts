@@ -1,6 +1,7 @@
 /**
- * Joins the rows of a page with ours, in as many batches as that takes. A batch keeps what each row was until it is durable. What a
- * page replaces or removes here may be a thousand times as large as the page.
+ * Joins the rows of a page with ours, and removes those that a page of a full sync leaves out, in as many batches as that takes.
+ * A batch keeps what each row was until it is durable. What a page
+ * replaces or removes here may be a thousand times as large as the page.
  */
 import { Context, type VersionVector } from "../../causality/index.js";
 import type { CatchUpLogPage, CatchUpRowPage, RowKey } from "../../codec/index.js";

@@ -4,12 +4,21 @@
  *
  * The requests wait and are not refused at once, because a node that stays alone has to serve by its own clock.
  */
-import type { Timer } from "../../runtime/index.js";
-import type { Environment } from "../environment.js";
+import type { Clock, Timer, Timers } from "../../runtime/index.js";
 
 const LOOK_MS = 5;
-/** An operation waits for this part of its timeout. After a third, the SDK sends a write again, and both attempts could then end in doubt. */
+/**
+ * An operation waits for this part of its timeout. It has to be less than a third, because the SDK then sends a write again. If the first
+ * attempt were still held, both could end in doubt.
+ */
 const HELD_PART = 1 / 4;
+
+/** What the wait needs of its node. */
+interface WaitEnvironment {
+  readonly clock: Clock;
+  readonly timers: Pick<Timers, "every">;
+  readonly liveness: { readonly isComparingClocks: boolean };
+}
 
 interface Held {
   readonly untilMs: number;
@@ -17,12 +26,12 @@ interface Held {
 }
 
 export class ClockWait {
-  readonly #environment: Environment;
+  readonly #environment: WaitEnvironment;
   /** The list holds the requests of three seconds at most, and only those that the node's limits have admitted. */
   #held: Held[] = [];
   #timer: Timer | undefined;
 
-  constructor(environment: Environment) {
+  constructor(environment: WaitEnvironment) {
     this.#environment = environment;
   }
 

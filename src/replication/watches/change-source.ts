@@ -156,8 +156,8 @@ export class ChangeSource {
    * Adds the dots that a replica can fetch from live peers to the clock with which it says that it is behind. A watch
    * steps back to that clock, and so gives up only what is out of reach. A peer in doubt serves no catch-up.
    *
-   * Nothing is added amid a catch-up if the replica lacks only dots beyond the position. The watch may have been shown them
-   * right here, with a row of that catch-up, and would wait for its end.
+   * A replica in the middle of a catch-up adds nothing if it has the watch's position. The dots that it lacks may belong to a
+   * row that it has shown itself, and the watch would then wait for the whole catch-up.
    */
   #withFetchable({ partition, since }: ChangesQuestion, body: ChangesBody): ChangesBody {
     if (body.kind !== "behind" || since === undefined) return body;
