@@ -31,7 +31,7 @@ import { checkLaterWriteWins, checkRemovalTakes } from "./invariants/real-time.j
 import { checkNothingRepaired } from "./invariants/repairs.js";
 import { checkAppliedOnce, checkRefusedLeftNothing } from "./invariants/retries.js";
 import { checkScans } from "./invariants/scans.js";
-import { checkStamps } from "./invariants/stamps.js";
+import { checkStampNotFarAhead, checkStamps } from "./invariants/stamps.js";
 import { checkStrictLooks } from "./invariants/strict-looks.js";
 import { checkOverlappingReads, checkStrictReads } from "./invariants/strict-reads.js";
 import { Judgement } from "./judgement.js";
@@ -263,6 +263,7 @@ export class Simulation {
     }
     checkUniqueDots(this.#ledger);
     checkStamps(this.#ledger);
+    checkStampNotFarAhead(this.#ledger.highestStamp, this.#epochMs + this.nowMs);
     checkNotForgottenEarly(this.#clocks);
     checkLogsKept(this.#clocks, this.#plan);
     checkTold(this.#told);

@@ -7,6 +7,9 @@ const STEP_MS_MAX = 4_000;
 const DRIFT_PPM_MAX = 60_000;
 /** The time that a machine needs to boot until its processes run. */
 const BOOT_MS = 150;
+const HOUR_MS = 3_600_000;
+const YEAR_MS = 365 * 24 * HOUR_MS;
+const FAR_OFF_MS = [-YEAR_MS, -HOUR_MS, HOUR_MS, YEAR_MS];
 
 function step(stage: FaultStage, fault: PlannedFault, sign: 1 | -1): void {
   const node = nodeOf(stage, fault.node);
@@ -33,6 +36,16 @@ function bootBehind(stage: FaultStage, fault: PlannedFault): void {
     node.host.clock.step(stepMs);
     heal();
   });
+}
+
+/** A machine boots with a clock that is grossly wrong, and its node starts before the time is set (rule 21). */
+function bootFarOff(stage: FaultStage, fault: PlannedFault): void {
+  const node = nodeOf(stage, fault.node);
+  if (!stage.keeper.crash(node, { loseUnsynced: false }, BOOT_MS)) return;
+  stage.fired(fault);
+  const stepMs = FAR_OFF_MS[Math.floor(fault.amount * FAR_OFF_MS.length)] ?? HOUR_MS;
+  node.host.clock.step(stepMs);
+  stage.during(fault.forMs, () => node.host.clock.step(-stepMs));
 }
 
 export const CLOCK_FAULTS: readonly FaultKind[] = [
@@ -79,5 +92,14 @@ export const CLOCK_FAULTS: readonly FaultKind[] = [
       "a machine boots with its clock up to 4.5 s behind, and gets the right time later, together with its network",
     forMs: [1_000, 5_000],
     inject: bootBehind,
+  },
+  {
+    name: "boot-far-off",
+    family: "clock",
+    summary: "a machine boots with its clock an hour or a year wrong, and gets the right time within three seconds",
+    // After three seconds, a node that has reached too few others goes by its own clock.
+    forMs: [1_000, 3_000],
+    isAloneAmong: [],
+    inject: bootFarOff,
   },
 ];

@@ -53,6 +53,7 @@ export class DotLedger {
   /** By node and partition, the highest stamp on the node's disk. */
   readonly #stamps = new Map<string, Hlc>();
   readonly #lateStamps: string[] = [];
+  #highestStamp = ZERO_HLC;
 
   /**
    * Adds the log entries of a batch. Returns the partitions in which the node minted dots. If the clock already covered
@@ -130,6 +131,11 @@ export class DotLedger {
     return this.#lateStamps;
   }
 
+  /** The highest stamp that was ever on a disk. */
+  get highestStamp(): Hlc {
+    return this.#highestStamp;
+  }
+
   /** Dots for which two disks had different entries. */
   get clashes(): readonly string[] {
     return this.#clashes;
@@ -147,6 +153,7 @@ export class DotLedger {
     if (isMinted && dot.hlc <= highest)
       this.#lateStamps.push(`${inWords(dot)} has stamp ${dot.hlc}, and its node held ${highest} before`);
     if (dot.hlc > highest) this.#stamps.set(place, dot.hlc);
+    if (dot.hlc > this.#highestStamp) this.#highestStamp = dot.hlc;
   }
 
   #add(key: string, record: Buffer, dot: LoggedDot, known: LoggedDot | undefined): void {
