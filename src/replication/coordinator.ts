@@ -12,6 +12,7 @@ import { ClockWait } from "./operations/clock-wait.js";
 import {
   afterHalfClear,
   CLEAR_INTERRUPTED,
+  CLOCK_UNCHECKED,
   failure,
   LAYOUT_CHANGED,
   maybeApplied,
@@ -50,11 +51,6 @@ const REFUSED_PART_LEAST = 1 / 8;
 const ABOUT_TO_LEAVE = failure(
   "DRAINING",
   "this node is about to leave the cluster; nothing was done, use another node",
-);
-
-const CLOCK_UNCHECKED = failure(
-  "NOT_READY",
-  "this node has just started, and waits up to three seconds for the clocks of its peers; nothing was done, try again",
 );
 
 interface CoordinatorParts {
@@ -130,8 +126,8 @@ export class Coordinator {
     const replica = this.#voter(partition);
     const refusal = replica === undefined ? undefined : this.#refusal(operation, replica);
     if (replica !== undefined && refusal === undefined)
-      return this.#environment.liveness.isComparingClocks
-        ? this.#admitLater(operation, options, replica, mayForward, done)
+      return this.#clockWait.isHolding
+        ? this.#admitAtStart(operation, options, replica, mayForward, done)
         : this.#admit(operation, options, replica, mayForward, done);
     if (mayForward) return this.#forward(operation, options, partition, refusal, done);
     done(refusal ?? failure("NOT_READY", "this node does not hold the key's partition; nothing was done"));
@@ -165,6 +161,24 @@ export class Coordinator {
     return this.#voter(replica.partition) === replica && this.#refusal(operation, replica) === undefined;
   }
 
+  /** A write waits for clocks. A read is tried first, because only values that expire depend on the time. */
+  #admitAtStart(
+    operation: Operation,
+    options: OperationOptions,
+    replica: PartitionReplica,
+    mayForward: boolean,
+    done: (outcome: Outcome) => void,
+  ): void {
+    if (isWrite(operation)) return this.#admitLater(operation, options, replica, mayForward, done);
+    const { clock } = this.#environment;
+    const endMs = clock.monotonicMs() + options.timeoutMs;
+    this.#admit(operation, options, replica, mayForward, (outcome) => {
+      const timeoutMs = endMs - clock.monotonicMs();
+      if (outcome !== CLOCK_UNCHECKED || timeoutMs <= 0) return done(outcome);
+      this.#admitLater(operation, { ...options, timeoutMs }, replica, mayForward, done);
+    });
+  }
+
   /** See `ClockWait`. */
   #admitLater(
     operation: Operation,
@@ -176,9 +190,8 @@ export class Coordinator {
     this.#clockWait.hold(options.timeoutMs, (timeoutMs) => {
       const left = { ...options, timeoutMs };
       if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);
-      // A read by a wrong clock does no lasting harm. A write is not forwarded, because its level may mean other replicas elsewhere.
-      const hasWaitedInVain = this.#environment.liveness.isComparingClocks || timeoutMs === 0;
-      if (hasWaitedInVain && isWrite(operation)) done(CLOCK_UNCHECKED);
+      // The operation is not forwarded, because its level may mean other replicas elsewhere.
+      if (this.#environment.liveness.isComparingClocks || timeoutMs === 0) done(CLOCK_UNCHECKED);
       else this.#admit(operation, left, replica, mayForward, done);
     });
   }

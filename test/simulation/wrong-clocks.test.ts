@@ -2,13 +2,23 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type AccessChange, tokenIdOf } from "../../src/access/index.js";
 import { hlcWallMs } from "../../src/causality/index.js";
-import type { AccessOutcome } from "../../src/replication/index.js";
-import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { encodeRowKey, rowKeysBelow } from "../../src/codec/index.js";
+import { DataType } from "../../src/crdt/index.js";
+import type { AccessOutcome, Operation } from "../../src/replication/index.js";
+import { getOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
 import { ALL, backUp } from "./partial-replicas.js";
 import { WatchReader } from "./watch-reader.js";
 
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
+
+const RANGE: Operation = {
+  kind: "range",
+  partition: 0,
+  range: rowKeysBelow(encodeRowKey(DataType.register, "b", Buffer.from("k"))),
+  limit: 10,
+  isKeysOnly: false,
+};
 
 const lasting = (value: string) => ({ ...putOf("k", value), ttlMs: 60_000 });
 
@@ -60,6 +70,17 @@ describe("a node that starts with a wrong clock", () => {
     ]);
   });
 
+  it.each([
+    ["get", getOf("k")],
+    ["scan", RANGE],
+  ])("does not call a value absent to a %s that cannot wait", (_, read) => {
+    const cluster = clusterOf();
+    cluster.execute(cluster.node("eu-1"), lasting("first"), ALL);
+    restart(cluster, HOUR_MS);
+    const outcome = cluster.execute(cluster.node("eu-1"), read, { timeoutMs: 200 });
+    expect(outcome).toMatchObject({ reason: "NOT_READY" });
+  });
+
   it("does not believe neighbours that are as wrong", () => {
     const cluster = clusterOf(3);
     cluster.execute(cluster.node("eu-1"), lasting("first"), ALL);
@@ -109,11 +130,31 @@ describe("a node that starts with a wrong clock", () => {
 });
 
 describe("a node that waits for the clocks of its peers", () => {
-  it("serves a read within its timeout if it stays alone, and writes after three seconds", () => {
+  it("reads at once what does not expire", () => {
+    const cluster = clusterOf();
+    cluster.put("eu-1", "k", "v", ALL);
+    cluster.isolate("eu-1");
+    restart(cluster, 0);
+    const askedAtMs = cluster.world.time.nowMs;
+    expect(cluster.values("eu-1", "k")).toEqual(["v"]);
+    expect(cluster.execute(cluster.node("eu-1"), RANGE)).toMatchObject({ rows: [{}] });
+    expect(cluster.world.time.nowMs - askedAtMs).toBeLessThan(50);
+  });
+
+  it("lets no write overtake those that have waited", () => {
+    const cluster = clusterOf();
+    restart(cluster, 0);
+    cluster.begin("eu-1", putOf("k", "first"));
+    cluster.world.time.runUntil(() => !cluster.node("eu-1").api.isComparingClocks, 1_000);
+    cluster.put("eu-1", "k", "second");
+    cluster.runFor(100);
+    expect(cluster.values("eu-1", "k")).toEqual(["second"]);
+  });
+
+  it("writes after three seconds if it stays alone", () => {
     const cluster = clusterOf();
     cluster.isolate("eu-1");
     restart(cluster, 0);
-    expect(cluster.values("eu-1", "k", { timeoutMs: 200 })).toEqual([]);
     expect(cluster.put("eu-1", "k", "v", { timeoutMs: 200 })).toMatchObject({ reason: "NOT_READY" });
     const waitedMs = [0, 1].map(() => {
       const askedAtMs = cluster.world.time.nowMs;

@@ -1,6 +1,7 @@
 /**
  * Holds requests back while a node that has just started compares its clock with those of its peers (rule 21). A clock is most often wrong
- * after a restart of the machine. One write with it could replace a value that has not expired, or put the stamps of all nodes far ahead.
+ * after a restart of the machine. One write with it could replace a value that has not expired, or put the stamps of all nodes far ahead. A read
+ * could call such a value absent, and its context would let a conditional put replace the value.
  *
  * The requests wait and are not refused at once, because a node that stays alone has to serve by its own clock.
  */
@@ -35,6 +36,11 @@ export class ClockWait {
     this.#environment = environment;
   }
 
+  /** Whether a new request has to wait: for the comparison, or behind those that have waited for it. */
+  get isHolding(): boolean {
+    return this.#held.length > 0 || this.#environment.liveness.isComparingClocks;
+  }
+
   /** Calls back with the rest of the timeout once the comparison is over, or `HELD_PART` of the timeout has passed. */
   hold(timeoutMs: number, done: (leftMs: number) => void): void {
     const { clock } = this.#environment;
@@ -47,7 +53,7 @@ export class ClockWait {
 
   /** Calls back once the comparison is over, which may be at once. */
   after(begin: () => void): void {
-    if (this.#environment.liveness.isComparingClocks) this.#add({ untilMs: Number.POSITIVE_INFINITY, begin });
+    if (this.isHolding) this.#add({ untilMs: Number.POSITIVE_INFINITY, begin });
     else begin();
   }
 

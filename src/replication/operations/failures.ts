@@ -19,6 +19,12 @@ const HALF_CLEARED =
 /** The layout changed after the first step of a clear that takes several. */
 export const CLEAR_INTERRUPTED = failure("MAYBE_APPLIED", `${HALF_CLEARED}the key's partition was moving`);
 
+/** See `ClockWait`. */
+export const CLOCK_UNCHECKED = failure(
+  "NOT_READY",
+  "this node has just started, and waits up to three seconds for the clocks of its peers; nothing was done, try again",
+);
+
 /** Why a write that takes one step has changed nothing. */
 const UNDONE = new Set<FailureReason>([
   "ROW_DAMAGED",

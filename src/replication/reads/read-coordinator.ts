@@ -5,6 +5,7 @@ import { contextMatters, type RowState, rowState } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import { SharedTimer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
+import { CLOCK_UNCHECKED } from "../operations/failures.js";
 import type { Failure, Operation, OperationOptions, Outcome } from "../operations/operation.js";
 import type { QuorumPart } from "../operations/quorum.js";
 import type { DamageVotes } from "../repair/damage-vote.js";
@@ -17,7 +18,7 @@ import { type RangePlan, RangeRead } from "./range-read.js";
 import { RegisterRead, type RegisterReads, type RowRead } from "./register-read.js";
 import type { ReplicaRanges } from "./replica-ranges.js";
 import { RowComparisons } from "./row-comparisons.js";
-import { outcomeOfRow } from "./row-outcome.js";
+import { hasEnd, outcomeOfRow, timeOfRead } from "./row-outcome.js";
 
 type ReadOperation = Extract<Operation, { kind: "get" | "list" | "range" }>;
 type GetOperation = Extract<Operation, { kind: "get" }>;
@@ -218,9 +219,12 @@ export class ReadCoordinator {
     const { liveness } = this.#environment;
     const latency = plan.limit === 0 ? this.#nameLatency : this.#rangeLatency;
     const shared = { latency, votes: this.#votes, ranges: this.#ranges };
-    new RangeRead(this.#environment, shared, { ...plan, range }, (result) =>
-      done(result.kind === "failed" ? result : pageOf(result, { ...plan, nowMs: liveness.expiryNowMs() })),
-    ).run();
+    new RangeRead(this.#environment, shared, { ...plan, range }, (result) => {
+      if (result.kind === "failed") return done(result);
+      const isExpiring = result.rows.some(({ state }) => state.live.some(hasEnd));
+      const nowMs = timeOfRead(isExpiring, liveness);
+      done(nowMs === undefined ? CLOCK_UNCHECKED : pageOf(result, { ...plan, nowMs }));
+    }).run();
   }
 
   /**

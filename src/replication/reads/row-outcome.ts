@@ -10,6 +10,7 @@ import {
   readToken,
 } from "../../crdt/index.js";
 import type { Environment } from "../environment.js";
+import { CLOCK_UNCHECKED } from "../operations/failures.js";
 import type { Outcome } from "../operations/operation.js";
 import { dotsSeen } from "./sessions.js";
 
@@ -23,14 +24,16 @@ export interface RowQuery {
   readonly session: VersionVector | undefined;
 }
 
+type Clocks = Pick<Environment["liveness"], "expiryNowMs" | "isComparingClocks">;
+
 export function outcomeOfRow(
   { readType, rowKey, session, type }: RowQuery,
   { context, live }: RowState,
-  liveness: Pick<Environment["liveness"], "expiryNowMs">,
+  liveness: Clocks,
 ): Outcome {
   const state = { live: dropLosers(type, live), context };
-  // Getting the time means comparing several clocks, and most rows never expire.
-  const nowMs = state.live.some(hasEnd) ? liveness.expiryNowMs() : 0;
+  const nowMs = timeOfRead(state.live.some(hasEnd), liveness);
+  if (nowMs === undefined) return CLOCK_UNCHECKED;
   const reading = readingOf(readType, state.live, nowMs);
   const seen = session === undefined ? undefined : dotsSeen(context);
   if (reading.kind !== "values") return seen === undefined ? reading : { ...reading, seen };
@@ -42,6 +45,13 @@ export function outcomeOfRow(
   return seen === undefined ? read : { ...read, seen };
 }
 
-function hasEnd({ payload }: LiveDot): boolean {
+/** The time by which a read tells what has expired. Undefined if the read needs one, and the node cannot trust its clock yet (rule 21). */
+export function timeOfRead(isExpiring: boolean, liveness: Clocks): number | undefined {
+  // Getting the time means comparing several clocks, and most rows never expire.
+  if (!isExpiring) return 0;
+  return liveness.isComparingClocks ? undefined : liveness.expiryNowMs();
+}
+
+export function hasEnd({ payload }: LiveDot): boolean {
   return payload.expiresAtMs > 0;
 }

@@ -96,7 +96,8 @@ export const CLOCK_FAULTS: readonly FaultKind[] = [
   {
     name: "boot-far-off",
     family: "clock",
-    summary: "a machine boots with its clock an hour or a year wrong, and gets the right time within three seconds",
+    summary:
+      "a machine boots with its clock an hour or a year wrong, and gets the right time within three seconds",
     // After three seconds, a node that has reached too few others goes by its own clock.
     forMs: [1_000, 3_000],
     isAloneAmong: [],

@@ -391,11 +391,25 @@ export const READING: readonly Mutant[] = [
     name: "clock-used-before-it-is-compared",
     rule: "21",
     why: "a node that has just started serves by its own clock",
+    fault: "boot-far-off",
     edits: [
       {
         file: "src/membership/membership.ts",
         find: "return !this.#hasComparedClocks;",
         replace: "return false;",
+      },
+    ],
+  },
+  {
+    name: "read-by-an-unchecked-clock",
+    rule: "21",
+    why: "a read by a wrong clock does no lasting harm",
+    fault: "boot-far-off",
+    edits: [
+      {
+        file: "src/replication/reads/row-outcome.ts",
+        find: "liveness.isComparingClocks ? undefined : liveness.expiryNowMs()",
+        replace: "liveness.expiryNowMs()",
       },
     ],
   },
@@ -451,6 +465,7 @@ export const READING: readonly Mutant[] = [
     name: "start-spreads-an-unchecked-stamp",
     rule: "21",
     why: "the hybrid clock may begin at the wall clock",
+    fault: "boot-far-off",
     edits: [
       {
         file: "src/node/node.ts",
