@@ -7,7 +7,7 @@ import type { HeartbeatMessage } from "../codec/index.js";
 import type { PeerLinks } from "../replication/index.js";
 import type { PeerHello, Runtime, Timer } from "../runtime/index.js";
 import type { LayoutView } from "../topology/index.js";
-import { CLOCKS_MIN, driftFromMedian } from "./clock-filter.js";
+import { ClockCheck } from "./clock-check.js";
 import { FAILURE_TIMEOUT_MS, FailureDetector, HEARTBEAT_MS, type PeerHealth } from "./failure-detector.js";
 import { isAboutMembers, isCredible, type Refusal, readRefusal, refusalText, refuseHello } from "./hello.js";
 
@@ -57,18 +57,6 @@ interface MembershipSettings {
   readonly incarnations: ReadonlyMap<number, number>;
 }
 
-/** As measured at one moment of the monotonic clock. */
-interface ClockOffsets {
-  readonly atMs: number;
-  /** The offsets hold for this reading of our wall clock. The clock may have been set before the next one. */
-  readonly wallMs: number;
-  readonly peersMs: readonly number[];
-  /** Of our own from the median; undefined with too few to tell. */
-  readonly driftMs: number | undefined;
-}
-
-const NO_OFFSETS: ClockOffsets = { atMs: -1, wallMs: 0, peersMs: [], driftMs: undefined };
-
 export class Membership {
   readonly #runtime: Runtime;
   #settings: MembershipSettings;
@@ -76,6 +64,7 @@ export class Membership {
   readonly #hlc: HybridClock;
   readonly #events: MembershipEvents;
   readonly #detector = new FailureDetector();
+  readonly #clockCheck: ClockCheck;
   readonly #incarnations: Map<number, number>;
   readonly #instances = new Map<number, string>();
   /** Of the last link with each. */
@@ -92,8 +81,6 @@ export class Membership {
   #startedAtMs = Number.POSITIVE_INFINITY;
   #hasComparedClocks = false;
   #hasFirstStamp = false;
-  #clockState: "well" | "drifting" | "apart" = "well";
-  #offsets = NO_OFFSETS;
 
   constructor(
     runtime: Runtime,
@@ -107,6 +94,7 @@ export class Membership {
     this.#links = links;
     this.#hlc = hlc;
     this.#events = events;
+    this.#clockCheck = new ClockCheck(runtime, this.#detector, () => this.#settings);
     this.#incarnations = new Map(settings.incarnations);
   }
 
@@ -129,24 +117,10 @@ export class Membership {
     return this.#nowMs() - this.#startedAtMs < FAILURE_TIMEOUT_MS;
   }
 
-  /**
-   * Whether the node has just started, and cannot judge its clock yet. It needs a majority that agrees on the time, or all clocks, because its
-   * neighbours may be as wrong as it is.
-   */
+  /** Whether the node has just started, and cannot judge its clock yet. */
   get isComparingClocks(): boolean {
-    if (this.#hasComparedClocks) return false;
-    const { length } = this.#settings.view.layout.members;
-    const hasAll = this.#measuredOffsets().peersMs.length + 1 === length;
-    this.#hasComparedClocks = !this.isNew || length < CLOCKS_MIN || hasAll || this.#isTimeAgreed();
+    this.#hasComparedClocks ||= !this.isNew || this.#clockCheck.isSettled;
     return !this.#hasComparedClocks;
-  }
-
-  /** Whether the clocks of a majority of the members are near the median, or near ours while there is no median. */
-  #isTimeAgreed(): boolean {
-    const { maxClockDriftMs, view } = this.#settings;
-    const { driftMs = 0, peersMs } = this.#measuredOffsets();
-    const near = [0, ...peersMs].filter((offsetMs) => Math.abs(offsetMs + driftMs) <= maxClockDriftMs);
-    return 2 * near.length > view.layout.members.length;
   }
 
   /** Peers say that another live process is this node, and none has a link with it. What it writes may never reach them. */
@@ -189,32 +163,16 @@ export class Membership {
     return this.#features.get(member) ?? 0;
   }
 
-  /** Why our clock forbids coordinating writes; undefined when it does not. */
   clockDrift(): string | undefined {
-    const { maxClockDriftMs } = this.#settings;
-    const { driftMs, peersMs } = this.#measuredOffsets();
-    if (driftMs === undefined || Math.abs(driftMs) <= maxClockDriftMs) return undefined;
-    return `this node's clock is ${Math.round(driftMs)} ms from the median of ${peersMs.length + 1} nodes, more than ${maxClockDriftMs}; nothing was written: set the clock, and write through another node meanwhile`;
+    return this.#clockCheck.drift();
   }
 
-  /** Our wall clock; the median of all, while ours is beyond the bound. */
   expiryNowMs(): number {
-    const { driftMs = 0, wallMs } = this.#measuredOffsets();
-    return Math.abs(driftMs) <= this.#settings.maxClockDriftMs ? wallMs : Math.floor(wallMs - driftMs);
+    return this.#clockCheck.nowMs();
   }
 
-  /**
-   * A time that the clocks of all who may coordinate a write have passed: two of them are at most twice the bound apart.
-   * Undefined while ours is beyond the bound, or while too few others are there to tell: of two clocks the slower counts,
-   * a node of its own has only its own.
-   */
   commonPastMs(): number | undefined {
-    const { maxClockDriftMs, view } = this.#settings;
-    const { driftMs, peersMs, wallMs } = this.#measuredOffsets();
-    if (peersMs.length + 1 < Math.min(CLOCKS_MIN, view.layout.members.length)) return undefined;
-    if (driftMs !== undefined && Math.abs(driftMs) > maxClockDriftMs) return undefined;
-    const behindMs = driftMs === undefined ? Math.min(0, ...peersMs) : 0;
-    return Math.floor(wallMs + behindMs - 2 * maxClockDriftMs);
+    return this.#clockCheck.commonPastMs();
   }
 
   /** Why a peer may have no link with us; undefined when it may. */
@@ -359,10 +317,8 @@ export class Membership {
 
   /** Raises the hybrid clock above the stamps that a crash has lost, once the time is known. Peers ask for that clock before they write (rule 24). */
   #takeFirstStamp(): void {
-    this.#offsets = NO_OFFSETS;
-    const isNear = (offsetMs: number): boolean => Math.abs(offsetMs) <= this.#settings.maxClockDriftMs;
     // A majority may be wrong, too, and a stamp cannot be taken back.
-    this.#hasFirstStamp = this.#isTimeAgreed() && this.#measuredOffsets().peersMs.every(isNear);
+    this.#hasFirstStamp = this.#clockCheck.isUndisputed();
     if (this.#hasFirstStamp) this.#hlc.next();
   }
 
@@ -373,7 +329,7 @@ export class Membership {
     for (const peer of this.#detector.silent(this.#nowMs()))
       this.#links.reset(peer, "nothing was heard within the failure timeout");
     for (const { number } of linked) this.#sendHeartbeat(number);
-    this.#watchDrift();
+    this.#clockCheck.report();
   }
 
   #sendHeartbeat(peer: number): void {
@@ -382,40 +338,6 @@ export class Membership {
     const wallMs = this.#runtime.clock.wallMs();
     const hlc = this.#hlc.last;
     this.#links.sendUrgent(peer, { type: "heartbeat", sentMs, echoMs, echoDelayMs, wallMs, hlc, isHeard });
-  }
-
-  #watchDrift(): void {
-    const drift = this.clockDrift();
-    const state = drift !== undefined ? "drifting" : this.#isApart() ? "apart" : "well";
-    if (state === this.#clockState) return;
-    this.#clockState = state;
-    const { log } = this.#runtime;
-    if (drift !== undefined) log.error({}, drift);
-    else if (state === "well") log.warn({}, "this node's clock is within the allowed drift again");
-    else
-      log.warn(
-        {},
-        `this node's clock and those of others are more than ${this.#settings.maxClockDriftMs} ms apart, and no majority tells which are wrong: synchronize all`,
-      );
-  }
-
-  /** The clocks disagree, and nobody can tell which are wrong (rule 21). */
-  #isApart(): boolean {
-    const { driftMs, peersMs } = this.#measuredOffsets();
-    const isFar = (offset: number): boolean => Math.abs(offset) > this.#settings.maxClockDriftMs;
-    return driftMs === undefined && peersMs.some(isFar);
-  }
-
-  /** Every write asks: within a millisecond all hear the same. */
-  #measuredOffsets(): ClockOffsets {
-    const atMs = Math.floor(this.#nowMs());
-    if (this.#offsets.atMs !== atMs) {
-      const { maxClockDriftMs, view } = this.#settings;
-      const wallMs = this.#runtime.clock.wallMs();
-      const peersMs = this.#detector.clockOffsetsMs(view.layout.members, this.#nowMs(), wallMs);
-      this.#offsets = { atMs, wallMs, peersMs, driftMs: driftFromMedian(peersMs, maxClockDriftMs) };
-    }
-    return this.#offsets;
   }
 
   #nowMs(): number {

@@ -74,8 +74,11 @@ async function huntAll(
     }
   };
   const working = copies.map(work);
-  // After an interruption each job still writes to its copy, which must not be removed before that.
-  await Promise.all(working).finally(() => signal.aborted && Promise.allSettled(working));
+  // After an interruption or an error the other jobs still write to their copies, which must not be removed before that.
+  await Promise.all(working).finally(() => {
+    queue.length = 0;
+    return Promise.allSettled(working);
+  });
   for (const { seed, invariant, message } of await hunt.ownBreaches())
     say(`seed ${seed} breaks the unmodified sources, too: (${invariant}) ${message}`);
   const survivors = catches.filter((found) => !isCaught(found));

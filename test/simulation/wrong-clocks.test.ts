@@ -81,6 +81,16 @@ describe("a node that starts with a wrong clock", () => {
     expect(outcome).toMatchObject({ reason: "NOT_READY" });
   });
 
+  it("goes on refusing writes while another of three nodes is down", () => {
+    const cluster = clusterOf();
+    restart(cluster, YEAR_MS);
+    cluster.runFor(5_000);
+    cluster.stop(cluster.node("ap-1"));
+    cluster.runFor(1_000);
+    expect(cluster.put("eu-1", "k", "v").kind).toBe("written");
+    expect(stampsAheadMs(cluster)).toBeLessThan(1_000);
+  });
+
   it("does not believe neighbours that are as wrong", () => {
     const cluster = clusterOf(3);
     cluster.execute(cluster.node("eu-1"), lasting("first"), ALL);

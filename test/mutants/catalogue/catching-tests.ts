@@ -124,6 +124,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "watch-steps-back-amid-a-fetch": { file: "test/simulation/partial-watches.test.ts" },
   "watch-steps-back-while-cut-off": { file: "test/unit/replication/watches/watch.test.ts" },
   "watch-steps-back-at-the-start": { file: "test/simulation/partial-watches.test.ts" },
+  "read-by-an-unchecked-clock": { file: "test/simulation/wrong-clocks.test.ts" },
+  "wrong-clock-forgotten-with-a-peer": { file: "test/simulation/wrong-clocks.test.ts" },
   "stamp-of-an-unchecked-reading": { file: "test/simulation/wrong-clocks.test.ts" },
   "tokens-forgotten-by-its-own-clock": { file: "test/simulation/wrong-clocks.test.ts" },
   "write-minted-after-its-wait": { file: "test/simulation/wrong-clocks.test.ts" },

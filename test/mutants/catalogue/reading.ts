@@ -404,12 +404,23 @@ export const READING: readonly Mutant[] = [
     name: "read-by-an-unchecked-clock",
     rule: "21",
     why: "a read by a wrong clock does no lasting harm",
-    fault: "boot-far-off",
     edits: [
       {
         file: "src/replication/reads/row-outcome.ts",
         find: "liveness.isComparingClocks ? undefined : liveness.expiryNowMs()",
         replace: "liveness.expiryNowMs()",
+      },
+    ],
+  },
+  {
+    name: "wrong-clock-forgotten-with-a-peer",
+    rule: "21",
+    why: "with fewer than three clocks nobody knows which one is wrong",
+    edits: [
+      {
+        file: "src/membership/clock-check.ts",
+        find: "Math.abs(now.driftMs) > GROSS_DRIFT_MS ? now : undefined",
+        replace: "undefined",
       },
     ],
   },

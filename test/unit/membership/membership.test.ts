@@ -393,6 +393,37 @@ describe("the clock of a node", () => {
     expect(verdictOf(f)).toEqual({ drift: undefined, expiryMs: 0, pastMs });
   });
 
+  describe("that was found wrong before its peers went", () => {
+    const HOUR_MS = 3_600_000;
+
+    function leftAlone(aheadMs: number): MembershipFixture {
+      const fixture = new MembershipFixture().measure(-aheadMs, -aheadMs);
+      expect(fixture.membership.clockDrift()).toBeDefined();
+      for (const peer of [2, 3]) fixture.membership.linkDown(peer);
+      fixture.runFor(10_000);
+      return fixture;
+    }
+
+    it("is still wrong, if it was by more than a minute", () => {
+      const { membership, wallMs } = leftAlone(HOUR_MS);
+      expect(membership.clockDrift()).toContain("3600000 ms from the median of 3 nodes");
+      expect(membership.expiryNowMs()).toBe(Math.floor(wallMs - HOUR_MS));
+      expect(leftAlone(50_000).membership.clockDrift()).toBeUndefined();
+    });
+
+    it("counts again once it is set", () => {
+      const fixture = leftAlone(HOUR_MS);
+      fixture.host.clock.step(-HOUR_MS);
+      fixture.runFor(1);
+      expect(fixture.membership.clockDrift()).toBeUndefined();
+    });
+
+    it("counts again once a peer agrees with it", () => {
+      expect(leftAlone(HOUR_MS).measure(-HOUR_MS).membership.clockDrift()).toBeDefined();
+      expect(leftAlone(HOUR_MS).measure(0).membership.clockDrift()).toBeUndefined();
+    });
+  });
+
   it("is judged the same within a millisecond, and anew in the next", () => {
     const f = new MembershipFixture().measure(0, 0);
     expect(f.membership.clockDrift()).toBeUndefined();

@@ -1,0 +1,155 @@
+/** Judges this node's wall clock by those of its peers, and says which time the node may go by (rule 21). */
+import type { Runtime } from "../runtime/index.js";
+import type { LayoutView } from "../topology/index.js";
+import { CLOCKS_MIN, driftFromMedian } from "./clock-filter.js";
+import type { FailureDetector } from "./failure-detector.js";
+
+/**
+ * A drift beyond this is remembered when the peers that showed it are gone. A smaller one may be an error of measurement on a line that is
+ * about to fail, and must not keep a cut-off node from writing.
+ */
+const GROSS_DRIFT_MS = 60_000;
+
+interface ClockSettings {
+  readonly view: LayoutView;
+  readonly maxClockDriftMs: number;
+}
+
+/** As measured at one moment of the monotonic clock. */
+interface ClockOffsets {
+  readonly atMs: number;
+  /** The offsets hold for this reading of our wall clock. The clock may have been set before the next one. */
+  readonly wallMs: number;
+  readonly peersMs: readonly number[];
+  /** Of our own from the median; undefined if nobody can tell. */
+  readonly driftMs: number | undefined;
+  /** How many clocks the median was taken of. */
+  readonly clocks: number;
+}
+
+const NO_OFFSETS: ClockOffsets = { atMs: -1, wallMs: 0, peersMs: [], driftMs: undefined, clocks: 0 };
+
+export class ClockCheck {
+  readonly #runtime: Pick<Runtime, "clock" | "log">;
+  readonly #detector: Pick<FailureDetector, "clockOffsetsMs">;
+  readonly #settings: () => ClockSettings;
+  #offsets = NO_OFFSETS;
+  /** The last measurement with a median, if it showed a gross drift. */
+  #gross: ClockOffsets | undefined;
+  #logged: "well" | "drifting" | "apart" = "well";
+
+  constructor(
+    runtime: Pick<Runtime, "clock" | "log">,
+    detector: Pick<FailureDetector, "clockOffsetsMs">,
+    settings: () => ClockSettings,
+  ) {
+    this.#runtime = runtime;
+    this.#detector = detector;
+    this.#settings = settings;
+  }
+
+  /** Whether more clocks could not change the judgement much. That takes a majority or all, because neighbours may be as wrong as this node. */
+  get isSettled(): boolean {
+    const { length } = this.#settings().view.layout.members;
+    return length < CLOCKS_MIN || this.#measured().peersMs.length + 1 === length || this.#isTimeAgreed();
+  }
+
+  /** Whether a majority confirms our clock, and no peer contradicts it. A heartbeat of this very millisecond counts. */
+  isUndisputed(): boolean {
+    this.#offsets = NO_OFFSETS;
+    return this.#isTimeAgreed() && this.#measured().peersMs.every((offsetMs) => this.#isNear(offsetMs));
+  }
+
+  /** Why our clock forbids coordinating writes; undefined when it does not. */
+  drift(): string | undefined {
+    const { clocks, driftMs = 0 } = this.#measured();
+    if (this.#isNear(driftMs)) return undefined;
+    return `this node's clock is ${Math.round(driftMs)} ms from the median of ${clocks} nodes, more than ${this.#settings().maxClockDriftMs}; nothing was written: set the clock, and write through another node meanwhile`;
+  }
+
+  /** Our wall clock; the median of all, while ours is beyond the bound. */
+  nowMs(): number {
+    const { driftMs = 0, wallMs } = this.#measured();
+    return this.#isNear(driftMs) ? wallMs : Math.floor(wallMs - driftMs);
+  }
+
+  /**
+   * A time that the clocks of all who may coordinate a write have passed: two of them are at most twice the bound apart.
+   * Undefined while ours is beyond the bound, or while too few others are there to tell: of two clocks the slower counts,
+   * a node of its own has only its own.
+   */
+  commonPastMs(): number | undefined {
+    const { maxClockDriftMs, view } = this.#settings();
+    const { driftMs, peersMs, wallMs } = this.#measured();
+    if (peersMs.length + 1 < Math.min(CLOCKS_MIN, view.layout.members.length)) return undefined;
+    if (driftMs !== undefined && !this.#isNear(driftMs)) return undefined;
+    const behindMs = driftMs === undefined ? Math.min(0, ...peersMs) : 0;
+    return Math.floor(wallMs + behindMs - 2 * maxClockDriftMs);
+  }
+
+  /** Logs it if the judgement has changed. */
+  report(): void {
+    const drift = this.drift();
+    const state = drift !== undefined ? "drifting" : this.#isApart() ? "apart" : "well";
+    if (state === this.#logged) return;
+    this.#logged = state;
+    const { log } = this.#runtime;
+    if (drift !== undefined) log.error({}, drift);
+    else if (state === "well") log.warn({}, "this node's clock is within the allowed drift again");
+    else
+      log.warn(
+        {},
+        `this node's clock and those of others are more than ${this.#settings().maxClockDriftMs} ms apart, and no majority tells which are wrong: synchronize all`,
+      );
+  }
+
+  /** Whether the clocks of a majority of the members are near the median, or near ours while there is no median. */
+  #isTimeAgreed(): boolean {
+    const { driftMs = 0, peersMs } = this.#measured();
+    const near = [0, ...peersMs].filter((offsetMs) => this.#isNear(offsetMs + driftMs));
+    return 2 * near.length > this.#settings().view.layout.members.length;
+  }
+
+  /** The clocks disagree, and nobody can tell which are wrong. */
+  #isApart(): boolean {
+    const { driftMs, peersMs } = this.#measured();
+    return driftMs === undefined && !peersMs.every((offsetMs) => this.#isNear(offsetMs));
+  }
+
+  #isNear(offsetMs: number): boolean {
+    return Math.abs(offsetMs) <= this.#settings().maxClockDriftMs;
+  }
+
+  /** Every write asks: within a millisecond all hear the same. */
+  #measured(): ClockOffsets {
+    const { clock } = this.#runtime;
+    const nowMs = clock.monotonicMs();
+    const atMs = Math.floor(nowMs);
+    if (this.#offsets.atMs !== atMs) {
+      const { maxClockDriftMs, view } = this.#settings();
+      const wallMs = clock.wallMs();
+      const peersMs = this.#detector.clockOffsetsMs(view.layout.members, nowMs, wallMs);
+      const driftMs = driftFromMedian(peersMs, maxClockDriftMs);
+      this.#offsets = this.#withGrossDrift({ atMs, wallMs, peersMs, driftMs, clocks: peersMs.length + 1 });
+    }
+    return this.#offsets;
+  }
+
+  /**
+   * A clock that was found grossly wrong does not become right because a peer restarts. It counts as wrong until it is set, or until a peer
+   * agrees with it.
+   */
+  #withGrossDrift(now: ClockOffsets): ClockOffsets {
+    if (now.driftMs !== undefined) {
+      this.#gross = Math.abs(now.driftMs) > GROSS_DRIFT_MS ? now : undefined;
+      return now;
+    }
+    const gross = this.#gross;
+    if (gross === undefined) return now;
+    const isSet = !this.#isNear(now.wallMs - gross.wallMs - (now.atMs - gross.atMs));
+    if (!isSet && !now.peersMs.some((offsetMs) => this.#isNear(offsetMs)))
+      return { ...now, driftMs: gross.driftMs, clocks: gross.clocks };
+    this.#gross = undefined;
+    return now;
+  }
+}
