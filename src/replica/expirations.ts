@@ -5,7 +5,14 @@
  */
 import { type RowKey, readTypeOfRow, rowKeyType } from "../codec/index.js";
 import { compileReclaim, expiryOfRow, type LiveDot, type Row } from "../crdt/index.js";
-import { expirationKey, expirationOf, expirationRange, type GroupCommit } from "../storage/index.js";
+import {
+  expirationKey,
+  expirationOf,
+  expirationRange,
+  type GroupCommit,
+  type StoreKey,
+  type StoreKeyRange,
+} from "../storage/index.js";
 
 const EMPTY = Buffer.alloc(0);
 
@@ -31,8 +38,10 @@ export function reclaimOfRow(rowKey: RowKey, row: Row, nowMs: number): ReturnTyp
 export class Expirations {
   readonly #partition: number;
   readonly #commit: GroupCommit;
-  /** No entry of the index is earlier than this. It is set after a search through all of them. */
-  #soonestMs = 0;
+  /** No entry that was not passed over is earlier than this. It is set by each search. */
+  #nextMs = 0;
+  /** The entry after which searches begin, and a time that no entry up to it is earlier than. */
+  #passed: { readonly last: Expiration; readonly soonestMs: number } | undefined;
   /** The bounds from before the searches that are under way. They hold until these have ended. */
   readonly #searches = new Set<{ readonly knownMs: number }>();
 
@@ -43,10 +52,29 @@ export class Expirations {
 
   /** No row expires before this time. Infinity if none expires at all, and 0 before the first search. */
   get soonestMs(): number {
-    let soonestMs = this.#soonestMs;
-    if (this.#searches.size > 0)
-      for (const { knownMs } of this.#searches) soonestMs = Math.min(soonestMs, knownMs);
-    return soonestMs;
+    return Math.min(this.nextMs, this.passedMs);
+  }
+
+  /** The same for the rows that `due` can list. */
+  get nextMs(): number {
+    let nextMs = this.#nextMs;
+    if (this.#searches.size > 0) for (const { knownMs } of this.#searches) nextMs = Math.min(nextMs, knownMs);
+    return nextMs;
+  }
+
+  /** The same for the rows that were passed over. */
+  get passedMs(): number {
+    return this.#passed?.soonestMs ?? Number.POSITIVE_INFINITY;
+  }
+
+  /** Leaves this entry and all before it out of `due`, until `rewind` is called. So a row that has to stay does not hold up later ones. */
+  passOver(last: Expiration): void {
+    this.#passed = { last, soonestMs: Math.min(this.passedMs, last.expiresAtMs) };
+  }
+
+  rewind(): void {
+    this.#nextMs = Math.min(this.#nextMs, this.passedMs);
+    this.#passed = undefined;
   }
 
   /**
@@ -58,7 +86,9 @@ export class Expirations {
     if (beforeMs > 0) this.#commit.write(expirationKey(this.#partition, beforeMs, rowKey), undefined);
     if (afterMs === 0) return;
     this.#commit.write(expirationKey(this.#partition, afterMs, rowKey), EMPTY);
-    this.#soonestMs = Math.min(this.#soonestMs, afterMs);
+    this.#nextMs = Math.min(this.#nextMs, afterMs);
+    if (this.#passed !== undefined && afterMs < this.passedMs)
+      this.#passed = { ...this.#passed, soonestMs: afterMs };
   }
 
   /** Writes the entry of a row again if it is missing. */
@@ -102,16 +132,23 @@ export class Expirations {
     limit: number,
     done: (error: Error | undefined, expirations: readonly Expiration[]) => void,
   ): void {
-    const search = { knownMs: this.#soonestMs };
+    const search = { knownMs: this.#nextMs };
     this.#searches.add(search);
-    this.#soonestMs = Number.POSITIVE_INFINITY;
-    this.#commit.scanKeys(expirationRange(this.#partition), limit, "pending", (error, keys) => {
+    this.#nextMs = Number.POSITIVE_INFINITY;
+    this.#commit.scanKeys(this.#notPassed(), limit, "pending", (error, keys) => {
       this.#searches.delete(search);
       const found = keys.map(expirationOf);
       const firstMs =
         error === undefined ? (found[0]?.expiresAtMs ?? Number.POSITIVE_INFINITY) : search.knownMs;
-      this.#soonestMs = Math.min(this.#soonestMs, firstMs);
+      this.#nextMs = Math.min(this.#nextMs, firstMs);
       done(error, found);
     });
+  }
+
+  #notPassed(): StoreKeyRange {
+    const all = expirationRange(this.#partition);
+    if (this.#passed === undefined) return all;
+    const { expiresAtMs, rowKey } = this.#passed.last;
+    return { ...all, from: `${expirationKey(this.#partition, expiresAtMs, rowKey)}\x00` as StoreKey };
   }
 }

@@ -35,12 +35,17 @@ function waitUntilNothingIsLeft(cluster: SimulatedCluster): void {
   cluster.waitUntil("nothing is left", () => tombstones(cluster) === 0 && kept(cluster) === 0);
 }
 
+/** Each of three nodes keeps its row and its entry of the index, because the member that is away may have prolonged it. */
+function waitUntilCounterIsLeft(cluster: SimulatedCluster): void {
+  cluster.waitUntil("all but the counter is reclaimed", () => kept(cluster) === 6);
+}
+
 describe("what ends while a member is away", () => {
   it("does not come back with it, nor once nothing is left of it", () => {
     const cluster = withValues();
     const away = cluster.node("us-1");
     cluster.kill(away);
-    cluster.waitUntil("all is reclaimed", () => kept(cluster) === 0);
+    waitUntilCounterIsLeft(cluster);
     cluster.runFor(60_000);
     // Until all have seen it, a register is remembered as gone.
     expect(tombstones(cluster)).toBe(3);
@@ -57,7 +62,7 @@ describe("what ends while a member is away", () => {
     const windowMs = 60_000;
     const cluster = withValues({ maxHintWindowMs: windowMs, requestIdWindowMs: TTL_MS });
     cluster.kill(cluster.node("us-1"));
-    cluster.waitUntil("all is reclaimed", () => kept(cluster) === 0);
+    waitUntilCounterIsLeft(cluster);
     cluster.runFor(2 * windowMs);
     expect(cluster.total("hints_expired")).toBeGreaterThan(0);
     cluster.start(cluster.node("us-1"));
@@ -102,8 +107,9 @@ describe("what is written for longer at the side of one, while the others reclai
     expect(cluster.total("rows_reclaimed")).toBeGreaterThan(0);
     cluster.healAll();
     cluster.converge();
-    // Of the counter, what this node has counted: nothing before.
-    const expected = { register: "new", multi: "new", counter: "1", flag: "there", set: "there", map: "new" };
+    // An add after the end begins the counter anew.
+    const counter = atMs < TTL_MS ? "2" : "1";
+    const expected = { register: "new", multi: "new", counter, flag: "there", set: "there", map: "new" };
     for (const type of TYPES)
       expect([type, ...shownAlone(cluster, type)]).toEqual([type, ...REGIONS.map(() => expected[type])]);
     cluster.runFor(LONGER_MS);
@@ -181,6 +187,21 @@ describe("a counter that was prolonged while its first replica was away", () => 
     cluster.runFor(8_000);
     cluster.healAll();
     expect(count()).toBe("2");
+  });
+
+  it("is not reclaimed by replicas that are cut off from those that have prolonged it, while other rows are", () => {
+    const cluster = SimulatedCluster.ready({ partitions: 1, regions: ["eu", "us"], nodesPerRegion: 3 });
+    onTestFinished(() => cluster.stopAll());
+    cluster.execute(cluster.node("us-1"), write("counter", "", TTL_MS), { consistency: ALL });
+    cluster.execute(cluster.node("us-1"), write("flag", "", TTL_MS + 1), { consistency: ALL });
+    cluster.cutRegions("eu", "us");
+    cluster.execute(cluster.node("us-2"), write("counter", "", LONGER_MS));
+    cluster.runFor(4 * TTL_MS);
+    const reclaimed = ["eu-1", "eu-2", "eu-3"].map((nodeId) => cluster.counter(nodeId, "rows_reclaimed"));
+    expect(reclaimed.toSorted()).toEqual([0, 0, 1]);
+    cluster.healAll();
+    cluster.converge();
+    expect(shown(cluster, "eu-1", "counter", ALL)).toBe("2");
   });
 
   it("does not begin at zero with an add at that replica", () => {

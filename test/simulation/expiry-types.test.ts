@@ -85,15 +85,15 @@ describe("a counter", () => {
     expect(story.cluster.total("rows_reclaimed")).toBe(0);
   });
 
-  it("that a node alone counts on just before its end comes back with what this node has counted", () => {
+  it("that a node alone counts on just before its end keeps what the others had counted", () => {
     const story = new Story("counter");
     story.write("us-1", "", SHORT_MS);
     story.write("eu-1", "", SHORT_MS);
     story.cutOff("us-1");
     story.write("us-1", "", 3 * LONG_MS, ONE);
     story.cluster.runFor(LONG_MS);
-    expect(story.cluster.total("rows_reclaimed")).toBeGreaterThan(0);
-    expect(story.heal()).toBe("2");
+    expect(story.cluster.total("rows_reclaimed")).toBe(0);
+    expect(story.heal()).toBe("3");
     expect(story.at(3 * LONG_MS + 6_000)).toBe("");
     story.end();
   });

@@ -3,10 +3,13 @@
  * removal is replicated, logged and merged like any other, and reads do not wait for it.
  *
  * The first replica that is alive removes for all. The others follow half a minute apart, in case it cannot; removals by
- * two replicas merge. A node whose clock is not trustworthy removes nothing, and a replica that is behind removes only what had expired
- * when it was last caught up.
+ * two replicas merge. A node whose clock is not trustworthy removes nothing.
+ *
+ * A replica removes only what had expired when it last had all writes of its peers. While a peer is away, that holds for counters alone,
+ * because only they can lose by it. They stay on the disk until the peer is back or removed, as tombstones do.
  */
-import type { RowKey } from "../../codec/index.js";
+import { type RowKey, readTypeOfRow } from "../../codec/index.js";
+import { DataType } from "../../crdt/index.js";
 import { isUnfilled, mayCoordinate, type PartitionReplica, rowBytes } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
@@ -70,8 +73,8 @@ export class ExpiryReclaimer {
     for (const replica of this.#held()) {
       // Nothing is this node's to remove before it has the partition.
       if (isUnfilled(replica.doubt) || !view.isVoter(replica.partition, self.number)) continue;
-      const { soonestMs } = replica.rows.expirations;
-      if (soonestMs > 0) lagMs = Math.max(lagMs, nowMs - this.#delayMs(replica) - soonestMs);
+      const { nextMs } = replica.rows.expirations;
+      if (nextMs > 0) lagMs = Math.max(lagMs, nowMs - this.#delayMs(replica) - nextMs);
     }
     return lagMs;
   }
@@ -92,7 +95,7 @@ export class ExpiryReclaimer {
     if (this.#restsAfterPause() || this.#isBusy || this.#environment.commit.isBehind || !this.#hasAnyEnd())
       return;
     const nowMs = this.#environment.liveness.commonPastMs();
-    if (nowMs === undefined) return this.#caughtUp.noteCutOff();
+    if (nowMs === undefined) return;
     const due = this.#dueAt(nowMs);
     if (due.length === 0) return;
     const queue = [...due.slice(turn % due.length), ...due.slice(0, turn % due.length)];
@@ -106,8 +109,6 @@ export class ExpiryReclaimer {
     if (nowMs - this.#turnAtMs >= PAUSE_MS) this.#restingTurns = PAUSE_MS / TURN_MS;
     else if (this.#restingTurns > 0) this.#restingTurns--;
     this.#turnAtMs = nowMs;
-    // Its peers have closed their links meanwhile.
-    if (this.#restingTurns > 0) this.#caughtUp.noteCutOff();
     return this.#restingTurns > 0;
   }
 
@@ -125,6 +126,9 @@ export class ExpiryReclaimer {
     for (const partition of view.partitionsOf(self.number)) {
       const replica = this.#environment.replica(partition);
       if (replica === undefined || replica.rows.expirations.soonestMs > nowMs) continue;
+      const { expirations } = replica.rows;
+      const { passedMs } = expirations;
+      if (passedMs <= nowMs && passedMs <= this.#caughtUp.untilMs(replica, nowMs)) expirations.rewind();
       if (this.#isDue(replica, nowMs)) due.push(replica);
     }
     return due;
@@ -133,7 +137,7 @@ export class ExpiryReclaimer {
   #isDue(replica: PartitionReplica, nowMs: number): boolean {
     const { self, view } = this.#environment;
     if (!view.isVoter(replica.partition, self.number)) return false;
-    if (replica.rows.expirations.soonestMs > nowMs - this.#delayMs(replica)) return false;
+    if (replica.rows.expirations.nextMs > nowMs - this.#delayMs(replica)) return false;
     return mayCoordinate(replica.doubt, this.#environment.replicaPeers(replica.partition));
   }
 
@@ -157,6 +161,8 @@ export class ExpiryReclaimer {
       const members = view.layout.members.map(({ number }) => number);
       return members.filter((member) => !liveness.isAlive(member));
     }
+    const away = this.#caughtUp.away(replica);
+    if (away.length > 0 && replica.rows.expirations.passedMs <= nowMs) return away;
     if (replica.rows.expirations.soonestMs > nowMs - this.#delayMs(replica))
       return this.#line(replica).slice(0, 1);
     const isBehind = this.#caughtUp.isWaiting(replica);
@@ -171,23 +177,28 @@ export class ExpiryReclaimer {
       return;
     }
     const { expirations } = replica.rows;
-    expirations.due(this.#dueMs(replica), left, (error, due) => {
+    expirations.due(this.#dueMs(replica).rowsMs, left, (error, due) => {
       // The time may be another by now.
-      const nowMs = this.#dueMs(replica);
+      const { countersMs, rowsMs } = this.#dueMs(replica);
       // The partition may have left this node while the disk was read.
-      for (const { expiresAtMs, rowKey } of replica.isHeld ? due : []) {
-        if (this.#bytesLeft <= 0) break;
-        if (expiresAtMs <= nowMs) this.#reclaim(replica, rowKey, expiresAtMs, nowMs);
+      for (const entry of replica.isHeld ? due : []) {
+        const { expiresAtMs, rowKey } = entry;
+        if (this.#bytesLeft <= 0 || expiresAtMs > rowsMs) break;
+        if (expiresAtMs > countersMs && readTypeOfRow(rowKey) === DataType.counter)
+          expirations.passOver(entry);
+        else this.#reclaim(replica, rowKey, expiresAtMs, rowsMs);
       }
       this.#next(error === undefined ? queue : [], this.#bytesLeft <= 0 ? 0 : left - due.length);
     });
   }
 
-  /** Negative: nothing is. */
-  #dueMs(replica: PartitionReplica): number {
+  /** The latest end of a counter that may be removed now, and that of any other row. Negative: none may. */
+  #dueMs(replica: PartitionReplica): { readonly countersMs: number; readonly rowsMs: number } {
     const nowMs = this.#environment.liveness.commonPastMs();
-    if (nowMs === undefined) return -1;
-    return Math.min(nowMs - this.#delayMs(replica), this.#caughtUp.untilMs(replica, nowMs));
+    if (nowMs === undefined) return { countersMs: -1, rowsMs: -1 };
+    const turnMs = nowMs - this.#delayMs(replica);
+    const countersMs = Math.min(turnMs, this.#caughtUp.untilMs(replica, nowMs));
+    return { countersMs, rowsMs: this.#caughtUp.away(replica).length > 0 ? turnMs : countersMs };
   }
 
   #reclaim(replica: PartitionReplica, rowKey: RowKey, expiresAtMs: number, nowMs: number): void {

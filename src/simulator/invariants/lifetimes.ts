@@ -12,6 +12,8 @@ import { isOrdered } from "./strict-reads.js";
 
 /** No clock that counts is off by more. This includes the error in measuring it, which is up to a network delay. */
 const CLOCK_OFF_MS = 550;
+/** Within this time, a replica hears of an add, or notices that it is cut off from those that have it. */
+const NOTICED_MS = 4_000;
 
 /**
  * Applies only to runs in which no clock is set or runs fast. While a clock is wrong and too few nodes are there to
@@ -75,7 +77,7 @@ function isBefore({ endedAtMs, fate }: Lasting, later: Lasting): boolean {
   return fate === "acknowledged" && endedAtMs + 2 * CLOCK_OFF_MS < later.startedAtMs;
 }
 
-function shows({ key, shown }: Glance, { amount, text }: Lasting): boolean {
+function shows({ key, shown }: Pick<Glance, "key" | "shown">, { amount, text }: Lasting): boolean {
   switch (lifetimeTypeOf(key)) {
     case "register":
     case "multi":
@@ -114,6 +116,7 @@ export function checkOver(
     throw new Violation("s", `${name} shows ${textOf(shown)}, and nothing was put there to stay`);
   if (lifetimeTypeOf(key) === "multi") checkSiblingsStay(key, shown, own, budget);
   if (isTimeKept && lifetimeTypeOf(key) === "register") checkReplaced(key, shown, own, budget);
+  if (isTimeKept && lifetimeTypeOf(key) === "counter") checkProlonged(key, shown, own, budget);
   if (!isTimeKept || last.ttlMs > 0 || !budget.mustHold({ ...last, minter: undefined })) return;
   const isAfter = before.every((other) => other.fate === "refused" || isBefore(other, last));
   if (isAfter && !hasText(key, shown, last.text))
@@ -130,6 +133,25 @@ function checkSiblingsStay(
   for (const { ttlMs, ...told } of siblings)
     if (ttlMs === 0 && budget.mustHold({ ...told, minter: undefined }) && !shown.texts.includes(told.text))
       throw new Violation("s", `${lifetimeNameOf(key)} shows ${textOf(shown)}, and lost ${told.text}`);
+}
+
+/** An add without an end keeps the other adds of a counter, if all were made well before the first end. */
+function checkProlonged(
+  key: number,
+  shown: ShownLifetime,
+  adds: readonly Lasting[],
+  budget: DamageBudget,
+): void {
+  const held = adds.filter((add) => budget.mustHold({ ...add, minter: undefined }));
+  if (held.length < adds.length || !adds.some(({ ttlMs }) => ttlMs === 0)) return;
+  const lastMs = Math.max(...adds.map(({ endedAtMs }) => endedAtMs));
+  if (adds.some(({ startedAtMs, ttlMs }) => ttlMs > 0 && startedAtMs + ttlMs < lastMs + NOTICED_MS)) return;
+  const lost = adds.find((add) => !shows({ key, shown }, add));
+  if (lost !== undefined)
+    throw new Violation(
+      "s",
+      `${lifetimeNameOf(key)} shows ${textOf(shown)}, and lost ${lost.text}, which was prolonged`,
+    );
 }
 
 /**

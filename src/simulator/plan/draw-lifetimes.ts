@@ -5,6 +5,7 @@
  */
 import type { SeededRandom } from "../../runtime/simulated/index.js";
 import { drawKeptBack } from "./draw-kept-back.js";
+import { drawProlonged } from "./draw-prolonged.js";
 import { type LifetimeType, lifetimeKey } from "./lifetimes.js";
 import type { PlannedCall, PlannedGlance, PlannedLasting } from "./plan.js";
 import { nodesOf, type Shape } from "./shape.js";
@@ -42,7 +43,11 @@ export function drawLifetimes(random: SeededRandom, shape: Shape): (PlannedLasti
   const stories = Array.from({ length: random.below(STORIES_MAX + 1) }, (_, story) =>
     drawStory(random.split(`story/${story}`), shape, story),
   );
-  return [...stories.flat(), ...drawKeptBack(random.split("kept-back"), shape, STORIES_MAX)];
+  return [
+    ...stories.flat(),
+    ...drawKeptBack(random.split("kept-back"), shape, STORIES_MAX),
+    ...drawProlonged(random.split("prolonged"), shape, STORIES_MAX + 1),
+  ];
 }
 
 function drawStory(random: SeededRandom, shape: Shape, story: number): (PlannedLasting | PlannedGlance)[] {

@@ -136,8 +136,8 @@ export const EXPIRING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/expiry-reclaimer.ts",
-        find: "Math.min(nowMs - this.#delayMs(replica), this.#caughtUp.untilMs(replica, nowMs))",
-        replace: "Math.min(nowMs - this.#delayMs(replica), this.#caughtUp.untilMs(replica, nowMs) + nowMs)",
+        find: "Math.min(turnMs, this.#caughtUp.untilMs(replica, nowMs))",
+        replace: "turnMs",
       },
     ],
   },
@@ -166,14 +166,14 @@ export const EXPIRING: readonly Mutant[] = [
     ],
   },
   {
-    name: "replicas-away-after-a-cut",
+    name: "counter-reclaimed-during-a-cut",
     rule: "expiry",
-    why: "a replica that is not heard when a cut heals is away",
+    why: "a replica that is away has nothing new",
     edits: [
       {
         file: "src/replication/stability/expiry-reclaimer.ts",
-        find: "return this.#caughtUp.noteCutOff();",
-        replace: "return;",
+        find: "expiresAtMs > countersMs &&",
+        replace: "countersMs > rowsMs &&",
       },
     ],
   },
@@ -184,8 +184,8 @@ export const EXPIRING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/caught-up.ts",
-        find: "this.#isAway(member) || (now !== undefined &&",
-        replace: "now === undefined || (now !== undefined &&",
+        find: "now !== undefined && (now.isInDoubt",
+        replace: "now === undefined || (now.isInDoubt",
       },
     ],
   },

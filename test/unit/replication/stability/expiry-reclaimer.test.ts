@@ -8,7 +8,7 @@ import { ExpiryReclaimer } from "../../../../src/replication/stability/expiry-re
 import { Statements } from "../../../../src/replication/stability/statements.js";
 import { expirationRange } from "../../../../src/storage/index.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
-import { write } from "../next-delta.js";
+import { nextDelta, write } from "../next-delta.js";
 import { ScriptedNode } from "../scripted-node.js";
 
 /** The members are in line by their numbers. */
@@ -136,17 +136,6 @@ describe("an expired row", () => {
     },
   );
 
-  it("is left alone for a while after the node was cut off, because the links to other replicas may still come", () => {
-    const { expiring, member, removed, statements } = reclaimerOf(1);
-    member.dead.add(2);
-    statements.peerDown(2);
-    member.seesEnoughClocks = false;
-    expiring(0);
-    member.runFor(1_000);
-    member.seesEnoughClocks = true;
-    expect(Math.round(member.timeUntil(() => removed() > 0, 20_000) / 1_000)).toBe(10);
-  });
-
   it("is left alone for a while after the machine was suspended, because what the peers have told is old", () => {
     const { expiring, member, removed } = reclaimerOf(1);
     expiring(60_000);
@@ -170,6 +159,42 @@ describe("an expired row", () => {
     member.timeUntil(() => search.mock.calls.length > 0, 1_000);
     member.seesEnoughClocks = false;
     member.runFor(1_000);
+    expect(removed()).toBe(0);
+  });
+});
+
+describe("an expired counter", () => {
+  function withCounters(count: number) {
+    const scene = reclaimerOf(1);
+    const { member } = scene;
+    const part = { expiresAtMs: Math.floor(member.environment.clock.wallMs()), data: Buffer.alloc(1) };
+    for (let at = 0; at < count; at++) {
+      const delta = nextDelta(member.replica(), actorOf(3, 1), `c${at}`, part);
+      member.replica().apply({ ...delta, rowKey: rowKeyOf(`c${at}`, DataType.counter) });
+    }
+    return scene;
+  }
+
+  it("stays until a peer is back, holds up no other row, and is not searched again and again", () => {
+    const { expiring, member, reclaimer, removed } = withCounters(250);
+    member.dead.add(2);
+    expiring(1_000);
+    member.runFor(15_000);
+    const due = vi.spyOn(member.replica().rows.expirations, "due");
+    member.runFor(5_000);
+    expect([removed(), due.mock.calls.length, reclaimer.lagMs]).toEqual([1, 0, 0]);
+    expect([reclaimer.backlog.rows, reclaimer.backlog.blockers]).toMatchObject([250, [{ member: 2 }]]);
+    member.dead.delete(2);
+    member.timeUntil(() => removed() === 251, 1_000);
+  });
+
+  it("stays if a peer goes before the replica has got its writes", () => {
+    const { member, removed, statements, tell } = withCounters(1);
+    tell(2, 1);
+    member.runFor(1_000);
+    statements.peerDown(2);
+    member.dead.add(2);
+    member.runFor(15_000);
     expect(removed()).toBe(0);
   });
 });
