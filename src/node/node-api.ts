@@ -1,4 +1,4 @@
-import type { AccessChange, AccessList } from "../access/index.js";
+import type { AccessChange, AccessList, BucketSettings } from "../access/index.js";
 import type { Actor, Dot, Hlc, VersionVector } from "../causality/index.js";
 import type { ConflictSide, Doubt } from "../codec/index.js";
 import type { DataType, ValueEncoding } from "../crdt/index.js";
@@ -355,6 +355,8 @@ export interface NodeApi {
     timeoutMs: number,
     done: (error: Error | undefined, found: FoundBuckets | undefined) => void,
   ): void;
+  /** By bucket, the settings of operators that this node applies. It does so also while `access` is undefined. */
+  bucketSettings(): ReadonlyMap<string, BucketSettings>;
   /** Reads one key from each of its replicas; of a set or a map, the first members or leaves. */
   readCopies(address: KeyAddress, timeoutMs: number, done: (copies: KeyCopies) => void): void;
   /** From now on new operations get DRAINING, and watches end with it; operations in flight go on. */

@@ -2,7 +2,7 @@
  * The front of a node passes each call to the part that serves it, and answers by itself where there is no such part: before the
  * store is open, once the node drains, and between two nodes of a server.
  */
-import type { AccessChange, AccessList } from "../access/index.js";
+import type { AccessChange, AccessList, BucketSettings } from "../access/index.js";
 import type { VersionVector } from "../causality/index.js";
 import { FEATURES } from "../codec/index.js";
 import {
@@ -85,6 +85,10 @@ export abstract class NodeFront implements FrontApi {
 
   unstable(partition: number, dots: VersionVector): VersionVector {
     return this.started?.replicator.sessions.shortened(partition, dots) ?? dots;
+  }
+
+  bucketSettings(): ReadonlyMap<string, BucketSettings> {
+    return this.started?.replicator.access.bucketSettings() ?? new Map();
   }
 
   lag(): LagReport {

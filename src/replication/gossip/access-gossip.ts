@@ -3,7 +3,7 @@
  * other the fingerprints of their lists. Who has another list is sent ours, and merges the two. A node goes on telling until
  * the peer says that it has the same, so no message has to arrive, and a member that was away gets the list when it returns.
  */
-import { type AccessChange, AccessList } from "../../access/index.js";
+import { type AccessChange, AccessList, type BucketSettings } from "../../access/index.js";
 import { type AccessMessage, CodecError, FEATURES, openRecord, sealRecord } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
 import { metaKey } from "../../storage/index.js";
@@ -66,11 +66,21 @@ export class AccessGossip {
 
   /** Undefined while this node has old users, or knows none and has not heard from other members that there are none. */
   get list(): AccessList | undefined {
+    this.#noteIfKnown();
+    return this.#isKnown ? this.#list : undefined;
+  }
+
+  /** The node applies these settings also while `list` is undefined. */
+  bucketSettings(): ReadonlyMap<string, BucketSettings> {
+    return this.#list.bucketSettings();
+  }
+
+  /** This cannot wait until somebody asks for the list, because what peers have said is forgotten with their links. */
+  #noteIfKnown(): void {
     this.#isKnown ||=
       this.#waitsUntilMs === undefined
         ? this.#list.hasUsers || this.#isConfirmedEmpty()
         : this.#isShared() || this.#givesUpWaiting(this.#waitsUntilMs);
-    return this.#isKnown ? this.#list : undefined;
   }
 
   /** The node has started with users, and waits to hear whether some were removed, or lost a right, while it was away. */
@@ -109,6 +119,7 @@ export class AccessGossip {
 
   start(): void {
     this.#timer = this.#environment.timers.every(TELL_MS, () => {
+      this.#noteIfKnown();
       for (const peer of this.#peers()) if (!this.#hasOurs(peer)) this.#tell(peer, NOTHING, true);
     });
   }
@@ -164,6 +175,7 @@ export class AccessGossip {
       }
     }
     this.#theirs.set(from, fingerprint);
+    this.#noteIfKnown();
     if (isNews) this.#save();
     // Whoever is told that this node has a change may rely on it.
     this.#environment.commit.whenDurable(() => {

@@ -28,7 +28,7 @@ export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
         Math.min(Math.max(0, remainingMs * MEMBERS_PART), MEMBERS_MS_MAX),
         (error, found) => {
           if (error !== undefined || found === undefined) return answer(reportFailure(error));
-          const settings = node.present.access?.bucketSettings() ?? new Map();
+          const settings = node.present.bucketSettings();
           const names = new Set([...found.contents.map(({ bucket }) => bucket), ...settings.keys()]);
           answer({
             partitionsUnsearched: found.partitionsUnsearched,

@@ -92,6 +92,10 @@ export class FakeNode implements NodeApi {
     else done(this.failure ?? this.#apply(operation));
   }
 
+  bucketSettings(): ReturnType<NodeApi["bucketSettings"]> {
+    return this.access.bucketSettings();
+  }
+
   /** A cluster of one: each change is known everywhere. */
   changeAccess(...[change, done]: Parameters<NodeApi["changeAccess"]>): void {
     const problem = this.access.change(change, { member: 1, hlc: BigInt(Date.now()) }, Date.now());

@@ -135,6 +135,25 @@ describe("a node without users", () => {
     expect(access.list !== undefined).toBe(row.isKnown);
   });
 
+  it("goes on to know that after a cut, although nobody has asked it before", () => {
+    const { access, list } = gossipOf(3, listWith());
+    access.receive(2, telling(list, false));
+    access.peerDown(2);
+    expect(access.list).toBeDefined();
+  });
+
+  it("does so too if it has learnt it only by the end of its search for the others", () => {
+    const { access, list, member } = gossipOf(5, listWith());
+    access.start();
+    member.isDiscovering = true;
+    access.receive(2, telling(list, false));
+    member.isDiscovering = false;
+    member.runFor(1_500);
+    access.peerDown(2);
+    expect(access.list).toBeDefined();
+    access.close();
+  });
+
   it("takes no change before it knows whether there are any", () => {
     const { add, list, outcomes } = gossipOf(3, listWith());
     add("bob");
