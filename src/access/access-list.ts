@@ -7,7 +7,7 @@
  * nothing of what was granted before, on whichever side of a network partition that was.
  */
 import { ByteReader, ByteWriter, CodecError, hash64 } from "../codec/index.js";
-import { type BucketSetting, type BucketSettings, settingProblem } from "./bucket-settings.js";
+import { type BucketSetting, type BucketSettings, RESET_VALUE, settingProblem } from "./bucket-settings.js";
 import { type Author, Grants } from "./grants.js";
 import type { Right, Verb } from "./right.js";
 
@@ -125,7 +125,7 @@ export class AccessList {
     const buckets = new Map<string, Partial<Record<BucketSetting, string>>>();
     for (const [name, value] of this.#grants.beginningWith(BUCKET)) {
       const [, bucket = "", setting = ""] = name.split("/");
-      // A later version may know others.
+      // This leaves out resets, and the settings and values that only a later version knows.
       if (settingProblem(setting, value) !== undefined) continue;
       buckets.set(bucket, { ...buckets.get(bucket), [setting]: value });
     }
@@ -202,8 +202,7 @@ export class AccessList {
           const problem = settingProblem(setting, value);
           if (problem !== undefined) return problem;
           const name = `${BUCKET}${change.bucket}/${setting}`;
-          if (value === "") grants.revoke(name, author);
-          else grants.grant(name, value, author);
+          grants.grant(name, value === "" ? RESET_VALUE : value, author);
         }
         return undefined;
       }

@@ -17,6 +17,12 @@ const SETTINGS = {
   conflict_log: /^(?:true|false)$/,
 } as const;
 
+/**
+ * A reset is stored as this value, so that the later of a reset and another change stays. No setting may ever take it, because every
+ * version passes over a value that a setting cannot have. An empty one would not do: earlier versions would apply it.
+ */
+export const RESET_VALUE = "-";
+
 export type BucketSetting = keyof typeof SETTINGS;
 
 /** By name. A setting that is not there is as the configuration says. */

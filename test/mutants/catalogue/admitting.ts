@@ -51,6 +51,18 @@ export const ADMITTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "reset-is-a-revocation",
+    rule: "users",
+    why: "a setting of a bucket is taken back like a right",
+    edits: [
+      {
+        file: "src/access/access-list.ts",
+        find: 'grants.grant(name, value === "" ? RESET_VALUE : value, author);',
+        replace: 'if (value === "") grants.revoke(name, author); else grants.grant(name, value, author);',
+      },
+    ],
+  },
+  {
     name: "asked-addresses-forgotten",
     rule: "joining",
     why: "a node that got no answer has changed nothing",

@@ -1,6 +1,8 @@
 import { describe, expect, it } from "vitest";
+import { settingProblem } from "../../../src/access/bucket-settings.js";
+import { Grants } from "../../../src/access/grants.js";
 import { type AccessChange, AccessList, EVERYTHING, tokenIdOf } from "../../../src/access/index.js";
-import { CodecError } from "../../../src/codec/index.js";
+import { ByteReader, CodecError } from "../../../src/codec/index.js";
 
 const DAY_MS = 24 * 3_600_000;
 const NOW_MS = 1_800_000_000_000;
@@ -113,4 +115,18 @@ describe("a list of users", () => {
     const malformed = Buffer.from(bytes.toString("latin1").replace('["1"', '{"1"'), "latin1");
     expect(() => new AccessList(malformed)).toThrow("malformed");
   });
+});
+
+describe("a setting of a bucket that is reset", () => {
+  it.each(["ttl", "order", "level", "siblings", "conflict_log"])(
+    "is stored with a value that no version takes for one of %s",
+    (setting) => {
+      const list = listWith({ kind: "alter-bucket", bucket: "b", settings: { [setting]: "" } });
+      const reader = new ByteReader(list.bytes);
+      reader.varint();
+      expect(Grants.read(reader).get(`bucket/b/${setting}`)).toBe("-");
+      expect(settingProblem(setting, "-")).toBeDefined();
+      expect(new AccessList(list.bytes).bucketSettings().size).toBe(0);
+    },
+  );
 });
