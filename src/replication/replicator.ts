@@ -146,8 +146,8 @@ export class Replicator {
       views: this.#views,
       votes: this.votes,
     });
-    this.access = new AccessGossip(environment, stored.access);
     this.featureLevel = new FeatureLevel(environment, stored.featureLevel);
+    this.access = new AccessGossip(environment, stored.access, this.featureLevel);
     this.stability = new Stability(environment, this.#views, this.#statements, deltaSender);
     this.#clockGossip = new ClockGossip(
       environment,

@@ -163,6 +163,26 @@ it("a member with an empty disk takes an upgraded cluster for no new one", () =>
   cluster.stopAll();
 });
 
+it("a member with an empty disk adds no user that it was asked for before its first link", () => {
+  const cluster = upgraded();
+  const node = cluster.node("eu-3");
+  cluster.wipe(node);
+  cluster.isolate("eu-3");
+  cluster.start(node);
+  cluster.runFor(500);
+  const outcome = answerOf(cluster, (done) => {
+    node.api.changeAccess(
+      { kind: "add-user", user: { name: "ann", id: "1", passwordHash: undefined } },
+      done,
+    );
+    cluster.healAll();
+  });
+  expect(outcome).toMatchObject(NOT_FINAL);
+  cluster.runFor(5_000);
+  expect(cluster.nodes.map(({ api }) => api.access?.users())).toEqual([[], [], []]);
+  cluster.stopAll();
+});
+
 it("one of a later version that kept no level goes on to use all that this version knew, and can go back to it", () => {
   const cluster = upgraded([FEATURE_LEVEL_KEY]);
   expect(open(cluster)).toEqual([true, true, true]);

@@ -12,6 +12,7 @@ import type { Environment } from "../environment.js";
 import { ClockWait } from "../operations/clock-wait.js";
 import { badRequest, failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
+import type { FeatureLevel } from "./feature-level.js";
 import { Spreading } from "./spreading.js";
 
 /** How often a peer is told that does not have the same list, as far as this node knows. */
@@ -41,6 +42,7 @@ export type AccessOutcome =
 export class AccessGossip {
   readonly #environment: Environment;
   readonly #list: AccessList;
+  readonly #featureLevel: Pick<FeatureLevel, "askFor">;
   /** The fingerprint of each peer's list, as of its last message on the present link. */
   readonly #theirs = new Map<number, bigint>();
   readonly #spreading: Spreading<AccessOutcome>;
@@ -52,10 +54,11 @@ export class AccessGossip {
   #timer: Timer | undefined;
   #isClosed = false;
 
-  constructor(environment: Environment, list: AccessList) {
+  constructor(environment: Environment, list: AccessList, featureLevel: Pick<FeatureLevel, "askFor">) {
     this.#environment = environment;
     this.#clockWait = new ClockWait(environment);
     this.#list = list;
+    this.#featureLevel = featureLevel;
     if (list.hasUsers) this.#waitsUntilMs = environment.clock.monotonicMs() + OLD_USERS_WAIT_MS;
     this.#spreading = new Spreading<AccessOutcome>(environment, {
       isKnown: () =>
@@ -141,19 +144,18 @@ export class AccessGossip {
 
   /** Answers once the change is durable here, and known to all members that can be reached. */
   change(change: AccessChange, done: (outcome: AccessOutcome) => void): void {
-    this.#clockWait.after(() => this.#change(change, done));
+    this.#clockWait.after(() => {
+      if (this.#isClosed) return done(SHUTTING_DOWN);
+      if (this.list === undefined) return done(LIST_UNKNOWN);
+      // A node with an empty disk may have taken the change before it heard that the upgrade is not finalized.
+      this.#featureLevel.askFor(FEATURES.access, (refusal) =>
+        refusal === undefined ? this.#change(change, done) : done(refusal),
+      );
+    });
   }
 
   #change(change: AccessChange, done: (outcome: AccessOutcome) => void): void {
     const { hlc, liveness, self } = this.#environment;
-    if (this.#isClosed) return done(failure("NOT_READY", "this node is shutting down; nothing was done"));
-    if (this.list === undefined)
-      return done(
-        failure(
-          "NOT_READY",
-          "this node has not heard from enough others yet which users and settings of buckets there are; if it is alone, start another member",
-        ),
-      );
     const drift = liveness.clockDrift();
     if (drift !== undefined) return done(failure("CLOCK_DRIFT", drift));
     // With each change, tokens are forgotten that ended long ago. By a clock that is far ahead, those would be all.
@@ -227,3 +229,10 @@ export class AccessGossip {
     this.#environment.commit.putFlushed(ACCESS_KEY, record);
   }
 }
+
+const SHUTTING_DOWN = failure("NOT_READY", "this node is shutting down; nothing was done");
+
+const LIST_UNKNOWN = failure(
+  "NOT_READY",
+  "this node has not heard from enough others yet which users and settings of buckets there are; if it is alone, start another member",
+);

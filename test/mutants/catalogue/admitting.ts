@@ -63,6 +63,18 @@ export const ADMITTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "users-before-the-level",
+    rule: "users",
+    why: "the feature level was checked when the change came",
+    edits: [
+      {
+        file: "src/replication/gossip/access-gossip.ts",
+        find: "this.#featureLevel.askFor(FEATURES.access,",
+        replace: "this.#featureLevel.askFor(0,",
+      },
+    ],
+  },
+  {
     name: "asked-addresses-forgotten",
     rule: "joining",
     why: "a node that got no answer has changed nothing",

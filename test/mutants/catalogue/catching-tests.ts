@@ -208,6 +208,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "starts-at-its-stored-stamp": { file: "test/simulation/wrong-clocks.test.ts" },
   "layout-counts-before-durable": { file: "test/unit/node/layout-change.test.ts" },
   "reset-is-a-revocation": { file: "test/simulation/bucket-settings.test.ts" },
+  "users-before-the-level": { file: "test/simulation/finalize.test.ts" },
   "old-users-count-at-once": { file: "test/unit/replication/gossip/access-gossip.test.ts" },
   "ready-before-caught-up": { file: "test/simulation/restart-readiness.test.ts" },
   "unknown-is-the-same": REGISTER_READ,

@@ -7,12 +7,15 @@ import {
   type AccessOutcome,
   openAccess,
 } from "../../../../src/replication/gossip/access-gossip.js";
+import type { FeatureLevel } from "../../../../src/replication/gossip/feature-level.js";
 import { Lab } from "../lab.js";
 import { ScriptedNode } from "../scripted-node.js";
 
+const FINALIZED: Pick<FeatureLevel, "askFor"> = { askFor: (_feature, done) => done(undefined) };
+
 it("answers a change once, also if the node ends before it is on the disk", () => {
   const lab = new Lab({ eu: 1 });
-  const access = new AccessGossip(lab.node(1).environment, new AccessList());
+  const access = new AccessGossip(lab.node(1).environment, new AccessList(), FINALIZED);
   const outcomes: AccessOutcome[] = [];
   const add = (name: string) =>
     access.change({ kind: "add-user", user: { name, id: name, passwordHash: undefined } }, (outcome) =>
@@ -30,7 +33,7 @@ it("answers a change once, also if the node ends before it is on the disk", () =
 
 it("goes on to know that there are no users while it tells others of a change", () => {
   const lab = new Lab({ eu: 3 });
-  const access = new AccessGossip(lab.node(1).environment, new AccessList());
+  const access = new AccessGossip(lab.node(1).environment, new AccessList(), FINALIZED);
   const { fingerprint } = new AccessList();
   access.receive(2, { type: "access", bytes: Buffer.alloc(0), fingerprint, isAnswerWanted: false });
   expect(access.list).toBeDefined();
@@ -48,7 +51,7 @@ it("knows who the users are once they have arrived, and not when it hears that t
     { member: 2, hlc: 1n },
     0,
   );
-  const access = new AccessGossip(lab.node(1).environment, new AccessList());
+  const access = new AccessGossip(lab.node(1).environment, new AccessList(), FINALIZED);
   const { bytes, fingerprint } = theirs;
   expect(access.list).toBeUndefined();
   access.receive(2, { type: "access", bytes: Buffer.alloc(0), fingerprint, isAnswerWanted: true });
@@ -60,7 +63,7 @@ it("knows who the users are once they have arrived, and not when it hears that t
 
 it("takes no change by a clock that is far off, which would forget every token", () => {
   const lab = new Lab({ eu: 1 });
-  const access = new AccessGossip(lab.node(1).environment, new AccessList());
+  const access = new AccessGossip(lab.node(1).environment, new AccessList(), FINALIZED);
   lab.clockDrift = "this clock is a year ahead";
   const outcomes: AccessOutcome[] = [];
   const user = { name: "ann", id: "ann", passwordHash: undefined };
@@ -92,7 +95,7 @@ function telling(
 
 function startedWith(members: number, list: AccessList) {
   const member = ScriptedNode.among({ eu: members });
-  const access = new AccessGossip(member.environment, list);
+  const access = new AccessGossip(member.environment, list, FINALIZED);
   const outcomes: AccessOutcome[] = [];
   const add = (name: string): void => access.change(adding(name), (outcome) => outcomes.push(outcome));
   const stored = (): AccessList | undefined => {
