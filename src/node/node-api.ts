@@ -394,8 +394,11 @@ export interface NodeApi {
   readonly access: AccessList | undefined;
   /** The node has users on its disk that its peers have not confirmed since it started. `access` is undefined meanwhile. */
   readonly hasOldUsers: boolean;
-  /** Calls back once the change is durable, and known to all members that can be reached. */
-  changeAccess(change: AccessChange, done: (outcome: AccessOutcome) => void): void;
+  /**
+   * Calls back once the change is durable, and known to all members that can be reached. A node that has just started holds the change
+   * back, and does not make it if `timeoutMs` has passed by then.
+   */
+  changeAccess(change: AccessChange, done: (outcome: AccessOutcome) => void, timeoutMs?: number): void;
   /**
    * Lets an upgraded cluster use all that its version knows, which ends the way back to the earlier one. Refused while a member is away
    * or has an earlier version.

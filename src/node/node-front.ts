@@ -159,11 +159,11 @@ export abstract class NodeFront implements FrontApi {
     return () => undefined;
   }
 
-  changeAccess(change: AccessChange, done: (outcome: AccessOutcome) => void): void {
+  changeAccess(change: AccessChange, done: (outcome: AccessOutcome) => void, timeoutMs?: number): void {
     if (this.running === undefined) return done(this.refusal);
     const { access, featureLevel } = this.running.replicator;
     const refusal = featureLevel.refusalOf(FEATURES.access);
-    if (refusal === undefined) access.change(change, done);
+    if (refusal === undefined) access.change(change, done, timeoutMs);
     else done(refusal);
   }
 

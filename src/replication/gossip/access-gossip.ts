@@ -142,20 +142,27 @@ export class AccessGossip {
     this.#theirs.delete(peer);
   }
 
-  /** Answers once the change is durable here, and known to all members that can be reached. */
-  change(change: AccessChange, done: (outcome: AccessOutcome) => void): void {
+  /** See `NodeApi.changeAccess`. */
+  change(
+    change: AccessChange,
+    done: (outcome: AccessOutcome) => void,
+    timeoutMs = Number.POSITIVE_INFINITY,
+  ): void {
+    const deadlineMs = this.#environment.clock.monotonicMs() + timeoutMs;
     this.#clockWait.after(() => {
       if (this.#isClosed) return done(SHUTTING_DOWN);
       if (this.list === undefined) return done(LIST_UNKNOWN);
       // A node with an empty disk may have taken the change before it heard that the upgrade is not finalized.
       this.#featureLevel.askFor(FEATURES.access, (refusal) =>
-        refusal === undefined ? this.#change(change, done) : done(refusal),
+        refusal === undefined ? this.#change(change, deadlineMs, done) : done(refusal),
       );
     });
   }
 
-  #change(change: AccessChange, done: (outcome: AccessOutcome) => void): void {
-    const { hlc, liveness, self } = this.#environment;
+  #change(change: AccessChange, deadlineMs: number, done: (outcome: AccessOutcome) => void): void {
+    const { clock, hlc, liveness, self } = this.#environment;
+    // The change gets its stamp only now, so it would win over all that was changed since its caller gave up.
+    if (clock.monotonicMs() >= deadlineMs) return done(TOO_LATE);
     const drift = liveness.clockDrift();
     if (drift !== undefined) return done(failure("CLOCK_DRIFT", drift));
     // With each change, tokens are forgotten that ended long ago. By a clock that is far ahead, those would be all.
@@ -231,6 +238,11 @@ export class AccessGossip {
 }
 
 const SHUTTING_DOWN = failure("NOT_READY", "this node is shutting down; nothing was done");
+
+const TOO_LATE = failure(
+  "DEADLINE_PASSED",
+  "the deadline passed before the change could be made; nothing was done",
+);
 
 const LIST_UNKNOWN = failure(
   "NOT_READY",

@@ -11,7 +11,7 @@ import {
   tokenIdOf,
   type Verb,
 } from "../../access/index.js";
-import { type Failure, failure } from "../../replication/index.js";
+import { type AccessOutcome, type Failure, failure } from "../../replication/index.js";
 import type { admin } from "../../wire/index.js";
 import { type AuditLog, fieldsOf } from "../access/audit-log.js";
 import { hashPassword } from "../access/passwords.js";
@@ -63,23 +63,27 @@ interface AccessCalls {
 type Changed = (result: { readonly nodesLacking: string[] } | Failure) => void;
 
 export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts): AccessCalls {
-  /** @param fields for the audit log */
-  const change = (caller: Caller, made: AccessChange, fields: object, answer: Changed): void =>
-    node.present.changeAccess(made, (outcome) => {
-      if (outcome.kind === "failed") return answer(outcome);
-      audit.changed(caller.user, made.kind, fields);
-      answer({ nodesLacking: [...outcome.lacking] });
-    });
+  /** Returns what makes the change of a call that has just come. Its `fields` are for the audit log. */
+  const changeFor = (caller: Caller, remainingMs: number) => {
+    const deadlineMs = performance.now() + remainingMs;
+    return (made: AccessChange, fields: object, answer: Changed): void => {
+      const changed = (outcome: AccessOutcome): void => {
+        if (outcome.kind === "failed") return answer(outcome);
+        audit.changed(caller.user, made.kind, fields);
+        answer({ nodesLacking: [...outcome.lacking] });
+      };
+      node.present.changeAccess(made, changed, deadlineMs - performance.now());
+    };
+  };
   const changeRight =
     (kind: "grant" | "revoke"): AccessCalls["GrantRight"] =>
-    (request, _remainingMs, answer, caller) => {
+    (request, remainingMs, answer, caller) => {
       const right = rightOf(request.right);
       if (isFailure(right)) return answer(right);
       // Who administers a bucket, or a part of it, may say who else uses it.
       const refusal = caller.refusal("admin", right);
       if (refusal !== undefined) return answer(refusal);
-      change(
-        caller,
+      changeFor(caller, remainingMs)(
         { kind, user: request.user, right },
         { of: request.user, right: rightText({ ...right, prefix: NO_PREFIX }), ...fieldsOf(right) },
         answer,
@@ -105,25 +109,27 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
         })),
       });
     },
-    AddUser: ({ name, password }, _remainingMs, answer, caller) => {
+    AddUser: ({ name, password }, remainingMs, answer, caller) => {
       if (!NAME.test(name)) return answer(badRequest("name", "must be 1 to 64 of A-Z a-z 0-9 . _ @ -"));
+      const change = changeFor(caller, remainingMs);
       hashed(password, answer, (passwordHash) => {
         const id = randomBytes(ID_BYTES).toString("hex");
-        change(caller, { kind: "add-user", user: { name, id, passwordHash } }, { of: name }, answer);
+        change({ kind: "add-user", user: { name, id, passwordHash } }, { of: name }, answer);
       });
     },
-    SetPassword: ({ password, user }, _remainingMs, answer, caller) => {
+    SetPassword: ({ password, user }, remainingMs, answer, caller) => {
       const refusal = refusalToChange(user, caller);
       if (refusal !== undefined) return answer(refusal);
+      const change = changeFor(caller, remainingMs);
       hashed(password, answer, (passwordHash) =>
-        change(caller, { kind: "set-password", user, passwordHash }, { of: user }, answer),
+        change({ kind: "set-password", user, passwordHash }, { of: user }, answer),
       );
     },
-    RemoveUser: ({ name }, _remainingMs, answer, caller) =>
-      change(caller, { kind: "remove-user", name }, { of: name }, answer),
+    RemoveUser: ({ name }, remainingMs, answer, caller) =>
+      changeFor(caller, remainingMs)({ kind: "remove-user", name }, { of: name }, answer),
     GrantRight: changeRight("grant"),
     RevokeRight: changeRight("revoke"),
-    CreateToken: ({ days, note, user }, _remainingMs, answer, caller) => {
+    CreateToken: ({ days, note, user }, remainingMs, answer, caller) => {
       const refusal = refusalToChange(user, caller);
       if (refusal !== undefined) return answer(refusal);
       if (days > TOKEN_DAYS.most)
@@ -134,7 +140,7 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
       const id = tokenIdOf(endsAtMs, randomBytes(ID_BYTES).toString("hex"));
       const secret = randomBytes(SECRET_BYTES).toString("base64url");
       const token = { id, note, secretHash: sha256(secret) };
-      change(caller, { kind: "add-token", user, token }, { of: user, token: id }, (result) =>
+      changeFor(caller, remainingMs)({ kind: "add-token", user, token }, { of: user, token: id }, (result) =>
         answer(
           isFailure(result)
             ? result
@@ -142,12 +148,12 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
         ),
       );
     },
-    RemoveToken: ({ id }, _remainingMs, answer, caller) => {
+    RemoveToken: ({ id }, remainingMs, answer, caller) => {
       const refusal = isOwnToken(node.present.access, id, caller)
         ? undefined
         : caller.refusal("admin", EVERYTHING);
       if (refusal !== undefined) return answer(refusal);
-      change(caller, { kind: "remove-token", id }, { token: id }, answer);
+      changeFor(caller, remainingMs)({ kind: "remove-token", id }, { token: id }, answer);
     },
   };
 }

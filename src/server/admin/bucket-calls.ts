@@ -1,5 +1,6 @@
 /** The methods of AdminService that list buckets and change their settings. */
 
+import type { AccessOutcome } from "../../replication/index.js";
 import type { admin, kv } from "../../wire/index.js";
 import type { AuditLog } from "../access/audit-log.js";
 import type { HostedNode } from "../host/node-host.js";
@@ -42,14 +43,19 @@ export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
           });
         },
       ),
-    AlterBucket: ({ bucket, settings }, _remainingMs, answer, caller) => {
+    AlterBucket: ({ bucket, settings }, remainingMs, answer, caller) => {
       const problem = bucketProblem(bucket, "bucket");
       if (problem !== undefined) return answer(problem);
-      node.present.changeAccess({ kind: "alter-bucket", bucket, settings: { ...settings } }, (outcome) => {
+      const changed = (outcome: AccessOutcome): void => {
         if (outcome.kind === "failed") return answer(outcome);
         audit.changed(caller.user, "alter-bucket", { bucket, ...settings });
         answer({ nodesLacking: [...outcome.lacking] });
-      });
+      };
+      node.present.changeAccess(
+        { kind: "alter-bucket", bucket, settings: { ...settings } },
+        changed,
+        remainingMs,
+      );
     },
   };
 }
