@@ -161,18 +161,23 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
     isDone = true;
     if ("restored" in outcome) {
       summarizeInPlace(outcome, performance.now() - startedAtMs, found?.moment.at, options);
+      if (!outcome.hasKeys) tellOfNoKeys(options);
       return;
     }
     summarize(outcome, performance.now() - startedAtMs, found?.moment.at, options.json === true);
     const rows = outcome.written + outcome.expired + outcome.refused + outcome.damaged.length;
-    if (rows === 0 && (options.bucket ?? options.prefix) !== undefined)
-      process.stderr.write("The backup has no such keys: `atoll backup list DIR` shows its buckets.\n");
+    if (rows === 0) tellOfNoKeys(options);
   } finally {
     // What was interrupted goes on from the same files. In place, it begins anew, and is not noted.
     const isBegun = isWritten || (await progress.files.size(progress.name)) !== undefined;
     await reading?.end(isDone || !isBegun);
     if (unpacked !== undefined) await rm(unpacked, { recursive: true, force: true });
   }
+}
+
+function tellOfNoKeys({ bucket, prefix }: RestoreFlags): void {
+  if ((bucket ?? prefix) !== undefined)
+    process.stderr.write("The backup has no such keys: `atoll backup list DIR` shows its buckets.\n");
 }
 
 /** The restore asks only its own region whether the buckets are empty. */

@@ -85,6 +85,8 @@ export interface InPlaceOutcome {
   readonly restored: number;
   /** Keys that did not exist then, and are gone. */
   readonly deleted: number;
+  /** Whether the backup has any of the selected keys, changed or not. */
+  readonly hasKeys: boolean;
   readonly refusals: readonly InPlaceRefusal[];
   readonly refused: number;
   /** Keys that have changed only in these regions were not found, and stay as they are. */
@@ -180,7 +182,7 @@ class InPlace {
   /** Of the old state. */
   readonly #momentMs: number;
   readonly #id = randomUUID();
-  readonly #sum = { restored: 0, deleted: 0, refused: 0 };
+  readonly #sum = { restored: 0, deleted: 0, refused: 0, hasKeys: false };
   readonly #refusals: InPlaceRefusal[] = [];
   readonly #unheard = new Set<string>();
   readonly #keysInMemory: number;
@@ -217,6 +219,7 @@ class InPlace {
         if (isChanged(keys.get(name))) this.#refuse({ ...refusal, isEmptied: false });
       const old = toBringBack(compared);
       this.#sum.restored += old.size;
+      this.#sum.hasKeys ||= keys.size > 0;
       const { isDryRun } = this.#options;
       const deleted = isDryRun || news === 0 ? news : await this.#deleteNew(plan.partition, pass, keys);
       this.#sum.deleted += deleted;

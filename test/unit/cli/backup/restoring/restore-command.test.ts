@@ -73,6 +73,16 @@ test.each(["--yes", "--dry-run"])("--in-place %s exits with 4 while a region is 
   expect((await session.run("restore", live, "--in-place", flag)).code).toBe(0);
 });
 
+test("--in-place says that the backup has no such keys, and not if they are only unchanged", async () => {
+  const session = new FakeSession();
+  const sun = session.path("sun");
+  session.cluster.write(register("a", "1"));
+  await session.run("backup", "create", sun);
+  const inPlace = (prefix: string) => session.run("restore", sun, "--in-place", "--yes", "--prefix", prefix);
+  expect(await inPlace("b")).toMatchObject({ code: 0, stderr: expect.stringContaining("has no such keys") });
+  expect((await inPlace("a")).stderr).not.toContain("has no such keys");
+});
+
 test("a restore warns of writes that its backup lacks and of an unheard region, and exits with 0", async () => {
   const session = new FakeSession();
   const [sun, mon] = [session.path("sun"), session.path("mon")];

@@ -102,7 +102,14 @@ test.each([
     const written: string[] = [];
     cluster.before = (what) => written.push(what);
     const dry = await inPlace(cluster, chain, {}, { isDryRun: true, keysInMemory, changesInMemory });
-    expect(dry).toEqual({ restored: 10, deleted: 2, refused: 0, refusals: [], unheardRegions: [] });
+    expect(dry).toEqual({
+      restored: 10,
+      deleted: 2,
+      hasKeys: true,
+      refused: 0,
+      refusals: [],
+      unheardRegions: [],
+    });
     expect(written.filter((what) => what !== "read")).toEqual([]);
     expect(cluster.rows()).not.toEqual(before);
     expect(await inPlace(cluster, chain, {}, { keysInMemory, changesInMemory })).toEqual(dry);
@@ -296,6 +303,7 @@ test("a key whose old time is over, and that is there again, is not taken for a 
   expect(await inPlace(cluster, chain)).toEqual({
     restored: 0,
     deleted: 2,
+    hasKeys: true,
     refused: 0,
     refusals: [],
     unheardRegions: [],
