@@ -212,7 +212,7 @@ export class WriteCoordinator {
           return write.done(
             failure(
               "MAYBE_APPLIED",
-              "an earlier attempt with this request id may have been applied, and the replica that would know cannot be asked; read before you write again, or try again later with the same id",
+              "an earlier attempt of this write may have been applied, and the replica that would know cannot be asked; read before you write again, or, if you gave the write a request id, try again later with that id",
             ),
           );
       }

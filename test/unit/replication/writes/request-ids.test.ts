@@ -84,7 +84,10 @@ describe("a retry with the request id of a write", () => {
     lab.loses = (message, from, to) => message.type === "delta" || from === 1 || to === 1;
     lab.begin(1, PUT, first);
     lab.dead.add(1);
-    expect(said(lab.execute(2, PUT, { ...retry, timeoutMs: 200 }))).toBe("MAYBE_APPLIED");
+    expect(lab.execute(2, PUT, { ...retry, timeoutMs: 200 })).toMatchObject({
+      reason: "MAYBE_APPLIED",
+      message: expect.stringContaining("if you gave the write a request id"),
+    });
     expect([minted(lab), applied(lab)]).toEqual([1, 1]);
   });
 
