@@ -20,6 +20,9 @@ const SHUNNED_FOR_MS = 10_000;
 /** How long an IN_USE refusal counts. A peer that can be reached repeats it at each dial, well within this time. */
 const IN_USE_LASTS_MS = 5_000;
 
+/** After so long between two of its own heartbeats, a node may take peers for silent that were not. */
+const STOOD_STILL_MS = FAILURE_TIMEOUT_MS - 2 * HEARTBEAT_MS;
+
 /** How long a refused stranger is remembered. It dials again within seconds, unless it is gone. */
 const STRANGER_MS = 10_000;
 /** Anybody may claim any number. */
@@ -78,6 +81,8 @@ export class Membership {
   /** When a peer has last said that another live process is this node. */
   #inUseAtMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
+  #beatAtMs = Number.POSITIVE_INFINITY;
+  #resumedAtMs = Number.NEGATIVE_INFINITY;
   #startedAtMs = Number.POSITIVE_INFINITY;
   #hasComparedClocks = false;
   #hasFirstStamp = false;
@@ -100,6 +105,7 @@ export class Membership {
 
   start(): void {
     this.#startedAtMs = this.#nowMs();
+    this.#beatAtMs = this.#nowMs();
     this.#timer = this.#runtime.timers.every(HEARTBEAT_MS, () => this.#beat());
   }
 
@@ -133,6 +139,13 @@ export class Membership {
     const { self, view } = this.#settings;
     const isMet = (member: number): boolean => member === self.number || this.#linkIncarnations.has(member);
     return this.isNew && !view.layout.members.every(({ number }) => isMet(number));
+  }
+
+  /** The process stood still so short ago that peers which are well may not have a link with it again. */
+  get hasStoodStill(): boolean {
+    const nowMs = this.#nowMs();
+    // A request may be read before the first heartbeat after a pause.
+    return nowMs - this.#beatAtMs > STOOD_STILL_MS || nowMs - this.#resumedAtMs < FAILURE_TIMEOUT_MS;
   }
 
   isAlive(member: number): boolean {
@@ -323,6 +336,8 @@ export class Membership {
   }
 
   #beat(): void {
+    if (this.#nowMs() - this.#beatAtMs > STOOD_STILL_MS) this.#resumedAtMs = this.#nowMs();
+    this.#beatAtMs = this.#nowMs();
     const linked = this.#settings.view.layout.members.filter(({ number }) => this.#links.isUp(number));
     for (const { number } of linked)
       this.#detector.received(number, this.#links.receivedBytes(number), this.#nowMs());

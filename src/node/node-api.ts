@@ -371,6 +371,8 @@ export interface NodeApi {
   readonly isComparingClocks: boolean;
   /** The cluster is finalized for this level of `FEATURES`. It is 0 while the node does not know that. */
   readonly finalizedLevel: number;
+  /** For how long a request that is read now may have waited, because the process stood still. See `Clock`. */
+  readonly unreadMs: number;
   status(): NodeStatus;
   lag(): LagReport;
   /** What is kept for each peer that is away, or was since the node object was built. */

@@ -67,6 +67,10 @@ export abstract class NodeFront implements FrontApi {
     return this.started?.replicator.featureLevel.level ?? 0;
   }
 
+  get unreadMs(): number {
+    return this.started?.unreadMs ?? 0;
+  }
+
   get access(): AccessList | undefined {
     return this.started?.replicator.access.list;
   }

@@ -242,6 +242,11 @@ export class StartedNode {
     return this.#runtime.clock.wallMs();
   }
 
+  /** See `Clock`. */
+  get unreadMs(): number {
+    return this.#runtime.clock.unreadMs?.() ?? 0;
+  }
+
   /** The present layout, made ready for lookups. A change of the layout makes another one. */
   get view(): LayoutView {
     return this.#view;

@@ -19,6 +19,8 @@ interface Liveness {
   silentMs(member: number): number;
   /** This node has just started and may still be connecting to its peers. */
   readonly isDiscovering: boolean;
+  /** This node has just stood still, so a member that it does not hear may be well. */
+  readonly hasStoodStill: boolean;
   /** This node has just started, and cannot tell yet whether its clock is right. */
   readonly isComparingClocks: boolean;
   /** 0 for ourselves; a guess before the first measurement. */

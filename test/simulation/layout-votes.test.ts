@@ -192,3 +192,27 @@ it("a node that has missed how its half gave up the other one is not taken in by
   expect(late.api.layout.members.map(({ nodeId }) => nodeId)).toEqual(idsIn("us"));
   cluster.stopAll();
 });
+
+it("a node that has stood still does not give up members that it has not heard for that reason", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 2 });
+  const { host } = cluster.node("eu-1");
+  host.pause();
+  cluster.runFor(10_000);
+  host.resume();
+  expect(change(cluster, "eu-1", { kind: "give-up", nodeIds: ["eu-2", "eu-3"] })).toMatchObject({
+    reason: "REMOVAL_REFUSED",
+    message: expect.stringContaining("is alive"),
+  });
+  cluster.stopAll();
+});
+
+it("a node that has stood still gives up members that stay silent afterwards", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 2 });
+  const { host } = cluster.node("eu-1");
+  host.pause();
+  for (const nodeId of ["eu-2", "eu-3"]) cluster.kill(cluster.node(nodeId));
+  cluster.runFor(10_000);
+  host.resume();
+  expect(change(cluster, "eu-1", { kind: "give-up", nodeIds: ["eu-2", "eu-3"] }).kind).toBe("changed");
+  cluster.stopAll();
+});

@@ -105,6 +105,13 @@ function votersOn(
         "this node has just started, and may not have met all members yet; try again in a few seconds",
       ),
     };
+  if (liveness.hasStoodStill)
+    return {
+      kind: "later",
+      why: refused(
+        "this node has just stood still, and may not have met all members again; try again in a few seconds",
+      ),
+    };
   const staying = view.layout.members.filter((each) => !nodeIds.includes(each.nodeId));
   const present = staying.filter((each) => liveness.isAlive(each.number));
   const astray = present.filter((each) => each.number !== self.number && !views.hasOurLayout(each.number));

@@ -1,5 +1,6 @@
 /** AdminService over a node: status, replication lag, hints, digest, conflicts, repair, removal of members. */
 import type { ServiceDefinition, UntypedServiceImplementation } from "@grpc/grpc-js";
+import { type Failure, failure } from "../../replication/index.js";
 import { type admin, adminService } from "../../wire/index.js";
 import type { AuditLog } from "../access/audit-log.js";
 import type { HostedNode } from "../host/node-host.js";
@@ -59,6 +60,12 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
   };
   const unary = <Request, Reply extends object>(method: string, work: UnaryWork<Request, Reply>) =>
     unaryCall(method, parts.calls, parts.observe, work);
+  const changing = <Request, Reply extends object>(method: string, work: UnaryWork<Request, Reply>) =>
+    unary<Request, Reply>(method, (request, remainingMs, answer, caller) => {
+      const refusal = pauseRefusal(node.present.unreadMs, remainingMs);
+      if (refusal === undefined) work(request, remainingMs, answer, caller);
+      else answer(refusal);
+    });
   const access = accessCalls(parts);
   const buckets = bucketCalls(parts);
   return {
@@ -130,7 +137,7 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
       (request, _remainingMs, answer, caller) =>
         answer(caller.refusal("admin", request) ?? listConflicts(node.present, request)),
     ),
-    RemoveMember: unary<admin.RemoveMemberRequest__Output, admin.RemoveMemberResponse>(
+    RemoveMember: changing<admin.RemoveMemberRequest__Output, admin.RemoveMemberResponse>(
       "RemoveMember",
       (request, _remainingMs, answer, caller) => {
         node.present.removeMember(request.nodeId, (outcome) => {
@@ -140,7 +147,7 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
         });
       },
     ),
-    Finalize: unary<admin.FinalizeRequest__Output, admin.FinalizeResponse>(
+    Finalize: changing<admin.FinalizeRequest__Output, admin.FinalizeResponse>(
       "Finalize",
       (_request, _remainingMs, answer, caller) => {
         node.present.finalize((outcome) => {
@@ -159,7 +166,7 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
           answer(describeLayout(node, identity.nodeId, reports, progress));
         }),
     ),
-    ChangeLayout: unary<admin.ChangeLayoutRequest__Output, admin.ChangeLayoutResponse>(
+    ChangeLayout: changing<admin.ChangeLayoutRequest__Output, admin.ChangeLayoutResponse>(
       "ChangeLayout",
       (request, _remainingMs, answer, caller) => {
         const asked = layoutRequestOf(request);
@@ -173,16 +180,16 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
       },
     ),
     ListBuckets: unary("ListBuckets", buckets.ListBuckets),
-    AlterBucket: unary("AlterBucket", buckets.AlterBucket),
+    AlterBucket: changing("AlterBucket", buckets.AlterBucket),
     GetCaller: unary("GetCaller", access.GetCaller),
     ListUsers: unary("ListUsers", access.ListUsers),
-    AddUser: unary("AddUser", access.AddUser),
-    SetPassword: unary("SetPassword", access.SetPassword),
-    RemoveUser: unary("RemoveUser", access.RemoveUser),
-    GrantRight: unary("GrantRight", access.GrantRight),
-    RevokeRight: unary("RevokeRight", access.RevokeRight),
-    CreateToken: unary("CreateToken", access.CreateToken),
-    RemoveToken: unary("RemoveToken", access.RemoveToken),
+    AddUser: changing("AddUser", access.AddUser),
+    SetPassword: changing("SetPassword", access.SetPassword),
+    RemoveUser: changing("RemoveUser", access.RemoveUser),
+    GrantRight: changing("GrantRight", access.GrantRight),
+    RevokeRight: changing("RevokeRight", access.RevokeRight),
+    CreateToken: changing("CreateToken", access.CreateToken),
+    RemoveToken: changing("RemoveToken", access.RemoveToken),
     Repair: repairCall(node, parts.observe, parts.audit),
     ReadPartition: streamCall<admin.ReadPartitionRequest__Output, Buffer>(
       "ReadPartition",
@@ -191,6 +198,18 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
       (stream) => readPartition(stream, reading),
     ),
   };
+}
+
+/**
+ * A deadline counts from when the call is read. After a pause, a change whose caller has given up long ago would undo what that caller
+ * has done at other nodes since.
+ */
+function pauseRefusal(unreadMs: number, remainingMs: number): Failure | undefined {
+  if (unreadMs === 0 || unreadMs < remainingMs) return undefined;
+  return failure(
+    "NOT_READY",
+    `this node has stood still for ${Math.round(unreadMs)} ms, and the call may have waited for longer than it allows; nothing was done, try again`,
+  );
 }
 
 function wholeMs<Blocker extends { readonly blockingMs: number }>(blocker: Blocker): Blocker {

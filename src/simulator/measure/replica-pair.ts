@@ -226,6 +226,7 @@ export class ReplicaPair {
         isAlive: () => true,
         silentMs: () => 0,
         isDiscovering: false,
+        hasStoodStill: false,
         isComparingClocks: false,
         roundTripMs: () => 2 * WAY_MS,
         incarnationOf: () => 1,

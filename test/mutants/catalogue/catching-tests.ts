@@ -194,6 +194,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "given-up-beside-a-vote": { file: "test/unit/replication/layouts/layout-votes.test.ts" },
   "old-give-up-hides-a-vote": { file: "test/unit/node/folder/open-store.test.ts" },
   "refilled-founder-ends": { file: "test/simulation/second-history.test.ts" },
+  "silent-after-own-pause": { file: "test/simulation/layout-votes.test.ts" },
   "give-up-left-behind-for-ever": { file: "test/unit/replication/layouts/layout-votes.test.ts" },
   "half-clear-is-nothing": { file: "test/unit/replication/writes/removals.test.ts" },
   "emptied-member-votes-again": { file: "test/simulation/second-history.test.ts" },

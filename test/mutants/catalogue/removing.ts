@@ -299,4 +299,16 @@ export const REMOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "silent-after-own-pause",
+    rule: "layouts",
+    why: "a node that has run for long knows which members are away",
+    edits: [
+      {
+        file: "src/replication/layouts/member-removal.ts",
+        find: "if (liveness.hasStoodStill)",
+        replace: "if (liveness.hasStoodStill && nodeIds.length === 0)",
+      },
+    ],
+  },
 ];

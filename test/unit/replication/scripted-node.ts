@@ -294,6 +294,7 @@ export class ScriptedNode {
         isAlive: (member) => !this.dead.has(member),
         silentMs: (member) => (this.dead.has(member) ? Number.POSITIVE_INFINITY : 0),
         isComparingClocks: false,
+        hasStoodStill: false,
         get isDiscovering() {
           return node.isDiscovering;
         },

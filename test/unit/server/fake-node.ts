@@ -65,6 +65,7 @@ export class FakeNode implements NodeApi {
   isCatchingUp = false;
   isComparingClocks = false;
   finalizedLevel = 0;
+  unreadMs = 0;
   isStopped = false;
   stopCalls = 0;
   counts: Record<string, number> = { writes_coordinated: 0 };
