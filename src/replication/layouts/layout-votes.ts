@@ -5,7 +5,7 @@
  * makes its own change out of the result.
  *
  * This is the side of the proposer; `Voter` is the other one. A proposer that dies leaves votes behind. After a moment, a member
- * that has voted finishes the ballot by itself.
+ * that has voted finishes the ballot by itself. Only a removal is dropped instead, if it provably was not chosen (`leftover-removals.ts`).
  */
 import { FEATURES, type VoteReply, type VoteRequest } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
@@ -21,6 +21,7 @@ import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import { LateAnswers } from "./late-answers.js";
+import { Meeting, provesUnchosen, removesMembers } from "./leftover-removals.js";
 import { knowsNothing } from "./recalled-votes.js";
 import { ANSWER_MS, type Answer, NOTHING, type VoteRecord, Voter } from "./voter.js";
 
@@ -34,6 +35,8 @@ interface Proposal {
    * cannot give one before it is back. It knows nothing, though. So it is enough that all others vote who have not forgotten theirs.
    */
   readonly emptied?: number;
+  /** Nobody asks for this layout any more. This member has voted for it. */
+  readonly isLeftover?: boolean;
 }
 
 /** The change cannot be made now, and may be soon. If it cannot in time, this is why. */
@@ -84,6 +87,7 @@ export class LayoutVotes {
   /** Who has refused this member's latest ballot, or has not answered in time. */
   readonly #notAgreed = new Set<number>();
   readonly #lateAnswers: LateAnswers;
+  readonly #meeting: Meeting;
   /** A member has abstained from this member's latest ballot. */
   #hasAbstention = false;
   /** One change after the other. */
@@ -96,6 +100,7 @@ export class LayoutVotes {
   constructor(environment: Environment, stored: readonly VoteRecord[]) {
     this.#environment = environment;
     this.#lateAnswers = new LateAnswers(environment.clock);
+    this.#meeting = new Meeting(environment);
     this.#voter = new Voter(environment, stored, this.#lateAnswers);
   }
 
@@ -238,6 +243,8 @@ export class LayoutVotes {
       if (won === undefined && this.#hasAbstention) wanted.abstainedSinceMs ??= clock.monotonicMs();
       else if (won !== undefined || isNear) wanted.abstainedSinceMs = undefined;
       if (won !== undefined) return tryAgain(0);
+      if (wanted.rank === "leftover" && !this.#voter.hasVotedOn(proposal.layout.version))
+        return end(OVERTAKEN);
       if (wanted.rank === "leftover" && this.#queue.length > 1) return end(this.#tooFew(proposal));
       if (isRemoval(wanted) || wanted.voted !== undefined || !this.#queue.some(isRemoval))
         return tryAgain(pauseMs);
@@ -257,17 +264,37 @@ export class LayoutVotes {
     asked: () => void,
     done: (won: { readonly layout: Layout; readonly isOurs: boolean } | undefined) => void,
   ): void {
-    const { layout } = proposal;
+    const { isLeftover = false, layout, voters } = proposal;
     const { version } = layout;
+    const present = this.#environment.view.layout;
+    const isNear = this.#voter.isNear(version);
+    const proposed = encodeLayout(layout);
     const ballot = this.#voter.nextBallot();
     this.#notAgreed.clear();
     this.#hasAbstention = false;
-    this.#ask(proposal, { version, ballot, layout: NOTHING }, (promises) => {
+    this.#meeting.note(voters);
+    const findsRemoval = (promises: readonly Answer[]): boolean => {
+      const found = latestOf(promises).layout;
+      if (found.length === 0 || found.equals(proposed)) return isLeftover && removesMembers(present, layout);
+      // Another layout that gives members up had other voters, so these promises prove nothing about it.
+      return isNear && removesMembers(present, decodeLayout(found));
+    };
+    const isUnchosen = (promises: readonly Answer[]): boolean =>
+      provesUnchosen(promises, isNear ? present.members.length : voters.length, isNear);
+    const isEnough = (promises: readonly Answer[]): boolean =>
+      !findsRemoval(promises) || isUnchosen(promises);
+    const promised = (promises: readonly Answer[] | undefined): void => {
       if (promises === undefined) return done(undefined);
-      const last = promises.reduce((latest, reply) => (reply.ballot > latest.ballot ? reply : latest));
-      const proposed = encodeLayout(layout);
+      const isRemovalFound = findsRemoval(promises);
+      const isDropped = isRemovalFound && isUnchosen(promises);
+      if (isDropped && isLeftover) {
+        this.#voter.withdraw(version, ballot);
+        return done(undefined);
+      }
+      if (isRemovalFound && !isDropped && this.#meeting.isUnderWay) return done(undefined);
+      const last = latestOf(promises);
       // An earlier attempt of this change may have left votes behind.
-      const isOurs = last.layout.length === 0 || last.layout.equals(proposed);
+      const isOurs = isDropped || last.layout.length === 0 || last.layout.equals(proposed);
       const bytes = isOurs ? proposed : last.layout;
       if (isOurs) asked();
       this.#ask(proposal, { version, ballot, layout: bytes }, (votes) => {
@@ -279,7 +306,8 @@ export class LayoutVotes {
         this.#adopting = { layout: chosen, adopted: () => done({ layout: chosen, isOurs }) };
         this.#adopt();
       });
-    });
+    };
+    this.#ask(proposal, { version, ballot, layout: NOTHING }, promised, isEnough);
   }
 
   /**
@@ -295,11 +323,16 @@ export class LayoutVotes {
     if (adopting !== undefined) this.#environment.adoptLayout(adopting.layout, () => undefined);
   }
 
-  /** Calls back with the answers of those who granted the ballot, or with undefined if they are too few. */
+  /**
+   * Calls back with the answers of those who granted the ballot, or with undefined if they are too few.
+   *
+   * @param isEnough whether the answers of a majority will do. Otherwise the others are waited for, as long as there is time.
+   */
   #ask(
     { emptied, voters }: Proposal,
     question: Pick<VoteRequest, "version" | "ballot" | "layout">,
     done: (granted: readonly Answer[] | undefined) => void,
+    isEnough: (granted: readonly Answer[]) => boolean = () => true,
   ): void {
     const { calls, self, timers, view } = this.#environment;
     const needed = Math.floor(voters.length / 2) + 1;
@@ -319,7 +352,7 @@ export class LayoutVotes {
     const timer = timers.after(ANSWER_MS * this.#patience, () => {
       for (const member of open) this.#notAgreed.add(member);
       this.#lateAnswers.giveUp(asked);
-      end(false);
+      end(granted.length >= needed);
     });
     const answered = (member: number, reply: Answer | undefined): void => {
       open.delete(member);
@@ -338,8 +371,9 @@ export class LayoutVotes {
       const isAllHeard = mayBeUnanimous && open.size === 0;
       // Nobody knows anything, so this member can vote in the next ballot.
       if (isAllHeard && granted.length === 0) this.#voter.recalled(question, []);
-      if (granted.length >= needed) end(true);
-      else if (isAllHeard) end(granted.length > 0);
+      if (granted.length >= needed) {
+        if (open.size === 0 || isEnough(granted)) end(true);
+      } else if (isAllHeard) end(granted.length > 0);
       else if (!mayBeUnanimous && granted.length + open.size < needed) end(false);
     };
     for (const member of [...open]) {
@@ -373,7 +407,7 @@ export class LayoutVotes {
     const present = this.#environment.view.layout;
     const left = decodeLayout(layout);
     const { members } = version === present.version + 1 ? present : left;
-    return { kind: "next", layout: left, voters: members.map(({ number }) => number) };
+    return { kind: "next", layout: left, voters: members.map(({ number }) => number), isLeftover: true };
   }
 
   #tooFew({ voters }: Proposal): Failure {
@@ -400,6 +434,11 @@ export class LayoutVotes {
   }
 }
 
+/** The promise that tells of the latest vote. */
+function latestOf(promises: readonly Answer[]): Answer {
+  return promises.reduce((latest, reply) => (reply.ballot > latest.ballot ? reply : latest));
+}
+
 function isRemoval({ rank }: Wanted): boolean {
   return rank === "removal";
 }
@@ -420,11 +459,11 @@ const LOST_FOR_GOOD =
 const OVERTAKEN = failure("LAYOUT_REFUSED", "the layout has changed meanwhile; nothing was done");
 const MAYBE_CHANGED = failure(
   "MAYBE_APPLIED",
-  "this node stopped while the members voted; the layout may or may not have been changed: look at it at another node, and try again there if it is the old one",
+  "this node stopped while the members voted; the layout may or may not have been changed, and those who voted may still change it, even much later: look at it at another node. If it is the old one, try again there, or make any other change of the layout, which finishes this one or takes its place",
 );
 const MAYBE_FINISHED = failure(
   "MAYBE_APPLIED",
-  "some members were asked to vote for the change, and too few have answered in time; those who voted for it may still make it: look at the layout in some seconds, and try again if it is the old one",
+  "some members were asked to vote for the change, and too few have answered in time; those who voted for it may still make it, even much later when they are back: look at the layout in some seconds. If it is the old one, try again, or make any other change of the layout, which finishes this one or takes its place",
 );
 const TOO_MANY = failure(
   "OVERLOADED",

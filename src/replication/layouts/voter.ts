@@ -173,16 +173,37 @@ export class Voter {
     const vote = isVote
       ? { version, promised: ballot, ballot, layout }
       : { version, promised: ballot, ballot: known.ballot, layout: known.layout };
-    if (isNear) this.#vote = vote;
-    else this.#givingUp = vote;
+    this.#keep(vote);
     if (isVote) [this.#votedAtMs, this.#voteFactor] = [clock.monotonicMs(), this.#lateAnswers.factor];
     if (isVote && isNear) this.#votedForNextAtMs = this.#votedAtMs;
-    const key = VOTE_KEYS[isNear ? 0 : 1];
-    commit.putFlushed(key, sealVote(key, vote));
     // Whoever has asked for this vote needs no earlier one, and a long layout would delay the answer.
     const told = isVote && known.layout.length >= SLOW_BYTES ? NOTHING : known.layout;
     const answer = { isGranted: true, version: present, ballot: known.ballot, layout: told };
     commit.whenDurable(() => done(answer));
+  }
+
+  hasVotedOn(version: number): boolean {
+    const vote = this.isNear(version) ? this.#vote : this.#givingUp;
+    return vote.version === version && vote.layout.length > 0;
+  }
+
+  /** No ballot before this one was won, or ever will be. This member takes back its vote in such a ballot, and keeps its promise. */
+  withdraw(version: number, ballot: number): void {
+    const isNear = this.isNear(version);
+    const last = isNear ? this.#vote : this.#givingUp;
+    // The record that says that this member has forgotten its votes has to stay.
+    if (!this.isNext(version) || (isNear && this.#hasForgotten)) return;
+    if (last.version !== version || last.ballot >= ballot) return;
+    this.#keep({ ...last, ballot: 0, layout: NOTHING });
+  }
+
+  #keep(vote: VoteRecord): void {
+    const isNear = this.isNear(vote.version);
+    if (isNear) this.#vote = vote;
+    else this.#givingUp = vote;
+    const key = VOTE_KEYS[isNear ? 0 : 1];
+    const { commit } = this.#environment;
+    commit.putFlushed(key, sealVote(key, vote));
   }
 
   noteLength({ length }: Buffer): void {

@@ -195,6 +195,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "old-give-up-hides-a-vote": { file: "test/unit/node/folder/open-store.test.ts" },
   "refilled-founder-ends": { file: "test/simulation/second-history.test.ts" },
   "silent-after-own-pause": { file: "test/simulation/layout-votes.test.ts" },
+  "unchosen-removal-finished": { file: "test/simulation/leftover-removals.test.ts" },
+  "chosen-removal-dropped": { file: "test/simulation/leftover-removals.test.ts" },
   "give-up-left-behind-for-ever": { file: "test/unit/replication/layouts/layout-votes.test.ts" },
   "half-clear-is-nothing": { file: "test/unit/replication/writes/removals.test.ts" },
   "emptied-member-votes-again": { file: "test/simulation/second-history.test.ts" },

@@ -339,7 +339,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: VOTES,
-        find: "      const isOurs = last.layout.length === 0 || last.layout.equals(proposed);\n",
+        find: "      const isOurs = isDropped || last.layout.length === 0 || last.layout.equals(proposed);\n",
         replace: "      const isOurs = last.layout.length >= 0 || last.layout.equals(proposed);\n",
       },
     ],

@@ -311,4 +311,28 @@ export const REMOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "unchosen-removal-finished",
+    rule: "layouts",
+    why: "a vote that was left behind has to be finished, whatever the other members have voted for",
+    edits: [
+      {
+        file: "src/replication/layouts/layout-votes.ts",
+        find: "const isDropped = isRemovalFound && isUnchosen(promises);",
+        replace: "const isDropped = isRemovalFound && promises.length === 0;",
+      },
+    ],
+  },
+  {
+    name: "chosen-removal-dropped",
+    rule: "layouts",
+    why: "a removal was not chosen if some member has not voted for it",
+    edits: [
+      {
+        file: "src/replication/layouts/leftover-removals.ts",
+        find: "withoutVote > 0 : 2 * withoutVote > voters;",
+        replace: "withoutVote > 0 : withoutVote > 0;",
+      },
+    ],
+  },
 ];

@@ -802,11 +802,43 @@ describe("a ballot that was left behind", () => {
     { name: "those who stay", next: (first: Layout) => giveUpMembers(first, ["eu-3"]), asked: [2] },
   ])("is put to $name, as it was at first", ({ asked, next }) => {
     const { first, member, peersAnswer, votes } = voter(3, (layout) => [voteOn(next(layout))]);
-    peersAnswer(() => ({}));
+    peersAnswer(() => ({ ballot: 10, layout: encodeLayout(next(first)) }));
     votes.start();
     member.runFor(5_000);
     expect(member.adopted).toEqual([next(first)]);
     expect(member.takeAll().map(({ to }) => to)).toEqual([...asked, ...asked]);
+  });
+
+  it("is withdrawn if it removes a member and the others have no vote, and the promise stays", () => {
+    const { member, onDisk, peersAnswer, votes } = voter(3, (first) => [voteOn(removeMember(first, "eu-3"))]);
+    peersAnswer(() => ({}));
+    votes.start();
+    member.runFor(20_000);
+    expect(member.takeAll()).toHaveLength(2);
+    expect(onDisk()[0]).toEqual({ version: 2, promised: 2 ** 16 + 1, ballot: 0, layout: NO_LAYOUT });
+  });
+
+  it("is finished if it removes a member, and half of the members may have chosen it", () => {
+    const { first, member, peersAnswer, votes } = voter(4, (layout) => [
+      voteOn(removeMember(layout, "eu-3")),
+    ]);
+    peersAnswer((_request, peer) => (peer === 4 ? undefined : {}));
+    votes.start();
+    member.runFor(8_000);
+    expect(member.adopted).toEqual([removeMember(first, "eu-3")]);
+  });
+
+  it("waits for the other members if it removes one, and a majority has only just come back", () => {
+    const { member, peersAnswer, votes } = voter(3, (first) => [voteOn(removeMember(first, "eu-3"))]);
+    peersAnswer((_request, peer) => (member.dead.has(peer) ? undefined : {}));
+    member.dead.add(2).add(3);
+    votes.start();
+    member.runFor(7_000);
+    member.dead.delete(2);
+    member.runFor(2_000);
+    member.dead.delete(3);
+    member.runFor(20_000);
+    expect(member.adopted).toEqual([]);
   });
 
   it("is given up when its version is taken", () => {
@@ -961,9 +993,12 @@ describe("changes that wait", () => {
   });
 
   it("do not keep a member from finishing a ballot in which it has voted to give others up", () => {
-    const { change, member, peersAnswer } = voter(3, (first) => [voteOn(giveUpMembers(first, ["eu-3"]))]);
+    const { change, first, member, peersAnswer } = voter(3, (first) => [
+      voteOn(giveUpMembers(first, ["eu-3"])),
+    ]);
     // Member 2 has voted for that, too.
-    peersAnswer(({ version }) => ({ isGranted: version === FAR_VERSION }));
+    const vote = { ballot: 10, layout: encodeLayout(giveUpMembers(first, ["eu-3"])) };
+    peersAnswer(({ version }) => (version === FAR_VERSION ? vote : { isGranted: false }));
     change(staging(7));
     member.runFor(1_000);
     expect(member.adopted[0]).toMatchObject({ version: FAR_VERSION });
