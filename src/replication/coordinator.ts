@@ -7,6 +7,7 @@ import type { VersionVector } from "../causality/index.js";
 import { CodecError } from "../codec/index.js";
 import type { PartitionReplica } from "../replica/index.js";
 import type { Environment } from "./environment.js";
+import type { AccessGossip } from "./gossip/access-gossip.js";
 import type { DiskRoom } from "./gossip/disk-room.js";
 import { ClockWait } from "./operations/clock-wait.js";
 import {
@@ -59,6 +60,7 @@ interface CoordinatorParts {
   readonly sessions: Sessions;
   readonly levels: Levels;
   readonly room: DiskRoom;
+  readonly access: Pick<AccessGossip, "hasOldSettings">;
 }
 
 export class Coordinator {
@@ -72,12 +74,12 @@ export class Coordinator {
   /** On the monotonic clock. All operations that have begun are over by then. */
   endsByMs = 0;
 
-  constructor(environment: Environment, { levels, reads, room, sessions, writes }: CoordinatorParts) {
+  constructor(environment: Environment, { access, levels, reads, room, sessions, writes }: CoordinatorParts) {
     this.#environment = environment;
     this.#levels = levels;
     this.#reads = reads;
     this.#room = room;
-    this.#clockWait = new ClockWait(environment);
+    this.#clockWait = new ClockWait(environment, () => access.hasOldSettings);
     this.#sessions = sessions;
     this.#writes = writes;
   }
@@ -191,7 +193,7 @@ export class Coordinator {
       const left = { ...options, timeoutMs };
       if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);
       // The operation is not forwarded, because its level may mean other replicas elsewhere.
-      if (this.#environment.liveness.isComparingClocks || timeoutMs === 0) done(CLOCK_UNCHECKED);
+      if (this.#clockWait.isAwaiting || timeoutMs === 0) done(CLOCK_UNCHECKED);
       else this.#admit(operation, left, replica, mayForward, done);
     });
   }

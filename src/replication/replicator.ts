@@ -205,6 +205,7 @@ export class Replicator {
       sessions: this.sessions,
       levels: this.#levels,
       room: this.room,
+      access: this.access,
     });
     this.#service = new ReplicaService(environment, this.coordinator, this.#fences, this.#ranges);
     const sources: Pick<Statements, "get"> = {

@@ -1,7 +1,7 @@
 /** Settings of buckets on a whole cluster: which of two changes stays. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { AccessOutcome } from "../../src/replication/index.js";
-import { SimulatedCluster } from "../../src/simulator/index.js";
+import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
 
 const RESET = "";
 
@@ -35,3 +35,29 @@ describe("of two changes of a setting on two sides of a cut, the later one stays
     cluster.stopAll();
   });
 });
+
+it.each([
+  ["by an operator", ["eu", "us"]],
+  ["in the configuration", ["ap", "eu", "us"]],
+])(
+  "a node that starts gives no value a lifetime that was set %s, and lifted in its absence",
+  (how, regions) => {
+    const isConfigured = how === "in the configuration";
+    const defaultTtlsMs = new Map(isConfigured ? [["b", 60_000]] : []);
+    const cluster = SimulatedCluster.ready({ partitions: 1, regions, settings: { defaultTtlsMs } });
+    onTestFinished(() => cluster.stopAll());
+    if (!isConfigured) setTtl(cluster, "us-1", "60000");
+    cluster.stop(cluster.node("eu-1"));
+    setTtl(cluster, "us-1", "never");
+    cluster.runFor(5_000);
+    cluster.start(cluster.node("eu-1"));
+    const puts = Array.from({ length: 100 }, (_, at) => {
+      cluster.runFor(8);
+      return { key: `k${at}`, put: cluster.begin("eu-1", putOf(`k${at}`, "v")) };
+    });
+    cluster.runFor(61_000);
+    const written = puts.filter(({ put }) => put.outcome?.kind === "written");
+    expect(written.length).toBeGreaterThan(50);
+    expect(written.filter(({ key }) => cluster.values("us-1", key).length === 0)).toEqual([]);
+  },
+);

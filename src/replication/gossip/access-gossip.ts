@@ -22,6 +22,8 @@ const TELL_MS = 1_000;
  * off has to serve, so it cannot wait for ever.
  */
 const OLD_USERS_WAIT_MS = 5_000;
+/** Writes wait for the settings of buckets no longer than for clocks. */
+const OLD_SETTINGS_WAIT_MS = 3_000;
 const NOTHING = Buffer.alloc(0);
 
 export const ACCESS_KEY = metaKey("access");
@@ -50,6 +52,8 @@ export class AccessGossip {
   #isKnown = false;
   /** Until then, on the monotonic clock, the users from the disk count only if peers confirm them. Undefined if the disk had none. */
   readonly #waitsUntilMs: number | undefined;
+  /** The same for the settings of buckets. Undefined once they are confirmed, or the time is over. */
+  #settingsWaitUntilMs: number | undefined;
   readonly #clockWait: ClockWait;
   #timer: Timer | undefined;
   #isClosed = false;
@@ -60,6 +64,7 @@ export class AccessGossip {
     this.#list = list;
     this.#featureLevel = featureLevel;
     if (list.hasUsers) this.#waitsUntilMs = environment.clock.monotonicMs() + OLD_USERS_WAIT_MS;
+    this.#settingsWaitUntilMs = environment.clock.monotonicMs() + OLD_SETTINGS_WAIT_MS;
     this.#spreading = new Spreading<AccessOutcome>(environment, {
       isKnown: () =>
         !this.#peers().some((peer) => environment.liveness.isAlive(peer) && !this.#hasOurs(peer)),
@@ -76,6 +81,20 @@ export class AccessGossip {
   /** The node applies these settings also while `list` is undefined. */
   bucketSettings(): ReadonlyMap<string, BucketSettings> {
     return this.#list.bucketSettings();
+  }
+
+  /**
+   * The node has just started, and the settings of a bucket may have changed while it was away. A write by an old time to live would be lost.
+   * A node without any settings waits only if a peer has another list.
+   */
+  get hasOldSettings(): boolean {
+    const untilMs = this.#settingsWaitUntilMs;
+    if (untilMs === undefined) return false;
+    if (this.#isShared() || this.#environment.clock.monotonicMs() >= untilMs) {
+      this.#settingsWaitUntilMs = undefined;
+      return false;
+    }
+    return this.bucketSettings().size > 0 || [...this.#theirs.keys()].some((peer) => !this.#hasOurs(peer));
   }
 
   /** This cannot wait until somebody asks for the list, because what peers have said is forgotten with their links. */

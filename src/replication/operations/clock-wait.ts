@@ -28,17 +28,24 @@ interface Held {
 
 export class ClockWait {
   readonly #environment: WaitEnvironment;
+  readonly #awaitsMore: () => boolean;
   /** The list holds the requests of three seconds at most, and only those that the node's limits have admitted. */
   #held: Held[] = [];
   #timer: Timer | undefined;
 
-  constructor(environment: WaitEnvironment) {
+  /** @param awaitsMore whether other news of the peers is awaited beside their clocks, for as long at most */
+  constructor(environment: WaitEnvironment, awaitsMore: () => boolean = () => false) {
     this.#environment = environment;
+    this.#awaitsMore = awaitsMore;
+  }
+
+  get isAwaiting(): boolean {
+    return this.#environment.liveness.isComparingClocks || this.#awaitsMore();
   }
 
   /** Whether a new request has to wait: for the comparison, or behind those that have waited for it. */
   get isHolding(): boolean {
-    return this.#held.length > 0 || this.#environment.liveness.isComparingClocks;
+    return this.#held.length > 0 || this.isAwaiting;
   }
 
   /** Calls back with the rest of the timeout once the comparison is over, or `HELD_PART` of the timeout has passed. */
@@ -63,10 +70,10 @@ export class ClockWait {
   }
 
   #add(held: Held): void {
-    const { clock, liveness, timers } = this.#environment;
+    const { clock, timers } = this.#environment;
     this.#held.push(held);
     this.#timer ??= timers.every(LOOK_MS, () =>
-      this.#release(liveness.isComparingClocks ? clock.monotonicMs() : Number.POSITIVE_INFINITY),
+      this.#release(this.isAwaiting ? clock.monotonicMs() : Number.POSITIVE_INFINITY),
     );
   }
 

@@ -22,7 +22,7 @@ export const CLEAR_INTERRUPTED = failure("MAYBE_APPLIED", `${HALF_CLEARED}the ke
 /** See `ClockWait`. */
 export const CLOCK_UNCHECKED = failure(
   "NOT_READY",
-  "this node has just started, and waits up to three seconds for the clocks of its peers; nothing was done, try again",
+  "this node has just started, and waits up to three seconds for the clocks and settings of its peers; nothing was done, try again",
 );
 
 /** Why a write that takes one step has changed nothing. */

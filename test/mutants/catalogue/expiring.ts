@@ -178,6 +178,18 @@ export const EXPIRING: readonly Mutant[] = [
     ],
   },
   {
+    name: "write-by-an-old-ttl",
+    rule: "expiry",
+    why: "the settings on the disk are those of the cluster",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "() => access.hasOldSettings",
+        replace: "() => access === undefined",
+      },
+    ],
+  },
+  {
     name: "lost-link-is-caught-up",
     rule: "expiry",
     why: "a peer whose link was lost cannot give what it had",
