@@ -9,6 +9,8 @@ import type { FailureDetector } from "./failure-detector.js";
  * about to fail, and must not keep a cut-off node from writing.
  */
 const GROSS_DRIFT_MS = 60_000;
+/** It must have lasted this long. After a machine was suspended, the measurements from before show a drift for some seconds. */
+const GROSS_FOR_MS = 10_000;
 
 interface ClockSettings {
   readonly view: LayoutView;
@@ -34,8 +36,8 @@ export class ClockCheck {
   readonly #detector: Pick<FailureDetector, "clockOffsetsMs">;
   readonly #settings: () => ClockSettings;
   #offsets = NO_OFFSETS;
-  /** The last measurement with a median, if it showed a gross drift. */
-  #gross: ClockOffsets | undefined;
+  /** The measurements with a median have shown a gross drift from that time on. */
+  #gross: { readonly sinceMs: number; readonly last: ClockOffsets } | undefined;
   #logged: "well" | "drifting" | "apart" = "well";
 
   constructor(
@@ -136,19 +138,23 @@ export class ClockCheck {
   }
 
   /**
-   * A clock that was found grossly wrong does not become right because a peer restarts. It counts as wrong until it is set, or until a peer
-   * agrees with it.
+   * A clock that was found grossly wrong does not become right because a peer restarts. It counts as wrong until it is set, until a peer
+   * agrees with it, or until no peer is left that could.
    */
   #withGrossDrift(now: ClockOffsets): ClockOffsets {
     if (now.driftMs !== undefined) {
-      this.#gross = Math.abs(now.driftMs) > GROSS_DRIFT_MS ? now : undefined;
+      const sinceMs = this.#gross?.sinceMs ?? now.atMs;
+      this.#gross = Math.abs(now.driftMs) > GROSS_DRIFT_MS ? { sinceMs, last: now } : undefined;
       return now;
     }
-    const gross = this.#gross;
-    if (gross === undefined) return now;
-    const isSet = !this.#isNear(now.wallMs - gross.wallMs - (now.atMs - gross.atMs));
-    if (!isSet && !now.peersMs.some((offsetMs) => this.#isNear(offsetMs)))
-      return { ...now, driftMs: gross.driftMs, clocks: gross.clocks };
+    if (this.#gross === undefined) return now;
+    const { last, sinceMs } = this.#gross;
+    const isStillWrong =
+      last.atMs - sinceMs >= GROSS_FOR_MS &&
+      this.#isNear(now.wallMs - last.wallMs - (now.atMs - last.atMs)) &&
+      !now.peersMs.some((offsetMs) => this.#isNear(offsetMs)) &&
+      this.#settings().view.layout.members.length > 1;
+    if (isStillWrong) return { ...now, driftMs: last.driftMs, clocks: last.clocks };
     this.#gross = undefined;
     return now;
   }

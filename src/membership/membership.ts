@@ -82,7 +82,8 @@ export class Membership {
   #inUseAtMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
   #beatAtMs = Number.POSITIVE_INFINITY;
-  #resumedAtMs = Number.NEGATIVE_INFINITY;
+  /** For how much more of its own running time the node doubts that silent peers are away. */
+  #waryMs = 0;
   #startedAtMs = Number.POSITIVE_INFINITY;
   #hasComparedClocks = false;
   #hasFirstStamp = false;
@@ -143,9 +144,8 @@ export class Membership {
 
   /** The process stood still so short ago that peers which are well may not have a link with it again. */
   get hasStoodStill(): boolean {
-    const nowMs = this.#nowMs();
     // A request may be read before the first heartbeat after a pause.
-    return nowMs - this.#beatAtMs > STOOD_STILL_MS || nowMs - this.#resumedAtMs < FAILURE_TIMEOUT_MS;
+    return this.#nowMs() - this.#beatAtMs > STOOD_STILL_MS || this.#waryMs > 0;
   }
 
   isAlive(member: number): boolean {
@@ -336,8 +336,7 @@ export class Membership {
   }
 
   #beat(): void {
-    if (this.#nowMs() - this.#beatAtMs > STOOD_STILL_MS) this.#resumedAtMs = this.#nowMs();
-    this.#beatAtMs = this.#nowMs();
+    this.#notePause();
     const linked = this.#settings.view.layout.members.filter(({ number }) => this.#links.isUp(number));
     for (const { number } of linked)
       this.#detector.received(number, this.#links.receivedBytes(number), this.#nowMs());
@@ -345,6 +344,14 @@ export class Membership {
       this.#links.reset(peer, "nothing was heard within the failure timeout");
     for (const { number } of linked) this.#sendHeartbeat(number);
     this.#clockCheck.report();
+  }
+
+  /** A short pause does not prolong the doubt after an earlier one, or a node that stalls again and again could remove no member. */
+  #notePause(): void {
+    const gapMs = this.#nowMs() - this.#beatAtMs;
+    this.#beatAtMs = this.#nowMs();
+    const leastMs = this.#waryMs > 0 ? FAILURE_TIMEOUT_MS : STOOD_STILL_MS;
+    this.#waryMs = gapMs > leastMs ? FAILURE_TIMEOUT_MS : Math.max(0, this.#waryMs - HEARTBEAT_MS);
   }
 
   #sendHeartbeat(peer: number): void {

@@ -70,6 +70,7 @@ export class Coordinator {
   readonly #sessions: Sessions;
   readonly #levels: Levels;
   readonly #room: DiskRoom;
+  readonly #access: CoordinatorParts["access"];
   readonly #clockWait: ClockWait;
   /** On the monotonic clock. All operations that have begun are over by then. */
   endsByMs = 0;
@@ -79,6 +80,7 @@ export class Coordinator {
     this.#levels = levels;
     this.#reads = reads;
     this.#room = room;
+    this.#access = access;
     this.#clockWait = new ClockWait(environment, () => access.hasOldSettings);
     this.#sessions = sessions;
     this.#writes = writes;
@@ -163,7 +165,10 @@ export class Coordinator {
     return this.#voter(replica.partition) === replica && this.#refusal(operation, replica) === undefined;
   }
 
-  /** A write waits for clocks. A read is tried first, because only values that expire depend on the time. */
+  /**
+   * A write waits, and so does a read at the level of its bucket, which may be an old one. Any other read is tried first. It waits only if it
+   * meets a value that expires, or needs peers that have no link yet.
+   */
   #admitAtStart(
     operation: Operation,
     options: OperationOptions,
@@ -171,12 +176,14 @@ export class Coordinator {
     mayForward: boolean,
     done: (outcome: Outcome) => void,
   ): void {
-    if (isWrite(operation)) return this.#admitLater(operation, options, replica, mayForward, done);
+    const isAtUsualLevel = options.consistency === undefined && operation.kind !== "range";
+    if (isWrite(operation) || (isAtUsualLevel && this.#access.hasOldSettings))
+      return this.#admitLater(operation, options, replica, mayForward, done);
     const { clock } = this.#environment;
     const endMs = clock.monotonicMs() + options.timeoutMs;
     this.#admit(operation, options, replica, mayForward, (outcome) => {
       const timeoutMs = endMs - clock.monotonicMs();
-      if (outcome !== CLOCK_UNCHECKED || timeoutMs <= 0) return done(outcome);
+      if (outcome.kind !== "failed" || outcome.reason !== "NOT_READY" || timeoutMs <= 0) return done(outcome);
       this.#admitLater(operation, { ...options, timeoutMs }, replica, mayForward, done);
     });
   }
@@ -192,8 +199,9 @@ export class Coordinator {
     this.#clockWait.hold(options.timeoutMs, (timeoutMs) => {
       const left = { ...options, timeoutMs };
       if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);
-      // The operation is not forwarded, because its level may mean other replicas elsewhere.
-      if (this.#clockWait.isAwaiting || timeoutMs === 0) done(CLOCK_UNCHECKED);
+      // A read is refused later if it needs the time. A write is not forwarded, because its level may mean other replicas elsewhere.
+      const hasWaitedInVain = this.#clockWait.isAwaiting || timeoutMs === 0;
+      if (hasWaitedInVain && isWrite(operation)) done(CLOCK_UNCHECKED);
       else this.#admit(operation, left, replica, mayForward, done);
     });
   }

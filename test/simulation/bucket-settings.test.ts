@@ -36,15 +36,16 @@ describe("of two changes of a setting on two sides of a cut, the later one stays
   });
 });
 
-it.each([
-  ["by an operator", ["eu", "us"]],
-  ["in the configuration", ["ap", "eu", "us"]],
-])(
+it.each(["by an operator", "in the configuration"])(
   "a node that starts gives no value a lifetime that was set %s, and lifted in its absence",
-  (how, regions) => {
+  (how) => {
     const isConfigured = how === "in the configuration";
     const defaultTtlsMs = new Map(isConfigured ? [["b", 60_000]] : []);
-    const cluster = SimulatedCluster.ready({ partitions: 1, regions, settings: { defaultTtlsMs } });
+    const cluster = SimulatedCluster.ready({
+      partitions: 1,
+      regions: ["eu", "us"],
+      settings: { defaultTtlsMs },
+    });
     onTestFinished(() => cluster.stopAll());
     if (!isConfigured) setTtl(cluster, "us-1", "60000");
     cluster.stop(cluster.node("eu-1"));
@@ -61,3 +62,17 @@ it.each([
     expect(written.filter(({ key }) => cluster.values("us-1", key).length === 0)).toEqual([]);
   },
 );
+
+it("a node that starts reads at the level that was set in its absence", () => {
+  const cluster = SimulatedCluster.ready({ partitions: 1, regions: ["eu", "us"] });
+  onTestFinished(() => cluster.stopAll());
+  setTtl(cluster, "us-1", "never");
+  cluster.stop(cluster.node("eu-1"));
+  cluster.put("us-1", "k", "v");
+  const change = { kind: "alter-bucket", bucket: "b", settings: { level: "ALL" } } as const;
+  cluster.node("us-1").api.changeAccess(change, () => undefined);
+  cluster.runFor(5_000);
+  cluster.start(cluster.node("eu-1"));
+  cluster.world.time.runUntil(() => cluster.node("eu-1").api.status().state === "READY", 1_000);
+  expect(cluster.values("eu-1", "k", { timeoutMs: 5_000 })).toEqual(["v"]);
+});

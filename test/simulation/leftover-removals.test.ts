@@ -63,8 +63,6 @@ function removedOf({ nodes }: SimulatedCluster): string[] {
 it.each<History>([
   { members: 3, gone: ["eu-3"], isGivenUp: false },
   { members: 5, gone: ["eu-5"], isGivenUp: false, voters: ["eu-2"] },
-  { members: 6, gone: ["eu-3", "eu-4", "eu-5", "eu-6"], isGivenUp: true },
-  { members: 6, gone: ["eu-4", "eu-5", "eu-6"], isGivenUp: true },
 ])("is dropped if the others prove that it was never chosen: %j", (history) => {
   const cluster = leftBehind(history);
   startAll(cluster);
@@ -97,7 +95,8 @@ it.each<History>([
   { members: 3, gone: ["eu-3"], isGivenUp: false, voters: ["eu-2"] },
   { members: 4, gone: ["eu-3", "eu-4"], isGivenUp: true, voters: ["eu-2"] },
   { members: 5, gone: ["eu-4", "eu-5"], isGivenUp: true, voters: ["eu-2"] },
-])("is finished if it was chosen: %j", (history) => {
+  { members: 6, gone: ["eu-4", "eu-5", "eu-6"], isGivenUp: true },
+])("is finished if it was chosen, or gives members up: %j", (history) => {
   const cluster = leftBehind(history);
   startAll(cluster);
   cluster.runFor(30_000);
@@ -120,4 +119,20 @@ it.each<History>([
     expect(cluster.node("eu-2").api.layout.members).toHaveLength(isSettled ? 5 : 5 - history.gone.length);
     cluster.stopAll();
   }
+});
+
+it("stands if half of the members have chosen it, and one of them loses its disk", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 4, replicas: 3, partitions: 2 });
+  const [first, second] = [cluster.node("eu-1"), cluster.node("eu-2")];
+  for (const nodeId of ["eu-3", "eu-4"]) cluster.kill(cluster.node(nodeId));
+  cluster.runFor(8_000);
+  cluster.messageFaults.disturb(1, 2, { dropLayout: 1 }, 1_000);
+  first.api.removeMember("eu-4", () => undefined);
+  cluster.waitUntil("it is removed", () => first.api.layout.version === 2);
+  cluster.kill(first);
+  cluster.wipe(second);
+  for (const nodeId of ["eu-2", "eu-3", "eu-4"]) cluster.start(cluster.node(nodeId));
+  cluster.runFor(20_000);
+  expect(change(cluster, "eu-3", PLAN).kind).toBe("failed");
+  cluster.stopAll();
 });

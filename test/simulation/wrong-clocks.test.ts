@@ -84,7 +84,7 @@ describe("a node that starts with a wrong clock", () => {
   it("goes on refusing writes while another of three nodes is down", () => {
     const cluster = clusterOf();
     restart(cluster, YEAR_MS);
-    cluster.runFor(5_000);
+    cluster.runFor(15_000);
     cluster.stop(cluster.node("ap-1"));
     cluster.runFor(1_000);
     expect(cluster.put("eu-1", "k", "v").kind).toBe("written");
@@ -149,6 +149,15 @@ describe("a node that waits for the clocks of its peers", () => {
     expect(cluster.values("eu-1", "k")).toEqual(["v"]);
     expect(cluster.execute(cluster.node("eu-1"), RANGE)).toMatchObject({ rows: [{}] });
     expect(cluster.world.time.nowMs - askedAtMs).toBeLessThan(50);
+  });
+
+  it("lets a read wait that needs peers which it has not met yet", () => {
+    const cluster = clusterOf();
+    cluster.put("eu-1", "k", "v", ALL);
+    cluster.stop(cluster.node("eu-1"));
+    cluster.start(cluster.node("eu-1"));
+    cluster.world.time.runUntil(() => cluster.node("eu-1").api.status().state === "READY", 1_000);
+    expect(cluster.values("eu-1", "k", { ...ALL, timeoutMs: 5_000 })).toEqual(["v"]);
   });
 
   it("lets no write overtake those that have waited", () => {

@@ -85,16 +85,18 @@ export class AccessGossip {
 
   /**
    * The node has just started, and the settings of a bucket may have changed while it was away. A write by an old time to live would be lost.
-   * A node without any settings waits only if a peer has another list.
+   * A node without any settings waits only if a peer has another list. Beside a member of a release without users, no operator can have set any.
    */
   get hasOldSettings(): boolean {
     const untilMs = this.#settingsWaitUntilMs;
     if (untilMs === undefined) return false;
-    if (this.#isShared() || this.#environment.clock.monotonicMs() >= untilMs) {
+    const { buckets, clock } = this.#environment;
+    const isBesideOlder = this.#others().some(({ number }) => this.#isOlder(number));
+    if (this.#isShared() || isBesideOlder || clock.monotonicMs() >= untilMs) {
       this.#settingsWaitUntilMs = undefined;
       return false;
     }
-    return this.bucketSettings().size > 0 || [...this.#theirs.keys()].some((peer) => !this.#hasOurs(peer));
+    return buckets.areSet || [...this.#theirs.keys()].some((peer) => !this.#hasOurs(peer));
   }
 
   /** This cannot wait until somebody asks for the list, because what peers have said is forgotten with their links. */

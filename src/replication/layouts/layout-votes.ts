@@ -267,7 +267,6 @@ export class LayoutVotes {
     const { isLeftover = false, layout, voters } = proposal;
     const { version } = layout;
     const present = this.#environment.view.layout;
-    const isNear = this.#voter.isNear(version);
     const proposed = encodeLayout(layout);
     const ballot = this.#voter.nextBallot();
     this.#notAgreed.clear();
@@ -275,12 +274,11 @@ export class LayoutVotes {
     this.#meeting.note(voters);
     const findsRemoval = (promises: readonly Answer[]): boolean => {
       const found = latestOf(promises).layout;
+      if (!this.#voter.isNear(version)) return false;
       if (found.length === 0 || found.equals(proposed)) return isLeftover && removesMembers(present, layout);
-      // Another layout that gives members up had other voters, so these promises prove nothing about it.
-      return isNear && removesMembers(present, decodeLayout(found));
+      return removesMembers(present, decodeLayout(found));
     };
-    const isUnchosen = (promises: readonly Answer[]): boolean =>
-      provesUnchosen(promises, isNear ? present.members.length : voters.length, isNear);
+    const isUnchosen = (promises: readonly Answer[]): boolean => provesUnchosen(promises, present);
     const isEnough = (promises: readonly Answer[]): boolean =>
       !findsRemoval(promises) || isUnchosen(promises);
     const promised = (promises: readonly Answer[] | undefined): void => {

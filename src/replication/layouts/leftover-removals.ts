@@ -4,6 +4,9 @@
  *
  * A member that promises a ballot and has no vote takes part in no earlier one. If every quorum needs one of those members, no earlier ballot
  * was won, or ever will be. The votes in them bind nobody then, and may be withdrawn.
+ *
+ * A vote to give members up is never withdrawn, because promises prove nothing there. Each such ballot has voters of its own, and a member that
+ * has lost its disk promises although it cannot recall that vote.
  */
 import type { Layout } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
@@ -18,15 +21,9 @@ export function removesMembers(present: Layout, next: Layout): boolean {
   return present.members.some(({ number }) => !staying.has(number));
 }
 
-/**
- * Whether these promises prove that no earlier ballot was won.
- *
- * @param voters the number of all who may vote on the version
- * @param isNear whether it is the next version, which half of the members may choose. To give members up takes a majority, so both of two.
- */
-export function provesUnchosen(promises: readonly Answer[], voters: number, isNear: boolean): boolean {
-  const withoutVote = promises.filter(({ layout }) => layout.length === 0).length;
-  return voters === 2 && !isNear ? withoutVote > 0 : 2 * withoutVote > voters;
+/** Whether these promises prove that no earlier ballot on the next version was won. Half of the members may be enough to win one. */
+export function provesUnchosen(promises: readonly Answer[], { members }: Layout): boolean {
+  return 2 * promises.filter(({ layout }) => layout.length === 0).length > members.length;
 }
 
 /** Tells whether members may be about to connect, whose promises would complete that proof. */

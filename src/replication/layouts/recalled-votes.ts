@@ -1,7 +1,7 @@
 /**
  * Finds out what became of the votes for the next layout, for a member that may have forgotten its own. Every layout that it may have
- * helped to choose had a majority. So among as many others as half of the members, rounded up, there is one that has voted for it, and
- * tells it, or that now promises not to.
+ * helped to choose had a majority, or half of the members if it removes one. So among as many others as make a majority, there is one that
+ * has voted for it, and tells it, or that now promises not to.
  *
  * Others may have forgotten theirs, too. They count once everybody has answered, because then nobody knows more.
  */
@@ -60,7 +60,7 @@ export function recallVotes(
     replies.push(reply);
     const granted = replies.filter(({ isGranted }) => isGranted).length;
     const blank = replies.filter((each) => knowsNothing(each, version)).length;
-    if (granted >= Math.ceil(members.length / 2) || granted + blank === others.length) end(true);
+    if (2 * granted > members.length || granted + blank === others.length) end(true);
   };
   for (const member of others)
     if (liveness.featuresOf(member) >= FEATURES.layouts)

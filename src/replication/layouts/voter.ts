@@ -187,14 +187,12 @@ export class Voter {
     return vote.version === version && vote.layout.length > 0;
   }
 
-  /** No ballot before this one was won, or ever will be. This member takes back its vote in such a ballot, and keeps its promise. */
+  /** No ballot on the next version before this one was won, or ever will be. This member takes back its vote, and keeps its promise. */
   withdraw(version: number, ballot: number): void {
-    const isNear = this.isNear(version);
-    const last = isNear ? this.#vote : this.#givingUp;
     // The record that says that this member has forgotten its votes has to stay.
-    if (!this.isNext(version) || (isNear && this.#hasForgotten)) return;
-    if (last.version !== version || last.ballot >= ballot) return;
-    this.#keep({ ...last, ballot: 0, layout: NOTHING });
+    if (!this.isNear(version) || this.#hasForgotten) return;
+    if (this.#vote.version !== version || this.#vote.ballot >= ballot) return;
+    this.#keep({ ...this.#vote, ballot: 0, layout: NOTHING });
   }
 
   #keep(vote: VoteRecord): void {

@@ -40,6 +40,12 @@ export class BucketPolicies {
     return this.#policies.get(bucket) ?? this.#usual;
   }
 
+  /** Whether an operator or the configuration has set anything for any bucket. */
+  get areSet(): boolean {
+    if (this.#version !== this.#list.version) this.#update();
+    return this.#policies.size > 0;
+  }
+
   /** Whether any bucket has a conflict log. */
   get keepConflicts(): boolean {
     if (this.#version !== this.#list.version) this.#update();

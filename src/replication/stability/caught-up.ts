@@ -1,12 +1,15 @@
 /**
- * Tells when a replica last had all writes of all its peers. A counter expires with the last of its adds, so a replica that lacks one
- * takes it for expired too soon. If it then removed the row, the earlier adds would be lost everywhere.
+ * Tells when a replica last had all writes of its peers. A replica that lacks one may do harm when it removes an expired row. A counter
+ * expires with the last of its adds, so the earlier adds would be lost everywhere. In a map, a value that had lost would show again.
  *
  * While anybody writes, a replica is always some writes behind. So it keeps the statements of one moment until its clock covers them.
  */
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
 import { holdsAll, type Statement, type Statements } from "./statements.js";
+
+/** A link that was lost is made again within this time. */
+const AWAY_MS = 10_000;
 
 interface Moment {
   readonly atMs: number;
@@ -16,11 +19,15 @@ interface Moment {
 export class CaughtUp {
   readonly #environment: Environment;
   readonly #statements: Pick<Statements, "get">;
+  readonly #among: "all" | "present";
   /** The value is undefined while a statement is missing. */
   readonly #awaited = new WeakMap<PartitionReplica, Moment | undefined>();
   readonly #untilMs = new WeakMap<PartitionReplica, number>();
+  #cutOffAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(environment: Environment, statements: Pick<Statements, "get">) {
+  /** @param among whether peers that are away count, too */
+  constructor(environment: Environment, statements: Pick<Statements, "get">, among: "all" | "present") {
+    this.#among = among;
     this.#environment = environment;
     this.#statements = statements;
   }
@@ -40,33 +47,36 @@ export class CaughtUp {
     return this.#awaited.has(replica);
   }
 
-  /** The peers that may take adds of which this replica does not hear. */
-  away(replica: PartitionReplica): number[] {
-    return this.#voters(replica).filter((member) => !this.#environment.liveness.isAlive(member));
+  /** The node hears too few others. Their links will come back one after the other, and until then no peer counts as away. */
+  noteCutOff(): void {
+    this.#cutOffAtMs = this.#environment.clock.monotonicMs();
   }
 
-  #voters({ partition }: PartitionReplica): number[] {
-    const { replicaPeers, view } = this.#environment;
-    return replicaPeers(partition).others.filter((member) => view.isVoter(partition, member));
-  }
-
-  /** Undefined while a peer is away, or has not told its clock. */
-  #present(replica: PartitionReplica, atMs: number): Moment | undefined {
+  /** Undefined while a replica that is not away has not told its clock. */
+  #present({ partition }: PartitionReplica, atMs: number): Moment | undefined {
+    const { liveness, replicaPeers, view } = this.#environment;
     const statements = new Map<number, Statement>();
-    for (const member of this.#voters(replica)) {
-      const statement = this.#statements.get(member, replica.partition);
-      if (statement === undefined || !this.#environment.liveness.isAlive(member)) return undefined;
+    for (const member of replicaPeers(partition).others) {
+      if (this.#isAway(member) || !view.isVoter(partition, member)) continue;
+      const statement = this.#statements.get(member, partition);
+      if (statement === undefined || !liveness.isAlive(member)) return undefined;
       statements.set(member, statement);
     }
     return { atMs, statements };
   }
 
-  /** A peer that holds the partition no longer, or has lost data, cannot give what it had. */
+  /** A peer that is away by now, holds the partition no longer, or has lost data, cannot give what it had. */
   #hasReached(replica: PartitionReplica, { statements }: Moment): boolean {
     return [...statements].every(([member, then]) => {
       if (holdsAll(replica, then) || !this.#environment.view.isVoter(replica.partition, member)) return true;
       const now = this.#statements.get(member, replica.partition);
-      return now !== undefined && (now.isInDoubt || holdsAll(replica, now));
+      return this.#isAway(member) || (now !== undefined && (now.isInDoubt || holdsAll(replica, now)));
     });
+  }
+
+  #isAway(member: number): boolean {
+    if (this.#among === "all") return false;
+    const { clock, liveness } = this.#environment;
+    return Math.min(liveness.silentMs(member), clock.monotonicMs() - this.#cutOffAtMs) >= AWAY_MS;
   }
 }

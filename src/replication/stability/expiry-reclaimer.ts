@@ -5,8 +5,8 @@
  * The first replica that is alive removes for all. The others follow half a minute apart, in case it cannot; removals by
  * two replicas merge. A node whose clock is not trustworthy removes nothing.
  *
- * A replica removes only what had expired when it last had all writes of its peers. While a peer is away, that holds for counters alone,
- * because only they can lose by it. They stay on the disk until the peer is back or removed, as tombstones do.
+ * A replica removes only what had expired when it last had all writes of its peers. Peers that are away count only for counters,
+ * which they may have prolonged. Those stay on the disk until the peer is back or removed, as tombstones do.
  */
 import { type RowKey, readTypeOfRow } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
@@ -34,6 +34,7 @@ export class ExpiryReclaimer {
   readonly #environment: Environment;
   readonly #deltaSender: DeltaSender;
   readonly #caughtUp: CaughtUp;
+  readonly #caughtUpWithAll: CaughtUp;
   /** The expired rows on this node that wait to be removed by any replica. */
   readonly backlog: ReclaimBacklog;
   #timer: Timer | undefined;
@@ -49,7 +50,8 @@ export class ExpiryReclaimer {
 
   constructor(environment: Environment, deltaSender: DeltaSender, statements: Pick<Statements, "get">) {
     this.#environment = environment;
-    this.#caughtUp = new CaughtUp(environment, statements);
+    this.#caughtUp = new CaughtUp(environment, statements, "present");
+    this.#caughtUpWithAll = new CaughtUp(environment, statements, "all");
     this.#deltaSender = deltaSender;
     this.backlog = new ReclaimBacklog(environment, (replica) => this.#waitsFor(replica));
   }
@@ -95,7 +97,7 @@ export class ExpiryReclaimer {
     if (this.#restsAfterPause() || this.#isBusy || this.#environment.commit.isBehind || !this.#hasAnyEnd())
       return;
     const nowMs = this.#environment.liveness.commonPastMs();
-    if (nowMs === undefined) return;
+    if (nowMs === undefined) return this.#caughtUp.noteCutOff();
     const due = this.#dueAt(nowMs);
     if (due.length === 0) return;
     const queue = [...due.slice(turn % due.length), ...due.slice(0, turn % due.length)];
@@ -109,6 +111,8 @@ export class ExpiryReclaimer {
     if (nowMs - this.#turnAtMs >= PAUSE_MS) this.#restingTurns = PAUSE_MS / TURN_MS;
     else if (this.#restingTurns > 0) this.#restingTurns--;
     this.#turnAtMs = nowMs;
+    // Its peers have closed their links meanwhile.
+    if (this.#restingTurns > 0) this.#caughtUp.noteCutOff();
     return this.#restingTurns > 0;
   }
 
@@ -128,7 +132,8 @@ export class ExpiryReclaimer {
       if (replica === undefined || replica.rows.expirations.soonestMs > nowMs) continue;
       const { expirations } = replica.rows;
       const { passedMs } = expirations;
-      if (passedMs <= nowMs && passedMs <= this.#caughtUp.untilMs(replica, nowMs)) expirations.rewind();
+      if (passedMs <= nowMs && passedMs <= this.#caughtUpWithAll.untilMs(replica, nowMs))
+        expirations.rewind();
       if (this.#isDue(replica, nowMs)) due.push(replica);
     }
     return due;
@@ -161,7 +166,7 @@ export class ExpiryReclaimer {
       const members = view.layout.members.map(({ number }) => number);
       return members.filter((member) => !liveness.isAlive(member));
     }
-    const away = this.#caughtUp.away(replica);
+    const away = replicaPeers(replica.partition).others.filter((member) => !liveness.isAlive(member));
     if (away.length > 0 && replica.rows.expirations.passedMs <= nowMs) return away;
     if (replica.rows.expirations.soonestMs > nowMs - this.#delayMs(replica))
       return this.#line(replica).slice(0, 1);
@@ -196,9 +201,8 @@ export class ExpiryReclaimer {
   #dueMs(replica: PartitionReplica): { readonly countersMs: number; readonly rowsMs: number } {
     const nowMs = this.#environment.liveness.commonPastMs();
     if (nowMs === undefined) return { countersMs: -1, rowsMs: -1 };
-    const turnMs = nowMs - this.#delayMs(replica);
-    const countersMs = Math.min(turnMs, this.#caughtUp.untilMs(replica, nowMs));
-    return { countersMs, rowsMs: this.#caughtUp.away(replica).length > 0 ? turnMs : countersMs };
+    const rowsMs = Math.min(nowMs - this.#delayMs(replica), this.#caughtUp.untilMs(replica, nowMs));
+    return { countersMs: Math.min(rowsMs, this.#caughtUpWithAll.untilMs(replica, nowMs)), rowsMs };
   }
 
   #reclaim(replica: PartitionReplica, rowKey: RowKey, expiresAtMs: number, nowMs: number): void {

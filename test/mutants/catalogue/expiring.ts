@@ -136,8 +136,8 @@ export const EXPIRING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/expiry-reclaimer.ts",
-        find: "Math.min(turnMs, this.#caughtUp.untilMs(replica, nowMs))",
-        replace: "turnMs",
+        find: "Math.min(nowMs - this.#delayMs(replica), this.#caughtUp.untilMs(replica, nowMs))",
+        replace: "Math.min(nowMs - this.#delayMs(replica), this.#caughtUp.untilMs(replica, nowMs) + nowMs)",
       },
     ],
   },
@@ -162,6 +162,18 @@ export const EXPIRING: readonly Mutant[] = [
         file: "src/replication/writes/rows-read-first.ts",
         find: "[...writes.flatMap(rowKeysReadFirst), ...also]",
         replace: "[...writes.flatMap(rowKeysReadFirst), ...also.slice(0, 0)]",
+      },
+    ],
+  },
+  {
+    name: "replicas-away-after-a-cut",
+    rule: "expiry",
+    why: "a replica that is not heard when a cut heals is away",
+    edits: [
+      {
+        file: "src/replication/stability/expiry-reclaimer.ts",
+        find: "return this.#caughtUp.noteCutOff();",
+        replace: "return;",
       },
     ],
   },
@@ -196,8 +208,8 @@ export const EXPIRING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/caught-up.ts",
-        find: "now !== undefined && (now.isInDoubt",
-        replace: "now === undefined || (now.isInDoubt",
+        find: "this.#isAway(member) || (now !== undefined &&",
+        replace: "now === undefined || (now !== undefined &&",
       },
     ],
   },

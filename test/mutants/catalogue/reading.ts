@@ -419,8 +419,8 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/membership/clock-check.ts",
-        find: "Math.abs(now.driftMs) > GROSS_DRIFT_MS ? now : undefined",
-        replace: "undefined",
+        find: "if (isStillWrong) return",
+        replace: "if (isStillWrong && sinceMs < 0) return",
       },
     ],
   },

@@ -324,14 +324,26 @@ export const REMOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "recalled-from-half",
+    rule: "layouts",
+    why: "every layout was chosen by a majority",
+    edits: [
+      {
+        file: "src/replication/layouts/recalled-votes.ts",
+        find: "2 * granted > members.length",
+        replace: "2 * granted >= members.length",
+      },
+    ],
+  },
+  {
     name: "chosen-removal-dropped",
     rule: "layouts",
     why: "a removal was not chosen if some member has not voted for it",
     edits: [
       {
         file: "src/replication/layouts/leftover-removals.ts",
-        find: "withoutVote > 0 : 2 * withoutVote > voters;",
-        replace: "withoutVote > 0 : withoutVote > 0;",
+        find: ".length > members.length;",
+        replace: ".length > 0 * members.length;",
       },
     ],
   },

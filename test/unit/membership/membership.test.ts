@@ -68,6 +68,22 @@ describe("a node that has just started", () => {
   });
 });
 
+describe("a node that has stood still", () => {
+  function stall(fixture: MembershipFixture, forMs: number, thenMs: number): boolean {
+    fixture.host.pause();
+    fixture.runFor(forMs);
+    fixture.host.resume();
+    fixture.runFor(thenMs);
+    return fixture.membership.hasStoodStill;
+  }
+
+  it("doubts the silence of its peers for one failure timeout, which only a long pause prolongs", () => {
+    const [short, long] = [new MembershipFixture(), new MembershipFixture()];
+    expect([stall(short, 2_200, 2_400), stall(short, 2_200, 2_400)]).toEqual([true, false]);
+    expect([stall(long, 2_200, 2_400), stall(long, 5_000, 2_400)]).toEqual([true, true]);
+  });
+});
+
 describe("a link", () => {
   it("that comes up makes its peer alive and known, and carries a heartbeat at once", () => {
     const f = new MembershipFixture();
@@ -396,8 +412,9 @@ describe("the clock of a node", () => {
   describe("that was found wrong before its peers went", () => {
     const HOUR_MS = 3_600_000;
 
-    function leftAlone(aheadMs: number): MembershipFixture {
+    function leftAlone(aheadMs: number, forMs = 11_000): MembershipFixture {
       const fixture = new MembershipFixture().measure(-aheadMs, -aheadMs);
+      for (let heardMs = 0; heardMs < forMs; heardMs += 500) fixture.measure(-aheadMs, -aheadMs).runFor(500);
       expect(fixture.membership.clockDrift()).toBeDefined();
       for (const peer of [2, 3]) fixture.membership.linkDown(peer);
       fixture.runFor(10_000);
@@ -409,6 +426,17 @@ describe("the clock of a node", () => {
       expect(membership.clockDrift()).toContain("3600000 ms from the median of 3 nodes");
       expect(membership.expiryNowMs()).toBe(Math.floor(wallMs - HOUR_MS));
       expect(leftAlone(50_000).membership.clockDrift()).toBeUndefined();
+    });
+
+    it("counts again if that was only for a moment, as by old measurements after the machine was suspended", () => {
+      expect(leftAlone(HOUR_MS, 4_000).membership.clockDrift()).toBeUndefined();
+    });
+
+    it("counts again once the node is the only member", () => {
+      const fixture = leftAlone(HOUR_MS);
+      fixture.membership.layoutChanged(new MembershipFixture(["eu"]).view);
+      fixture.runFor(1);
+      expect(fixture.membership.clockDrift()).toBeUndefined();
     });
 
     it("counts again once it is set", () => {

@@ -134,6 +134,8 @@ describe("a value with a lifetime", () => {
   it("gets the default of its bucket where it asks for nothing, and none where it asks for none", () => {
     const lab = new Lab(THREE);
     lab.defaultTtlsMs.set("b", 1_000);
+    // The members of the lab confirm no settings, so writes wait until this time.
+    clockOf(lab)(3_000);
     const at = clockOf(lab);
     lab.execute(1, put("a"), ALL);
     at(2_000);

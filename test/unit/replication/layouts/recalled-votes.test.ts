@@ -41,10 +41,10 @@ it.each([
   { peers: ["promise", "blank"], isEnough: true, replies: 2 },
   { peers: ["promise", "outbid"], isEnough: false, replies: 2 },
   { peers: ["promise", "later"], isEnough: false, replies: 2 },
-  { peers: ["unlinked", "promise", "promise"], isEnough: true, replies: 2 },
-  { peers: ["promise", "promise", "silent"], isEnough: true, replies: 2 },
+  { peers: ["unlinked", "promise", "promise", "promise"], isEnough: true, replies: 3 },
+  { peers: ["promise", "promise", "silent"], isEnough: false, replies: 2 },
   { peers: ["promise", "promise", "blank", "silent"], isEnough: false, replies: 3 },
-] as const)("half of the members have to promise, or all others have to know no more: $peers", (row) => {
+] as const)("a majority of the members has to promise, or all others have to know no more: $peers", (row) => {
   const member = among(...row.peers);
   const ends = recall(member);
   member.runFor(5_000);

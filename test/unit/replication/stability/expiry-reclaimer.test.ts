@@ -136,6 +136,26 @@ describe("an expired row", () => {
     },
   );
 
+  it("waits for the writes of the live peers while another one is away", () => {
+    const { expiring, member, removed, tell } = reclaimerOf(1);
+    member.dead.add(3);
+    tell(2, 1);
+    expiring(0);
+    member.runFor(15_000);
+    expect(removed()).toBe(0);
+  });
+
+  it("is left alone for a while after the node was cut off, because the links to other replicas may still come", () => {
+    const { expiring, member, removed, statements } = reclaimerOf(1);
+    member.dead.add(2);
+    statements.peerDown(2);
+    member.seesEnoughClocks = false;
+    expiring(0);
+    member.runFor(1_000);
+    member.seesEnoughClocks = true;
+    expect(Math.round(member.timeUntil(() => removed() > 0, 20_000) / 1_000)).toBe(10);
+  });
+
   it("is left alone for a while after the machine was suspended, because what the peers have told is old", () => {
     const { expiring, member, removed } = reclaimerOf(1);
     expiring(60_000);
