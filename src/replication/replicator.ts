@@ -253,6 +253,7 @@ export class Replicator {
   setDiskLow(isLow: boolean): void {
     if (isLow && !this.room.isLow) this.catchUp.closeSnapshots();
     this.room.isLow = isLow;
+    this.#environment.commit.setDiskLow(isLow);
   }
 
   hints(): PeerHints[] {

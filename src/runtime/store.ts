@@ -27,6 +27,8 @@ export interface Store {
    * can be read changes. A store that frees the room of a key when it is removed does not have this method.
    */
   compact?(range: KeyRange): void;
+  /** Like `compact`, for keys that were removed or overwritten anywhere. It may rewrite the whole store. */
+  compactAll?(): void;
   /**
    * These ranges as they are now, whatever is written later. A batch in flight is in it whole or not at all. Throws `StoreError`.
    */

@@ -82,6 +82,9 @@ export class GroupCommit {
   readonly #added: (() => void)[] = [];
   /** Ranges that are to be removed, the first of them right now. */
   readonly #clears: Clear[] = [];
+  #isDiskLow = false;
+  /** Since the store was last asked to compact everything. Nobody knows what an earlier process has removed, so that counts as enough. */
+  #removedBytes = COMPACTED_AFTER_BYTES;
 
   constructor(store: Store, timers: Timers, settings: GroupCommitSettings, hooks: CommitHooks) {
     this.#store = store;
@@ -184,6 +187,12 @@ export class GroupCommit {
     this.#schedule();
   }
 
+  /** Like a `put` that removes the key, for a value of about so many bytes. See `setDiskLow`. */
+  remove(key: StoreKey, bytes: number): void {
+    this.#removedBytes += bytes;
+    this.put(key, undefined);
+  }
+
   /** Like a `put` of each entry, at a fraction of the cost. All have to be rows of the partition. */
   putRows(partition: number, rows: StoredEntries): void {
     this.#filling.putRows(partition, rows);
@@ -213,6 +222,15 @@ export class GroupCommit {
   /** Lets the store free the room of ranges that were cleared and stay empty. See `Store`. */
   compact(ranges: readonly StoreKeyRange[]): void {
     for (const range of ranges) this.#store.compact?.(bytesOf(range));
+  }
+
+  /**
+   * A store frees the room of removed values in the course of later writes, and a disk that is nearly full gets none. So while it is, the
+   * store is asked to compact each time that enough was removed.
+   */
+  setDiskLow(isLow: boolean): void {
+    this.#isDiskLow = isLow;
+    this.#compactIfDue();
   }
 
   /** `add` adds to every batch that is about to be written. */
@@ -311,6 +329,12 @@ export class GroupCommit {
   #forgetLast(): void {
     this.#lastKey = undefined;
     this.#lastValue = undefined;
+  }
+
+  #compactIfDue(): void {
+    if (!this.#isDiskLow || this.#removedBytes < COMPACTED_AFTER_BYTES) return;
+    this.#removedBytes = 0;
+    this.#store.compactAll?.();
   }
 
   #clearNext(): void {
@@ -436,7 +460,10 @@ export class GroupCommit {
   #committed(batch: Batch, error: StoreError | undefined): void {
     if (this.#state === "closed") return;
     if (error !== undefined) return this.#fail(error);
-    for (const { key, place, value } of batch.writes) {
+    for (const { before, key, place, value } of batch.writes) {
+      if (before !== undefined)
+        this.#removedBytes +=
+          value === undefined ? key.length + before.length : Math.max(0, before.length - value.length);
       if (isRow(key) && place === undefined) this.#cache.refresh(key, value);
       else if (isRow(key)) this.#cache.set(key, value, place);
       else if (this.#absent.size > 0) this.#absent.delete(key);
@@ -446,6 +473,7 @@ export class GroupCommit {
     this.#inFlight = undefined;
     this.#isStanding = false;
     this.#durableBatches++;
+    this.#compactIfDue();
     this.#hooks.afterCommit();
     for (const task of batch.first) this.#guarded(task);
     for (const task of batch.waiting) this.#guarded(task);
@@ -495,6 +523,9 @@ const ASKED_BYTES = 64 * 1024 * 1024;
 function behindBytes(): number {
   return knob("filling-batch-bytes", BEHIND_BYTES);
 }
+
+/** Fewer removed bytes are not worth a compaction. */
+const COMPACTED_AFTER_BYTES = 1024 * 1024;
 
 /** More than there are writes under way. */
 const ABSENT_KEYS_MAX = 10_000;

@@ -67,6 +67,8 @@ interface Loss {
 const ENTRY_BYTES = 40;
 const ROW_KEY_BYTES_GUESS = 32;
 const TRIMMED_CHUNKS = 16;
+/** A chunk is removed without being read, and counts as so large. */
+const USUAL_CHUNK_BYTES = 4_096;
 
 export class DotLog implements PartitionLog {
   readonly #partition: number;
@@ -345,7 +347,7 @@ export class DotLog implements PartitionLog {
   }
 
   #removeChunk(number: number): void {
-    this.#commit.put(chunkKey(this.#partition, number), undefined);
+    this.#commit.remove(chunkKey(this.#partition, number), USUAL_CHUNK_BYTES);
     this.#commit.put(chunkHeadKey(this.#partition, number), undefined);
   }
 }

@@ -110,7 +110,7 @@ export class FallbackCopies {
     const copies = this.#byHome.get(home);
     const bytes = copies?.get(key);
     if (copies === undefined || bytes === undefined) return;
-    this.#commit.put(key, undefined);
+    this.#commit.remove(key, bytes);
     copies.delete(key);
     if (copies.size === 0) this.#byHome.delete(home);
     this.#bytes -= bytes;

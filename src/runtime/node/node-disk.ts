@@ -200,7 +200,7 @@ export class NodeDisk implements Disk {
     if (!isEnough && !this.#awaitsRoom)
       this.#log.warn(
         { neededBytes },
-        "the disk is too full to free the space of partitions that have left; the node goes on with that once so many bytes are free",
+        "the disk is too full to free the space of removed data; the node goes on with that once so many bytes are free",
       );
     this.#awaitsRoom = !isEnough;
     return isEnough;
@@ -311,8 +311,7 @@ export class NodeDisk implements Disk {
           },
           flushLogs: () => flushFiles(this.#storeFolder, ".log"),
           hasRoom: (bytes) => this.#hasRoomToCompact(bytes),
-          compacted: (freedBytes) =>
-            this.#log.info({ freedBytes }, "disk space of partitions that have left was freed"),
+          compacted: (freedBytes) => this.#log.info({ freedBytes }, "disk space of removed data was freed"),
           closing: () => check.stop(),
           closed: async () => {
             try {

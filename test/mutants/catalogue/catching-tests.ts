@@ -17,6 +17,9 @@ const REGISTER_READ: CatchingTest = { file: "test/unit/replication/reads/registe
 export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "full-sync-without-absence": { file: "test/simulation/catch-up.test.ts" },
   "snapshot-left-open": { file: "test/unit/runtime/node/level/level-compaction.test.ts" },
+  "low-disk-not-compacted": { file: "test/unit/node/node.test.ts" },
+  "low-disk-compacted-for-ever": { file: "test/unit/storage/group-commit.test.ts" },
+  "live-part-needs-no-room": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },
   "cleared-range-not-compacted": { file: "test/unit/node/node.test.ts" },
   "own-flush-beside-compaction": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },
   "no-flush-beside-compaction": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },

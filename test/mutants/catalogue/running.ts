@@ -158,4 +158,40 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "low-disk-not-compacted",
+    rule: "full disks",
+    why: "deletes make room by themselves, also where no value is written after them",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "    this.#environment.commit.setDiskLow(isLow);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "low-disk-compacted-for-ever",
+    rule: "full disks",
+    why: "a disk that is still nearly full needs another compaction",
+    edits: [
+      {
+        file: "src/storage/group-commit.ts",
+        find: "    this.#removedBytes = 0;\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "live-part-needs-no-room",
+    rule: "full disks",
+    why: "a part with live data takes no more room than a cleared one",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-compactor.ts",
+        find: "this.#roomNeeded() + partBytes",
+        replace: "this.#roomNeeded()",
+      },
+    ],
+  },
 ];

@@ -23,6 +23,8 @@ export class FolderFixture {
   readonly batches: string[][] = [];
   /** The ranges that a store was asked to compact through `runtime`. */
   readonly compacted: { readonly from: string; readonly to: string }[] = [];
+  /** How often a store was asked to compact everything through `runtime`. */
+  wholeCompactions = 0;
   /** Decides whether a step fails with `failure`. The step is the last of `steps` by then. */
   failsAt: (step: string) => boolean = () => false;
   failure = new StoreError("IO", "the test failed this step");
@@ -135,6 +137,7 @@ export class FolderFixture {
       },
       clear: (range, done) => this.#later("clear", () => store.clear(range, done), done),
       compact: ({ from, to }) => void this.compacted.push({ from: textOf(from), to: textOf(to) }),
+      compactAll: () => void this.wholeCompactions++,
       snapshot: (ranges) => this.#atOnce("snapshot", () => this.#snapshot(store.snapshot(ranges))),
       close: (done) => {
         this.unclosed.delete(store);

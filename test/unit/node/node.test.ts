@@ -231,6 +231,16 @@ describe("a node that starts", () => {
     expect(isAway.map((_, partition) => isCompacted(chunkKey(partition, 7)))).toEqual(isAway);
   });
 
+  it("has the store free the room of what an earlier life has removed, once its disk is nearly full", () => {
+    const { folder, node } = new StartedFixture(THREE);
+    const counts = [false, true, true, false, true].map((isLow) => {
+      node.replicator.setDiskLow(isLow);
+      folder.runFor(10_000);
+      return folder.wholeCompactions;
+    });
+    expect(counts).toEqual([0, 1, 1, 1, 1]);
+  });
+
   it("stamps above all that its last life has heard, and tells no stamp of its wall clock", () => {
     const stampOf = (f: StartedFixture): bigint => {
       f.link(peerHello(2));

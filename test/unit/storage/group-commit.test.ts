@@ -640,3 +640,46 @@ it.each([
 ] as const)("has, with the policy %s, %d timers that flush", (policy, timers) => {
   expect(new CommitFixture(policy).timers.armed).toBe(timers);
 });
+
+describe("a group commit on a disk that is nearly full", () => {
+  const LARGE = "v".repeat(600_000);
+
+  /** Has two large rows. The compaction for what an earlier process may have removed is not counted. */
+  function onLowDisk(): CommitFixture {
+    const f = new CommitFixture();
+    for (const row of ["ra", "rb"]) f.store.plant(row, LARGE);
+    f.commit.setDiskLow(true);
+    f.store.wholeCompactions = 0;
+    return f;
+  }
+
+  it("has the store compact once enough was removed or has shrunk, and that is in the store", () => {
+    const f = onLowDisk();
+    f.commit.write(key("ra"), undefined);
+    f.flush();
+    f.write("rb", "tombstone");
+    f.timers.turn();
+    f.commit.setDiskLow(true);
+    expect(f.store.wholeCompactions).toBe(0);
+    f.store.complete();
+    expect(f.store.wholeCompactions).toBe(1);
+  });
+
+  it("has it compact nothing for values that are added or renewed", () => {
+    const f = onLowDisk();
+    for (const row of ["ra", "rb", "rc", "rd"]) f.write(row, LARGE);
+    f.flush();
+    expect(f.store.wholeCompactions).toBe(0);
+  });
+
+  it("counts what was removed while the disk had room, read or not", () => {
+    const f = onLowDisk();
+    f.commit.setDiskLow(false);
+    f.commit.write(key("ra"), undefined);
+    f.commit.remove(key("rb"), LARGE.length);
+    f.flush();
+    expect([f.durable("rb"), f.store.wholeCompactions]).toEqual([undefined, 0]);
+    f.commit.setDiskLow(true);
+    expect(f.store.wholeCompactions).toBe(1);
+  });
+});

@@ -36,6 +36,11 @@ export class ManualStore implements Store {
   readonly syncs: boolean[] = [];
   readCount = 0;
   closeCount = 0;
+  wholeCompactions = 0;
+
+  compactAll(): void {
+    this.wholeCompactions++;
+  }
 
   get isWriting(): boolean {
     return this.#write !== undefined;

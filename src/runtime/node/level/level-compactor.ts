@@ -3,11 +3,20 @@
  * It compacts where new data presses, and nobody writes to a partition that has moved away. Without this, a node that has given up half of
  * its data would keep all of its files, and every scan that ends beside such a range would pass all of its removed keys.
  *
+ * Keys that were removed one by one keep their room in the same way on a disk that takes no values. They lie anywhere, so all keys are
+ * compacted then. LevelDB rewrites a table of its last level only if a later write falls into it, so a repetition costs what has changed.
+ *
  * A compaction changes nothing that can be read, so it does no harm if a range is in use again, or if the process ends in the middle.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { KeyRange } from "../../store.js";
-import { approximateSize, asBuffer, compactRange, type LevelDatabase } from "./level-database.js";
+import {
+  approximateSize,
+  asBuffer,
+  BEHIND_ALL_KEYS,
+  compactRange,
+  type LevelDatabase,
+} from "./level-database.js";
 import { statsOf } from "./level-stats.js";
 
 const MEBIBYTE = 1024 * 1024;
@@ -24,6 +33,8 @@ export interface CompactionLimits {
 const USUAL_LIMITS: CompactionLimits = { gatherMs: 30_000, partBytes: 64 * MEBIBYTE, worthBytes: MEBIBYTE };
 /** Live data is rewritten with the cleared ranges that it lies between. At least this part of all has to be cleared. */
 const WORTH_PART = 1 / 16;
+/** A read that begins during a compaction keeps the old tables beside the new ones. So parts with live data are so many times smaller. */
+const LIVE_PARTS = 4;
 /** A compaction that may not begin asks again after this time. Backups that follow a cluster leave only short gaps. */
 const AGAIN_MS = 500;
 /** One step of a compaction writes its new tables before it deletes the old ones. Below level 0, it takes up to about this much. */
@@ -56,6 +67,7 @@ export class RangeCompactor {
   readonly #stopping = new AbortController();
   /** By their bounds, so that a range that is cleared again and again waits once. */
   readonly #waiting = new Map<string, KeyRange>();
+  #isAllDue = false;
   #isRunning = false;
   #isCompacting = false;
 
@@ -67,6 +79,12 @@ export class RangeCompactor {
 
   add(range: KeyRange): void {
     this.#waiting.set(`${asBuffer(range.from).toString("hex")} ${asBuffer(range.to).toString("hex")}`, range);
+    if (!this.#isRunning) void this.#run();
+  }
+
+  /** If all keys are being compacted, that is done once more afterwards. */
+  addAll(): void {
+    this.#isAllDue = true;
     if (!this.#isRunning) void this.#run();
   }
 
@@ -84,19 +102,40 @@ export class RangeCompactor {
   async #run(): Promise<void> {
     this.#isRunning = true;
     try {
-      while (this.#waiting.size > 0) {
-        await this.#sleep(this.#limits.gatherMs);
-        const ranges = [...this.#waiting.values()].sort((a, b) => Buffer.compare(a.from, b.from));
-        this.#waiting.clear();
-        const groups = await this.#groupsOf(ranges);
-        let freedBytes = 0;
-        for (const group of groups) freedBytes += await this.#compact(group);
-        if (groups.length > 0) this.#owner.done(freedBytes);
+      while (this.#waiting.size > 0 || this.#isAllDue) {
+        await this.#gatherAndCompact();
+        if (this.#isAllDue) await this.#compactAll();
       }
     } catch {
       this.#waiting.clear();
     }
     this.#isRunning = false;
+  }
+
+  async #gatherAndCompact(): Promise<void> {
+    await this.#sleep(this.#limits.gatherMs);
+    const ranges = [...this.#waiting.values()].sort((a, b) => Buffer.compare(a.from, b.from));
+    this.#waiting.clear();
+    const groups = await this.#groupsOf(ranges);
+    let freedBytes = 0;
+    for (const group of groups) freedBytes += await this.#compact(group);
+    if (groups.length > 0) this.#owner.done(freedBytes);
+  }
+
+  /** This may take hours. Cleared ranges free more for less work, and need less room, so they never wait for it. */
+  async #compactAll(): Promise<void> {
+    this.#isAllDue = false;
+    const partBytes = this.#limits.partBytes / LIVE_PARTS;
+    let freedBytes = 0;
+    for (let start: Buffer = Buffer.alloc(0); start.compare(BEHIND_ALL_KEYS) < 0; ) {
+      const end = await this.#endOfPart(start, BEHIND_ALL_KEYS, partBytes);
+      const bytes = await this.#sizeOf(start, end);
+      while (this.#waiting.size > 0 || !this.#owner.mayBegin(this.#roomNeeded() + partBytes))
+        await (this.#waiting.size > 0 ? this.#gatherAndCompact() : this.#sleep(AGAIN_MS));
+      freedBytes += await this.#compactPart(start, end, bytes);
+      start = end;
+    }
+    this.#owner.done(freedBytes);
   }
 
   /** The groups that are worth a compaction. @param ranges in order */
@@ -121,34 +160,35 @@ export class RangeCompactor {
     );
   }
 
-  /** Returns by how many bytes the tables have shrunk. After each part it rests as long as that took, for LevelDB's own compactions. */
+  /** Returns by how many bytes the tables have shrunk. */
   async #compact({ from, to }: Group): Promise<number> {
     let freedBytes = 0;
     for (let start = from; start.compare(to) < 0; ) {
-      const end = await this.#endOfPart(start, to);
+      const end = await this.#endOfPart(start, to, this.#limits.partBytes);
       const bytes = await this.#sizeOf(start, end);
       while (!this.#owner.mayBegin(this.#roomNeeded())) await this.#sleep(AGAIN_MS);
-      const startedAtMs = performance.now();
-      await this.#compactPart(start, end);
-      freedBytes += Math.max(0, bytes - (await this.#sizeOf(start, end)));
-      await this.#sleep(performance.now() - startedAtMs);
+      freedBytes += await this.#compactPart(start, end, bytes);
       start = end;
     }
     return freedBytes;
   }
 
-  async #compactPart(from: Buffer, to: Buffer): Promise<void> {
+  /** Returns how many of its `bytes` the part has lost. Afterwards it rests as long as that took, for LevelDB's own compactions. */
+  async #compactPart(from: Buffer, to: Buffer, bytes: number): Promise<number> {
+    const startedAtMs = performance.now();
     this.#isCompacting = true;
     try {
       await compactRange(this.#database, from, to);
     } finally {
       this.#isCompacting = false;
     }
+    const freedBytes = Math.max(0, bytes - (await this.#sizeOf(from, to)));
+    await this.#sleep(performance.now() - startedAtMs);
+    return freedBytes;
   }
 
   /** The keys of a cleared range cannot be read any more. So it bisects all possible ones, until a part has between half its size and all of it. */
-  async #endOfPart(from: Buffer, to: Buffer): Promise<Buffer> {
-    const { partBytes } = this.#limits;
+  async #endOfPart(from: Buffer, to: Buffer, partBytes: number): Promise<Buffer> {
     if ((await this.#sizeOf(from, to)) <= partBytes) return to;
     let [low, high] = [from, to];
     for (let middle = keyBetween(low, high); middle !== undefined; middle = keyBetween(low, high)) {

@@ -39,7 +39,7 @@ interface StoreEvents {
   flushLogs(): Promise<void>;
   /** Whether the disk has room for a compaction that takes so many bytes for a while. */
   hasRoom(bytes: number): boolean;
-  /** The compaction of cleared ranges has freed some room. */
+  /** A compaction that was asked for has freed some room. */
   compacted(freedBytes: number): void;
   closing(): void;
   /** In good order: nothing touches the files any more. Whoever closes the store waits for this, too. */
@@ -150,6 +150,10 @@ export class LevelStore implements Store {
 
   compact(range: KeyRange): void {
     this.#compactor.add(range);
+  }
+
+  compactAll(): void {
+    this.#compactor.addAll();
   }
 
   snapshot(ranges: readonly KeyRange[]): StoreSnapshot {

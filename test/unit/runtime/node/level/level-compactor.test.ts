@@ -160,6 +160,35 @@ it("does not rewrite much live data for little that was cleared", async () => {
   expect(compactions.map((bytes) => Math.round(bytes / MEBIBYTE))).toEqual([1]);
 });
 
+it("gives back the room of keys that were removed anywhere, in small parts and once there is room for one", async () => {
+  await open({ a: 4, b: 4 }, { partBytes: 12 * MEBIBYTE });
+  const keys = await database.keys().all();
+  const removals = keys.filter((_, at) => at % 4 !== 0).map((key) => ({ key, value: undefined }));
+  await promisify(store.write.bind(store))(removals, true);
+  hasRoom.mockReturnValue(false);
+  store.compactAll();
+  await vi.waitFor(() => expect(hasRoom).toHaveBeenCalled(), PATIENT);
+  expect(hasRoom.mock.calls[0]?.[0]).toBeGreaterThan(33 * MEBIBYTE);
+  expect(compactions).toEqual([]);
+  hasRoom.mockReturnValue(true);
+  await vi.waitFor(() => expect(compacted).toHaveBeenCalledOnce(), PATIENT);
+  await expect.poll(tableMebibytes, PATIENT).toBe(2);
+  expect(Math.max(...compactions)).toBeLessThanOrEqual(3 * MEBIBYTE);
+  expect(await database.keys().all()).toEqual(keys.filter((_, at) => at % 4 === 0));
+});
+
+it("frees a cleared range before it goes on with all the rest", async () => {
+  await open({ a: 3, b: 5 }, { partBytes: 8 * MEBIBYTE });
+  await clearUnseen("b");
+  hasRoom.mockImplementationOnce(() => {
+    store.compact(rangeOf("b"));
+    return true;
+  });
+  store.compactAll();
+  await vi.waitFor(() => expect(compactions.length).toBeGreaterThan(1), PATIENT);
+  expect(Math.round((compactions[1] ?? 0) / MEBIBYTE)).toBe(5);
+});
+
 /** Clears a range, and holds its compaction up until the function that it returns is called. */
 async function holdCompaction(): Promise<() => void> {
   await open({ b: 2 });
