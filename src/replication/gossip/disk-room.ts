@@ -1,12 +1,12 @@
 /**
  * Keeps disks from filling up. A node whose disk is nearly full tells all members. The coordinators of its region then refuse
  * writes that would add to its partitions, until it has room again. Deletes go on, because they make room, and so does
- * everything that replication and reads need.
+ * everything that replication, reads and subscriptions need.
  *
  * Coordinators of other regions do not refuse: a region never stops because of another one. What they write still arrives here,
  * so the disk may fill up all the same. The node then ends, and gets what it lacks once there is room.
  */
-import { FEATURES } from "../../codec/index.js";
+import { FEATURES, SUBSCRIPTION_BUCKET } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
@@ -15,6 +15,8 @@ import type { Failure, KeyWrite, WriteOperation } from "../operations/operation.
 const TELL_MS = 5_000;
 /** So long after it was last told, a disk has room again. A message may be lost. */
 const COUNTS_FOR_MS = 3 * TELL_MS;
+/** The largest row of a subscription is the position in a share, which has a clock for each of its partitions. */
+const SUBSCRIPTION_ROW_BYTES_MAX = 64 * 1024;
 
 export class DiskRoom {
   readonly #environment: Environment;
@@ -99,7 +101,12 @@ function isGrowing(write: WriteOperation): boolean {
 }
 
 function adds(write: KeyWrite): boolean {
-  if (write.kind !== "update") return write.kind === "put";
+  if (write.kind === "delete") return false;
+  // Consumers renew the same few rows, and get no changes without that.
+  if (write.kind === "put")
+    return (
+      write.address.bucket !== SUBSCRIPTION_BUCKET || write.value.data.length > SUBSCRIPTION_ROW_BYTES_MAX
+    );
   return write.changes.some(({ action }) => {
     if (action.kind === "set-flag") return action.isEnabled;
     return action.kind !== "clear" && action.kind !== "remove-members";

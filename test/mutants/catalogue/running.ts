@@ -194,4 +194,16 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "low-disk-stops-subscriptions",
+    rule: "full disks",
+    why: "the lease of a consumer is a value like any other",
+    edits: [
+      {
+        file: "src/replication/gossip/disk-room.ts",
+        find: "write.address.bucket !== SUBSCRIPTION_BUCKET",
+        replace: 'write.address.bucket !== ""',
+      },
+    ],
+  },
 ];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { FEATURES } from "../../../../src/codec/index.js";
+import { FEATURES, SUBSCRIPTION_BUCKET } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { DiskRoom } from "../../../../src/replication/gossip/disk-room.js";
 import type { Operation, Outcome } from "../../../../src/replication/index.js";
@@ -57,6 +57,23 @@ describe("a disk that is nearly full", () => {
     lab.node(2).replicator.room.isLow = false;
     lab.runFor(20_000);
     expect(ask(1, PUT)).toBe("written");
+  });
+
+  it("takes the leases and positions of subscriptions, and no large values in their bucket", () => {
+    const lab = new Lab({ eu: 3 });
+    lab.node(1).replicator.room.isLow = true;
+    const address = { ...ADDRESS, bucket: SUBSCRIPTION_BUCKET };
+    const position = { ...PUT, address };
+    const deletion = {
+      kind: "batch",
+      writes: [{ ...DELETE, address: { ...address, key: member } }, position],
+    };
+    const large = { ...position, value: { data: Buffer.alloc(100_000), encoding: 0 } };
+    expect([position, deletion, large].map((each) => reasonOf(lab.execute(1, each as Operation)))).toEqual([
+      "written",
+      "written",
+      "OVERLOADED",
+    ]);
   });
 
   it("refuses nothing while its node only copies the partition", () => {
