@@ -442,6 +442,7 @@ export class Replicator {
     this.#fallback.peerUp(peer);
     this.access.peerUp(peer);
     this.featureLevel.peerUp(peer);
+    this.room.peerUp(peer);
   }
 
   peerDown(peer: number): void {

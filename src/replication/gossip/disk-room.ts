@@ -46,6 +46,11 @@ export class DiskRoom {
     this.#timer?.cancel();
   }
 
+  /** The peer may have restarted, or was not reached when it was last told. */
+  peerUp(peer: number): void {
+    if (this.#isLow) this.#tell(peer);
+  }
+
   receive(from: number): void {
     this.#toldAtMs.set(from, this.#environment.clock.monotonicMs());
   }
@@ -88,10 +93,13 @@ export class DiskRoom {
   }
 
   #tellAll(): void {
-    const { links, liveness, self, view } = this.#environment;
-    for (const { number } of view.layout.members)
-      if (number !== self.number && liveness.featuresOf(number) >= FEATURES.reports)
-        links.send(number, { type: "disk-low" });
+    const { self, view } = this.#environment;
+    for (const { number } of view.layout.members) if (number !== self.number) this.#tell(number);
+  }
+
+  #tell(member: number): void {
+    const { links, liveness } = this.#environment;
+    if (liveness.featuresOf(member) >= FEATURES.reports) links.send(member, { type: "disk-low" });
   }
 }
 

@@ -206,4 +206,16 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "low-disk-not-told-on-new-link",
+    rule: "full disks",
+    why: "a peer that comes back hears of the disk soon enough with the next repetition",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "    this.room.peerUp(peer);\n",
+        replace: "",
+      },
+    ],
+  },
 ];

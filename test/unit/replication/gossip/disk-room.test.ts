@@ -90,6 +90,21 @@ describe("a disk that is nearly full", () => {
     expect(room.refusal(PUT as WriteOperation, 0)).toMatchObject({ reason: "OVERLOADED" });
   });
 
+  it("is told at once to a member whose link comes up", () => {
+    const lab = new Lab({ eu: 3 });
+    const { replicator } = lab.node(2);
+    replicator.peerUp(1);
+    lab.runFor(50);
+    lab.loses = (message) => message.type === "disk-low";
+    replicator.room.isLow = true;
+    lab.runFor(50);
+    expect(reasonOf(lab.execute(1, PUT))).toBe("written");
+    lab.loses = () => false;
+    replicator.peerUp(1);
+    lab.runFor(50);
+    expect(reasonOf(lab.execute(1, PUT))).toBe("OVERLOADED");
+  });
+
   it("is told again, so that no single message matters", () => {
     const lab = new Lab({ eu: 3 });
     let lost = 0;
