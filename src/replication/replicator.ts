@@ -161,7 +161,7 @@ export class Replicator {
     );
     this.copies = new FallbackCopies(environment.commit, settings.fallbackBytesMax, stored.copies);
     this.#fences = new RequestFences(environment.commit, stored.fences);
-    this.#fallback = new Fallback(environment, this.#views, this.#clockGossip, this.copies);
+    this.#fallback = new Fallback(environment, this.#views, this.#clockGossip, this.copies, this.room);
     this.#antiEntropy = new AntiEntropy(environment, {
       peerClocks: this.peerClocks,
       catchUp: this.catchUp,

@@ -14,6 +14,7 @@ import { knob, type Timer } from "../../runtime/index.js";
 import { copyAddressOf, type StoreKey } from "../../storage/index.js";
 import { partitionOfRow } from "../deltas/receiver.js";
 import type { Environment } from "../environment.js";
+import type { DiskRoom } from "../gossip/disk-room.js";
 import type { ClockGossip } from "../stability/clock-gossip.js";
 import type { Views } from "../stability/views.js";
 import type { FallbackCopies } from "./fallback-copies.js";
@@ -41,6 +42,7 @@ export class Fallback {
   readonly #views: Views;
   readonly #clockGossip: ClockGossip;
   readonly #copies: FallbackCopies;
+  readonly #room: Pick<DiskRoom, "isLow">;
   /** The partitions that our view says we keep copies of. Until a release it may name more than we do keep. */
   readonly #kept: Set<number>;
   /** By home. */
@@ -49,11 +51,18 @@ export class Fallback {
   readonly #patienceMs = new Map<number, number>();
   #timer: Timer | undefined;
 
-  constructor(environment: Environment, views: Views, clockGossip: ClockGossip, copies: FallbackCopies) {
+  constructor(
+    environment: Environment,
+    views: Views,
+    clockGossip: ClockGossip,
+    copies: FallbackCopies,
+    room: Pick<DiskRoom, "isLow">,
+  ) {
     this.#environment = environment;
     this.#views = views;
     this.#clockGossip = clockGossip;
     this.#copies = copies;
+    this.#room = room;
     // Before anybody was told of our view.
     this.#kept = copies.partitions;
     views.setPartitionsHeldForOthers(this.#kept);
@@ -77,7 +86,7 @@ export class Fallback {
     const reply = (isHeld: boolean): void => {
       links.answer(from, generation, { type: "hold-reply", id, isHeld });
     };
-    if (!this.#isForUs(from, home, delta) || !this.#copies.hold(home, delta)) {
+    if (this.#room.isLow || !this.#isForUs(from, home, delta) || !this.#copies.hold(home, delta)) {
       counters.add("fallback_refused");
       return reply(false);
     }

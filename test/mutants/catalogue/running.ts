@@ -218,4 +218,16 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "low-disk-takes-sloppy-copies",
+    rule: "full disks",
+    why: "the copies for others have a bound of their own",
+    edits: [
+      {
+        file: "src/replication/hints/fallback.ts",
+        find: "this.#room.isLow || ",
+        replace: "",
+      },
+    ],
+  },
 ];

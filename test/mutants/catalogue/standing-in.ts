@@ -44,8 +44,8 @@ export const STANDING_IN: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/hints/fallback.ts",
-        find: "if (!this.#isForUs(from, home, delta) || !this.#copies.hold(home, delta)) {",
-        replace: "if (!this.#isForUs(from, home, delta)) {",
+        find: "if (this.#room.isLow || !this.#isForUs(from, home, delta) || !this.#copies.hold(home, delta)) {",
+        replace: "if (this.#room.isLow || !this.#isForUs(from, home, delta)) {",
       },
     ],
   },

@@ -13,6 +13,7 @@ import { Lab } from "../lab.js";
 import { clockAt, deltaOf, keysUpTo, rowOf, ScriptedNode } from "../scripted-node.js";
 
 const LEVEL = { isSloppy: true, consistency: { level: "LOCAL_QUORUM" } } as const;
+const ROOM = { isLow: false };
 const NOTHING_STORED = { peers: new Map(), catchUps: new Map(), logAges: new Map() };
 
 /** One of three replicas takes writes while the others are away. The fallback keeps copies for both. */
@@ -40,6 +41,18 @@ it("sends a copy a few times, and not for ever, over a line that needs longer th
   expect(delivered()).toBeGreaterThan(0);
   expect(sentHome()).toBeLessThan(10);
   replicator.close();
+});
+
+it("takes no copy while its disk is nearly full, and the next fallback does", () => {
+  const lab = new Lab({ eu: 5 }, 1, 3);
+  const [first = 0, ...away] = lab.view.replicaSet(0);
+  const fallbacks = lab.view.fallbacksIn(0, "eu").map((member) => lab.node(member));
+  lab.loses = (_message, _from, to) => lab.dead.has(to);
+  for (const member of away) lab.dead.add(member);
+  fallbacks[0]?.replicator.setDiskLow(true);
+  expect(lab.execute(first, putOf("k", "v"), LEVEL)).toMatchObject({ kind: "written" });
+  lab.runFor(100);
+  expect(fallbacks.map(({ replicator }) => replicator.copies.fill.size > 0)).toEqual([false, true]);
 });
 
 it("goes on with other copies while their home puts off the oldest, and sends those in the end", () => {
@@ -90,7 +103,7 @@ function standingIn(keys: readonly string[], regions = ["eu", "eu", "eu", "eu"])
     },
   };
   const gossip: Pick<ClockGossip, "viewChanged"> = { viewChanged: () => void told.push(state.named) };
-  const fallback = new Fallback(node.environment, views as Views, gossip as ClockGossip, copies);
+  const fallback = new Fallback(node.environment, views as Views, gossip as ClockGossip, copies, ROOM);
   const hold = (delta: Delta): void =>
     fallback.take(2, { type: "hold-request", id: delta.counter, home: HOME, delta });
   node.dead.add(HOME);
@@ -256,7 +269,7 @@ it("a fallback that starts with copies on its disk names their partitions in its
   const views: Pick<Views, "setPartitionsHeldForOthers"> = {
     setPartitionsHeldForOthers: (partitions) => named.push([...partitions]) > 0,
   };
-  new Fallback(node.environment, views as Views, {} as ClockGossip, copies);
+  new Fallback(node.environment, views as Views, {} as ClockGossip, copies, ROOM);
   expect(named).toEqual([[0]]);
 });
 
