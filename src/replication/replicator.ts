@@ -166,6 +166,7 @@ export class Replicator {
       peerClocks: this.peerClocks,
       catchUp: this.catchUp,
       clockGossip: this.#clockGossip,
+      room: this.room,
       stability: this.stability,
       views: this.#views,
     });

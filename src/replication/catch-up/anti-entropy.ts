@@ -10,6 +10,7 @@ import { isUnfilled, type PartitionReplica } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
 import type { PeerClocks } from "../deltas/acks.js";
 import type { Environment } from "../environment.js";
+import type { DiskRoom } from "../gossip/disk-room.js";
 import type { ClockGossip } from "../stability/clock-gossip.js";
 import type { Stability } from "../stability/stability.js";
 import type { Views } from "../stability/views.js";
@@ -33,6 +34,7 @@ interface AntiEntropyParts {
   readonly peerClocks: PeerClocks;
   readonly catchUp: CatchUp;
   readonly clockGossip: ClockGossip;
+  readonly room: Pick<DiskRoom, "isLow">;
   readonly stability: Stability;
   readonly views: Views;
 }
@@ -44,6 +46,7 @@ export class AntiEntropy {
   readonly #peerClocks: PeerClocks;
   readonly #catchUp: CatchUp;
   readonly #clockGossip: ClockGossip;
+  readonly #room: Pick<DiskRoom, "isLow">;
   readonly #stability: Stability;
   readonly #views: Views;
   readonly #doubts: DoubtResolver;
@@ -73,6 +76,7 @@ export class AntiEntropy {
     this.#peerClocks = parts.peerClocks;
     this.#catchUp = parts.catchUp;
     this.#clockGossip = parts.clockGossip;
+    this.#room = parts.room;
     this.#stability = parts.stability;
     this.#views = parts.views;
     this.#doubts = new DoubtResolver(environment);
@@ -319,10 +323,21 @@ export class AntiEntropy {
   }
 
   #start(replica: PartitionReplica, source: number, clock: VersionVector): void {
+    if (this.#awaitsRoom(replica)) return;
     const isRemote = !this.#environment.replicaPeers(replica.partition).local.includes(source);
     if (isRemote && this.#backlog.defer(replica)) return;
     if (this.#catchUp.isFullFor(replica)) this.#waiting.add(replica.partition);
     else this.#catchUp.start(replica, source, clock);
+  }
+
+  /** A partition that moves here is not begun while the disk is nearly full. Its replica is in doubt, so each round asks again. */
+  #awaitsRoom(replica: PartitionReplica): boolean {
+    const { self, view } = this.#environment;
+    return (
+      this.#room.isLow &&
+      view.isNewcomer(replica.partition, self.number) &&
+      this.#catchUp.awaitsFirstCatchUp(replica)
+    );
   }
 
   /** All replicas are in doubt, so nothing exists beyond what they hold together. */

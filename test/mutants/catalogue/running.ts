@@ -230,4 +230,16 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "low-disk-begins-copies",
+    rule: "full disks",
+    why: "it is enough that a move does not end on a disk that is nearly full",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "    if (this.#awaitsRoom(replica)) return;\n",
+        replace: "",
+      },
+    ],
+  },
 ];

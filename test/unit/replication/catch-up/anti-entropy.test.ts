@@ -219,6 +219,7 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
     peerClocks: new PeerClocks(),
     catchUp: catchUp as CatchUp,
     clockGossip: clockGossip as ClockGossip,
+    room: { isLow: false },
     stability: stability as Stability,
     views: views as Views,
   });

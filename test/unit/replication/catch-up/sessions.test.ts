@@ -57,6 +57,7 @@ function filling() {
     peerClocks: new PeerClocks(),
     catchUp,
     clockGossip: { sendToAllPeers: () => undefined } as unknown as ClockGossip,
+    room: { isLow: false },
     stability: {} as Stability,
     views: {} as Views,
   });

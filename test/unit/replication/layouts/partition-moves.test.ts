@@ -262,10 +262,12 @@ it("tells members of an earlier version nothing of moves: they would end the lin
   expect(sent.filter(({ message }) => message.type === "moves").map(({ to }) => to)).toEqual([2, 4]);
 });
 
-it("leaves a partition where it is while the disk of its next replica is nearly full", () => {
+/** Both partitions are to move to a node whose disk is nearly full. With `keys`, they have data by then. */
+function movingToLowDisk(keys: readonly string[]) {
   const cluster = SimulatedCluster.ready({
     ...{ regions: ["eu"], nodesPerRegion: 4, partitions: 2, waiting: ["eu-4"] },
   });
+  for (const key of keys) cluster.put("eu-2", key, "v");
   const next = cluster.node("eu-4").api;
   next.setDiskLow(true);
   const change = (request: LayoutRequest): void => {
@@ -278,6 +280,11 @@ it("leaves a partition where it is while the disk of its next replica is nearly 
   change({ kind: "stage", edit: { capacities: new Map([["eu-4", 1]]), leaving: ["eu-1"] } });
   change({ kind: "apply", version: undefined });
   cluster.runFor(30_000);
+  return { change, cluster, next };
+}
+
+it("leaves a partition where it is while the disk of its next replica is nearly full", () => {
+  const { cluster, next } = movingToLowDisk([]);
   // The nodes that have room serve it alone, so that it takes values.
   expect(cluster.view.layout.moves?.map(({ step }) => step)).toEqual(["copy", "copy"]);
   expect(cluster.put("eu-2", "k", "v")).toMatchObject({ kind: "written" });
@@ -286,6 +293,22 @@ it("leaves a partition where it is while the disk of its next replica is nearly 
   expect(cluster.view.layout.replicaSets.every((set) => set.includes(4))).toBe(true);
   cluster.stopAll();
 });
+
+it.each(["it has room", "the move is aborted"])(
+  "copies nothing to a disk that is nearly full, and ends the move once %s",
+  (end) => {
+    const { change, cluster, next } = movingToLowDisk(["a", "b", "c", "d"]);
+    expect(cluster.put("eu-2", "a", "later")).toMatchObject({ kind: "written" });
+    cluster.runFor(3_000);
+    expect(cluster.counter("eu-4", "catch_up_sessions")).toBe(0);
+    if (end === "it has room") next.setDiskLow(false);
+    else change({ kind: "abort" });
+    cluster.waitUntil("nothing moves", () => cluster.view.layout.moves === undefined);
+    expect(cluster.view.partitionsOf(4)).toEqual(end === "it has room" ? [0, 1] : []);
+    expect(cluster.values("eu-2", "a")).toEqual(["later"]);
+    cluster.stopAll();
+  },
+);
 
 const WRITER = actorOf(2, 7);
 
