@@ -19,7 +19,11 @@ import { checkNotForgottenEarly } from "../../../../src/simulator/invariants/for
 import { checkFullSyncs, checkLogsKept } from "../../../../src/simulator/invariants/full-syncs.js";
 import { CutHints } from "../../../../src/simulator/invariants/hints.js";
 import { checkNothingRepaired } from "../../../../src/simulator/invariants/repairs.js";
-import { checkStampAboveRead, checkStamps } from "../../../../src/simulator/invariants/stamps.js";
+import {
+  checkStampAboveRead,
+  checkStampNotFarAhead,
+  checkStamps,
+} from "../../../../src/simulator/invariants/stamps.js";
 import { DamageBudget } from "../../../../src/simulator/ledgers/damage-budget.js";
 import { DiskClocks } from "../../../../src/simulator/ledgers/disk-clocks.js";
 import { DotLedger } from "../../../../src/simulator/ledgers/dot-ledger.js";
@@ -231,6 +235,13 @@ describe("(l) a stamp", () => {
   it("lies above what the client had read", () => {
     expect(() => checkStampAboveRead(8n, 7n)).not.toThrow();
     expect(() => checkStampAboveRead(7n, 7n)).toThrow("had read 7");
+  });
+
+  it("is at most a minute ahead of the true time, on any disk", () => {
+    const ledger = new DotLedger();
+    ledger.batchWritten(2, [stamped(1, 1, 100_000n << 16n), stamped(1, 2, 7n)], () => undefined);
+    expect(() => checkStampNotFarAhead(ledger.highestStamp, 40_000)).not.toThrow();
+    expect(() => checkStampNotFarAhead(ledger.highestStamp, 39_000)).toThrow("61000 ms ahead");
   });
 
   it("may lie below what the disk has lost", () => {

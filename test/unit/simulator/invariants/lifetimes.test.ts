@@ -162,3 +162,15 @@ describe("(s) at rest", () => {
     expect(keptPastEnd("eu-1", [{ ...INSPECTED, expirations: 1 }], true)).toBeUndefined();
   });
 });
+
+it("(s) a counter keeps the adds that an add without an end has prolonged, unless that came near their end", () => {
+  const restAfter = (prolongedAtMs: number, count: bigint) => () => {
+    const story = new Story("counter");
+    story.put("a", 1_000, 7_000, 1);
+    story.put("b", prolongedAtMs, 0, 2);
+    story.judgeRest({ isThere: true, count });
+  };
+  expect(restAfter(2_000, 3n)).not.toThrow();
+  expect(restAfter(2_000, 2n)).toThrow("lost a, which was prolonged");
+  expect(restAfter(5_000, 2n)).not.toThrow();
+});
