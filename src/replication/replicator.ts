@@ -4,7 +4,7 @@ import type { AccessList } from "../access/index.js";
 import { actorIncarnation, actorMember } from "../causality/index.js";
 import { type Delta, FEATURES, type Message, type RowKey, type ViewMessage } from "../codec/index.js";
 import type { PartitionReplica } from "../replica/index.js";
-import { type Layout, nameOf, takenOverEarly } from "../topology/index.js";
+import { type Layout, nameOf, sharedUnawares, takenOverEarly } from "../topology/index.js";
 import { Audit } from "./audit/audit.js";
 import { Repair, type RepairStep } from "./audit/repair.js";
 import { Scrubber } from "./audit/scrubber.js";
@@ -385,6 +385,8 @@ export class Replicator {
   layoutStored(next: Layout): void {
     const { self, view } = this.#environment;
     for (const partition of takenOverEarly(view.layout, next, self.number))
+      this.#antiEntropy.distrust(partition);
+    for (const partition of sharedUnawares(view.layout, next, self.number))
       this.#antiEntropy.distrust(partition);
   }
 

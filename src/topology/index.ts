@@ -17,6 +17,7 @@ export {
   letGo,
   type Newcomer,
   planOf,
+  sharedUnawares,
   stageChange,
   takenOverEarly,
   tellsOfRemoval,

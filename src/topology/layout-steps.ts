@@ -272,6 +272,19 @@ export function takenOverEarly(previous: Layout, next: Layout, number: number): 
   });
 }
 
+/**
+ * The partitions that a member held alone, and that have other replicas now, although it has seen no step of their move. Nothing moves without
+ * the only replica, so its store has gone back. It could not doubt these partitions before, because it had nobody to hear.
+ */
+export function sharedUnawares(previous: Layout, next: Layout, number: number): number[] {
+  const moving = new Set(previous.moves?.map(({ partition }) => partition));
+  return next.replicaSets.flatMap((set, partition) => {
+    const before = previous.replicaSets[partition] ?? [];
+    const wasAlone = before.length === 1 && before[0] === number && !moving.has(partition);
+    return wasAlone && set.length > 1 && set.includes(number) ? [partition] : [];
+  });
+}
+
 /** Whether a partition has come back to a member with a removal, and the member has missed layouts before that one. */
 function mayHaveLeftUnawares(previous: Layout, { removed = [] }: Layout, number: number): boolean {
   return removed.some(({ layoutVersion, returned }) => {

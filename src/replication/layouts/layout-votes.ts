@@ -333,7 +333,9 @@ export class LayoutVotes {
     isEnough: (granted: readonly Answer[]) => boolean = () => true,
   ): void {
     const { calls, self, timers, view } = this.#environment;
-    const needed = Math.floor(voters.length / 2) + 1;
+    const present = this.#voter.isNear(question.version) ? view.layout : undefined;
+    const isQuorum = (members: readonly number[]): boolean => winsBallot(members, voters, present);
+    const agreed: number[] = [];
     const granted: Answer[] = [];
     const asked: number[] = [];
     const open = new Set(voters.filter((member) => member !== emptied));
@@ -350,13 +352,15 @@ export class LayoutVotes {
     const timer = timers.after(ANSWER_MS * this.#patience, () => {
       for (const member of open) this.#notAgreed.add(member);
       this.#lateAnswers.giveUp(asked);
-      end(granted.length >= needed);
+      end(isQuorum(agreed));
     });
     const answered = (member: number, reply: Answer | undefined): void => {
       open.delete(member);
       if (reply !== undefined) this.#voter.noteBallot(reply.ballot);
-      if (reply?.isGranted === true) granted.push(reply);
-      else if (reply !== undefined) this.#notAgreed.add(member);
+      if (reply?.isGranted === true) {
+        granted.push(reply);
+        agreed.push(member);
+      } else if (reply !== undefined) this.#notAgreed.add(member);
       // Other refusals tell of a higher ballot, or of another layout.
       if (
         reply?.isGranted === false &&
@@ -369,10 +373,10 @@ export class LayoutVotes {
       const isAllHeard = mayBeUnanimous && open.size === 0;
       // Nobody knows anything, so this member can vote in the next ballot.
       if (isAllHeard && granted.length === 0) this.#voter.recalled(question, []);
-      if (granted.length >= needed) {
+      if (isQuorum(agreed)) {
         if (open.size === 0 || isEnough(granted)) end(true);
       } else if (isAllHeard) end(granted.length > 0);
-      else if (!mayBeUnanimous && granted.length + open.size < needed) end(false);
+      else if (!mayBeUnanimous && !isQuorum([...agreed, ...open])) end(false);
     };
     for (const member of [...open]) {
       if (isOver) return;
@@ -430,6 +434,23 @@ export class LayoutVotes {
       { not_heard: namesOf(silent), not_agreed: namesOf(notAgreed) },
     );
   }
+}
+
+/**
+ * Whether these voters win a ballot. A majority of the voters may be only half of the members, if the one that the ballot is about is left
+ * out. The first member must then be among them, so that the other half cannot win, too.
+ *
+ * @param present undefined if members are given up, because those do not count
+ */
+function winsBallot(
+  agreed: readonly number[],
+  voters: readonly number[],
+  present: Layout | undefined,
+): boolean {
+  if (2 * agreed.length <= voters.length) return false;
+  if (present === undefined || 2 * agreed.length > present.members.length) return true;
+  const first = present.members[0]?.number ?? 0;
+  return agreed.includes(first) || !voters.includes(first);
 }
 
 /** The promise that tells of the latest vote. */

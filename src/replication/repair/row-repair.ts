@@ -12,7 +12,7 @@
  * and the missing dots cannot be on their way any more, because all of them belong to past actors. If dots of this
  * node's present actor are missing, its incarnation ends first.
  */
-import { Context } from "../../causality/index.js";
+import { type Actor, actorMember, Context } from "../../causality/index.js";
 import type { AuditRowsReply, AuditRowsRequest, RowKey } from "../../codec/index.js";
 import { ABSENT_ROW, type RowState, rowState } from "../../crdt/index.js";
 import { type PartitionReplica, rowBytes } from "../../replica/index.js";
@@ -167,11 +167,14 @@ export class RowRepair {
   }
 
   #allHeard(patient: Patient): void {
-    const { actor, counters, failStorage } = this.#environment;
+    const { actor, counters, failStorage, view } = this.#environment;
     const { replica, rowKey } = patient;
     const missing = replica.rows.missingOf(rowKey);
     if (missing === undefined || !this.#views.isAgreedOn(replica.partition)) return;
-    if (missing.every((other) => this.#views.isPast(other))) {
+    // A member that has handed the partition over has kept none of its writes, although its incarnation goes on.
+    const isGone = (other: Actor): boolean =>
+      this.#views.isPast(other) || (other !== actor && !view.isVoter(replica.partition, actorMember(other)));
+    if (missing.every(isGone)) {
       counters.add("rows_lost");
       this.#lost.add(replica.partition, rowKey);
       return replica.acceptLoss(rowKey);

@@ -80,7 +80,7 @@ export const DOUBTING: readonly Mutant[] = [
       },
       {
         file: "src/replication/repair/row-repair.ts",
-        find: "if (missing.every((other) => this.#views.isPast(other))) {",
+        find: "if (missing.every(isGone)) {",
         replace: "if (missing.every((other) => other >= 0)) {",
       },
     ],
@@ -410,6 +410,30 @@ export const DOUBTING: readonly Mutant[] = [
         file: "src/topology/layout-steps.ts",
         find: " && !isAnyRemoved",
         replace: "",
+      },
+    ],
+  },
+  {
+    name: "sole-replica-trusted-among-others",
+    rule: "13",
+    why: "a replica that had nobody to hear needs no doubt later",
+    edits: [
+      {
+        file: "src/topology/layout-steps.ts",
+        find: "wasAlone && set.length > 1",
+        replace: "wasAlone && set.length < 0",
+      },
+    ],
+  },
+  {
+    name: "damage-awaits-a-former-replica",
+    rule: "12",
+    why: "a member whose incarnation goes on still has its writes",
+    edits: [
+      {
+        file: "src/replication/repair/row-repair.ts",
+        find: "missing.every(isGone)",
+        replace: "missing.every((other) => isGone(other) && this.#views.isPast(other))",
       },
     ],
   },

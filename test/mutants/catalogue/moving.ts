@@ -326,8 +326,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: VOTES,
-        find: "    const needed = Math.floor(voters.length / 2) + 1;\n",
-        replace: "    const needed = Math.min(1, voters.length);\n",
+        find: "=> winsBallot(members, voters, present);",
+        replace: "=> members.length > 0 || winsBallot(members, voters, present);",
       },
     ],
   },

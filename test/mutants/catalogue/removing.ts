@@ -347,4 +347,16 @@ export const REMOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "half-without-the-first",
+    rule: "layouts",
+    why: "the first member was there when the ballot began",
+    edits: [
+      {
+        file: "src/replication/layouts/layout-votes.ts",
+        find: "return agreed.includes(first) || !voters.includes(first);",
+        replace: "return first >= 0;",
+      },
+    ],
+  },
 ];
