@@ -58,7 +58,8 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
   const drawnShape = shapeOf(random.split("shape"));
   const faults = random.split("faults");
   const share = pick(faults.split("share"), SWARM_SHARES);
-  const isOn = ({ isForSparse = false, name, nodesPerRegionMin = 1 }: FaultKind): boolean => {
+  const isOn = ({ isForSparse = false, name, nodesPerRegionMin = 1, regionsMin = 1 }: FaultKind): boolean => {
+    if (drawnShape.regions < regionsMin) return false;
     const own = faults.split(`on/${name}`);
     if (isForSparse) return isSparse(drawnShape) && own.chance(SPARSE_CHANCE);
     return (
@@ -97,6 +98,7 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
   ];
   return {
     seed,
+    regions: shape.regions,
     nodesPerRegion: shape.nodesPerRegion,
     replicasPerRegion: shape.replicasPerRegion,
     partitions: shape.partitions,

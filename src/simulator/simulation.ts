@@ -51,6 +51,7 @@ import { ToldWatch } from "./ledgers/told-watch.js";
 import { UpdateLedger } from "./ledgers/update-ledger.js";
 import { BUCKET } from "./plan/operations.js";
 import { isFault, type Plan, type PlannedFault, REGIONS } from "./plan/plan.js";
+import { nodesOf } from "./plan/shape.js";
 import { Stage } from "./stage.js";
 import type { Trace } from "./trace.js";
 import { Violation } from "./violation.js";
@@ -103,7 +104,7 @@ export class Simulation {
     this.history = new History(plan.keys, plan.compounds);
     this.#rows = plan.actions.some(({ kind }) => kind === "backup") ? new DiskRows() : undefined;
     this.#updates = new UpdateLedger(plan.knobs["clear-page-rows"] !== undefined);
-    const nodes = plan.nodesPerRegion * REGIONS.length;
+    const nodes = nodesOf(plan);
     this.#budget = new DamageBudget((plan.victim % nodes) + 1);
     this.#moves = new MoveChecks(this.#clocks, this.#budget, plan.swarm);
     this.#cutPeers = new CutPeers(plan.swarm);
@@ -397,15 +398,16 @@ export class Simulation {
 
   #build(): ClusterProcesses {
     const { plan, trace } = { plan: this.#plan, trace: this.#trace };
+    const regions = REGIONS.slice(0, plan.regions);
     return new ClusterProcesses({
       seed: plan.seed,
-      regions: REGIONS,
+      regions,
       nodesPerRegion: plan.nodesPerRegion,
       replicas: plan.replicasPerRegion,
       partitions: plan.partitions,
       settings: { ...plan.settings, fsyncIntervalMs: 400 },
       clockOffsetsMs: Object.fromEntries(
-        REGIONS.flatMap((region, r) =>
+        regions.flatMap((region, r) =>
           Array.from({ length: plan.nodesPerRegion }, (_, n) => [
             `${region}-${n + 1}`,
             plan.clockOffsetsMs[r * plan.nodesPerRegion + n] ?? 0,

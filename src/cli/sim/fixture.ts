@@ -103,6 +103,7 @@ const FAULT = z.strictObject({
 
 const PLAN = z.strictObject({
   seed: z.number().int(),
+  regions: z.number().int().min(1).max(3).default(3),
   nodesPerRegion: z.number().int().min(1).max(5),
   replicasPerRegion: z.number().int().min(1).default(3),
   partitions: z.number().int().min(1),

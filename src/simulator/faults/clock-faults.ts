@@ -1,5 +1,6 @@
 /** Faults of clocks. A node whose clock is too far off coordinates no writes. No wrong clock may cost a write. */
 
+import type { Layout } from "../../topology/index.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { cutOff, type FaultKind, type FaultStage, nodeOf } from "./fault.js";
 
@@ -41,11 +42,25 @@ function bootBehind(stage: FaultStage, fault: PlannedFault): void {
 /** A machine boots with a clock that is grossly wrong, and its node starts before the time is set (rule 21). */
 function bootFarOff(stage: FaultStage, fault: PlannedFault): void {
   const node = nodeOf(stage, fault.node);
+  if (stage.nodes.some(({ api }) => hasTooFewClocks(api.layout))) return;
   if (!stage.keeper.crash(node, { loseUnsynced: false }, BOOT_MS)) return;
   stage.fired(fault);
-  const stepMs = FAR_OFF_MS[Math.floor(fault.amount * FAR_OFF_MS.length)] ?? HOUR_MS;
+  let stepMs = FAR_OFF_MS[Math.floor(fault.amount * FAR_OFF_MS.length)] ?? HOUR_MS;
   node.host.clock.step(stepMs);
-  stage.during(fault.forMs, () => node.host.clock.step(-stepMs));
+  const set = (): void => {
+    forget();
+    node.host.clock.step(-stepMs);
+    stepMs = 0;
+  };
+  const forget = stage.watchLayouts((_maker, layout) => {
+    if (hasTooFewClocks(layout)) set();
+  });
+  stage.during(fault.forMs, set);
+}
+
+/** Of two members, neither can tell whose clock is wrong. */
+function hasTooFewClocks({ members }: Layout): boolean {
+  return members.length < 3;
 }
 
 export const CLOCK_FAULTS: readonly FaultKind[] = [

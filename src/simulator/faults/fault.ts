@@ -33,6 +33,8 @@ export interface FaultKind {
   readonly isAloneAmong?: readonly string[];
   /** The fault is never turned on in smaller clusters. */
   readonly nodesPerRegionMin?: number;
+  /** Nor in clusters with fewer regions. */
+  readonly regionsMin?: number;
   /** The fault is only turned on where regions have more nodes than replicas, and then often. */
   readonly isForSparse?: boolean;
   inject(stage: FaultStage, fault: PlannedFault): void;

@@ -92,8 +92,10 @@ const LEADER_AWAY_MS = 1_500;
  */
 function changeCopies(stage: FaultStage, fault: PlannedFault): void {
   const names = [fault.node, fault.node + 1].map((node) => nodeOf(stage, node).member.nodeId);
+  // A single copy in all would be lost with the victim's disk.
+  const least = stage.regions.length === 1 ? 2 : 1;
   const copies = Array.from({ length: CHANGES }, (_, turn) =>
-    applied({ replicasPerRegion: 1 + ((fault.peer + turn) % 3) }),
+    applied({ replicasPerRegion: least + ((fault.peer + turn) % (4 - least)) }),
   );
   const capacities = Array.from({ length: CHANGES }, (_, turn) =>
     applied({ capacities: new Map(names.map((name, at) => [name, 1 + ((turn + at) % 2)])) }),

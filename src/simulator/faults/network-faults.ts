@@ -171,6 +171,7 @@ export const NETWORK_FAULTS: readonly FaultKind[] = [
     family: "network",
     summary: "all links from one region to another share a few kilobytes a second, and frames queue up",
     forMs: [3_000, 20_000],
+    regionsMin: 2,
     inject: congest,
   },
   {
@@ -199,6 +200,7 @@ export const NETWORK_FAULTS: readonly FaultKind[] = [
     family: "network",
     summary: "two regions cannot reach each other",
     forMs: [1_000, 9_000],
+    regionsMin: 2,
     inject: (stage, fault) => cut(stage, fault, regionPairsOf(stage, fault), "both"),
   },
   {
@@ -206,6 +208,7 @@ export const NETWORK_FAULTS: readonly FaultKind[] = [
     family: "network",
     summary: "a region cannot reach another, which can reach it",
     forMs: [1_000, 9_000],
+    regionsMin: 2,
     inject: (stage, fault) => cut(stage, fault, regionPairsOf(stage, fault), "a-to-b"),
   },
   {

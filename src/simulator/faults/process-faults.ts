@@ -242,6 +242,7 @@ export const PROCESS_FAULTS: readonly FaultKind[] = [
     family: "process",
     summary: "a relay dies with a write that it should pass on",
     forMs: [100, 5_000],
+    regionsMin: 2,
     inject: dieAsRelay,
   },
   {
@@ -250,6 +251,7 @@ export const PROCESS_FAULTS: readonly FaultKind[] = [
     summary: "a relay passes a write on late, after its writer has died and started again",
     forMs: [200, 1_500],
     nodesPerRegionMin: 2,
+    regionsMin: 2,
     inject: outliveWriter,
   },
   {

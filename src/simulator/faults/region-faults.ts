@@ -84,6 +84,7 @@ export const REGION_FAULTS: readonly FaultKind[] = [
     strandsWrites: true,
     // If the lost side has given up members, too, there are two clusters for good.
     isAloneAmong: ["member-given-up"],
+    regionsMin: 3,
     inject: loseRegions,
   },
 ];

@@ -13,7 +13,7 @@ export function planLines(plan: Plan): string[] {
     : "";
   const knobs = Object.entries(plan.knobs).map(([name, value]) => `, ${name} ${value}`);
   return [
-    `seed ${plan.seed}: ${REGIONS.length} regions of ${plan.nodesPerRegion}, ${plan.partitions} partitions with at most ${plan.replicasPerRegion} replicas a region, fsync ${settings.fsync}, at most ${settings.maxSiblings} siblings, row cache ${settings.rowCacheBytes} bytes${knobs.join("")}${offsets}`,
+    `seed ${plan.seed}: ${plan.regions} ${plan.regions === 1 ? "region" : "regions"} of ${plan.nodesPerRegion}, ${plan.partitions} partitions with at most ${plan.replicasPerRegion} replicas a region, fsync ${settings.fsync}, at most ${settings.maxSiblings} siblings, row cache ${settings.rowCacheBytes} bytes${knobs.join("")}${offsets}`,
     ...plan.actions.map((action) => `${String(action.atMs).padStart(8)} ms  ${inWords(plan, action)}`),
   ];
 }
@@ -70,6 +70,6 @@ function readsOf(action: Operation, at: (index: number) => string): string[] {
 }
 
 function nodeId(plan: Plan, index: number): string {
-  const at = index % (plan.nodesPerRegion * REGIONS.length);
+  const at = index % (plan.nodesPerRegion * plan.regions);
   return `${REGIONS[Math.floor(at / plan.nodesPerRegion)]}-${(at % plan.nodesPerRegion) + 1}`;
 }

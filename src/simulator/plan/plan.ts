@@ -215,6 +215,8 @@ export interface PlannedSettings {
 
 export interface Plan {
   readonly seed: number;
+  /** The cluster begins with so many of `REGIONS`. */
+  readonly regions: number;
   readonly nodesPerRegion: number;
   /** The replicas of each partition in a region. If a region has more nodes, the others are fallbacks. */
   readonly replicasPerRegion: number;

@@ -14,6 +14,7 @@ export interface Focus {
 }
 
 export interface Shape {
+  readonly regions: number;
   readonly nodesPerRegion: number;
   readonly replicasPerRegion: number;
   readonly partitions: number;
@@ -27,11 +28,26 @@ export interface Shape {
   readonly focuses: readonly Focus[];
 }
 
+type Size = Pick<Shape, "regions" | "nodesPerRegion">;
+
 /**
  * The cumulative chances of 1, 2, … nodes in a region. Small clusters are frequent, because they run fast and find most
  * bugs.
  */
 const NODES_PER_REGION = [0.68, 0.87, 0.985, 0.994, 1];
+
+/**
+ * Some runs have fewer regions, and most of these an even number of members. They have three nodes at least, so that a wrong clock can be told,
+ * and two copies, so that the loss of a disk loses no data.
+ */
+const FEWER_REGIONS_CHANCE = 0.15;
+const FEWER_REGIONS: readonly Size[] = [
+  { regions: 1, nodesPerRegion: 3 },
+  { regions: 1, nodesPerRegion: 4 },
+  { regions: 1, nodesPerRegion: 5 },
+  { regions: 2, nodesPerRegion: 2 },
+  { regions: 2, nodesPerRegion: 3 },
+];
 
 const PLENTY_OF_BYTES = 2 ** 26;
 /**
@@ -73,8 +89,8 @@ const COMPOUNDS: readonly PlannedCompound[] = [
 ];
 const STRICT_KEYS = KEYS.filter(({ isStrict }) => isStrict).length;
 
-export function nodesOf({ nodesPerRegion }: Pick<Shape, "nodesPerRegion">): number {
-  return nodesPerRegion * REGIONS.length;
+export function nodesOf({ nodesPerRegion, regions }: Size): number {
+  return nodesPerRegion * regions;
 }
 
 /** The focus at which a key is removed for good. See `withFarewell`. */
@@ -104,13 +120,12 @@ export function isSparse({
 }
 
 export function shapeOf(random: SeededRandom): Shape {
-  const dice = random.fraction();
-  const nodesPerRegion = 1 + NODES_PER_REGION.findIndex((chance) => dice < chance);
+  const size = drawSize(random);
   const durationMs = Math.round(random.between(12_000, 45_000));
-  const nodes = nodesPerRegion * REGIONS.length;
+  const nodes = nodesOf(size);
   return {
-    nodesPerRegion,
-    replicasPerRegion: drawReplicas(random.split("replicas"), nodesPerRegion),
+    ...size,
+    replicasPerRegion: drawReplicas(random.split("replicas"), size.nodesPerRegion),
     partitions: 2 ** random.below(3),
     keys: KEYS,
     compounds: COMPOUNDS,
@@ -136,6 +151,20 @@ export function shapeOf(random: SeededRandom): Shape {
       key: Math.min(random.below(STRICT_KEYS + 1), STRICT_KEYS - 1),
     })),
   };
+}
+
+function drawSize(random: SeededRandom): Size {
+  const dice = random.fraction();
+  const fewer = random.split("regions");
+  const size = fewer.chance(FEWER_REGIONS_CHANCE)
+    ? FEWER_REGIONS[fewer.below(FEWER_REGIONS.length)]
+    : undefined;
+  return (
+    size ?? {
+      regions: REGIONS.length,
+      nodesPerRegion: 1 + NODES_PER_REGION.findIndex((chance) => dice < chance),
+    }
+  );
 }
 
 function drawCatchUpPace(random: SeededRandom): number {

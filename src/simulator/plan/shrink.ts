@@ -65,7 +65,12 @@ class Shrinker {
   }
 
   #simplify(): void {
-    for (let perRegion = 1; perRegion < this.#best.nodesPerRegion; perRegion++)
+    // With fewer than three nodes, other promises hold.
+    for (
+      let perRegion = Math.ceil(3 / this.#best.regions);
+      perRegion < this.#best.nodesPerRegion;
+      perRegion++
+    )
       if (this.#try({ nodesPerRegion: perRegion, clockOffsetsMs: [] })) break;
     if (this.#best.clockOffsetsMs.length > 0) this.#try({ clockOffsetsMs: [] });
     if (this.#best.partitions > 1) this.#try({ partitions: 1 });
