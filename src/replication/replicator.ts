@@ -221,6 +221,7 @@ export class Replicator {
     this.#scrubber = new Scrubber(environment, settings.auditIntervalMs * SCRUB_INTERVALS);
     const healers = { rowRepair: this.#rowRepair, votes: this.#votes };
     this.#audit = new Audit(environment, healers, this.#scrubber, settings.auditIntervalMs);
+    environment.commit.whenSnapshotsMustEnd(() => this.#endSnapshots());
   }
 
   /** What replication holds in memory, by name: what must stay inside its bound, whatever happens. */
@@ -255,6 +256,17 @@ export class Replicator {
     if (isLow && !this.room.isLow) this.catchUp.closeSnapshots();
     this.room.isLow = isLow;
     this.#environment.commit.setDiskLow(isLow);
+  }
+
+  /** Their readers go on at another node, or begin again here. */
+  #endSnapshots(): void {
+    this.catchUp.closeSnapshots();
+    this.partitionReads.end(
+      failure(
+        "NOT_READY",
+        "the disk of this node is too full to keep the moment of the read; read the partition from another node, or try again",
+      ),
+    );
   }
 
   hints(): PeerHints[] {

@@ -33,6 +33,8 @@ export interface Store {
    * These ranges as they are now, whatever is written later. A batch in flight is in it whole or not at all. Throws `StoreError`.
    */
   snapshot(ranges: readonly KeyRange[]): StoreSnapshot;
+  /** From now on, `end` is called whenever snapshots keep room that the store is about to need. Their owner has to close them then. */
+  whenSnapshotsMustEnd?(end: () => void): void;
   /** Closes it, and its snapshots; calls back when nothing more will touch the disk. Idempotent. */
   close(done: () => void): void;
 }

@@ -294,6 +294,11 @@ export class GroupCommit {
     else this.#inFlight.waiting.push(take);
   }
 
+  /** See `Store`. */
+  whenSnapshotsMustEnd(end: () => void): void {
+    this.#store.whenSnapshotsMustEnd?.(() => this.#guarded(end));
+  }
+
   /**
    * Passes the keys of a range that have a value to `done`, in order and at most `limit`. Fewer than `limit` keys mean
    * that the range has no more. `done` may read the values in the same view, as long as it does so in the same turn.

@@ -89,7 +89,7 @@ export class PartitionReads {
     });
   }
 
-  /** Ends all reads: the node does. */
+  /** Ends all reads, because the node ends or its disk needs the room. */
   end(why: Failure): void {
     for (const read of [...this.#open]) read.fail(why);
   }

@@ -311,6 +311,7 @@ export class NodeDisk implements Disk {
           },
           flushLogs: () => flushFiles(this.#storeFolder, ".log"),
           hasRoom: (bytes) => this.#hasRoomToCompact(bytes),
+          isFree: (bytes) => hasRoom(this.#folder, bytes),
           compacted: (freedBytes) => this.#log.info({ freedBytes }, "disk space of removed data was freed"),
           closing: () => check.stop(),
           closed: async () => {

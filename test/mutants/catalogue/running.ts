@@ -189,8 +189,8 @@ export const RUNNING: readonly Mutant[] = [
     edits: [
       {
         file: "src/runtime/node/level/level-compactor.ts",
-        find: "this.#roomNeeded() + partBytes",
-        replace: "this.#roomNeeded()",
+        find: "this.roomNeeded() + partBytes",
+        replace: "this.roomNeeded()",
       },
     ],
   },
@@ -238,6 +238,18 @@ export const RUNNING: readonly Mutant[] = [
       {
         file: "src/replication/catch-up/anti-entropy.ts",
         find: "    if (this.#awaitsRoom(replica)) return;\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "snapshot-fills-the-disk",
+    rule: "full disks",
+    why: "a snapshot takes room only once tables were replaced, so there is time to end it then",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-open-snapshots.ts",
+        find: "this.#owner.isCompacting() || ",
         replace: "",
       },
     ],

@@ -130,7 +130,7 @@ export class RangeCompactor {
     for (let start: Buffer = Buffer.alloc(0); start.compare(BEHIND_ALL_KEYS) < 0; ) {
       const end = await this.#endOfPart(start, BEHIND_ALL_KEYS, partBytes);
       const bytes = await this.#sizeOf(start, end);
-      while (this.#waiting.size > 0 || !this.#owner.mayBegin(this.#roomNeeded() + partBytes))
+      while (this.#waiting.size > 0 || !this.#owner.mayBegin(this.roomNeeded() + partBytes))
         await (this.#waiting.size > 0 ? this.#gatherAndCompact() : this.#sleep(AGAIN_MS));
       freedBytes += await this.#compactPart(start, end, bytes);
       start = end;
@@ -166,7 +166,7 @@ export class RangeCompactor {
     for (let start = from; start.compare(to) < 0; ) {
       const end = await this.#endOfPart(start, to, this.#limits.partBytes);
       const bytes = await this.#sizeOf(start, end);
-      while (!this.#owner.mayBegin(this.#roomNeeded())) await this.#sleep(AGAIN_MS);
+      while (!this.#owner.mayBegin(this.roomNeeded())) await this.#sleep(AGAIN_MS);
       freedBytes += await this.#compactPart(start, end, bytes);
       start = end;
     }
@@ -201,7 +201,7 @@ export class RangeCompactor {
   }
 
   /** The first step merges all of level 0 into level 1. A compaction that runs out of room would end the store. */
-  #roomNeeded(): number {
+  roomNeeded(): number {
     return Math.max(STEP_BYTES, statsOf(this.#database).upperBytes + WRITE_BUFFER_BYTES);
   }
 

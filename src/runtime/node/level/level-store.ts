@@ -19,8 +19,8 @@ import { asBuffer, BEHIND_ALL_KEYS, bytesOfKey, compactRange, type LevelDatabase
 import { toStoreError } from "./level-error.js";
 import { readFirst } from "./level-iterator.js";
 import { atThisMoment } from "./level-moment.js";
+import { OpenSnapshots } from "./level-open-snapshots.js";
 import { LevelSnapshot } from "./level-snapshot.js";
-import { statsOf } from "./level-stats.js";
 
 const NO_KEY = Buffer.alloc(0);
 
@@ -39,6 +39,8 @@ interface StoreEvents {
   flushLogs(): Promise<void>;
   /** Whether the disk has room for a compaction that takes so many bytes for a while. */
   hasRoom(bytes: number): boolean;
+  /** Like `hasRoom`, but no compaction waits for the answer. */
+  isFree(bytes: number): boolean;
   /** A compaction that was asked for has freed some room. */
   compacted(freedBytes: number): void;
   closing(): void;
@@ -52,6 +54,7 @@ const UNHEARD: StoreEvents = {
   unreadable: () => undefined,
   flushLogs: () => Promise.resolve(),
   hasRoom: () => true,
+  isFree: () => true,
   compacted: () => undefined,
   closing: () => undefined,
   closed: () => Promise.resolve(),
@@ -74,8 +77,8 @@ export class LevelStore implements Store {
   #hasUnflushed = false;
   /** Ranges that are being cleared. */
   #clears = 0;
-  /** Snapshots that keep their tables. */
-  #snapshots = 0;
+  readonly #snapshots: OpenSnapshots;
+  #endSnapshots: (() => void) | undefined;
   /** Whether replaced tables are being deleted, and whether more have come since. */
   #deleting: "no" | "yes" | "again" = "no";
   /** LevelDB drops that request if it waits behind two other writes, which happens while a range is cleared. So it is repeated afterwards. */
@@ -89,7 +92,7 @@ export class LevelStore implements Store {
       // Beside a clear, LevelDB may leave the removals in its memory: see `#deletesAfterClear`. A snapshot would keep the old tables
       // beside the new ones, and the disk would fill up.
       mayBegin: (roomBytes: number): boolean =>
-        this.#isWritable && this.#clears === 0 && this.#snapshots === 0 && events.hasRoom(roomBytes),
+        this.#isWritable && this.#clears === 0 && this.#snapshots.count === 0 && events.hasRoom(roomBytes),
       done: (freedBytes: number): void => {
         // A scan may have kept some tables when the last compaction ended.
         void this.#deleteReplacedTables();
@@ -97,6 +100,11 @@ export class LevelStore implements Store {
       },
     };
     this.#compactor = new RangeCompactor(database, owner, limits);
+    this.#snapshots = new OpenSnapshots(database, {
+      isCompacting: () => this.#compactor.isCompacting,
+      hasRoomBeyondStep: (bytes) => events.isFree(this.#compactor.roomNeeded() + bytes),
+      mustEnd: () => this.#endSnapshots?.(),
+    });
   }
 
   /** Opens `database` and hands out its store. Never calls back before it returns. */
@@ -162,19 +170,22 @@ export class LevelStore implements Store {
     const failed = (error: unknown): StoreError =>
       this.#notedRead(toStoreError(error, "cannot read a snapshot of the store"));
     try {
-      const replacedBefore = statsOf(this.#database).replacedBytes;
       const snapshot = new LevelSnapshot(this.#database, ranges, {
         get refusal() {
           return refusal();
         },
         failed,
-        closed: () => this.#snapshotClosed(replacedBefore),
+        closed: () => this.#snapshotClosed(remove()),
       });
-      this.#snapshots++;
+      const remove = this.#snapshots.add();
       return snapshot;
     } catch (error) {
       throw failed(error);
     }
+  }
+
+  whenSnapshotsMustEnd(end: () => void): void {
+    this.#endSnapshots = end;
   }
 
   /** Its files were found damaged: whatever is asked from now on fails with `error`, rather than be answered wrongly. */
@@ -194,6 +205,7 @@ export class LevelStore implements Store {
   async #close(): Promise<void> {
     this.#refusal = new StoreError("CLOSED", "the store is closed");
     this.#compactor.stop();
+    this.#snapshots.close();
     this.#events.closing();
     await this.#database
       .close()
@@ -202,10 +214,8 @@ export class LevelStore implements Store {
   }
 
   /** Reads cause compactions, too, so what was written meanwhile does not tell whether a snapshot has kept replaced tables. */
-  #snapshotClosed(replacedBefore: number): void {
-    this.#snapshots--;
-    if (this.#isWritable && statsOf(this.#database).replacedBytes - replacedBefore >= REPLACED_BYTES_MIN)
-      void this.#deleteReplacedTables();
+  #snapshotClosed(replacedBytes: number): void {
+    if (this.#isWritable && replacedBytes >= REPLACED_BYTES_MIN) void this.#deleteReplacedTables();
   }
 
   get #isWritable(): boolean {

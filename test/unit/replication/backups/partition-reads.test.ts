@@ -14,7 +14,7 @@ import type {
 } from "../../../../src/replication/index.js";
 import { failure } from "../../../../src/replication/index.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
-import { rowStoreKey } from "../../../../src/storage/index.js";
+import { GroupCommit, rowStoreKey } from "../../../../src/storage/index.js";
 import { Lab } from "../lab.js";
 import { leftAt, sentBy } from "../lab-steps.js";
 
@@ -93,6 +93,19 @@ describe("a read of a partition", () => {
     expect(read.isComplete).toBe(true);
     const later = open(lab, 1, { ...ALL, since: read.position });
     expect([later.isComplete, rowsOf(lab, later)]).toEqual([false, ["a=2", "b", "c=2"]]);
+  });
+
+  it("ends, as copies do, when the store needs the room that snapshots keep, and can be begun again", () => {
+    const listens = vi.spyOn(GroupCommit.prototype, "whenSnapshotsMustEnd");
+    onTestFinished(() => listens.mockRestore());
+    const lab = new Lab({ eu: 1 });
+    const endCopies = vi.spyOn(lab.node(1).replicator.catchUp, "closeSnapshots");
+    put(lab, 1, "a", "1");
+    const read = open(lab, 1);
+    for (const [end] of listens.mock.calls) end();
+    expect(next(lab, read)).toMatchObject({ reason: "NOT_READY" });
+    expect(endCopies).toHaveBeenCalledOnce();
+    expect(rowsOf(lab, open(lab, 1))).toEqual(["a=1"]);
   });
 
   it("waits for what another replica has acknowledged", () => {

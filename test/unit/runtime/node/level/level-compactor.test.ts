@@ -21,6 +21,7 @@ let store: LevelStore;
 let compactions: number[];
 const compacted = vi.fn<(freedBytes: number) => void>();
 const hasRoom = vi.fn<(bytes: number) => boolean>();
+const isFree = vi.fn<(bytes: number) => boolean>();
 const flushLogs = vi.fn<() => Promise<void>>();
 
 beforeEach(async () => {
@@ -29,10 +30,12 @@ beforeEach(async () => {
   await database.open();
   compacted.mockReset();
   hasRoom.mockReset().mockReturnValue(true);
+  isFree.mockReset().mockReturnValue(true);
   flushLogs.mockReset().mockResolvedValue();
 });
 
 afterEach(async () => {
+  vi.useRealTimers();
   await new Promise<void>((resolve) => store.close(resolve));
   await rm(folder, { recursive: true });
 });
@@ -54,7 +57,7 @@ async function open(sizes: Record<string, number>, limits: Partial<CompactionLim
     LevelStore.open(
       database,
       (error, opened) => (opened === undefined ? reject(error) : resolve(opened)),
-      { compacted, hasRoom, flushLogs },
+      { compacted, hasRoom, isFree, flushLogs },
       all,
     ),
   );
@@ -200,6 +203,39 @@ async function holdCompaction(): Promise<() => void> {
   await vi.waitFor(() => expect(ends).toHaveLength(1), PATIENT);
   return () => ends[0]?.();
 }
+
+/** Opens a snapshot. The function that it returns lets some time pass, and tells whether the store has asked for the end of snapshots. */
+function openSnapshot(): () => boolean {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  const end = vi.fn();
+  store.whenSnapshotsMustEnd(end);
+  store.snapshot([rangeOf("a")]);
+  return () => {
+    vi.advanceTimersByTime(100);
+    return end.mock.calls.length > 0;
+  };
+}
+
+it("has a snapshot ended that began during a compaction, before the room for one more step is gone", async () => {
+  const endCompaction = await holdCompaction();
+  const mustEnd = openSnapshot();
+  const answers = [100, 40].map((freeMebibytes) => {
+    isFree.mockImplementation((bytes) => bytes <= freeMebibytes * MEBIBYTE);
+    return mustEnd();
+  });
+  endCompaction();
+  expect(answers).toEqual([false, true]);
+});
+
+it("leaves a snapshot alone on a disk without room until it keeps replaced tables", async () => {
+  await open({ a: 2 });
+  isFree.mockReturnValue(false);
+  const mustEnd = openSnapshot();
+  expect(mustEnd()).toBe(false);
+  await database.put(Buffer.from("a1"), Buffer.of(1));
+  await compactRange(database, Buffer.from("a"), Buffer.from("z"));
+  expect(mustEnd()).toBe(true);
+});
 
 /** Writes with `sync`, and tells who has flushed the log. */
 async function flushersOfWrite(): Promise<{ levelDb: boolean; owner: boolean }> {
