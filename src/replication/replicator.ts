@@ -177,6 +177,7 @@ export class Replicator {
     this.#receiver = new DeltaReceiver(environment, this.#acks, deltaSender, {
       gap: (delta) => this.#antiEntropy.gap(delta),
       awaitsCopy: (replica) => this.#antiEntropy.awaitsCopy(replica),
+      awaitsRoom: (replica) => this.#antiEntropy.awaitsRoom(replica),
       landed: (delta) => this.#landed(delta),
     });
     this.#rowRepair = new RowRepair(environment, this.#views);

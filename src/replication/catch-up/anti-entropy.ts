@@ -110,6 +110,11 @@ export class AntiEntropy {
       .others.some((peer) => hasData(peer) && this.#catchUp.mayCopy(replica, peer));
   }
 
+  /** A partition that moves here takes no deltas and begins no catch-up while the disk is nearly full. No write waits for it yet. */
+  awaitsRoom({ partition }: PartitionReplica): boolean {
+    return this.#room.isLow && this.#environment.view.isNewcomer(partition, this.#environment.self.number);
+  }
+
   #isSource(partition: number, peer: number): boolean {
     return this.#sources.get(peer)?.get(partition)?.isInDoubt === false;
   }
@@ -323,21 +328,15 @@ export class AntiEntropy {
   }
 
   #start(replica: PartitionReplica, source: number, clock: VersionVector): void {
-    if (this.#awaitsRoom(replica)) return;
+    if (this.awaitsRoom(replica)) {
+      // In doubt, it asks again in each round, and the move goes on only once it has caught up.
+      if (replica.doubt === undefined) this.#doubts.storeWentBack(replica);
+      return;
+    }
     const isRemote = !this.#environment.replicaPeers(replica.partition).local.includes(source);
     if (isRemote && this.#backlog.defer(replica)) return;
     if (this.#catchUp.isFullFor(replica)) this.#waiting.add(replica.partition);
     else this.#catchUp.start(replica, source, clock);
-  }
-
-  /** A partition that moves here is not begun while the disk is nearly full. Its replica is in doubt, so each round asks again. */
-  #awaitsRoom(replica: PartitionReplica): boolean {
-    const { self, view } = this.#environment;
-    return (
-      this.#room.isLow &&
-      view.isNewcomer(replica.partition, self.number) &&
-      this.#catchUp.awaitsFirstCatchUp(replica)
-    );
   }
 
   /** All replicas are in doubt, so nothing exists beyond what they hold together. */

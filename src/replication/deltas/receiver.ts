@@ -29,6 +29,8 @@ interface DeltaReceiverHooks {
   gap(delta: Delta): void;
   /** Whether the replica has nothing, and will copy the partition from a peer. */
   awaitsCopy(replica: PartitionReplica): boolean;
+  /** Whether the partition moves here, and the disk has no room for it. */
+  awaitsRoom(replica: PartitionReplica): boolean;
   /** Applied and durable. */
   landed(delta: Delta): void;
 }
@@ -83,6 +85,7 @@ export class DeltaReceiver {
       return;
     // A replica with a row takes no copy, and has to merge all rows one by one. So even an actor's first dot is dropped.
     if (this.#hooks.awaitsCopy(replica)) return;
+    if (this.#hooks.awaitsRoom(replica)) return;
     const isNew = !replica.clock.covers(delta.actor, delta.counter);
     // Others may meet the level without this disk, and go on writing. A catch-up brings what is left out.
     if (isNew && this.#environment.commit.isBehind) return this.#hooks.gap(delta);

@@ -237,8 +237,8 @@ export const RUNNING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/anti-entropy.ts",
-        find: "    if (this.#awaitsRoom(replica)) return;\n",
-        replace: "",
+        find: "if (this.awaitsRoom(replica)) {",
+        replace: "if (false) {",
       },
     ],
   },
@@ -250,6 +250,18 @@ export const RUNNING: readonly Mutant[] = [
       {
         file: "src/runtime/node/level/level-open-snapshots.ts",
         find: "this.#owner.isCompacting() || ",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "low-newcomer-takes-deltas",
+    rule: "full disks",
+    why: "a copy that is finished does not grow any more",
+    edits: [
+      {
+        file: "src/replication/deltas/receiver.ts",
+        find: "    if (this.#hooks.awaitsRoom(replica)) return;\n",
         replace: "",
       },
     ],

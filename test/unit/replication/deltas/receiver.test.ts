@@ -50,6 +50,7 @@ function makeReceiver(): {
   const receiver = new DeltaReceiver(environment, new AckSender(environment), new DeltaSender(environment), {
     gap: ({ counter }) => gaps.push(counter),
     awaitsCopy: () => false,
+    awaitsRoom: () => false,
     landed: () => undefined,
   });
   return { lab, receiver, gaps, held: () => replica.clock.get(WRITER) };
@@ -61,7 +62,12 @@ function makeLearning() {
   let newest = 0;
   const liveness = { ...environment.liveness, incarnationOf: () => newest };
   const own = { ...environment, liveness };
-  const hooks = { gap: () => undefined, awaitsCopy: () => false, landed: () => undefined };
+  const hooks = {
+    gap: () => undefined,
+    awaitsCopy: () => false,
+    awaitsRoom: () => false,
+    landed: () => undefined,
+  };
   const receiver = new DeltaReceiver(own, new AckSender(own), new DeltaSender(own), hooks);
   const learn = (incarnation: number): void => {
     newest = incarnation;

@@ -310,6 +310,22 @@ it.each(["it has room", "the move is aborted"])(
   },
 );
 
+it("adds nothing to a finished copy on a disk that is nearly full, and has it catch up before it serves", () => {
+  const { cluster, next } = movingToLowDisk([]);
+  for (const key of ["a", "b", "c", "d"])
+    expect(cluster.put("eu-2", key, "v")).toMatchObject({ kind: "written" });
+  cluster.runFor(10_000);
+  expect(["deltas_applied", "catch_up_sessions"].map((name) => cluster.counter("eu-4", name))).toEqual([
+    0, 0,
+  ]);
+  next.setDiskLow(false);
+  cluster.waitUntil("it serves", () => [0, 1].every((partition) => cluster.view.isVoter(partition, 4)));
+  expect(cluster.counter("eu-4", "catch_up_rows")).toBe(4);
+  cluster.waitUntil("nothing moves", () => cluster.view.layout.moves === undefined);
+  expect(cluster.values("eu-4", "a")).toEqual(["v"]);
+  cluster.stopAll();
+});
+
 const WRITER = actorOf(2, 7);
 
 /** By layout 5, each partition moves from members 1, 2 and 3 to members 2, 3 and 4. */
