@@ -27,8 +27,10 @@ export interface Store {
    * can be read changes. A store that frees the room of a key when it is removed does not have this method.
    */
   compact?(range: KeyRange): void;
-  /** Like `compact`, for keys that were removed or overwritten anywhere. It may rewrite the whole store. */
-  compactAll?(): void;
+  /** Like `compact`, for so many bytes that were removed anywhere. It may rewrite the whole store, so the store may wait for more. */
+  compactAll?(removedBytes: number): void;
+  /** The room is not needed any more. Returns whether something that `compactAll` has asked for is left undone. */
+  endCompactingAll?(): boolean;
   /**
    * These ranges as they are now, whatever is written later. A batch in flight is in it whole or not at all. Throws `StoreError`.
    */

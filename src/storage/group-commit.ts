@@ -85,6 +85,8 @@ export class GroupCommit {
   #isDiskLow = false;
   /** Since the store was last asked to compact everything. Nobody knows what an earlier process has removed, so that counts as enough. */
   #removedBytes = COMPACTED_AFTER_BYTES;
+  /** What overwritten values have lost since then, less what they have gained. */
+  #shrunkBytes = 0;
 
   constructor(store: Store, timers: Timers, settings: GroupCommitSettings, hooks: CommitHooks) {
     this.#store = store;
@@ -226,9 +228,11 @@ export class GroupCommit {
 
   /**
    * A store frees the room of removed values in the course of later writes, and a disk that is nearly full gets none. So while it is, the
-   * store is asked to compact each time that enough was removed.
+   * store is asked to compact each time that enough was removed. What is left undone when the disk has room again is due the next time.
    */
   setDiskLow(isLow: boolean): void {
+    if (this.#isDiskLow && !isLow && this.#store.endCompactingAll?.() === true)
+      this.#removedBytes += COMPACTED_AFTER_BYTES;
     this.#isDiskLow = isLow;
     this.#compactIfDue();
   }
@@ -337,9 +341,11 @@ export class GroupCommit {
   }
 
   #compactIfDue(): void {
-    if (!this.#isDiskLow || this.#removedBytes < COMPACTED_AFTER_BYTES) return;
+    const bytes = this.#removedBytes + this.#shrunkBytes;
+    if (!this.#isDiskLow || bytes < COMPACTED_AFTER_BYTES) return;
     this.#removedBytes = 0;
-    this.#store.compactAll?.();
+    this.#shrunkBytes = 0;
+    this.#store.compactAll?.(bytes);
   }
 
   #clearNext(): void {
@@ -466,13 +472,16 @@ export class GroupCommit {
     if (this.#state === "closed") return;
     if (error !== undefined) return this.#fail(error);
     for (const { before, key, place, value } of batch.writes) {
-      if (before !== undefined)
-        this.#removedBytes +=
-          value === undefined ? key.length + before.length : Math.max(0, before.length - value.length);
+      if (before !== undefined) {
+        if (value === undefined) this.#removedBytes += key.length + before.length;
+        else this.#shrunkBytes += before.length - value.length;
+      }
       if (isRow(key) && place === undefined) this.#cache.refresh(key, value);
       else if (isRow(key)) this.#cache.set(key, value, place);
       else if (this.#absent.size > 0) this.#absent.delete(key);
     }
+    // Earlier growth must not hide later deletes, which leave small tombstones in place of values.
+    this.#shrunkBytes = Math.max(0, this.#shrunkBytes);
     for (const partition of batch.packedPartitions) this.#cache.forget(rowRange(partition));
     for (const scan of this.#scans) for (const key of batch.keysFor(scan.range)) scan.change(key);
     this.#inFlight = undefined;

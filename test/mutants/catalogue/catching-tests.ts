@@ -26,6 +26,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "low-disk-begins-copies": { file: "test/unit/replication/layouts/partition-moves.test.ts" },
   "snapshot-fills-the-disk": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },
   "low-newcomer-takes-deltas": { file: "test/unit/replication/layouts/partition-moves.test.ts" },
+  "growth-not-set-against-shrinking": { file: "test/unit/storage/group-commit.test.ts" },
+  "futile-rounds-as-often": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },
   "cleared-range-not-compacted": { file: "test/unit/node/node.test.ts" },
   "own-flush-beside-compaction": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },
   "no-flush-beside-compaction": { file: "test/unit/runtime/node/level/level-compactor.test.ts" },

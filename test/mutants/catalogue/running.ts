@@ -266,4 +266,28 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "growth-not-set-against-shrinking",
+    rule: "full disks",
+    why: "a value that shrinks leaves room to free, whatever others gain",
+    edits: [
+      {
+        file: "src/storage/group-commit.ts",
+        find: "+= before.length - value.length;",
+        replace: "+= Math.max(0, before.length - value.length);",
+      },
+    ],
+  },
+  {
+    name: "futile-rounds-as-often",
+    rule: "full disks",
+    why: "a round over all keys costs only what has changed",
+    edits: [
+      {
+        file: "src/runtime/node/level/level-compactor.ts",
+        find: "2 * this.#dueBytes",
+        replace: "this.#dueBytes",
+      },
+    ],
+  },
 ];

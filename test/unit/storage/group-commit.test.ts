@@ -672,6 +672,33 @@ describe("a group commit on a disk that is nearly full", () => {
     expect(f.store.wholeCompactions).toBe(0);
   });
 
+  it("has it compact nothing for values that shrink and grow again", () => {
+    const f = onLowDisk();
+    for (const value of ["small", LARGE, "small", LARGE, "small"]) {
+      f.write("ra", value);
+      f.flush();
+    }
+    expect(f.store.wholeCompactions).toBe(0);
+  });
+
+  it("lets no growth hide what shrinks later", () => {
+    const f = onLowDisk();
+    for (const value of [LARGE.repeat(4), LARGE]) {
+      f.write("ra", value);
+      f.flush();
+    }
+    expect(f.store.wholeCompactions).toBe(1);
+  });
+
+  it("ends the compaction once the disk has room, and asks again when it has none", () => {
+    const f = onLowDisk();
+    f.store.isCompactingAll = true;
+    f.commit.setDiskLow(false);
+    expect([f.store.isCompactingAll, f.store.wholeCompactions]).toEqual([false, 0]);
+    f.commit.setDiskLow(true);
+    expect(f.store.wholeCompactions).toBe(1);
+  });
+
   it("counts what was removed while the disk had room, read or not", () => {
     const f = onLowDisk();
     f.commit.setDiskLow(false);

@@ -42,6 +42,15 @@ export class ManualStore implements Store {
     this.wholeCompactions++;
   }
 
+  /** Whether a compaction of everything has not ended yet. */
+  isCompactingAll = false;
+
+  endCompactingAll(): boolean {
+    const wasCompacting = this.isCompactingAll;
+    this.isCompactingAll = false;
+    return wasCompacting;
+  }
+
   get isWriting(): boolean {
     return this.#write !== undefined;
   }

@@ -4,7 +4,8 @@
  * its data would keep all of its files, and every scan that ends beside such a range would pass all of its removed keys.
  *
  * Keys that were removed one by one keep their room in the same way on a disk that takes no values. They lie anywhere, so all keys are
- * compacted then. LevelDB rewrites a table of its last level only if a later write falls into it, so a repetition costs what has changed.
+ * compacted then. LevelDB rewrites each table into which a later write falls, so a few scattered writes make a round rewrite nearly the
+ * whole store. After a round that has freed little, the next one therefore waits until more was removed.
  *
  * A compaction changes nothing that can be read, so it does no harm if a range is in use again, or if the process ends in the middle.
  */
@@ -67,7 +68,11 @@ export class RangeCompactor {
   readonly #stopping = new AbortController();
   /** By their bounds, so that a range that is cleared again and again waits once. */
   readonly #waiting = new Map<string, KeyRange>();
-  #isAllDue = false;
+  /** Since the last round over all keys began. */
+  #removedBytes = 0;
+  /** So many make the next round due. */
+  #dueBytes: number;
+  #isInRound = false;
   #isRunning = false;
   #isCompacting = false;
 
@@ -75,6 +80,7 @@ export class RangeCompactor {
     this.#database = database;
     this.#owner = owner;
     this.#limits = limits;
+    this.#dueBytes = limits.worthBytes;
   }
 
   add(range: KeyRange): void {
@@ -82,10 +88,24 @@ export class RangeCompactor {
     if (!this.#isRunning) void this.#run();
   }
 
-  /** If all keys are being compacted, that is done once more afterwards. */
-  addAll(): void {
-    this.#isAllDue = true;
+  /** So many bytes were removed anywhere. What comes during a round counts for the next one. */
+  addAll(removedBytes: number): void {
+    this.#removedBytes += removedBytes;
     if (!this.#isRunning) void this.#run();
+  }
+
+  /** Ends the round after its present part, and forgets what was added. Returns whether work is left undone. */
+  endAll(): boolean {
+    const isWorkLeft = this.#isInRound || this.#removedBytes > 0;
+    this.#isInRound = false;
+    this.#removedBytes = 0;
+    this.#dueBytes = this.#limits.worthBytes;
+    return isWorkLeft;
+  }
+
+  /** Whether another round over all keys is to begin. */
+  get isAllDue(): boolean {
+    return this.#removedBytes >= this.#dueBytes;
   }
 
   /** Whether LevelDB works on a compaction of ours right now. */
@@ -102,9 +122,9 @@ export class RangeCompactor {
   async #run(): Promise<void> {
     this.#isRunning = true;
     try {
-      while (this.#waiting.size > 0 || this.#isAllDue) {
+      while (this.#waiting.size > 0 || this.isAllDue) {
         await this.#gatherAndCompact();
-        if (this.#isAllDue) await this.#compactAll();
+        if (this.isAllDue) await this.#compactAll();
       }
     } catch {
       this.#waiting.clear();
@@ -124,17 +144,28 @@ export class RangeCompactor {
 
   /** This may take hours. Cleared ranges free more for less work, and need less room, so they never wait for it. */
   async #compactAll(): Promise<void> {
-    this.#isAllDue = false;
+    this.#removedBytes = 0;
+    this.#isInRound = true;
     const partBytes = this.#limits.partBytes / LIVE_PARTS;
-    let freedBytes = 0;
+    let [allBytes, freedBytes] = [0, 0];
     for (let start: Buffer = Buffer.alloc(0); start.compare(BEHIND_ALL_KEYS) < 0; ) {
       const end = await this.#endOfPart(start, BEHIND_ALL_KEYS, partBytes);
       const bytes = await this.#sizeOf(start, end);
-      while (this.#waiting.size > 0 || !this.#owner.mayBegin(this.roomNeeded() + partBytes))
+      while (
+        this.#isInRound &&
+        (this.#waiting.size > 0 || !this.#owner.mayBegin(this.roomNeeded() + partBytes))
+      )
         await (this.#waiting.size > 0 ? this.#gatherAndCompact() : this.#sleep(AGAIN_MS));
+      if (!this.#isInRound) break;
       freedBytes += await this.#compactPart(start, end, bytes);
+      allBytes += bytes;
       start = end;
     }
+    const isLittle = this.#isInRound && freedBytes < allBytes * WORTH_PART;
+    this.#dueBytes = isLittle
+      ? Math.min(2 * this.#dueBytes, this.#limits.partBytes)
+      : this.#limits.worthBytes;
+    this.#isInRound = false;
     this.#owner.done(freedBytes);
   }
 

@@ -160,8 +160,12 @@ export class LevelStore implements Store {
     this.#compactor.add(range);
   }
 
-  compactAll(): void {
-    this.#compactor.addAll();
+  compactAll(removedBytes: number): void {
+    this.#compactor.addAll(removedBytes);
+  }
+
+  endCompactingAll(): boolean {
+    return this.#compactor.endAll();
   }
 
   snapshot(ranges: readonly KeyRange[]): StoreSnapshot {

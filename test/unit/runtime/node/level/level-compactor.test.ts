@@ -5,9 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { Level } from "level";
-import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { LevelStore } from "../../../../../src/runtime/node/index.js";
-import type { CompactionLimits } from "../../../../../src/runtime/node/level/level-compactor.js";
+import {
+  type CompactionLimits,
+  RangeCompactor,
+} from "../../../../../src/runtime/node/level/level-compactor.js";
 import { approximateSize, compactRange } from "../../../../../src/runtime/node/level/level-database.js";
 
 const MEBIBYTE = 1024 * 1024;
@@ -169,7 +172,7 @@ it("gives back the room of keys that were removed anywhere, in small parts and o
   const removals = keys.filter((_, at) => at % 4 !== 0).map((key) => ({ key, value: undefined }));
   await promisify(store.write.bind(store))(removals, true);
   hasRoom.mockReturnValue(false);
-  store.compactAll();
+  store.compactAll(MEBIBYTE);
   await vi.waitFor(() => expect(hasRoom).toHaveBeenCalled(), PATIENT);
   expect(hasRoom.mock.calls[0]?.[0]).toBeGreaterThan(33 * MEBIBYTE);
   expect(compactions).toEqual([]);
@@ -187,9 +190,49 @@ it("frees a cleared range before it goes on with all the rest", async () => {
     store.compact(rangeOf("b"));
     return true;
   });
-  store.compactAll();
+  store.compactAll(MEBIBYTE);
   await vi.waitFor(() => expect(compactions.length).toBeGreaterThan(1), PATIENT);
   expect(Math.round((compactions[1] ?? 0) / MEBIBYTE)).toBe(5);
+});
+
+/** A compactor of all keys by itself, whose rounds can be awaited. */
+function compactorOfAll(limits: CompactionLimits) {
+  let ended = (): void => undefined;
+  const compactor = new RangeCompactor(database, { mayBegin: hasRoom, done: () => ended() }, limits);
+  onTestFinished(() => compactor.stop());
+  const round = (removedBytes: number): Promise<void> =>
+    new Promise((resolve) => {
+      ended = resolve;
+      compactor.addAll(removedBytes);
+    });
+  return { compactor, round };
+}
+
+it("waits for twice as many removed bytes after each round that has freed little, up to a limit", async () => {
+  await open({ a: 0.25 });
+  const { compactor, round } = compactorOfAll({ gatherMs: 1, partBytes: 4 * MEBIBYTE, worthBytes: MEBIBYTE });
+  await round(MEBIBYTE);
+  for (const mebibytes of [2, 4, 4]) {
+    compactor.addAll(mebibytes * MEBIBYTE - 1);
+    expect(compactor.isAllDue).toBe(false);
+    await round(1);
+  }
+  await clearUnseen("a");
+  await round(4 * MEBIBYTE);
+  compactor.addAll(MEBIBYTE);
+  expect(compactor.isAllDue).toBe(true);
+});
+
+it("ends a round after the present part if asked to, and tells that work is left", async () => {
+  await open({ a: 2 });
+  const { compactor, round } = compactorOfAll({ gatherMs: 1, partBytes: 2 * MEBIBYTE, worthBytes: MEBIBYTE });
+  let isWorkLeft = false;
+  hasRoom.mockReturnValueOnce(true).mockImplementationOnce(() => {
+    isWorkLeft = compactor.endAll();
+    return true;
+  });
+  await round(MEBIBYTE);
+  expect([compactions.length, isWorkLeft, compactor.endAll()]).toEqual([1, true, false]);
 });
 
 /** Clears a range, and holds its compaction up until the function that it returns is called. */
