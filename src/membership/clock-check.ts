@@ -9,8 +9,8 @@ import type { FailureDetector } from "./failure-detector.js";
  * about to fail, and must not keep a cut-off node from writing.
  */
 const GROSS_DRIFT_MS = 60_000;
-/** It must have lasted this long. After a machine was suspended, the measurements from before show a drift for some seconds. */
-const GROSS_FOR_MS = 10_000;
+/** No drift is remembered for this long after our clock has jumped. If the machine was suspended, it is the measurements that are old. */
+const AFTER_JUMP_MS = 10_000;
 
 interface ClockSettings {
   readonly view: LayoutView;
@@ -36,8 +36,11 @@ export class ClockCheck {
   readonly #detector: Pick<FailureDetector, "clockOffsetsMs">;
   readonly #settings: () => ClockSettings;
   #offsets = NO_OFFSETS;
-  /** The measurements with a median have shown a gross drift from that time on. */
-  #gross: { readonly sinceMs: number; readonly last: ClockOffsets } | undefined;
+  /** The last measurement with a median, if it showed a gross drift. */
+  #gross: ClockOffsets | undefined;
+  /** The wall clock minus the monotonic one, at the last measurement. */
+  #leadMs: number | undefined;
+  #jumpedAtMs = Number.NEGATIVE_INFINITY;
   #logged: "well" | "drifting" | "apart" = "well";
 
   constructor(
@@ -130,6 +133,7 @@ export class ClockCheck {
     if (this.#offsets.atMs !== atMs) {
       const { maxClockDriftMs, view } = this.#settings();
       const wallMs = clock.wallMs();
+      this.#noteJump(wallMs - nowMs, atMs);
       const peersMs = this.#detector.clockOffsetsMs(view.layout.members, nowMs, wallMs);
       const driftMs = driftFromMedian(peersMs, maxClockDriftMs);
       this.#offsets = this.#withGrossDrift({ atMs, wallMs, peersMs, driftMs, clocks: peersMs.length + 1 });
@@ -143,19 +147,24 @@ export class ClockCheck {
    */
   #withGrossDrift(now: ClockOffsets): ClockOffsets {
     if (now.driftMs !== undefined) {
-      const sinceMs = this.#gross?.sinceMs ?? now.atMs;
-      this.#gross = Math.abs(now.driftMs) > GROSS_DRIFT_MS ? { sinceMs, last: now } : undefined;
+      const isGross = Math.abs(now.driftMs) > GROSS_DRIFT_MS && now.atMs - this.#jumpedAtMs >= AFTER_JUMP_MS;
+      this.#gross = isGross ? now : undefined;
       return now;
     }
     if (this.#gross === undefined) return now;
-    const { last, sinceMs } = this.#gross;
     const isStillWrong =
-      last.atMs - sinceMs >= GROSS_FOR_MS &&
-      this.#isNear(now.wallMs - last.wallMs - (now.atMs - last.atMs)) &&
       !now.peersMs.some((offsetMs) => this.#isNear(offsetMs)) &&
       this.#settings().view.layout.members.length > 1;
-    if (isStillWrong) return { ...now, driftMs: last.driftMs, clocks: last.clocks };
+    if (isStillWrong) return { ...now, driftMs: this.#gross.driftMs, clocks: this.#gross.clocks };
     this.#gross = undefined;
     return now;
+  }
+
+  #noteJump(leadMs: number, atMs: number): void {
+    if (!this.#isNear(leadMs - (this.#leadMs ?? leadMs))) {
+      this.#jumpedAtMs = atMs;
+      this.#gross = undefined;
+    }
+    this.#leadMs = leadMs;
   }
 }

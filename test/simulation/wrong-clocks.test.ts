@@ -84,7 +84,7 @@ describe("a node that starts with a wrong clock", () => {
   it("goes on refusing writes while another of three nodes is down", () => {
     const cluster = clusterOf();
     restart(cluster, YEAR_MS);
-    cluster.runFor(15_000);
+    cluster.runFor(1_000);
     cluster.stop(cluster.node("ap-1"));
     cluster.runFor(1_000);
     expect(cluster.put("eu-1", "k", "v").kind).toBe("written");

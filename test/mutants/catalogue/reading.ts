@@ -420,7 +420,7 @@ export const READING: readonly Mutant[] = [
       {
         file: "src/membership/clock-check.ts",
         find: "if (isStillWrong) return",
-        replace: "if (isStillWrong && sinceMs < 0) return",
+        replace: "if (isStillWrong && now.atMs < 0) return",
       },
     ],
   },

@@ -412,9 +412,8 @@ describe("the clock of a node", () => {
   describe("that was found wrong before its peers went", () => {
     const HOUR_MS = 3_600_000;
 
-    function leftAlone(aheadMs: number, forMs = 11_000): MembershipFixture {
+    function leftAlone(aheadMs: number): MembershipFixture {
       const fixture = new MembershipFixture().measure(-aheadMs, -aheadMs);
-      for (let heardMs = 0; heardMs < forMs; heardMs += 500) fixture.measure(-aheadMs, -aheadMs).runFor(500);
       expect(fixture.membership.clockDrift()).toBeDefined();
       for (const peer of [2, 3]) fixture.membership.linkDown(peer);
       fixture.runFor(10_000);
@@ -428,8 +427,14 @@ describe("the clock of a node", () => {
       expect(leftAlone(50_000).membership.clockDrift()).toBeUndefined();
     });
 
-    it("counts again if that was only for a moment, as by old measurements after the machine was suspended", () => {
-      expect(leftAlone(HOUR_MS, 4_000).membership.clockDrift()).toBeUndefined();
+    it("counts again if it had just jumped, as after the machine was suspended", () => {
+      const fixture = new MembershipFixture().measure(0, 0);
+      expect(fixture.membership.clockDrift()).toBeUndefined();
+      fixture.host.clock.step(HOUR_MS);
+      fixture.runFor(1);
+      expect(fixture.membership.clockDrift()).toBeDefined();
+      fixture.runFor(10_000);
+      expect(fixture.membership.clockDrift()).toBeUndefined();
     });
 
     it("counts again once the node is the only member", () => {
