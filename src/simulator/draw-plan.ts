@@ -58,8 +58,9 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
   const drawnShape = shapeOf(random.split("shape"));
   const faults = random.split("faults");
   const share = pick(faults.split("share"), SWARM_SHARES);
-  const isOn = ({ isForSparse = false, name, nodesPerRegionMin = 1, regionsMin = 1 }: FaultKind): boolean => {
-    if (drawnShape.regions < regionsMin) return false;
+  const isOn = (kind: FaultKind): boolean => {
+    const { isForSparse = false, name, needsFallback = false, nodesPerRegionMin = 1, regionsMin = 1 } = kind;
+    if (drawnShape.regions < regionsMin || (needsFallback && !isSparse(drawnShape))) return false;
     const own = faults.split(`on/${name}`);
     if (isForSparse) return isSparse(drawnShape) && own.chance(SPARSE_CHANCE);
     return (

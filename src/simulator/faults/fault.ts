@@ -35,6 +35,8 @@ export interface FaultKind {
   readonly nodesPerRegionMin?: number;
   /** Nor in clusters with fewer regions. */
   readonly regionsMin?: number;
+  /** Nor where each node holds all partitions. */
+  readonly needsFallback?: boolean;
   /** The fault is only turned on where regions have more nodes than replicas, and then often. */
   readonly isForSparse?: boolean;
   inject(stage: FaultStage, fault: PlannedFault): void;

@@ -260,6 +260,7 @@ export const PROCESS_FAULTS: readonly FaultKind[] = [
     summary: "a replica is away, and a fallback dies while it holds a copy for it",
     forMs: [2_000, 7_000],
     nodesPerRegionMin: 2,
+    needsFallback: true,
     inject: dieAsFallback,
   },
 ];

@@ -127,6 +127,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "quarantine-without-fetched-removals": { file: "test/simulation/partial-quarantines.test.ts" },
   "quarantine-removes-what-was-to-come": { file: "test/simulation/partial-quarantines.test.ts" },
   "write-by-an-old-ttl": { file: "test/simulation/bucket-settings.test.ts" },
+  "counter-reclaimed-during-a-cut": { file: "test/simulation/expiry-absence.test.ts" },
   "lost-link-is-caught-up": { file: "test/unit/replication/stability/expiry-reclaimer.test.ts" },
   "no-bound-during-a-search": { file: "test/unit/replica/expirations.test.ts" },
   "fetched-row-heals-from-a-stale-peer": { file: "test/simulation/damage.test.ts" },

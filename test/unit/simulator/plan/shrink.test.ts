@@ -9,7 +9,12 @@ const NEVER = (): boolean => false;
 function largePlan(): Plan {
   for (let seed = 1; ; seed++) {
     const plan = drawPlan(seed);
-    if (plan.nodesPerRegion > 2 && plan.actions.filter(isFault).length > 4 && plan.clockOffsetsMs.length > 0)
+    if (
+      plan.regions === 3 &&
+      plan.nodesPerRegion > 2 &&
+      plan.actions.filter(isFault).length > 4 &&
+      plan.clockOffsetsMs.length > 0
+    )
       return plan;
   }
 }
