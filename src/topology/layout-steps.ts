@@ -278,10 +278,14 @@ export function takenOverEarly(previous: Layout, next: Layout, number: number): 
  */
 export function sharedUnawares(previous: Layout, next: Layout, number: number): number[] {
   const moving = new Set(previous.moves?.map(({ partition }) => partition));
+  // In the step `both`, the new replicas count already.
+  const counting = new Set(
+    next.moves?.filter(({ step }) => step === "both").map(({ partition }) => partition),
+  );
   return next.replicaSets.flatMap((set, partition) => {
     const before = previous.replicaSets[partition] ?? [];
     const wasAlone = before.length === 1 && before[0] === number && !moving.has(partition);
-    return wasAlone && set.length > 1 && set.includes(number) ? [partition] : [];
+    return wasAlone && (set.length > 1 || counting.has(partition)) && set.includes(number) ? [partition] : [];
   });
 }
 

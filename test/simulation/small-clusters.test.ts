@@ -79,6 +79,31 @@ it.each(["disk", "store"] as const)(
   },
 );
 
+it("the only replica does not vote if its store goes back to before a move that is in the step both", () => {
+  const cluster = singleCopy(3);
+  const [first = ""] = cluster.replicasOf("k");
+  const [second = "", third = ""] = ["eu-1", "eu-2", "eu-3"].filter((nodeId) => nodeId !== first);
+  const node = cluster.node(first);
+  cluster.put(first, "k", "old");
+  const snapshot = node.host.disk.snapshot();
+  change(cluster, second, { kind: "stage", edit: { replicasPerRegion: 3 } });
+  change(cluster, second, { kind: "apply", version: undefined });
+  cluster.waitUntil("both", () => cluster.nodes.every(({ api }) => api.layout.moves?.[0]?.step === "both"));
+  cluster.isolate(third);
+  cluster.runFor(4_000);
+  expect(cluster.put(first, "k", "new", QUORUM).kind).toBe("written");
+  cluster.kill(node);
+  node.host.disk.rollback(snapshot, "store");
+  cluster.healAll();
+  cluster.isolate(second);
+  cluster.start(node);
+  cluster.runFor(20_000);
+  expect(cluster.get(third, "k", QUORUM).kind).toBe("failed");
+  cluster.healAll();
+  cluster.runFor(30_000);
+  expect([cluster.values(third, "k", QUORUM), node.api.layout.moves ?? []]).toEqual([["new"], []]);
+});
+
 describe("a damaged row of the only copy, whose writer has handed the partition over", () => {
   function damaged() {
     const cluster = singleCopy(2);

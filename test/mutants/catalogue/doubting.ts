@@ -420,8 +420,8 @@ export const DOUBTING: readonly Mutant[] = [
     edits: [
       {
         file: "src/topology/layout-steps.ts",
-        find: "wasAlone && set.length > 1",
-        replace: "wasAlone && set.length < 0",
+        find: "wasAlone && (set.length > 1 ||",
+        replace: "wasAlone && (set.length < 0 ||",
       },
     ],
   },
