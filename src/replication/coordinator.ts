@@ -9,7 +9,6 @@ import type { PartitionReplica } from "../replica/index.js";
 import type { Environment } from "./environment.js";
 import type { AccessGossip } from "./gossip/access-gossip.js";
 import type { DiskRoom } from "./gossip/disk-room.js";
-import { ClockWait } from "./operations/clock-wait.js";
 import {
   afterHalfClear,
   CLEAR_INTERRUPTED,
@@ -29,6 +28,7 @@ import {
 } from "./operations/operation.js";
 import { encodeOperation } from "./operations/operation-codec.js";
 import { decodeOutcome } from "./operations/outcome-codec.js";
+import { StartWait } from "./operations/start-wait.js";
 import type { ReadCoordinator } from "./reads/read-coordinator.js";
 import type { Sessions } from "./reads/sessions.js";
 import { addressOf, batchProblem } from "./writes/atomic-batch.js";
@@ -71,7 +71,7 @@ export class Coordinator {
   readonly #levels: Levels;
   readonly #room: DiskRoom;
   readonly #access: CoordinatorParts["access"];
-  readonly #clockWait: ClockWait;
+  readonly #startWait: StartWait;
   /** On the monotonic clock. All operations that have begun are over by then. */
   endsByMs = 0;
 
@@ -81,7 +81,7 @@ export class Coordinator {
     this.#reads = reads;
     this.#room = room;
     this.#access = access;
-    this.#clockWait = new ClockWait(environment, () => access.hasOldSettings);
+    this.#startWait = new StartWait(environment, () => access.hasOldSettings);
     this.#sessions = sessions;
     this.#writes = writes;
   }
@@ -130,7 +130,7 @@ export class Coordinator {
     const replica = this.#voter(partition);
     const refusal = replica === undefined ? undefined : this.#refusal(operation, replica);
     if (replica !== undefined && refusal === undefined)
-      return this.#clockWait.isHolding
+      return this.#startWait.isHolding
         ? this.#admitAtStart(operation, options, replica, mayForward, done)
         : this.#admit(operation, options, replica, mayForward, done);
     if (mayForward) return this.#forward(operation, options, partition, refusal, done);
@@ -188,7 +188,7 @@ export class Coordinator {
     });
   }
 
-  /** See `ClockWait`. */
+  /** See `StartWait`. */
   #admitLater(
     operation: Operation,
     options: OperationOptions,
@@ -196,11 +196,11 @@ export class Coordinator {
     mayForward: boolean,
     done: (outcome: Outcome) => void,
   ): void {
-    this.#clockWait.hold(options.timeoutMs, (timeoutMs) => {
+    this.#startWait.hold(options.timeoutMs, (timeoutMs) => {
       const left = { ...options, timeoutMs };
       if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);
       // A read is refused later if it needs the time. A write is not forwarded, because its level may mean other replicas elsewhere.
-      const hasWaitedInVain = this.#clockWait.isAwaiting || timeoutMs === 0;
+      const hasWaitedInVain = this.#startWait.isAwaiting || timeoutMs === 0;
       if (hasWaitedInVain && isWrite(operation)) done(CLOCK_UNCHECKED);
       else this.#admit(operation, left, replica, mayForward, done);
     });

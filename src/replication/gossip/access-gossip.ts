@@ -1,6 +1,6 @@
 /**
- * Keeps the list of users, rights and tokens of this node, and spreads every change of it to all members. Peers tell each
- * other the fingerprints of their lists. Who has another list is sent ours, and merges the two. A node goes on telling until
+ * Keeps this node's list of users, rights, tokens and settings of buckets, and spreads every change of it to all members. Peers tell each
+ * other the fingerprints of their lists. A peer that has another list gets ours, and merges the two. A node goes on telling until
  * the peer says that it has the same, so no message has to arrive, and a member that was away gets the list when it returns.
  */
 import { type AccessChange, AccessList, type BucketSettings } from "../../access/index.js";
@@ -9,9 +9,9 @@ import type { Timer } from "../../runtime/index.js";
 import { metaKey } from "../../storage/index.js";
 import type { Member } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
-import { ClockWait } from "../operations/clock-wait.js";
 import { badRequest, failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
+import { StartWait } from "../operations/start-wait.js";
 import type { FeatureLevel } from "./feature-level.js";
 import { Spreading } from "./spreading.js";
 
@@ -54,13 +54,13 @@ export class AccessGossip {
   readonly #waitsUntilMs: number | undefined;
   /** The same for the settings of buckets. Undefined once they are confirmed, or the time is over. */
   #settingsWaitUntilMs: number | undefined;
-  readonly #clockWait: ClockWait;
+  readonly #startWait: StartWait;
   #timer: Timer | undefined;
   #isClosed = false;
 
   constructor(environment: Environment, list: AccessList, featureLevel: Pick<FeatureLevel, "askFor">) {
     this.#environment = environment;
-    this.#clockWait = new ClockWait(environment);
+    this.#startWait = new StartWait(environment);
     this.#list = list;
     this.#featureLevel = featureLevel;
     if (list.hasUsers) this.#waitsUntilMs = environment.clock.monotonicMs() + OLD_USERS_WAIT_MS;
@@ -151,7 +151,7 @@ export class AccessGossip {
   close(): void {
     this.#timer?.cancel();
     this.#isClosed = true;
-    this.#clockWait.close();
+    this.#startWait.close();
     this.#spreading.close();
   }
 
@@ -170,7 +170,7 @@ export class AccessGossip {
     timeoutMs = Number.POSITIVE_INFINITY,
   ): void {
     const deadlineMs = this.#environment.clock.monotonicMs() + timeoutMs;
-    this.#clockWait.after(() => {
+    this.#startWait.after(() => {
       if (this.#isClosed) return done(SHUTTING_DOWN);
       if (this.list === undefined) return done(LIST_UNKNOWN);
       // A node with an empty disk may have taken the change before it heard that the upgrade is not finalized.

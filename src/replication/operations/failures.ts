@@ -19,7 +19,7 @@ const HALF_CLEARED =
 /** The layout changed after the first step of a clear that takes several. */
 export const CLEAR_INTERRUPTED = failure("MAYBE_APPLIED", `${HALF_CLEARED}the key's partition was moving`);
 
-/** See `ClockWait`. */
+/** See `StartWait`. */
 export const CLOCK_UNCHECKED = failure(
   "NOT_READY",
   "this node has just started, and waits up to three seconds for the clocks and settings of its peers; nothing was done, try again",

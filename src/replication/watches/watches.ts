@@ -5,9 +5,9 @@ import { type ChangesRequest, encodeWatch } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
-import { ClockWait } from "../operations/clock-wait.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
+import { StartWait } from "../operations/start-wait.js";
 import type { Sessions } from "../reads/sessions.js";
 import type { ReplicationSettings } from "../replication-settings.js";
 import type { Statements } from "../stability/statements.js";
@@ -33,7 +33,7 @@ export interface WatchHandle {
 export class Watches {
   readonly #environment: Environment;
   readonly #source: ChangeSource;
-  readonly #clockWait: ClockWait;
+  readonly #startWait: StartWait;
   readonly #sessions: Sessions;
   readonly #partitionsMax: number;
   readonly #open = new Map<Watch, number>();
@@ -54,7 +54,7 @@ export class Watches {
     }: Pick<ReplicationSettings, "catchUpPageBytes" | "watchedPartitionsMax">,
   ) {
     this.#environment = environment;
-    this.#clockWait = new ClockWait(environment);
+    this.#startWait = new StartWait(environment);
     this.#source = new ChangeSource(environment, sources, fetch, catchUpPageBytes);
     this.#sessions = sessions;
     this.#partitionsMax = watchedPartitionsMax;
@@ -108,7 +108,7 @@ export class Watches {
     this.#partitions += count;
     counters.add("watches_begun");
     this.#timer ??= timers.every(LOOK_MS, () => this.#look());
-    timers.endOfTurn(() => this.#clockWait.after(() => watch.start()));
+    timers.endOfTurn(() => this.#startWait.after(() => watch.start()));
     return {
       pull: () => timers.endOfTurn(() => watch.pull()),
       token: () => encodeWatch(watch.positions()),

@@ -3,6 +3,8 @@
  * after a restart of the machine. One write with it could replace a value that has not expired, or put the stamps of all nodes far ahead. A read
  * could call such a value absent, and its context would let a conditional put replace the value.
  *
+ * Operations also wait here for the settings of buckets, which may have changed while the node was away.
+ *
  * The requests wait and are not refused at once, because a node that stays alone has to serve by its own clock.
  */
 import type { Clock, Timer, Timers } from "../../runtime/index.js";
@@ -26,7 +28,7 @@ interface Held {
   readonly begin: () => void;
 }
 
-export class ClockWait {
+export class StartWait {
   readonly #environment: WaitEnvironment;
   readonly #awaitsMore: () => boolean;
   /** The list holds the requests of three seconds at most, and only those that the node's limits have admitted. */
@@ -43,12 +45,12 @@ export class ClockWait {
     return this.#environment.liveness.isComparingClocks || this.#awaitsMore();
   }
 
-  /** Whether a new request has to wait: for the comparison, or behind those that have waited for it. */
+  /** Whether a new request has to wait, either for the peers or behind the requests that have waited for them. */
   get isHolding(): boolean {
     return this.#held.length > 0 || this.isAwaiting;
   }
 
-  /** Calls back with the rest of the timeout once the comparison is over, or `HELD_PART` of the timeout has passed. */
+  /** Calls back with the rest of the timeout once the wait is over, or `HELD_PART` of the timeout has passed. */
   hold(timeoutMs: number, done: (leftMs: number) => void): void {
     const { clock } = this.#environment;
     const endMs = clock.monotonicMs() + timeoutMs;
@@ -58,7 +60,7 @@ export class ClockWait {
     });
   }
 
-  /** Calls back once the comparison is over, which may be at once. */
+  /** Calls back once the wait is over, which may be at once. */
   after(begin: () => void): void {
     if (this.isHolding) this.#add({ untilMs: Number.POSITIVE_INFINITY, begin });
     else begin();
