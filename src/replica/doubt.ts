@@ -73,6 +73,8 @@ export function isResolved(
     return heard >= Math.min(others.length, size - quorum + 1);
   };
   const { groups = [neighbourhood.others, neighbourhood.local].map(withSelf) } = neighbourhood;
+  // The only replica that counts cannot tell how far a move had come. Any of the new replicas may have its writes.
+  if (groups.every(({ others }) => others.length === 0)) return false;
   return mayCoordinate(doubt, neighbourhood) && groups.every(isGroupHeard);
 }
 

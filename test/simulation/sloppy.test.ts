@@ -1,9 +1,10 @@
 /** Sloppy writes: taken with copies on nodes that hold no replica, which survive whatever comes, and go home. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { NodeSettings } from "../../src/node/index.js";
 import type { Outcome } from "../../src/replication/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import { copiesHeld, tombstones } from "./inspected.js";
+import { isMoved, move } from "./moving.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
 const SLOPPY = { isSloppy: true } as const;
@@ -215,6 +216,49 @@ describe("without a live replica in the region", () => {
     expect(cluster.counter(at, "operations_forwarded")).toBe(1);
     cluster.stopAll();
   });
+});
+
+it("a fallback keeps its copy if the replica that takes it has already handed the partition over", () => {
+  let [leaver, hasHandedOver] = ["", false];
+  const cluster: SimulatedCluster = SimulatedCluster.ready({
+    regions: ["eu"],
+    nodesPerRegion: 5,
+    partitions: 1,
+    onMessage: (from, _, message) => {
+      if (from !== leaver || message.type !== "moves" || message.unfinished.length > 0) return;
+      hasHandedOver ||= cluster.node(leaver).api.layout.moves?.[0]?.step === "leave";
+    },
+  });
+  onTestFinished(() => cluster.stopAll());
+  const [coordinator = "", home = "", stayer = ""] = cluster.replicasOf("k");
+  const others = cluster.nodes.map(({ member }) => member.nodeId).filter((nodeId) => nodeId !== coordinator);
+  const [fallback = "", newcomer = ""] = others.filter((nodeId) => nodeId !== home && nodeId !== stayer);
+  leaver = home;
+  cluster.put(coordinator, "k", "old", { consistency: { level: "ALL" } });
+  for (const nodeId of [home, stayer, newcomer]) {
+    cluster.cut(coordinator, nodeId);
+    cluster.cut(fallback, nodeId);
+  }
+  cluster.runFor(10_000);
+  expect(cluster.delete(coordinator, "k", SLOPPY)).toMatchObject({ kind: "written", fallbackAcks: 1 });
+  cluster.wipe(cluster.node(coordinator));
+  cluster.healAll();
+  cluster.isolate(fallback);
+  cluster.start(cluster.node(coordinator));
+  cluster.runFor(20_000);
+
+  move(cluster, stayer, { [home]: 0, [fallback]: 0 });
+  // The last layout follows within milliseconds.
+  for (let ms = 0; ms < 60_000 && !hasHandedOver; ms++) cluster.runFor(1);
+  cluster.runFor(1);
+  cluster.isolate(home);
+  cluster.runFor(15_000);
+  cluster.world.network.heal(cluster.node(fallback).member.number, cluster.node(home).member.number);
+  cluster.runFor(10_000);
+  expect(cluster.node(home).api.layout.moves?.[0]?.step).toBe("leave");
+  cluster.healAll();
+  cluster.waitUntil("the copy is home", () => isMoved(cluster) && copiesHeld(cluster) === 0);
+  expect(cluster.values(stayer, "k", { consistency: { level: "ALL" } })).toEqual([]);
 });
 
 it("a sloppy delete that finds nothing tells of the fallback that keeps its receipt", () => {

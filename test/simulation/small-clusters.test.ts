@@ -79,15 +79,20 @@ it.each(["disk", "store"] as const)(
   },
 );
 
-it("the only replica does not vote if its store goes back to before a move that is in the step both", () => {
+it.each([
+  ["before the move", false],
+  ["the step copy", true],
+])("in the step both, the only replica does not vote if its store goes back to %s", (_, isInCopy) => {
   const cluster = singleCopy(3);
   const [first = ""] = cluster.replicasOf("k");
   const [second = "", third = ""] = ["eu-1", "eu-2", "eu-3"].filter((nodeId) => nodeId !== first);
   const node = cluster.node(first);
   cluster.put(first, "k", "old");
-  const snapshot = node.host.disk.snapshot();
-  change(cluster, second, { kind: "stage", edit: { replicasPerRegion: 3 } });
-  change(cluster, second, { kind: "apply", version: undefined });
+  const before = node.host.disk.snapshot();
+  change(cluster, first, { kind: "stage", edit: { replicasPerRegion: 3 } });
+  change(cluster, first, { kind: "apply", version: undefined });
+  expect(node.api.layout.moves?.[0]?.step).toBe("copy");
+  const snapshot = isInCopy ? node.host.disk.snapshot() : before;
   cluster.waitUntil("both", () => cluster.nodes.every(({ api }) => api.layout.moves?.[0]?.step === "both"));
   cluster.isolate(third);
   cluster.runFor(4_000);

@@ -215,7 +215,7 @@ export class Fallback {
         if (reply !== undefined) this.#patienceMs.delete(copyAddressOf(key).home);
         // The link is gone, or the home is being filled. The next round goes on.
         if (reply === undefined) return;
-        if (reply.outcome === "later") return this.#copies.putOff(key);
+        if (reply.outcome === "later" || !this.#staysAt(to, copy.partition)) return this.#copies.putOff(key);
         if (reply.outcome === "unwanted")
           this.#drop(key, "a copy held for a replica is not wanted there, and dropped");
         else {
@@ -226,6 +226,12 @@ export class Fallback {
       },
     );
     return underWay.has(key);
+  }
+
+  /** A replica that gives up the partition may have handed its rows over already, and then drops whatever it takes later. */
+  #staysAt(member: number, partition: number): boolean {
+    const { fence, view } = this.#environment;
+    return !fence.isBehind && view.isVoter(partition, member);
   }
 
   #drop(key: StoreKey, why: string): void {

@@ -213,6 +213,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "unchosen-removal-finished": { file: "test/simulation/leftover-removals.test.ts" },
   "half-without-the-first": { file: "test/simulation/small-clusters.test.ts" },
   "sole-replica-trusted-among-others": { file: "test/simulation/small-clusters.test.ts" },
+  "sole-replica-hears-one-newcomer": { file: "test/simulation/small-clusters.test.ts" },
+  "copy-left-with-a-leaver": { file: "test/simulation/sloppy.test.ts" },
   "damage-awaits-a-former-replica": { file: "test/simulation/small-clusters.test.ts" },
   "recalled-from-half": { file: "test/simulation/leftover-removals.test.ts" },
   "chosen-removal-dropped": { file: "test/simulation/leftover-removals.test.ts" },

@@ -426,6 +426,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "sole-replica-hears-one-newcomer",
+    rule: "13",
+    why: "while new replicas only copy, one of them is enough to end the doubt of the only old one",
+    edits: [
+      {
+        file: "src/replica/doubt.ts",
+        find: "if (groups.every(({ others }) => others.length === 0)) return false;",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "damage-awaits-a-former-replica",
     rule: "12",
     why: "a member whose incarnation goes on still has its writes",

@@ -62,6 +62,18 @@ export const STANDING_IN: readonly Mutant[] = [
     ],
   },
   {
+    name: "copy-left-with-a-leaver",
+    rule: "15",
+    why: "a copy is home as soon as any replica has taken it, also one that gives the partition up",
+    edits: [
+      {
+        file: "src/replication/hints/fallback.ts",
+        find: " || !this.#staysAt(to, copy.partition))",
+        replace: ")",
+      },
+    ],
+  },
+  {
     name: "copy-forgotten-when-sent",
     rule: "15",
     why: "a copy goes when it was sent home, whether or not it came there",
