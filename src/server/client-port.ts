@@ -5,13 +5,14 @@ import { describedFiles, kvService } from "../wire/index.js";
 import { gate } from "./access/gate.js";
 import { OpenCalls } from "./access/open-calls.js";
 import type { SignIn } from "./access/sign-in.js";
+import { UnreadReplies } from "./access/unread-replies.js";
 import type { Health } from "./admin/health.js";
 import { ADMIN_SERVICE, type AdminServiceParts, adminServiceHandlers } from "./admin/service.js";
 import { BindError } from "./bind-error.js";
 import { formatHostPort, type HostPort } from "./config/addresses.js";
 import { endsWithin } from "./host/signal.js";
 import { type KvServiceParts, kvServiceHandlers } from "./kv-service.js";
-import { grpcServerOptions } from "./limits.js";
+import { grpcServerOptions, unreadBytesMax } from "./limits.js";
 import { CallsInFlight } from "./requests/unary-call.js";
 
 interface ClientPortParts extends KvServiceParts, AdminServiceParts {
@@ -30,15 +31,17 @@ export class ClientPort {
   readonly #server: Server;
   /** A long answer takes its time to a client that is slow, or far away. */
   readonly #unsent = new CallsInFlight();
+  readonly #unread: UnreadReplies;
   /** Undefined until the port is bound. */
   #bound: string | undefined;
   #sockets: AcceptedSockets | undefined;
 
   private constructor(parts: ClientPortParts) {
     this.#parts = parts;
+    this.#unread = new UnreadReplies(unreadBytesMax(parts.limits));
     this.#server = new Server({
       ...grpcServerOptions(parts.limits),
-      interceptors: [gate(parts.signIn, new OpenCalls(parts.limits), this.#unsent)],
+      interceptors: [gate(parts.signIn, new OpenCalls(parts.limits), this.#unread, this.#unsent)],
     });
     this.#server.addService(kvService, kvServiceHandlers(parts));
     this.#server.addService(ADMIN_SERVICE, adminServiceHandlers(parts));
@@ -74,6 +77,7 @@ export class ClientPort {
         if (error === null) {
           this.#bound = formatHostPort({ ...address, port });
           this.#sockets = new AcceptedSockets(this.#server);
+          this.#unread.countAt(this.#server);
           resolve(port);
           return;
         }

@@ -59,6 +59,14 @@ export const PIPELINE_FRAME_BYTES = 256 * 1_024;
 
 const MEBIBYTE = 2 ** 20;
 
+/**
+ * A connection takes no further calls while more bytes of replies wait for its client. A client that reads slowly reaches this, and
+ * one that asks for the largest messages does not.
+ */
+export function unreadBytesMax(limits: Limits): number {
+  return Math.max(64 * MEBIBYTE, 16 * limits.messageBytes);
+}
+
 /** The options of the gRPC server on the client port. */
 export function grpcServerOptions(limits: Limits): ServerOptions {
   return {
@@ -72,9 +80,7 @@ export function grpcServerOptions(limits: Limits): ServerOptions {
       MESSAGE_OVERHEAD_BYTES +
       PIPELINE_FRAME_BYTES,
     "grpc.max_concurrent_streams": limits.streamsPerConnection,
-    // Megabytes that one connection may make us hold; new streams beyond it are refused (RESOURCE_EXHAUSTED). Sized
-    // so that a client that reads slowly is cut off, and one that writes the largest messages is not.
-    "grpc-node.max_session_memory": Math.max(64, Math.ceil((16 * limits.messageBytes) / MEBIBYTE)),
+    // Session memory has no limit, because Node.js miscounts it. `access/unread-replies.ts` bounds what a connection holds.
     // A client whose machine vanished says nothing: pings find that out and free what its calls hold.
     "grpc.keepalive_time_ms": 30_000,
     "grpc.keepalive_timeout_ms": 10_000,

@@ -23,6 +23,7 @@ import type { TlsOptions } from "../options/settings.js";
 import type { Authorization } from "../options/sign-in.js";
 import { CertificateFiles } from "./certificate-files.js";
 import type { OwnExpiry } from "./own-expiry.js";
+import { RenewedChannel } from "./renewed-channel.js";
 
 const MIB = 1024 * 1024;
 
@@ -62,7 +63,10 @@ export function openKvStub(
   security: ChannelCredentials,
   authorization?: Authorization,
 ): KvStub {
-  return new KvServiceClient(address, security, channelOptions(authorization));
+  return new KvServiceClient(address, security, {
+    ...channelOptions(authorization),
+    channelFactoryOverride: (...how) => new RenewedChannel(...how),
+  });
 }
 
 /** @param authorization undefined if the client does not sign in */

@@ -58,6 +58,11 @@ export function isTooLarge(error: AtollError): boolean {
   return TOO_LARGE.test(grpcText(error) ?? "");
 }
 
+/** Whether grpc-js says with this text that the other side wants no more streams on a connection (ENHANCE_YOUR_CALM of HTTP/2). */
+export function isExhausted(said: string): boolean {
+  return said.startsWith("Bandwidth exhausted");
+}
+
 const LISTS = new Set<unknown>(["items", "addresses"]);
 
 /** Whether the last node refused a batch unread because it was too much at once. Parts of it may be taken. */
@@ -101,7 +106,7 @@ function transportFailure(error: AtollError): AttemptFailure {
         : { scope: "answer", mayHaveArrived: true };
     case "RESOURCE_EXHAUSTED":
       // What is too large is refused unread. Any other limit may have ended the connection under requests that had arrived.
-      return { scope: "answer", mayHaveArrived: !TOO_LARGE.test(said) };
+      return { scope: isExhausted(said) ? "node" : "answer", mayHaveArrived: !TOO_LARGE.test(said) };
     case "DEADLINE_EXCEEDED":
     case "UNKNOWN":
     case "ABORTED":

@@ -16,6 +16,7 @@ import { isFailure, toStatus, unimplemented } from "../requests/failure.js";
 import type { CallsInFlight } from "../requests/unary-call.js";
 import type { OpenCalls } from "./open-calls.js";
 import type { Credentials, SignIn } from "./sign-in.js";
+import type { UnreadReplies } from "./unread-replies.js";
 
 /**
  * `anybody`: needs no user. `users`: everybody who has signed in. `administrators`: those of the cluster. `keys`: the handler
@@ -92,8 +93,11 @@ const ANYBODY = trustedCaller(undefined);
 export function gate(
   signIn: SignIn,
   openCalls: OpenCalls,
+  unread: Pick<UnreadReplies, "refusal">,
   unsent: Pick<CallsInFlight, "begin" | "end">,
 ): ServerInterceptor {
+  const begin = ({ user }: Caller, connection: string, path: string): (() => void) | Failure =>
+    unread.refusal(connection, path) ?? openCalls.begin(user, connection);
   return ({ path }, call) => {
     let isOver = false;
     let isClosed = false;
@@ -117,7 +121,7 @@ export function gate(
         const refusal = refusalOf(rule, caller, path);
         if (refusal !== undefined) return refuse(refusal);
         // Probes must get through however much the clients have open that have not signed in.
-        const begun = rule === "anybody" ? leave : openCalls.begin(caller.user, call.getPeer());
+        const begun = rule === "anybody" ? leave : begin(caller, call.getPeer(), path);
         if (isFailure(begun)) return refuse(begun);
         leave = begun;
         // The client may have gone while its password was checked.

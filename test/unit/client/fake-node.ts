@@ -1,4 +1,5 @@
 /** A node that speaks the real protocol over real sockets and keeps its data in a shared map: what the SDK meets. */
+import { constants, type ServerHttp2Session } from "node:http2";
 import {
   Metadata,
   Server,
@@ -203,6 +204,23 @@ export class FakeNode {
   kill(): void {
     this.#server?.forceShutdown();
     this.#server = undefined;
+  }
+
+  /** The connections that clients have open. */
+  get connections(): readonly ServerHttp2Session[] {
+    const listeners: Map<unknown, { sessions: Set<ServerHttp2Session> }> | undefined = Reflect.get(
+      this.#server ?? {},
+      "http2Servers",
+    );
+    return [...(listeners?.values() ?? [])].flatMap(({ sessions }) => [...sessions]);
+  }
+
+  /** The present connections refuse every new stream, as Node.js does once their memory is used up. Open streams go on. */
+  exhaustConnections(): void {
+    for (const session of this.connections)
+      session.removeAllListeners("stream").on("stream", (stream) => {
+        stream.on("error", () => undefined).close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
+      });
   }
 
   requests(method: string): readonly Received[] {

@@ -20,5 +20,5 @@ export function openGate(operations?: number): ServerInterceptor {
     limits,
   });
   const openCalls = new OpenCalls({ userStreams: undefined, userConnections: undefined });
-  return gate(signIn, openCalls, new CallsInFlight());
+  return gate(signIn, openCalls, { refusal: () => undefined }, new CallsInFlight());
 }

@@ -36,6 +36,8 @@ describe("a failure of the transport", () => {
     ["INTERNAL", "Received RST_STREAM with code 2 triggered by internal client error: write EPIPE"],
     ["INTERNAL", "Received RST_STREAM with code 0 (Call ended without gRPC status)"],
     ["CANCELLED", "Call cancelled"],
+    // A proxy that finds the pings of a client too many ends the connection so, with all that is out on it.
+    ["RESOURCE_EXHAUSTED", "Bandwidth exhausted or memory limit exceeded"],
   ])("%s %s: the request may have arrived, and another node may be tried", (code, message) => {
     expect(of(code, message)).toEqual({ scope: "node", mayHaveArrived: true });
   });
@@ -44,8 +46,7 @@ describe("a failure of the transport", () => {
     ["DEADLINE_EXCEEDED", "Deadline exceeded after 5.001s"],
     ["UNKNOWN", "odd"],
     ["INTERNAL", "Error parsing response: invalid wire type"],
-    // A proxy that finds the pings of a client too many ends the connection so, with all that is out on it.
-    ["RESOURCE_EXHAUSTED", "Bandwidth exhausted or memory limit exceeded"],
+    ["RESOURCE_EXHAUSTED", "a limit of a proxy"],
   ])("%s %s: the caller is told, and the request may have arrived", (code, message) => {
     expect(of(code, message)).toEqual({ scope: "answer", mayHaveArrived: true });
   });

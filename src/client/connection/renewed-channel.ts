@@ -1,0 +1,77 @@
+/**
+ * A gRPC channel that replaces its connection when the other side refuses streams for a lack of memory. Nodes of earlier versions do
+ * so for good once some hundred large scans were cut short, because Node.js goes on counting what they had not sent.
+ *
+ * New calls take the new connection. The former one stays open until its last call has ended: gRPC takes the next ping on a closed
+ * connection for failed, and drops all calls that are under way.
+ */
+import { Channel, type ChannelCredentials, type ChannelInterface, type ChannelOptions } from "@grpc/grpc-js";
+import { isExhausted } from "../errors/attempt-failure.js";
+
+interface Connection {
+  readonly channel: ChannelInterface;
+  /** The calls that have started and have no status yet. */
+  calls: number;
+}
+
+export class RenewedChannel implements ChannelInterface {
+  readonly #open: () => Connection;
+  readonly #former = new Set<Connection>();
+  #present: Connection;
+  #isClosed = false;
+
+  constructor(address: string, security: ChannelCredentials, options: ChannelOptions) {
+    this.#open = () => ({ channel: new Channel(address, security, options), calls: 0 });
+    this.#present = this.#open();
+  }
+
+  createCall(...how: Parameters<ChannelInterface["createCall"]>): ReturnType<ChannelInterface["createCall"]> {
+    const connection = this.#present;
+    const call = connection.channel.createCall(...how);
+    const start = call.start.bind(call);
+    call.start = (metadata, listener) => {
+      connection.calls += 1;
+      start(metadata, {
+        onReceiveMetadata: (received) => listener.onReceiveMetadata(received),
+        onReceiveMessage: (message) => listener.onReceiveMessage(message),
+        onReceiveStatus: (status) => {
+          // This comes first, so that a retry takes the new connection.
+          this.#ended(connection, status.details);
+          listener.onReceiveStatus(status);
+        },
+      });
+    };
+    return call;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const { channel } of [this.#present, ...this.#former]) channel.close();
+    this.#former.clear();
+  }
+
+  getTarget(): string {
+    return this.#present.channel.getTarget();
+  }
+
+  getConnectivityState(tryToConnect: boolean): ReturnType<ChannelInterface["getConnectivityState"]> {
+    return this.#present.channel.getConnectivityState(tryToConnect);
+  }
+
+  watchConnectivityState(...how: Parameters<ChannelInterface["watchConnectivityState"]>): void {
+    this.#present.channel.watchConnectivityState(...how);
+  }
+
+  getChannelzRef(): ReturnType<ChannelInterface["getChannelzRef"]> {
+    return this.#present.channel.getChannelzRef();
+  }
+
+  #ended(connection: Connection, details: string): void {
+    connection.calls -= 1;
+    if (connection === this.#present && !this.#isClosed && isExhausted(details)) {
+      this.#former.add(connection);
+      this.#present = this.#open();
+    }
+    if (connection.calls === 0 && this.#former.delete(connection)) connection.channel.close();
+  }
+}
