@@ -44,6 +44,11 @@ export function concernsOneNode({ reason }: AtollError): boolean {
   return OF_ONE_NODE.has(reason);
 }
 
+/** Whether this answer may come from another server that has taken over the address of a node, and does not say so. */
+export function mayBeOfStranger({ code, reason }: AtollError): boolean {
+  return reason === "NOT_SIGNED_IN" || (reason === undefined && code === "UNIMPLEMENTED");
+}
+
 /** The texts with which grpc-js reports that a request never left this process, or was refused unread. */
 const NEVER_SENT =
   /^(No connection established|Name resolution failed|Channel closed before call started|Stream refused by server|Failed to start HTTP\/2 stream)|ECONNREFUSED/;

@@ -19,7 +19,8 @@ const QUIET_MS = 5_000;
  * layout's version; a newer one is fetched once, whoever notices it. Nodes keep their connection from one layout to the
  * next for as long as they keep their address.
  *
- * Members can move while the layout keeps its version, and then nobody tells. So a member that cannot be reached is looked for.
+ * Members can move while the layout keeps its version, and then nobody tells. So a member that cannot be reached is looked for, and
+ * so is one at whose address another server may be answering.
  *
  * A client that gets no replies asks now and then. Otherwise all nodes that it knows could leave before it has heard of a new one.
  */
@@ -34,11 +35,14 @@ export class ClusterView {
   #refreshing: Promise<void> | undefined;
   #refreshedAtMs = Number.NEGATIVE_INFINITY;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
+  #doubtedAtMs = Number.NEGATIVE_INFINITY;
   /** The node that answered last. A quiet client asks this one, so that it needs no new connection. */
   #lastNode: NodeHandle | undefined;
   #isQuiet = true;
   /** Each refusal counts as a failed sign-in of the user. So the client does not ask by itself again until a call has succeeded. */
   #isSignedOut = false;
+  /** The same holds for the looks that `doubt` begins. They have their own mark, because a stranger may have caused the one above. */
+  #isDoubtRefused = false;
   /** All handles share this callback. A closure for each handle would keep the handles of all earlier layouts in memory. */
   readonly #stillAway = (): void => {
     if (!this.#isSignedOut) this.refresh();
@@ -105,18 +109,22 @@ export class ClusterView {
     this.#lastNode = node;
     this.#isQuiet = false;
     this.#isSignedOut = false;
+    this.#isDoubtRefused = false;
+    node.isDoubted = false;
     if (header.layoutVersion === this.#table.versionText) return;
     if (BigInt(header.layoutVersion) > this.#table.version) this.refresh(node);
   }
 
   /** Fetches the layout unless that is under way or was just done; from `first` when given. Never fails. */
   refresh(first?: NodeHandle): void {
-    if (this.#closing.signal.aborted || this.#refreshing !== undefined) return;
-    if (performance.now() - this.#refreshedAtMs < REFRESH_PAUSE_MS) return;
-    this.#refreshing = this.#refresh(first).finally(() => {
-      this.#refreshing = undefined;
-      this.#refreshedAtMs = performance.now();
-    });
+    if (performance.now() - this.#refreshedAtMs >= REFRESH_PAUSE_MS) this.#begin(() => this.#refresh(first));
+  }
+
+  /** Asks the other nodes where this one is, unless the client has just looked. Another server may be at its address. Never fails. */
+  doubt(node: NodeHandle): void {
+    node.isDoubted = true;
+    if (this.#isDoubtRefused || performance.now() - this.#doubtedAtMs < LOOK_PAUSE_MS) return;
+    this.#begin(() => this.#lookForDoubted());
   }
 
   /** Closes every connection. Idempotent. */
@@ -134,8 +142,17 @@ export class ClusterView {
     this.#isQuiet = true;
   }
 
+  /** One fetch is under way at a time. */
+  #begin(fetch: () => Promise<void>): void {
+    if (this.#closing.signal.aborted || this.#refreshing !== undefined) return;
+    this.#refreshing = fetch().finally(() => {
+      this.#refreshing = undefined;
+      this.#refreshedAtMs = performance.now();
+    });
+  }
+
   async #refresh(first: NodeHandle | undefined): Promise<void> {
-    const { clusterId, nodes, version } = this.#table;
+    const { clusterId, nodes } = this.#table;
     const reached = nodes.filter((node) => node !== first && !node.isAvoided);
     const isLooking =
       first === undefined &&
@@ -146,24 +163,41 @@ export class ClusterView {
       const layout = isLooking
         ? await this.#source.layoutInTurn(reached, clusterId)
         : await this.#source.newerLayout(first === undefined ? reached : [first, ...reached], this.#table);
-      if (layout?.clusterId !== clusterId) return;
-      if (BigInt(layout.version) > version) this.#table = this.#adopt(layout);
-      else if (BigInt(layout.version) === version) await this.#follow(layout);
+      await this.#learn(layout);
     } catch (thrown) {
       // The layout at hand still serves; the next reply that tells of a newer one asks again.
       this.#isSignedOut = AtollError.from(thrown).reason === "NOT_SIGNED_IN";
     }
   }
 
+  async #lookForDoubted(): Promise<void> {
+    this.#doubtedAtMs = performance.now();
+    const { clusterId, nodes } = this.#table;
+    const others = nodes.filter((node) => !node.isDoubted && !node.isAvoided);
+    const doubted = nodes.filter((node) => node.isDoubted);
+    try {
+      await this.#learn(await this.#source.layoutInTurn(others, clusterId, doubted));
+    } catch (thrown) {
+      this.#isDoubtRefused = AtollError.from(thrown).reason === "NOT_SIGNED_IN";
+    }
+  }
+
+  async #learn(layout: kv.Layout__Output | undefined): Promise<void> {
+    const { clusterId, version } = this.#table;
+    if (layout?.clusterId !== clusterId) return;
+    if (BigInt(layout.version) > version) this.#table = this.#adopt(layout);
+    else if (BigInt(layout.version) === version) await this.#follow(layout);
+  }
+
   /**
-   * Takes new addresses from a layout of the present version: of members that cannot be reached, and answer there. Whoever told it
+   * Takes new addresses from a layout of the present version: of members that are avoided or doubted, and answer there. Whoever told it
    * may have a member list of before they moved.
    */
   async #follow({ clusterId, members }: kv.Layout__Output): Promise<void> {
     const addresses = new Map<string, string>();
     const look = async ({ clientAddress, nodeId }: kv.Member__Output): Promise<void> => {
       const node = this.#nodes.get(nodeId);
-      if (node?.isAvoided !== true || node.address === clientAddress) return;
+      if (node === undefined || !(node.isAvoided || node.isDoubted) || node.address === clientAddress) return;
       if (await this.#source.isAt(clientAddress, nodeId, clusterId)) addresses.set(nodeId, clientAddress);
     };
     await Promise.all(members.map(look));

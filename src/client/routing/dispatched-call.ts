@@ -47,6 +47,8 @@ export interface DispatchEvents {
   ): void;
   /** See `FailoverRequest.onLacking`. */
   lacking(node: NodeHandle, partition: number, terms: CallTerms): boolean;
+  /** See `FailoverRequest.onDoubt`. */
+  doubted(node: NodeHandle): void;
   roundFailed(): void;
   ended(): void;
 }
@@ -125,6 +127,10 @@ export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRe
 
   onSilent(): void {
     this.#dispatch.onSilent?.();
+  }
+
+  onDoubt(node: NodeHandle): void {
+    this.#events.doubted(node);
   }
 
   onRoundFailed(): void {

@@ -7,7 +7,12 @@ import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCalls } from "..
 import { notResponding } from "../connection/transport-failure.js";
 import { isWrongAddress } from "../connection/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
-import { attemptFailure, concernsOneNode, settlesFirstAttempt } from "../errors/attempt-failure.js";
+import {
+  attemptFailure,
+  concernsOneNode,
+  mayBeOfStranger,
+  settlesFirstAttempt,
+} from "../errors/attempt-failure.js";
 import {
   budgetSpent,
   deadlineExceeded,
@@ -60,6 +65,8 @@ export interface FailoverRequest<Reply> {
   onLacking?(node: NodeHandle): boolean;
   /** A node is silent, and is avoided from now on. Another attempt need not follow. */
   onSilent?(): void;
+  /** What has refused the call at the address of this node may be another server. */
+  onDoubt?(node: NodeHandle): void;
   /** No candidate has answered: what the client believes of the cluster may be out of date. */
   onRoundFailed?(): void;
   /** Once, whatever came of it. */
@@ -325,6 +332,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
       this.#mayRetryHaveArrived ||= isRetry;
     }
     this.#keepTime(startedAtMs);
+    if (mayBeOfStranger(error)) this.#request.onDoubt?.(node);
     const isTooOld = isLackOfFeature(error);
     const isStray = isTooOld || error.reason === "WRONG_CLUSTER";
     if (isStray) this.#stray = error;

@@ -211,10 +211,15 @@ export class LayoutSource {
   /**
    * The layout as one of the nodes has it, or an endpoint that is none of them. Another one is asked each time: while members
    * move, some still have the former addresses.
+   * @param passed their addresses are not asked
    * @throws AtollError when nobody answers
    */
-  layoutInTurn(nodes: readonly NodeHandle[], clusterId: string): Promise<kv.Layout__Output | undefined> {
-    const known = new Set(nodes.map(({ address }) => address));
+  layoutInTurn(
+    nodes: readonly NodeHandle[],
+    clusterId: string,
+    passed: readonly NodeHandle[] = [],
+  ): Promise<kv.Layout__Output | undefined> {
+    const known = new Set([...nodes, ...passed].map(({ address }) => address));
     const others = this.#endpoints.filter((endpoint) => !known.has(endpoint));
     return this.#askWith(nodes, others, clusterId);
   }

@@ -24,6 +24,8 @@ export class NodeHandle implements Candidate {
   readonly region: string;
   /** host:port */
   readonly address: string;
+  /** True from an answer that may be of another server at this address, until the node serves a call. */
+  isDoubted = false;
   readonly #terms: ChannelTerms;
   readonly #stillAway: () => void;
   readonly #breaker = new CircuitBreaker();

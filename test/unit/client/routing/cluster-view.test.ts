@@ -1,5 +1,6 @@
 import { credentials } from "@grpc/grpc-js";
 import { expect, it, onTestFinished, vi } from "vitest";
+import { AtollError } from "../../../../src/client/index.js";
 import { ClusterView } from "../../../../src/client/routing/cluster-view.js";
 import { LayoutSource } from "../../../../src/client/routing/layout-source.js";
 import { RETRY_BUDGET_LIMITS, RetryBudget } from "../../../../src/client/routing/retry-budget.js";
@@ -66,4 +67,43 @@ it("an idle client whose password is refused stops signing in while a node is aw
     while (away.healthChecks < 4) await new Promise((over) => setTimeout(over, 10));
     expect(alive.requests("getLayout")).toHaveLength(1);
   });
+});
+
+const NOT_SIGNED_IN = { does: "refuse", code: "UNAUTHENTICATED", reason: "NOT_SIGNED_IN" } as const;
+
+it.each([NOT_SIGNED_IN, { does: "refuse", code: "UNIMPLEMENTED" } as const])(
+  "a member that has moved is found although a stranger answers at its former address with $code",
+  async (stranger) => {
+    const [former, moved] = [await FakeCluster.start({ eu: 2 }), await FakeCluster.start({ eu: 2 })];
+    const bucket = (await former.connect()).register("b");
+    vi.spyOn(former, "layout").mockReturnValue(moved.layout());
+    former.node("eu-1").behaviour = stranger;
+    await vi.waitFor(() => bucket.get(former.keyAt("eu-1", "b")), { timeout: 4_000, interval: 10 });
+    await bucket.get(former.keyAt("eu-2", "b"));
+    expect(moved.receivers("get")).toEqual(["eu-1"]);
+  },
+);
+
+it("a client whose password is refused looks for a moved member once, until a call succeeds", async () => {
+  const terms = { security: credentials.createInsecure(), pipelineTo: undefined };
+  vi.useFakeTimers();
+  const view = new ClusterView(layoutOf(1), "eu", [], terms, new RetryBudget(RETRY_BUDGET_LIMITS, 0));
+  const refusal = new AtollError({ ...NOT_SIGNED_IN, message: "who is this?" });
+  const looks = vi.spyOn(LayoutSource.prototype, "layoutInTurn").mockRejectedValue(refusal);
+  onTestFinished(() => {
+    looks.mockRestore();
+    return view.close().finally(() => vi.useRealTimers());
+  });
+  const [node, other] = view.routeTo(0).home.replicas;
+  if (node === undefined || other === undefined) throw new Error("the layout has two members");
+  const doubt = async (afterMs: number): Promise<number> => {
+    await vi.advanceTimersByTimeAsync(afterMs);
+    view.doubt(node);
+    return looks.mock.calls.length;
+  };
+  expect([await doubt(0), await doubt(3_000)]).toEqual([1, 1]);
+  looks.mockResolvedValue(undefined);
+  const header = { clusterId: "aging", nodeId: other.nodeId, region: "eu", layoutVersion: "1" };
+  view.noticed({ ...header, catchingUp: false, sessionToken: Buffer.alloc(0) }, other);
+  expect([await doubt(0), await doubt(1_000), await doubt(1_000)]).toEqual([2, 2, 3]);
 });
