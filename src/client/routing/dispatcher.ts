@@ -130,6 +130,7 @@ export class Dispatcher {
     if (this.#calls + this.#streams.size >= CALLS_MAX) return caller.reject(unsent(dispatch, tooManyCalls()));
     this.#calls += 1;
     const nowMs = performance.now();
+    this.#outages.forgetIfOver(nowMs);
     const budget = this.#budgets.of(dispatch.terms.level, nowMs);
     const node = FirstAttempt.suits(dispatch, nowMs)
       ? (dispatch.first ?? this.#usualNode(dispatch.partition))

@@ -20,6 +20,12 @@ export function nodeOutageKey(nodeId: string, partition: number, consistency: st
 /** Beyond this many places everything is forgotten and learned anew. */
 const PLACES_MAX = 16_384;
 
+/**
+ * Everything is forgotten once no quorum was lacking for this time. A place that still lacks one fails a trial much sooner. Others may never
+ * be asked again, and calls take their short path only while nothing is remembered.
+ */
+const FORGET_MS = 3 * WAIT_MS_MAX;
+
 interface Outage {
   failures: number;
   untilMs: number;
@@ -27,6 +33,7 @@ interface Outage {
 
 export class QuorumOutages {
   readonly #outages = new Map<Place, Outage>();
+  #failedAtMs = 0;
 
   /** Nothing is out anywhere, as a rule. */
   get isEmpty(): boolean {
@@ -48,6 +55,7 @@ export class QuorumOutages {
   }
 
   failed(place: Place, nowMs: number): void {
+    this.#failedAtMs = nowMs;
     const failures = this.#outages.get(place)?.failures ?? 0;
     if (failures === 0 && this.#outages.size >= PLACES_MAX) this.#outages.clear();
     const waitMs = Math.min(WAIT_MS_MAX, WAIT_MS_MIN * 2 ** Math.min(failures, 16));
@@ -56,5 +64,9 @@ export class QuorumOutages {
 
   answered(place: Place): void {
     this.#outages.delete(place);
+  }
+
+  forgetIfOver(nowMs: number): void {
+    if (!this.isEmpty && nowMs - this.#failedAtMs >= FORGET_MS) this.#outages.clear();
   }
 }

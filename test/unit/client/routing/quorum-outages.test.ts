@@ -1,5 +1,7 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { FailoverCall } from "../../../../src/client/routing/failover-call.js";
 import { outageKey, QuorumOutages } from "../../../../src/client/routing/quorum-outages.js";
+import { FakeCluster } from "../fake-cluster.js";
 
 const place = outageKey("eu", 7, "LOCAL_QUORUM");
 
@@ -34,6 +36,31 @@ describe("a quorum outage", () => {
     ]) {
       expect(outages.isOut(other, 1)).toBe(false);
     }
+  });
+
+  it("keeps calls from their short path only for a while, also if the place is never asked again", async () => {
+    const cluster = await FakeCluster.start({ eu: 1, us: 1 });
+    const bucket = (await cluster.connect()).register("b");
+    cluster.node("eu-1").behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "QUORUM_UNAVAILABLE" };
+    await bucket.get("k", { consistency: "LOCAL_QUORUM" });
+    cluster.node("eu-1").behaviour = { does: "answer" };
+    const longPath = vi.spyOn(FailoverCall, "begin");
+    const now = performance.now.bind(performance);
+    onTestFinished(() => void vi.restoreAllMocks());
+    await bucket.get("k", { consistency: "ONE" });
+    expect(longPath).toHaveBeenCalledTimes(1);
+    vi.spyOn(performance, "now").mockImplementation(() => now() + 15_000);
+    await bucket.get("k", { consistency: "ONE" });
+    expect(longPath).toHaveBeenCalledTimes(1);
+  });
+
+  it("is remembered for as long as trials fail", () => {
+    const outages = new QuorumOutages();
+    for (const nowMs of [0, 10_000]) outages.failed(place, nowMs);
+    outages.forgetIfOver(24_999);
+    expect(outages.isEmpty).toBe(false);
+    outages.forgetIfOver(25_000);
+    expect(outages.isEmpty).toBe(true);
   });
 
   it("is forgotten rather than remembered without a bound", () => {
