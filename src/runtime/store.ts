@@ -29,7 +29,7 @@ export interface Store {
   compact?(range: KeyRange): void;
   /** Like `compact`, for so many bytes that were removed anywhere. It may rewrite the whole store, so the store may wait for more. */
   compactAll?(removedBytes: number): void;
-  /** The room is not needed any more. Returns whether something that `compactAll` has asked for is left undone. */
+  /** The disk takes values again. The store gives up what `compactAll` has asked for if the room is ample, and returns whether work is left undone. */
   endCompactingAll?(): boolean;
   /**
    * These ranges as they are now, whatever is written later. A batch in flight is in it whole or not at all. Throws `StoreError`.

@@ -228,7 +228,7 @@ export class GroupCommit {
 
   /**
    * A store frees the room of removed values in the course of later writes, and a disk that is nearly full gets none. So while it is, the
-   * store is asked to compact each time that enough was removed. What is left undone when the disk has room again is due the next time.
+   * store is asked to compact each time that enough was removed. What it gives up when the disk has room again is due the next time.
    */
   setDiskLow(isLow: boolean): void {
     if (this.#isDiskLow && !isLow && this.#store.endCompactingAll?.() === true)

@@ -42,6 +42,9 @@ const AGAIN_MS = 500;
 const STEP_BYTES = 32 * MEBIBYTE;
 /** What the log in memory may add to level 0. */
 const WRITE_BUFFER_BYTES = 16 * MEBIBYTE;
+/** A disk has ample room if so many bytes are free, and this part of the size of the store besides. */
+const AMPLE_BYTES = 1024 * MEBIBYTE;
+const AMPLE_PART = 1 / 4;
 /** A long range is divided by so many bytes of its keys. Keys that have these in common are compacted together. */
 const DIVIDED_KEY_BYTES = 128;
 
@@ -234,6 +237,14 @@ export class RangeCompactor {
   /** The first step merges all of level 0 into level 1. A compaction that runs out of room would end the store. */
   roomNeeded(): number {
     return Math.max(STEP_BYTES, statsOf(this.#database).upperBytes + WRITE_BUFFER_BYTES);
+  }
+
+  /**
+   * With so much room, a round need not be finished. A disk takes values again with far less. Clients would use that up in seconds, and
+   * would be refused again until the next round has come as far.
+   */
+  ampleRoom(): number {
+    return AMPLE_BYTES + statsOf(this.#database).tableBytes * AMPLE_PART;
   }
 
   async #sizeOf(from: Buffer, to: Buffer): Promise<number> {

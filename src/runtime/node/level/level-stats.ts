@@ -6,6 +6,8 @@ const MEBIBYTE = 1024 * 1024;
 const LEVEL_LINE = /^ +(\d+) +\d+ +(\d+) +\d+ +(\d+) +\d+$/gm;
 
 interface LevelStats {
+  /** The size of all tables. */
+  readonly tableBytes: number;
   /** The size of levels 0 and 1, which one compaction merges. */
   readonly upperBytes: number;
   /** The size of all tables that compactions have replaced since the database was opened. */
@@ -17,10 +19,11 @@ export function statsOf(database: LevelDatabase): LevelStats {
   const method: unknown = Reflect.get(database, "getProperty");
   const isKnown = typeof method === "function" && database.status === "open";
   const text = isKnown ? String(Reflect.apply(method, database, ["leveldb.stats"])) : "";
-  let [upperBytes, replacedBytes] = [0, 0];
+  let [tableBytes, upperBytes, replacedBytes] = [0, 0, 0];
   for (const [, level, size, input] of text.matchAll(LEVEL_LINE)) {
+    tableBytes += Number(size) * MEBIBYTE;
     if (Number(level) <= 1) upperBytes += Number(size) * MEBIBYTE;
     replacedBytes += Number(input) * MEBIBYTE;
   }
-  return { upperBytes, replacedBytes };
+  return { tableBytes, upperBytes, replacedBytes };
 }

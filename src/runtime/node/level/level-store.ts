@@ -165,7 +165,7 @@ export class LevelStore implements Store {
   }
 
   endCompactingAll(): boolean {
-    return this.#compactor.endAll();
+    return this.#events.isFree(this.#compactor.ampleRoom()) && this.#compactor.endAll();
   }
 
   snapshot(ranges: readonly KeyRange[]): StoreSnapshot {

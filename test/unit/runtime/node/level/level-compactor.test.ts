@@ -235,6 +235,23 @@ it("ends a round after the present part if asked to, and tells that work is left
   expect([compactions.length, isWorkLeft, compactor.endAll()]).toEqual([1, true, false]);
 });
 
+it.each([
+  ["goes on with a round if the disk takes values again, but would soon be full", 320, false],
+  ["ends a round if the disk has got ample room", 4_096, true],
+])("%s", async (_, freeMebibytes, isEnded) => {
+  await open({ a: 2 }, { partBytes: 2 * MEBIBYTE });
+  await clearUnseen("a");
+  isFree.mockImplementation((bytes) => bytes <= freeMebibytes * MEBIBYTE);
+  let isWorkLeft: boolean | undefined;
+  hasRoom.mockReturnValueOnce(true).mockImplementationOnce(() => {
+    isWorkLeft = store.endCompactingAll();
+    return true;
+  });
+  store.compactAll(MEBIBYTE);
+  await vi.waitFor(() => expect(compacted).toHaveBeenCalledOnce(), PATIENT);
+  expect([isWorkLeft, compactions.length === 1]).toEqual([isEnded, isEnded]);
+});
+
 /** Clears a range, and holds its compaction up until the function that it returns is called. */
 async function holdCompaction(): Promise<() => void> {
   await open({ b: 2 });
