@@ -1,8 +1,16 @@
-/** Removes dead members, and tells the operator what else that does: it may lose partitions, and it may end a change of the layout. */
-import { type AdminClient, AtollError, type LayoutReport } from "../../client/index.js";
+/** Removes dead members, and tells the operator what else that does: it may lose partitions, fill disks, and end a change of the layout. */
+import {
+  type AdminClient,
+  AtollError,
+  type ClusterStatus,
+  type LayoutMember,
+  type LayoutReport,
+} from "../../client/index.js";
 import type { EndpointOptions } from "../client-options.js";
 import { confirmRemoval } from "../confirm-removal.js";
+import { nodesNamed } from "./layout-edits.js";
 import { differencesFrom, isUnderWay } from "./layout-outcome.js";
+import { type Receiver, roomText } from "./layout-text.js";
 
 export interface RemovalOptions extends EndpointOptions {
   readonly lost?: boolean;
@@ -15,6 +23,9 @@ const KEEP_DISKS =
 const NO_COPY =
   "warning: the nodes that are left have no complete copy of some partitions. Once the others are removed, keys will be missing, and " +
   `"atoll admin status" will not say so. ${KEEP_DISKS}`;
+const NO_ROOM =
+  "The copying does not wait for room, and a node whose disk runs full serves none of its partitions. " +
+  "A removal cannot be undone: make room first, or replace the dead node.";
 
 /**
  * Asks for a confirmation, unless the options have one, and then calls `remove`.
@@ -30,8 +41,9 @@ export async function removeDead<Result>(
 ): Promise<Result> {
   const describe = (): Promise<LayoutReport | undefined> =>
     admin.layout.describe({ timeoutMs }).catch(withoutReport);
-  const [warning, before] = await Promise.all([warningOfCopies(admin, timeoutMs), describe()]);
-  if (warning !== undefined) process.stderr.write(`${warning}\n`);
+  const [status, before] = await Promise.all([admin.cluster({ timeoutMs }).catch(asRefusal), describe()]);
+  for (const warning of [warningOfCopies(status), warningOfRoom(status, before, names)])
+    if (warning !== undefined) process.stderr.write(`${warning}\n`);
   if (yes !== true) await confirmRemoval(names);
   const result = await remove(before);
   const cancelled =
@@ -44,16 +56,12 @@ export async function removeDead<Result>(
 }
 
 /** The result is undefined if the nodes that are left have every partition, or if the node is of a version that cannot tell. */
-async function warningOfCopies(admin: AdminClient, timeoutMs: number): Promise<string | undefined> {
-  try {
-    const { risks } = await admin.cluster({ timeoutMs });
-    if (risks.some(({ kind }) => kind === "no-copy")) return NO_COPY;
-    const silence = risks.find(({ kind }) => kind === "no-report");
-    return silence === undefined ? undefined : uncheckedText(silence.message);
-  } catch (error) {
-    if (!(error instanceof AtollError)) throw error;
-    return error.code === "UNIMPLEMENTED" ? undefined : uncheckedText(error.message);
-  }
+function warningOfCopies(status: ClusterStatus | AtollError): string | undefined {
+  if (status instanceof AtollError)
+    return status.code === "UNIMPLEMENTED" ? undefined : uncheckedText(status.message);
+  if (status.risks.some(({ kind }) => kind === "no-copy")) return NO_COPY;
+  const silence = status.risks.find(({ kind }) => kind === "no-report");
+  return silence === undefined ? undefined : uncheckedText(silence.message);
 }
 
 function uncheckedText(why: string): string {
@@ -61,6 +69,54 @@ function uncheckedText(why: string): string {
     `warning: the copies on the nodes that are left could not be checked (${why}). ` +
     `Keys may be missing once the others are removed. ${KEEP_DISKS}`
   );
+}
+
+/** The result is undefined if the data fits, or if nobody knows. A region that is given up names no node, and nobody takes its data over. */
+function warningOfRoom(
+  status: ClusterStatus | AtollError,
+  layout: LayoutReport | undefined,
+  names: string,
+): string | undefined {
+  if (status instanceof AtollError || layout === undefined) return undefined;
+  const taken = partitionsTakenOver(layout, nodesNamed(layout, names.split(" ")));
+  const cramped = roomText({ members: receiversOf(status, taken) });
+  return cramped === "" ? undefined : `warning: ${cramped}. ${NO_ROOM}`;
+}
+
+/**
+ * Estimates how many partitions each node gets, because no node tells the layout after a removal beforehand. Each partition goes to the node
+ * of the region that has the fewest for its capacity. Where each zone has one copy, it stays in its zone.
+ */
+function partitionsTakenOver(layout: LayoutReport, gone: readonly string[]): ReadonlyMap<string, number> {
+  const { members, partitionCount, replicasPerRegion } = layout;
+  const taken = new Map<string, number>();
+  const heldBy = ({ nodeId, partitions }: LayoutMember): number => partitions + (taken.get(nodeId) ?? 0);
+  for (const dead of members.filter(({ nodeId }) => gone.includes(nodeId))) {
+    const staying = members.filter(
+      ({ capacity, nodeId, region }) => region === dead.region && capacity > 0 && !gone.includes(nodeId),
+    );
+    const ofZone = staying.filter(({ zone }) => zone === dead.zone);
+    const zones = new Set(staying.map(({ zone }) => zone));
+    const takers = zones.size === replicasPerRegion && ofZone.length > 0 ? ofZone : staying;
+    for (let left = dead.partitions; left > 0; left--) {
+      const [next] = takers
+        .filter((member) => heldBy(member) < partitionCount)
+        .sort((a, b) => heldBy(a) / a.capacity - heldBy(b) / b.capacity);
+      if (next !== undefined) taken.set(next.nodeId, (taken.get(next.nodeId) ?? 0) + 1);
+    }
+  }
+  return taken;
+}
+
+/** Counts as the nodes do for a plan: all partitions have the mean size, and a disk without a report lacks nothing. */
+function receiversOf({ members }: ClusterStatus, taken: ReadonlyMap<string, number>): Receiver[] {
+  const known = members.filter(({ dataBytes, diskTotalBytes }) => dataBytes > 0 && diskTotalBytes > 0);
+  const bytes = known.reduce((sum, { dataBytes }) => sum + dataBytes, 0);
+  const partitions = known.reduce((sum, { partitionsHeld }) => sum + partitionsHeld, 0);
+  return known.map(({ diskFreeBytes, nodeId }) => {
+    const bytesReceived = Math.round(((taken.get(nodeId) ?? 0) * bytes) / Math.max(1, partitions));
+    return { nodeId, bytesReceived, bytesLacking: Math.max(0, bytesReceived - diskFreeBytes) };
+  });
 }
 
 /** What the change was to do for the members that stay, and will not do any more. */
@@ -76,5 +132,11 @@ function cancelledSteps(before: LayoutReport, after: LayoutReport | undefined): 
 /** Nodes of earlier versions do not have this report, so the removal goes on without it. If the node is away, the removal fails next. */
 function withoutReport(error: unknown): undefined {
   if (error instanceof AtollError) return undefined;
+  throw error;
+}
+
+/** The removal goes on without the status of the cluster, and tells why it has none. */
+function asRefusal(error: unknown): AtollError {
+  if (error instanceof AtollError) return error;
   throw error;
 }

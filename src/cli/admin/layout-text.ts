@@ -106,8 +106,11 @@ export function awaitedText({ members, waitsFor }: LayoutReport): string {
   ].join("; ");
 }
 
+/** A node that is to get data. */
+export type Receiver = Pick<PlannedMember, "nodeId" | "bytesReceived" | "bytesLacking">;
+
 /** Names the nodes whose disks are too small for what they are to get. Empty if there is none. */
-export function roomText(plan: LayoutPlan | undefined): string {
+export function roomText(plan: { readonly members: readonly Receiver[] } | undefined): string {
   return (plan?.members ?? [])
     .filter(({ bytesLacking }) => bytesLacking > 0)
     .map(

@@ -24,7 +24,7 @@ async function removal(cluster: () => Promise<object>, before: object, after: ob
   return said;
 }
 
-const withRisk = (kind: string) => async () => ({ risks: [{ kind }] });
+const withRisk = (kind: string) => async () => ({ risks: [{ kind }], members: [] });
 const STILL = layoutOf({ old: 1, dead: 1 }, 0);
 
 it("warns first if the nodes that are left lack partitions", async () => {
@@ -51,7 +51,10 @@ it("removes through a node that cannot tell of the cluster", async () => {
 
 it("warns first if the copies cannot be checked", async () => {
   const late = new AtollError({ code: "DEADLINE_EXCEEDED", reason: undefined, message: "too late" });
-  const stalled = async () => ({ risks: [{ kind: "no-report", message: "no answer in time from n2" }] });
+  const stalled = async () => ({
+    risks: [{ kind: "no-report", message: "no answer in time from n2" }],
+    members: [],
+  });
   for (const [cluster, why] of [
     [stalled, "from n2"],
     [() => Promise.reject(late), "too late"],
@@ -60,4 +63,39 @@ it("warns first if the copies cannot be checked", async () => {
       expect.stringMatching(`^warning: .*could not be checked.*${why}`),
       "removed",
     ]);
+});
+
+const GIB = 2 ** 30;
+
+/** Each partition takes a gibibyte. The nodes of `eu` are given by zone, partitions and free gibibytes. */
+async function removalAmong(nodes: Readonly<Record<string, readonly [string, number, number]>>) {
+  const members = Object.entries(nodes).map(([nodeId, [zone, partitions, free]]) => ({
+    ...{ nodeId, region: "eu", zone, capacity: 1, partitions, partitionsHeld: partitions },
+    ...(nodeId === "dead"
+      ? { dataBytes: 0, diskTotalBytes: 0, diskFreeBytes: 0 }
+      : { dataBytes: partitions * GIB, diskTotalBytes: 100 * GIB, diskFreeBytes: free * GIB }),
+  }));
+  const layout = { ...STILL, members, partitionCount: 16 };
+  return await removal(async () => ({ risks: [], members }), layout, layout);
+}
+
+it("warns first of the nodes that lack the room for what they take over", async () => {
+  expect(await removalAmong({ a: ["", 12, 1], b: ["", 12, 5], c: ["", 12, 3], dead: ["", 12, 0] })).toEqual([
+    expect.stringMatching(
+      /^warning: a is to get about 4.0 GiB, .* room for 3.0 GiB of it; c is to get [^;]* 1.0 GiB of it\. /,
+    ),
+    "removed",
+  ]);
+});
+
+it("does not warn of full disks that have all partitions already", async () => {
+  expect(await removalAmong({ a: ["", 16, 0], b: ["", 16, 0], dead: ["", 16, 0] })).toEqual(["removed"]);
+});
+
+it("expects the zone of the dead node to take over if each zone has one copy", async () => {
+  const others = { b1: ["b", 8, 0], b2: ["b", 8, 0], c1: ["c", 8, 0], c2: ["c", 8, 0] } as const;
+  expect(await removalAmong({ ...others, a1: ["a", 8, 7], dead: ["a", 8, 0] })).toEqual([
+    expect.stringMatching(/^warning: a1 is to get about 8.0 GiB, [^;]*$/),
+    "removed",
+  ]);
 });
