@@ -34,6 +34,12 @@ export class CommandFailure extends Error {
     this.#init = init;
   }
 
+  /** The same failure, with a last line of advice. */
+  followedBy(line: string): CommandFailure {
+    const { advice } = this.#init;
+    return new CommandFailure({ ...this.#init, advice: advice === undefined ? line : `${advice}\n${line}` });
+  }
+
   /** For people. */
   get text(): string {
     const { reason, message, advice } = this.#init;

@@ -8,13 +8,14 @@ import {
   addEndpointOptions,
   addRegionOption,
   BULK_TIMEOUT_MS,
+  fromEnvironment,
   type RoutingOptions,
 } from "../../client-options.js";
-import { withAnyAdmin, withBackupClient } from "../../client-session.js";
+import { tellsOfFullDisk, withAnyAdmin, withBackupClient } from "../../client-session.js";
 import { confirmTyped } from "../../confirm-removal.js";
 import { inCommandTerms } from "../../data/command-terms.js";
 import { textOrBytes } from "../../data/json-value.js";
-import { EXIT, failed, printDocument, usageError } from "../../failure.js";
+import { CommandFailure, EXIT, failed, printDocument, usageError } from "../../failure.js";
 import { counted, duration, wholeNumber } from "../../table.js";
 import { KEY_FILE } from "../backup-command.js";
 import { lackLines, unheardNow, unheardText } from "../backup-gaps.js";
@@ -57,6 +58,9 @@ when the region is back.`;
 
 /** So often, a long restore says that it still reads the backup. */
 const READING_MS = 600_000;
+
+const EMPTIED =
+  "The restore had begun before this error, so some keys may be emptied. They get their old state only when you run the same command again.";
 
 interface RestoreFlags extends RoutingOptions, SelectionOptions {
   readonly at?: number;
@@ -115,9 +119,13 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
   const progress = { files: new BackupFolder(dirname(noted)), name: basename(noted) };
   let found: FoundMoment | undefined;
   const reading = await noteReading(folder);
-  let [isDone, isWritten] = [false, false];
+  let [isDone, isWritten, isEmptying] = [false, false, false];
   const beginWriting = (): void => {
     isWritten = true;
+  };
+  const beforeEmptying = async (): Promise<void> => {
+    await refuseFullDisks(options);
+    isEmptying = true;
   };
   try {
     const outcome = await runLong(options.dryRun !== true, async (run) => {
@@ -143,7 +151,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
       const shared = { chain, momentMs, selection, progress, timeoutMs: options.timeout, ...run };
       return await withBackupClient(options, async (client) => {
         if (options.inPlace === true)
-          return await confirmedInPlace({ client, ...shared }, moment, options, beginWriting);
+          return await confirmedInPlace({ client, beforeEmptying, ...shared }, moment, options, beginWriting);
         await warnOfUnheard(options);
         return await restoreBackup({
           client,
@@ -167,6 +175,8 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
     summarize(outcome, performance.now() - startedAtMs, found?.moment.at, options.json === true);
     const rows = outcome.written + outcome.expired + outcome.refused + outcome.damaged.length;
     if (rows === 0) tellOfNoKeys(options);
+  } catch (thrown) {
+    throw isEmptying && thrown instanceof CommandFailure ? thrown.followedBy(EMPTIED) : thrown;
   } finally {
     // What was interrupted goes on from the same files. In place, it begins anew, and is not noted.
     const isBegun = isWritten || (await progress.files.size(progress.name)) !== undefined;
@@ -188,6 +198,31 @@ async function warnOfUnheard(options: RestoreFlags): Promise<void> {
   if (regions.length > 0)
     process.stderr.write(
       `warning: ${unheardText(regions)}, so the buckets may hold keys there that the restore cannot see. Such keys will be merged with the restored ones\n`,
+    );
+}
+
+/** A region with a nearly full disk would take the delete of a key, and refuse its old state. Without a status, the restore goes on. */
+async function refuseFullDisks(options: RestoreFlags): Promise<void> {
+  const limits = { timeoutMs: options.timeout };
+  const full = await withAnyAdmin(options, async (admin) => {
+    const home = options.region ?? fromEnvironment(options).region ?? (await admin.status(limits)).region;
+    const { members, risks } = await admin.cluster(limits);
+    const holders = members.filter(({ partitionsHeld }) => partitionsHeld > 0).map(({ nodeId }) => nodeId);
+    return risks.filter(
+      (risk) =>
+        risk.kind === "disk" &&
+        risk.region === home &&
+        holders.includes(risk.nodeId) &&
+        tellsOfFullDisk(risk),
+    );
+  }).catch((thrown: unknown) => {
+    if (thrown instanceof CommandFailure) return [];
+    throw thrown;
+  });
+  if (full.length > 0)
+    throw failed(
+      full.map(({ message }) => message).join("; "),
+      "Keys that were new are deleted, and this run has emptied no other. Run the same command again once the region takes values.",
     );
 }
 

@@ -64,6 +64,8 @@ export interface InPlaceOptions {
   readonly progress: { readonly files: BackupSource & BackupTarget; readonly name: string };
   /** Finds out what differs, and changes nothing. */
   readonly isDryRun: boolean;
+  /** Is awaited once, before the first key is deleted to be written again. If it rejects, the restore ends without that. */
+  readonly beforeEmptying?: () => Promise<void>;
   /** Default: 100,000. */
   readonly keysInMemory?: number;
   /** Of one partition. With more, its backups are read several times. Default: 200,000. */
@@ -188,6 +190,7 @@ class InPlace {
   readonly #keysInMemory: number;
   /** Keys to bring back, by the name of their pass. */
   readonly #kept = new Map<string, ReadonlyMap<string, KeyState>>();
+  #mayEmpty: Promise<void> | undefined;
   #keysKept = 0;
   #rows = 0;
   #bytesDone = 0;
@@ -388,7 +391,11 @@ class InPlace {
         emptied.add(name);
       }
       if (wanted.length === 0) continue;
-      await this.#delete(replaced);
+      if (replaced.length > 0) {
+        this.#mayEmpty ??= this.#options.beforeEmptying?.();
+        await this.#mayEmpty;
+        await this.#delete(replaced);
+      }
       const patience = { timeoutMs, signal: this.#signal };
       const { refused, written } = await client.restore(wanted, { ...patience, isRepeated: false });
       for (const refusal of refused)

@@ -4,8 +4,9 @@ import { FollowedFolder, WHOLE } from "../../../../../src/cli/backup/format/foll
 import { openBackup } from "../../../../../src/cli/backup/format/manifest.js";
 import { followCluster } from "../../../../../src/cli/backup/taking/follow-cluster.js";
 import { mergeBackups } from "../../../../../src/cli/backup/taking/merge-backups.js";
-import { AtollError } from "../../../../../src/client/index.js";
-import { FakeBackupCluster, register } from "../fake-backup-cluster.js";
+import { failed } from "../../../../../src/cli/failure.js";
+import { AtollError, type Risk } from "../../../../../src/client/index.js";
+import { FakeBackupCluster, member, register } from "../fake-backup-cluster.js";
 import { FakeSession } from "../fake-session.js";
 
 /** Adds one moment to a backup that is kept current, and returns its time. */
@@ -142,4 +143,47 @@ test("a restore warns only at the moments that did not hear a region, also when 
   });
   for (const name of names) await folder.removeIncrement(generation, name);
   expect(await warnings()).toEqual([false, true, false]);
+});
+
+/** A set has got another member since the backup, and a register is new. */
+async function withChangedSet() {
+  const session = new FakeSession();
+  const sun = session.path("sun");
+  session.cluster.write(member("s", "a"));
+  await session.run("backup", "create", sun);
+  session.cluster.write(member("s", "b"));
+  const changed = session.cluster.rows();
+  session.cluster.write(register("new", "1"));
+  const inPlace = (...flags: string[]) => session.run("restore", sun, "--in-place", "--yes", ...flags);
+  return { changed, inPlace, session };
+}
+
+function diskRisk(region: string, what: string): Risk {
+  return { kind: "disk", region, nodeId: `${region}-1`, message: `${region}-1: the disk is ${what}` };
+}
+
+test("--in-place deletes new keys, and empties no other while its region refuses values", async () => {
+  const { changed, inPlace, session } = await withChangedSet();
+  session.risks = [diskRisk("eu", "nearly full")];
+  const { code, stderr } = await inPlace();
+  expect([code, session.cluster.rows()]).toEqual([1, changed]);
+  expect(stderr).toMatch(/eu-1: the disk is nearly full.*\n.*has emptied no other/);
+  expect(stderr).not.toContain("may be emptied");
+  expect((await inPlace("--region", "us")).code).toBe(0);
+});
+
+test("--in-place goes on beside a disk that only fills up, and a full one of another region", async () => {
+  const { inPlace, session } = await withChangedSet();
+  session.risks = [diskRisk("eu", "filling up"), diskRisk("us", "nearly full")];
+  expect([(await inPlace()).code, session.cluster.rows().length]).toEqual([0, 1]);
+});
+
+test("--in-place says that keys may be emptied if it fails after it has begun with that", async () => {
+  const { inPlace, session } = await withChangedSet();
+  session.cluster.before = (what) => {
+    if (what === "restore") throw failed("the cluster fails");
+  };
+  const { code, stderr, stdout } = await inPlace("--json");
+  expect([code, JSON.parse(stdout).error.message]).toEqual([1, "the cluster fails"]);
+  expect(stderr).toMatch(/the cluster fails\n.*some keys may be emptied.*run the same command again/);
 });
