@@ -201,14 +201,10 @@ function isTooLarge({ reason, message }: AtollError): boolean {
   return reason === undefined && /message larger than max/i.test(message);
 }
 
-/** Refusals and risks have no code of their own for a disk that takes no values, so only their words tell of it. */
-export function tellsOfFullDisk({ message }: { readonly message: string }): boolean {
-  return message.includes(" is nearly full");
-}
-
 function adviceFor(error: AtollError): string | undefined {
   const { code, reason } = error;
-  if (reason === "OVERLOADED" && tellsOfFullDisk(error))
+  // Such a refusal names a node only if its disk is nearly full.
+  if (reason === "OVERLOADED" && error.metadata.nodeId !== undefined)
     return "`atoll admin status` shows which disks are nearly full.";
   if (reason !== undefined) return ADVICE[reason];
   if (isWrongPort(error) || error.metadata.field === "tls") return undefined;

@@ -14,7 +14,13 @@ import {
   type ReadPatience,
 } from "./partition-reads.js";
 import type { RowToRestore } from "./row-requests.js";
-import { deleteKeys, type RestoreOptions, type RowsRestored, restoreRows } from "./row-writes.js";
+import {
+  deleteKeys,
+  type RestoreOptions,
+  type RowsRestored,
+  requireRoom,
+  restoreRows,
+} from "./row-writes.js";
 
 /** One row of a partition, as the wire has it. */
 export type PartitionRow = admin.PartitionRow__Output;
@@ -99,6 +105,14 @@ export class BackupClient implements AsyncDisposable {
    */
   deleteKeys(keys: readonly AddressedKey[], patience: ReadPatience): Promise<void> {
     return deleteKeys(this.#dispatcher, keys, patience);
+  }
+
+  /**
+   * Resolves if the partition of the key takes values at LOCAL_QUORUM. No key is changed.
+   * @throws AtollError when it takes none now, as while the disk of a replica is nearly full
+   */
+  requireRoom(key: AddressedKey, patience: ReadPatience): Promise<void> {
+    return requireRoom(this.#dispatcher, key, patience);
   }
 
   /** Waits for writes under way, and closes the connections. Idempotent. */

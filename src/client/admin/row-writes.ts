@@ -2,6 +2,7 @@
  * Puts rows of a backup back, many at a time, so that it can be repeated: what a restore wrote before it was interrupted
  * counts once.
  */
+import { randomBytes } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import type { kv } from "../../wire/index.js";
 import { halvesOf, inParallel, runBatch } from "../calls/batch.js";
@@ -76,6 +77,24 @@ export async function deleteKeys(
   }));
   const [refusal] = await writeInRounds(dispatcher, writes, { ...patience, isRepeated: false });
   if (refusal !== undefined) throw refusal.error;
+}
+
+/**
+ * Finds out whether the partition of a key takes values, and changes no row. One update adds a random member to the set of the same name,
+ * and removes it again. A nearly full disk refuses that like any other addition. Other lasting refusals say nothing about room.
+ * @throws AtollError when the partition takes no values now
+ */
+export async function requireRoom(
+  dispatcher: Dispatcher,
+  { bucket, key }: AddressedKey,
+  patience: ReadPatience,
+): Promise<void> {
+  const address: AddressedKey = { type: "DATA_TYPE_SET", bucket, key };
+  const members = [randomBytes(16)];
+  const item = { update: { address, operations: [{ setAdd: { members } }, { setRemove: { members } }] } };
+  // An update of one row is never sent in halves.
+  const probe = { address, item, bytes: key.length + ITEM_OVERHEAD_BYTES, rows: 1, once: undefined };
+  await writeInRounds(dispatcher, [probe], { ...patience, isRepeated: false });
 }
 
 /** Until each write is made or refused. */

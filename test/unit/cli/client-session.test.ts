@@ -41,9 +41,8 @@ describe("a port that is no node's client port", () => {
 
 describe("what they mean to a person", () => {
   it("is less load for a node that is overloaded, and not for one whose disk is nearly full", () => {
-    const textOf = (message: string) => failure({ reason: "OVERLOADED", message }).text;
-    expect(textOf("too many operations are in flight")).toContain("less load");
-    expect(textOf("the disk of eu-1 is nearly full; nothing was written")).not.toContain("less load");
+    expect(failure({ reason: "OVERLOADED" }).text).toContain("less load");
+    expect(failure({ reason: "OVERLOADED", metadata: { nodeId: "eu-1" } }).text).toContain("which disks");
   });
 
   it("is the message, the reason, and what to do", () => {

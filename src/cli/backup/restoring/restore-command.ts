@@ -8,10 +8,9 @@ import {
   addEndpointOptions,
   addRegionOption,
   BULK_TIMEOUT_MS,
-  fromEnvironment,
   type RoutingOptions,
 } from "../../client-options.js";
-import { tellsOfFullDisk, withAnyAdmin, withBackupClient } from "../../client-session.js";
+import { withAnyAdmin, withBackupClient } from "../../client-session.js";
 import { confirmTyped } from "../../confirm-removal.js";
 import { inCommandTerms } from "../../data/command-terms.js";
 import { textOrBytes } from "../../data/json-value.js";
@@ -123,8 +122,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
   const beginWriting = (): void => {
     isWritten = true;
   };
-  const beforeEmptying = async (): Promise<void> => {
-    await refuseFullDisks(options);
+  const onEmptying = (): void => {
     isEmptying = true;
   };
   try {
@@ -151,7 +149,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
       const shared = { chain, momentMs, selection, progress, timeoutMs: options.timeout, ...run };
       return await withBackupClient(options, async (client) => {
         if (options.inPlace === true)
-          return await confirmedInPlace({ client, beforeEmptying, ...shared }, moment, options, beginWriting);
+          return await confirmedInPlace({ client, onEmptying, ...shared }, moment, options, beginWriting);
         await warnOfUnheard(options);
         return await restoreBackup({
           client,
@@ -198,31 +196,6 @@ async function warnOfUnheard(options: RestoreFlags): Promise<void> {
   if (regions.length > 0)
     process.stderr.write(
       `warning: ${unheardText(regions)}, so the buckets may hold keys there that the restore cannot see. Such keys will be merged with the restored ones\n`,
-    );
-}
-
-/** A region with a nearly full disk would take the delete of a key, and refuse its old state. Without a status, the restore goes on. */
-async function refuseFullDisks(options: RestoreFlags): Promise<void> {
-  const limits = { timeoutMs: options.timeout };
-  const full = await withAnyAdmin(options, async (admin) => {
-    const home = options.region ?? fromEnvironment(options).region ?? (await admin.status(limits)).region;
-    const { members, risks } = await admin.cluster(limits);
-    const holders = members.filter(({ partitionsHeld }) => partitionsHeld > 0).map(({ nodeId }) => nodeId);
-    return risks.filter(
-      (risk) =>
-        risk.kind === "disk" &&
-        risk.region === home &&
-        holders.includes(risk.nodeId) &&
-        tellsOfFullDisk(risk),
-    );
-  }).catch((thrown: unknown) => {
-    if (thrown instanceof CommandFailure) return [];
-    throw thrown;
-  });
-  if (full.length > 0)
-    throw failed(
-      full.map(({ message }) => message).join("; "),
-      "Keys that were new are deleted, and this run has emptied no other. Run the same command again once the region takes values.",
     );
 }
 

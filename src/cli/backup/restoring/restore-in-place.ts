@@ -4,7 +4,8 @@
  * be deleted for that. All other keys are served as always.
  *
  * A cluster whose disks are full takes deletes and refuses rows. So the keys that are new go first, in all partitions, which makes
- * room. Each other key is deleted just before its first row is written: whatever ends the restore, few keys have neither state.
+ * room. Each other key is deleted just before its first row is written, and only if its partition has just been found to take values:
+ * whatever ends the restore, few keys have neither state.
  *
  * Which keys differ is found out anew by each run, from what the cluster holds then. So nothing has to be noted, and a run after an
  * interruption does what is left. Partition by partition, the rows of both sides are summed up into a few bytes for each key of the
@@ -54,7 +55,7 @@ const REFUSALS_KEPT_MAX = 20;
 export interface InPlaceOptions {
   readonly client: Pick<
     BackupClient,
-    "clusterId" | "partitionCount" | "readPartition" | "deleteKeys" | "restore"
+    "clusterId" | "partitionCount" | "readPartition" | "requireRoom" | "deleteKeys" | "restore"
   >;
   /** The newest first. */
   readonly chain: readonly OpenBackup[];
@@ -64,8 +65,8 @@ export interface InPlaceOptions {
   readonly progress: { readonly files: BackupSource & BackupTarget; readonly name: string };
   /** Finds out what differs, and changes nothing. */
   readonly isDryRun: boolean;
-  /** Is awaited once, before the first key is deleted to be written again. If it rejects, the restore ends without that. */
-  readonly beforeEmptying?: () => Promise<void>;
+  /** Is called whenever keys are about to be deleted in order to be written again. */
+  readonly onEmptying?: () => void;
   /** Default: 100,000. */
   readonly keysInMemory?: number;
   /** Of one partition. With more, its backups are read several times. Default: 200,000. */
@@ -190,7 +191,6 @@ class InPlace {
   readonly #keysInMemory: number;
   /** Keys to bring back, by the name of their pass. */
   readonly #kept = new Map<string, ReadonlyMap<string, KeyState>>();
-  #mayEmpty: Promise<void> | undefined;
   #keysKept = 0;
   #rows = 0;
   #bytesDone = 0;
@@ -351,6 +351,7 @@ class InPlace {
    * @param old all keys of the backup in this pass
    */
   async #deleteNew(partition: number, pass: KeyPass, old: ReadonlyMap<string, KeyState>): Promise<number> {
+    const { client, timeoutMs } = this.#options;
     let deleted = 0;
     let lastNew: string | undefined;
     let found: AddressedKey[] = [];
@@ -358,7 +359,7 @@ class InPlace {
       const keys = found;
       found = [];
       deleted += keys.length;
-      await this.#delete(keys);
+      if (keys.length > 0) await client.deleteKeys(keys, { timeoutMs, signal: this.#signal });
     };
     const take = (row: PartitionRow): void => {
       const name = this.#contentIn(pass, row)?.name;
@@ -370,13 +371,10 @@ class InPlace {
     return deleted;
   }
 
-  async #delete(keys: readonly AddressedKey[]): Promise<void> {
-    const { client, timeoutMs } = this.#options;
-    if (keys.length > 0) await client.deleteKeys(keys, { timeoutMs, signal: this.#signal });
-  }
-
   async #writeBefore(plan: PartitionPlan, keys: ReadonlyMap<string, KeyState>): Promise<void> {
-    const { client, selection, timeoutMs } = this.#options;
+    const { client, onEmptying, selection, signal, timeoutMs } = this.#options;
+    // The failure of another partition must not come between the delete of a key and its rows.
+    const patience = { timeoutMs, signal };
     const inTheWay = new Set([...keys].flatMap(([name, { now }]) => (now === 0n ? [] : name)));
     const emptied = new Set<string>();
     for await (const { place, rows } of latestRows(plan, this.#view)) {
@@ -391,12 +389,12 @@ class InPlace {
         emptied.add(name);
       }
       if (wanted.length === 0) continue;
-      if (replaced.length > 0) {
-        this.#mayEmpty ??= this.#options.beforeEmptying?.();
-        await this.#mayEmpty;
-        await this.#delete(replaced);
+      const [first] = replaced;
+      if (first !== undefined) {
+        await client.requireRoom(first, { timeoutMs, signal: this.#signal });
+        onEmptying?.();
+        await client.deleteKeys(replaced, patience);
       }
-      const patience = { timeoutMs, signal: this.#signal };
       const { refused, written } = await client.restore(wanted, { ...patience, isRepeated: false });
       for (const refusal of refused)
         this.#refuse({ ...refusal, isEmptied: emptied.has(keyIdOf(refusal).toString("latin1")) });

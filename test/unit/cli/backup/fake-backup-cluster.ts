@@ -19,7 +19,7 @@ import { type admin, adminService } from "../../../../src/wire/index.js";
 
 type Client = Pick<
   BackupClient,
-  "clusterId" | "partitionCount" | "readPartition" | "holdsKeys" | "restore" | "deleteKeys"
+  "clusterId" | "partitionCount" | "readPartition" | "holdsKeys" | "restore" | "deleteKeys" | "requireRoom"
 >;
 /** As it is sent. */
 export interface GivenRow extends admin.PartitionRow {
@@ -52,6 +52,8 @@ export class FakeBackupCluster implements Client {
   before: (what: "read" | "restore" | "delete") => void = () => {};
   /** Rows that it never takes. */
   refuses: (row: GivenRow) => boolean = () => false;
+  /** The partitions of these keys take no values, because a disk is nearly full. */
+  keysWithoutRoom: readonly string[] = [];
   /** The partitions that were read, in order. */
   readonly reads: number[] = [];
   /** So many replicas send a part of each partition before one sends all. */
@@ -124,8 +126,13 @@ export class FakeBackupCluster implements Client {
     );
   }
 
-  async restore(rows: readonly RowToRestore[], { isRepeated }: RestoreOptions): Promise<RowsRestored> {
+  async restore(
+    rows: readonly RowToRestore[],
+    { isRepeated, signal }: RestoreOptions,
+  ): Promise<RowsRestored> {
     this.before("restore");
+    signal.throwIfAborted();
+    for (const { row } of rows) await this.requireRoom(addressOf(row));
     const refused: RowRefusal[] = [];
     for (const { name, row } of rows) {
       if (this.#names.has(name) && !isRepeated) throw new Error(`${name} was restored twice`);
@@ -135,6 +142,12 @@ export class FakeBackupCluster implements Client {
       else this.write(row);
     }
     return { written: rows.length - refused.length, expired: 0, refused };
+  }
+
+  async requireRoom(address: AddressedKey): Promise<void> {
+    const partition = this.#writesOf(address);
+    if (this.keysWithoutRoom.some((key) => this.#writesOf({ key: Buffer.from(key) }) === partition))
+      throw new AtollError({ code: "RESOURCE_EXHAUSTED", reason: "OVERLOADED", message: "the disk is full" });
   }
 
   async deleteKeys(keys: readonly AddressedKey[]): Promise<void> {

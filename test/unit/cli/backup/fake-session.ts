@@ -6,7 +6,6 @@ import { onTestFinished, vi } from "vitest";
 import * as session from "../../../../src/cli/client-session.js";
 import { runProgram } from "../../../../src/cli/program.js";
 import type { BackupClient } from "../../../../src/client/backup.js";
-import type { AdminClient, Risk } from "../../../../src/client/index.js";
 import { FakeBackupCluster } from "./fake-backup-cluster.js";
 
 interface Ended {
@@ -17,25 +16,16 @@ interface Ended {
 
 export class FakeSession {
   cluster = new FakeBackupCluster("shop");
-  risks: readonly Risk[] = [];
   readonly #folder = mkdtempSync(join(tmpdir(), "atoll-test-"));
 
   constructor() {
     vi.spyOn(session, "withBackupClient").mockImplementation((_options, work) =>
       work(this.cluster as unknown as BackupClient),
     );
-    // These commands ask a node for nothing but its region and the status of the cluster.
-    const admin = {
-      status: async () => ({ region: "eu" }),
-      cluster: async () => ({
-        regions: this.cluster.unheardRegions.map((region) => ({ region, partitionsWithoutQuorum: 1 })),
-        risks: this.risks,
-        members: this.risks.map(({ nodeId }) => ({ nodeId, partitionsHeld: 1 })),
-      }),
-    };
-    vi.spyOn(session, "withAnyAdmin").mockImplementation((_options, work) =>
-      work(admin as unknown as AdminClient),
-    );
+    // These commands ask a node for nothing but the status of the cluster.
+    vi.spyOn(session, "withAnyAdmin").mockImplementation(async () => ({
+      regions: this.cluster.unheardRegions.map((region) => ({ region, partitionsWithoutQuorum: 1 })),
+    }));
     onTestFinished(() => {
       vi.restoreAllMocks();
       rmSync(this.#folder, { recursive: true, force: true });

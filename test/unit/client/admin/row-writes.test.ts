@@ -1,7 +1,8 @@
 /** Rows of a backup on their way into a cluster that refuses some, or whose nodes are away. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { withSilentReplicas } from "../../../../src/client/admin/row-replicas.js";
 import { connectBackup } from "../../../../src/client/backup.js";
+import * as batch from "../../../../src/client/calls/batch.js";
 import { openCluster } from "../../../../src/client/connect.js";
 import { AtollError, type ErrorReason } from "../../../../src/client/index.js";
 import type { kv } from "../../../../src/wire/index.js";
@@ -110,4 +111,21 @@ test("a failure names the replicas that do not answer, and what to do about them
   expect(await named(inDoubt)).toMatchObject({ message: `${unasked}: ${remedy}`, maybeApplied: false });
   expect((await named(late)).message).toBe(`read it first: ${remedy}`);
   expect(await named(full)).toBe(full);
+});
+
+test("asks for room with one update that removes the member that it adds", async () => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  const client = await connectBackup({ endpoints: cluster.nodes.map(({ address }) => address) });
+  onTestFinished(() => client.close());
+  const place = { bucket: "carts", key: Buffer.from("k") };
+  const sent = vi.spyOn(batch, "runBatch");
+  onTestFinished(() => sent.mockRestore());
+  await client.requireRoom({ ...place, type: "DATA_TYPE_MULTI" }, PATIENCE);
+  const items = sent.mock.calls.flatMap(([, , all]) =>
+    all.map(({ payload }) => payload as kv.BatchWriteItem),
+  );
+  const members = items[0]?.update?.operations?.[0]?.setAdd?.members;
+  const operations = [{ setAdd: { members } }, { setRemove: { members } }];
+  expect(members).toHaveLength(1);
+  expect(items).toEqual([{ update: { address: { ...place, type: "DATA_TYPE_SET" }, operations } }]);
 });

@@ -59,6 +59,18 @@ describe("a disk that is nearly full", () => {
     expect(ask(1, PUT)).toBe("written");
   });
 
+  it("is named when it refuses to add and remove a member at once, which is how a restore asks for room", () => {
+    const lab = new Lab({ eu: 3 });
+    const changes = [ADD, REMOVE].flatMap((each) => (each.kind === "update" ? each.changes : []));
+    const probe: Operation = { kind: "update", address: SET, changes };
+    expect(reasonOf(lab.execute(1, probe))).toBe("written");
+    lab.node(1).replicator.room.isLow = true;
+    expect(lab.execute(1, probe)).toMatchObject({
+      reason: "OVERLOADED",
+      metadata: { nodeId: expect.any(String) },
+    });
+  });
+
   it("takes the leases and positions of subscriptions, and no large values in their bucket", () => {
     const lab = new Lab({ eu: 3 });
     lab.node(1).replicator.room.isLow = true;

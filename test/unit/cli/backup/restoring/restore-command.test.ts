@@ -5,7 +5,7 @@ import { openBackup } from "../../../../../src/cli/backup/format/manifest.js";
 import { followCluster } from "../../../../../src/cli/backup/taking/follow-cluster.js";
 import { mergeBackups } from "../../../../../src/cli/backup/taking/merge-backups.js";
 import { failed } from "../../../../../src/cli/failure.js";
-import { AtollError, type Risk } from "../../../../../src/client/index.js";
+import { AtollError } from "../../../../../src/client/index.js";
 import { FakeBackupCluster, member, register } from "../fake-backup-cluster.js";
 import { FakeSession } from "../fake-session.js";
 
@@ -158,23 +158,18 @@ async function withChangedSet() {
   return { changed, inPlace, session };
 }
 
-function diskRisk(region: string, what: string): Risk {
-  return { kind: "disk", region, nodeId: `${region}-1`, message: `${region}-1: the disk is ${what}` };
-}
-
-test("--in-place deletes new keys, and empties no other while its region refuses values", async () => {
+test("--in-place deletes new keys, and empties no key whose partition takes no values", async () => {
   const { changed, inPlace, session } = await withChangedSet();
-  session.risks = [diskRisk("eu", "nearly full")];
+  session.cluster.keysWithoutRoom = ["s"];
   const { code, stderr } = await inPlace();
   expect([code, session.cluster.rows()]).toEqual([1, changed]);
-  expect(stderr).toMatch(/eu-1: the disk is nearly full.*\n.*has emptied no other/);
+  expect(stderr).toContain("the disk is full");
   expect(stderr).not.toContain("may be emptied");
-  expect((await inPlace("--region", "us")).code).toBe(0);
 });
 
-test("--in-place goes on beside a disk that only fills up, and a full one of another region", async () => {
+test("--in-place goes on beside a full disk that has none of the keys to bring back", async () => {
   const { inPlace, session } = await withChangedSet();
-  session.risks = [diskRisk("eu", "filling up"), diskRisk("us", "nearly full")];
+  session.cluster.keysWithoutRoom = ["t"];
   expect([(await inPlace()).code, session.cluster.rows().length]).toEqual([0, 1]);
 });
 
@@ -186,4 +181,29 @@ test("--in-place says that keys may be emptied if it fails after it has begun wi
   const { code, stderr, stdout } = await inPlace("--json");
   expect([code, JSON.parse(stdout).error.message]).toEqual([1, "the cluster fails"]);
   expect(stderr).toMatch(/the cluster fails\n.*some keys may be emptied.*run the same command again/);
+});
+
+test("--in-place writes the keys that it has emptied although another partition has no room meanwhile", async () => {
+  const session = new FakeSession();
+  const { cluster } = session;
+  cluster.write(member("s", "a"), member("t", "a"));
+  await session.run("backup", "create", session.path("sun"));
+  cluster.write(member("s", "b"));
+  const expected = cluster.rows();
+  cluster.write(member("t", "b"));
+  const [requireRoom, deleteKeys] = [cluster.requireRoom.bind(cluster), cluster.deleteKeys.bind(cluster)];
+  cluster.keysWithoutRoom = ["s"];
+  const emptied = new Promise<void>((resolve) => {
+    cluster.deleteKeys = async (keys) => {
+      resolve(await deleteKeys(keys));
+      // The refusal of the other partition arrives in this turn.
+      await new Promise(setImmediate);
+    };
+  });
+  cluster.requireRoom = async (address) => {
+    if (address.key.toString() === "s") await emptied;
+    await requireRoom(address);
+  };
+  const { code } = await session.run("restore", session.path("sun"), "--in-place", "--yes");
+  expect([code, cluster.rows()]).toEqual([1, expected]);
 });
