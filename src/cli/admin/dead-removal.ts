@@ -6,6 +6,7 @@ import {
   type LayoutMember,
   type LayoutReport,
 } from "../../client/index.js";
+import { groupBy } from "../../topology/index.js";
 import type { EndpointOptions } from "../client-options.js";
 import { confirmRemoval } from "../confirm-removal.js";
 import { nodesNamed } from "./layout-edits.js";
@@ -88,9 +89,15 @@ function warningOfRoom(
  * of the region that has the fewest for its capacity. Where each zone has one copy, it stays in its zone.
  */
 function partitionsTakenOver(layout: LayoutReport, gone: readonly string[]): ReadonlyMap<string, number> {
-  const { members, partitionCount, replicasPerRegion } = layout;
+  const { members, moves, partitionCount, replicasPerRegion } = layout;
   const taken = new Map<string, number>();
-  const heldBy = ({ nodeId, partitions }: LayoutMember): number => partitions + (taken.get(nodeId) ?? 0);
+  // A removal ends the moves, so a partition counts neither for a node that still gets it nor for one that has handed it over.
+  const passing = groupBy(
+    moves.flatMap(({ from, step, to }) => (step === "leave" ? from : to)),
+    (nodeId) => nodeId,
+  );
+  const heldBy = ({ nodeId, partitions }: LayoutMember): number =>
+    partitions - (passing.get(nodeId)?.length ?? 0) + (taken.get(nodeId) ?? 0);
   for (const dead of members.filter(({ nodeId }) => gone.includes(nodeId))) {
     const staying = members.filter(
       ({ capacity, nodeId, region }) => region === dead.region && capacity > 0 && !gone.includes(nodeId),
@@ -98,7 +105,7 @@ function partitionsTakenOver(layout: LayoutReport, gone: readonly string[]): Rea
     const ofZone = staying.filter(({ zone }) => zone === dead.zone);
     const zones = new Set(staying.map(({ zone }) => zone));
     const takers = zones.size === replicasPerRegion && ofZone.length > 0 ? ofZone : staying;
-    for (let left = dead.partitions; left > 0; left--) {
+    for (let left = heldBy(dead); left > 0; left--) {
       const [next] = takers
         .filter((member) => heldBy(member) < partitionCount)
         .sort((a, b) => heldBy(a) / a.capacity - heldBy(b) / b.capacity);

@@ -10,7 +10,7 @@ function layoutOf(capacities: Readonly<Record<string, number>>, copy: number) {
     capacity,
     isLeaving: false,
   }));
-  return { members, replicasPerRegion: 3, moving: { copy, both: 0, leave: 0 } };
+  return { members, replicasPerRegion: 3, moving: { copy, both: 0, leave: 0 }, moves: [] };
 }
 
 /** Resolves with all that was said, in its order. */
@@ -68,14 +68,17 @@ it("warns first if the copies cannot be checked", async () => {
 const GIB = 2 ** 30;
 
 /** Each partition takes a gibibyte. The nodes of `eu` are given by zone, partitions and free gibibytes. */
-async function removalAmong(nodes: Readonly<Record<string, readonly [string, number, number]>>) {
+async function removalAmong(
+  nodes: Readonly<Record<string, readonly [string, number, number]>>,
+  moves: readonly object[] = [],
+) {
   const members = Object.entries(nodes).map(([nodeId, [zone, partitions, free]]) => ({
     ...{ nodeId, region: "eu", zone, capacity: 1, partitions, partitionsHeld: partitions },
     ...(nodeId === "dead"
       ? { dataBytes: 0, diskTotalBytes: 0, diskFreeBytes: 0 }
       : { dataBytes: partitions * GIB, diskTotalBytes: 100 * GIB, diskFreeBytes: free * GIB }),
   }));
-  const layout = { ...STILL, members, partitionCount: 16 };
+  const layout = { ...STILL, members, moves, partitionCount: 16 };
   return await removal(async () => ({ risks: [], members }), layout, layout);
 }
 
@@ -99,3 +102,21 @@ it("expects the zone of the dead node to take over if each zone has one copy", a
     "removed",
   ]);
 });
+
+it.each([
+  ["copy", "to", false],
+  ["both", "to", false],
+  ["leave", "from", false],
+  ["copy", "from", true],
+  ["leave", "to", true],
+])(
+  "if all partitions are in the step %s on their way %s the dead node, others take them over: %s",
+  async (step, side, isWarned) => {
+    const moves = Array(12).fill({ step, from: [], to: [], [side]: ["dead"] });
+    const said = await removalAmong(
+      { a: ["", 12, 1], b: ["", 12, 1], c: ["", 12, 1], dead: ["", 12, 0] },
+      moves,
+    );
+    expect(said.some((line) => line.includes("lacks room"))).toBe(isWarned);
+  },
+);
