@@ -6,7 +6,7 @@ import {
   type LayoutMember,
   type LayoutReport,
 } from "../../client/index.js";
-import { groupBy } from "../../topology/index.js";
+import { groupBy, withBytesLacking } from "../../topology/index.js";
 import type { EndpointOptions } from "../client-options.js";
 import { confirmRemoval } from "../confirm-removal.js";
 import { nodesNamed } from "./layout-edits.js";
@@ -120,10 +120,11 @@ function receiversOf({ members }: ClusterStatus, taken: ReadonlyMap<string, numb
   const known = members.filter(({ dataBytes, diskTotalBytes }) => dataBytes > 0 && diskTotalBytes > 0);
   const bytes = known.reduce((sum, { dataBytes }) => sum + dataBytes, 0);
   const partitions = known.reduce((sum, { partitionsHeld }) => sum + partitionsHeld, 0);
-  return known.map(({ diskFreeBytes, nodeId }) => {
-    const bytesReceived = Math.round(((taken.get(nodeId) ?? 0) * bytes) / Math.max(1, partitions));
-    return { nodeId, bytesReceived, bytesLacking: Math.max(0, bytesReceived - diskFreeBytes) };
-  });
+  const receivers = members.map(({ nodeId }) => ({
+    nodeId,
+    bytesReceived: Math.round(((taken.get(nodeId) ?? 0) * bytes) / Math.max(1, partitions)),
+  }));
+  return withBytesLacking(receivers, new Map(members.map((member) => [member.nodeId, member])));
 }
 
 /** What the change was to do for the members that stay, and will not do any more. */

@@ -1,7 +1,14 @@
 /** What operators see of the layout, and how they change it. */
 import type { LayoutRequest, NodeApi } from "../../node/index.js";
 import { type Failure, failure } from "../../replication/index.js";
-import { type Layout, LayoutError, type Member, planOf, viewOf } from "../../topology/index.js";
+import {
+  type Layout,
+  LayoutError,
+  type Member,
+  planOf,
+  viewOf,
+  withBytesLacking,
+} from "../../topology/index.js";
 import type { admin } from "../../wire/index.js";
 import type { MoveProgress } from "./move-meter.js";
 import { changeOf, flowsOf } from "./replica-changes.js";
@@ -105,13 +112,6 @@ function partitionBytesOf(reports: ReadonlyMap<string, MemberReport>): number {
   return partitions === 0 ? 0 : bytes / partitions;
 }
 
-/** What a node gives away makes no room in time: it keeps that until the new replicas have it. */
-function bytesLacking(report: MemberReport | undefined, bytesReceived: number): number {
-  return report === undefined || report.diskTotalBytes === 0
-    ? 0
-    : Math.max(0, bytesReceived - report.diskFreeBytes);
-}
-
 function describePlan(layout: Layout, reports: ReadonlyMap<string, MemberReport>): admin.LayoutPlan {
   const partitionBytes = partitionBytesOf(reports);
   try {
@@ -124,22 +124,20 @@ function describePlan(layout: Layout, reports: ReadonlyMap<string, MemberReport>
         ({ partition, replicas }) =>
           replicas.includes(number) && layout.replicaSets[partition]?.includes(number) !== true,
       ).length;
-      const bytesReceived = Math.round(received * partitionBytes);
       return {
         nodeId,
         capacity,
         isLeaving: leaving.includes(number),
         partitions: sets.filter((set) => set.includes(number)).length,
         partitionsReceived: received,
-        bytesReceived,
-        bytesLacking: bytesLacking(reports.get(nodeId), bytesReceived),
+        bytesReceived: Math.round(received * partitionBytes),
       };
     });
     const most = Math.max(0, ...planned.map(({ bytesReceived }) => bytesReceived));
     const copyingMs = Math.round((most * 1_000) / COPIED_BYTES_PER_SECOND);
     return {
       replicasPerRegion,
-      members: planned,
+      members: withBytesLacking(planned, reports),
       partitionsMoved: moves.length,
       estimatedMs: moves.length === 0 || partitionBytes === 0 ? 0 : STEPS_MS + copyingMs,
       flows: flowsOf(layout, moves).map((flow) => ({

@@ -120,3 +120,11 @@ it.each([
     expect(said.some((line) => line.includes("lacks room"))).toBe(isWarned);
   },
 );
+
+it("warns of a host whose disk has room for what each of its cores gets, and not for all of it", async () => {
+  const cores = { "a-core-1": ["", 6, 3], "a-core-2": ["", 6, 3] } as const;
+  expect(await removalAmong({ ...cores, dead: ["", 4, 0] })).toEqual([
+    expect.stringMatching(/^warning: a-core-1 is to get about 2.0 GiB, .* 512.* MiB of it; a-core-2 /),
+    "removed",
+  ]);
+});

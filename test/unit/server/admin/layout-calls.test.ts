@@ -75,6 +75,29 @@ it("gives the flows of a plan with their sizes", () => {
   expect(plan?.flows).toEqual([{ from: "n1", to: "n2", partitions: 2, bytes: 2_000 }]);
 });
 
+it.each([
+  ["a-core-1", "a-core-2", 250],
+  ["a", "b", 0],
+])("a plan counts one disk for the cores of a host: %s and %s lack %i bytes each", (one, other, lacking) => {
+  const ids = ["old", one, other];
+  const all = members(3).map((member, at) => ({
+    ...member,
+    nodeId: ids[at] ?? "",
+    capacity: at === 0 ? 1 : 0,
+  }));
+  const first = createLayout({ clusterId: "test", partitionCount: 4, replicasPerRegion: 1, members: all });
+  const layout = stageChange(first, { capacities: new Map(ids.map((id) => [id, id === "old" ? 0 : 1])) });
+  const disk = { diskTotalBytes: 9_000, diskFreeBytes: 3_500 };
+  const reports = new Map(
+    ids.map((id) => [
+      id,
+      { ...disk, dataBytes: id === "old" ? 4_000 : 0, partitionsHeld: 4 } as MemberReport,
+    ]),
+  );
+  const { plan } = describeLayout({ layout, status: () => ({ peers: [] }) as never }, "old", reports);
+  expect(plan?.members?.map(({ bytesLacking }) => bytesLacking)).toEqual([0, lacking, lacking]);
+});
+
 it("tells the time left only while the move waits for nobody", () => {
   const first = createLayout({
     clusterId: "test",
