@@ -332,7 +332,9 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
       this.#mayRetryHaveArrived ||= isRetry;
     }
     this.#keepTime(startedAtMs);
-    if (mayBeOfStranger(error)) this.#request.onDoubt?.(node);
+    // A stranger answers OVERLOADED once several sign-ins have failed there.
+    if (mayBeOfStranger(error) || (node.isDoubted && error.reason === "OVERLOADED"))
+      this.#request.onDoubt?.(node);
     const isTooOld = isLackOfFeature(error);
     const isStray = isTooOld || error.reason === "WRONG_CLUSTER";
     if (isStray) this.#stray = error;

@@ -84,6 +84,22 @@ it.each([NOT_SIGNED_IN, { does: "refuse", code: "UNIMPLEMENTED" } as const])(
   },
 );
 
+it("a stranger that slows the sign-ins down is still doubted, and a member under load is not", async () => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  const bucket = (await cluster.connect()).register("b");
+  const doubts = vi.spyOn(ClusterView.prototype, "doubt");
+  onTestFinished(() => doubts.mockRestore());
+  const overloaded = { does: "refuse", code: "RESOURCE_EXHAUSTED", reason: "OVERLOADED" } as const;
+  const isDoubted: boolean[] = [];
+  for (const behaviour of [overloaded, NOT_SIGNED_IN, overloaded]) {
+    doubts.mockClear();
+    cluster.node("eu-1").behaviour = behaviour;
+    await expect(bucket.get("k")).rejects.toMatchObject({ reason: behaviour.reason });
+    isDoubted.push(doubts.mock.calls.length > 0);
+  }
+  expect(isDoubted).toEqual([false, true, true]);
+});
+
 it("a client whose password is refused looks for a moved member once, until a call succeeds", async () => {
   const terms = { security: credentials.createInsecure(), pipelineTo: undefined };
   vi.useFakeTimers();
