@@ -6,7 +6,15 @@
 import { defineConfig } from "vitest/config";
 import LongestFirst from "./.ci/longest-first.js";
 
+const ALL_SUITES = {
+  // No test leaves the machine. Where this names a file, Node.js reads all certificates at each start, which triples the time to start.
+  env: { NODE_EXTRA_CA_CERTS: "" },
+  // Both cores are busy, so threads that collect garbage only add work.
+  execArgv: ["--single-threaded-gc", "--max-semi-space-size=32"],
+};
+
 const FROM_BUILT_CODE = {
+  ...ALL_SUITES,
   maxWorkers: 2,
   globalSetup: "./.ci/fresh-build.mjs",
   sequence: { groupOrder: 1 },
@@ -18,6 +26,7 @@ export default defineConfig({
     projects: [
       {
         test: {
+          ...ALL_SUITES,
           name: "unit",
           include: ["test/unit/**/*.test.ts", "test/simulation/**/*.test.ts"],
           maxWorkers: 2,

@@ -1,5 +1,5 @@
 // A vitest global setup: suites that start real processes run the built code, so it must be as new as the sources.
-// Type errors do not stop it (the compiler emits anyway): the `types` check reports those.
+// It checks no types, which halves its time: the `types` check reports their errors.
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { join } from "node:path";
 export default function setup() {
   const changedMs = Math.max(...["src", "cluster", "bench"].map(newestMs));
   if (newestMs("dist") > changedMs) return;
-  const build = spawnSync(process.execPath, [join(".ci", "build.mjs")], { encoding: "utf8" });
+  const build = spawnSync(process.execPath, [join(".ci", "build.mjs"), "--noCheck"], { encoding: "utf8" });
   if (build.error) throw build.error;
   if (newestMs("dist") <= changedMs) throw new Error(`nothing was built:\n${build.stdout}${build.stderr}`);
 }

@@ -6,7 +6,7 @@ import { connect } from "node:tls";
 import { expect, it } from "vitest";
 import { makeAuthority, makeNodeCertificate } from "../../src/cli/certs/authority.js";
 import { atoll } from "./cli-fixture.js";
-import { Host, portsFor } from "./support/cores-host.js";
+import { fewPartitions, Host, portsFor } from "./support/cores-host.js";
 import { configFile, NodeProcess, temporaryFolder } from "./support/node-process.js";
 import { until } from "./support/polling.js";
 
@@ -36,7 +36,7 @@ function serialAt(endpoint: string): Promise<string> {
 /** A host with two cores, and another node that has joined it. */
 async function joinedHost() {
   const data = join(temporaryFolder(), "data");
-  const flags = ["--cores", "2", ...(await portsFor(2)), "--data", data];
+  const flags = ["--cores", "2", ...(await portsFor(2)), "--data", data, ...fewPartitions()];
   const host = new NodeProcess(flags);
   const [first, second] = Host.parse(await host.document()).nodes;
   if (first === undefined || second === undefined) throw new Error("the host has two nodes");

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { z } from "zod";
 import { findFreeRange } from "../../cluster/index.js";
 import { atoll } from "./cli-fixture.js";
-import { Host, portFlags, portsFor } from "./support/cores-host.js";
+import { fewPartitions, Host, portFlags, portsFor } from "./support/cores-host.js";
 import { NodeProcess, temporaryFolder } from "./support/node-process.js";
 
 const Layout = z.object({ members: z.array(z.object({ nodeId: z.string(), partitions: z.number() })) });
@@ -14,7 +14,7 @@ const Layout = z.object({ members: z.array(z.object({ nodeId: z.string(), partit
 /** A first host with two cores, and the flags of another one that is to join it. */
 async function firstHost() {
   const flags = ["--cores", "2", "--data", join(temporaryFolder(), "data")];
-  const host = new NodeProcess([...flags, ...(await portsFor(2))]);
+  const host = new NodeProcess([...flags, ...(await portsFor(2)), ...fewPartitions()]);
   const [first] = Host.parse(await host.document()).nodes;
   if (first === undefined) throw new Error("the host has two nodes");
   const data = join(temporaryFolder(), "data");

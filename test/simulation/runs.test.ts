@@ -8,7 +8,7 @@ import { drawPlan, runPlan, Trace } from "../../src/simulator/index.js";
 const FIXTURES = join(import.meta.dirname, "fixtures");
 
 describe("a run", () => {
-  it.each([318, 322, 323])("of seed %i breaks no promise, and is the same again, told or not", (seed) => {
+  it.each([321, 322, 323])("of seed %i breaks no promise, and is the same again, told or not", (seed) => {
     const trace = new Trace(true);
     const report = runPlan(drawPlan(seed), trace);
     expect(report.violation).toBeUndefined();
@@ -17,9 +17,9 @@ describe("a run", () => {
   });
 
   it("has another hash for another seed, and for one action less", () => {
-    const plan = drawPlan(322);
+    const plan = drawPlan(323);
     const { hash } = runPlan(plan);
-    expect(runPlan(drawPlan(323)).hash).not.toBe(hash);
+    expect(runPlan(drawPlan(321)).hash).not.toBe(hash);
     const first = plan.actions.find(({ kind }) => kind === "put");
     expect(runPlan({ ...plan, actions: plan.actions.filter((action) => action !== first) }).hash).not.toBe(
       hash,
