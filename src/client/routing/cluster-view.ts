@@ -35,14 +35,14 @@ export class ClusterView {
   #refreshing: Promise<void> | undefined;
   #refreshedAtMs = Number.NEGATIVE_INFINITY;
   #lookedAtMs = Number.NEGATIVE_INFINITY;
-  #doubtedAtMs = Number.NEGATIVE_INFINITY;
+  #searchedAtMs = Number.NEGATIVE_INFINITY;
   /** The node that answered last. A quiet client asks this one, so that it needs no new connection. */
   #lastNode: NodeHandle | undefined;
   #isQuiet = true;
   /** Each refusal counts as a failed sign-in of the user. So the client does not ask by itself again until a call has succeeded. */
   #isSignedOut = false;
-  /** The same holds for the looks that `doubt` begins. They have their own mark, because a stranger may have caused the one above. */
-  #isDoubtRefused = false;
+  /** The same holds for the requests of `search`. They have their own mark, because a stranger may have caused the one above. */
+  #isSearchRefused = false;
   /** All handles share this callback. A closure for each handle would keep the handles of all earlier layouts in memory. */
   readonly #stillAway = (): void => {
     if (!this.#isSignedOut) this.refresh();
@@ -109,8 +109,8 @@ export class ClusterView {
     this.#lastNode = node;
     this.#isQuiet = false;
     this.#isSignedOut = false;
-    this.#isDoubtRefused = false;
-    node.isDoubted = false;
+    this.#isSearchRefused = false;
+    node.mayHaveMoved = false;
     if (header.layoutVersion === this.#table.versionText) return;
     if (BigInt(header.layoutVersion) > this.#table.version) this.refresh(node);
   }
@@ -121,10 +121,10 @@ export class ClusterView {
   }
 
   /** Asks the other nodes where this one is, unless the client has just looked. Another server may be at its address. Never fails. */
-  doubt(node: NodeHandle): void {
-    node.isDoubted = true;
-    if (this.#isDoubtRefused || performance.now() - this.#doubtedAtMs < LOOK_PAUSE_MS) return;
-    this.#begin(() => this.#lookForDoubted());
+  search(node: NodeHandle): void {
+    node.mayHaveMoved = true;
+    if (this.#isSearchRefused || performance.now() - this.#searchedAtMs < LOOK_PAUSE_MS) return;
+    this.#begin(() => this.#searchMoved());
   }
 
   /** Closes every connection. Idempotent. */
@@ -170,15 +170,15 @@ export class ClusterView {
     }
   }
 
-  async #lookForDoubted(): Promise<void> {
-    this.#doubtedAtMs = performance.now();
+  async #searchMoved(): Promise<void> {
+    this.#searchedAtMs = performance.now();
     const { clusterId, nodes } = this.#table;
-    const others = nodes.filter((node) => !node.isDoubted && !node.isAvoided);
-    const doubted = nodes.filter((node) => node.isDoubted);
+    const others = nodes.filter((node) => !node.mayHaveMoved && !node.isAvoided);
+    const moved = nodes.filter((node) => node.mayHaveMoved);
     try {
-      await this.#learn(await this.#source.layoutInTurn(others, clusterId, doubted));
+      await this.#learn(await this.#source.layoutInTurn(others, clusterId, moved));
     } catch (thrown) {
-      this.#isDoubtRefused = AtollError.from(thrown).reason === "NOT_SIGNED_IN";
+      this.#isSearchRefused = AtollError.from(thrown).reason === "NOT_SIGNED_IN";
     }
   }
 
@@ -190,14 +190,15 @@ export class ClusterView {
   }
 
   /**
-   * Takes new addresses from a layout of the present version: of members that are avoided or doubted, and answer there. Whoever told it
+   * Takes new addresses from a layout of the present version: of members that are avoided or may have moved, and answer there. Whoever told it
    * may have a member list of before they moved.
    */
   async #follow({ clusterId, members }: kv.Layout__Output): Promise<void> {
     const addresses = new Map<string, string>();
     const look = async ({ clientAddress, nodeId }: kv.Member__Output): Promise<void> => {
       const node = this.#nodes.get(nodeId);
-      if (node === undefined || !(node.isAvoided || node.isDoubted) || node.address === clientAddress) return;
+      if (node === undefined || !(node.isAvoided || node.mayHaveMoved) || node.address === clientAddress)
+        return;
       if (await this.#source.isAt(clientAddress, nodeId, clusterId)) addresses.set(nodeId, clientAddress);
     };
     await Promise.all(members.map(look));

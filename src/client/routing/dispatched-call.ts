@@ -47,8 +47,8 @@ export interface DispatchEvents {
   ): void;
   /** See `FailoverRequest.onLacking`. */
   lacking(node: NodeHandle, partition: number, terms: CallTerms): boolean;
-  /** See `FailoverRequest.onDoubt`. */
-  doubted(node: NodeHandle): void;
+  /** See `FailoverRequest.onMayHaveMoved`. */
+  mayHaveMoved(node: NodeHandle): void;
   roundFailed(): void;
   ended(): void;
 }
@@ -129,8 +129,8 @@ export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRe
     this.#dispatch.onSilent?.();
   }
 
-  onDoubt(node: NodeHandle): void {
-    this.#events.doubted(node);
+  onMayHaveMoved(node: NodeHandle): void {
+    this.#events.mayHaveMoved(node);
   }
 
   onRoundFailed(): void {

@@ -63,7 +63,7 @@ export class Dispatcher {
       this.#view.noticed(header, node);
     },
     lacking: (node, partition, terms) => this.#lacking(node, partition, terms),
-    doubted: (node) => this.#view.doubt(node),
+    mayHaveMoved: (node) => this.#view.search(node),
     roundFailed: () => this.#view.refresh(),
     ended: () => this.#callEnded(),
   };

@@ -66,7 +66,7 @@ export interface FailoverRequest<Reply> {
   /** A node is silent, and is avoided from now on. Another attempt need not follow. */
   onSilent?(): void;
   /** What has refused the call at the address of this node may be another server. */
-  onDoubt?(node: NodeHandle): void;
+  onMayHaveMoved?(node: NodeHandle): void;
   /** No candidate has answered: what the client believes of the cluster may be out of date. */
   onRoundFailed?(): void;
   /** Once, whatever came of it. */
@@ -333,8 +333,8 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     }
     this.#keepTime(startedAtMs);
     // A stranger answers OVERLOADED once several sign-ins have failed there.
-    if (mayBeOfStranger(error) || (node.isDoubted && error.reason === "OVERLOADED"))
-      this.#request.onDoubt?.(node);
+    if (mayBeOfStranger(error) || (node.mayHaveMoved && error.reason === "OVERLOADED"))
+      this.#request.onMayHaveMoved?.(node);
     const isTooOld = isLackOfFeature(error);
     const isStray = isTooOld || error.reason === "WRONG_CLUSTER";
     if (isStray) this.#stray = error;

@@ -25,7 +25,7 @@ export class NodeHandle implements Candidate {
   /** host:port */
   readonly address: string;
   /** True from an answer that may be of another server at this address, until the node serves a call. */
-  isDoubted = false;
+  mayHaveMoved = false;
   readonly #terms: ChannelTerms;
   readonly #stillAway: () => void;
   readonly #breaker = new CircuitBreaker();

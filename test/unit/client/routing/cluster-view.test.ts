@@ -84,20 +84,20 @@ it.each([NOT_SIGNED_IN, { does: "refuse", code: "UNIMPLEMENTED" } as const])(
   },
 );
 
-it("a stranger that slows the sign-ins down is still doubted, and a member under load is not", async () => {
+it("a stranger that slows the sign-ins down still starts a search, and a member under load does not", async () => {
   const cluster = await FakeCluster.start({ eu: 1 });
   const bucket = (await cluster.connect()).register("b");
-  const doubts = vi.spyOn(ClusterView.prototype, "doubt");
-  onTestFinished(() => doubts.mockRestore());
+  const searches = vi.spyOn(ClusterView.prototype, "search");
+  onTestFinished(() => searches.mockRestore());
   const overloaded = { does: "refuse", code: "RESOURCE_EXHAUSTED", reason: "OVERLOADED" } as const;
-  const isDoubted: boolean[] = [];
+  const hasSearched: boolean[] = [];
   for (const behaviour of [overloaded, NOT_SIGNED_IN, overloaded]) {
-    doubts.mockClear();
+    searches.mockClear();
     cluster.node("eu-1").behaviour = behaviour;
     await expect(bucket.get("k")).rejects.toMatchObject({ reason: behaviour.reason });
-    isDoubted.push(doubts.mock.calls.length > 0);
+    hasSearched.push(searches.mock.calls.length > 0);
   }
-  expect(isDoubted).toEqual([false, true, true]);
+  expect(hasSearched).toEqual([false, true, true]);
 });
 
 it("a client whose password is refused looks for a moved member once, until a call succeeds", async () => {
@@ -112,14 +112,14 @@ it("a client whose password is refused looks for a moved member once, until a ca
   });
   const [node, other] = view.routeTo(0).home.replicas;
   if (node === undefined || other === undefined) throw new Error("the layout has two members");
-  const doubt = async (afterMs: number): Promise<number> => {
+  const search = async (afterMs: number): Promise<number> => {
     await vi.advanceTimersByTimeAsync(afterMs);
-    view.doubt(node);
+    view.search(node);
     return looks.mock.calls.length;
   };
-  expect([await doubt(0), await doubt(3_000)]).toEqual([1, 1]);
+  expect([await search(0), await search(3_000)]).toEqual([1, 1]);
   looks.mockResolvedValue(undefined);
   const header = { clusterId: "aging", nodeId: other.nodeId, region: "eu", layoutVersion: "1" };
   view.noticed({ ...header, catchingUp: false, sessionToken: Buffer.alloc(0) }, other);
-  expect([await doubt(0), await doubt(1_000), await doubt(1_000)]).toEqual([2, 2, 3]);
+  expect([await search(0), await search(1_000), await search(1_000)]).toEqual([2, 2, 3]);
 });
