@@ -9,8 +9,6 @@ import LongestFirst from "./.ci/longest-first.js";
 const ALL_SUITES = {
   // No test leaves the machine. Where this names a file, Node.js reads all certificates at each start, which triples the time to start.
   env: { NODE_EXTRA_CA_CERTS: "" },
-  // Both cores are busy, so threads that collect garbage only add work.
-  execArgv: ["--single-threaded-gc", "--max-semi-space-size=32"],
 };
 
 const FROM_BUILT_CODE = {
@@ -28,6 +26,8 @@ export default defineConfig({
         test: {
           ...ALL_SUITES,
           name: "unit",
+          // Both cores are busy, so threads that collect garbage only add work.
+          execArgv: ["--single-threaded-gc", "--max-semi-space-size=32"],
           include: ["test/unit/**/*.test.ts", "test/simulation/**/*.test.ts"],
           maxWorkers: 2,
           // Modules keep no state, so files share them: loading them anew for each took more time than the tests.
