@@ -4,7 +4,7 @@ export { createOnce, replaceDurably } from "./durable-files.js";
 export { freeBytes } from "./free-space.js";
 export { JoinLaterError } from "./grpc/grpc-acceptor.js";
 export { limitsFor } from "./grpc/grpc-limits.js";
-export { AcceptedSockets } from "./grpc/grpc-sockets.js";
+export { AcceptedSockets, listenersOf } from "./grpc/grpc-sockets.js";
 export { GrpcTransport } from "./grpc/grpc-transport.js";
 export type { LevelDatabase } from "./level/level-database.js";
 export { LevelStore } from "./level/level-store.js";

@@ -5,9 +5,10 @@
  * Node.js has such a limit, `maxSessionMemory`, but it goes on counting the unsent bytes of a stream that was reset. A client that
  * leaves some hundred large scans early would reach it with nothing open. So that limit is off, and this one counts open streams only.
  */
-import type { Http2Server, ServerHttp2Session, ServerHttp2Stream } from "node:http2";
+import type { ServerHttp2Session, ServerHttp2Stream } from "node:http2";
 import type { Server } from "@grpc/grpc-js";
 import { type Failure, failure } from "../../replication/index.js";
+import { listenersOf } from "../../runtime/node/index.js";
 import { kvService } from "../../wire/index.js";
 
 /** The open streams of one connection. */
@@ -33,9 +34,7 @@ export class UnreadReplies {
 
   /** @param server it has just been bound */
   countAt(server: Server): void {
-    // gRPC has no public way to its streams.
-    const listeners: ReadonlyMap<Http2Server, unknown> = Reflect.get(server, "http2Servers");
-    for (const listener of listeners.keys()) listener.on("session", (session) => this.#count(session));
+    for (const listener of listenersOf(server)) listener.on("session", (session) => this.#count(session));
   }
 
   /**
