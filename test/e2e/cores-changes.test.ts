@@ -2,9 +2,10 @@
 import { existsSync } from "node:fs";
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { connect } from "node:tls";
-import { expect, it } from "vitest";
+import { connect as connectTls } from "node:tls";
+import { expect, it, onTestFinished } from "vitest";
 import { makeAuthority, makeNodeCertificate } from "../../src/cli/certs/authority.js";
+import { connect } from "../../src/client/index.js";
 import { atoll } from "./cli-fixture.js";
 import { fewPartitions, Host, portsFor } from "./support/cores-host.js";
 import { configFile, NodeProcess, temporaryFolder } from "./support/node-process.js";
@@ -22,7 +23,7 @@ function isAlive(pid: number): boolean {
 function serialAt(endpoint: string): Promise<string> {
   const [host, port] = endpoint.split(":");
   return new Promise((done, failed) => {
-    const socket = connect(
+    const socket = connectTls(
       { host, port: Number(port), rejectUnauthorized: false, ALPNProtocols: ["h2"] },
       () => {
         done(socket.getPeerCertificate().serialNumber);
@@ -123,8 +124,10 @@ it("lets each core save its writes when all were removed, and then fails", async
   const { data, endpoint, first, flags, host, other, otherFlags, second } = await joinedHost();
   await other.stop();
   const keys = Array.from({ length: 12 }, (_, at) => `k${at}`);
-  const puts = await Promise.all(keys.map((key) => atoll(["put", key, "v", "--endpoint", first.endpoint])));
-  const written = keys.filter((_, at) => puts[at]?.code === 0);
+  const db = await connect({ endpoints: [first.endpoint] });
+  onTestFinished(() => db.close());
+  const puts = await Promise.allSettled(keys.map((key) => db.register("kept").put(key, "v")));
+  const written = keys.filter((_, at) => puts[at]?.status === "fulfilled");
   await host.stop();
   new NodeProcess(otherFlags);
   const giveUp = () =>

@@ -363,10 +363,10 @@ describe("a pipeline holds a bounded amount", () => {
     const size = 200_000;
     await putOf(size);
     const askedBytes = () => node.asked.length * size;
-    const open = () => {
+    const open = (gets: number) => {
       const pipeline = new DeafPipeline(fixture.server.addresses.client);
       onTestFinished(() => pipeline.close());
-      pipeline.send(...getsOf(50));
+      pipeline.send(...getsOf(gets));
       return pipeline;
     };
     for (const _ of ["once", "again, when their connections are gone"]) {
@@ -375,18 +375,19 @@ describe("a pipeline holds a bounded amount", () => {
       // 4 MiB each, one after the other: only what was answered counts for the next.
       while (deaf.length < 31) {
         const before = askedBytes();
-        deaf.push(open());
+        deaf.push(open(50));
         await expect
           .poll(() => askedBytes() - before, { timeout: CALL_LIMIT_MS, interval: 2 })
           .toBeGreaterThan(2 * 2 ** 20);
       }
-      const later = Array.from({ length: 30 }, open);
+      // These ask for 57 MiB, of which only a part has room.
+      const later = Array.from({ length: 30 }, () => open(10));
       await expectService();
       expect(askedBytes()).toBeGreaterThan(120 * 2 ** 20);
       expect(askedBytes()).toBeLessThan(160 * 2 ** 20);
       for (const pipeline of later) pipeline.read();
       await expect
-        .poll(() => later.every(({ answers }) => answers.length === 50), { timeout: 4 * CALL_LIMIT_MS })
+        .poll(() => later.every(({ answers }) => answers.length === 10), { timeout: 4 * CALL_LIMIT_MS })
         .toBe(true);
       for (const pipeline of [...deaf, ...later]) pipeline.close();
     }

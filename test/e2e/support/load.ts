@@ -10,7 +10,7 @@ const SHARED_KEYS = 8;
 /** Each has one write under way at a time. */
 const WORKERS_PER_CLIENT = 3;
 /** Leaves the machine's cores to the nodes. */
-const PAUSE_MS = 5;
+const PAUSE_MS = 15;
 /** That a worker goes on, and did not just have its last word. */
 const GOES_ON_WRITES = 5;
 

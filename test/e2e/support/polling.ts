@@ -1,7 +1,9 @@
 /** Waits for a state with a deadline: a test never sleeps for one. */
 import { setTimeout as delay } from "node:timers/promises";
 
-const POLL_MS = 50;
+/** The pause between two looks grows with the wait, because most looks open connections and take processor time from the nodes. */
+const PAUSE_MS = { min: 50, max: 250 };
+const PAUSE_SHARE_OF_WAIT = 0.1;
 
 /** Until `state` gives no complaint; else fails with the last one. A state that throws is asked again. */
 export async function until(
@@ -9,13 +11,13 @@ export async function until(
   state: () => Promise<string | undefined> | string | undefined,
   timeoutMs = 30_000,
 ): Promise<void> {
-  const endMs = performance.now() + timeoutMs;
+  const startMs = performance.now();
   for (;;) {
     const complaint = await complaintOf(state);
     if (complaint === undefined) return;
-    if (performance.now() > endMs)
-      throw new Error(`not within ${timeoutMs} ms: ${what}. At last: ${complaint}`);
-    await delay(POLL_MS);
+    const waitedMs = performance.now() - startMs;
+    if (waitedMs > timeoutMs) throw new Error(`not within ${timeoutMs} ms: ${what}. At last: ${complaint}`);
+    await delay(Math.min(PAUSE_MS.max, Math.max(PAUSE_MS.min, waitedMs * PAUSE_SHARE_OF_WAIT)));
   }
 }
 
