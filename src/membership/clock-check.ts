@@ -1,4 +1,7 @@
-/** Judges this node's wall clock by those of its peers, and says which time the node may go by (rule 21). */
+/**
+ * Judges this node's wall clock by those of its peers, and says which time the node may go by (rule 21). The nodes of a host with
+ * `--cores` share one clock, so they count as one, and cannot confirm each other.
+ */
 import type { Runtime } from "../runtime/index.js";
 import type { LayoutView } from "../topology/index.js";
 import { CLOCKS_MIN, driftFromMedian } from "./clock-filter.js";
@@ -13,6 +16,7 @@ const GROSS_DRIFT_MS = 60_000;
 const AFTER_JUMP_MS = 10_000;
 
 interface ClockSettings {
+  readonly self: { readonly number: number };
   readonly view: LayoutView;
   readonly maxClockDriftMs: number;
 }
@@ -33,7 +37,7 @@ const NO_OFFSETS: ClockOffsets = { atMs: -1, wallMs: 0, peersMs: [], driftMs: un
 
 export class ClockCheck {
   readonly #runtime: Pick<Runtime, "clock" | "log">;
-  readonly #detector: Pick<FailureDetector, "clockOffsetsMs">;
+  readonly #detector: Pick<FailureDetector, "clockOffsetMs">;
   readonly #settings: () => ClockSettings;
   #offsets = NO_OFFSETS;
   /** The last measurement with a median, if it showed a gross drift. */
@@ -45,7 +49,7 @@ export class ClockCheck {
 
   constructor(
     runtime: Pick<Runtime, "clock" | "log">,
-    detector: Pick<FailureDetector, "clockOffsetsMs">,
+    detector: Pick<FailureDetector, "clockOffsetMs">,
     settings: () => ClockSettings,
   ) {
     this.#runtime = runtime;
@@ -55,7 +59,7 @@ export class ClockCheck {
 
   /** Whether more clocks could not change the judgement much. That takes a majority or all, because neighbours may be as wrong as this node. */
   get isSettled(): boolean {
-    const { length } = this.#settings().view.layout.members;
+    const { length } = this.#settings().view.machines;
     return length < CLOCKS_MIN || this.#measured().peersMs.length + 1 === length || this.#isTimeAgreed();
   }
 
@@ -86,7 +90,7 @@ export class ClockCheck {
   commonPastMs(): number | undefined {
     const { maxClockDriftMs, view } = this.#settings();
     const { driftMs, peersMs, wallMs } = this.#measured();
-    if (peersMs.length + 1 < Math.min(CLOCKS_MIN, view.layout.members.length)) return undefined;
+    if (peersMs.length + 1 < Math.min(CLOCKS_MIN, view.machines.length)) return undefined;
     if (driftMs !== undefined && !this.#isNear(driftMs)) return undefined;
     const behindMs = driftMs === undefined ? Math.min(0, ...peersMs) : 0;
     return Math.floor(wallMs + behindMs - 2 * maxClockDriftMs);
@@ -108,11 +112,11 @@ export class ClockCheck {
       );
   }
 
-  /** Whether the clocks of a majority of the members are near the median, or near ours while there is no median. */
+  /** Whether the clocks of a majority of the machines are near the median, or near ours while there is no median. */
   #isTimeAgreed(): boolean {
     const { driftMs = 0, peersMs } = this.#measured();
     const near = [0, ...peersMs].filter((offsetMs) => this.#isNear(offsetMs + driftMs));
-    return 2 * near.length > this.#settings().view.layout.members.length;
+    return 2 * near.length > this.#settings().view.machines.length;
   }
 
   /** The clocks disagree, and nobody can tell which are wrong. */
@@ -131,14 +135,25 @@ export class ClockCheck {
     const nowMs = clock.monotonicMs();
     const atMs = Math.floor(nowMs);
     if (this.#offsets.atMs !== atMs) {
-      const { maxClockDriftMs, view } = this.#settings();
       const wallMs = clock.wallMs();
       this.#noteJump(wallMs - nowMs, atMs);
-      const peersMs = this.#detector.clockOffsetsMs(view.layout.members, nowMs, wallMs);
-      const driftMs = driftFromMedian(peersMs, maxClockDriftMs);
+      const peersMs = this.#peerOffsetsMs(nowMs, wallMs);
+      const driftMs = driftFromMedian(peersMs, this.#settings().maxClockDriftMs);
       this.#offsets = this.#withGrossDrift({ atMs, wallMs, peersMs, driftMs, clocks: peersMs.length + 1 });
     }
     return this.#offsets;
+  }
+
+  /** One for each other machine that is heard. */
+  #peerOffsetsMs(nowMs: number, wallMs: number): number[] {
+    const { self, view } = this.#settings();
+    const own = view.machineOf(self.number);
+    const offsetsMs: number[] = [];
+    for (const machine of view.machines) {
+      const offsetMs = machine === own ? undefined : this.#detector.clockOffsetMs(machine, nowMs, wallMs);
+      if (offsetMs !== undefined) offsetsMs.push(offsetMs);
+    }
+    return offsetsMs;
   }
 
   /**
@@ -153,8 +168,7 @@ export class ClockCheck {
     }
     if (this.#gross === undefined) return now;
     const isStillWrong =
-      !now.peersMs.some((offsetMs) => this.#isNear(offsetMs)) &&
-      this.#settings().view.layout.members.length > 1;
+      !now.peersMs.some((offsetMs) => this.#isNear(offsetMs)) && this.#settings().view.machines.length > 1;
     if (isStillWrong) return { ...now, driftMs: this.#gross.driftMs, clocks: this.#gross.clocks };
     this.#gross = undefined;
     return now;

@@ -114,15 +114,18 @@ export class FailureDetector {
     return known !== undefined && isAlive(known, nowMs);
   }
 
-  /** See `PeerHealth`. Of those among the members that are alive and were measured. */
-  clockOffsetsMs(members: readonly { readonly number: number }[], nowMs: number, wallMs: number): number[] {
-    const offsets: number[] = [];
+  /** See `PeerHealth`. Of the first of the members that is alive and was measured; undefined if there is none. */
+  clockOffsetMs(
+    members: readonly { readonly number: number }[],
+    nowMs: number,
+    wallMs: number,
+  ): number | undefined {
     for (const { number } of members) {
       const peer = this.#peers.get(number);
       const best = peer !== undefined && isAlive(peer, nowMs) ? peer.filter.best : undefined;
-      if (best !== undefined) offsets.push(best.offsetMs + nowMs - wallMs);
+      if (best !== undefined) return best.offsetMs + nowMs - wallMs;
     }
-    return offsets;
+    return undefined;
   }
 
   roundTripMs(peer: number): number {

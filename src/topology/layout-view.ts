@@ -7,6 +7,7 @@ import { nextMemberNumber } from "./build-layout.js";
 import { groupBy } from "./group-by.js";
 import type { Layout, Member, Move, RemovedMember } from "./layout.js";
 import { LayoutError } from "./layout-error.js";
+import { hostIdOf } from "./layout-steps.js";
 import { partitionOf } from "./partition.js";
 import { tieBreak } from "./tie-break.js";
 
@@ -35,6 +36,9 @@ export class LayoutView {
   readonly layout: Layout;
   /** By name, in the order of the replica sets. */
   readonly regions: readonly string[];
+  /** The members that share a disk and a clock: the nodes of a host with `--cores` together, and each other node by itself. */
+  readonly machines: readonly (readonly Member[])[];
+  readonly #machinesByMember: ReadonlyMap<number, readonly Member[]>;
   readonly #membersByNumber: ReadonlyMap<number, Member>;
   readonly #membersById: ReadonlyMap<string, Member>;
   readonly #membersByRegion: ReadonlyMap<string, readonly Member[]>;
@@ -54,6 +58,11 @@ export class LayoutView {
     this.#membersById = new Map(members.map((member) => [member.nodeId, member]));
     this.#membersByRegion = groupBy(members, (member) => member.region);
     this.regions = [...this.#membersByRegion.keys()].sort();
+    // The host alone does not tell, because all nodes of a cluster on loopback have the same.
+    this.machines = [...groupBy(members, ({ host, nodeId }) => `${hostIdOf(nodeId)} ${host}`).values()];
+    this.#machinesByMember = new Map(
+      this.machines.flatMap((machine) => machine.map(({ number }) => [number, machine] as const)),
+    );
     this.#otherRegions = new Map(
       this.regions.map((region) => [region, this.regions.filter((other) => other !== region)]),
     );
@@ -87,6 +96,11 @@ export class LayoutView {
 
   memberById(nodeId: string): Member | undefined {
     return this.#membersById.get(nodeId);
+  }
+
+  /** One of `machines`; undefined for a number that no member has. */
+  machineOf(memberNumber: number): readonly Member[] | undefined {
+    return this.#machinesByMember.get(memberNumber);
   }
 
   /** A member had this number and was removed: nobody ever has it again. */
@@ -168,13 +182,22 @@ export class LayoutView {
     return this.replicaSetByRegion(partition).get(region) ?? NO_NUMBERS;
   }
 
-  /** Those of a region that do not hold the partition, in the order in which they stand in for those that do. */
+  /**
+   * Members of a region that may stand in for its replicas of the partition, in that order. Each is on a machine of its own, which
+   * has no replica.
+   */
   fallbacksIn(partition: number, region: string): number[] {
-    const replicas = this.replicasIn(partition, region);
-    return this.membersIn(region)
+    const taken = new Set(this.replicasIn(partition, region).map((number) => this.machineOf(number)));
+    const staying = this.membersIn(region)
       .map(({ number }) => number)
-      .filter((number) => !replicas.includes(number) && this.layout.leaving?.includes(number) !== true)
+      .filter((number) => this.layout.leaving?.includes(number) !== true)
       .sort((a, b) => tieBreak(partition, a) - tieBreak(partition, b));
+    const fallbacks: number[] = [];
+    for (const number of staying) {
+      if (!taken.has(this.machineOf(number))) fallbacks.push(number);
+      taken.add(this.machineOf(number));
+    }
+    return fallbacks;
   }
 
   /** Whether this member holds the partition. */

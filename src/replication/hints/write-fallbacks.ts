@@ -1,6 +1,6 @@
 /**
  * Chooses the fallbacks of one sloppy write (rule 15). For each replica that is down it takes an alive node of the same
- * region that holds no replica, and no node twice, so that every copy that counts is on a disk of its own. If a fallback
+ * region whose machine holds no replica, and no machine twice, so that every copy that counts is on a disk of its own. If a fallback
  * refuses its copy, the next node takes its place. A copy that arrives after the write was answered is still handed
  * over.
  */

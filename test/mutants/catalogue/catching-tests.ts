@@ -148,6 +148,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "clock-told-once": fixture("clock-told-once-and-lost"),
   "doubt-told-with-clock": fixture("clock-told-once-and-lost"),
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },
+  "cores-confirm-their-own-clock": { file: "test/unit/membership/membership.test.ts" },
+  "fallbacks-share-a-disk": { file: "test/unit/topology/layout-view.test.ts" },
   "one-fallback-for-all": { file: "test/unit/replication/hints/write-fallbacks.test.ts" },
   "quarantine-of-own-writes-only": { file: "test/simulation/members.test.ts" },
   "quarantine-without-the-last-copy": { file: "test/simulation/members.test.ts" },

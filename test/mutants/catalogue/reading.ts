@@ -425,6 +425,18 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "cores-confirm-their-own-clock",
+    rule: "21",
+    why: "every node has a clock of its own",
+    edits: [
+      {
+        file: "src/membership/clock-check.ts",
+        find: "machine === own ? undefined :",
+        replace: "machine === own && nowMs < 0 ? undefined :",
+      },
+    ],
+  },
+  {
     name: "watch-begins-at-a-stale-neighbour",
     rule: "20",
     why: "a replica in no catch-up has more than one that is in one",

@@ -111,6 +111,18 @@ export const STANDING_IN: readonly Mutant[] = [
     ],
   },
   {
+    name: "fallbacks-share-a-disk",
+    rule: "15",
+    why: "every node has a disk of its own",
+    edits: [
+      {
+        file: "src/topology/layout-view.ts",
+        find: "      taken.add(this.machineOf(number));\n",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "one-fallback-for-all",
     rule: "15",
     why: "the first fallback of a region stands in for each of its replicas that are away",

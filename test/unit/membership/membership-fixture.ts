@@ -5,7 +5,7 @@ import { Membership } from "../../../src/membership/index.js";
 import { PeerLinks } from "../../../src/replication/index.js";
 import type { PeerHello, Transport } from "../../../src/runtime/index.js";
 import { type SimulatedHost, SimulatedWorld } from "../../../src/runtime/simulated/index.js";
-import { createLayout, LayoutView } from "../../../src/topology/index.js";
+import { createLayout, LayoutView, type Member } from "../../../src/topology/index.js";
 import { HEARTBEAT } from "../codec/heartbeat.js";
 import { member } from "../topology/clusters.js";
 
@@ -43,15 +43,20 @@ export class MembershipFixture {
   /**
    * The membership starts one second after the clocks.
    *
-   * @param regions that of each member, by number from 1 on
+   * @param places the region of each member, or more of its place, by number from 1 on
    * @param incarnations what the store knows of the members
    */
-  constructor(regions = ["eu", "eu", "eu"], incarnations: ReadonlyMap<number, number> = new Map()) {
+  constructor(
+    places: readonly (string | Partial<Member>)[] = ["eu", "eu", "eu"],
+    incarnations: ReadonlyMap<number, number> = new Map(),
+  ) {
     this.#world = new SimulatedWorld(1, {
       onLog: ({ level, message, fields }) => this.logged.push([level, message, fields]),
     });
     this.host = this.#world.addNode(1, { region: "eu" });
-    const members = regions.map((region, at) => member(at + 1, { region }));
+    const members = places.map((place, at) =>
+      member(at + 1, typeof place === "string" ? { region: place } : place),
+    );
     this.view = new LayoutView(
       createLayout({ clusterId: "c", partitionCount: 1, replicasPerRegion: 1, members }),
     );

@@ -4,6 +4,7 @@ import { FAILURE_TIMEOUT_MS, HEARTBEAT_MS } from "../../../src/membership/failur
 import { Membership } from "../../../src/membership/index.js";
 import { LayoutView, removeMember } from "../../../src/topology/index.js";
 import { Lab } from "../replication/lab.js";
+import { coresOf } from "../topology/clusters.js";
 import { DRIFT_MS_MAX, helloOf, MembershipFixture } from "./membership-fixture.js";
 
 it("tells of no refusal by a node that is no member any more", () => {
@@ -407,6 +408,26 @@ describe("the clock of a node", () => {
   ])("%s", (_what, size, offsetsMs, pastMs) => {
     const f = new MembershipFixture(Array(size).fill("eu")).measure(...offsetsMs);
     expect(verdictOf(f)).toEqual({ drift: undefined, expiryMs: 0, pastMs });
+  });
+
+  describe("on a host with several cores", () => {
+    const threeHosts = () => new MembershipFixture([...coresOf("a", 3), ...coresOf("b", 2), "eu"]);
+
+    it("is not confirmed by the other cores", () => {
+      const f = threeHosts().measure(0, 0);
+      expect(verdictOf(f).pastMs).toBeUndefined();
+      expect(verdictOf(f.measure(0, 0, 0, 0)).pastMs).toBeUndefined();
+      expect(verdictOf(f.measure(0, 0, 0, 0, 0)).pastMs).toBe(-SLACK_MS);
+    });
+
+    it("is outvoted by two other hosts, however few nodes they have", () => {
+      const f = new MembershipFixture([...coresOf("a", 3), "eu", "eu"]).measure(0, 0, -5_000, -5_000);
+      expect(verdictOf(f).drift).toContain("is 5000 ms from the median of 3");
+    });
+
+    it("is its own measure if there is no other host", () => {
+      expect(verdictOf(new MembershipFixture(coresOf("a", 3))).pastMs).toBe(-SLACK_MS);
+    });
   });
 
   describe("that was found wrong before its peers went", () => {

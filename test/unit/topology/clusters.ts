@@ -22,6 +22,11 @@ export function members(count: number, place: Partial<Member> = {}, first = 1): 
   return Array.from({ length: count }, (_, at) => member(first + at, place));
 }
 
+/** The places of the nodes of a host with `--cores`. */
+export function coresOf(host: string, cores: number): Partial<Member>[] {
+  return Array.from({ length: cores }, (_, at) => ({ nodeId: `${host}-core-${at + 1}`, host }));
+}
+
 /** Members of one region on arbitrary hosts in arbitrary zones, numbered on from `first`. */
 export function regionOf(region: string, most: number, first = 1): fc.Arbitrary<Member[]> {
   const hosts = fc.array(fc.nat({ max: 5 }), { minLength: 1, maxLength: most });

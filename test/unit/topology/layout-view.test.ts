@@ -1,7 +1,14 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { createLayout, LayoutError, LayoutView, partitionOf, viewOf } from "../../../src/topology/index.js";
-import { anyCluster, members } from "./clusters.js";
+import {
+  createLayout,
+  LayoutError,
+  LayoutView,
+  type Member,
+  partitionOf,
+  viewOf,
+} from "../../../src/topology/index.js";
+import { anyCluster, coresOf, member, members } from "./clusters.js";
 
 const layout = createLayout({
   clusterId: "test",
@@ -14,6 +21,13 @@ const layout = createLayout({
   ],
 });
 const view = new LayoutView(layout);
+
+function viewAt(places: readonly Partial<Member>[], replicasPerRegion: number): LayoutView {
+  const placed = places.map((place, at) => member(at + 1, place));
+  return new LayoutView(
+    createLayout({ clusterId: "test", partitionCount: 16, replicasPerRegion, members: placed }),
+  );
+}
 
 describe("LayoutView", () => {
   it("finds members by number and by id", () => {
@@ -41,6 +55,27 @@ describe("LayoutView", () => {
       expect(view.fallbacksIn(partition, "ap")).toEqual([]);
     }
     expect(orders.size).toBeGreaterThan(1);
+  });
+
+  it("takes no fallback from the machine of a replica, and one at most from each other machine", () => {
+    const places = ["a", "b", "c", "d"].flatMap((host) => coresOf(host, 2));
+    const hosts = viewAt(places, 2);
+    for (const partition of hosts.layout.replicaSets.keys()) {
+      const all = [...hosts.replicasIn(partition, "eu"), ...hosts.fallbacksIn(partition, "eu")];
+      expect(all.map((number) => hosts.memberByNumber(number)?.host).sort()).toEqual(["a", "b", "c", "d"]);
+    }
+  });
+
+  it("takes nodes for one machine only if they are named as its cores, and have its host", () => {
+    const apart = [{ host: "h" }, { host: "h" }, { nodeId: "db-core-1" }, { nodeId: "db-core-2" }];
+    const { machines } = viewAt([...apart, ...coresOf("a", 2)], 1);
+    expect(machines.map((machine) => machine.map(({ number }) => number))).toEqual([
+      [1],
+      [2],
+      [3],
+      [4],
+      [5, 6],
+    ]);
   });
 
   it("hashes keys as partitionOf does", () => {
