@@ -26,6 +26,7 @@ import type { Action, Plan, PlannedFault } from "./plan/plan.js";
 import {
   type Focus,
   farewellOf,
+  hasSingleCopy,
   isSparse,
   JOURNEY_KEYS,
   nodesOf,
@@ -61,6 +62,7 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
   const isOn = (kind: FaultKind): boolean => {
     const { isForSparse = false, name, needsFallback = false, nodesPerRegionMin = 1, regionsMin = 1 } = kind;
     if (drawnShape.regions < regionsMin || (needsFallback && !isSparse(drawnShape))) return false;
+    if (kind.isDestructive === true && hasSingleCopy(drawnShape)) return false;
     const own = faults.split(`on/${name}`);
     if (isForSparse) return isSparse(drawnShape) && own.chance(SPARSE_CHANCE);
     return (

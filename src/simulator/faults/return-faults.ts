@@ -13,7 +13,9 @@ const UNTIL_CALM_MS = 600_000;
 /** The victim moves to another machine, and often a second member does at the same time, with its disk. */
 function moveMembers(stage: FaultStage, fault: PlannedFault): void {
   comeBack(stage, fault, nodeOf(stage, fault.node), fault.amount < EMPTY_SHARE);
-  if (fault.peer % 2 === 0) comeBack(stage, fault, nodeOf(stage, fault.peer), false);
+  const second = nodeOf(stage, fault.peer);
+  // Of two members, the one that stays makes the layout alone. The victim must not, because it may lose that layout with its disk.
+  if (fault.peer % 2 === 0 && second.api.layout.members.length > 2) comeBack(stage, fault, second, false);
 }
 
 function comeBack(stage: FaultStage, fault: PlannedFault, node: RunningNode, isEmpty: boolean): void {

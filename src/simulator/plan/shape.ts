@@ -29,6 +29,7 @@ export interface Shape {
 }
 
 type Size = Pick<Shape, "regions" | "nodesPerRegion">;
+type Placement = Size & Pick<Shape, "replicasPerRegion">;
 
 /**
  * The cumulative chances of 1, 2, … nodes in a region. Small clusters are frequent, because they run fast and find most
@@ -37,8 +38,7 @@ type Size = Pick<Shape, "regions" | "nodesPerRegion">;
 const NODES_PER_REGION = [0.68, 0.87, 0.985, 0.994, 1];
 
 /**
- * Some runs have fewer regions, and most of these an even number of members. They have three nodes at least, so that a wrong clock can be told,
- * and two copies, so that the loss of a disk loses no data.
+ * Some runs have fewer regions, and most of these an even number of members.
  */
 const FEWER_REGIONS_CHANCE = 0.15;
 const FEWER_REGIONS: readonly Size[] = [
@@ -47,6 +47,16 @@ const FEWER_REGIONS: readonly Size[] = [
   { regions: 1, nodesPerRegion: 5 },
   { regions: 2, nodesPerRegion: 2 },
   { regions: 2, nodesPerRegion: 3 },
+];
+
+/** Some runs begin as many real clusters do: with one or two nodes, or with a single copy of each partition. */
+const SMALLEST_CHANCE = 0.06;
+const SMALLEST: readonly Placement[] = [
+  { regions: 1, nodesPerRegion: 2, replicasPerRegion: 3 },
+  { regions: 2, nodesPerRegion: 1, replicasPerRegion: 3 },
+  { regions: 1, nodesPerRegion: 1, replicasPerRegion: 3 },
+  { regions: 1, nodesPerRegion: 2, replicasPerRegion: 1 },
+  { regions: 1, nodesPerRegion: 3, replicasPerRegion: 1 },
 ];
 
 const PLENTY_OF_BYTES = 2 ** 26;
@@ -119,18 +129,22 @@ export function isSparse({
   return nodesPerRegion > replicasPerRegion;
 }
 
+/** Whether each partition is on one disk only at the start. No disk may lose anything in such a run. */
+export function hasSingleCopy({ nodesPerRegion, regions, replicasPerRegion }: Placement): boolean {
+  return regions * Math.min(nodesPerRegion, replicasPerRegion) === 1;
+}
+
 export function shapeOf(random: SeededRandom): Shape {
-  const size = drawSize(random);
+  const placement = drawPlacement(random);
   const durationMs = Math.round(random.between(12_000, 45_000));
-  const nodes = nodesOf(size);
+  const nodes = nodesOf(placement);
   return {
-    ...size,
-    replicasPerRegion: drawReplicas(random.split("replicas"), size.nodesPerRegion),
+    ...placement,
     partitions: 2 ** random.below(3),
     keys: KEYS,
     compounds: COMPOUNDS,
     settings: {
-      fsync: random.chance(0.85) ? "always" : "interval",
+      fsync: random.chance(0.85) || hasSingleCopy(placement) ? "always" : "interval",
       maxSiblings: random.chance(0.7) ? 100 : 3 + random.below(4),
       rowCacheBytes: random.chance(0.7) ? 1024 * 1024 : 0,
       requestIdWindowMs: random.split("window").chance(0.6) ? 8_000 : LATE_RETRIES_WINDOW_MS,
@@ -151,6 +165,15 @@ export function shapeOf(random: SeededRandom): Shape {
       key: Math.min(random.below(STRICT_KEYS + 1), STRICT_KEYS - 1),
     })),
   };
+}
+
+function drawPlacement(random: SeededRandom): Placement {
+  const size = drawSize(random);
+  const small = random.split("smallest");
+  const smallest = small.chance(SMALLEST_CHANCE) ? SMALLEST[small.below(SMALLEST.length)] : undefined;
+  return (
+    smallest ?? { ...size, replicasPerRegion: drawReplicas(random.split("replicas"), size.nodesPerRegion) }
+  );
 }
 
 function drawSize(random: SeededRandom): Size {

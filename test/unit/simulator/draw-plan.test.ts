@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { drawPlan } from "../../../src/simulator/draw-plan.js";
 import { FAULTS } from "../../../src/simulator/faults/catalogue.js";
 import { type Action, isFault, type Plan } from "../../../src/simulator/plan/plan.js";
+import { hasSingleCopy } from "../../../src/simulator/plan/shape.js";
 
 const SEEDS = Array.from({ length: 200 }, (_, i) => i + 1);
 
@@ -68,6 +69,14 @@ describe("a plan", () => {
       for (const action of actions)
         if (isFault(action) && destructive.has(action.fault)) expect(action.node).toBe(victim);
     }
+  });
+
+  it("begins now and then with a single copy, and then lets no disk lose anything", () => {
+    const destructive = FAULTS.filter((kind) => kind.isDestructive === true).map(({ name }) => name);
+    const single = SEEDS.map((seed) => drawPlan(seed)).filter(hasSingleCopy);
+    expect(single.length).toBeGreaterThan(2);
+    for (const { settings, swarm } of single)
+      expect([settings.fsync, swarm.filter((name) => destructive.includes(name))]).toEqual(["always", []]);
   });
 
   it("knows at least 20 kinds, each by one name", () => {
