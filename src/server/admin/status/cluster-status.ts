@@ -3,7 +3,14 @@
  * at what these tell of themselves.
  */
 
-import { hasTakenOver, type Layout, type LayoutView, type Member, viewOf } from "../../../topology/index.js";
+import {
+  hasTakenOver,
+  hostIdOf,
+  type Layout,
+  type LayoutView,
+  type Member,
+  viewOf,
+} from "../../../topology/index.js";
 import { authorityWarning } from "../../config/certificate-faults.js";
 import { awaitedIds } from "./awaited-members.js";
 import { linkRisks, silenceRisks, trustRisks } from "./link-risks.js";
@@ -151,7 +158,10 @@ function lossRisks({ nodeId, region }: Member, { reports }: ClusterParts): Risk[
   return [{ kind: "RISK_KIND_DATA_LOST", region, nodeId, message }];
 }
 
-/** Keys are lost with their last copy, wherever that is. What a node is still being filled with is no copy yet. */
+/**
+ * Keys are lost with their last copy, wherever that is. What a node is still being filled with is no copy yet. The cores of a host share
+ * a disk, so their copies count as one.
+ */
 function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
   const { members, partitionCount } = view.layout;
   const here = new Map(
@@ -159,13 +169,15 @@ function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
       .filter(({ nodeId }) => alive.has(nodeId))
       .map(({ nodeId, number }) => [number, new Set(reports.get(nodeId)?.partitionsEmpty)]),
   );
+  const hosts = new Map(members.map(({ nodeId, number }) => [number, hostIdOf(nodeId)]));
+  const disksOf = (some: readonly number[]): number => new Set(some.map((member) => hosts.get(member))).size;
   let [none, one, isMeantSo] = [0, 0, true];
   for (let partition = 0; partition < partitionCount; partition++) {
     const replicas = view.replicaSet(partition).filter((member) => view.isVoter(partition, member));
-    const left = replicas.filter((member) => here.get(member)?.has(partition) === false).length;
+    const left = disksOf(replicas.filter((member) => here.get(member)?.has(partition) === false));
     if (left === 0) none++;
     if (left === 1) one++;
-    if (left === 1 && replicas.length > 1) isMeantSo = false;
+    if (left === 1 && disksOf(replicas) > 1) isMeantSo = false;
   }
   const advice =
     here.size === members.length

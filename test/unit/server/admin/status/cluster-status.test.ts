@@ -281,6 +281,37 @@ describe("the state of a cluster", () => {
     expect(risks[0]?.message).toContain("Add nodes");
   });
 
+  describe("of hosts with cores", () => {
+    function coresOf(hosts: readonly string[], replicasPerRegion: number): Layout {
+      const single = layoutOf({ eu: 2 * hosts.length });
+      const members = single.members.map((member, at) => {
+        const host = hosts[Math.floor(at / 2)] ?? "";
+        return { ...member, nodeId: `${host}-core-${(at % 2) + 1}`, zone: host, host };
+      });
+      return createLayout({ ...single, members, replicasPerRegion });
+    }
+
+    it("counts the copies on the cores of one host as one", () => {
+      const two = coresOf(["h1", "h2"], 2);
+      expect(statusOf(two).risks).toEqual([]);
+      const left = ["h2-core-1", "h2-core-2"].reduce(removeMember, { ...two, isManaged: true });
+      expect(left.replicaSets.map(({ length }) => length)).toEqual(Array(8).fill(2));
+      expect(statusOf(left).risks).toEqual(statusOf(layoutOf({ eu: 1 })).risks);
+    });
+
+    it("has one copy left while the only other host is away", () => {
+      const two = coresOf(["h1", "h2"], 2);
+      const layout = { ...two, replicasPerRegion: 3, replicaSets: two.replicaSets.map(() => [1, 2, 3]) };
+      expect(statusOf(layout, ["h2-core-1", "h2-core-2"]).risks[0]?.message).toMatch(
+        /^8 of 8 partitions have one copy left: bring back/,
+      );
+    });
+
+    it("judges a sole host as a sole node", () => {
+      expect(statusOf(coresOf(["h1"], 1)).risks).toEqual(statusOf(layoutOf({ eu: 1 })).risks);
+    });
+  });
+
   it.each([
     ["one host", {}, "Add nodes, or keep backups"],
     ["two hosts", { host: "other" }, 'Run "atoll admin layout replicas 2", then "atoll admin layout apply"'],
