@@ -1,6 +1,11 @@
 /** `atoll admin remove-member`: removes a dead member from the cluster for good, after a confirmation. */
 import { Command } from "commander";
-import type { AdminCallOptions, AdminClient } from "../../client/index.js";
+import {
+  type AdminCallOptions,
+  type AdminClient,
+  AtollError,
+  type LayoutReport,
+} from "../../client/index.js";
 import { addEndpointOptions, LAYOUT_TIMEOUT_MS, ONE_NODE, singleEndpointOf } from "../client-options.js";
 import { withAdmin } from "../client-session.js";
 import { requireTerminal } from "../confirm-removal.js";
@@ -40,9 +45,9 @@ export function removeMemberCommand(): Command {
       const { layoutVersion } = await withAdmin(endpoint, options, (admin) =>
         removeDead(admin, names, options, (layout) => {
           const named = layout === undefined ? nodeIds : nodesNamed(layout, nodeIds);
-          return options.lost === true
-            ? admin.layout.giveUp(named, limits)
-            : removeInTurn(admin, named, limits);
+          if (options.lost === true) return admin.layout.giveUp(named, limits);
+          if (layout !== undefined && named.length > 1) checkHost(layout, names, named);
+          return removeInTurn(admin, named, limits);
         }),
       );
       if (options.json === true) return printDocument({ layoutVersion });
@@ -53,6 +58,37 @@ export function removeMemberCommand(): Command {
     });
 }
 
+/** A node judges each removal by itself, so it would refuse a later core of the host only when the earlier ones are gone for good. */
+function checkHost({ members, moves }: LayoutReport, host: string, nodeIds: readonly string[]): void {
+  const cores = members.filter(({ nodeId }) => nodeIds.includes(nodeId));
+  const alive = cores.find(({ isAlive }) => isAlive);
+  if (alive !== undefined)
+    throw refused(
+      `node ${alive.nodeId} is alive; stop ${host} for good before you remove it, or let it hand its data over: atoll admin layout remove ${host}`,
+    );
+  // A removal ends the moves, so nobody has to take over what a core still gets or has handed over.
+  const passing = moves
+    .flatMap(({ from, step, to }) => (step === "leave" ? from : to))
+    .filter((nodeId) => nodeIds.includes(nodeId));
+  const holdsData = cores.reduce((sum, { partitions }) => sum + partitions, 0) > passing.length;
+  const region = cores[0]?.region;
+  const hasHeir = members.some(
+    (member) =>
+      member.region === region &&
+      !cores.includes(member) &&
+      (member.capacity > 0 || member.partitions > 0 || member.isLeaving),
+  );
+  if (holdsData && !hasHeir)
+    throw refused(
+      `${host} is the last host with data in region ${region}; if the region is lost, give it up with "atoll admin layout remove-region ${region} --lost"`,
+    );
+}
+
+function refused(why: string): AtollError {
+  const message = `${why}; nothing was done`;
+  return new AtollError({ code: "FAILED_PRECONDITION", reason: "REMOVAL_REFUSED", message });
+}
+
 /** The nodes of a host are removed one after the other. If that fails half way, the same command removes the rest. */
 async function removeInTurn(
   admin: AdminClient,
@@ -60,6 +96,21 @@ async function removeInTurn(
   limits: AdminCallOptions,
 ): Promise<{ readonly layoutVersion: number }> {
   let layoutVersion = 0;
-  for (const nodeId of nodeIds) ({ layoutVersion } = await admin.removeMember(nodeId, limits));
+  for (const [at, nodeId] of nodeIds.entries()) {
+    try {
+      ({ layoutVersion } = await admin.removeMember(nodeId, limits));
+    } catch (thrown) {
+      if (at === 0) throw thrown;
+      const { code, reason, message, metadata } = AtollError.from(thrown);
+      const done = `${nodeIds.slice(0, at).join(", ")} ${at === 1 ? "is" : "are"} removed already, by layout ${layoutVersion}`;
+      throw new AtollError({
+        code,
+        reason,
+        message: `${done}. As for ${nodeId}: ${message}`,
+        metadata,
+        cause: thrown,
+      });
+    }
+  }
   return { layoutVersion };
 }

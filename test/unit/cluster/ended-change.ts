@@ -105,6 +105,23 @@ export function nodeThatKeepsPlans(kept: { layout: Layout }, meanwhile?: LayoutE
   );
 }
 
+/**
+ * Of a cluster with these members, which removes each one that it is asked to, except `refused`.
+ * @param removed gets their ids
+ */
+export function nodeThatRemoves(
+  members: NonNullable<admin.DescribeLayoutResponse["members"]>,
+  removed: string[],
+  refused?: string,
+): Promise<string> {
+  const describe = () => ({ version: 4, partitionCount: 16, replicasPerRegion: 1, members, moving: [] });
+  return nodeWithLayout("n1", describe, undefined, undefined, undefined, (nodeId) => {
+    if (nodeId === refused) return { code: status.FAILED_PRECONDITION, details: "not now" };
+    removed.push(nodeId);
+    return null;
+  });
+}
+
 function planned(): admin.DescribeLayoutResponse {
   return {
     version: 4,
@@ -179,6 +196,7 @@ async function nodeWithLayout(
   refusalOf: (change: admin.ChangeLayoutRequest__Output) => Partial<ServiceError> | null = () => null,
   versionAfter = (): number => 5,
   members: kv.Member[] = [],
+  remove: (nodeId: string) => Partial<ServiceError> | null = () => ({ code: status.UNIMPLEMENTED }),
 ): Promise<string> {
   const server = new Server();
   server.addService(kvService, {
@@ -197,6 +215,10 @@ async function nodeWithLayout(
       { request }: { readonly request: admin.ChangeLayoutRequest__Output },
       done: sendUnaryData<admin.ChangeLayoutResponse>,
     ) => done(refusalOf(request), { layoutVersion: versionAfter() }),
+    RemoveMember: (
+      { request }: { readonly request: admin.RemoveMemberRequest__Output },
+      done: sendUnaryData<admin.RemoveMemberResponse>,
+    ) => done(remove(request.nodeId), { layoutVersion: versionAfter() }),
   });
   const port = await new Promise<number>((resolve, reject) => {
     server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
