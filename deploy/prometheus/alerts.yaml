@@ -56,7 +56,10 @@ groups:
           summary: "writes of {{ $labels.from_region }} reach {{ $labels.to_region }} {{ $value | humanizeDuration }} late"
           runbook: docs/alerts.md#atollreplicationlag
       - alert: AtollPeerAway
-        expr: max by (peer, peer_region) (atoll_peer_alive) == 0
+        # The cores of a host reach each other also while it is cut off. The second line is for a cluster of one host.
+        expr: >-
+          max by (peer, peer_region) (atoll_peer_alive unless atoll_peer_same_host == 1) == 0
+          or max by (peer, peer_region) (atoll_peer_alive) == 0
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -130,7 +133,9 @@ groups:
           summary: "the authority in {{ $labels.setting }} expires in {{ $value | humanizeDuration }}"
           runbook: docs/alerts.md#atollauthorityexpires
       - alert: AtollClockWrong
-        expr: min by (peer) (abs(atoll_peer_clock_offset_seconds) and atoll_peer_alive == 1) > 0.25
+        # The cores of a host share a clock, so they always agree.
+        expr: >-
+          min by (peer) (abs(atoll_peer_clock_offset_seconds) and atoll_peer_alive == 1 unless atoll_peer_same_host == 1) > 0.25
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -138,6 +138,7 @@ export class AtollServer {
       looked: ({ state }) => this.#host.setDiskLow(state === "low"),
     });
     this.#metrics = new ServerMetrics(this.#host, {
+      nodeId: config.nodeId,
       region: regionOf(config),
       certificates,
       disk: this.#disk,

@@ -6,7 +6,7 @@ import type { IntervalHistogram } from "node:perf_hooks";
 import { AggregatorRegistry, Counter, Gauge, Registry } from "prom-client";
 import { NO_COUNTS, type NodeStatus } from "../../node/index.js";
 import { LAG_BOUNDS_MS } from "../../replication/index.js";
-import { viewOf } from "../../topology/index.js";
+import { hostIdOf, viewOf } from "../../topology/index.js";
 import type { Certificates } from "../config/certificates.js";
 import type { DiskWatch } from "../host/disk-watch.js";
 import type { HostedNode } from "../host/node-host.js";
@@ -28,6 +28,7 @@ interface RequestCounts {
   readonly moves: MoveMeter;
   /** Undefined without TLS. */
   readonly certificates: Pick<Certificates, "authorityEnds" | "expiresAtMs"> | undefined;
+  readonly nodeId: string;
   readonly region: string;
   readonly disk: Pick<DiskWatch, "usage">;
 }
@@ -295,6 +296,12 @@ export class MetricsRegistry {
     );
     this.#perPeer(Gauge, "atoll_peer_alive", "1 when the peer hears us and we hear it.", (peer) =>
       peer.isAlive ? 1 : 0,
+    );
+    this.#perPeer(
+      Gauge,
+      "atoll_peer_same_host",
+      "1 when the peer runs on another core of this host.",
+      (peer) => (hostIdOf(peer.nodeId) === hostIdOf(this.#counts.nodeId) ? 1 : 0),
     );
     this.#perPeer(Gauge, "atoll_peer_partitions", "Partitions that the peer holds by the layout.", (peer) => {
       const view = viewOf(this.#node.layout);

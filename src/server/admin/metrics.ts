@@ -20,6 +20,7 @@ const LAYOUT_SAMPLE_MS = 250;
 
 /** What surrounds the node. */
 interface Surroundings {
+  readonly nodeId: string;
   readonly region: string;
   /** Undefined without TLS. */
   readonly certificates: Pick<Certificates, "authorityEnds" | "expiresAtMs"> | undefined;

@@ -54,3 +54,38 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 32m
         exp_samples: [{ labels: '{alertname="AtollMoveStalled"}', value: 1 }]
+  - name: the cores of a host do not vouch for each other's clock
+    interval: 1m
+    input_series:
+      - { series: 'atoll_peer_alive{instance="h1",peer="h2-core-1"}', values: 1x10 }
+      - { series: 'atoll_peer_same_host{instance="h1",peer="h2-core-1"}', values: 0x10 }
+      - { series: 'atoll_peer_clock_offset_seconds{instance="h1",peer="h2-core-1"}', values: 5x10 }
+      - { series: 'atoll_peer_alive{instance="h2-core-2",peer="h2-core-1"}', values: 1x10 }
+      - { series: 'atoll_peer_same_host{instance="h2-core-2",peer="h2-core-1"}', values: 1x10 }
+      - { series: 'atoll_peer_clock_offset_seconds{instance="h2-core-2",peer="h2-core-1"}', values: 0x10 }
+      # A node of an earlier version does not tell which peers share its host, and counts as before.
+      - { series: 'atoll_peer_alive{instance="old",peer="h1"}', values: 1x10 }
+      - { series: 'atoll_peer_clock_offset_seconds{instance="old",peer="h1"}', values: 0x10 }
+      - { series: 'atoll_peer_alive{instance="h2-core-2",peer="h1"}', values: 1x10 }
+      - { series: 'atoll_peer_clock_offset_seconds{instance="h2-core-2",peer="h1"}', values: -5x10 }
+    promql_expr_test:
+      - expr: count by (alertname, peer) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{ labels: '{alertname="AtollClockWrong",peer="h2-core-1"}', value: 1 }]
+  - name: a core is away when no other host reaches it, or when the other cores of a sole host do not
+    interval: 1m
+    input_series:
+      - { series: 'atoll_peer_alive{instance="h1",peer="h2-core-1"}', values: 0x15 }
+      - { series: 'atoll_peer_same_host{instance="h1",peer="h2-core-1"}', values: 0x15 }
+      - { series: 'atoll_peer_alive{instance="h2-core-2",peer="h2-core-1"}', values: 1x15 }
+      - { series: 'atoll_peer_same_host{instance="h2-core-2",peer="h2-core-1"}', values: 1x15 }
+      - { series: 'atoll_peer_alive{instance="sole-core-1",peer="sole-core-2"}', values: 1x15 }
+      - { series: 'atoll_peer_same_host{instance="sole-core-1",peer="sole-core-2"}', values: 1x15 }
+      - { series: 'atoll_peer_alive{instance="sole-core-1",peer="sole-core-3"}', values: 0x15 }
+      - { series: 'atoll_peer_same_host{instance="sole-core-1",peer="sole-core-3"}', values: 1x15 }
+    promql_expr_test:
+      - expr: count by (peer) (ALERTS{alertname="AtollPeerAway",alertstate="firing"})
+        eval_time: 11m
+        exp_samples:
+          - { labels: '{peer="h2-core-1"}', value: 1 }
+          - { labels: '{peer="sole-core-3"}', value: 1 }

@@ -33,6 +33,7 @@ const { panels } = Dashboard.parse(JSON.parse(read("deploy/grafana/atolldb.json"
 /** The names of all series that a node shows. */
 async function emitted(): Promise<Set<string>> {
   const metrics = new ServerMetrics(hosted(new FakeNode(fakeLayout(), 0, () => undefined)), {
+    nodeId: "eu-west-1",
     region: "eu-west",
     certificates: { expiresAtMs: 1, authorityEnds: [] },
     disk: { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, state: "well" } },

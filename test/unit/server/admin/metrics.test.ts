@@ -7,6 +7,7 @@ it("shows counters from the start, and labels under names that no scrape overwri
   const node = new FakeNode(fakeLayout(), 0, () => undefined);
   node.writeProblem = "too few replicas";
   const metrics = new ServerMetrics(hosted(node), {
+    nodeId: "eu-west-1",
     region: "eu-west",
     certificates: undefined,
     disk: { usage: { totalBytes: 1_000, freeBytes: 10, storeBytes: 500, state: "low" } },
@@ -28,6 +29,28 @@ it("shows counters from the start, and labels under names that no scrape overwri
   ])
     expect(lines).toContain(line);
   expect(lines.join()).toContain('atoll_event_loop_lag_seconds{quantile="1",lag_quantile="1"}');
+});
+
+it("tells which peers are cores of its own host", async () => {
+  const node = new FakeNode(fakeLayout(), 0, () => undefined);
+  const status = node.status();
+  const peers = ["web-core-2", "web-2-core-1", "db"].flatMap((nodeId) =>
+    status.peers.map((peer) => ({ ...peer, nodeId })),
+  );
+  node.status = () => ({ ...status, peers });
+  const metrics = new ServerMetrics(hosted(node), {
+    nodeId: "web-core-1",
+    region: "us-east",
+    certificates: undefined,
+    disk: { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, state: "well" } },
+  });
+  onTestFinished(() => metrics.close());
+  const series = (await metrics.text()).matchAll(/^atoll_peer_same_host\{peer="([^"]+)".* (\d)$/gm);
+  expect([...series].map(([, peer, value]) => `${peer} ${value}`)).toEqual([
+    "web-core-2 1",
+    "web-2-core-1 0",
+    "db 0",
+  ]);
 });
 
 it("counts no operation for a scrape", async () => {

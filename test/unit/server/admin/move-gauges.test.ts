@@ -12,7 +12,12 @@ it("measures a move between scrapes, and has no series for what is unknown", asy
   const first = createLayout({ clusterId: "test", partitionCount: 8, members });
   const node = new FakeNode(first, 0, () => undefined);
   const disk = { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, state: "well" } } as const;
-  const metrics = new ServerMetrics(hosted(node), { region: "eu", certificates: undefined, disk });
+  const metrics = new ServerMetrics(hosted(node), {
+    nodeId: "n1",
+    region: "eu",
+    certificates: undefined,
+    disk,
+  });
   onTestFinished(() => metrics.close());
   const scrape = async (): Promise<Record<string, number>> => {
     const series = (await metrics.text()).matchAll(/^atoll_move_(\S+) (\S+)$/gm);

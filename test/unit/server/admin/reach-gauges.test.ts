@@ -18,7 +18,12 @@ async function scrape(layout: Layout, ...away: string[]): Promise<Record<string,
   );
   node.status = () => ({ ...status, peers });
   const disk = { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, state: "well" } } as const;
-  const metrics = new ServerMetrics(hosted(node), { region: "eu", certificates: undefined, disk });
+  const metrics = new ServerMetrics(hosted(node), {
+    nodeId: "n1",
+    region: "eu",
+    certificates: undefined,
+    disk,
+  });
   onTestFinished(() => metrics.close());
   const series = (await metrics.text()).matchAll(/^atoll_(\w+)(?:\{peer="(\w+)".*\})? (\S+)$/gm);
   return Object.fromEntries(
