@@ -24,6 +24,7 @@ import {
 } from "./config/certificate-faults.js";
 import { tlsFilesProblem } from "./config/certificates.js";
 import { JOINED_FILE } from "./config/cluster-layout.js";
+import { refuseCoresFolder } from "./config/cores-folder.js";
 import { completeConfig, type GivenConfig } from "./config/given-config.js";
 import type { ServerConfig } from "./config/server-config.js";
 import { readTlsFiles, type TlsFiles } from "./config/tls.js";
@@ -69,6 +70,8 @@ async function folderFinding({ dataFolder }: ServerConfig): Promise<Finding> {
     if (!(await stat(found)).isDirectory())
       return { subject, state: "problem", message: `${found} is no folder: name another one with --data` };
     await access(found, constants.W_OK | constants.X_OK);
+    const refusal = await refuseCoresFolder(dataFolder).catch((error: Error) => error);
+    if (refusal instanceof Error) return { subject, state: "problem", message: refusal.message };
     const isNew = found !== resolve(dataFolder);
     return {
       subject,

@@ -7,6 +7,7 @@ import {
   preflight,
   type ServerConfig,
 } from "../../server/index.js";
+import { checkCoresFolder } from "../../server/settings.js";
 import { EXIT, printDocument } from "../failure.js";
 import { tableLines } from "../table.js";
 import { explainStart, readConfig, type StartFlags, startFlags } from "./flags.js";
@@ -24,15 +25,27 @@ export function doctorCommand(): Command {
     .addHelpText("after", HELP)
     .action(async (flags: StartFlags) => {
       const host = await readConfig(flags).catch(explainStart);
-      const findings = await Promise.all(
-        nodesOf(host).map(async (config) =>
+      const findings = await Promise.all([
+        hostFindings(host),
+        ...nodesOf(host).map(async (config) =>
           (await preflight(config)).map((finding) => ({ node: config.nodeId, ...finding })),
         ),
-      ).then((all) => all.flat());
+      ]).then((all) => all.flat());
       if (flags.json === true) printDocument({ findings });
       else process.stdout.write(`${textOf(findings)}\n`);
       if (findings.some(({ state }) => state === "problem")) process.exitCode = EXIT.failed;
     });
+}
+
+type NodeFinding = Finding & { readonly node: string };
+
+/** Each core looks only at its own folder, so the folder that holds them all is looked at here, under the name of the host. */
+async function hostFindings(host: HostConfig): Promise<readonly NodeFinding[]> {
+  if (host.kind === "node") return [];
+  return await checkCoresFolder(host).then(
+    () => [],
+    ({ message }: Error) => [{ node: host.id, subject: "data folder", state: "problem", message }],
+  );
 }
 
 function nodesOf(host: HostConfig): readonly ServerConfig[] {
@@ -41,7 +54,7 @@ function nodesOf(host: HostConfig): readonly ServerConfig[] {
 
 const LABELS = { ok: "ok", warning: "warning", problem: "PROBLEM" } as const;
 
-function textOf(findings: readonly (Finding & { readonly node: string })[]): string {
+function textOf(findings: readonly NodeFinding[]): string {
   const columns = ["NODE", "", "", ""].map((title) => ({ title }));
   const rows = findings.map(({ message, node, state, subject }) => [node, LABELS[state], subject, message]);
   return tableLines(columns, rows).join("\n");

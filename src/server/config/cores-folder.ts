@@ -39,22 +39,39 @@ const NODE_ENTRIES = ["store", "mark"];
  * It runs once more if an operator has since asked it to save every row.
  */
 export async function openCoresFolder(config: CoresConfig): Promise<readonly Settings[]> {
-  const { dataFolder, nodes } = config;
+  const { isNew, kept } = await checkCoresFolder(config);
+  if (isNew) await claim(config.dataFolder, config.nodes.length);
+  const id = await clusterIdOfHost(config);
+  return kept.map((node) => ({ ...node, cluster: { ...node.cluster, id } }));
+}
+
+/** The checks of `openCoresFolder` that only read. Resolves with whether no host has begun the folder, and with the nodes that are to run. */
+export async function checkCoresFolder({
+  dataFolder,
+  membership,
+  nodes,
+}: CoresConfig): Promise<{ readonly isNew: boolean; readonly kept: readonly Settings[] }> {
   const made = await readCores(dataFolder);
-  if (made === undefined) await claim(dataFolder, nodes.length);
-  else if (made !== nodes.length)
+  if (made === undefined && NODE_ENTRIES.some((name) => existsSync(join(dataFolder, name))))
+    throw new Error(
+      `the data folder ${dataFolder} is that of a single node: start it without --cores, or take an empty folder`,
+    );
+  if (made !== undefined && made !== nodes.length)
     throw new Error(
       `the data folder ${dataFolder} was made with ${made} cores, not ${nodes.length}: start it with --cores ${made}, ` +
         "or take an empty folder; the number of cores of a folder cannot be changed",
     );
-  const id = await clusterIdOfHost(config);
+  if (membership === "own" && nodes.some(hasCoreJoined))
+    throw new Error(
+      `the nodes of ${dataFolder} have joined a cluster; nothing was changed: start the host with --join, the address of a member on another host, and --node with its name`,
+    );
   const haveLeft = await Promise.all(nodes.map(({ data = "" }) => hasLeftForGood(data)));
   const kept = nodes.filter((_, at) => haveLeft[at] === false);
   if (kept.length === 0)
     throw new Error(
       `no node of the data folder ${dataFolder} is a member of its cluster any more: see with "atoll admin quarantine list --data ${dataFolder}" whether they have left writes, and take an empty folder`,
     );
-  return kept.map((node) => ({ ...node, cluster: { ...node.cluster, id } }));
+  return { isNew: made === undefined, kept };
 }
 
 /** Whether the node has left, and has saved every row if an operator has asked for that. */
@@ -87,23 +104,15 @@ export async function refuseCoresFolder(dataFolder: string): Promise<void> {
 
 /** Undefined for a host that joins and has not begun a cluster itself: each of its nodes keeps the id that it is told. */
 async function clusterIdOfHost(config: CoresConfig): Promise<string | undefined> {
-  const { clusterId, dataFolder, membership, nodes } = config;
+  const { clusterId, dataFolder, membership } = config;
   if (membership === "list") return clusterId;
   if (membership === "join") return clusterId ?? (await clusterIdInFolder(dataFolder));
-  if (nodes.some(hasCoreJoined))
-    throw new Error(
-      `the nodes of ${dataFolder} have joined a cluster; nothing was changed: start the host with --join, the address of a member on another host, and --node with its name`,
-    );
   if (clusterId === undefined) return await keptClusterId(dataFolder);
   await storeGivenClusterId(dataFolder, clusterId);
   return clusterId;
 }
 
 async function claim(dataFolder: string, cores: number): Promise<void> {
-  if (NODE_ENTRIES.some((name) => existsSync(join(dataFolder, name))))
-    throw new Error(
-      `the data folder ${dataFolder} is that of a single node: start it without --cores, or take an empty folder`,
-    );
   await createFolder(dataFolder);
   if (!createOnce(join(dataFolder, CORES_FILE), `${cores}\n`))
     throw new Error(

@@ -1,0 +1,55 @@
+import { mkdir, readdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, expect, it, vi } from "vitest";
+import { findFreeRange } from "../../../../cluster/index.js";
+import { doctorCommand } from "../../../../src/cli/start/doctor-command.js";
+import { JOINED_FILE } from "../../../../src/server/config/cluster-layout.js";
+import type { Finding } from "../../../../src/server/index.js";
+import { TemporaryFolders } from "../../server/temporary-folders.js";
+
+const folders = new TemporaryFolders();
+afterEach(async () => {
+  vi.restoreAllMocks();
+  process.exitCode = undefined;
+  await folders.removeAll();
+});
+
+/** The problems that the doctor has with a data folder with these files, which it must leave as they are. */
+async function problemsOf(
+  files: Readonly<Record<string, string>>,
+  flags: readonly string[],
+): Promise<string[]> {
+  const data = await folders.make();
+  for (const [name, text] of Object.entries(files)) {
+    await mkdir(join(data, name, ".."), { recursive: true });
+    await writeFile(join(data, name), text);
+  }
+  const before = await readdir(data, { recursive: true });
+  const base = await findFreeRange(9);
+  const ports = ["client", "peer", "admin"].flatMap((name, at) => [`--${name}`, `127.0.0.1:${base + at}`]);
+  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  await doctorCommand().parseAsync(["--json", "--data", data, ...ports, ...flags], { from: "user" });
+  expect(await readdir(data, { recursive: true })).toEqual(before);
+  const { findings } = JSON.parse(printed.mock.calls.join("")) as { findings: Finding[] };
+  return findings
+    .filter(({ state, subject }) => state === "problem" && subject === "data folder")
+    .map(({ message }) => message);
+}
+
+const TWO = ["--cores", "2"];
+
+it.each([
+  ["was made with 2 cores, not 3", { cores: "2" }, ["--cores", "3"]],
+  ["is that of a host with 2 cores", { cores: "2" }, []],
+  ["is that of a single node", { mark: "" }, TWO],
+  ["cores is missing", { "core-1/mark": "" }, TWO],
+  ["have joined a cluster", { cores: "2", [`core-1/${JOINED_FILE}`]: "" }, TWO],
+  ["is a member of its cluster any more", { cores: "2", "core-1.left": "", "core-2.left": "" }, TWO],
+])("names a data folder that a start refuses: %s", async (words, files, flags) => {
+  expect(await problemsOf(files, flags)).toEqual([expect.stringContaining(words)]);
+  expect(process.exitCode).toBe(1);
+});
+
+it.each([{}, { cores: "2" }])("takes a new folder, and one with as many cores: %j", async (files) => {
+  expect(await problemsOf(files, TWO)).toEqual([]);
+});
