@@ -17,6 +17,7 @@ import { PasswordChecks } from "./passwords.js";
 import type { RateLimits } from "./rate-limits.js";
 import { isEqual, sha256 } from "./secret-hash.js";
 import { type Proof, USERS_UNKNOWN, UserCaller } from "./user-caller.js";
+import { type PasswordAttempt, WrongPasswords } from "./wrong-passwords.js";
 
 /** What a client shows of itself. */
 export interface Credentials {
@@ -43,6 +44,7 @@ const JWT = /^[\w-]+\.[\w-]+\.[\w-]+$/;
 export class SignIn {
   readonly #parts: SignInParts;
   readonly #passwords = new PasswordChecks();
+  readonly #wrongPasswords = new WrongPasswords();
   readonly #failures = new FailedSignIns();
   readonly #attempts = new AttemptTurns();
   readonly #jwt: JsonWebTokens | undefined;
@@ -161,10 +163,11 @@ export class SignIn {
     const hash = user?.passwordHash;
     const password = text.slice(colon + 1);
     const who = `${name} ${credentials.address}`;
+    const attempt = { who, password, hash, listVersion: list.version };
     // A password that was right before costs nothing to check, and whoever guesses must not keep its user out.
     const isRight =
       this.#passwords.isKnown(password, hash) ||
-      (await this.#attempts.run(who, () => this.#isRight(password, hash, who)));
+      (await this.#attempts.run(who, () => this.#isRight(attempt)));
     if (typeof isRight === "object") return isRight;
     if (user === undefined || hash === undefined || !isRight) return this.#refused(name, credentials);
     this.#failures.succeeded(who);
@@ -172,14 +175,18 @@ export class SignIn {
   }
 
   /** Run it once the attempts before it have ended: side by side, all would be checked before the first failure counts. */
-  async #isRight(password: string, hash: string | undefined, who: string): Promise<boolean | Failure> {
+  async #isRight(attempt: PasswordAttempt): Promise<boolean | Failure> {
+    const { hash, password, who } = attempt;
     if (this.#passwords.isKnown(password, hash)) return true;
+    if (this.#wrongPasswords.has(attempt)) return false;
     const waitMs = this.#failures.waitMs(who);
     if (waitMs > 0) return slowedDown(waitMs);
     if (this.#passwords.isOverloaded) return TOO_MANY;
     const isRight = await this.#passwords.isRight(password, hash);
-    if (!isRight) this.#failures.failed(who);
-    return isRight;
+    if (isRight) return true;
+    this.#failures.failed(who);
+    this.#wrongPasswords.add(attempt);
+    return false;
   }
 
   #maybeUser(name: string): Caller {

@@ -9,8 +9,7 @@ import { isFailure } from "../../../../src/server/requests/failure.js";
 import { SILENT } from "../server-fixture.js";
 
 /** Tells how an attempt ends, for a cluster whose only user is ann. */
-async function attempts() {
-  const access = new AccessList();
+async function attempts(access = new AccessList()) {
   const ann = { name: "ann", id: "1", passwordHash: await hashPassword("correct horse") };
   access.change({ kind: "add-user", user: ann }, { member: 1, hlc: 1n }, 0);
   const config = { isRequired: true, adminTokenFile: undefined, jwt: undefined };
@@ -22,8 +21,8 @@ async function attempts() {
     audit: new AuditLog(SILENT),
     limits,
   });
-  return async (password: string, address = "10.0.0.1"): Promise<string> => {
-    const authorization = `Basic ${Buffer.from(`ann:${password}`).toString("base64")}`;
+  return async (password: string, address = "10.0.0.1", name = "ann"): Promise<string> => {
+    const authorization = `Basic ${Buffer.from(`${name}:${password}`).toString("base64")}`;
     const caller = await signIn.callerOf({ authorization, certificateName: undefined, address });
     return isFailure(caller) ? caller.reason : "signed in";
   };
@@ -44,4 +43,29 @@ it("lets in whose password it knows, however many others wait for a check", asyn
   onTestFinished(() => overloaded.mockRestore());
   expect(await attempt("correct horse")).toBe("signed in");
   expect(await attempt("another")).toBe("OVERLOADED");
+});
+
+it("counts a wrong password once, so that a program with the old one does not keep the new one out", async () => {
+  const attempt = await attempts();
+  for (let count = 0; count < 8; count++) expect(await attempt("the old one")).toBe("NOT_SIGNED_IN");
+  expect(await attempt("correct horse")).toBe("signed in");
+});
+
+it("checks a wrong password again for another name or address, and after any change of the users", async () => {
+  const access = new AccessList();
+  const attempt = await attempts(access);
+  const checks = vi.spyOn(PasswordChecks.prototype, "isRight").mockResolvedValue(false);
+  onTestFinished(() => checks.mockRestore());
+  const askTwice = async (address: string, name: string): Promise<number> => {
+    checks.mockClear();
+    for (let count = 0; count < 2; count++) await attempt("next", address, name);
+    return checks.mock.calls.length;
+  };
+  for (const name of ["ann", "nobody", "no one"])
+    expect([await askTwice("10.0.0.1", name), await askTwice("10.0.0.2", name)]).toEqual([1, 1]);
+  const passwordHash = await hashPassword("next");
+  access.change({ kind: "set-password", user: "ann", passwordHash }, { member: 1, hlc: 2n }, 0);
+  expect(await askTwice("10.0.0.1", "nobody")).toBe(1);
+  checks.mockRestore();
+  expect(await attempt("next")).toBe("signed in");
 });

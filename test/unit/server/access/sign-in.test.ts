@@ -161,8 +161,8 @@ describe("a server where everybody has to sign in", () => {
 
   it("says the same of a wrong password and of a user that does not exist, and slows down who guesses", async () => {
     await administrator().addUser("eli", "correct horse");
-    const attempt = (user: string) =>
-      connect({ endpoints: [address()], user, password: "wrong", connectTimeoutMs: 5_000 }).then(
+    const attempt = (user: string, password = "wrong") =>
+      connect({ endpoints: [address()], user, password, connectTimeoutMs: 5_000 }).then(
         () => "signed in",
         (error: AtollError) => error.message,
       );
@@ -170,7 +170,7 @@ describe("a server where everybody has to sign in", () => {
     expect(known).toBe(unknown);
     expect(known).toContain("is wrong, or no longer valid");
     const answers = [];
-    for (let more = 0; more < 5; more += 1) answers.push(await attempt("eli"));
+    for (let more = 0; more < 5; more += 1) answers.push(await attempt("eli", `guess ${more}`));
     expect(answers.at(-1)).toContain("too many attempts");
     // Nobody else is held up for that.
     expect(await codeOf(administrator().users())).toBe("done");
