@@ -38,8 +38,8 @@ export function firstPageError(thrown: unknown): AtollError {
 }
 
 /**
- * Whether a stream has ended because the token with which it signed in has expired, or its key was removed. The next stream
- * signs in with the present token, and fails if the program has not renewed it.
+ * Whether a stream has ended because the token with which it signed in has expired, or it or its key was removed. The next
+ * stream signs in with the present token, and fails if the program has not renewed it.
  */
 export function hasSignInExpired({ metadata, reason }: AtollError): boolean {
   return reason === "NOT_SIGNED_IN" && metadata.token === "expired";

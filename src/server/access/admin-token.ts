@@ -9,7 +9,7 @@ import { ConfigError } from "../config/layers.js";
 import { type Caller, trustedCaller } from "../requests/caller.js";
 import type { AuditLog } from "./audit-log.js";
 import { isEqual, sha256 } from "./secret-hash.js";
-import { SIGNED_OUT } from "./user-caller.js";
+import { TOKEN_WITHDRAWN } from "./user-caller.js";
 
 /** Shorter ones can be guessed. */
 const CHARACTERS_MIN = 16;
@@ -57,7 +57,7 @@ export class AdminToken {
     if (performance.now() - this.#readAtMs >= READ_AGAIN_MS) void this.#read();
     const { hash } = this.#found;
     if (hash === undefined) return SECRETS_UNREADABLE;
-    return hash === shown ? undefined : SIGNED_OUT;
+    return hash === shown ? undefined : TOKEN_WITHDRAWN;
   }
 
   async #read(): Promise<string | undefined> {

@@ -60,7 +60,7 @@ export class UserCaller implements Caller {
     const list = this.#node.present.access;
     if (list === undefined) return USERS_UNKNOWN;
     if (list !== this.#list || list.version !== this.#version) this.#look(list);
-    if (this.#rights === undefined) return SIGNED_OUT;
+    if (this.#rights === undefined) return this.hasToken ? TOKEN_WITHDRAWN : SIGNED_OUT;
     if (this.#endsAtMs <= Date.now()) return TOKEN_EXPIRED;
     const keyRefusal = this.#proof.kind === "jwt" ? this.#proof.keyRefusal() : undefined;
     if (keyRefusal !== undefined) return keyRefusal;
@@ -113,12 +113,13 @@ export const USERS_UNKNOWN = failure(
   "NOT_READY",
   "this node has not heard from enough others yet which users there are; nothing was done: try again, or ask another node",
 );
-export const SIGNED_OUT = failure(
+const SIGNED_OUT = failure(
   "NOT_SIGNED_IN",
   "the user has been removed, or what it signed in with is no longer valid; nothing was done: connect again with other credentials",
 );
 /** This metadata tells a client that another stream may sign in with a new token. Released SDKs know no other value. */
 export const TOKEN_ENDED = { token: "expired" };
+export const TOKEN_WITHDRAWN = failure("NOT_SIGNED_IN", SIGNED_OUT.message, TOKEN_ENDED);
 const TOKEN_EXPIRED = failure(
   "NOT_SIGNED_IN",
   "the token is refused, because it has expired; nothing was done: sign in with a new one",

@@ -36,6 +36,7 @@ it("holds for who is signed in with it as long as it is in the file", async () =
   expect(reasonOf(first)).toBeUndefined();
   await writeFile(path, SECOND);
   await becomes(first, "NOT_SIGNED_IN");
+  expect(first.refusal("admin", EVERYTHING)?.metadata).toEqual({ token: "expired" });
   expect(await token.callerOf(FIRST)).toBeUndefined();
   const second = await signedIn(SECOND);
   expect(reasonOf(second)).toBeUndefined();

@@ -116,7 +116,12 @@ describe("a server where everybody has to sign in", () => {
     const byPassword = (await client({ user: "bob", password: "correct horse" })).register("orders");
     expect([await codeOf(byToken.get("k")), await codeOf(byPassword.get("k"))]).toEqual(["done", "done"]);
     await access.removeToken(id);
-    expect(await codeOf(byToken.get("k"))).toBe("UNAUTHENTICATED NOT_SIGNED_IN");
+    // With this metadata, the SDK opens another stream with the token that it has by then.
+    await expect(byToken.get("k")).rejects.toMatchObject({
+      code: "UNAUTHENTICATED",
+      reason: "NOT_SIGNED_IN",
+      metadata: { token: "expired" },
+    });
     await access.revoke("bob", { verb: "read" });
     expect(await codeOf(byPassword.get("k"))).toBe("PERMISSION_DENIED NOT_ALLOWED");
     await access.removeUser("bob");
