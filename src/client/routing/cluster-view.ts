@@ -14,6 +14,11 @@ const LOOK_PAUSE_MS = 2_000;
 /** A client that has had no reply for so long asks whether its layout is the present one. The answer is a header alone if it is. */
 const QUIET_MS = 5_000;
 
+/** What the client signs in with. The header is undefined if it has none. */
+interface Credentials {
+  readonly header: string | undefined;
+}
+
 /**
  * The cluster as this client knows it: the newest layout seen, and one handle for each of its nodes. Replies tell the
  * layout's version; a newer one is fetched once, whoever notices it. Nodes keep their connection from one layout to the
@@ -39,13 +44,16 @@ export class ClusterView {
   /** The node that answered last. A quiet client asks this one, so that it needs no new connection. */
   #lastNode: NodeHandle | undefined;
   #isQuiet = true;
-  /** Each refusal counts as a failed sign-in of the user. So the client does not ask by itself again until a call has succeeded. */
-  #isSignedOut = false;
+  /**
+   * Each refusal may count as a failed sign-in of the user. So the client does not ask by itself again until a call has succeeded, or it
+   * has another token.
+   */
+  #refreshRefused: Credentials | undefined;
   /** The same holds for the requests of `search`. They have their own mark, because a stranger may have caused the one above. */
-  #isSearchRefused = false;
+  #searchRefused: Credentials | undefined;
   /** All handles share this callback. A closure for each handle would keep the handles of all earlier layouts in memory. */
   readonly #stillAway = (): void => {
-    if (!this.#isSignedOut) this.refresh();
+    if (!this.#stillHas(this.#refreshRefused)) this.refresh();
   };
 
   /**
@@ -108,8 +116,8 @@ export class ClusterView {
     node.isCatchingUp = header.catchingUp;
     this.#lastNode = node;
     this.#isQuiet = false;
-    this.#isSignedOut = false;
-    this.#isSearchRefused = false;
+    this.#refreshRefused = undefined;
+    this.#searchRefused = undefined;
     node.mayHaveMoved = false;
     if (header.layoutVersion === this.#table.versionText) return;
     if (BigInt(header.layoutVersion) > this.#table.version) this.refresh(node);
@@ -123,7 +131,7 @@ export class ClusterView {
   /** Asks the other nodes where this one is, unless the client has just looked. Another server may be at its address. Never fails. */
   search(node: NodeHandle): void {
     node.mayHaveMoved = true;
-    if (this.#isSearchRefused || performance.now() - this.#searchedAtMs < LOOK_PAUSE_MS) return;
+    if (performance.now() - this.#searchedAtMs < LOOK_PAUSE_MS || this.#stillHas(this.#searchRefused)) return;
     this.#begin(() => this.#searchMoved());
   }
 
@@ -138,8 +146,12 @@ export class ClusterView {
   #askIfQuiet(): void {
     const last = this.#lastNode;
     const isUsable = last !== undefined && !last.isAvoided && this.#nodes.get(last.nodeId) === last;
-    if (this.#isQuiet && !this.#isSignedOut) this.refresh(isUsable ? last : undefined);
+    if (this.#isQuiet && !this.#stillHas(this.#refreshRefused)) this.refresh(isUsable ? last : undefined);
     this.#isQuiet = true;
+  }
+
+  #stillHas(refused: Credentials | undefined): boolean {
+    return refused !== undefined && refused.header === this.#channel.authorization?.();
   }
 
   /** One fetch is under way at a time. */
@@ -159,6 +171,7 @@ export class ClusterView {
       reached.length < nodes.length &&
       performance.now() - this.#lookedAtMs >= LOOK_PAUSE_MS;
     if (isLooking) this.#lookedAtMs = performance.now();
+    const header = this.#channel.authorization?.();
     try {
       const layout = isLooking
         ? await this.#source.layoutInTurn(reached, clusterId)
@@ -166,7 +179,7 @@ export class ClusterView {
       await this.#learn(layout);
     } catch (thrown) {
       // The layout at hand still serves; the next reply that tells of a newer one asks again.
-      this.#isSignedOut = AtollError.from(thrown).reason === "NOT_SIGNED_IN";
+      this.#refreshRefused = isSignedOut(thrown) ? { header } : undefined;
     }
   }
 
@@ -175,10 +188,11 @@ export class ClusterView {
     const { clusterId, nodes } = this.#table;
     const others = nodes.filter((node) => !node.mayHaveMoved && !node.isAvoided);
     const moved = nodes.filter((node) => node.mayHaveMoved);
+    const header = this.#channel.authorization?.();
     try {
       await this.#learn(await this.#source.layoutInTurn(others, clusterId, moved));
     } catch (thrown) {
-      this.#isSearchRefused = AtollError.from(thrown).reason === "NOT_SIGNED_IN";
+      this.#searchRefused = isSignedOut(thrown) ? { header } : undefined;
     }
   }
 
@@ -230,4 +244,8 @@ export class ClusterView {
     this.#nodes = nodes;
     return table;
   }
+}
+
+function isSignedOut(thrown: unknown): boolean {
+  return AtollError.from(thrown).reason === "NOT_SIGNED_IN";
 }

@@ -123,3 +123,34 @@ it("a client whose password is refused looks for a moved member once, until a ca
   view.noticed({ ...header, catchingUp: false, sessionToken: Buffer.alloc(0) }, other);
   expect([await search(0), await search(1_000), await search(1_000)]).toEqual([2, 2, 3]);
 });
+
+it("a client whose token was refused asks and searches again once it has another one", async () => {
+  let header = "Bearer stale";
+  const terms = {
+    security: credentials.createInsecure(),
+    pipelineTo: undefined,
+    authorization: () => header,
+  };
+  vi.useFakeTimers();
+  const view = new ClusterView(layoutOf(1), "eu", [], terms, new RetryBudget(RETRY_BUDGET_LIMITS, 0));
+  const refusal = new AtollError({ ...NOT_SIGNED_IN, message: "who is this?" });
+  const asks = vi.spyOn(LayoutSource.prototype, "newerLayout").mockRejectedValue(refusal);
+  const looks = vi.spyOn(LayoutSource.prototype, "layoutInTurn").mockRejectedValue(refusal);
+  onTestFinished(() => {
+    asks.mockRestore();
+    looks.mockRestore();
+    return view.close().finally(() => vi.useRealTimers());
+  });
+  const [node] = view.routeTo(0).home.replicas;
+  if (node === undefined) throw new Error("the layout has two members");
+  const counts = async (): Promise<number[]> => {
+    await vi.advanceTimersByTimeAsync(21_000);
+    view.search(node);
+    return [asks.mock.calls.length, looks.mock.calls.length];
+  };
+  expect(await counts()).toEqual([1, 1]);
+  expect(await counts()).toEqual([1, 1]);
+  header = "Bearer renewed";
+  expect(await counts()).toEqual([2, 2]);
+  expect(await counts()).toEqual([2, 2]);
+});
