@@ -135,7 +135,11 @@ function certificateAdvice({ metadata, reason }: AtollError, options: EndpointOp
 export function failureOf(error: AtollError, advised = adviceFor(error)): CommandFailure {
   const { code, reason, metadata, maybeApplied } = error;
   const advice = [
-    ...(maybeApplied ? ["The write may have been applied: read the key before writing it again."] : []),
+    ...(maybeApplied
+      ? [
+          "The write may have been applied, or may still be after a read: repeat it only if that does no harm.",
+        ]
+      : []),
     advised ?? [],
   ].flat();
   return new CommandFailure({

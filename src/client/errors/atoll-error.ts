@@ -31,7 +31,7 @@ export class AtollError extends Error {
   readonly reason: ErrorReason | undefined;
   readonly metadata: Readonly<Record<string, string>>;
   /**
-   * True when a write may have been applied although it failed, or may still be: read before deciding what to do. A
+   * True when a write may have been applied although it failed, or may still be, so a read does not settle it. A
    * write that failed with `false` was not applied and never will be. Always false for reads.
    */
   readonly maybeApplied: boolean;

@@ -91,6 +91,6 @@ export function writeTimeout(required: number, received: number): Failure {
 export function maybeApplied(why: string): Failure {
   return failure(
     "MAYBE_APPLIED",
-    `${why}; the write may or may not have been applied, and is never applied twice: read before you write again`,
+    `${why}; the write may or may not have been applied, and is never applied twice; it may still come after a read: write again only if that does no harm, or with the same request id if you gave one`,
   );
 }

@@ -212,7 +212,7 @@ export class WriteCoordinator {
           return write.done(
             failure(
               "MAYBE_APPLIED",
-              "an earlier attempt of this write may have been applied, and the replica that would know cannot be asked; read before you write again, or, if you gave the write a request id, try again later with that id",
+              "an earlier attempt of this write may have been applied, and the replica that would know cannot be asked; a read may not show it yet: write again only if that does no harm, or, if you gave the write a request id, try again later with that id",
             ),
           );
       }

@@ -62,7 +62,7 @@ it("the write that reaches the limit of bytes exactly is the last one to be take
   );
 });
 
-it("the end of a node tells a reader to try again, and a writer to read first", () => {
+it("the end of a node tells a reader to try again, and a writer that it may have been applied", () => {
   const operations = new OperationsInFlight(10);
   const told: Outcome[] = [];
   for (const operation of [GET, put(1)]) operations.begin(operation, (outcome) => told.push(outcome));
@@ -72,7 +72,7 @@ it("the end of a node tells a reader to try again, and a writer to read first", 
     failure("DRAINING", "it ends; a read changes nothing, so try again"),
     failure(
       "MAYBE_APPLIED",
-      "it ends; the write may or may not have been applied, and is never applied twice: read before you write again",
+      "it ends; the write may or may not have been applied, and is never applied twice; it may still come after a read: write again only if that does no harm, or with the same request id if you gave one",
     ),
   ]);
 });
