@@ -396,6 +396,8 @@ export interface NodeApi {
   readonly access: AccessList | undefined;
   /** The node has users on its disk that its peers have not confirmed since it started. `access` is undefined meanwhile. */
   readonly hasOldUsers: boolean;
+  /** Fewer than half of the other members are known to have the same `access`, so it may lack what was added lately. */
+  readonly mayLackUsers: boolean;
   /**
    * Calls back once the change is durable, and known to all members that can be reached. A node that has just started holds the change
    * back, and does not make it if `timeoutMs` has passed by then.

@@ -79,6 +79,10 @@ export abstract class NodeFront implements FrontApi {
     return this.started?.replicator.access.hasOldUsers ?? false;
   }
 
+  get mayLackUsers(): boolean {
+    return this.started?.replicator.access.mayLackUsers ?? false;
+  }
+
   get watchesOpen(): number {
     return this.started?.replicator.watches.open ?? 0;
   }

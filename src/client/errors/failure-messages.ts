@@ -2,7 +2,7 @@
  * Chooses which of several failed attempts a call reports, and adds to the message what state a write was left in.
  */
 import { AtollError } from "./atoll-error.js";
-import { attemptFailure } from "./attempt-failure.js";
+import { attemptFailure, mayBeKnownElsewhere } from "./attempt-failure.js";
 
 /** The more telling one; of two alike the later. */
 export function moreInformative(known: AtollError | undefined, news: AtollError): AtollError {
@@ -14,15 +14,18 @@ export function moreInformative(known: AtollError | undefined, news: AtollError)
  * all that the end of the time adds is that it was still so.
  */
 export function outOfTime(known: AtollError | undefined, late: AtollError): AtollError {
+  if (known !== undefined && mayBeKnownElsewhere(known)) return deadlineExceeded(known);
   return known !== undefined && weight(known) >= OF_THE_CLUSTER ? known : late;
 }
 
-const OF_THE_CLUSTER = 2;
+const OF_THE_CLUSTER = 3;
 
 /** MAYBE_APPLIED tells most, and a server that named a reason more than a broken connection. */
 function weight(error: AtollError): number {
   if (error.reason === undefined) return 0;
-  if (error.reason === "MAYBE_APPLIED") return 3;
+  if (error.reason === "MAYBE_APPLIED") return 4;
+  // The credentials may well be wrong, which a node that is not ready must not hide.
+  if (mayBeKnownElsewhere(error)) return 2;
   const { scope } = attemptFailure(error);
   return scope === "region" || scope === "elsewhere" ? OF_THE_CLUSTER : 1;
 }

@@ -2,6 +2,7 @@
 import type { kv } from "../../wire/index.js";
 import type { ChannelTerms } from "../connection/channel.js";
 import { AtollError } from "../errors/atoll-error.js";
+import { mayBeKnownElsewhere } from "../errors/attempt-failure.js";
 import { LayoutSource } from "./layout-source.js";
 import { NodeHandle } from "./node-handle.js";
 import type { RetryBudget } from "./retry-budget.js";
@@ -247,5 +248,6 @@ export class ClusterView {
 }
 
 function isSignedOut(thrown: unknown): boolean {
-  return AtollError.from(thrown).reason === "NOT_SIGNED_IN";
+  const error = AtollError.from(thrown);
+  return error.reason === "NOT_SIGNED_IN" && !mayBeKnownElsewhere(error);
 }

@@ -10,6 +10,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import {
   attemptFailure,
   concernsOneNode,
+  mayBeKnownElsewhere,
   mayBeOfStranger,
   settlesFirstAttempt,
 } from "../errors/attempt-failure.js";
@@ -140,7 +141,7 @@ class OwnAttempt implements Attempt {
  * retry that was refused for what the row holds.
  *
  * A node that is full, or holds a damaged row, ends the call only if no other attempt is out, and the call asks for no stream
- * that lasts.
+ * that lasts. One that is cut off and refuses the credentials makes way for the next, but is no reason for another round.
  */
 export class FailoverCall<Reply> implements PassedRegions, Waiting {
   refused = NOTHING;
@@ -340,7 +341,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     if (isStray) this.#stray = error;
     else {
       this.#hasOwnFailed = true;
-      this.#mayPass ||= !isWrongAddress(error) && !concernsOneNode(error);
+      this.#mayPass ||= !isWrongAddress(error) && !concernsOneNode(error) && !mayBeKnownElsewhere(error);
       this.#failure = moreInformative(this.#failure, error);
     }
     const failure = this.#failure ?? error;
@@ -357,8 +358,8 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     else if (!isTooOld) node.refused();
     if (scope === "region" && this.#request.onLacking?.(node) !== false)
       this.refused = [...this.refused, node.region];
-    // An attempt that was never sent, or went to another cluster, put no load on this one: the next attempt is free.
-    const isFree = isStray || (error.reason === undefined && !mayHaveArrived);
+    // An attempt that was never sent, was not let in, or went to another cluster, put no load on this one: the next attempt is free.
+    const isFree = isStray || mayBeKnownElsewhere(error) || (error.reason === undefined && !mayHaveArrived);
     const isUndecided = failure.reason === "MAYBE_APPLIED";
     if (!isUndecided && (isFree || this.#request.budget.withdraw(performance.now()))) this.#launch();
     else if (this.#out.length === 0) this.#fail(isUndecided ? failure : budgetSpent(failure));
@@ -366,6 +367,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
 
   /** Whether others may answer although this node has refused. */
   #goesOnAfter(refusal: AtollError): boolean {
+    if (mayBeKnownElsewhere(refusal)) return true;
     return concernsOneNode(refusal) && (this.#out.length > 0 || this.#request.isLasting === true);
   }
 

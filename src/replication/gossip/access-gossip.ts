@@ -112,6 +112,11 @@ export class AccessGossip {
     return this.#waitsUntilMs !== undefined && this.list === undefined;
   }
 
+  /** Others may know users, passwords or tokens that this node does not, as when it is cut off from them. */
+  get mayLackUsers(): boolean {
+    return !this.#isShared();
+  }
+
   /** Whether half of the other members have the same list. One alone may have been away with this node. */
   #isShared(): boolean {
     const others = this.#others();

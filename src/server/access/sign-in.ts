@@ -31,7 +31,7 @@ export interface Credentials {
 interface SignInParts {
   readonly config: AuthConfig;
   readonly nodeId: string;
-  readonly node: Present<"access" | "hasOldUsers">;
+  readonly node: Present<"access" | "hasOldUsers" | "mayLackUsers">;
   readonly audit: AuditLog;
   readonly limits: RateLimits;
 }
@@ -84,7 +84,7 @@ export class SignIn {
         return certificateName === undefined ? this.#anybody : this.#maybeUser(certificateName);
       if (certificateName !== undefined && list === undefined) return USERS_UNKNOWN;
       this.#parts.audit.strangerRefused(certificateName, credentials.address);
-      return certificateName === undefined ? WHO : noUserNamed(certificateName);
+      return certificateName === undefined ? WHO : this.#notInList(noUserNamed(certificateName));
     }
     const [scheme = "", secret = ""] = authorization.split(" ", 2);
     if (scheme.toLowerCase() === "bearer") return this.#byToken(secret, credentials, list);
@@ -109,14 +109,11 @@ export class SignIn {
         : this.#byAdminToken(token, credentials);
     if (list === undefined) return USERS_UNKNOWN;
     const [id = "", secret = ""] = token.slice(TOKEN_PREFIX.length).split(".");
+    if (endOfToken(id) <= Date.now()) return this.#refused(undefined, credentials);
     const known = list.token(id);
     const user = known && list.userWithId(known.userId);
-    if (
-      user === undefined ||
-      !isEqual(sha256(secret), known?.secretHash ?? "") ||
-      endOfToken(id) <= Date.now()
-    )
-      return this.#refused(undefined, credentials);
+    if (user === undefined || !isEqual(sha256(secret), known?.secretHash ?? ""))
+      return this.#notInList(this.#refused(undefined, credentials));
     return this.#signedIn(user, { kind: "token", id });
   }
 
@@ -133,7 +130,9 @@ export class SignIn {
     const user = list.user(named.user);
     // The issuer has signed the token, so its holder may learn this.
     if (user === undefined)
-      return this.#tokenRefused(named.user, credentials, "it names nobody who is a user here");
+      return this.#notInList(
+        this.#tokenRefused(named.user, credentials, "it names nobody who is a user here"),
+      );
     return this.#signedIn(user, { kind: "jwt", endsAtMs: named.endsAtMs, keyRefusal: named.keyRefusal });
   }
 
@@ -169,7 +168,8 @@ export class SignIn {
       this.#passwords.isKnown(password, hash) ||
       (await this.#attempts.run(who, () => this.#isRight(attempt)));
     if (typeof isRight === "object") return isRight;
-    if (user === undefined || hash === undefined || !isRight) return this.#refused(name, credentials);
+    if (user === undefined || hash === undefined || !isRight)
+      return this.#notInList(this.#refused(name, credentials));
     this.#failures.succeeded(who);
     return this.#signedIn(user, { kind: "password", hash });
   }
@@ -199,6 +199,16 @@ export class SignIn {
   #signedIn(user: User, proof: Proof): Caller {
     const { audit, limits, node } = this.#parts;
     return new UserCaller(user, proof, { audit, node, meter: limits.meterOf(user.name) });
+  }
+
+  /** A node that may have missed a change says so, whatever it knows of the user, and the SDK then asks another one. */
+  #notInList(refusal: Failure): Failure {
+    if (!this.#parts.node.present.mayLackUsers) return refusal;
+    return failure(
+      "NOT_SIGNED_IN",
+      `${refusal.message}; this node hears too few other members to know of new users, passwords and tokens`,
+      { ...refusal.metadata, users: "unconfirmed" },
+    );
   }
 
   /** The refusal names this node, because each node has its own admin token, and a client may have asked any of them. */

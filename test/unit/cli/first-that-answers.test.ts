@@ -26,3 +26,14 @@ it("takes the first if none answers, and a single one without asking it", async 
 it("does not try a wrong password at another node", async () => {
   await expect(choose("UNAUTHENTICATED", "well")).rejects.toMatchObject({ code: "UNAUTHENTICATED" });
 });
+
+it("passes over a node that is cut off and may not know the credentials yet, and tells of it if none answers", async () => {
+  const metadata = { users: "unconfirmed" };
+  const refusal = new AtollError({ code: "UNAUTHENTICATED", reason: "NOT_SIGNED_IN", message: "", metadata });
+  const ask = async (endpoint: string): Promise<void> => {
+    if (endpoint === "cut off") throw refusal;
+    if (endpoint === "away") throw new AtollError({ code: "UNAVAILABLE", reason: undefined, message: "" });
+  };
+  expect(await firstThatAnswers(["cut off", "well"], ask)).toBe("well");
+  await expect(firstThatAnswers(["away", "cut off"], ask)).rejects.toBe(refusal);
+});

@@ -31,7 +31,12 @@ export type Behaviour =
   | { readonly does: "stall" }
   /** Like a process killed in the middle: the connection breaks once a request for data is there. */
   | { readonly does: "break"; readonly afterMs?: number }
-  | { readonly does: "refuse"; readonly code: ErrorCode; readonly reason?: ErrorReason }
+  | {
+      readonly does: "refuse";
+      readonly code: ErrorCode;
+      readonly reason?: ErrorReason;
+      readonly metadata?: Record<string, string>;
+    }
   /** Refuses, once it and so many replicas have waited for what a session has seen, each as long as real ones do. */
   | { readonly does: "wait-for-session"; readonly replicas: number };
 
@@ -262,7 +267,7 @@ export class FakeNode {
           else setTimeout(() => this.kill(), behaviour.afterMs).unref();
           return;
         case "refuse":
-          done(refusal(behaviour.code, behaviour.reason));
+          done(refusal(behaviour.code, behaviour.reason, behaviour.metadata));
           return;
         case "wait-for-session": {
           const results = { header: this.#header(request), results: [{ error: ITEM_BEHIND }] };
@@ -284,7 +289,7 @@ export class FakeNode {
     if (behaviour.does === "keep-silent" || behaviour.does === "stall") return;
     if (behaviour.does === "break") return this.kill();
     if (behaviour.does === "refuse") {
-      stream.emit("error", refusal(behaviour.code, behaviour.reason));
+      stream.emit("error", refusal(behaviour.code, behaviour.reason, behaviour.metadata));
       return;
     }
     if (behaviour.does === "wait-for-session") {

@@ -48,6 +48,7 @@ export class FakeNode implements NodeApi {
   readonly asked: Asked[] = [];
   readonly access = new AccessList();
   readonly hasOldUsers = false;
+  mayLackUsers = false;
   /** Every operation from now on fails like this. */
   failure: Failure | undefined;
   /** Its conflict log, oldest first. */

@@ -1,6 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { AtollError } from "../../../../src/client/index.js";
-import { RETRY_BUDGET_LIMITS } from "../../../../src/client/routing/retry-budget.js";
+import { RETRY_BUDGET_LIMITS, RetryBudget } from "../../../../src/client/routing/retry-budget.js";
 import { FakeCluster } from "../fake-cluster.js";
 import { onVirtualTime } from "../virtual-time.js";
 
@@ -502,5 +502,48 @@ describe("a call fails", () => {
       new Set(["UNAVAILABLE STORAGE_FAILED"]),
     );
     expect(failures.at(-1)?.message).toContain("retry budget is spent");
+  });
+});
+
+describe("a node that is cut off, and does not know the credentials,", () => {
+  const REFUSES = { does: "refuse", code: "UNAUTHENTICATED", reason: "NOT_SIGNED_IN" } as const;
+  const CUT_OFF = { ...REFUSES, metadata: { users: "unconfirmed" } };
+
+  it("makes way for another one, at no cost to the retry budget", async () => {
+    const cluster = await FakeCluster.start({ eu: 3 });
+    cluster.node("eu-1").behaviour = CUT_OFF;
+    const bucket = (await cluster.connect()).register("b");
+    const withdrawals = vi.spyOn(RetryBudget.prototype, "withdraw").mockReturnValue(false);
+    onTestFinished(() => withdrawals.mockRestore());
+    await bucket.put(cluster.keyAt("eu-1", "b"), 1);
+    expect(cluster.receivers("put")).toHaveLength(2);
+  });
+
+  it("leaves the last word to the first node that is not cut off", async () => {
+    const cluster = await FakeCluster.start({ eu: 3 });
+    const bucket = (await cluster.connect()).register("b");
+    for (const node of cluster.nodes) node.behaviour = node.nodeId === "eu-1" ? CUT_OFF : REFUSES;
+    const error = await failureOf(bucket.put(cluster.keyAt("eu-1", "b"), 1));
+    expect([error.reason, error.metadata.users, error.maybeApplied]).toEqual([
+      "NOT_SIGNED_IN",
+      undefined,
+      false,
+    ]);
+    expect(cluster.receivers("put")).toHaveLength(2);
+  });
+
+  it("is asked once if all are like it, and is named as the cause if no other one serves", async () => {
+    const cluster = await FakeCluster.start({ eu: 2 });
+    const bucket = (await cluster.connect()).register("b");
+    const key = cluster.keyAt("eu-1", "b");
+    const told = { reason: "NOT_SIGNED_IN", metadata: CUT_OFF.metadata };
+    for (const node of cluster.nodes) node.behaviour = CUT_OFF;
+    expect(await failureOf(bucket.get(key))).toMatchObject(told);
+    expect(cluster.nodes.map((node) => node.requests("get").length)).toEqual([1, 1]);
+    expect(await failureOf(cluster.connect())).toMatchObject(told);
+    cluster.node("eu-2").behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "NOT_READY" };
+    expect(await failureOf(bucket.get(key))).toMatchObject(told);
+    cluster.node("eu-2").behaviour = { does: "stall" };
+    expect((await failureOf(bucket.get(key, { timeoutMs: 500 }))).message).toContain("NOT_SIGNED_IN");
   });
 });

@@ -299,3 +299,13 @@ describe("the list of a peer", () => {
     ]);
   });
 });
+
+it("may lack users whenever fewer than half of the others have the same", () => {
+  const { access, list } = gossipOf(3);
+  expect(access.mayLackUsers).toBe(true);
+  access.receive(2, telling(list, false));
+  expect(access.mayLackUsers).toBe(false);
+  access.peerDown(2);
+  expect(access.mayLackUsers).toBe(true);
+  expect(gossipOf(1).access.mayLackUsers).toBe(false);
+});

@@ -181,6 +181,34 @@ describe("a server where everybody has to sign in", () => {
     expect(await codeOf(administrator().users())).toBe("done");
   });
 
+  it("says with a refusal that it may lack users, whether or not the user exists", async () => {
+    await administrator().addUser("ida", "correct horse");
+    const { token } = await administrator().createToken("ida");
+    const node = fixture.nodes.built[0];
+    if (node === undefined) throw new Error("no node was built");
+    const marks = (...signIns: SignInOptions[]) =>
+      Promise.all(
+        signIns.map((signIn) =>
+          accessOf(signIn)
+            .users()
+            .catch((error: AtollError) => error.metadata.users),
+        ),
+      );
+    const unknown = { token: token.replace(".", "0.") };
+    expect(await marks(unknown)).toEqual([undefined]);
+    node.mayLackUsers = true;
+    onTestFinished(() => {
+      node.mayLackUsers = false;
+    });
+    const passwords = ["ida", "no-ida"].map((user) => ({ user, password: "wrong" }));
+    expect(await marks(unknown, { token: `${token}0` }, ...passwords)).toEqual(Array(4).fill("unconfirmed"));
+    // No other member knows better of a token that has ended, or of the token in this node's file.
+    expect(await marks({ token: "atoll_1-a.b" }, { token: `${ADMIN_TOKEN}0` })).toEqual([
+      undefined,
+      undefined,
+    ]);
+  });
+
   it("checks what it is asked to change", async () => {
     const change = (made: AccessChange) => list.change(made, { member: 1, hlc: 1n }, 0);
     expect(change({ kind: "remove-user", name: "nobody" })).toBe("there is no user nobody");

@@ -95,6 +95,7 @@ export const ErrorReason = {
   /**
    * UNAUTHENTICATED: the cluster asks who the client is, and the client has not said so, or could not prove it. Nothing was
    * done. The metadata has `token: expired` if the token of an open stream has ended: another stream may sign in with a new one.
+   * It has `users: unconfirmed` if the node hears too few others to know of new credentials: another node may accept them.
    */
   ERROR_REASON_NOT_SIGNED_IN: 'ERROR_REASON_NOT_SIGNED_IN',
   /**
@@ -229,6 +230,7 @@ export type ErrorReason =
   /**
    * UNAUTHENTICATED: the cluster asks who the client is, and the client has not said so, or could not prove it. Nothing was
    * done. The metadata has `token: expired` if the token of an open stream has ended: another stream may sign in with a new one.
+   * It has `users: unconfirmed` if the node hears too few others to know of new credentials: another node may accept them.
    */
   | 'ERROR_REASON_NOT_SIGNED_IN'
   | 22
