@@ -1,5 +1,5 @@
 /** The options that all commands with a connection share, and their translation into SDK options. */
-import { readFile } from "node:fs/promises";
+import { readFile, stat } from "node:fs/promises";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import {
   AtollError,
@@ -159,7 +159,7 @@ export function singleEndpointOf(options: EndpointOptions): string {
 
 /**
  * For commands that go on for months: their certificates are read again when their files change. The SDK can do so where it is given an
- * authority.
+ * authority, and where none of them is a pipe, which can be read only once.
  */
 export async function lastingTlsOf(options: EndpointOptions): Promise<TlsOptions | undefined> {
   const contents = await tlsOf(options);
@@ -168,7 +168,12 @@ export async function lastingTlsOf(options: EndpointOptions): Promise<TlsOptions
     const path = options[option] ?? tls[file];
     return path === undefined ? [] : [[file, path] as const];
   });
-  return contents?.ca === undefined ? contents : Object.fromEntries(paths);
+  const areFiles = (await Promise.all(paths.map(([, path]) => isRegularFile(path)))).every(Boolean);
+  return contents?.ca !== undefined && areFiles ? Object.fromEntries(paths) : contents;
+}
+
+async function isRegularFile(path: string): Promise<boolean> {
+  return (await stat(path).catch(() => undefined))?.isFile() === true;
 }
 
 export async function tlsOf(options: EndpointOptions): Promise<TlsOptions | undefined> {

@@ -36,13 +36,18 @@ export function withBucket<Result>(
   return withClient(options, (client) => work(openBucket(client, options.type, options.bucket, exactCodec)));
 }
 
-/** Connects to the cluster, works with it, and closes the connection. */
+/**
+ * Connects to the cluster, works with it, and closes the connection.
+ *
+ * @param tls of a command that goes on for months, `lastingTlsOf`
+ */
 export function withClient<Result>(
   options: RoutingOptions,
   work: (client: AtollClient) => Promise<Result>,
+  tls = tlsOf,
 ): Promise<Result> {
   return translated(options, async () => {
-    const terms = await connectOptionsOf(options);
+    const terms = await connectOptionsOf(options, tls);
     await using client = await openWithNotice(terms.endpoints, () => connect(terms));
     return await work(client);
   });

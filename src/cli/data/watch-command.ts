@@ -11,7 +11,7 @@ import {
   type MapShown,
   type WatchOptions,
 } from "../../client/index.js";
-import { addRoutingOptions, type RoutingOptions } from "../client-options.js";
+import { addRoutingOptions, lastingTlsOf, type RoutingOptions } from "../client-options.js";
 import { failureOf, withClient } from "../client-session.js";
 import { beginDocument } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
@@ -77,7 +77,11 @@ export function watchCommand(): Command {
     .addHelpText("after", HELP);
   return addRoutingOptions(command).action(
     (type: (typeof TYPES)[number], bucket: string, flags: WatchFlags) =>
-      withClient(flags, (client) => show(openWatch(client, type, bucket, followedBy(client, flags)), flags)),
+      withClient(
+        flags,
+        (client) => show(openWatch(client, type, bucket, followedBy(client, flags)), flags),
+        lastingTlsOf,
+      ),
   );
 }
 
@@ -102,6 +106,7 @@ interface Feed<Item> extends AsyncIterable<Item>, Acknowledged {
   return(): Promise<unknown>;
   readonly token?: string | undefined;
   readonly cutSinceMs?: number | undefined;
+  readonly cutBy?: AtollError | undefined;
 }
 
 type Follow = <Shown extends object>(bucket: Keyed<Shown>) => Feed<Change<Shown, Uint8Array> & Acknowledged>;
@@ -242,13 +247,14 @@ async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void
 const CUT_WARNING_MS = 10_000;
 
 /** A watch tries again for ever, and would look like one of a quiet bucket. */
-export function warnWhenCutOff(watch: Pick<Opened["watch"], "cutSinceMs">): NodeJS.Timeout {
+export function warnWhenCutOff(watch: Pick<Opened["watch"], "cutBy" | "cutSinceMs">): NodeJS.Timeout {
   let wasCut = false;
   return setInterval(() => {
     const isCut = Date.now() - (watch.cutSinceMs ?? Number.POSITIVE_INFINITY) >= CUT_WARNING_MS;
+    const cause = watch.cutBy === undefined ? "" : `; the last failure: ${watch.cutBy.message}`;
     if (isCut && !wasCut)
       process.stderr.write(
-        "no node serves the watch, and it keeps trying; if all nodes were replaced, start it again with another --endpoint\n",
+        `no node serves the watch, and it keeps trying; if all nodes were replaced, start it again with another --endpoint${cause}\n`,
       );
     else if (wasCut && !isCut) process.stderr.write("the watch goes on\n");
     wasCut = isCut;

@@ -9,6 +9,8 @@ import type { Dispatcher } from "../routing/dispatcher.js";
 export interface WatchConnection {
   /** Since when no node has served the watch, in milliseconds since 1970. Undefined while one does. */
   cutSinceMs: number | undefined;
+  /** Why the latest attempt has failed. Undefined while a node serves the watch. */
+  cutBy?: AtollError | undefined;
   /** Whether a node has ever served the watch. */
   hasBegun: boolean;
 }

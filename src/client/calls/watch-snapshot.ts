@@ -56,6 +56,7 @@ export async function* readSnapshot(
         isUnderWay = true;
         failures = 0;
         connection.cutSinceMs = undefined;
+        connection.cutBy = undefined;
         yield existing;
       }
       return;
@@ -64,6 +65,7 @@ export async function* readSnapshot(
       if (isResumed && error.reason === "SESSION_LOST") throw positionLost(error);
       isUnderWay ||= attemptFailure(error).scope === "node";
       if (!isUnderWay || !mayPass(error) || options.signal.aborted) throw error;
+      connection.cutBy = error;
     }
     isResumed = true;
     await backOff(calls.dispatcher, connection, failures++, options.signal);

@@ -58,6 +58,7 @@ export async function* watchReplies(
       opened = await openWatch(calls, partition, terms, { ...query, resumeToken: from });
       connection.hasBegun = true;
       connection.cutSinceMs = undefined;
+      connection.cutBy = undefined;
       let reply: WatchReply | undefined = opened.page;
       for (; reply !== undefined; reply = await nextReply(calls, partition, terms, opened, options.signal)) {
         failures = 0;
@@ -72,6 +73,7 @@ export async function* watchReplies(
       const error = AtollError.from(thrown);
       // A watch that never began fails like any other call.
       if (!connection.hasBegun || !mayPass(error) || options.signal.aborted) throw error;
+      connection.cutBy = error;
     } finally {
       end(calls, opened);
     }

@@ -188,6 +188,11 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
     return this.#connection.cutSinceMs;
   }
 
+  /** Why the latest attempt to go on has failed. Undefined while a node serves the watch, and until an attempt has failed. */
+  get cutBy(): AtollError | undefined {
+    return this.#connection.cutBy;
+  }
+
   next(): Promise<IteratorResult<Item, undefined>> {
     return this.#items.next();
   }

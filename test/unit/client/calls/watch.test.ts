@@ -352,8 +352,10 @@ describe("a watch", () => {
     node.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "DRAINING" };
     const keys = take(watch, 1);
     await vi.waitFor(() => expect(watch.cutSinceMs).toBeDefined(), SOON);
+    expect(watch.cutBy?.reason).toBe("DRAINING");
     node.behaviour = { does: "answer" };
     expect(await keys).toEqual(["k"]);
+    expect(watch.cutBy).toBeUndefined();
   });
 
   it.each([false, true])(
