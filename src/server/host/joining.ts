@@ -1,7 +1,8 @@
 /**
  * Makes this node a member of a running cluster. It asks any member, and keeps the layout that it gets in the data folder. A later
  * start needs no member for that, unless the node is reached at other addresses by then. A node that has asked for other
- * addresses, and has not kept the answer, asks again wherever it starts.
+ * addresses, and has not kept the answer, asks again wherever it starts. The last member of a cluster has nobody to ask, and takes
+ * other addresses by itself.
  */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -11,13 +12,20 @@ import { type ChannelCredentials, Metadata, type ServiceError, status } from "@g
 import { FEATURE_LEVEL } from "../../codec/index.js";
 import type { Log } from "../../runtime/index.js";
 import { cannotRead, NodeDisk, replaceDurably } from "../../runtime/node/index.js";
-import { decodeLayout, type Layout, type Member, tellsOfRemoval } from "../../topology/index.js";
+import {
+  decodeLayout,
+  encodeLayout,
+  type Layout,
+  type Member,
+  tellsOfRemoval,
+} from "../../topology/index.js";
 import { HandshakeLimit, KvServiceClient, type kv, PeerServiceClient, type peer } from "../../wire/index.js";
 import { checkPorts } from "../bind-error.js";
 import { clusterIdInFolder, createFolder, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
 import { causeIn, joinRefusal, takesNoNodes, unreachable, withoutMajority } from "./join-refusal.js";
+import { storedLayoutIn } from "./stored-layout.js";
 
 const ANSWER_MS = 12_000;
 const RETRY_MS = 1_000;
@@ -71,6 +79,10 @@ export async function joinCluster(
   const own = memberOf(known);
   const unmoved = own !== undefined && isAt(own, addressesOf(config)) ? known : undefined;
   if (unmoved !== undefined && kept?.isInDoubt === false) return unmoved;
+  // The node tells what is wrong with its store when it opens it.
+  const stored = known && (await storedLayoutIn(config.dataFolder, log).catch(() => undefined));
+  if (known !== undefined && stored?.wasRepaired === false && isLastMember(known, stored.layout))
+    return await settleAlone(config, { nodeId: known.nodeId, layout: stored.layout }, log);
   // The request changes the cluster, so a node that could not start afterwards must not make it.
   return await new NodeDisk(config.dataFolder, log).whileLocked(async () => {
     await checkPorts(config);
@@ -98,6 +110,25 @@ export async function joinCluster(
       return unmoved;
     }
   });
+}
+
+/** @param present the layout of the node's data, which may be older than an answer that the node has not started with */
+function isLastMember({ layout, nodeId }: Joined, present: Layout): boolean {
+  const isCurrent = present.clusterId === layout.clusterId && present.version >= layout.version;
+  return isCurrent && present.members.every((member) => member.nodeId === nodeId);
+}
+
+/** Gives the only member the configured addresses. The layout keeps its version, as it does when a sole first node moves. */
+async function settleAlone(config: ServerConfig, { layout, nodeId }: Joined, log: Log): Promise<Joined> {
+  const members = layout.members.map((member) => ({ ...member, ...addressesOf(config) }));
+  const joined = { nodeId, layout: { ...layout, members } };
+  await new NodeDisk(config.dataFolder, log).whileLocked(async () => {
+    await checkPorts(config);
+    const text = encodeLayout(joined.layout).toString("utf8");
+    keep(join(config.dataFolder, JOINED_FILE), { joined, text, isInDoubt: false });
+  });
+  log.info({}, "the node is the only member of its cluster, so it asks nobody about its addresses");
+  return joined;
 }
 
 function memberOf(joined: Joined | undefined): Member | undefined {

@@ -11,9 +11,11 @@ import {
   status,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
+import { Level } from "level";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { findFreePorts } from "../../../../cluster/free-ports.js";
 import { FEATURE_LEVEL } from "../../../../src/codec/index.js";
+import { LAYOUT_KEY, sealLayout } from "../../../../src/node/folder/node-record.js";
 import { parseConfig } from "../../../../src/server/config/config.js";
 import { joinCluster } from "../../../../src/server/host/joining.js";
 import {
@@ -72,8 +74,8 @@ async function joinedFolder(): Promise<string> {
   return data;
 }
 
-async function freeAddresses(): Promise<object> {
-  const [client, peer, admin] = (await findFreePorts(3)).map((port) => `127.0.0.1:${port}`);
+async function freeAddresses(): Promise<{ client: string; peer: string; admin: string }> {
+  const [client = "", peer = "", admin = ""] = (await findFreePorts(3)).map((port) => `127.0.0.1:${port}`);
   return { client, peer, admin };
 }
 
@@ -213,6 +215,48 @@ describe("a node that was stopped while it asked for other addresses, and is bac
     };
     expect(await start(data, home, await serving(peerService, starting))).toEqual(before);
     await start(data, home, member);
+    expect(onAsked).toHaveBeenCalledTimes(1);
+  });
+});
+
+const ALONE: Layout = {
+  ...createLayout({ clusterId: "c", partitionCount: 4, members: members(2).slice(1) }),
+  version: 9,
+  isManaged: true,
+};
+
+/** Makes this the layout of the data in the folder. */
+async function withStored(data: string, layout: Layout): Promise<string> {
+  const store = new Level<Buffer, Buffer>(join(data, "store"), {
+    keyEncoding: "buffer",
+    valueEncoding: "buffer",
+  });
+  await store.put(Buffer.from(LAYOUT_KEY, "latin1"), sealLayout(layout));
+  await store.close();
+  return data;
+}
+
+describe("a node whose data says that it is the last member", () => {
+  it("takes other addresses without asking, and keeps them when the cluster grows again", async () => {
+    const [data, listen] = [await withStored(await joinedFolder(), ALONE), await freeAddresses()];
+    const onAsked = vi.fn();
+    const member = await memberWith(BEFORE, onAsked);
+    const moved = await start(data, listen, member);
+    expect(moved.layout).toMatchObject({ version: 9, members: [{ nodeId: "n2", peerAddress: listen.peer }] });
+    await withStored(data, { ...BEFORE, version: 10 });
+    expect(await start(data, listen, member)).toEqual(moved);
+    expect(onAsked).not.toHaveBeenCalled();
+  });
+
+  it.each([
+    ["there are others", { ...BEFORE, version: 9 }, []],
+    ["the last one is another node", { ...createLayout({ ...ALONE, members: members(1) }), version: 9 }, []],
+    ["the store was damaged, and may have lost a later layout", ALONE, ["repair-due"]],
+  ])("asks all the same if %s", async (_why, stored, files) => {
+    const data = await withStored(await joinedFolder(), stored);
+    for (const file of files) await writeFile(join(data, file), "");
+    const onAsked = vi.fn();
+    await start(data, await freeAddresses(), await memberWith(BEFORE, onAsked));
     expect(onAsked).toHaveBeenCalledTimes(1);
   });
 });

@@ -1,0 +1,37 @@
+/** Looks at the layout of the data in a folder, before a node runs on it. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { readStoredLayout } from "../../node/index.js";
+import type { Log, Store } from "../../runtime/index.js";
+import { NodeDisk } from "../../runtime/node/index.js";
+import type { Layout } from "../../topology/index.js";
+
+export interface StoredLayout {
+  readonly layout: Layout;
+  /** The store was damaged, and may have lost a later layout. */
+  readonly wasRepaired: boolean;
+}
+
+/**
+ * Resolves to undefined if the folder has no layout, and rejects if the store cannot be opened. It accepts no repair, so the node still
+ * learns of one when it opens the store.
+ */
+export async function storedLayoutIn(dataFolder: string, log: Log): Promise<StoredLayout | undefined> {
+  if (!existsSync(join(dataFolder, "store"))) return undefined;
+  const disk = new NodeDisk(dataFolder, log);
+  try {
+    const [store, wasRepaired] = await new Promise<[Store, boolean]>((resolve, reject) =>
+      disk.openStore((error, opened, isRepaired) =>
+        opened === undefined ? reject(error) : resolve([opened, isRepaired]),
+      ),
+    );
+    try {
+      const layout = readStoredLayout(store);
+      return layout && { layout, wasRepaired };
+    } finally {
+      await new Promise<void>((resolve) => store.close(resolve));
+    }
+  } finally {
+    disk.close();
+  }
+}
