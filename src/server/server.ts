@@ -28,12 +28,12 @@ import { clusterIdOf, keptRejoining, layoutOf } from "./config/cluster-layout.js
 import { QUARANTINE_ALL, refuseCoresFolder } from "./config/cores-folder.js";
 import { exposures } from "./config/exposure.js";
 import { completeConfig, type GivenConfig } from "./config/given-config.js";
-import type { ListenerName, ServerConfig } from "./config/server-config.js";
+import type { ClusterConfig, ListenerName, ServerConfig } from "./config/server-config.js";
 import { makeCredentials } from "./config/tls.js";
 import { Console } from "./console/console.js";
 import { DiskWatch } from "./host/disk-watch.js";
 import { type ClaimCheck, claimCheck } from "./host/founding.js";
-import { joinCluster } from "./host/joining.js";
+import { type Joined, joinCluster, withoutJoining } from "./host/joining.js";
 import { type NodeBuilder, realNodes } from "./host/node-builder.js";
 import { type FinalEnd, NodeHost, type Rescue, type RescuedEnd } from "./host/node-host.js";
 import { writeQuarantine } from "./host/quarantine-file.js";
@@ -317,32 +317,26 @@ export class AtollServer {
   }
 }
 
+interface Placed {
+  readonly config: ServerConfig;
+  readonly layoutAt: (ports: Readonly<Record<ListenerName, number>>) => Layout;
+  /** Without those that may have joined a cluster which this node describes. */
+  readonly members: readonly Member[];
+  readonly claimOf: ClaimCheck;
+}
+
 /** The cluster that a server is in: the one that it describes, or the one that it joins, which may choose the node's id. */
 async function placeIn(
   config: ServerConfig,
   showing: Parameters<typeof joinCluster>[2],
   log: Log,
   { foundingHostFolder, signal }: AtollServerOptions,
-): Promise<{
-  readonly config: ServerConfig;
-  readonly layoutAt: (ports: Readonly<Record<ListenerName, number>>) => Layout;
-  /** Without those that may have joined a cluster which this node describes. */
-  readonly members: readonly Member[];
-  readonly claimOf: ClaimCheck;
-}> {
+): Promise<Placed> {
   const { cluster } = config;
-  if (cluster.kind === "join") {
-    const { layout, nodeId } = await joinCluster(config, cluster, showing, log, signal);
-    const { members } = layout;
-    const { region } = members.find((member) => member.nodeId === nodeId) ?? cluster;
-    if (region !== cluster.region)
-      log.warn(
-        { region },
-        "the node stays in the region that it has joined: the configuration has another name",
-      );
-    const joined = { ...config, nodeId, cluster: { ...cluster, region } };
-    return { config: joined, layoutAt: () => layout, members, claimOf: () => undefined };
-  }
+  if (cluster.kind === "join")
+    return placedAs(await joinCluster(config, cluster, showing, log, signal), config, cluster, log);
+  const last = await withoutJoining(config, log);
+  if (last !== undefined && cluster.kind === "single") return placedAs(last, config, cluster, log);
   const isRejoining = await keptRejoining(config);
   const clusterId = await clusterIdOf(config);
   const claimOf = await claimCheck(config, foundingHostFolder, log);
@@ -353,6 +347,24 @@ async function placeIn(
     members,
     claimOf,
   };
+}
+
+/** A node keeps the id and the region that it has joined with. */
+function placedAs(
+  { layout, nodeId }: Joined,
+  config: ServerConfig,
+  cluster: Exclude<ClusterConfig, { kind: "members" }>,
+  log: Log,
+): Placed {
+  const { members } = layout;
+  const { region } = members.find((member) => member.nodeId === nodeId) ?? cluster;
+  if (region !== cluster.region)
+    log.warn(
+      { region },
+      "the node stays in the region that it has joined: the configuration has another name",
+    );
+  const joined = { ...config, nodeId, cluster: { ...cluster, region } };
+  return { config: joined, layoutAt: () => layout, members, claimOf: () => undefined };
 }
 
 /** Saves what only this node has, and says where it is. */

@@ -63,7 +63,7 @@ export async function checkCoresFolder({
     );
   if (membership === "own" && nodes.some(hasCoreJoined))
     throw new Error(
-      `the nodes of ${dataFolder} have joined a cluster; nothing was changed: start the host with --join, the address of a member on another host, and --node with its name`,
+      `the nodes of ${dataFolder} have joined a cluster; nothing was changed: start the host with --join, the address of a member on another host, and --node with its name. If there is no other host, start it at its former addresses, and give --join one of them`,
     );
   const haveLeft = await Promise.all(nodes.map(({ data = "" }) => hasLeftForGood(data)));
   const kept = nodes.filter((_, at) => haveLeft[at] === false);

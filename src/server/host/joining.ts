@@ -37,7 +37,7 @@ type JoinConfig = Extract<ClusterConfig, { kind: "join" }>;
 type Addresses = Pick<Member, "adminAddress" | "clientAddress" | "peerAddress">;
 
 /** The node as a member, and the layout that it starts with. */
-interface Joined {
+export interface Joined {
   readonly nodeId: string;
   readonly layout: Layout;
 }
@@ -72,10 +72,7 @@ export async function joinCluster(
   const file = join(config.dataFolder, JOINED_FILE);
   const kept = await keptLayout(file);
   const known = kept?.joined;
-  if (known !== undefined && ![known.nodeId, ""].includes(config.nodeId))
-    throw new Error(
-      `${config.dataFolder} is the data folder of ${known.nodeId}, and not of ${config.nodeId}; nothing was changed: correct --node or --data`,
-    );
+  if (known !== undefined) checkName(config, known, "");
   const own = memberOf(known);
   const unmoved = own !== undefined && isAt(own, addressesOf(config)) ? known : undefined;
   if (unmoved !== undefined && kept?.isInDoubt === false) return unmoved;
@@ -110,6 +107,38 @@ export async function joinCluster(
       return unmoved;
     }
   });
+}
+
+/**
+ * What a node starts with that once joined, has become the last member, and is now started like a first node. Like that one, it needs no
+ * `--join` when others join it later, as long as it keeps its addresses. Resolves to undefined for every other node.
+ */
+export async function withoutJoining(config: ServerConfig, log: Log): Promise<Joined | undefined> {
+  const { cluster, dataFolder, isRejoining, listen } = config;
+  const file = join(dataFolder, JOINED_FILE);
+  if (cluster.kind !== "single" || isRejoining || !existsSync(file)) return undefined;
+  const kept = await keptLayout(file);
+  const own = memberOf(kept?.joined);
+  if (kept === undefined || own === undefined) return undefined;
+  const known = kept.joined;
+  // With the id of the cluster, the configuration says all that its first node needs.
+  if (cluster.id !== undefined && (cluster.id !== known.layout.clusterId || own.number === 1))
+    return undefined;
+  checkName(config, known, soleIdOf({ region: cluster.region }));
+  if (!kept.isInDoubt && known.layout.members.length === 1 && isAt(own, addressesOf(config))) return known;
+  const stored = await storedLayoutIn(dataFolder, log);
+  if (stored === undefined || !isLastMember(known, stored.layout)) return undefined;
+  if (Object.values(listen).some(({ port }) => port === 0))
+    throw new Error(`the node of ${dataFolder} has joined a cluster, so it needs ports that stay; 0 is any`);
+  return await settleAlone(config, { nodeId: known.nodeId, layout: stored.layout }, log);
+}
+
+/** @param unnamed the id that the configuration has if it names no node */
+function checkName({ dataFolder, nodeId }: ServerConfig, known: Joined, unnamed: string): void {
+  if (![known.nodeId, unnamed].includes(nodeId))
+    throw new Error(
+      `${dataFolder} is the data folder of ${known.nodeId}, and not of ${nodeId}; nothing was changed: correct --node or --data`,
+    );
 }
 
 /** @param present the layout of the node's data, which may be older than an answer that the node has not started with */

@@ -17,7 +17,7 @@ import { findFreePorts } from "../../../../cluster/free-ports.js";
 import { FEATURE_LEVEL } from "../../../../src/codec/index.js";
 import { LAYOUT_KEY, sealLayout } from "../../../../src/node/folder/node-record.js";
 import { parseConfig } from "../../../../src/server/config/config.js";
-import { joinCluster } from "../../../../src/server/host/joining.js";
+import { joinCluster, withoutJoining } from "../../../../src/server/host/joining.js";
 import {
   createLayout,
   encodeLayout,
@@ -258,5 +258,26 @@ describe("a node whose data says that it is the last member", () => {
     const onAsked = vi.fn();
     await start(data, await freeAddresses(), await memberWith(BEFORE, onAsked));
     expect(onAsked).toHaveBeenCalledTimes(1);
+  });
+});
+
+describe("a node that once joined, and is started without --join", () => {
+  const alone = (data: string, listen: object, settings = {}): ReturnType<typeof withoutJoining> =>
+    withoutJoining(parseConfig({ region: "eu", data, listen, ...settings }), SILENT);
+
+  it("starts if it is the last member, and at the same addresses also when others have joined it", async () => {
+    const [data, listen] = [await withStored(await joinedFolder(), ALONE), await freeAddresses()];
+    const started = await alone(data, listen);
+    expect(started).toMatchObject({ nodeId: "n2", layout: { members: [{ peerAddress: listen.peer }] } });
+    await withStored(data, { ...BEFORE, version: 10 });
+    expect(await alone(data, listen)).toEqual(started);
+    expect(await alone(data, await freeAddresses())).toBeUndefined();
+  });
+
+  it("does not start as another node, in another cluster, or at a port that does not stay", async () => {
+    const [data, listen] = [await withStored(await joinedFolder(), ALONE), await freeAddresses()];
+    await expect(alone(data, listen, { node: "n7" })).rejects.toThrow("data folder of n2, and not of n7");
+    expect(await alone(data, listen, { cluster: { id: "other" } })).toBeUndefined();
+    await expect(alone(data, { ...listen, peer: "127.0.0.1:0" })).rejects.toThrow("ports that stay");
   });
 });
