@@ -137,18 +137,28 @@ function plannedCopies({ plan, replicasPerRegion }: LayoutReport): number {
   return plan?.problem === "" ? plan.replicasPerRegion : replicasPerRegion;
 }
 
-/** Names the regions that have too few nodes for the copies, or will have once the plan is applied. */
+/** Names the regions that have fewer copies than are wanted, or will have once the plan is applied. */
 function fewerText(layout: LayoutReport): string {
-  const { members, partitionCount, plan } = layout;
+  const { members, moving, partitionCount, plan } = layout;
   const planned = new Map(plan?.members.map(({ nodeId, partitions }) => [nodeId, partitions]));
   const held = new Map<string, number>();
   for (const { nodeId, partitions, region } of members)
     held.set(region, (held.get(region) ?? 0) + (planned.get(nodeId) ?? partitions));
   const wanted = plannedCopies(layout) * partitionCount;
-  // A moving partition is counted at its former and its next nodes, so only whole multiples of the partitions are copies.
-  const fewer = [...held].filter(([, count]) => count > 0 && count < wanted && count % partitionCount === 0);
-  const names = fewer.map(([region, count]) => `${count / partitionCount} in ${region}`);
-  return names.length === 0 ? "" : `, but only ${names.join(" and ")}: each copy needs a node of its own`;
+  const fewer = [...held].filter(([, count]) => count > 0 && count < wanted);
+  const whole = fewer
+    .filter(([, count]) => count % partitionCount === 0)
+    .map(([region, count]) => `${count / partitionCount} in ${region}`);
+  // A moving partition is counted at its former and its next nodes, so only whole multiples of the partitions are copies then.
+  const isMoving = moving.copy + moving.both + moving.leave > 0;
+  const uneven = fewer
+    .filter(([, count]) => !isMoving && count % partitionCount !== 0)
+    .map(([region, count]) => `${Math.floor((count * 100) / partitionCount) / 100} on average in ${region}`);
+  const notes = [
+    ...(whole.length === 0 ? [] : [`${whole.join(" and ")}: each copy needs a node of its own`]),
+    ...(uneven.length === 0 ? [] : [uneven.join(" and ")]),
+  ];
+  return notes.length === 0 ? "" : `, but only ${notes.join("; and only ")}`;
 }
 
 function movingText({ both, copy, leave }: LayoutReport["moving"]): string {

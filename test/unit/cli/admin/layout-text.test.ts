@@ -181,6 +181,13 @@ it("names the regions that have too few nodes for the copies, now or by the plan
   expect(copiesOf({ ...oneOfThreeLeaves(true), plan: undefined })).toBe("copies 3 in each region");
 });
 
+it("names a region in which only some partitions lack copies, once nothing moves", () => {
+  const members = LAYOUT.members.map((member) => ({ ...member, partitions: member.partitions || 36 }));
+  const uneven = { members, replicasPerRegion: 3 };
+  expect(linesOf(uneven)[1]).toBe("copies 3 in each region, but only 1.14 on average in eu");
+  expect(linesOf({ ...uneven, moving: { copy: 36, both: 0, leave: 0 } })[1]).toBe("copies 3 in each region");
+});
+
 it("says before a plan is applied that a node which is away cannot leave", () => {
   const lineFor = (isAlive: boolean): string | undefined =>
     linesOf(oneOfThreeLeaves(isAlive)).find((line) => line.startsWith("cannot leave"));
