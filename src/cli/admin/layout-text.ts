@@ -76,7 +76,9 @@ export function layoutText(layout: LayoutReport, isAll = false): string {
     ...(maxMbps === 0 ? [] : [["pace", `at most ${wholeNumber(maxMbps)} Mbit/s into each node`] as const]),
     ...(awaited === "" ? [] : [["waits for", awaited] as const]),
     ["planned", planText(layout)],
-    ...(plan === undefined || plan.estimatedMs === 0 ? [] : [["takes", timeText(plan)] as const]),
+    ...(plan === undefined || plan.estimatedMs === 0 || cannotLeave.length > 0
+      ? []
+      : [["takes", timeText(plan)] as const]),
     ...(cramped === "" ? [] : [["does not fit", cramped] as const]),
     ...(cannotLeave.length === 0
       ? []

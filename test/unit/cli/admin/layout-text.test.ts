@@ -195,6 +195,15 @@ it("says before a plan is applied that a node which is away cannot leave", () =>
   expect(lineFor(false)).toMatch(/eu-3: away .*remove-member/);
 });
 
+it("tells no time for a plan in which a node cannot leave", () => {
+  const hasTime = (isAlive: boolean): boolean => {
+    const { plan, ...rest } = oneOfThreeLeaves(isAlive);
+    const lines = linesOf({ ...rest, plan: plan && { ...plan, estimatedMs: 5_500 } });
+    return lines.some((line) => line.startsWith("takes"));
+  };
+  expect([hasTime(true), hasTime(false)]).toEqual([true, false]);
+});
+
 it("says before a plan is applied that a node which is to get data is away", () => {
   const { plan, ...rest } = oneOfThreeLeaves(false);
   const members =
