@@ -9,6 +9,7 @@ import { requireTerminal } from "../confirm-removal.js";
 import { CommandFailure, EXIT, failed, printDocument, usageError } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
+import { duration } from "../table.js";
 import { type RemovalOptions, removeDead } from "./dead-removal.js";
 import { type AskedNode, askedNode, isMember, layoutElsewhere } from "./layout-departure.js";
 import { adding, checkNames, nodesNamed, replacing } from "./layout-edits.js";
@@ -20,11 +21,13 @@ import {
   isUnderWay,
   type LayoutGoal,
 } from "./layout-outcome.js";
-import { awaitedText, layoutText, roomText, unknownRoomText } from "./layout-text.js";
+import { awaitedText, layoutText, roomText, underWayText, unknownRoomText } from "./layout-text.js";
 
 /** A busy node may miss a look at the move. */
 const FAILURES_MAX = 4;
 const HEARING_PAUSE_MS = 250;
+/** Without a terminal there is no bar, and a line tells this often how far a move is. */
+const PROGRESS_LINE_MS = 10_000;
 const VERSION_MAX = 999_999_999;
 
 const HELP = `
@@ -375,6 +378,7 @@ async function moved(
   let toldOf = "";
   let isHeldUp = false;
   const begunAtMs = performance.now();
+  let lineAtMs = begunAtMs;
   for (let failures = 0; ; await pause(movePollMs(performance.now() - begunAtMs))) {
     try {
       last = await describe(admin, options);
@@ -397,6 +401,10 @@ async function moved(
         const differences = planned === undefined ? [] : differencesFrom(planned, last);
         if (differences.length > 0) throw notAsPlanned(differences);
         return { layout: last };
+      }
+      if (process.stderr.isTTY !== true && performance.now() - lineAtMs >= PROGRESS_LINE_MS) {
+        lineAtMs = performance.now();
+        process.stderr.write(`after ${duration(lineAtMs - begunAtMs)}: ${underWayText(last)}\n`);
       }
       failures = 0;
     } catch (error) {

@@ -163,6 +163,13 @@ function fewerText(layout: LayoutReport): string {
   return notes.length === 0 ? "" : `, but only ${notes.join("; and only ")}`;
 }
 
+/** What a change that is under way still has to do. */
+export function underWayText({ members, moving }: LayoutReport): string {
+  if (moving.copy + moving.both + moving.leave > 0) return `moving ${movingText(moving)}`;
+  const leaving = members.filter(({ isLeaving }) => isLeaving).map(({ nodeId }) => nodeId);
+  return `all has moved; still to leave: ${leaving.join(", ")}`;
+}
+
 function movingText({ both, copy, leave }: LayoutReport["moving"]): string {
   if (copy + both + leave === 0) return "nothing";
   const steps = [

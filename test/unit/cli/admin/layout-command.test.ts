@@ -246,6 +246,20 @@ describe("layout wait", () => {
     expect(await waited(MOVING, MOVING, MOVING, done)).toMatchObject({ version: done.version, moves: [] });
   });
 
+  it("tells every ten seconds how far the move is, if there is no terminal", async () => {
+    const done = [1, 2, 3].reduce((layout) => advanceMoves(layout, () => true) ?? layout, MOVING);
+    let nowMs = 0;
+    const endpoint = await nodeThatGoesThrough([MOVING, MOVING, MOVING, MOVING, MOVING, done], (looks) => {
+      nowMs = looks < 3 ? 0 : 11_000;
+      return ["n2", "n3", "n4"];
+    });
+    vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+    await waitedAt(endpoint);
+    expect(vi.mocked(process.stderr.write).mock.calls).toEqual([
+      [expect.stringMatching(/^after 11.* s: moving 6 partitions: 6 copy their data\n$/)],
+    ]);
+  });
+
   it("does not wait if nothing moves", async () => {
     const endpoint = await nodeThatGoesThrough([FOUR], () => ["n2", "n3"]);
     expect(await waitedAt(endpoint)).toMatchObject({ version: FOUR.version });
