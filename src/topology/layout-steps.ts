@@ -153,10 +153,15 @@ function planAnew({ members, partitionCount, replicaSets, replicasPerRegion, sta
     const capacity = capacities.get(member.number);
     return capacity === undefined ? member : { ...member, capacity };
   });
-  if (next.every(({ capacity }) => capacity === 0))
+  if (next.every(({ capacity }) => capacity === 0)) {
+    const leaving = members
+      .filter(({ number }) => staged.leaving.includes(number))
+      .map(({ nodeId }) => nodeId);
+    const named = leaving.length === 0 ? "" : ` (planned to leave: ${leaving.join(", ")})`;
     throw new LayoutError(
-      "no member would be left to hold the data; change the plan, or forget it with: atoll admin layout revert",
+      `no member would be left to hold the data${named}; change the plan, or forget it with: atoll admin layout revert`,
     );
+  }
   const replicas = staged.replicasPerRegion ?? replicasPerRegion;
   const placed = placeReplicas({
     members: next,

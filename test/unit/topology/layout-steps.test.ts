@@ -145,6 +145,12 @@ describe("a plan", () => {
     expect(() => unstageChange(layoutOf(3))).toThrow(LayoutError);
   });
 
+  it("names all nodes that are planned to leave if none would be left, also those of an earlier command", () => {
+    const both = staged(staged(layoutOf(2), {}, ["n1"]), {}, ["n2"]);
+    expect(() => applyChange(both)).toThrow(/\(planned to leave: n1, n2\).*atoll admin layout revert$/);
+    expect(() => applyChange(staged(layoutOf(1), { n1: 0 }))).toThrow("to hold the data; change the plan");
+  });
+
   it("is refused for a node that nobody knows, for no nodes at all, and while another one is under way", () => {
     expect(() => staged(layoutOf(2), { n7: 1 })).toThrow("n7 is not a member; the members are n1, n2");
     expect(() => applyChange(staged(layoutOf(2), {}, ["n1", "n2"]))).toThrow("no member would be left");
