@@ -5,6 +5,7 @@ export { AUDIT_INTERVAL_MS } from "../replication/index.js";
 export { createNode } from "./create-node.js";
 export { readStoredLayout } from "./folder/node-record.js";
 export { NodeStartError } from "./folder/node-start-error.js";
+export { isBehindItsMark } from "./folder/open-store.js";
 export type {
   ConflictPage,
   ConflictQuery,

@@ -19,7 +19,14 @@ import {
   sealFeatureLevel,
   type VoteRecord,
 } from "../../replication/index.js";
-import { type Change, knob, type Runtime, type Store, StoreError } from "../../runtime/index.js";
+import {
+  type Change,
+  knob,
+  type MarkFile,
+  type Runtime,
+  type Store,
+  StoreError,
+} from "../../runtime/index.js";
 import { partitionKey } from "../../storage/index.js";
 import { type Layout, LayoutError, type Member } from "../../topology/index.js";
 import { convertLogs } from "./log-conversion.js";
@@ -325,6 +332,11 @@ function identityOf({ format, layout, self }: FormedPlan): Identity {
     number: self.number,
     partitionCount: layout.partitionCount,
   };
+}
+
+/** Whether the store went back in time, as far as its mark tells. Throws `RecordDamagedError`. */
+export function isBehindItsMark(store: Store, mark: MarkFile): boolean {
+  return isBehind(readProgress(store), decodeMark(mark.read()));
 }
 
 /** Every life is begun in the store, then in the mark: a store that knows less of lives is of an earlier one. */

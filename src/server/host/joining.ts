@@ -25,7 +25,7 @@ import { clusterIdInFolder, createFolder, JOINED_FILE } from "../config/cluster-
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
 import { causeIn, joinRefusal, takesNoNodes, unreachable, withoutMajority } from "./join-refusal.js";
-import { storedLayoutIn } from "./stored-layout.js";
+import { hasStoreIn, storedLayoutIn } from "./stored-layout.js";
 
 const ANSWER_MS = 12_000;
 const RETRY_MS = 1_000;
@@ -73,12 +73,11 @@ export async function joinCluster(
   const kept = await keptLayout(file);
   const known = kept?.joined;
   if (known !== undefined) checkName(config, known, "");
-  const own = memberOf(known);
-  const unmoved = own !== undefined && isAt(own, addressesOf(config)) ? known : undefined;
+  const unmoved = known !== undefined && mayStartWith(known, config) ? known : undefined;
   if (unmoved !== undefined && kept?.isInDoubt === false) return unmoved;
   // The node tells what is wrong with its store when it opens it.
   const stored = known && (await storedLayoutIn(config.dataFolder, log).catch(() => undefined));
-  if (known !== undefined && stored?.wasRepaired === false && isLastMember(known, stored.layout))
+  if (known !== undefined && stored?.mayBeOld === false && isLastMember(known, stored.layout))
     return await settleAlone(config, { nodeId: known.nodeId, layout: stored.layout }, log);
   // The request changes the cluster, so a node that could not start afterwards must not make it.
   return await new NodeDisk(config.dataFolder, log).whileLocked(async () => {
@@ -125,12 +124,22 @@ export async function withoutJoining(config: ServerConfig, log: Log): Promise<Jo
   if (cluster.id !== undefined && (cluster.id !== known.layout.clusterId || own.number === 1))
     return undefined;
   checkName(config, known, soleIdOf({ region: cluster.region }));
-  if (!kept.isInDoubt && known.layout.members.length === 1 && isAt(own, addressesOf(config))) return known;
+  if (!kept.isInDoubt && known.layout.members.length === 1 && mayStartWith(known, config)) return known;
   const stored = await storedLayoutIn(dataFolder, log);
   if (stored === undefined || !isLastMember(known, stored.layout)) return undefined;
   if (Object.values(listen).some(({ port }) => port === 0))
     throw new Error(`the node of ${dataFolder} has joined a cluster, so it needs ports that stay; 0 is any`);
   return await settleAlone(config, { nodeId: known.nodeId, layout: stored.layout }, log);
+}
+
+/**
+ * Whether the kept layout has the node at its present addresses. One from the time when it was the last member also needs the store, because only
+ * that knows who has joined since.
+ */
+function mayStartWith(known: Joined, config: ServerConfig): boolean {
+  const own = memberOf(known);
+  const isComplete = known.layout.members.length > 1 || hasStoreIn(config.dataFolder);
+  return own !== undefined && isAt(own, addressesOf(config)) && isComplete;
 }
 
 /** @param unnamed the id that the configuration has if it names no node */
@@ -179,7 +188,7 @@ async function requestOf(
   // The first node of a cluster has other addresses now, and others to ask.
   const soleClusterId = known === undefined ? await clusterIdInFolder(config.dataFolder) : undefined;
   const name = soleClusterId !== undefined && config.nodeId === "" ? soleIdOf(cluster) : config.nodeId;
-  const hasStore = existsSync(join(config.dataFolder, "store"));
+  const hasStore = hasStoreIn(config.dataFolder);
   if (name === "" && known === undefined && hasStore)
     throw new Error(`${config.dataFolder} has the data of a member; say which one it is (--node ID)`);
   return {

@@ -1,15 +1,19 @@
 /** Looks at the layout of the data in a folder, before a node runs on it. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { readStoredLayout } from "../../node/index.js";
+import { isBehindItsMark, readStoredLayout } from "../../node/index.js";
 import type { Log, Store } from "../../runtime/index.js";
 import { NodeDisk } from "../../runtime/node/index.js";
 import type { Layout } from "../../topology/index.js";
 
 export interface StoredLayout {
   readonly layout: Layout;
-  /** The store was damaged, and may have lost a later layout. */
-  readonly wasRepaired: boolean;
+  /** The store was damaged or went back in time, and may have lost a later layout. */
+  readonly mayBeOld: boolean;
+}
+
+export function hasStoreIn(dataFolder: string): boolean {
+  return existsSync(join(dataFolder, "store"));
 }
 
 /**
@@ -17,7 +21,7 @@ export interface StoredLayout {
  * learns of one when it opens the store.
  */
 export async function storedLayoutIn(dataFolder: string, log: Log): Promise<StoredLayout | undefined> {
-  if (!existsSync(join(dataFolder, "store"))) return undefined;
+  if (!hasStoreIn(dataFolder)) return undefined;
   const disk = new NodeDisk(dataFolder, log);
   try {
     const [store, wasRepaired] = await new Promise<[Store, boolean]>((resolve, reject) =>
@@ -27,7 +31,7 @@ export async function storedLayoutIn(dataFolder: string, log: Log): Promise<Stor
     );
     try {
       const layout = readStoredLayout(store);
-      return layout && { layout, wasRepaired };
+      return layout && { layout, mayBeOld: wasRepaired || isBehindItsMark(store, disk.mark) };
     } finally {
       await new Promise<void>((resolve) => store.close(resolve));
     }

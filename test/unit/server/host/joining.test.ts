@@ -1,6 +1,6 @@
 /** A member that comes back at other addresses, and asks the cluster first. */
 import { once } from "node:events";
-import { writeFile } from "node:fs/promises";
+import { rm, writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import {
@@ -15,7 +15,9 @@ import { Level } from "level";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { findFreePorts } from "../../../../cluster/free-ports.js";
 import { FEATURE_LEVEL } from "../../../../src/codec/index.js";
+import { encodeMark } from "../../../../src/node/folder/mark.js";
 import { LAYOUT_KEY, sealLayout } from "../../../../src/node/folder/node-record.js";
+import { NodeDisk } from "../../../../src/runtime/node/index.js";
 import { parseConfig } from "../../../../src/server/config/config.js";
 import { joinCluster, withoutJoining } from "../../../../src/server/host/joining.js";
 import {
@@ -225,14 +227,19 @@ const ALONE: Layout = {
   isManaged: true,
 };
 
-/** Makes this the layout of the data in the folder. */
-async function withStored(data: string, layout: Layout): Promise<string> {
+/** Makes this the layout of the data in the folder. The store has counted no batch. */
+async function withStored(data: string, layout: Layout, markedBatches = 0): Promise<string> {
   const store = new Level<Buffer, Buffer>(join(data, "store"), {
     keyEncoding: "buffer",
     valueEncoding: "buffer",
   });
   await store.put(Buffer.from(LAYOUT_KEY, "latin1"), sealLayout(layout));
   await store.close();
+  const disk = new NodeDisk(data, SILENT);
+  disk.mark.write(
+    encodeMark({ incarnation: 0, batches: markedBatches, salvagedIn: 0, wasStoppedCleanly: true }),
+  );
+  disk.close();
   return data;
 }
 
@@ -257,6 +264,24 @@ describe("a node whose data says that it is the last member", () => {
     for (const file of files) await writeFile(join(data, file), "");
     const onAsked = vi.fn();
     await start(data, await freeAddresses(), await memberWith(BEFORE, onAsked));
+    expect(onAsked).toHaveBeenCalledTimes(1);
+  });
+
+  it("asks all the same if the store is older than its mark", async () => {
+    const data = await withStored(await joinedFolder(), ALONE, 7);
+    const onAsked = vi.fn();
+    await start(data, await freeAddresses(), await memberWith(BEFORE, onAsked));
+    expect(onAsked).toHaveBeenCalledTimes(1);
+  });
+
+  it("does not take itself for the last member any more once its store is gone", async () => {
+    const [data, listen] = [await withStored(await joinedFolder(), ALONE), await freeAddresses()];
+    const onAsked = vi.fn();
+    const member = await memberWith(BEFORE, onAsked);
+    await start(data, listen, member);
+    await rm(join(data, "store"), { recursive: true });
+    expect(await withoutJoining(parseConfig({ region: "eu", data, listen }), SILENT)).toBeUndefined();
+    expect((await start(data, listen, member)).layout.members).toHaveLength(BEFORE.members.length);
     expect(onAsked).toHaveBeenCalledTimes(1);
   });
 });
