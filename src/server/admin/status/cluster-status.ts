@@ -3,14 +3,7 @@
  * at what these tell of themselves.
  */
 
-import {
-  hasTakenOver,
-  hostIdOf,
-  type Layout,
-  type LayoutView,
-  type Member,
-  viewOf,
-} from "../../../topology/index.js";
+import { hasTakenOver, type Layout, type LayoutView, type Member, viewOf } from "../../../topology/index.js";
 import { authorityWarning } from "../../config/certificate-faults.js";
 import { awaitedIds } from "./awaited-members.js";
 import { linkRisks, silenceRisks, trustRisks } from "./link-risks.js";
@@ -62,7 +55,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...copies.flatMap((each) => quorumRisks(each, layout, parts)),
       ...copies.flatMap((each) => removalRisks(each, view)),
       ...signInRisks(parts),
-      ...layout.members.flatMap((member) => memberRisks(member, parts)),
+      ...layout.members.flatMap((member) => memberRisks(member, view, parts)),
       ...trustRisks(parts),
       ...delayRisks(holding, parts),
       ...linkRisks(parts),
@@ -169,8 +162,8 @@ function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
       .filter(({ nodeId }) => alive.has(nodeId))
       .map(({ nodeId, number }) => [number, new Set(reports.get(nodeId)?.partitionsEmpty)]),
   );
-  const hosts = new Map(members.map(({ nodeId, number }) => [number, hostIdOf(nodeId)]));
-  const disksOf = (some: readonly number[]): number => new Set(some.map((member) => hosts.get(member))).size;
+  const disksOf = (some: readonly number[]): number =>
+    new Set(some.map((member) => view.machineOf(member))).size;
   let [none, one, isMeantSo] = [0, 0, true];
   for (let partition = 0; partition < partitionCount; partition++) {
     const replicas = view.replicaSet(partition).filter((member) => view.isVoter(partition, member));
@@ -320,7 +313,11 @@ function moveRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
   return [{ kind: "RISK_KIND_MOVE_STALLED", message }];
 }
 
-function memberRisks({ nodeId, region }: Member, { maxClockDriftMs, nowMs, reports }: ClusterParts): Risk[] {
+function memberRisks(
+  { nodeId, number, region }: Member,
+  view: LayoutView,
+  { maxClockDriftMs, nowMs, reports }: ClusterParts,
+): Risk[] {
   const report = reports.get(nodeId);
   if (report === undefined) return [];
   const risks: Risk[] = [];
@@ -350,13 +347,17 @@ function memberRisks({ nodeId, region }: Member, { maxClockDriftMs, nowMs, repor
     const warning = authorityWarning(end, CERTIFICATE_DAYS_MIN, nowMs);
     if (warning !== undefined) add("RISK_KIND_CERTIFICATE", warning);
   }
-  if (Math.abs(report.clockOffsetMs) > maxClockDriftMs / 2)
+  if (Math.abs(report.clockOffsetMs) > maxClockDriftMs / 2) {
+    const others = view.machines
+      .filter((machine) => machine !== view.machineOf(number))
+      .flatMap((machine) => machine.find((core) => report.hears.includes(core.nodeId))?.nodeId ?? []);
     add(
       "RISK_KIND_CLOCK",
-      report.hears.length === 1
-        ? `the clock differs by ${Math.abs(Math.round(report.clockOffsetMs))} ms from that of ${report.hears[0]}, and no third node tells which one is wrong: see to the time services of both`
+      others.length === 1
+        ? `the clock differs by ${Math.abs(Math.round(report.clockOffsetMs))} ms from that of ${others[0]}, and no third host tells which one is wrong: see to the time services of both`
         : `the clock is wrong by ${Math.round(report.clockOffsetMs)} ms, and ${maxClockDriftMs} ms stop its writes: see to its time service`,
     );
+  }
   if (report.deletesBlockedMs > DELETES_BLOCKED_MS_MAX)
     add(
       "RISK_KIND_DELETES",

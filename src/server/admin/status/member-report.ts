@@ -3,6 +3,8 @@
  * version may have more or fewer fields: what is missing is unknown, and the rest is ignored.
  */
 import * as z from "zod";
+import type { NodeStatus } from "../../../node/index.js";
+import { type Layout, viewOf } from "../../../topology/index.js";
 import { authorityFaults, certificateFaults, trustNamesOf } from "../../config/certificate-faults.js";
 import type { Certificates } from "../../config/certificates.js";
 import type { AuthConfig } from "../../config/server-config.js";
@@ -73,7 +75,7 @@ export type MemberReport = z.infer<typeof REPORT>;
 type OwnCertificates = Pick<Certificates, "authorityEnds" | "expiresAtMs" | "files" | "problem">;
 
 interface SelfParts {
-  readonly node: Pick<HostedNode, "counters" | "present" | "status">;
+  readonly node: Pick<HostedNode, "counters" | "layout" | "present" | "status">;
   readonly region: string;
   readonly version: string;
   readonly disk: DiskUsage;
@@ -98,7 +100,6 @@ export function describeSelf({
   const status = node.status();
   const hints = node.present.hints();
   const { rows_lost: rowsLost = 0, sole_copies_damaged: soleCopiesDamaged = 0 } = node.counters();
-  const offsets = status.peers.flatMap(({ clockOffsetMs, isAlive }) => (isAlive ? [clockOffsetMs] : []));
   return {
     version,
     state: status.state,
@@ -118,7 +119,7 @@ export function describeSelf({
     copiesHeld: hints.flatMap(({ copiesHeld: count, nodeId }) => (count === 0 ? [] : [{ nodeId, count }])),
     deletesBlockedMs: Math.max(0, ...status.purgeBlockers.map(({ blockingMs }) => blockingMs)),
     auditAgeMs: status.auditAgeMs ?? 0,
-    clockOffsetMs: -medianOf([0, ...offsets]),
+    clockOffsetMs: -medianOf([0, ...clockOffsetsOf(node.layout, status.peers)]),
     certificateExpiresAtMs: certificates?.expiresAtMs ?? 0,
     certificateFaults: certificates === undefined ? [] : faultsOf(certificates, hosts),
     authorityEnds: [...(certificates?.authorityEnds ?? [])],
@@ -130,6 +131,16 @@ export function describeSelf({
     hears: status.peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : [])),
     delays: delaysOf(node, region),
   };
+}
+
+/** One for each other machine that is heard, as the node's own check of its clock takes them. */
+function clockOffsetsOf(layout: Layout, peers: NodeStatus["peers"]): number[] {
+  const byId = new Map(peers.map((peer) => [peer.nodeId, peer]));
+  return viewOf(layout).machines.flatMap((machine) => {
+    const cores = machine.map(({ nodeId }) => byId.get(nodeId));
+    const isOwn = cores.includes(undefined);
+    return isOwn ? [] : (cores.find((core) => core?.isAlive)?.clockOffsetMs ?? []);
+  });
 }
 
 function faultsOf({ files, problem }: OwnCertificates, hosts: readonly string[]): string[] {

@@ -307,6 +307,15 @@ describe("the state of a cluster", () => {
       );
     });
 
+    it("blames neither of two hosts whose clocks differ", () => {
+      const reports = {
+        "h1-core-1": { clockOffsetMs: -600_000, hears: ["h1-core-2", "h2-core-1", "h2-core-2"] },
+      };
+      expect(statusOf(coresOf(["h1", "h2"], 2), [], reports).risks).toMatchObject([
+        { message: expect.stringContaining("differs by 600000 ms from that of h2-core-1") },
+      ]);
+    });
+
     it("judges a sole host as a sole node", () => {
       expect(statusOf(coresOf(["h1"], 1)).risks).toEqual(statusOf(layoutOf({ eu: 1 })).risks);
     });
