@@ -126,7 +126,7 @@ it("lets each core save its writes when all were removed, and then fails", async
   const keys = Array.from({ length: 12 }, (_, at) => `k${at}`);
   const db = await connect({ endpoints: [first.endpoint] });
   onTestFinished(() => db.close());
-  const puts = await Promise.allSettled(keys.map((key) => db.register("kept").put(key, "v")));
+  const puts = await Promise.allSettled(keys.map((key) => db.register("default").put(key, "v")));
   const written = keys.filter((_, at) => puts[at]?.status === "fulfilled");
   await host.stop();
   new NodeProcess(otherFlags);

@@ -6,7 +6,7 @@ import type { Log, Store } from "../../runtime/index.js";
 import { NodeDisk } from "../../runtime/node/index.js";
 import type { Layout } from "../../topology/index.js";
 
-export interface StoredLayout {
+interface StoredLayout {
   readonly layout: Layout;
   /** The store was damaged or went back in time, and may have lost a later layout. */
   readonly mayBeOld: boolean;

@@ -5,6 +5,7 @@ import {
   addClusterOptions,
   addEndpointOptions,
   endpointsOf,
+  lastingTlsOf,
   parseConsistency,
   parseTimeoutMs,
   singleEndpointOf,
@@ -100,4 +101,10 @@ describe("TLS", () => {
     await expect(tls()).rejects.toThrow("ATOLL_CERT_KEY: cannot read it");
     await expect(tls("--cert-key", "there")).rejects.toThrow("--cert-key: cannot read it");
   });
+});
+
+it("gives a lasting command the path of the authority, so that it is read again, unless that is no regular file", async () => {
+  const file = import.meta.filename;
+  expect(await lastingTlsOf({ timeout: 1, ca: file })).toEqual({ caFile: file });
+  expect(await lastingTlsOf({ timeout: 1, ca: "/dev/null" })).toEqual({ ca: Buffer.alloc(0) });
 });
