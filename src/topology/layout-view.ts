@@ -58,7 +58,7 @@ export class LayoutView {
     this.#membersById = new Map(members.map((member) => [member.nodeId, member]));
     this.#membersByRegion = groupBy(members, (member) => member.region);
     this.regions = [...this.#membersByRegion.keys()].sort();
-    // The host alone does not tell, because all nodes of a cluster on loopback have the same.
+    // Both have to match: nodes on loopback all have the same `host`, and nodes on different hosts may be named like cores.
     this.machines = [...groupBy(members, ({ host, nodeId }) => `${hostIdOf(nodeId)} ${host}`).values()];
     this.#machinesByMember = new Map(
       this.machines.flatMap((machine) => machine.map(({ number }) => [number, machine] as const)),

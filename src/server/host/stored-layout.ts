@@ -17,8 +17,8 @@ export function hasStoreIn(dataFolder: string): boolean {
 }
 
 /**
- * Resolves to undefined if the folder has no layout, and rejects if the store cannot be opened. It accepts no repair, so the node still
- * learns of one when it opens the store.
+ * Resolves to undefined if the folder has no layout, and rejects if the store cannot be opened. If the store needs a repair, the repair stays
+ * marked as due, so the node still learns of it when it opens the store.
  */
 export async function storedLayoutIn(dataFolder: string, log: Log): Promise<StoredLayout | undefined> {
   if (!hasStoreIn(dataFolder)) return undefined;

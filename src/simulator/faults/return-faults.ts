@@ -14,7 +14,7 @@ const UNTIL_CALM_MS = 600_000;
 function moveMembers(stage: FaultStage, fault: PlannedFault): void {
   comeBack(stage, fault, nodeOf(stage, fault.node), fault.amount < EMPTY_SHARE);
   const second = nodeOf(stage, fault.peer);
-  // Of two members, the one that stays makes the layout alone. The victim must not, because it may lose that layout with its disk.
+  // In a cluster of two, the victim alone would vote for the new addresses of the other member, and it may lose that vote with its disk.
   if (fault.peer % 2 === 0 && second.api.layout.members.length > 2) comeBack(stage, fault, second, false);
 }
 

@@ -37,9 +37,7 @@ type Placement = Size & Pick<Shape, "replicasPerRegion">;
  */
 const NODES_PER_REGION = [0.68, 0.87, 0.985, 0.994, 1];
 
-/**
- * Some runs have fewer regions, and most of these an even number of members.
- */
+/** Some runs have fewer regions, and most of these an even number of members. */
 const FEWER_REGIONS_CHANCE = 0.15;
 const FEWER_REGIONS: readonly Size[] = [
   { regions: 1, nodesPerRegion: 3 },
@@ -168,6 +166,7 @@ export function shapeOf(random: SeededRandom): Shape {
 }
 
 function drawPlacement(random: SeededRandom): Placement {
+  // The size is always drawn, so that the later draws of a seed do not depend on this choice.
   const size = drawSize(random);
   const small = random.split("smallest");
   const smallest = small.chance(SMALLEST_CHANCE) ? SMALLEST[small.below(SMALLEST.length)] : undefined;

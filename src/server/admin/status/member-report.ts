@@ -138,6 +138,7 @@ function clockOffsetsOf(layout: Layout, peers: NodeStatus["peers"]): number[] {
   const byId = new Map(peers.map((peer) => [peer.nodeId, peer]));
   return viewOf(layout).machines.flatMap((machine) => {
     const cores = machine.map(({ nodeId }) => byId.get(nodeId));
+    // The node is not among its own peers.
     const isOwn = cores.includes(undefined);
     return isOwn ? [] : (cores.find((core) => core?.isAlive)?.clockOffsetMs ?? []);
   });
