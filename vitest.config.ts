@@ -2,63 +2,65 @@
  * Three suites with three budgets. `unit` holds everything that runs in one process on virtual or no time, in parallel;
  * `integration` and `e2e` start real nodes, so they run after the fast ones, from built code, two files at a time: they
  * wait more than they compute, and three of them make a machine with two cores so slow that timeouts pass.
+ *
+ * `unit` runs on the sources, so that a change needs no build. With `--mode built`, as in `npm test`, it runs on built code, too.
  */
-import { defineConfig } from "vitest/config";
+import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
+import { builtCode } from "./.ci/built-code.js";
 import LongestFirst from "./.ci/longest-first.js";
+
+const UNIT_TESTS = ["test/unit/**/*.test.ts", "test/simulation/**/*.test.ts"];
+/** These replace exports of modules, so they always run on the sources. */
+const REPLACING_EXPORTS = [
+  "test/unit/cli/backup/backup-command.test.ts",
+  "test/unit/cli/backup/restoring/restore-command.test.ts",
+  "test/unit/cli/start/core-group.test.ts",
+  "test/unit/client/admin/row-writes.test.ts",
+];
 
 const ALL_SUITES = {
   // No test leaves the machine. Where this names a file, Node.js reads all certificates at each start, which triples the time to start.
   env: { NODE_EXTRA_CA_CERTS: "" },
+  maxWorkers: 2,
+  // Modules keep no state, so files share them: loading them anew for each took more time than the tests.
+  isolate: false,
+  // Simulations compute all the time: on a busy machine they take many times as long as on a quiet one.
+  testTimeout: 180_000,
+  hookTimeout: 120_000,
 };
 
-const FROM_BUILT_CODE = {
+const IN_ONE_PROCESS = {
   ...ALL_SUITES,
-  maxWorkers: 2,
-  globalSetup: "./.ci/fresh-build.mjs",
-  sequence: { groupOrder: 1 },
-} as const;
+  // Both cores are busy, so threads that collect garbage only add work.
+  execArgv: ["--single-threaded-gc", "--max-semi-space-size=32"],
+  sequence: { groupOrder: 0 },
+};
 
-export default defineConfig({
+function onBuiltCode(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
+  return { plugins: [builtCode()], test: { ...test, globalSetup: "./.ci/fresh-build.mjs" } };
+}
+
+function unitSuites(isBuilt: boolean): TestProjectInlineConfiguration[] {
+  const unit = { ...IN_ONE_PROCESS, name: "unit", include: UNIT_TESTS };
+  if (!isBuilt) return [{ test: unit }];
+  return [
+    onBuiltCode({ ...unit, exclude: REPLACING_EXPORTS }),
+    { test: { ...unit, name: "sources", include: REPLACING_EXPORTS } },
+  ];
+}
+
+function withRealNodes(name: string): TestProjectInlineConfiguration {
+  return onBuiltCode({
+    ...ALL_SUITES,
+    name,
+    include: [`test/${name}/**/*.test.ts`],
+    sequence: { groupOrder: 1 },
+  });
+}
+
+export default defineConfig(({ mode }) => ({
   test: {
     sequence: { sequencer: LongestFirst },
-    projects: [
-      {
-        test: {
-          ...ALL_SUITES,
-          name: "unit",
-          // Both cores are busy, so threads that collect garbage only add work.
-          execArgv: ["--single-threaded-gc", "--max-semi-space-size=32"],
-          include: ["test/unit/**/*.test.ts", "test/simulation/**/*.test.ts"],
-          maxWorkers: 2,
-          // Modules keep no state, so files share them: loading them anew for each took more time than the tests.
-          isolate: false,
-          // Simulations compute all the time: on a busy machine they take many times as long as on a quiet one.
-          testTimeout: 180_000,
-          hookTimeout: 120_000,
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        test: {
-          ...FROM_BUILT_CODE,
-          name: "integration",
-          // As above, here and below: loading gRPC anew for each file took half a minute of a build.
-          isolate: false,
-          include: ["test/integration/**/*.test.ts"],
-          testTimeout: 180_000,
-          hookTimeout: 120_000,
-        },
-      },
-      {
-        test: {
-          ...FROM_BUILT_CODE,
-          name: "e2e",
-          isolate: false,
-          include: ["test/e2e/**/*.test.ts"],
-          testTimeout: 180_000,
-          hookTimeout: 120_000,
-        },
-      },
-    ],
+    projects: [...unitSuites(mode === "built"), withRealNodes("integration"), withRealNodes("e2e")],
   },
-});
+}));

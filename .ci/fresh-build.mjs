@@ -1,4 +1,4 @@
-// A vitest global setup: suites that start real processes run the built code, so it must be as new as the sources.
+// A vitest global setup: the built code that suites run must be as new as the sources.
 // It checks no types, which halves its time: the `types` check reports their errors.
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, statSync } from "node:fs";

@@ -81,6 +81,7 @@ function runSuites() {
     const report = join(folder, "report.json");
     const args = [
       "run",
+      "--mode=built",
       "--allowOnly=false",
       "--reporter=dot",
       "--reporter=json",

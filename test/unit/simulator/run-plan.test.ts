@@ -15,6 +15,6 @@ it("tells a defect by files of the project, and not of the machine that it ran o
   } as const;
   const { violation } = runPlan({ ...plan, actions: [nonsense] });
   expect(violation?.invariant).toBe("defect");
-  expect(violation?.message).toMatch(/\bsrc\/simulator\/[\w-]+\.ts:\d+/);
+  expect(violation?.message).toMatch(/\bsrc\/simulator\/[\w-]+\.[jt]s:\d+/);
   expect(violation?.message).not.toContain(process.cwd());
 });
