@@ -46,6 +46,8 @@ const SWARM_SHARES = [0.01, 0.06, 0.15, 0.3];
 const LARGE_FACTOR = 2;
 /** How often the faults of clusters in which nodes lack partitions are on there. Few runs have such a cluster. */
 const SPARSE_CHANCE = 0.6;
+/** The same for the faults of hosts with cores. */
+const CORES_CHANCE = 0.4;
 /** How often a fault is aimed at a focus. See `Focus`. */
 const AIM_CHANCE = 0.5;
 const AIM_BEFORE_MS = 250;
@@ -64,6 +66,8 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
     if (drawnShape.regions < regionsMin || (needsFallback && !isSparse(drawnShape))) return false;
     if (kind.isDestructive === true && hasSingleCopy(drawnShape)) return false;
     const own = faults.split(`on/${name}`);
+    if (kind.withCores !== undefined && drawnShape.cores > 1) return own.chance(CORES_CHANCE);
+    if (kind.withCores === "only") return false;
     if (isForSparse) return isSparse(drawnShape) && own.chance(SPARSE_CHANCE);
     return (
       drawnShape.nodesPerRegion >= nodesPerRegionMin &&
@@ -103,6 +107,7 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
     seed,
     regions: shape.regions,
     nodesPerRegion: shape.nodesPerRegion,
+    cores: shape.cores,
     replicasPerRegion: shape.replicasPerRegion,
     partitions: shape.partitions,
     keys: [...shape.keys, ...JOURNEY_KEYS],

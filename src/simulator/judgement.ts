@@ -293,7 +293,7 @@ export class Judgement {
       if (inspection === undefined) return `${node.member.nodeId} is not open`;
       const rows = this.#inspectRows(node);
       const { nodeId } = node.member;
-      const hasLostDisk = this.#model.budget.hasLostDisk && node.member.number === this.#model.budget.victim;
+      const hasLostDisk = this.#model.budget.hasLostDiskOf(node.member.number);
       const kept =
         keptPastEnd(nodeId, rows, hasLostDisk) ?? keptTooLong(nodeId, rows, inspection, incarnations);
       if (kept !== undefined) return kept;

@@ -104,8 +104,7 @@ export class Simulation {
     this.history = new History(plan.keys, plan.compounds);
     this.#rows = plan.actions.some(({ kind }) => kind === "backup") ? new DiskRows() : undefined;
     this.#updates = new UpdateLedger(plan.knobs["clear-page-rows"] !== undefined);
-    const nodes = nodesOf(plan);
-    this.#budget = new DamageBudget((plan.victim % nodes) + 1);
+    this.#budget = budgetOf(plan);
     this.#moves = new MoveChecks(this.#clocks, this.#budget, plan.swarm);
     this.#cutPeers = new CutPeers(plan.swarm);
     this.#cutHints = new CutHints(plan.settings.maxHintWindowMs, plan.swarm);
@@ -281,11 +280,8 @@ export class Simulation {
   #checkHistory(): void {
     this.#sample();
     checkAppliedOnce(this.#ledger, this.#budget);
-    const { hasLostDisk, victim } = this.#budget;
-    checkRefusedLeftNothing(
-      this.history,
-      this.#facts,
-      (dot) => hasLostDisk && this.#ledger.soleHolderOf(dot) === victim,
+    checkRefusedLeftNothing(this.history, this.#facts, (dot) =>
+      this.#budget.hasLostDiskOf(this.#ledger.soleHolderOf(dot)),
     );
     checkQuarantineComplete(
       this.#cluster.nodes.filter(({ isStranded }) => !isStranded),
@@ -403,6 +399,7 @@ export class Simulation {
       seed: plan.seed,
       regions,
       nodesPerRegion: plan.nodesPerRegion,
+      cores: plan.cores,
       replicas: plan.replicasPerRegion,
       partitions: plan.partitions,
       settings: { ...plan.settings, fsyncIntervalMs: 400 },
@@ -461,6 +458,17 @@ export class Simulation {
   #tell(text: string): void {
     this.#trace.event(this.nowMs, text);
   }
+}
+
+/** Members are numbered from 1, in the order of the plan's nodes. */
+function budgetOf(plan: Plan): DamageBudget {
+  const victim = plan.victim % nodesOf(plan);
+  const inRegion = victim % plan.nodesPerRegion;
+  const cores = Array.from(
+    { length: inRegion < plan.cores ? plan.cores : 0 },
+    (_, core) => victim - inRegion + core + 1,
+  );
+  return new DamageBudget(victim + 1, cores);
 }
 
 function isNamesake(one: RunningNode, other: RunningNode): boolean {

@@ -1,7 +1,7 @@
 /** Implements what the faults of a run act on, and calls them when the events happen that they wait for. */
 import type { NodeEnd } from "../node/index.js";
 import type { SimulatedNetwork, VirtualTime } from "../runtime/simulated/index.js";
-import type { Layout, Member } from "../topology/index.js";
+import { type Layout, type Member, viewOf } from "../topology/index.js";
 import type { ClusterProcesses, RunningNode } from "./cluster/cluster-processes.js";
 import type { MessageFaults } from "./cluster/message-faults.js";
 import type { NodeKeeper } from "./cluster/node-keeper.js";
@@ -34,6 +34,7 @@ export class Stage implements FaultStage {
   readonly #atRest: (() => StillBroken | undefined)[] = [];
   readonly #underWay: (() => boolean)[] = [];
   #isCalm = false;
+  hasTwoCopiesOnOneDisk: boolean;
 
   constructor(cluster: ClusterProcesses, keeper: NodeKeeper, losses: Losses) {
     this.#cluster = cluster;
@@ -44,6 +45,7 @@ export class Stage implements FaultStage {
     this.nodes = cluster.nodes;
     this.regions = [...new Set(cluster.nodes.map(({ member }) => member.region))];
     this.#losses = losses;
+    this.hasTwoCopiesOnOneDisk = doublesUp(cluster.layout);
   }
 
   get firedFaults(): readonly string[] {
@@ -149,6 +151,7 @@ export class Stage implements FaultStage {
   }
 
   noteLayout(maker: number, layout: Layout): void {
+    this.hasTwoCopiesOnOneDisk ||= doublesUp(layout);
     for (const watch of this.#layoutWatches) watch(maker, layout);
   }
 
@@ -163,6 +166,14 @@ export class Stage implements FaultStage {
   noteBatch(node: number): void {
     this.#batches.set(node, (this.#batches.get(node) ?? 0) + 1);
   }
+}
+
+/** Whether two replicas of a partition are on one machine, or will be after a move. */
+function doublesUp(layout: Layout): boolean {
+  const view = viewOf(layout);
+  return [...layout.replicaSets, ...(layout.moves ?? []).map(({ replicas }) => replicas)].some(
+    (set) => new Set(set.map((member) => view.machineOf(member))).size < set.length,
+  );
 }
 
 function added<T>(watches: Set<T>, watch: T): () => void {

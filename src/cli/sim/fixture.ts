@@ -105,6 +105,7 @@ const PLAN = z.strictObject({
   seed: z.number().int(),
   regions: z.number().int().min(1).max(3).default(3),
   nodesPerRegion: z.number().int().min(1).max(5),
+  cores: z.number().int().min(1).default(1),
   replicasPerRegion: z.number().int().min(1).default(3),
   partitions: z.number().int().min(1),
   keys: z.array(z.strictObject({ type: z.enum(["register", "multi"]), isStrict: z.boolean() })).min(1),

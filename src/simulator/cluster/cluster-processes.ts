@@ -15,6 +15,7 @@ import {
 } from "../../node/index.js";
 import { type SimulatedHost, SimulatedWorld, type WorldObserver } from "../../runtime/simulated/index.js";
 import { createLayout, type Layout, type LayoutView, type Member, viewOf } from "../../topology/index.js";
+import { namesOf } from "../plan/plan.js";
 import { MessageFaults } from "./message-faults.js";
 import { tapped } from "./wire-tap.js";
 
@@ -22,11 +23,14 @@ export interface ClusterOptions {
   readonly seed?: number;
   readonly regions?: readonly string[];
   readonly nodesPerRegion?: number;
+  /** So many nodes of each region, the first ones, run on one host. */
+  readonly cores?: number;
   readonly partitions?: number;
   readonly replicas?: number;
   /** Members that hold nothing at first. */
   readonly waiting?: readonly string[];
   readonly settings?: Partial<NodeSettings>;
+  /** By host. A node without cores has the name of its host. */
   readonly clockOffsetsMs?: Readonly<Record<string, number>>;
   /** Called with every message that a node passes to its link with another one. */
   readonly onMessage?: (from: string, to: string, message: Message) => void;
@@ -92,7 +96,11 @@ export class ClusterProcesses {
       clusterId: "simulated",
       partitionCount: options.partitions ?? 4,
       replicasPerRegion: options.replicas ?? 3,
-      members: membersOf(options.regions ?? ["ap", "eu", "us"], options.nodesPerRegion ?? 1).map((member) =>
+      members: membersOf(
+        options.regions ?? ["ap", "eu", "us"],
+        options.nodesPerRegion ?? 1,
+        options.cores ?? 1,
+      ).map((member) =>
         options.waiting?.includes(member.nodeId) === true ? { ...member, capacity: 0 } : member,
       ),
     });
@@ -103,7 +111,7 @@ export class ClusterProcesses {
   /** Adds a process that is not started yet. */
   addNode(member: Member, configured: Layout): RunningNode {
     const { clockOffsetsMs, settings } = this.#options;
-    const clockOffsetMs = clockOffsetsMs?.[member.nodeId] ?? 0;
+    const clockOffsetMs = clockOffsetsMs?.[member.host] ?? 0;
     const host = this.world.addNode(member.number, { region: member.region, clockOffsetMs });
     const api = createNode(host.runtime, settingsOf(member, configured, 0, settings), () => undefined);
     const node: RunningNode = {
@@ -253,17 +261,16 @@ export class ClusterProcesses {
   }
 }
 
-function membersOf(regions: readonly string[], perRegion: number): Member[] {
+function membersOf(regions: readonly string[], perRegion: number, cores: number): Member[] {
   return regions.flatMap((region, r) =>
     Array.from({ length: perRegion }, (_, n): Member => {
       const number = r * perRegion + n + 1;
       const at = (base: number): string => `127.0.0.1:${base + number}`;
       return {
         number,
-        nodeId: `${region}-${n + 1}`,
+        ...namesOf(region, n, cores),
         region,
         zone: "a",
-        host: `${region}-${n + 1}`,
         clientAddress: at(1000),
         peerAddress: at(2000),
         adminAddress: at(3000),

@@ -2,6 +2,7 @@
 import { CLOCK_FAULTS } from "./clock-faults.js";
 import { DISK_FAULTS } from "./disk-faults.js";
 import type { FaultKind } from "./fault.js";
+import { HOST_FAULTS } from "./host-faults.js";
 import { MEMBER_FAULTS } from "./member-faults.js";
 import { NETWORK_FAULTS } from "./network-faults.js";
 import { PROCESS_FAULTS } from "./process-faults.js";
@@ -22,6 +23,7 @@ export const FAULTS: readonly FaultKind[] = [
   ...SOURCE_FAULTS,
   ...RETURN_FAULTS,
   ...STEP_FAULTS,
+  ...HOST_FAULTS,
 ];
 
 const BY_NAME = new Map(FAULTS.map((kind) => [kind.name, kind]));

@@ -1,8 +1,10 @@
 /** Faults of clocks. A node whose clock is too far off coordinates no writes. No wrong clock may cost a write. */
 
-import type { Layout } from "../../topology/index.js";
+import { type Layout, viewOf } from "../../topology/index.js";
+import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { cutOff, type FaultKind, type FaultStage, nodeOf } from "./fault.js";
+import { coresOf } from "./host-faults.js";
 
 const STEP_MS_MAX = 4_000;
 const DRIFT_PPM_MAX = 60_000;
@@ -12,9 +14,25 @@ const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
 const FAR_OFF_MS = [-YEAR_MS, -HOUR_MS, HOUR_MS, YEAR_MS];
 
+/** Sets the wall clock of a node's machine forward. */
+function setForward(stage: FaultStage, node: RunningNode, byMs: number): void {
+  for (const { host } of coresOf(stage, node)) host.clock.step(byMs);
+}
+
+function setDrift(stage: FaultStage, node: RunningNode, ppm: number): void {
+  for (const { host } of coresOf(stage, node)) host.clock.setDriftPpm(ppm);
+}
+
+/** Ends the processes of a node's machine. Returns false if the node was down already. */
+function reboot(stage: FaultStage, node: RunningNode): boolean {
+  if (!node.isUp) return false;
+  for (const core of coresOf(stage, node)) stage.keeper.crash(core, { loseUnsynced: false }, BOOT_MS);
+  return true;
+}
+
 function step(stage: FaultStage, fault: PlannedFault, sign: 1 | -1): void {
   const node = nodeOf(stage, fault.node);
-  node.host.clock.step(sign * Math.round(20 + fault.amount * STEP_MS_MAX));
+  setForward(stage, node, sign * Math.round(20 + fault.amount * STEP_MS_MAX));
   if (node.isUp) stage.fired(fault);
 }
 
@@ -24,18 +42,16 @@ function step(stage: FaultStage, fault: PlannedFault, sign: 1 | -1): void {
  */
 function bootBehind(stage: FaultStage, fault: PlannedFault): void {
   const node = nodeOf(stage, fault.node);
-  if (!stage.keeper.crash(node, { loseUnsynced: false }, BOOT_MS)) return;
+  if (!reboot(stage, node)) return;
   stage.fired(fault);
-  const heal = cutOff(
-    stage,
-    node,
-    stage.nodes.filter((other) => other !== node),
-  );
+  const cores = coresOf(stage, node);
+  const others = stage.nodes.filter((other) => !cores.includes(other));
+  const heals = cores.map((core) => cutOff(stage, core, others));
   const stepMs = Math.round(500 + fault.amount * STEP_MS_MAX);
-  node.host.clock.step(-stepMs);
+  setForward(stage, node, -stepMs);
   stage.during(fault.forMs, () => {
-    node.host.clock.step(stepMs);
-    heal();
+    setForward(stage, node, stepMs);
+    for (const heal of heals) heal();
   });
 }
 
@@ -43,13 +59,13 @@ function bootBehind(stage: FaultStage, fault: PlannedFault): void {
 function bootFarOff(stage: FaultStage, fault: PlannedFault): void {
   const node = nodeOf(stage, fault.node);
   if (stage.nodes.some(({ api }) => hasTooFewClocks(api.layout))) return;
-  if (!stage.keeper.crash(node, { loseUnsynced: false }, BOOT_MS)) return;
+  if (!reboot(stage, node)) return;
   stage.fired(fault);
   let stepMs = FAR_OFF_MS[Math.floor(fault.amount * FAR_OFF_MS.length)] ?? HOUR_MS;
-  node.host.clock.step(stepMs);
+  setForward(stage, node, stepMs);
   const set = (): void => {
     forget();
-    node.host.clock.step(-stepMs);
+    setForward(stage, node, -stepMs);
     stepMs = 0;
   };
   const forget = stage.watchLayouts((_maker, layout) => {
@@ -58,9 +74,9 @@ function bootFarOff(stage: FaultStage, fault: PlannedFault): void {
   stage.during(fault.forMs, set);
 }
 
-/** Of two members, neither can tell whose clock is wrong. */
-function hasTooFewClocks({ members }: Layout): boolean {
-  return members.length < 3;
+/** Of two machines, neither can tell whose clock is wrong. */
+function hasTooFewClocks(layout: Layout): boolean {
+  return viewOf(layout).machines.length < 3;
 }
 
 export const CLOCK_FAULTS: readonly FaultKind[] = [
@@ -81,9 +97,9 @@ export const CLOCK_FAULTS: readonly FaultKind[] = [
     forMs: [3_000, 15_000],
     inject: (stage, fault) => {
       const node = nodeOf(stage, fault.node);
-      node.host.clock.setDriftPpm((2 * fault.amount - 1) * DRIFT_PPM_MAX);
+      setDrift(stage, node, (2 * fault.amount - 1) * DRIFT_PPM_MAX);
       if (node.isUp) stage.fired(fault);
-      stage.during(fault.forMs, () => node.host.clock.setDriftPpm(0));
+      stage.during(fault.forMs, () => setDrift(stage, node, 0));
     },
   },
   {
@@ -116,6 +132,7 @@ export const CLOCK_FAULTS: readonly FaultKind[] = [
     // After three seconds, a node that has reached too few others goes by its own clock.
     forMs: [1_000, 3_000],
     isAloneAmong: [],
+    withCores: "also",
     inject: bootFarOff,
   },
 ];

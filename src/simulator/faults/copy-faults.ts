@@ -7,6 +7,7 @@ import { readMessagesOf } from "../../codec/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { cutOff, type FaultStage, nodeOf } from "./fault.js";
+import { loseDisk } from "./host-faults.js";
 
 /** Longer than a node needs to notice that all others are away. */
 const WAITS_MS = 8_000;
@@ -30,8 +31,7 @@ export function loseAllButCopies(stage: FaultStage, fault: PlannedFault): boolea
   const lose = (): void => {
     heal();
     if (!stage.keeper.crash(node, { loseUnsynced: true }, RESTART_MS)) return;
-    node.host.disk.wipe();
-    stage.destroyed(node, "wiped");
+    loseDisk(stage, node, RESTART_MS);
     stage.fired(fault);
     for (const from of fallbacks)
       for (const to of replicas)

@@ -5,6 +5,7 @@ import { votesOn } from "../ledgers/disk-votes.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { loseAllButCopies } from "./copy-faults.js";
 import { cutOff, type FaultKind, type FaultStage, nodeOf } from "./fault.js";
+import { loseDisk } from "./host-faults.js";
 
 const SLOW_FACTOR_MAX = 150;
 /** The time between the loss of a disk and the next start of its node. */
@@ -49,11 +50,6 @@ function flip(stage: FaultStage, fault: PlannedFault, letters: string): void {
   if (node.host.disk.flipBit(ofKind(letters)) === undefined) return;
   stage.destroyed(node, "seen");
   stage.fired(fault);
-}
-
-function wipe(stage: FaultStage, node: RunningNode): void {
-  node.host.disk.wipe();
-  stage.destroyed(node, "wiped");
 }
 
 /**
@@ -142,7 +138,7 @@ function loseWhatFewHave(stage: FaultStage, fault: PlannedFault): void {
   );
   const lose = (): void => {
     if (!stage.keeper.crash(node, { loseUnsynced: true }, REPAIR_MS)) return;
-    wipe(stage, node);
+    loseDisk(stage, node, REPAIR_MS);
     if (stage.batchesOf(node) > before) stage.fired(fault);
   };
   const isBackBefore = fault.amount < 0.3;
@@ -154,7 +150,7 @@ function loseWhatFewHave(stage: FaultStage, fault: PlannedFault): void {
 function interruptCopy(stage: FaultStage, fault: PlannedFault): void {
   const node = nodeOf(stage, fault.node);
   if (!stage.keeper.crash(node, { loseUnsynced: true }, REPAIR_MS)) return;
-  wipe(stage, node);
+  loseDisk(stage, node, REPAIR_MS);
   const unwatch = stage.watchFrames((from, to, frame) => {
     if (to !== node.member.number || !isAmidRows(frame)) return;
     unwatch();
@@ -302,7 +298,7 @@ export const DISK_FAULTS: readonly FaultKind[] = [
     inject: (stage, fault) => {
       const node = nodeOf(stage, fault.node);
       if (!stage.keeper.crash(node, { loseUnsynced: true }, fault.forMs)) return;
-      wipe(stage, node);
+      loseDisk(stage, node, fault.forMs);
       stage.fired(fault);
     },
   },
@@ -314,7 +310,7 @@ export const DISK_FAULTS: readonly FaultKind[] = [
     isDestructive: true,
     inject: (stage, fault) =>
       failTheOtherHalf(stage, fault, (node, before) => {
-        if (fault.amount < 0.4) return wipe(stage, node);
+        if (fault.amount < 0.4) return loseDisk(stage, node, REPAIR_MS);
         putBack(stage, node, before, "store");
         // The node must not forget the doubt that it found at its start, even if it ends again at once.
         if (fault.amount < 0.7) stage.later(REPAIR_MS + AGAIN_MS, () => endAgain(stage, node));
@@ -340,6 +336,7 @@ export const DISK_FAULTS: readonly FaultKind[] = [
     forMs: [500, 5_000],
     isDestructive: true,
     strandsWrites: true,
+    withCores: "also",
     inject: loseWhatFewHave,
   },
   {

@@ -39,6 +39,8 @@ export interface FaultKind {
   readonly needsFallback?: boolean;
   /** The fault is only turned on where regions have more nodes than replicas, and then often. */
   readonly isForSparse?: boolean;
+  /** The fault is often turned on where hosts have several cores: `only` there, or `also` elsewhere like any other. */
+  readonly withCores?: "only" | "also";
   inject(stage: FaultStage, fault: PlannedFault): void;
 }
 
@@ -63,6 +65,8 @@ export interface FaultStage {
   readonly keeper: NodeKeeper;
   readonly nodes: readonly RunningNode[];
   readonly regions: readonly string[];
+  /** Whether any layout so far has put two copies of a partition on one machine. */
+  readonly hasTwoCopiesOnOneDisk: boolean;
   /** Starts a new node, which has become a member with this layout. */
   join(member: Member, layout: Layout): void;
   /** Notes that the fault had an effect. For the coverage of a run, one call is enough. */

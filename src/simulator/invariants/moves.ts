@@ -31,15 +31,15 @@ interface MajorityWrite {
   readonly partition: number;
   readonly dot: Dot;
   readonly region: string | undefined;
-  /** That majority was the victim alone, so the write may go with its disk. */
-  readonly isVictimAlone: boolean;
+  /** That majority was the minter alone, so the write may go with its disk. */
+  readonly isMinterAlone: boolean;
 }
 
 /** By member, the version of the layout by which it went when a write began. */
 export type LayoutVersions = ReadonlyMap<number, number>;
 
 type Clocks = Pick<DiskClocks, "clockOf" | "heldBy">;
-type Budget = Pick<DamageBudget, "hasLostDisk" | "mayHaveForgotten" | "victim">;
+type Budget = Pick<DamageBudget, "hasLostDiskOf" | "mayHaveForgotten" | "victim">;
 
 const REMOVALS = [
   "member-removed",
@@ -78,8 +78,7 @@ export class MoveChecks {
     const region = level === "LOCAL_QUORUM" ? regionOf(layout, actorMember(dot.actor)) : undefined;
     if (region === undefined && level !== "QUORUM" && level !== "ALL") return;
     const present = layout.replicaSets[partition] ?? [];
-    const isVictimAlone = acks === 1 && actorMember(dot.actor) === this.#budget.victim;
-    const write = { partition, dot, region, isVictimAlone };
+    const write = { partition, dot, region, isMinterAlone: acks === 1 };
     const name = `${partition}/${dot.actor}/${region}`;
     if (dot.counter > (this.#lastWrites.get(name)?.dot.counter ?? 0)) this.#lastWrites.set(name, write);
     this.#checkWrite(write, layout, present);
@@ -134,11 +133,11 @@ export class MoveChecks {
   }
 
   #checkWrite(
-    { dot, isVictimAlone, partition, region }: MajorityWrite,
+    { dot, isMinterAlone, partition, region }: MajorityWrite,
     layout: Layout,
     set: readonly number[],
   ): void {
-    if (isVictimAlone && this.#budget.hasLostDisk) return;
+    if (isMinterAlone && this.#budget.hasLostDiskOf(actorMember(dot.actor))) return;
     const replicas = within(layout, set, region);
     const hasIt = (member: number): boolean =>
       this.#clocks.heldBy(member, partition)?.covers(dot.actor, dot.counter) === true;
@@ -150,7 +149,7 @@ export class MoveChecks {
   }
 
   #checkHandedOver(member: number, partition: number, owed: VersionVector | undefined, layout: Layout): void {
-    const mayBeLost = this.#budget.hasLostDisk && member === this.#budget.victim;
+    const mayBeLost = this.#budget.hasLostDiskOf(member);
     if (owed === undefined || this.#isExcused(layout) || mayBeLost) return;
     const hasIt = (other: number): boolean => this.#clocks.heldBy(other, partition)?.includes(owed) === true;
     if (!isMajority(layout.replicaSets[partition] ?? [], hasIt))

@@ -13,6 +13,9 @@
  *   lost what was never flushed, nothing shows this to the node before it hears from its peers. Reads after such a loss
  *   need not see what was known before it.
  *
+ * If the victim is a core of a host, the other cores may lose their whole folders together with it. That weakens no promise, because
+ * copies of a write must be on different machines.
+ *
  * When regions are given up, all their members become victims. A write must then exist if more nodes acknowledged it than were lost,
  * or if a member that stays minted it. A member that has handed the write's partition over since counts among the lost ones, because the majority that
  * took its data may be lost. If the lost ones may have had a quorum, as always after a move, both sides may serve strict operations until the
@@ -50,12 +53,15 @@ export class DamageBudget {
   readonly victim: number;
   /** The victim, and those who were given up with it. */
   readonly #victims: Set<number>;
+  /** The members on the victim's host, if it has cores. */
+  readonly #cores: readonly number[];
+  /** The victim once its disk has lost data, and the cores that were emptied with it. */
+  readonly #damaged = new Set<number>();
   /** From when until when the cluster had two sides, of which the lost one may have had a quorum. */
   #split: { readonly fromMs: number; untilMs: number } | undefined;
   readonly #handovers: Handover[] = [];
   readonly #destroyedAtMs: number[] = [];
   readonly #unseenAtMs: number[] = [];
-  #hasLostDisk = false;
   #hasLostPart = false;
   #hasRemoved = false;
   #hasReplaced = false;
@@ -63,13 +69,18 @@ export class DamageBudget {
   /** Members that have fetched rows from the victim after it had lost data, or from one of these members. */
   readonly #heirs = new Set<number>();
 
-  constructor(victim: number) {
+  constructor(victim: number, cores: readonly number[] = []) {
+    this.#cores = cores;
     this.victim = victim;
     this.#victims = new Set([victim]);
   }
 
   isVictim(member: number | undefined): boolean {
-    return member !== undefined && this.#victims.has(member);
+    return member !== undefined && (this.#victims.has(member) || this.#damaged.has(member));
+  }
+
+  hasLostDiskOf(member: number | undefined): boolean {
+    return member !== undefined && this.#damaged.has(member);
   }
 
   /**
@@ -93,7 +104,7 @@ export class DamageBudget {
 
   /** Whether the victim's disk has lost data. Its removal from the cluster does not count. */
   get hasLostDisk(): boolean {
-    return this.#hasLostDisk;
+    return this.#damaged.size > 0;
   }
 
   /**
@@ -125,13 +136,14 @@ export class DamageBudget {
    * @param copiedAtMs set if the disk is back in its state of that time; undefined if a part of it is lost or damaged
    */
   destroyed(member: number, atMs: number, damage: Damage, copiedAtMs?: number): void {
-    const isAllowed = damage === "removed" ? this.isVictim(member) : member === this.victim;
+    const isWipedCore = damage === "wiped" && this.#cores.includes(member);
+    const isAllowed = damage === "removed" ? this.isVictim(member) : member === this.victim || isWipedCore;
     if (!isAllowed) throw new Error(`node ${member} lost data, and the victim is ${this.victim}`);
     if (copiedAtMs !== undefined)
       this.#mayBringBack ||= this.#destroyedAtMs.some((each) => each >= copiedAtMs);
     this.#destroyedAtMs.push(atMs);
     if (damage === "removed") this.#hasRemoved = true;
-    else this.#hasLostDisk = true;
+    else this.#damaged.add(member);
     this.#hasLostPart ||= damage === "seen" || damage === "unseen";
     if (damage === "unseen") this.#unseenAtMs.push(atMs);
     if (damage === "removed" && this.#split !== undefined) this.#split.untilMs = atMs;
@@ -159,7 +171,7 @@ export class DamageBudget {
 
   /** Whether a member may lack rows that its clock covers, because their source had lost them. */
   mayLackRows(member: number): boolean {
-    return (this.#hasLostDisk && member === this.victim) || this.#heirs.has(member);
+    return this.#damaged.has(member) || this.#heirs.has(member);
   }
 
   /** Whether something may have been forgotten between these two times without a trace on any disk. */
@@ -187,6 +199,7 @@ export class DamageBudget {
         if (atMs >= write.startedAtMs && (partition === "all" || partition === write.partition))
           gone.add(member);
     if (write.acksReceived + write.fallbackAcks > gone.size) return false;
-    return write.minter === undefined || gone.has(write.minter) || gone.has(write.soleHolder);
+    const isGone = (member: number | undefined): boolean => gone.has(member) || this.hasLostDiskOf(member);
+    return write.minter === undefined || isGone(write.minter) || isGone(write.soleHolder);
   }
 }

@@ -3,7 +3,7 @@
 import { batchNameOf } from "./batches.js";
 import { lifetimeNameOf } from "./lifetimes.js";
 import { listedNameOf, prefixOf } from "./listed-keys.js";
-import { type Action, isFault, keyName, type Plan, type PlannedFault, REGIONS } from "./plan.js";
+import { type Action, isFault, keyName, namesOf, type Plan, type PlannedFault, REGIONS } from "./plan.js";
 import { revisedNameOf } from "./revisions.js";
 
 export function planLines(plan: Plan): string[] {
@@ -11,9 +11,10 @@ export function planLines(plan: Plan): string[] {
   const offsets = plan.clockOffsetsMs.some((offset) => offset !== 0)
     ? `, clocks ${plan.clockOffsetsMs.join(", ")} ms ahead`
     : "";
+  const cores = plan.cores > 1 ? `, ${plan.cores} of them on one host` : "";
   const knobs = Object.entries(plan.knobs).map(([name, value]) => `, ${name} ${value}`);
   return [
-    `seed ${plan.seed}: ${plan.regions} ${plan.regions === 1 ? "region" : "regions"} of ${plan.nodesPerRegion}, ${plan.partitions} partitions with at most ${plan.replicasPerRegion} replicas a region, fsync ${settings.fsync}, at most ${settings.maxSiblings} siblings, row cache ${settings.rowCacheBytes} bytes${knobs.join("")}${offsets}`,
+    `seed ${plan.seed}: ${plan.regions} ${plan.regions === 1 ? "region" : "regions"} of ${plan.nodesPerRegion}${cores}, ${plan.partitions} partitions with at most ${plan.replicasPerRegion} replicas a region, fsync ${settings.fsync}, at most ${settings.maxSiblings} siblings, row cache ${settings.rowCacheBytes} bytes${knobs.join("")}${offsets}`,
     ...plan.actions.map((action) => `${String(action.atMs).padStart(8)} ms  ${inWords(plan, action)}`),
   ];
 }
@@ -71,5 +72,6 @@ function readsOf(action: Operation, at: (index: number) => string): string[] {
 
 function nodeId(plan: Plan, index: number): string {
   const at = index % (plan.nodesPerRegion * plan.regions);
-  return `${REGIONS[Math.floor(at / plan.nodesPerRegion)]}-${(at % plan.nodesPerRegion) + 1}`;
+  return namesOf(REGIONS[Math.floor(at / plan.nodesPerRegion)] ?? "", at % plan.nodesPerRegion, plan.cores)
+    .nodeId;
 }

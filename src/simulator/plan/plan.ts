@@ -218,6 +218,8 @@ export interface Plan {
   /** The cluster begins with so many of `REGIONS`. */
   readonly regions: number;
   readonly nodesPerRegion: number;
+  /** So many nodes of each region, the first ones, run on the cores of one host. Every other node has a machine of its own. */
+  readonly cores: number;
   /** The replicas of each partition in a region. If a region has more nodes, the others are fallbacks. */
   readonly replicasPerRegion: number;
   readonly partitions: number;
@@ -228,7 +230,7 @@ export interface Plan {
   readonly knobs: DrawnKnobs;
   /** By node, how far its wall clock is ahead at the start. */
   readonly clockOffsetsMs: readonly number[];
-  /** The only node whose disk may lose data. See `DamageBudget`. */
+  /** The only node whose disk may lose data. The other cores of its host may lose all of it together with that node. See `DamageBudget`. */
   readonly victim: number;
   /** The kinds of faults that this run has turned on. */
   readonly swarm: readonly string[];
@@ -238,6 +240,13 @@ export interface Plan {
 
 export function isFault(action: Action): action is PlannedFault {
   return action.kind === "fault";
+}
+
+/** The names of the node at a position of its region, from 0, and of its host. */
+export function namesOf(region: string, position: number, cores: number): { nodeId: string; host: string } {
+  const isCore = cores > 1 && position < cores;
+  const host = `${region}-${isCore ? 1 : position + 1}`;
+  return { nodeId: isCore ? `${host}-core-${position + 1}` : host, host };
 }
 
 /** The name of a key of the plan in calls and traces. */

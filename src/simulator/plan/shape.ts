@@ -16,6 +16,7 @@ export interface Focus {
 export interface Shape {
   readonly regions: number;
   readonly nodesPerRegion: number;
+  readonly cores: number;
   readonly replicasPerRegion: number;
   readonly partitions: number;
   readonly keys: readonly PlannedKey[];
@@ -55,6 +56,18 @@ const SMALLEST: readonly Placement[] = [
   { regions: 1, nodesPerRegion: 1, replicasPerRegion: 3 },
   { regions: 1, nodesPerRegion: 2, replicasPerRegion: 1 },
   { regions: 1, nodesPerRegion: 3, replicasPerRegion: 1 },
+];
+
+/** In some runs, the first nodes of each region are the cores of one host. There are three machines at least, and none has two copies. */
+const CORES_CHANCE = 0.07;
+const WITH_CORES: readonly (Placement & Pick<Shape, "cores">)[] = [
+  { regions: 1, nodesPerRegion: 4, cores: 2, replicasPerRegion: 2 },
+  { regions: 1, nodesPerRegion: 4, cores: 2, replicasPerRegion: 3 },
+  { regions: 1, nodesPerRegion: 5, cores: 2, replicasPerRegion: 3 },
+  { regions: 1, nodesPerRegion: 5, cores: 3, replicasPerRegion: 2 },
+  { regions: 1, nodesPerRegion: 5, cores: 3, replicasPerRegion: 3 },
+  { regions: 3, nodesPerRegion: 2, cores: 2, replicasPerRegion: 1 },
+  { regions: 2, nodesPerRegion: 3, cores: 2, replicasPerRegion: 2 },
 ];
 
 const PLENTY_OF_BYTES = 2 ** 26;
@@ -155,7 +168,7 @@ export function shapeOf(random: SeededRandom): Shape {
     clients: 3 + random.below(3),
     operations: Math.round(random.between(42, 94)),
     durationMs,
-    victim: random.below(nodes),
+    victim: drawVictim(random, placement),
     focuses: Array.from({ length: 2 + random.below(4) }, () => ({
       atMs: Math.round(random.between(500, durationMs)),
       node: random.below(nodes),
@@ -165,14 +178,24 @@ export function shapeOf(random: SeededRandom): Shape {
   };
 }
 
-function drawPlacement(random: SeededRandom): Placement {
+/** Where hosts have cores, the victim is one of those. */
+function drawVictim(random: SeededRandom, placement: Size & Pick<Shape, "cores">): number {
+  const { cores, nodesPerRegion } = placement;
+  const node = random.below(nodesOf(placement));
+  const inRegion = node % nodesPerRegion;
+  return cores === 1 ? node : node - inRegion + (inRegion % cores);
+}
+
+function drawPlacement(random: SeededRandom): Placement & Pick<Shape, "cores"> {
   // The size is always drawn, so that the later draws of a seed do not depend on this choice.
   const size = drawSize(random);
   const small = random.split("smallest");
   const smallest = small.chance(SMALLEST_CHANCE) ? SMALLEST[small.below(SMALLEST.length)] : undefined;
-  return (
-    smallest ?? { ...size, replicasPerRegion: drawReplicas(random.split("replicas"), size.nodesPerRegion) }
-  );
+  if (smallest !== undefined) return { ...smallest, cores: 1 };
+  const hosts = random.split("cores");
+  const withCores = hosts.chance(CORES_CHANCE) ? WITH_CORES[hosts.below(WITH_CORES.length)] : undefined;
+  const replicasPerRegion = drawReplicas(random.split("replicas"), size.nodesPerRegion);
+  return withCores ?? { ...size, cores: 1, replicasPerRegion };
 }
 
 function drawSize(random: SeededRandom): Size {

@@ -65,10 +65,11 @@ class Shrinker {
   }
 
   #simplify(): void {
+    if (this.#best.cores > 1) this.#try({ cores: 1 });
     // With fewer than three nodes, other promises hold.
     for (
       let perRegion = Math.ceil(3 / this.#best.regions);
-      perRegion < this.#best.nodesPerRegion;
+      perRegion < this.#best.nodesPerRegion && this.#best.cores === 1;
       perRegion++
     )
       if (this.#try({ nodesPerRegion: perRegion, clockOffsetsMs: [] })) break;

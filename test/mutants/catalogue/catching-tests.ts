@@ -150,6 +150,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "stamps-by-its-own-clock": { file: "test/unit/replication/writes/stamp-quorum.test.ts" },
   "cores-confirm-their-own-clock": { file: "test/unit/membership/membership.test.ts" },
   "fallbacks-share-a-disk": { file: "test/unit/topology/layout-view.test.ts" },
+  "fallback-on-the-disk-of-a-replica": { file: "test/unit/topology/layout-view.test.ts" },
   "one-fallback-for-all": { file: "test/unit/replication/hints/write-fallbacks.test.ts" },
   "quarantine-of-own-writes-only": { file: "test/simulation/members.test.ts" },
   "quarantine-without-the-last-copy": { file: "test/simulation/members.test.ts" },

@@ -123,6 +123,19 @@ export const STANDING_IN: readonly Mutant[] = [
     ],
   },
   {
+    name: "fallback-on-the-disk-of-a-replica",
+    rule: "15",
+    why: "a node that holds no replica is on another machine than the replicas",
+    fault: "few-have-it",
+    edits: [
+      {
+        file: "src/topology/layout-view.ts",
+        find: "if (!taken.has(this.machineOf(number))) fallbacks.push(number);",
+        replace: "if (!this.isReplica(partition, number)) fallbacks.push(number);",
+      },
+    ],
+  },
+  {
     name: "one-fallback-for-all",
     rule: "15",
     why: "the first fallback of a region stands in for each of its replicas that are away",

@@ -11,6 +11,22 @@ function afterLoss(mayHaveQuorum: boolean): DamageBudget {
   return budget;
 }
 
+describe("with a victim on a host with cores", () => {
+  it("the loss of the whole disk excuses only writes that one core acknowledged alone", () => {
+    const budget = new DamageBudget(1, [1, 2]);
+    for (const core of [1, 2]) budget.destroyed(core, 20, "wiped");
+    const holds = (minter: number, fallbackAcks: number): boolean =>
+      budget.mustHold({ ...WRITE, minter, acksReceived: 1, fallbackAcks });
+    expect([holds(1, 0), holds(2, 0), holds(3, 0), holds(1, 1)]).toEqual([false, false, true, true]);
+  });
+
+  it("another core may lose its whole folder, and nothing less", () => {
+    const budget = new DamageBudget(1, [1, 2]);
+    expect(() => budget.destroyed(2, 20, "unseen")).toThrow("the victim is 1");
+    expect(() => budget.destroyed(3, 20, "wiped")).toThrow("the victim is 1");
+  });
+});
+
 describe("after members were given up", () => {
   it("only what they alone may have had can be lost", () => {
     const holds = (minter: number, acksReceived: number): boolean =>
