@@ -1,5 +1,5 @@
 import { credentials } from "@grpc/grpc-js";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { Balancing } from "../../../../src/client/options/settings.js";
 import { balancingPolicy } from "../../../../src/client/routing/balancing.js";
 import { candidates, NONE_PASSED } from "../../../../src/client/routing/candidates.js";
@@ -36,4 +36,24 @@ describe("replicas that catch up", () => {
     expect(orderOf(["a*", "retired"], balancing)).toEqual(["a*", "retired"]);
     expect(orderOf(["retired", "a*", "b"], balancing)).toEqual(["b", "a*", "retired"]);
   });
+});
+
+it("passes over the other cores of a host once its replica has failed", () => {
+  const handle = (name: string) => new NodeHandle(name, name.slice(0, 2), "127.0.0.1:1", CHANNEL);
+  const replica = handle("eu-1-core-1");
+  onTestFinished(() => replica.close());
+  const route = {
+    home: { region: "eu", replicas: [replica], others: ["eu-1-core-2", "eu-1-core-3", "eu-2"].map(handle) },
+    away: [{ region: "us", replicas: [handle("us-1")], others: [] }],
+  };
+  const rules = {
+    policy: balancingPolicy("layout", () => 0.5),
+    isOut: () => false,
+    isLacking: () => false,
+    passed: NONE_PASSED,
+  };
+  const order = () => [...candidates(route, rules)].map(({ nodeId }) => nodeId);
+  expect(order()).toEqual(["eu-1-core-1", "eu-1-core-2", "eu-1-core-3", "eu-2", "us-1"]);
+  replica.failed("silence", performance.now());
+  expect(order()).toEqual(["eu-2", "us-1", "eu-1-core-1", "eu-1-core-2", "eu-1-core-3"]);
 });
