@@ -73,6 +73,24 @@ describe("users of a cluster", () => {
     cluster.stopAll();
   });
 
+  it.each([
+    ["keeps its disk", false],
+    ["loses its disk", true],
+  ])("are not confirmed by the cores of one host to each other, if it %s", (_what, isWiped) => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, cores: 2, partitions: 1 });
+    change(cluster, "eu-3", ANN);
+    const cores = [cluster.node("eu-1-core-1"), cluster.node("eu-1-core-2")];
+    for (const core of cores) isWiped ? cluster.wipe(core) : cluster.stop(core);
+    change(cluster, "eu-3", { kind: "grant", user: "ann", right: WRITE });
+    cluster.isolate("eu-3");
+    for (const core of cores) cluster.start(core);
+    cluster.runFor(isWiped ? 10_000 : 2_000);
+    expect(cores.map(({ api }) => api.access)).toEqual([undefined, undefined]);
+    cluster.healAll();
+    agree(cluster, "write");
+    cluster.stopAll();
+  });
+
   it("are told again until they arrive, and outlive a power cut", () => {
     const cluster = SimulatedCluster.ready();
     for (const from of [1, 2, 3])

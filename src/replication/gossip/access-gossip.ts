@@ -117,9 +117,9 @@ export class AccessGossip {
     return !this.#isShared();
   }
 
-  /** Whether half of the other members have the same list. One alone may have been away with this node. */
+  /** Whether half of the witnesses have the same list. One alone may have been away with this node. */
   #isShared(): boolean {
-    const others = this.#others();
+    const others = this.#witnesses();
     return others.filter(({ number }) => this.#hasOurs(number)).length * 2 >= others.length;
   }
 
@@ -135,10 +135,10 @@ export class AccessGossip {
 
   #isConfirmedEmpty(): boolean {
     const { liveness } = this.#environment;
-    const others = this.#others();
-    const heard = [...this.#theirs.keys()];
     // Of a peer with another list, the users are still on their way.
-    if (!heard.every((peer) => this.#hasOurs(peer))) return false;
+    if (![...this.#theirs.keys()].every((peer) => this.#hasOurs(peer))) return false;
+    const others = this.#witnesses();
+    const heard = others.filter(({ number }) => this.#theirs.has(number));
     // A few members that are new themselves know as little as this one.
     if (others.length > 0 && heard.length * 2 >= others.length) return true;
     const isKnown =
@@ -229,6 +229,16 @@ export class AccessGossip {
   #others(): readonly Member[] {
     const { self, view } = this.#environment;
     return view.layout.members.filter(({ number }) => number !== self.number);
+  }
+
+  /** The members that can confirm this node's list. The cores of its host were away with it, so they count only if there is nobody else. */
+  #witnesses(): readonly Member[] {
+    const { self, view } = this.#environment;
+    const own = view.machineOf(self.number);
+    const others = this.#others();
+    return view.machines.length === 1
+      ? others
+      : others.filter(({ number }) => view.machineOf(number) !== own);
   }
 
   #peers(): number[] {

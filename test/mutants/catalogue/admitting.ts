@@ -51,6 +51,18 @@ export const ADMITTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "cores-confirm-their-own-users",
+    rule: "users",
+    why: "any half of the other members knows what a node has missed",
+    edits: [
+      {
+        file: "src/replication/gossip/access-gossip.ts",
+        find: "view.machines.length === 1",
+        replace: "view.machines.length > 0",
+      },
+    ],
+  },
+  {
     name: "reset-is-a-revocation",
     rule: "users",
     why: "a setting of a bucket is taken back like a right",
