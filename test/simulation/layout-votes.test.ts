@@ -216,3 +216,23 @@ it("a node that has stood still gives up members that stay silent afterwards", (
   expect(change(cluster, "eu-1", { kind: "give-up", nodeIds: ["eu-2", "eu-3"] }).kind).toBe("changed");
   cluster.stopAll();
 });
+
+it("half of the members recall their votes while the other half tries to finish a ballot", () => {
+  let isVoting = false;
+  const cluster = SimulatedCluster.ready({
+    ...SHAPE,
+    nodesPerRegion: 6,
+    cores: 3,
+    onMessage: (_from, _to, message) => {
+      isVoting ||= message.type === "vote-request" && message.layout.length > 0;
+    },
+  });
+  const cores = cluster.nodes.slice(0, 3);
+  ask(cluster, "eu-4", planning("eu-5", 2));
+  while (!isVoting) cluster.runFor(0.05);
+  for (const core of cores) cluster.wipe(core);
+  cluster.runFor(4_000);
+  for (const core of cores) cluster.start(core);
+  cluster.waitUntil("the layout", () => cluster.nodes.every(({ api }) => api.layout.version === 2), 3_000);
+  cluster.stopAll();
+});

@@ -15,6 +15,7 @@ import {
   type Layout,
   LayoutError,
   layoutDifferences,
+  viewOf,
   withListedAddresses,
 } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
@@ -440,6 +441,9 @@ export class LayoutVotes {
  * Whether these voters win a ballot. A majority of the voters may be only half of the members, if the one that the ballot is about is left
  * out. The first member must then be among them, so that the other half cannot win, too.
  *
+ * The cores of one host cannot make the first change alone. They lose their disk together, then begin again with the first layout from their
+ * member list, and only another machine can tell them that they have voted before.
+ *
  * @param present undefined if members are given up, because those do not count
  */
 function winsBallot(
@@ -448,9 +452,16 @@ function winsBallot(
   present: Layout | undefined,
 ): boolean {
   if (2 * agreed.length <= voters.length) return false;
-  if (present === undefined || 2 * agreed.length > present.members.length) return true;
+  if (present === undefined) return true;
+  if (present.version === 1 && isOneMachine(agreed, present) && !isOneMachine(voters, present)) return false;
+  if (2 * agreed.length > present.members.length) return true;
   const first = present.members[0]?.number ?? 0;
   return agreed.includes(first) || !voters.includes(first);
+}
+
+function isOneMachine(members: readonly number[], layout: Layout): boolean {
+  const view = viewOf(layout);
+  return new Set(members.map((member) => view.machineOf(member))).size === 1;
 }
 
 /** The promise that tells of the latest vote. */

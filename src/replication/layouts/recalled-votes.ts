@@ -61,6 +61,8 @@ export function recallVotes(
     const granted = replies.filter(({ isGranted }) => isGranted).length;
     const blank = replies.filter((each) => knowsNothing(each, version)).length;
     if (2 * granted > members.length || granted + blank === others.length) end(true);
+    // Proposers that wait for this member keep raising the ballot, so a later attempt would be outbid as well.
+    else if (replies.length === others.length && replies.some((each) => each.ballot > ballot)) end(false);
   };
   for (const member of others)
     if (liveness.featuresOf(member) >= FEATURES.layouts)

@@ -332,6 +332,24 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "one-host-makes-the-first-change",
+    rule: "layouts",
+    why: "a majority of the members never loses its disks at once",
+    edits: [{ file: VOTES, find: "if (present.version === 1 &&", replace: "if (present.version === 0 &&" }],
+  },
+  {
+    name: "outbid-recall-waits",
+    rule: "layouts",
+    why: "a member that recalls its votes can wait for its timeout before it asks with a higher ballot",
+    edits: [
+      {
+        file: "src/replication/layouts/recalled-votes.ts",
+        find: "each.ballot > ballot",
+        replace: "each.ballot < 0",
+      },
+    ],
+  },
+  {
     name: "own-change-first",
     rule: "layouts",
     why: "a vote that somebody has left behind is stale, so one's own change may take its place",
