@@ -6,7 +6,7 @@ import type { HybridClock } from "../causality/index.js";
 import type { HeartbeatMessage } from "../codec/index.js";
 import type { PeerLinks } from "../replication/index.js";
 import type { PeerHello, Runtime, Timer } from "../runtime/index.js";
-import type { LayoutView } from "../topology/index.js";
+import type { Layout, LayoutView } from "../topology/index.js";
 import { ClockCheck } from "./clock-check.js";
 import { FAILURE_TIMEOUT_MS, FailureDetector, HEARTBEAT_MS, type PeerHealth } from "./failure-detector.js";
 import { isAboutMembers, isCredible, type Refusal, readRefusal, refusalText, refuseHello } from "./hello.js";
@@ -268,6 +268,12 @@ export class Membership {
     if (this.#nowMs() - this.#shunnedSinceMs <= SHUNNED_FOR_MS) return;
     if (refusal.kind === "removed") this.#removed(peer, reason, refusal.members);
     else this.#events.identityRefused(reason);
+  }
+
+  /** A member has shown a later layout that is without this node. That counts like its refusal of a link. */
+  removedBy({ members, version }: Layout): void {
+    const message = `node ${this.#settings.self.nodeId} was removed from the cluster by layout ${version} or an earlier one`;
+    this.#events.removed(message, new Set(members.map(({ number }) => number)), true);
   }
 
   #removed(peer: number, reason: string, named: ReadonlySet<number> | undefined): void {

@@ -77,7 +77,7 @@ export class HistoryCheck {
   }
 
   /** Takes in the Hello of a member, or of a node whose layout says that it is one. */
-  meet({ number, origins }: PeerHello): void {
+  meet({ number, origins }: Pick<PeerHello, "number" | "origins">): void {
     if (this.#isSecond) return;
     const theirs = origins && openOrigins(origins);
     if (this.#isMember(number)) this.#claimed.set(number, theirs?.begunIn ?? 0);

@@ -6,7 +6,9 @@ export { createNode } from "./create-node.js";
 export { readStoredLayout } from "./folder/node-record.js";
 export { NodeStartError } from "./folder/node-start-error.js";
 export { isBehindItsMark } from "./folder/open-store.js";
+export { originsToShow } from "./folder/origins.js";
 export type {
+  AskersLayout,
   ConflictPage,
   ConflictQuery,
   DigestReport,

@@ -9,17 +9,19 @@ import type { GroupCommit } from "../storage/index.js";
 import {
   abortChange,
   applyChange,
+  encodeLayout,
   type Layout,
   LayoutError,
   type Member,
   type Newcomer,
   stageChange,
+  successorFault,
   unstageChange,
   withListedAddresses,
   withMember,
 } from "../topology/index.js";
 import { incarnationKey, LAYOUT_KEY, sealLayout } from "./folder/node-record.js";
-import type { LayoutOutcome, LayoutRequest, RemovalOutcome } from "./node-api.js";
+import type { AskersLayout, LayoutOutcome, LayoutRequest, RemovalOutcome } from "./node-api.js";
 
 interface LayoutChangeParts {
   readonly present: () => Layout;
@@ -27,6 +29,13 @@ interface LayoutChangeParts {
   readonly clock: Clock;
   readonly commit: GroupCommit;
   readonly replicator: Replicator;
+  readonly self: Pick<Member, "nodeId" | "number">;
+  /** Takes the later layout of a member that does not run, after the same look at its origins as at those of a Hello (rule 26). */
+  readonly learn: (member: number, layout: Buffer, origins: Buffer) => void;
+  /** What the node has learned may have ended it. */
+  readonly isOver: () => boolean;
+  /** Ends the node, because this later layout is without it. */
+  readonly removedBy: (layout: Layout) => void;
   /** The layout is durable. The node goes by it from now on. */
   readonly adopted: (layout: Layout) => void;
 }
@@ -75,6 +84,11 @@ export class LayoutChange {
 
   /** See `NodeApi.changeLayout`. */
   change(request: LayoutRequest, done: (outcome: LayoutOutcome) => void): void {
+    const ahead = askerAhead(this.#parts.present(), request);
+    if (ahead?.layout !== undefined && ahead.origins !== undefined) {
+      this.#parts.learn(ahead.member.number, encodeLayout(ahead.layout), ahead.origins);
+      if (this.#parts.isOver()) return done(ENDED);
+    }
     const change = (refusal?: Failure): void =>
       refusal === undefined ? this.#change(request, done) : done(refusal);
     // While members are lost, nobody can finalize an upgrade.
@@ -90,7 +104,13 @@ export class LayoutChange {
         request.kind === "give-up"
           ? replicator.layoutWithoutLost(request.nodeIds)
           : this.#propose(present, request),
-      (outcome) => done(outcome.kind === "failed" ? outcome : { kind: "changed", layout: outcome.layout }),
+      (outcome) => {
+        if (outcome.kind !== "failed") return done({ kind: "changed", layout: outcome.layout });
+        done(outcome);
+        // No member would tell this node later, because it may know none at its present addresses.
+        const shown = request.kind === "join" ? request.stored?.layout : undefined;
+        if (shown !== undefined && outcome.message.startsWith(WAS_REMOVED)) this.#parts.removedBy(shown);
+      },
       request.kind === "give-up" ? "removal" : "ordinary",
     );
   }
@@ -100,6 +120,8 @@ export class LayoutChange {
     const original = memberAliveElsewhere(present, request, isHere);
     // A member that has just ended may count as alive for some seconds.
     if (original !== undefined) return { kind: "later", why: twoOfOneFolder(original) };
+    const ahead = askerAhead(present, request);
+    if (ahead !== undefined) return this.#whileBehind(present, ahead);
     const known = awayMember(present, request, isHere);
     if (request.kind !== "join" || known === undefined) return proposalOf(present, request, isHere);
     const { newcomer } = request;
@@ -107,6 +129,25 @@ export class LayoutChange {
     const returning = { ...newcomer, nodeId: known.nodeId };
     const next = proposalOf(present, { ...request, newcomer: returning, number: known.number }, isHere);
     return next.kind === "next" ? { ...next, emptied: known.number } : next;
+  }
+
+  /** This node makes no layout out of one that the asker has left behind, because that version would exist twice. */
+  #whileBehind(present: Layout, { layout, member, origins, version }: AskerAhead): ReturnType<Propose> {
+    const { configured, self } = this.#parts;
+    const behind = `${self.nodeId} has layout ${present.version}, and ${member.nodeId} has layout ${version}`;
+    const lags = failure("NOT_READY", `this member lags: ${behind}; nothing was done`);
+    if (layout === undefined) return lags;
+    const fault = successorFault(layout, present, configured, self.number);
+    // The layout is on its way to the disk, unless it came without origins.
+    if (fault === undefined) return origins === undefined ? lags : { kind: "later", why: lags };
+    const isRemoved =
+      layout.clusterId === present.clusterId && layout.members.every(({ number }) => number !== self.number);
+    return failure(
+      "LAYOUT_REFUSED",
+      isRemoved
+        ? `${WAS_REMOVED}${behind}, which is without ${self.nodeId}; nothing was done`
+        : `${behind}, which ${self.nodeId} cannot take: ${fault}; nothing was done`,
+    );
   }
 
   /** Whether a member that is away may be about to start, or to be met by this node, and is not lost. */
@@ -152,6 +193,20 @@ export class LayoutChange {
       durable();
     });
   }
+}
+
+interface AskerAhead extends AskersLayout {
+  readonly member: Member;
+}
+
+/** Finds the member that asks to join with a later layout than the present one. The layout of a removed member counts for nothing. */
+function askerAhead({ members, version }: Layout, request: LayoutRequest): AskerAhead | undefined {
+  if (request.kind !== "join" || request.stored === undefined) return undefined;
+  const { newcomer, number, stored } = request;
+  const member = members.find(
+    (each) => each.nodeId === newcomer.nodeId && each.number === (number ?? each.number),
+  );
+  return member !== undefined && stored.version > version ? { ...stored, member } : undefined;
 }
 
 /**
@@ -259,6 +314,8 @@ function twoOfOneFolder({ nodeId, peerAddress }: Member): Failure {
   );
 }
 
+const WAS_REMOVED = "this member was removed: ";
+const ENDED = failure("NOT_READY", "this node has ended, and its log says why; nothing was done");
 const NOT_BY_VOTES = failure("REMOVAL_REFUSED", "too few members know how they voted; nothing was done");
 const EARLIER_VERSIONS = failure(
   "LAYOUT_REFUSED",

@@ -73,10 +73,23 @@ export type NodeEnd =
 /** Of `removeMember`: the version of the layout without the member, or why nothing was done. */
 export type RemovalOutcome = { readonly kind: "removed"; readonly layoutVersion: number } | Failure;
 
+/** What a member that asks to join again has in its store. */
+export interface AskersLayout {
+  readonly version: number;
+  /** The asker shows the layout, and what its Hello would say of origins, once it has heard that the asked member lags. */
+  readonly layout?: Layout | undefined;
+  readonly origins?: Buffer | undefined;
+}
+
 /** A change of the layout by an operator. */
 export type LayoutRequest =
   /** The node becomes a member that holds nothing yet. `number` is given by one that was a member before. */
-  | { readonly kind: "join"; readonly newcomer: Newcomer; readonly number: number | undefined }
+  | {
+      readonly kind: "join";
+      readonly newcomer: Newcomer;
+      readonly number: number | undefined;
+      readonly stored?: AskersLayout | undefined;
+    }
   /** Adds to the plan. */
   | { readonly kind: "stage"; readonly edit: LayoutEdit }
   /** Forgets the plan. Refused if a version is given, and the layout has another one. */

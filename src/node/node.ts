@@ -193,6 +193,14 @@ export class StartedNode {
       clock: runtime.clock,
       commit: this.#commit,
       replicator: this.replicator,
+      self: this.self,
+      learn: (number, layout, origins) =>
+        this.#guard(() => {
+          this.history.meet({ number, origins });
+          this.replicator.layouts.learn(layout);
+        }),
+      isOver: () => this.#isOver,
+      removedBy: (layout) => this.membership.removedBy(layout),
       adopted: (layout) => this.#adopted(layout),
     });
     this.history = this.#buildHistoryCheck(opened);

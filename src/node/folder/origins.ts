@@ -81,3 +81,14 @@ export function readOrigins({ log }: Runtime, store: Store, start: Start): Origi
     writtenIn: incarnation,
   };
 }
+
+/**
+ * What a Hello would show of a store on which no node runs. Undefined if it has no record, or a damaged one.
+ *
+ * @param layoutVersion that of the stored layout, which may have come after the record was written
+ */
+export function originsToShow(store: Store, layoutVersion: number): Buffer | undefined {
+  const record = store.get(Buffer.from(ORIGINS_KEY, "latin1"));
+  const stored = record && openOrigins(record);
+  return stored && sealOrigins({ ...stored, layoutVersion: Math.max(stored.layoutVersion, layoutVersion) });
+}

@@ -3,6 +3,7 @@
 export { createOnce, replaceDurably } from "./durable-files.js";
 export { freeBytes } from "./free-space.js";
 export { JoinLaterError } from "./grpc/grpc-acceptor.js";
+export { packLayout, unpackLayout } from "./grpc/grpc-hello.js";
 export { limitsFor } from "./grpc/grpc-limits.js";
 export { AcceptedSockets, listenersOf } from "./grpc/grpc-sockets.js";
 export { GrpcTransport } from "./grpc/grpc-transport.js";

@@ -3,12 +3,13 @@
  * a certificate of the nodes' authority. The certificate also has to name where the newcomer is reached.
  */
 import { X509Certificate } from "node:crypto";
-import type { NodeApi } from "../../node/index.js";
-import { JoinLaterError } from "../../runtime/node/index.js";
-import { encodeLayout, hostIdOf, type Layout, type Newcomer } from "../../topology/index.js";
+import type { AskersLayout, LayoutRequest, NodeApi } from "../../node/index.js";
+import { JoinLaterError, unpackLayout } from "../../runtime/node/index.js";
+import { decodeLayout, encodeLayout, hostIdOf, type Layout, type Newcomer } from "../../topology/index.js";
 import type { peer } from "../../wire/index.js";
 import { parseHostPort } from "../config/addresses.js";
 import { isNamed } from "../config/certificate-faults.js";
+import { lags } from "./join-refusal.js";
 
 type Admit = (
   request: peer.JoinRequest__Output,
@@ -32,7 +33,8 @@ interface AdmissionParts {
 
 export function admission({ audit, isSignInRequired, node, peerAddresses }: AdmissionParts): Admit {
   return async (request, certificate) => {
-    const { clusterId: _, hasStore: __, featureLevel: ___, isOpen, number, ...newcomer } = request;
+    const { adminAddress, clientAddress, host, isOpen, number, peerAddress, region, zone } = request;
+    const newcomer = { nodeId: request.nodeId, region, zone, host, clientAddress, peerAddress, adminAddress };
     const present = node();
     if (present === undefined) throw new JoinLaterError("this node is starting; try again");
     const before = present.layout;
@@ -46,22 +48,43 @@ export function admission({ audit, isSignInRequired, node, peerAddresses }: Admi
       audit.joinRefused({ nodeId: newcomer.nodeId, peerAddress: newcomer.peerAddress, reason: fault });
       throw new Error(fault);
     }
-    if (hasMember(before, newcomer, number) && !mayHaveMissedLayout(present, newcomer))
+    const stored = laterLayoutOf(request, before);
+    if (
+      stored === undefined &&
+      hasMember(before, newcomer, number) &&
+      !mayHaveMissedLayout(present, newcomer)
+    )
       return { nodeId: newcomer.nodeId, layout: encodeLayout(before), isUnconfirmed: false };
     let layout: Layout;
     try {
-      layout = await joined(present, newcomer, number);
+      layout = await joined(present, {
+        kind: "join",
+        newcomer,
+        number: number === 0 ? undefined : number,
+        stored,
+      });
     } catch (error) {
-      if (!hasMember(present.layout, newcomer, number)) throw error;
+      const isToShowLayout = stored?.layout === undefined && error instanceof Error && lags(error.message);
+      if (isToShowLayout || !hasMember(present.layout, newcomer, number)) throw error;
       // The node has to be able to start, because a majority may need it.
       return { nodeId: newcomer.nodeId, layout: encodeLayout(present.layout), isUnconfirmed: true };
     }
-    const member = layout.members.find(({ peerAddress }) => peerAddress === newcomer.peerAddress);
+    const member = layout.members.find((each) => each.peerAddress === peerAddress);
     const nodeId = member?.nodeId ?? newcomer.nodeId;
     const isNew = before.members.every((each) => each.nodeId !== nodeId);
     audit.joined({ nodeId, peerAddress: newcomer.peerAddress, isNew });
     return { nodeId, layout: encodeLayout(layout), isUnconfirmed: false };
   };
+}
+
+/** Undefined unless the store of the newcomer has a later layout than this member. Throws if it shows one that cannot be read. */
+function laterLayoutOf(request: peer.JoinRequest__Output, present: Layout): AskersLayout | undefined {
+  const { origins, storedLayout, storedVersion } = request;
+  const version = Number(storedVersion);
+  if (version <= present.version) return undefined;
+  if (storedLayout.length === 0) return { version };
+  const layout = decodeLayout(unpackLayout(storedLayout) ?? Buffer.alloc(0));
+  return { version: layout.version, layout, origins: origins.length === 0 ? undefined : origins };
 }
 
 /** Says why the data folder of the newcomer does not fit this cluster. */
@@ -123,9 +146,9 @@ function mayHaveMissedLayout(node: Pick<NodeApi, "layout" | "status">, newcomer:
   return 2 * unheard.length >= node.layout.members.length;
 }
 
-function joined(node: Pick<NodeApi, "changeLayout">, newcomer: Newcomer, number: number): Promise<Layout> {
+function joined(node: Pick<NodeApi, "changeLayout">, request: LayoutRequest): Promise<Layout> {
   return new Promise((resolve, reject) =>
-    node.changeLayout({ kind: "join", newcomer, number: number === 0 ? undefined : number }, (outcome) => {
+    node.changeLayout(request, (outcome) => {
       if (outcome.kind === "failed")
         reject(mayPass(outcome) ? new JoinLaterError(outcome.message) : new Error(outcome.message));
       else resolve(outcome.layout);

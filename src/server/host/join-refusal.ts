@@ -14,6 +14,10 @@ const SSL_REASON = /SSL routines:[^:]*:([^:]+)/;
 const UNTRUSTED = /self.signed|unable to (?:verify|get)|signature failure/;
 /** What a member says that could not get the next layout voted for. */
 const NO_MAJORITY = /^no majority of the members /;
+/** What a member says whose layout is older than the one in the store of this node. */
+const LAGS = /^this member lags: /;
+/** What it says if that later layout does not have it any more. */
+const REMOVED = /^this member was removed: /;
 const PEER_PORT = "give --join the peer port of a member, which is 7401 by default";
 const OTHER_AUTHORITY = `${PEER_PORT}, because client ports may have an authority of their own`;
 
@@ -77,6 +81,29 @@ export function withoutMajority(address: string, details: string): string | unde
     'are lost, give them up together, and this node with them if it was a member: "atoll admin remove-member NODE… --lost". Then join ' +
     "anew. Only the first node or host needs no --join: start it as at first, on an empty folder, and give " +
     '--rejoin the id of the cluster, which "atoll admin status" shows'
+  );
+}
+
+/** Whether the member has answered that it needs the layout of this node first. */
+export function lags(details: string): boolean {
+  return LAGS.test(details);
+}
+
+/** Undefined unless the member has answered that it lags, although it was shown the layout. */
+export function stillLagging(address: string, details: string): string | undefined {
+  if (!lags(details)) return undefined;
+  return (
+    `the member at ${address} has missed a change of the layout, and has not caught up (${details}). Give --join another member, ` +
+    "or start this node once at its former addresses, so that the two meet"
+  );
+}
+
+/** Undefined unless the member has answered that the layout of this node is without it. */
+export function noMemberThere(address: string, details: string): string | undefined {
+  if (!REMOVED.test(details)) return undefined;
+  return (
+    `the node at ${address} is no member any more (${details}). Give --join a present member. ` +
+    "If this node is the last one, start it without --join"
   );
 }
 

@@ -2,7 +2,7 @@
  * Makes this node a member of a running cluster. It asks any member, and keeps the layout that it gets in the data folder. A later
  * start needs no member for that, unless the node is reached at other addresses by then. A node that has asked for other
  * addresses, and has not kept the answer, asks again wherever it starts. The last member of a cluster has nobody to ask, and takes
- * other addresses by itself.
+ * other addresses by itself. A member whose layout is older than that of this node is shown the later one before it makes the next.
  */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -11,7 +11,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { type ChannelCredentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import { FEATURE_LEVEL } from "../../codec/index.js";
 import type { Log } from "../../runtime/index.js";
-import { cannotRead, NodeDisk, replaceDurably } from "../../runtime/node/index.js";
+import { cannotRead, NodeDisk, packLayout, replaceDurably } from "../../runtime/node/index.js";
 import {
   decodeLayout,
   encodeLayout,
@@ -24,8 +24,17 @@ import { checkPorts } from "../bind-error.js";
 import { clusterIdInFolder, createFolder, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
-import { causeIn, joinRefusal, takesNoNodes, unreachable, withoutMajority } from "./join-refusal.js";
-import { hasStoreIn, storedLayoutIn } from "./stored-layout.js";
+import {
+  causeIn,
+  joinRefusal,
+  lags,
+  noMemberThere,
+  stillLagging,
+  takesNoNodes,
+  unreachable,
+  withoutMajority,
+} from "./join-refusal.js";
+import { hasStoreIn, type StoredLayout, storedLayoutIn } from "./stored-layout.js";
 
 const ANSWER_MS = 12_000;
 const RETRY_MS = 1_000;
@@ -60,6 +69,14 @@ interface Showing {
   readonly certificateFaults: readonly string[];
 }
 
+interface Asking extends Showing {
+  readonly usesTls: boolean;
+  readonly stored: StoredLayout | undefined;
+}
+
+/** All that were asked are no members by the layout of this node. */
+class OnlyRemovedError extends Error {}
+
 /** Rejects with a message for people if no member takes the node in within 20 seconds, or once `signal` is aborted. */
 export async function joinCluster(
   config: ServerConfig,
@@ -76,14 +93,14 @@ export async function joinCluster(
   const unmoved = known !== undefined && mayStartWith(known, config) ? known : undefined;
   if (unmoved !== undefined && kept?.isInDoubt === false) return unmoved;
   // The node tells what is wrong with its store when it opens it.
-  const stored = known && (await storedLayoutIn(config.dataFolder, log).catch(() => undefined));
+  const stored = await storedLayoutIn(config.dataFolder, log).catch(() => undefined);
   if (known !== undefined && stored?.mayBeOld === false && isLastMember(known, stored.layout))
     return await settleAlone(config, { nodeId: known.nodeId, layout: stored.layout }, log);
   // The request changes the cluster, so a node that could not start afterwards must not make it.
   return await new NodeDisk(config.dataFolder, log).whileLocked(async () => {
     await checkPorts(config);
-    const request = await requestOf(config, cluster, known);
-    const asking = { ...showing, usesTls: config.tls !== undefined };
+    const request = await requestOf(config, cluster, known, stored);
+    const asking = { ...showing, usesTls: config.tls !== undefined, stored };
     if (kept?.isInDoubt === false) keep(file, { ...kept, isInDoubt: true });
     try {
       const { isUnconfirmed, layout, nodeId } = await untilTaken(
@@ -100,6 +117,11 @@ export async function joinCluster(
     } catch (error) {
       // All others refuse a removed member, too. Its node then saves the writes that only it has, and ends.
       if (known !== undefined && error instanceof Error && tellsOfRemoval(error.message)) return known;
+      // A first node asks even as the last member, because it may be meant to join another cluster, which has to refuse it.
+      if (error instanceof OnlyRemovedError && stored?.mayBeOld === false) {
+        const last = { nodeId: request.nodeId ?? "", layout: stored.layout };
+        if (isLastMember(known ?? last, stored.layout)) return keepAlone(config, last, log);
+      }
       if (unmoved === undefined || signal?.aborted === true) throw error;
       // All members may be in doubt at once, after a cluster was moved as a whole and back. None could start if each needed another.
       log.warn({ reason: error instanceof Error ? error.message : String(error) }, IN_DOUBT);
@@ -156,16 +178,21 @@ function isLastMember({ layout, nodeId }: Joined, present: Layout): boolean {
   return isCurrent && present.members.every((member) => member.nodeId === nodeId);
 }
 
+/** Calls `keepAlone`, unless the folder or a port is in use. */
+function settleAlone(config: ServerConfig, last: Joined, log: Log): Promise<Joined> {
+  return new NodeDisk(config.dataFolder, log).whileLocked(async () => {
+    await checkPorts(config);
+    return keepAlone(config, last, log);
+  });
+}
+
 /** Gives the only member the configured addresses. The layout keeps its version, as it does when a sole first node moves. */
-async function settleAlone(config: ServerConfig, { layout, nodeId }: Joined, log: Log): Promise<Joined> {
+function keepAlone(config: ServerConfig, { layout, nodeId }: Joined, log: Log): Joined {
   const members = layout.members.map((member) => ({ ...member, ...addressesOf(config) }));
   const joined = { nodeId, layout: { ...layout, members } };
-  await new NodeDisk(config.dataFolder, log).whileLocked(async () => {
-    await checkPorts(config);
-    const text = encodeLayout(joined.layout).toString("utf8");
-    keep(join(config.dataFolder, JOINED_FILE), { joined, text, isInDoubt: false });
-  });
-  log.info({}, "the node is the only member of its cluster, so it asks nobody about its addresses");
+  const text = encodeLayout(joined.layout).toString("utf8");
+  keep(join(config.dataFolder, JOINED_FILE), { joined, text, isInDoubt: false });
+  log.info({}, "the node is the only member of its cluster, so it needs nobody to agree to its addresses");
   return joined;
 }
 
@@ -183,6 +210,7 @@ async function requestOf(
   config: ServerConfig,
   cluster: JoinConfig,
   known: Joined | undefined,
+  stored: StoredLayout | undefined,
 ): Promise<peer.JoinRequest> {
   const own = memberOf(known);
   // The first node of a cluster has other addresses now, and others to ask.
@@ -202,6 +230,7 @@ async function requestOf(
     hasStore,
     isOpen: !config.auth.isRequired,
     featureLevel: FEATURE_LEVEL,
+    storedVersion: stored?.layout.version ?? 0,
   };
 }
 
@@ -242,12 +271,12 @@ function isAt(member: Member, addresses: Addresses): boolean {
 
 /**
  * Asks one address after the other. Whoever answers and refuses has the last word. A server that does not know the request is not asked
- * again.
+ * again, and neither is a node that has been removed.
  */
 async function untilTaken(
   addresses: readonly string[],
   request: peer.JoinRequest,
-  asking: Showing & { readonly usesTls: boolean },
+  asking: Asking,
   log: Log,
   signal: AbortSignal | undefined,
 ): Promise<peer.JoinResponse__Output> {
@@ -256,6 +285,7 @@ async function untilTaken(
   leaving.catch(() => undefined);
   // An answer says more than the silence of the address that is asked last.
   let answer: string | undefined;
+  let removed: string | undefined;
   const logged = new Map<string, string>();
   let left = addresses;
   while (left.length > 0) {
@@ -265,17 +295,25 @@ async function untilTaken(
       } catch (error) {
         signal?.throwIfAborted();
         const { code, details = String(error) } = error as ServiceError;
-        if (code === status.UNIMPLEMENTED) {
+        const gone = noMemberThere(address, details);
+        if (code === status.UNIMPLEMENTED || gone !== undefined) {
           left = left.filter((other) => other !== address);
-          log.warn({ address }, takesNoNodes([address]));
+          removed = gone ?? removed;
+          if (gone === undefined) log.warn({ address }, takesNoNodes([address]));
+          else log.warn({ address, reason: details }, "the node there is no member any more");
           continue;
         }
         const refusal = await joinRefusal({ code, details }, address, asking);
         if (refusal !== undefined) throw new Error(refusal, { cause: error });
-        answer = withoutMajority(address, details) ?? answer;
+        answer = withoutMajority(address, details) ?? stillLagging(address, details) ?? answer;
         if (performance.now() >= giveUpAtMs)
           throw new Error(answer ?? unreachable(left, details, asking.certificateFaults), { cause: error });
-        const state = answer === undefined ? "no member has answered yet" : "too few members are up";
+        const state =
+          answer === undefined
+            ? "no member has answered yet"
+            : lags(details)
+              ? "the member lags"
+              : "too few members are up";
         if (logged.get(address) !== state)
           log.warn(
             { address, reason: causeIn(details) },
@@ -286,7 +324,7 @@ async function untilTaken(
       }
     }
   }
-  throw new Error(takesNoNodes(addresses));
+  throw removed === undefined ? new Error(takesNoNodes(addresses)) : new OnlyRemovedError(removed);
 }
 
 /** Rejects once the signal is aborted, and never resolves. */
@@ -300,16 +338,32 @@ function aborted(signal: AbortSignal | undefined): Promise<never> {
 async function ask(
   address: string,
   request: peer.JoinRequest,
-  { adminToken, credentials }: Showing,
+  asking: Asking,
+): Promise<peer.JoinResponse__Output> {
+  try {
+    return await askMember(address, request, asking);
+  } catch (error) {
+    if ((error as ServiceError).code !== status.UNIMPLEMENTED) throw error;
+    const { header, layout } = await layoutAt(address, asking.credentials, asking.adminToken);
+    const member = layout?.members.find(({ nodeId }) => nodeId === header?.nodeId) ?? layout?.members[0];
+    if (member === undefined) throw error;
+    return await askMember(member.peerAddress, request, asking);
+  }
+}
+
+/** A member that lags is asked again, and is shown the stored layout. Of two members, it could get that from nobody else. */
+async function askMember(
+  address: string,
+  request: peer.JoinRequest,
+  { credentials, stored }: Asking,
 ): Promise<peer.JoinResponse__Output> {
   try {
     return await askPeer(address, request, credentials);
   } catch (error) {
-    if ((error as ServiceError).code !== status.UNIMPLEMENTED) throw error;
-    const { header, layout } = await layoutAt(address, credentials, adminToken);
-    const member = layout?.members.find(({ nodeId }) => nodeId === header?.nodeId) ?? layout?.members[0];
-    if (member === undefined) throw error;
-    return await askPeer(member.peerAddress, request, credentials);
+    if (stored === undefined || !lags((error as ServiceError).details)) throw error;
+    const { layout, origins = Buffer.alloc(0) } = stored;
+    const storedLayout = packLayout(encodeLayout(layout));
+    return await askPeer(address, { ...request, storedLayout, origins }, credentials);
   }
 }
 

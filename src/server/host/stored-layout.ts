@@ -1,13 +1,15 @@
 /** Looks at the layout of the data in a folder, before a node runs on it. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { isBehindItsMark, readStoredLayout } from "../../node/index.js";
+import { isBehindItsMark, originsToShow, readStoredLayout } from "../../node/index.js";
 import type { Log, Store } from "../../runtime/index.js";
 import { NodeDisk } from "../../runtime/node/index.js";
 import type { Layout } from "../../topology/index.js";
 
-interface StoredLayout {
+export interface StoredLayout {
   readonly layout: Layout;
+  /** What a Hello of the node would say of how far the members reach back. */
+  readonly origins: Buffer | undefined;
   /** The store was damaged or went back in time, and may have lost a later layout. */
   readonly mayBeOld: boolean;
 }
@@ -31,7 +33,9 @@ export async function storedLayoutIn(dataFolder: string, log: Log): Promise<Stor
     );
     try {
       const layout = readStoredLayout(store);
-      return layout && { layout, mayBeOld: wasRepaired || isBehindItsMark(store, disk.mark) };
+      if (layout === undefined) return undefined;
+      const mayBeOld = wasRepaired || isBehindItsMark(store, disk.mark);
+      return { layout, origins: originsToShow(store, layout.version), mayBeOld };
     } finally {
       await new Promise<void>((resolve) => store.close(resolve));
     }

@@ -73,6 +73,18 @@ export const descriptor = `{
           "featureLevel": {
            "type": "uint32",
            "id": 12
+          },
+          "storedVersion": {
+           "type": "uint64",
+           "id": 13
+          },
+          "storedLayout": {
+           "type": "bytes",
+           "id": 14
+          },
+          "origins": {
+           "type": "bytes",
+           "id": 15
           }
          }
         },

@@ -232,6 +232,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "outbid-recall-waits": { file: "test/simulation/layout-votes.test.ts" },
   "cores-confirm-their-own-users": { file: "test/simulation/access.test.ts" },
   "failed-node-drains": { file: "test/unit/node/create-node.test.ts" },
+  "layout-on-a-stale-base": { file: "test/simulation/lagging-member.test.ts" },
   "joined-layout-is-a-list": fixture("rejoined-after-the-cluster-grew"),
   "copy-over-rows": { file: "test/unit/replica/partition-copy.test.ts" },
   "copy-takes-a-damaged-row": { file: "test/unit/replica/partition-copy.test.ts" },

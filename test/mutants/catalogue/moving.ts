@@ -594,6 +594,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "layout-on-a-stale-base",
+    rule: "layouts",
+    why: "of two members, the one that runs has the latest layout",
+    edits: [
+      {
+        file: "src/node/layout-change.ts",
+        find: "if (ahead !== undefined) return this.#whileBehind(present, ahead);",
+        replace: "if (ahead?.version === 0) return this.#whileBehind(present, ahead);",
+      },
+    ],
+  },
+  {
     name: "joined-layout-is-a-list",
     rule: "layouts",
     why: "what a node got when it asked to join has to agree with its data folder, like a list of members",

@@ -20,6 +20,14 @@ import {
 import { Lab } from "../replication/lab.js";
 import { member, members } from "../topology/clusters.js";
 
+/** These parts matter only to a node that is shown a later layout. */
+const NO_ASKER = {
+  self: { nodeId: "n1", number: 1 },
+  learn: () => undefined,
+  isOver: () => false,
+  removedBy: () => undefined,
+};
+
 const DEAD_AFTER_MS = 5_000;
 
 /** At a machine of its own. */
@@ -88,6 +96,7 @@ it("members are removed one at a time, without a vote, while some of the others 
     layoutStored: () => undefined,
   } as unknown as Replicator;
   const change = new LayoutChange({
+    ...NO_ASKER,
     present: () => present,
     configured: present,
     clock: lab.node(1).environment.clock,
@@ -263,6 +272,7 @@ class Proposer {
       whenDurable: (task: () => void) => this.waiting.push(task),
     };
     this.change = new LayoutChange({
+      ...NO_ASKER,
       present: () => this.layout,
       configured: this.layout,
       clock: { monotonicMs: () => this.nowMs, wallMs: () => 0 },

@@ -11,13 +11,23 @@ import { LAYOUT_BYTES_MAX } from "./grpc-limits.js";
 /** Ids are short; a longer one would travel into logs and refusals. */
 const ID_CHARACTERS_MAX = 256;
 
+/** A layout as a request to the peer port carries it. */
+export function packLayout(layout: Buffer): Buffer {
+  return deflateRawSync(layout);
+}
+
+/** Undefined if the bytes do not come from `packLayout`, or stand for more than any layout has. */
+export function unpackLayout(packed: Buffer): Buffer | undefined {
+  return inflated(packed, LAYOUT_BYTES_MAX);
+}
+
 export function encodeHello(hello: PeerHello): peer.Hello {
   const { layout, instance, origins, ...rest } = hello;
   return {
     ...rest,
     instance: BigInt(`0x${instance}`).toString(),
     // Earlier versions take no request of more than 8 KiB.
-    layout: layout === undefined ? Buffer.alloc(0) : deflateRawSync(layout),
+    layout: layout === undefined ? Buffer.alloc(0) : packLayout(layout),
     origins: origins ?? Buffer.alloc(0),
   };
 }
@@ -34,7 +44,7 @@ export function decodeHello(hello: peer.Hello__Output): PeerHello | string {
   const incarnation = Number(hello.incarnation);
   if (incarnation < 1 || !Number.isSafeInteger(incarnation))
     return "Hello without incarnation: they count from 1, and fit 53 bits";
-  const layout = hello.layout.length === 0 ? undefined : inflated(hello.layout, LAYOUT_BYTES_MAX);
+  const layout = hello.layout.length === 0 ? undefined : unpackLayout(hello.layout);
   if (hello.layout.length > 0 && layout === undefined) return "Hello with a layout that cannot be read";
   return {
     clusterId,

@@ -3,7 +3,7 @@ import { describe, expect, it, vi } from "vitest";
 import { makeAuthority, makeNodeCertificate } from "../../../../src/cli/certs/authority.js";
 import type { NodeApi } from "../../../../src/node/index.js";
 import { failure } from "../../../../src/replication/index.js";
-import { JoinLaterError } from "../../../../src/runtime/node/index.js";
+import { JoinLaterError, packLayout } from "../../../../src/runtime/node/index.js";
 import { admission } from "../../../../src/server/host/admission.js";
 import {
   createLayout,
@@ -31,6 +31,9 @@ const REQUEST = {
   hasStore: false,
   isOpen: true,
   featureLevel: 13,
+  storedVersion: "0",
+  storedLayout: Buffer.alloc(0),
+  origins: Buffer.alloc(0),
 };
 
 const PARTS = {
@@ -204,6 +207,23 @@ describe("a member that asks at the addresses that this one knows", () => {
       layout: encodeLayout(TWO),
       isUnconfirmed: true,
     });
+  });
+
+  it("is told that this one lags if its store has a later layout, and that layout is passed on", async () => {
+    const lagging = failure("NOT_READY", "this member lags: by one");
+    const changeLayout = vi.fn<NodeApi["changeLayout"]>((_request, done) => done(lagging));
+    const member = { layout: TWO, finalizedLevel: 13, status: without(), changeLayout };
+    const admit = admission({ ...PARTS, node: () => member });
+    const ahead = { ...RETURNING, storedVersion: String(MOVED.version) };
+    await expect(admit(ahead, undefined)).rejects.toThrow(new JoinLaterError(lagging.message));
+    const origins = Buffer.from("origins");
+    await admit({ ...ahead, storedLayout: packLayout(encodeLayout(MOVED)), origins }, undefined);
+    expect(changeLayout.mock.calls.map(([request]) => request)).toMatchObject([
+      { stored: { version: MOVED.version } },
+      { stored: { version: MOVED.version, layout: MOVED, origins } },
+    ]);
+    await expect(admit({ ...ahead, storedLayout: origins }, undefined)).rejects.toThrow();
+    expect(changeLayout).toHaveBeenCalledTimes(2);
   });
 
   it("is told to ask again if the vote fails, and has shown that it has other ones", async () => {

@@ -17,7 +17,7 @@ import { findFreePorts } from "../../../../cluster/free-ports.js";
 import { FEATURE_LEVEL } from "../../../../src/codec/index.js";
 import { encodeMark } from "../../../../src/node/folder/mark.js";
 import { LAYOUT_KEY, sealLayout } from "../../../../src/node/folder/node-record.js";
-import { NodeDisk } from "../../../../src/runtime/node/index.js";
+import { NodeDisk, unpackLayout } from "../../../../src/runtime/node/index.js";
 import { parseConfig } from "../../../../src/server/config/config.js";
 import { joinCluster, withoutJoining } from "../../../../src/server/host/joining.js";
 import {
@@ -55,7 +55,8 @@ async function serving(service: ServiceDefinition, handlers: UntypedServiceImple
 function memberWith(layout: Layout, onAsked = (): void => undefined): Promise<string> {
   const handlers: Pick<peer.PeerServiceHandlers, "Join"> = {
     Join: ({ request }, answer) => {
-      const { clusterId: _, hasStore: __, isOpen: ___, featureLevel: ____, number, ...newcomer } = request;
+      const { adminAddress, clientAddress, host, nodeId, number, peerAddress, region, zone } = request;
+      const newcomer = { nodeId, region, zone, host, clientAddress, peerAddress, adminAddress };
       onAsked();
       try {
         answer(null, { nodeId: newcomer.nodeId, layout: encodeLayout(withMember(layout, newcomer, number)) });
@@ -283,6 +284,48 @@ describe("a node whose data says that it is the last member", () => {
     expect(await withoutJoining(parseConfig({ region: "eu", data, listen }), SILENT)).toBeUndefined();
     expect((await start(data, listen, member)).layout.members).toHaveLength(BEFORE.members.length);
     expect(onAsked).toHaveBeenCalledTimes(1);
+  });
+});
+
+describe("a node whose store has a later layout than the member that it asks", () => {
+  const removed = (): Promise<string> =>
+    serving(peerService, {
+      Join: (_call, answer) =>
+        answer({ code: status.FAILED_PRECONDITION, details: "this member was removed: long ago" }),
+    } satisfies Pick<peer.PeerServiceHandlers, "Join">);
+
+  it("tells the version, and shows the layout only once it hears that the member lags", async () => {
+    const later = { ...BEFORE, version: 9 };
+    const told: [string, Buffer | undefined][] = [];
+    const lagging: Pick<peer.PeerServiceHandlers, "Join"> = {
+      Join: ({ request: { storedLayout, storedVersion } }, answer) => {
+        told.push([storedVersion, unpackLayout(storedLayout)]);
+        if (told.length === 1) answer({ code: status.UNAVAILABLE, details: "this member lags: by eight" });
+        else answer(null, { nodeId: "n2", layout: encodeLayout({ ...later, version: 10 }) });
+      },
+    };
+    const data = await withStored(await joinedFolder(), later);
+    await start(data, await freeAddresses(), await serving(peerService, lagging));
+    expect(told).toEqual([
+      ["9", undefined],
+      ["9", encodeLayout(later)],
+    ]);
+  });
+
+  it("passes over a node that was removed, and says so if it has no other address", async () => {
+    const data = await withStored(await joinedFolder(), { ...BEFORE, version: 9 });
+    const [gone, listen] = [await removed(), await freeAddresses()];
+    await expect(start(data, listen, gone)).rejects.toThrow(`${gone} is no member any more`);
+    expect((await start(data, listen, [gone, await memberWith(BEFORE)])).nodeId).toBe("n2");
+  });
+
+  it("starts alone if it is a first node that has removed the other one, unless its store may be old", async () => {
+    const sole = { ...ALONE, members: ALONE.members.map((member) => ({ ...member, nodeId: "eu-1" })) };
+    const [data, listen] = [await withStored(await folders.make(), sole, 7), await freeAddresses()];
+    await writeFile(join(data, "cluster-id"), "c");
+    await expect(start(data, listen, await removed())).rejects.toThrow("start it without --join");
+    const { layout } = await start(await withStored(data, sole), listen, await removed());
+    expect(layout).toMatchObject({ version: 9, members: [{ nodeId: "eu-1", peerAddress: listen.peer }] });
   });
 });
 

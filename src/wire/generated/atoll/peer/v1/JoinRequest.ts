@@ -1,5 +1,6 @@
 // Original file: proto/atoll/peer/v1/peer.proto
 
+import type { Long } from '@grpc/proto-loader';
 
 export interface JoinRequest {
   /**
@@ -36,6 +37,20 @@ export interface JoinRequest {
    * Earlier builds say 0, and are taken in, because their level is unknown.
    */
   'featureLevel'?: (number);
+  /**
+   * The version of the layout in the node's store. A member with an earlier one makes no layout out of that, and answers
+   * that it lags. 0: the node has no layout, or is of an earlier build.
+   */
+  'storedVersion'?: (number | string | Long);
+  /**
+   * That layout, compressed as in a Hello. Only a member that has answered that it lags is sent it, because earlier builds
+   * may take no request of that length.
+   */
+  'storedLayout'?: (Buffer | Uint8Array | string);
+  /**
+   * As in a Hello, and only with stored_layout. A member takes no layout without it.
+   */
+  'origins'?: (Buffer | Uint8Array | string);
 }
 
 export interface JoinRequest__Output {
@@ -73,4 +88,18 @@ export interface JoinRequest__Output {
    * Earlier builds say 0, and are taken in, because their level is unknown.
    */
   'featureLevel': (number);
+  /**
+   * The version of the layout in the node's store. A member with an earlier one makes no layout out of that, and answers
+   * that it lags. 0: the node has no layout, or is of an earlier build.
+   */
+  'storedVersion': (string);
+  /**
+   * That layout, compressed as in a Hello. Only a member that has answered that it lags is sent it, because earlier builds
+   * may take no request of that length.
+   */
+  'storedLayout': (Buffer);
+  /**
+   * As in a Hello, and only with stored_layout. A member takes no layout without it.
+   */
+  'origins': (Buffer);
 }
