@@ -28,6 +28,7 @@ import { refuseCoresFolder } from "./config/cores-folder.js";
 import { completeConfig, type GivenConfig } from "./config/given-config.js";
 import type { ServerConfig } from "./config/server-config.js";
 import { readTlsFiles, type TlsFiles } from "./config/tls.js";
+import { answersHealthCheck } from "./host/admin-port.js";
 import { diskStateOf } from "./host/disk-watch.js";
 
 export interface Finding {
@@ -176,6 +177,8 @@ async function joinFinding(config: ServerConfig, addresses: readonly string[]): 
       }
       if (config.tls === undefined && (await greetTls(address, false)) !== "nothing")
         return [`${address} (it requires TLS: set "tls" for this node, too)`];
+      if (config.tls === undefined && (await answersHealthCheck(address)))
+        return [`${address} (it is an admin port: give the peer port)`];
       return fault === undefined ? [] : [`${address} (no TLS connection with a peer port: ${fault})`];
     }),
   );

@@ -24,7 +24,7 @@ export {
   peerService,
 } from "./services.js";
 export { statusMessage } from "./status-message.js";
-export { takesConnections } from "./takes-connections.js";
+export { takesConnections, targetOf } from "./takes-connections.js";
 export { greetTls } from "./tls-greeting.js";
 export { inTrace, inTraceOf, metadataOf, presentTrace, TRACER, type TraceContext } from "./trace-context.js";
 export { type Connector, WrappingCredentials } from "./wrapping-credentials.js";

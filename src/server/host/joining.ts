@@ -33,6 +33,7 @@ import {
   takesNoNodes,
   unreachable,
   withoutMajority,
+  wrongPort,
 } from "./join-refusal.js";
 import { hasStoreIn, type StoredLayout, storedLayoutIn } from "./stored-layout.js";
 
@@ -271,7 +272,7 @@ function isAt(member: Member, addresses: Addresses): boolean {
 
 /**
  * Asks one address after the other. Whoever answers and refuses has the last word. A server that does not know the request is not asked
- * again, and neither is a node that has been removed.
+ * again, and neither is a node that has been removed, or another port that leads to no member.
  */
 async function untilTaken(
   addresses: readonly string[],
@@ -286,6 +287,7 @@ async function untilTaken(
   // An answer says more than the silence of the address that is asked last.
   let answer: string | undefined;
   let removed: string | undefined;
+  const wrongPorts: string[] = [];
   const logged = new Map<string, string>();
   let left = addresses;
   while (left.length > 0) {
@@ -294,13 +296,24 @@ async function untilTaken(
         return await Promise.race([ask(address, request, asking), leaving]);
       } catch (error) {
         signal?.throwIfAborted();
-        const { code, details = String(error) } = error as ServiceError;
+        const {
+          code,
+          details = String(error),
+          peerAddress,
+        } = error as ServiceError & { peerAddress?: string };
         const gone = noMemberThere(address, details);
         if (code === status.UNIMPLEMENTED || gone !== undefined) {
           left = left.filter((other) => other !== address);
           removed = gone ?? removed;
           if (gone === undefined) log.warn({ address }, takesNoNodes([address]));
           else log.warn({ address, reason: details }, "the node there is no member any more");
+          continue;
+        }
+        const wrong = await wrongPort({ code, details, peerAddress }, address);
+        if (wrong !== undefined) {
+          left = left.filter((other) => other !== address);
+          wrongPorts.push(wrong);
+          if (left.length > 0) log.warn({ address }, wrong);
           continue;
         }
         const refusal = await joinRefusal({ code, details }, address, asking);
@@ -324,7 +337,8 @@ async function untilTaken(
       }
     }
   }
-  throw removed === undefined ? new Error(takesNoNodes(addresses)) : new OnlyRemovedError(removed);
+  if (removed !== undefined) throw new OnlyRemovedError(removed);
+  throw new Error(wrongPorts.length > 0 ? wrongPorts.join(". ") : takesNoNodes(addresses));
 }
 
 /** Rejects once the signal is aborted, and never resolves. */
@@ -334,7 +348,7 @@ function aborted(signal: AbortSignal | undefined): Promise<never> {
   );
 }
 
-/** Whoever gives the address of a member's client port means the same member. */
+/** Whoever gives the address of a member's client port means the same member. An error then has the `peerAddress` that was asked. */
 async function ask(
   address: string,
   request: peer.JoinRequest,
@@ -347,7 +361,10 @@ async function ask(
     const { header, layout } = await layoutAt(address, asking.credentials, asking.adminToken);
     const member = layout?.members.find(({ nodeId }) => nodeId === header?.nodeId) ?? layout?.members[0];
     if (member === undefined) throw error;
-    return await askMember(member.peerAddress, request, asking);
+    const { peerAddress } = member;
+    return await askMember(peerAddress, request, asking).catch((failure: Error) => {
+      throw Object.assign(failure, { peerAddress });
+    });
   }
 }
 

@@ -187,6 +187,14 @@ describe("a host before a node starts there", () => {
     ]);
   });
 
+  it("names an admin port that is given to join", async () => {
+    const base = await findFreeRange(3);
+    const [client, peer, admin] = [0, 1, 2].map((at) => `127.0.0.1:${base + at}`);
+    expect(await findingsOf({ region: "eu", listen: { client, peer, admin }, join: await member() })).toEqual(
+      [expect.stringContaining("it is an admin port: give the peer port")],
+    );
+  });
+
   it("names a cluster to join that does not trust its certificate", async () => {
     const [ours, theirs] = [await makeAuthority("ours", 90), await makeAuthority("theirs", 90)];
     const own = await makeNodeCertificate(ours, ["127.0.0.1"], 1);

@@ -1,6 +1,7 @@
 /** A member that comes back at other addresses, and asks the cluster first. */
 import { once } from "node:events";
 import { rm, writeFile } from "node:fs/promises";
+import { createServer as createHttpServer } from "node:http";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import {
@@ -19,6 +20,7 @@ import { encodeMark } from "../../../../src/node/folder/mark.js";
 import { LAYOUT_KEY, sealLayout } from "../../../../src/node/folder/node-record.js";
 import { NodeDisk, unpackLayout } from "../../../../src/runtime/node/index.js";
 import { parseConfig } from "../../../../src/server/config/config.js";
+import { wrongPort } from "../../../../src/server/host/join-refusal.js";
 import { joinCluster, withoutJoining } from "../../../../src/server/host/joining.js";
 import {
   createLayout,
@@ -156,6 +158,37 @@ describe("an address that does not know the request to join", () => {
     };
     const asked = [await earlier(), await serving(peerService, starting)];
     expect((await start(await folders.make(), await freeAddresses(), asked)).nodeId).toBe("n2");
+  });
+});
+
+describe("another port than the peer port", () => {
+  async function httpPort(statusCode: number): Promise<string> {
+    const server = createHttpServer((_request, response) => response.writeHead(statusCode).end());
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close());
+    return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  }
+
+  it("ends the start at once if it is an admin port, unless there is another address", async () => {
+    const [admin, data, listen] = [await httpPort(200), await joinedFolder(), await freeAddresses()];
+    await expect(start(data, listen, admin)).rejects.toThrow(
+      /admin port of a node: give --join the peer port/,
+    );
+    expect((await start(data, listen, [admin, await memberWith(BEFORE)])).nodeId).toBe("n2");
+  });
+
+  it("is not taken for an admin port if it is a proxy whose server is away", async () => {
+    const failure = { code: status.UNAVAILABLE, details: "Last error: Protocol error" };
+    expect(await wrongPort(failure, await httpPort(502))).toBeUndefined();
+  });
+
+  it("ends the start at once if it is a client port, and nothing listens where that has its peer port", async () => {
+    const { admin: peerAddress } = await freeAddresses();
+    const handlers: Pick<kv.KvServiceHandlers, "GetLayout"> = {
+      GetLayout: (_call, answer) => answer(null, { layout: { members: [{ nodeId: "n1", peerAddress }] } }),
+    };
+    const joining = start(await folders.make(), await freeAddresses(), await serving(kvService, handlers));
+    await expect(joining).rejects.toThrow(`is a client port, and nothing listens at ${peerAddress}`);
   });
 });
 
