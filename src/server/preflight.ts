@@ -10,6 +10,7 @@ import { connect, isIP } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { freeBytes } from "../runtime/node/index.js";
+import { hostIdOf } from "../topology/index.js";
 import { greetTls, takesConnections } from "../wire/index.js";
 import { readAdminToken } from "./access/admin-token.js";
 import { readIssuerKeys } from "./access/issuer-keys.js";
@@ -23,7 +24,7 @@ import {
   hostsOf,
 } from "./config/certificate-faults.js";
 import { tlsFilesProblem } from "./config/certificates.js";
-import { JOINED_FILE } from "./config/cluster-layout.js";
+import { checkIdFile, JOINED_FILE } from "./config/cluster-layout.js";
 import { refuseCoresFolder } from "./config/cores-folder.js";
 import { completeConfig, type GivenConfig } from "./config/given-config.js";
 import type { ServerConfig } from "./config/server-config.js";
@@ -64,14 +65,15 @@ export async function preflight(given: GivenConfig): Promise<readonly Finding[]>
   return findings.flat();
 }
 
-async function folderFinding({ dataFolder }: ServerConfig): Promise<Finding> {
+async function folderFinding(config: ServerConfig): Promise<Finding> {
+  const { dataFolder } = config;
   const subject = "data folder";
   const found = await nearestFolder(resolve(dataFolder));
   try {
     if (!(await stat(found)).isDirectory())
       return { subject, state: "problem", message: `${found} is no folder: name another one with --data` };
     await access(found, constants.W_OK | constants.X_OK);
-    const refusal = await refuseCoresFolder(dataFolder).catch((error: Error) => error);
+    const refusal = await checkFolder(config).catch((error: Error) => error);
     if (refusal instanceof Error) return { subject, state: "problem", message: refusal.message };
     const isNew = found !== resolve(dataFolder);
     return {
@@ -82,6 +84,14 @@ async function folderFinding({ dataFolder }: ServerConfig): Promise<Finding> {
   } catch {
     return { subject, state: "problem", message: `${found} cannot be written: give it to the node's user` };
   }
+}
+
+/** Rejects as a start would, as far as the files beside the store tell. */
+async function checkFolder({ cluster, dataFolder }: ServerConfig): Promise<void> {
+  await refuseCoresFolder(dataFolder);
+  // A node that has joined has the id of its cluster in the layout that it was given.
+  const hasJoined = existsSync(join(dataFolder, JOINED_FILE));
+  if (cluster.kind === "single" && cluster.id === undefined && !hasJoined) await checkIdFile(dataFolder);
 }
 
 async function diskFinding({ dataFolder, diskReserveBytes }: ServerConfig): Promise<Finding> {
@@ -197,10 +207,14 @@ async function memberFindings(config: ServerConfig): Promise<readonly Finding[]>
   const { cluster, nodeId, peerAddresses } = config;
   if (cluster.kind === "single") return [];
   if (cluster.kind === "join") return [await joinFinding(config, cluster.addresses)];
-  const others = cluster.members.filter((member) => member.nodeId !== nodeId);
+  const own = cluster.members.find((member) => member.nodeId === nodeId);
+  // The cores of a host start together, so none of them runs before this one.
+  const others = cluster.members.filter(
+    (member) => hostIdOf(member.nodeId) !== hostIdOf(nodeId) || member.host !== own?.host,
+  );
   const files = await usableTlsFiles(config);
-  const strangers = Object.keys(peerAddresses).filter((peer) =>
-    others.every(({ nodeId: id }) => id !== peer),
+  const strangers = Object.keys(peerAddresses).filter(
+    (peer) => peer === nodeId || cluster.members.every(({ nodeId: id }) => id !== peer),
   );
   const found = await Promise.all(
     others.map(async (member) => {
@@ -235,7 +249,7 @@ async function memberFindings(config: ServerConfig): Promise<readonly Finding[]>
         };
   const hasFault = found.some((member) => member.hasStalled || member.tlsFault !== undefined);
   return [
-    ...(hasFault && summary.state === "ok" ? [] : [summary]),
+    ...((hasFault || others.length === 0) && summary.state === "ok" ? [] : [summary]),
     ...found.flatMap(({ hasStalled, nodeId: peer, tlsFault: fault }): Finding[] => {
       if (hasStalled) return [{ subject: "members", state: "warning", message: `${peer} ${STALLED}` }];
       if (fault === undefined) return [];

@@ -63,13 +63,23 @@ export async function keptClusterId(dataFolder: string): Promise<string> {
     throw new Error(
       `the node of ${dataFolder} has joined a cluster; nothing was changed: start it with --join and the address of any other member`,
     );
-  if (isUsed(dataFolder) && !existsSync(file))
+  await checkIdFile(dataFolder);
+  const drawn = `cluster-${randomBytes(8).toString("hex")}`;
+  return createIdFile(dataFolder, drawn, true) ? drawn : await readIdFile(file);
+}
+
+/** Rejects if a folder has data and has lost the id of its cluster, or if the file with the id cannot be used. It only reads. */
+export async function checkIdFile(dataFolder: string): Promise<void> {
+  const file = join(dataFolder, ID_FILE);
+  if (existsSync(file)) await readIdFile(file);
+  else if (isUsed(dataFolder))
     throw new Error(
       `${file} is missing, and the folder has data in it; nothing was changed: put it back, write the id of the cluster that ` +
         "the data belongs to there, or set cluster.id",
     );
-  const drawn = `cluster-${randomBytes(8).toString("hex")}`;
-  if (createIdFile(dataFolder, drawn, true)) return drawn;
+}
+
+async function readIdFile(file: string): Promise<string> {
   const bytes = await readFile(file).catch((error: unknown) => {
     throw cannotRead(file, error);
   });

@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
 import { cannotRead, createOnce } from "../../runtime/node/index.js";
 import {
+  checkIdFile,
   clusterIdInFolder,
   createFolder,
   JOINED_FILE,
@@ -47,6 +48,7 @@ export async function openCoresFolder(config: CoresConfig): Promise<readonly Set
 
 /** The checks of `openCoresFolder` that only read. Resolves with whether no host has begun the folder, and with the nodes that are to run. */
 export async function checkCoresFolder({
+  clusterId,
   dataFolder,
   membership,
   nodes,
@@ -71,6 +73,7 @@ export async function checkCoresFolder({
     throw new Error(
       `no node of the data folder ${dataFolder} is a member of its cluster any more: see with "atoll admin quarantine list --data ${dataFolder}" whether they have left writes, and take an empty folder`,
     );
+  if (membership === "own" && clusterId === undefined) await checkIdFile(dataFolder);
   return { isNew: made === undefined, kept };
 }
 

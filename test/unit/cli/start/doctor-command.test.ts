@@ -14,11 +14,10 @@ afterEach(async () => {
   await folders.removeAll();
 });
 
-/** The problems that the doctor has with a data folder with these files, which it must leave as they are. */
-async function problemsOf(
-  files: Readonly<Record<string, string>>,
-  flags: readonly string[],
-): Promise<string[]> {
+type Files = Readonly<Record<string, string>>;
+
+/** What the doctor finds with a data folder with these files, which it must leave as they are. */
+async function findingsOf(files: Files, flags: readonly string[]): Promise<Finding[]> {
   const data = await folders.make();
   for (const [name, text] of Object.entries(files)) {
     await mkdir(join(data, name, ".."), { recursive: true });
@@ -31,7 +30,11 @@ async function problemsOf(
   await doctorCommand().parseAsync(["--json", "--data", data, ...ports, ...flags], { from: "user" });
   expect(await readdir(data, { recursive: true })).toEqual(before);
   const { findings } = JSON.parse(printed.mock.calls.join("")) as { findings: Finding[] };
-  return findings
+  return findings;
+}
+
+async function problemsOf(files: Files, flags: readonly string[]): Promise<string[]> {
+  return (await findingsOf(files, flags))
     .filter(({ state, subject }) => state === "problem" && subject === "data folder")
     .map(({ message }) => message);
 }
@@ -43,6 +46,9 @@ it.each([
   ["is that of a host with 2 cores", { cores: "2" }, []],
   ["is that of a single node", { mark: "" }, TWO],
   ["cores is missing", { "core-1/mark": "" }, TWO],
+  ["cluster-id is missing", { "store/CURRENT": "" }, []],
+  ["cluster-id is missing", { cores: "2", "core-1/store/CURRENT": "" }, TWO],
+  ["cluster-id is empty", { "cluster-id": "\n", "store/CURRENT": "" }, []],
   ["have joined a cluster", { cores: "2", [`core-1/${JOINED_FILE}`]: "" }, TWO],
   ["is a member of its cluster any more", { cores: "2", "core-1.left": "", "core-2.left": "" }, TWO],
 ])("names a data folder that a start refuses: %s", async (words, files, flags) => {
@@ -52,4 +58,16 @@ it.each([
 
 it.each([{}, { cores: "2" }])("takes a new folder, and one with as many cores: %j", async (files) => {
   expect(await problemsOf(files, TWO)).toEqual([]);
+});
+
+it.each([
+  [{ "cluster-id": "c" }, []],
+  [{ [JOINED_FILE]: "" }, []],
+  [{}, ["--rejoin", "c"]],
+])("takes a folder with data whose cluster is known: %j %j", async (files, flags) => {
+  expect(await problemsOf({ ...files, "store/CURRENT": "" }, flags)).toEqual([]);
+});
+
+it("does not look for the other cores of a host, which start with this one", async () => {
+  expect((await findingsOf({}, TWO)).filter(({ subject }) => subject === "members")).toEqual([]);
 });
