@@ -22,8 +22,12 @@ const STEPS = { copy: "MOVE_STEP_COPY", both: "MOVE_STEP_BOTH", leave: "MOVE_STE
  * carry, since the replica checks each row.
  */
 const COPIED_BYTES_PER_SECOND = 5 * 2 ** 20;
-/** However little data there is, each step of a move waits for the clocks of the replicas and for a vote on the next layout. */
-const STEPS_MS = 5_000;
+/**
+ * However little data there is, each of the three steps of a move waits for the clocks of the replicas and for a vote on the next layout, which
+ * comes to five seconds at most. Partitions with rows often end a step at different times, and the first ones then wait three seconds for
+ * the others (`GATHER_MS_LEAST`). One such wait is counted.
+ */
+const STEPS_MS = 8_000;
 
 /**
  * @param reports what members tell of themselves, by node id

@@ -55,8 +55,8 @@ it("shows the pace while data moves", () => {
 
 it.each([
   ["nobody knows the size", 0, 0],
-  ["there is hardly any data", 100, 5_000],
-  ["there is much", 500 * 2 ** 20, 105_000],
+  ["there is hardly any data", 100, 8_000],
+  ["there is much", 500 * 2 ** 20, 108_000],
 ])("estimates the time of the steps and of the copying: %s", (_when, dataBytes, estimatedMs) => {
   const all = members(2).map((member) => ({ ...member, capacity: member.number === 1 ? 1 : 0 }));
   const first = createLayout({ clusterId: "test", partitionCount: 4, members: all });
