@@ -5,7 +5,7 @@
 import { X509Certificate } from "node:crypto";
 import type { AskersLayout, LayoutRequest, NodeApi } from "../../node/index.js";
 import { JoinLaterError, unpackLayout } from "../../runtime/node/index.js";
-import { decodeLayout, encodeLayout, hostIdOf, type Layout, type Newcomer } from "../../topology/index.js";
+import { decodeLayout, encodeLayout, type Layout, type Newcomer, viewOf } from "../../topology/index.js";
 import type { peer } from "../../wire/index.js";
 import { parseHostPort } from "../config/addresses.js";
 import { isNamed } from "../config/certificate-faults.js";
@@ -49,11 +49,7 @@ export function admission({ audit, isSignInRequired, node, peerAddresses }: Admi
       throw new Error(fault);
     }
     const stored = laterLayoutOf(request, before);
-    if (
-      stored === undefined &&
-      hasMember(before, newcomer, number) &&
-      !mayHaveMissedLayout(present, newcomer)
-    )
+    if (stored === undefined && hasMember(before, newcomer, number) && !mayHaveMissedLayout(present, number))
       return { nodeId: newcomer.nodeId, layout: encodeLayout(before), isUnconfirmed: false };
     let layout: Layout;
     try {
@@ -139,10 +135,10 @@ function hasMember({ members }: Layout, newcomer: Newcomer, number: number): boo
  * Whether the members that this one does not hear are half of all, or more. They may then have made a layout with other addresses for the newcomer, and only
  * a vote tells. The newcomer and the other cores of its host do not count, because they do not vote while they ask.
  */
-function mayHaveMissedLayout(node: Pick<NodeApi, "layout" | "status">, newcomer: Newcomer): boolean {
-  const unheard = node
-    .status()
-    .peers.filter(({ isAlive, nodeId }) => !isAlive && hostIdOf(nodeId) !== hostIdOf(newcomer.nodeId));
+function mayHaveMissedLayout(node: Pick<NodeApi, "layout" | "status">, newcomer: number): boolean {
+  const cores = viewOf(node.layout).machineOf(newcomer) ?? [];
+  const asks = (peer: string): boolean => cores.some(({ nodeId }) => nodeId === peer);
+  const unheard = node.status().peers.filter(({ isAlive, nodeId }) => !isAlive && !asks(nodeId));
   return 2 * unheard.length >= node.layout.members.length;
 }
 

@@ -194,11 +194,34 @@ describe("a member that asks at the addresses that this one knows", () => {
     expect(answer).toMatchObject({ isUnconfirmed: false });
   });
 
-  it("needs no vote if only its own host is not heard", async () => {
-    const changeLayout = vi.fn();
-    const member = { layout: TWO, finalizedLevel: 13, status: without("n2", "n2-core-2"), changeLayout };
-    const answer = await admission({ ...PARTS, node: () => member })(RETURNING, undefined);
-    expect([answer.isUnconfirmed, changeLayout.mock.calls]).toEqual([false, []]);
+  it.each([
+    ["needs no vote if the other cores of its host are not heard", "h", 0],
+    ["is voted on if one that is not heard is only named like a core of its host", "elsewhere", 1],
+  ])("%s", async (_what, host, votes) => {
+    const on = (name: string) => ({
+      peerAddress: `${name}:1`,
+      clientAddress: `${name}:2`,
+      adminAddress: `${name}:3`,
+    });
+    const layout = [
+      { ...SECOND, nodeId: "web-core-1" },
+      { ...SECOND, nodeId: "web-core-2", host, ...on("core") },
+      { ...SECOND, nodeId: "n3", ...on("n3") },
+    ].reduce((before, newcomer) => withMember(before, newcomer, undefined), LAYOUT);
+    const changeLayout = vi.fn<NodeApi["changeLayout"]>((_request, done) =>
+      done({ kind: "changed", layout }),
+    );
+    const member = {
+      layout,
+      finalizedLevel: 13,
+      status: without("web-core-1", "web-core-2", "n3"),
+      changeLayout,
+    };
+    const answer = await admission({ ...PARTS, node: () => member })(
+      { ...RETURNING, nodeId: "web-core-1" },
+      undefined,
+    );
+    expect([answer.isUnconfirmed, changeLayout.mock.calls.length]).toEqual([false, votes]);
   });
 
   it("gets the layout without a majority, too, and hears that it is not confirmed", async () => {
