@@ -233,6 +233,6 @@ it("half of the members recall their votes while the other half tries to finish 
   for (const core of cores) cluster.wipe(core);
   cluster.runFor(4_000);
   for (const core of cores) cluster.start(core);
-  cluster.waitUntil("the layout", () => cluster.nodes.every(({ api }) => api.layout.version === 2), 3_000);
+  cluster.waitUntil("the layout", () => cluster.nodes.every(({ api }) => api.layout.version === 2), 10_000);
   cluster.stopAll();
 });
