@@ -1,7 +1,6 @@
 /** A member comes back at other addresses, and the one that it asks has an earlier layout than it has itself. */
 import { expect, it, onTestFinished } from "vitest";
 import { type AskersLayout, type LayoutOutcome, originsToShow } from "../../src/node/index.js";
-import type { Store } from "../../src/runtime/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import { change } from "./moving.js";
 
@@ -20,7 +19,7 @@ function stopped(cluster: SimulatedCluster, nodeId: string): AskersLayout {
   const node = cluster.node(nodeId);
   const { layout } = node.api;
   cluster.stop(node);
-  const store = { get: (key: Buffer) => node.host.disk.peek(key.toString("latin1")) } as Store;
+  const store = { get: (key: Buffer) => node.host.disk.peek(key.toString("latin1")) };
   return { version: layout.version, layout, origins: originsToShow(store, layout.version) };
 }
 

@@ -87,7 +87,7 @@ export function readOrigins({ log }: Runtime, store: Store, start: Start): Origi
  *
  * @param layoutVersion that of the stored layout, which may have come after the record was written
  */
-export function originsToShow(store: Store, layoutVersion: number): Buffer | undefined {
+export function originsToShow(store: Pick<Store, "get">, layoutVersion: number): Buffer | undefined {
   const record = store.get(Buffer.from(ORIGINS_KEY, "latin1"));
   const stored = record && openOrigins(record);
   return stored && sealOrigins({ ...stored, layoutVersion: Math.max(stored.layoutVersion, layoutVersion) });

@@ -1,4 +1,5 @@
 /** Members come back on other machines or with other disks. */
+import { type AskersLayout, originsToShow, readStoredLayout } from "../../node/index.js";
 import type { Layout } from "../../topology/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import type { PlannedFault } from "../plan/plan.js";
@@ -41,17 +42,28 @@ function comeBack(stage: FaultStage, fault: PlannedFault, node: RunningNode, isE
     stage.later(ASK_EVERY_MS, () => ask(attempt + 1));
     const asked = nodeOf(stage, fault.peer + attempt);
     if (!asked.isUp) return;
-    asked.api.changeLayout({ kind: "join", newcomer, number: isEmpty ? undefined : number }, (outcome) => {
-      if (outcome.kind === "failed") return;
-      const { layout } = outcome;
-      if (layout.members.every((each) => each.number !== number)) return startAsNew(layout);
-      if (!isWaiting()) return;
-      node.configured = layout;
-      stage.fired(fault);
-      stage.keeper.begin(node);
-    });
+    const stored = storedAt(node);
+    asked.api.changeLayout(
+      { kind: "join", newcomer, number: isEmpty ? undefined : number, stored },
+      (outcome) => {
+        if (outcome.kind === "failed") return;
+        const { layout } = outcome;
+        if (layout.members.every((each) => each.number !== number)) return startAsNew(layout);
+        if (!isWaiting()) return;
+        node.configured = layout;
+        stage.fired(fault);
+        stage.keeper.begin(node);
+      },
+    );
   };
   stage.later(fault.forMs / 2, () => ask(0));
+}
+
+/** What a node that does not run can show of its store. */
+function storedAt({ host }: RunningNode): AskersLayout | undefined {
+  const store = { get: (key: Buffer) => host.disk.peek(key.toString("latin1")) };
+  const layout = readStoredLayout(store);
+  return layout && { version: layout.version, layout, origins: originsToShow(store, layout.version) };
 }
 
 /** More would only take time. */
