@@ -66,7 +66,7 @@ export function sealLayout(layout: Layout): Buffer {
 }
 
 /** Throws `RecordDamagedError`. */
-export function readStoredLayout(store: Pick<Store, "get">): Layout | undefined {
+export function readStoredLayout(store: Store): Layout | undefined {
   return read(store, LAYOUT_KEY, (reader) => decodeLayout(reader.bytes()));
 }
 
@@ -96,7 +96,7 @@ export function readIncarnation(store: Store, member: number): number {
   return read(store, incarnationKey(member), (reader) => reader.incarnation()) ?? 0;
 }
 
-function read<T>(store: Pick<Store, "get">, key: StoreKey, body: (reader: ByteReader) => T): T | undefined {
+function read<T>(store: Store, key: StoreKey, body: (reader: ByteReader) => T): T | undefined {
   const record = store.get(bytesOf(key));
   return record === undefined ? undefined : openRecord(key, record, body);
 }

@@ -14,8 +14,8 @@ import {
   encodeLayout,
   type Layout,
   LayoutError,
+  type LayoutView,
   layoutDifferences,
-  viewOf,
   withListedAddresses,
 } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
@@ -328,18 +328,22 @@ export class LayoutVotes {
    * @param isEnough whether the answers of a majority will do. Otherwise the others are waited for, as long as there is time.
    */
   #ask(
-    { emptied, voters }: Proposal,
+    { emptied, layout, voters }: Proposal,
     question: Pick<VoteRequest, "version" | "ballot" | "layout">,
     done: (granted: readonly Answer[] | undefined) => void,
     isEnough: (granted: readonly Answer[]) => boolean = () => true,
   ): void {
     const { calls, self, timers, view } = this.#environment;
     const present = this.#voter.isNear(question.version) ? view.layout : undefined;
-    const isQuorum = (members: readonly number[]): boolean => winsBallot(members, voters, present);
+    const askable = voters.filter((member) => member !== emptied);
+    // An operator has to be able to remove dead hosts.
+    const needsWitness = present?.version === 1 && !removesMembers(present, layout);
+    const isQuorum = (members: readonly number[]): boolean =>
+      winsBallot(members, voters, present) && !(needsWitness && isOneHostOfSeveral(members, askable, view));
     const agreed: number[] = [];
     const granted: Answer[] = [];
     const asked: number[] = [];
-    const open = new Set(voters.filter((member) => member !== emptied));
+    const open = new Set(askable);
     // Beside an emptied member, a ballot is also won if every other voter grants it or has forgotten its votes.
     let mayBeUnanimous = emptied !== undefined;
     let isOver = false;
@@ -441,9 +445,6 @@ export class LayoutVotes {
  * Whether these voters win a ballot. A majority of the voters may be only half of the members, if the one that the ballot is about is left
  * out. The first member must then be among them, so that the other half cannot win, too.
  *
- * The cores of one host cannot make the first change alone. They lose their disk together, then begin again with the first layout from their
- * member list, and only another machine can tell them that they have voted before.
- *
  * @param present undefined if members are given up, because those do not count
  */
 function winsBallot(
@@ -452,16 +453,19 @@ function winsBallot(
   present: Layout | undefined,
 ): boolean {
   if (2 * agreed.length <= voters.length) return false;
-  if (present === undefined) return true;
-  if (present.version === 1 && isOneMachine(agreed, present) && !isOneMachine(voters, present)) return false;
-  if (2 * agreed.length > present.members.length) return true;
+  if (present === undefined || 2 * agreed.length > present.members.length) return true;
   const first = present.members[0]?.number ?? 0;
   return agreed.includes(first) || !voters.includes(first);
 }
 
-function isOneMachine(members: readonly number[], layout: Layout): boolean {
-  const view = viewOf(layout);
-  return new Set(members.map((member) => view.machineOf(member))).size === 1;
+/**
+ * Whether only the cores of one host agree, although another host can vote. That does not do for the first change: the cores lose their disk
+ * together and begin again with the layout of their member list, and only another host can tell them that they have voted before. A host with a
+ * member that is no voter is away, and is not waited for.
+ */
+function isOneHostOfSeveral(agreed: readonly number[], voters: readonly number[], view: LayoutView): boolean {
+  const voting = view.machines.filter((cores) => cores.every(({ number }) => voters.includes(number)));
+  return voting.length > 1 && new Set(agreed.map((member) => view.machineOf(member))).size === 1;
 }
 
 /** The promise that tells of the latest vote. */

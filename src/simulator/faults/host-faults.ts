@@ -1,5 +1,6 @@
 /** Faults of a host with a node for each core. Its nodes share one supply of power, one clock and one disk. */
 import type { RunningNode } from "../cluster/cluster-processes.js";
+import { layoutOn } from "../ledgers/disk-layouts.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { cutOff, type FaultKind, type FaultStage, nodeOf } from "./fault.js";
 
@@ -10,15 +11,22 @@ export function coresOf(stage: FaultStage, node: RunningNode): RunningNode[] {
 
 /**
  * Empties the disk of a node that is down. The other cores of its host lose their power and their folders with it, and start again after
- * `downMs`. They are spared once a machine has held two copies of a partition, because the loss of both would break promises rightly.
+ * `downMs`. They are spared where nothing is promised: once a machine has held two copies of a partition, and while only this one has the latest
+ * layout.
  */
 export function loseDisk(stage: FaultStage, node: RunningNode, downMs: number): void {
-  const cores = stage.hasTwoCopiesOnOneDisk ? [node] : coresOf(stage, node);
-  for (const core of cores.filter((each) => each === node || !each.isRemoved)) {
+  const cores = coresOf(stage, node).filter((each) => each === node || !each.isRemoved);
+  const others = stage.nodes.filter((each) => !cores.includes(each));
+  const isSpared = stage.hasTwoCopiesOnOneDisk || latestVersionAt(cores) > latestVersionAt(others);
+  for (const core of isSpared ? [node] : cores) {
     stage.keeper.crash(core, { loseUnsynced: false }, downMs);
     core.host.disk.wipe();
     stage.destroyed(core, "wiped");
   }
+}
+
+function latestVersionAt(nodes: readonly RunningNode[]): number {
+  return Math.max(0, ...nodes.map(({ host }) => layoutOn(host.disk)?.version ?? 0));
 }
 
 /** The first host of the planned node's region, which is the one with cores. */

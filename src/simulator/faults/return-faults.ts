@@ -1,7 +1,8 @@
 /** Members come back on other machines or with other disks. */
-import { type AskersLayout, originsToShow, readStoredLayout } from "../../node/index.js";
+import { type AskersLayout, originsToShow } from "../../node/index.js";
 import type { Layout } from "../../topology/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
+import { layoutOn } from "../ledgers/disk-layouts.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { type FaultKind, type FaultStage, nodeOf } from "./fault.js";
 import { ASK_EVERY_MS, addressesOn } from "./operator.js";
@@ -62,7 +63,7 @@ function comeBack(stage: FaultStage, fault: PlannedFault, node: RunningNode, isE
 /** What a node that does not run can show of its store. */
 function storedAt({ host }: RunningNode): AskersLayout | undefined {
   const store = { get: (key: Buffer) => host.disk.peek(key.toString("latin1")) };
-  const layout = readStoredLayout(store);
+  const layout = layoutOn(host.disk);
   return layout && { version: layout.version, layout, origins: originsToShow(store, layout.version) };
 }
 

@@ -4,13 +4,23 @@
  */
 import { openUnlessDamaged } from "../../codec/index.js";
 import type { WorldObserver } from "../../runtime/simulated/index.js";
-import { metaKey } from "../../storage/index.js";
+import { metaKey, type StoreKey } from "../../storage/index.js";
 import { decodeLayout, type Layout, layoutDifferences } from "../../topology/index.js";
 
 type Batch = Parameters<WorldObserver["batchWritten"]>[1];
 type Advanced = (previous: Layout, next: Layout, node: number) => void;
 
 const LAYOUT_KEY = metaKey("layout");
+
+/** The layout on a disk now. Undefined if there is none, or a damaged one. */
+export function layoutOn(disk: { peek(key: StoreKey): Buffer | undefined }): Layout | undefined {
+  const record = disk.peek(LAYOUT_KEY);
+  return record && openLayout(record);
+}
+
+function openLayout(record: Buffer): Layout | undefined {
+  return openUnlessDamaged(LAYOUT_KEY, record, (reader) => decodeLayout(reader.bytes()));
+}
 
 export class DiskLayouts {
   /** The first one that was stored of each version. */
@@ -42,7 +52,7 @@ export class DiskLayouts {
     if (record === undefined) return;
     // Every node stores each layout, and one look at it is enough.
     if (this.#last?.record.equals(record) !== true) {
-      const layout = openUnlessDamaged(LAYOUT_KEY, record, (reader) => decodeLayout(reader.bytes()));
+      const layout = openLayout(record);
       this.#last = { record, layout };
       if (layout !== undefined) this.#add(node, layout);
     }

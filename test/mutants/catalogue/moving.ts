@@ -326,8 +326,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: VOTES,
-        find: "=> winsBallot(members, voters, present);",
-        replace: "=> members.length > 0 || winsBallot(members, voters, present);",
+        find: "winsBallot(members, voters, present) &&",
+        replace: "(members.length > 0 || winsBallot(members, voters, present)) &&",
       },
     ],
   },
@@ -335,7 +335,7 @@ export const MOVING: readonly Mutant[] = [
     name: "one-host-makes-the-first-change",
     rule: "layouts",
     why: "a majority of the members never loses its disks at once",
-    edits: [{ file: VOTES, find: "if (present.version === 1 &&", replace: "if (present.version === 0 &&" }],
+    edits: [{ file: VOTES, find: "present?.version === 1", replace: "present?.version === 0" }],
   },
   {
     name: "outbid-recall-waits",
