@@ -24,7 +24,7 @@ import { ClientPort } from "./client-port.js";
 import { formatHostPort, type HostPort } from "./config/addresses.js";
 import { authorityFaults, certificateFaults, hostsOf } from "./config/certificate-faults.js";
 import { Certificates } from "./config/certificates.js";
-import { clusterIdOf, keptRejoining, layoutOf } from "./config/cluster-layout.js";
+import { clusterIdOf, keptRejoining, layoutOf, noteStore } from "./config/cluster-layout.js";
 import { QUARANTINE_ALL, refuseCoresFolder } from "./config/cores-folder.js";
 import { exposures } from "./config/exposure.js";
 import { completeConfig, type GivenConfig } from "./config/given-config.js";
@@ -176,6 +176,7 @@ export class AtollServer {
     const server = new AtollServer(config, layoutAt, buildNode, { certificates, log, onQuarantine });
     try {
       await server.#open(credentials.clients, options.signal);
+      if (config.cluster.kind === "single") await noteStore(config.dataFolder, config.dataFolder);
       tellUnlisted(config, server.#host.layout, log);
       return server;
     } catch (error) {

@@ -4,7 +4,13 @@
  */
 export { checkPorts } from "./bind-error.js";
 export { loadHost, parseConfig } from "./config/config.js";
-export { checkCoresFolder, hasCoreJoined, noteCoreLeft, openCoresFolder } from "./config/cores-folder.js";
+export {
+  checkCoresFolder,
+  hasCoreJoined,
+  noteCoreLeft,
+  noteCoreStore,
+  openCoresFolder,
+} from "./config/cores-folder.js";
 export type { CoresConfig, HostConfig } from "./config/host-config.js";
 export { ConfigError, strayVariables } from "./config/layers.js";
 export type { ServerConfig } from "./config/server-config.js";

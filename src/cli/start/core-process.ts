@@ -4,7 +4,7 @@
  */
 import { logVerbosity, setLogVerbosity } from "@grpc/grpc-js";
 import { AtollServer, ConfigError, parseConfig } from "../../server/index.js";
-import { noteCoreLeft } from "../../server/settings.js";
+import { noteCoreLeft, noteCoreStore } from "../../server/settings.js";
 import { EXIT } from "../failure.js";
 import { tuneCollector } from "./collector.js";
 import { CoreCommand, type CoreEvent, type CoreStart } from "./core-messages.js";
@@ -48,6 +48,7 @@ async function run({ foundingHostFolder, settings }: CoreStart): Promise<void> {
       }),
     );
     const server = await running;
+    await noteCoreStore(server.config.dataFolder);
     tuneCollector();
     const { client: endpoint, peer, admin } = server.addresses;
     await tell({ kind: "listens", endpoint, peer, admin });

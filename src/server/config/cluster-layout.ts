@@ -1,11 +1,11 @@
 /**
  * The cluster layout that a configuration describes. A node without a member list is a cluster of its own. It draws the
  * cluster's id at its first start and keeps it in the data folder, because all data there belongs to that cluster. The folder also
- * remembers whether the node has founded that cluster, or waits to rejoin it.
+ * remembers whether the node has founded that cluster, has had a store of it, or waits to rejoin it.
  */
 import { randomBytes } from "node:crypto";
-import { existsSync, writeFileSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { existsSync, readdirSync, writeFileSync } from "node:fs";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
 import { cannotRead, createOnce, makeFolder } from "../../runtime/node/index.js";
@@ -21,6 +21,8 @@ export const FOUNDING_FILE = "founding";
 export const JOINED_FILE = "joined-layout";
 /** Has the id that the node was given with `--rejoin`. */
 const REJOIN_FILE = "rejoin";
+/** This file tells a folder whose stores were deleted from one whose first start was interrupted. */
+const HAD_STORE_FILE = "had-store";
 
 /**
  * Whether the node waits for the other members, by its configuration or by an earlier start. A service manager may start it again
@@ -29,7 +31,7 @@ const REJOIN_FILE = "rejoin";
 export async function keptRejoining({ cluster, dataFolder, isRejoining }: ServerConfig): Promise<boolean> {
   const file = join(dataFolder, REJOIN_FILE);
   if (!existsSync(file)) {
-    if (!isRejoining || isUsed(dataFolder)) return isRejoining;
+    if (!isRejoining || hasStore(dataFolder)) return isRejoining;
     await createFolder(dataFolder);
     createOnce(file, `${cluster.id}\n`);
     return true;
@@ -42,8 +44,55 @@ export async function keptRejoining({ cluster, dataFolder, isRejoining }: Server
   return true;
 }
 
-/** The configured id of the cluster, or else the one in the data folder. It may create the folder. */
-export async function clusterIdOf({ cluster, dataFolder }: ServerConfig): Promise<string> {
+/**
+ * Notes in `folder` that a node has opened its store. It never rejects, because the next start tries again.
+ *
+ * @param folder the data folder of a single node, or that of the host of a core
+ */
+export async function noteStore(folder: string, nodeFolder: string): Promise<void> {
+  const file = join(folder, HAD_STORE_FILE);
+  if (existsSync(file) || !hasStore(nodeFolder)) return;
+  await writeFile(file, "", { flush: true }).catch(() => undefined);
+}
+
+/**
+ * Rejects if nodes without a member list have lost all their stores, and would begin their cluster anew under its former id. They would
+ * find no old key and take writes, and a member that dials them would not be taken for one of another cluster.
+ *
+ * @param folder the data folder of a single node, or that of a host with cores
+ * @param nodeFolders those of the nodes that are to run
+ */
+export async function refuseLostStores(
+  folder: string,
+  nodeFolders: readonly string[],
+  configuredId: string | undefined,
+): Promise<void> {
+  // The folder of a single node has a mark even if an earlier version has made it.
+  const hadStore = [HAD_STORE_FILE, "mark"].some((name) => existsSync(join(folder, name)));
+  if (!hadStore || nodeFolders.some(hasStore)) return;
+  if (nodeFolders.every((each) => existsSync(join(each, REJOIN_FILE)))) return;
+  const bytes = await readFile(join(folder, ID_FILE)).catch(() => undefined);
+  const id = bytes === undefined ? configuredId : textOfFile(bytes, "replace").trim();
+  if (id === undefined || id === "" || (configuredId ?? id) !== id) return;
+  throw new Error(
+    `the data folder ${folder} has had data of cluster ${id}, and has no store any more; nothing was changed: if the cluster has ` +
+      `other members, add --rejoin ${id}, and they fill it. To begin a new cluster, delete the whole folder ${folder}`,
+  );
+}
+
+/** A store that cannot be looked at counts, because the node says what is wrong with it. */
+function hasStore(nodeFolder: string): boolean {
+  const store = join(nodeFolder, "store");
+  try {
+    return readdirSync(store).length > 0;
+  } catch {
+    return existsSync(store);
+  }
+}
+
+/** The configured id of the cluster, or else the one in the data folder. It may create the folder. See also `refuseLostStores`. */
+export async function clusterIdOf({ cluster, dataFolder, isRejoining }: ServerConfig): Promise<string> {
+  if (cluster.kind === "single" && !isRejoining) await refuseLostStores(dataFolder, [dataFolder], cluster.id);
   if (cluster.id === undefined) return await keptClusterId(dataFolder);
   if (cluster.kind === "single") await storeGivenClusterId(dataFolder, cluster.id);
   return cluster.id;

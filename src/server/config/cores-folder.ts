@@ -5,12 +5,13 @@
  *
  *     DATA/cores        4
  *     DATA/cluster-id   if the host has begun its cluster
+ *     DATA/had-store    if one of its nodes has opened a store
  *     DATA/core-1 …     what a node stores: see `runtime/node`
  *     DATA/core-2.left  if that node is no member any more. It says whether the node has saved every row
  */
 import { existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
 import { cannotRead, createOnce } from "../../runtime/node/index.js";
 import {
@@ -19,6 +20,8 @@ import {
   createFolder,
   JOINED_FILE,
   keptClusterId,
+  noteStore,
+  refuseLostStores,
   storeGivenClusterId,
 } from "./cluster-layout.js";
 import type { CoresConfig } from "./host-config.js";
@@ -34,7 +37,7 @@ const NODE_ENTRIES = ["store", "mark"];
 
 /**
  * Returns the complete settings of each node, and creates the folder at the first start. Rejects when the folder
- * belongs to a single node or to another number of cores; then nothing was changed.
+ * belongs to a single node or to another number of cores, or would begin its cluster a second time; then nothing was changed.
  *
  * A node that is no member any more is left out. No member dials it, so it might never hear of its removal again, and take writes.
  * It runs once more if an operator has since asked it to save every row.
@@ -43,6 +46,7 @@ export async function openCoresFolder(config: CoresConfig): Promise<readonly Set
   const { isNew, kept } = await checkCoresFolder(config);
   if (isNew) await claim(config.dataFolder, config.nodes.length);
   const id = await clusterIdOfHost(config);
+  for (const { data = "" } of kept) await noteCoreStore(data);
   return kept.map((node) => ({ ...node, cluster: { ...node.cluster, id } }));
 }
 
@@ -74,6 +78,9 @@ export async function checkCoresFolder({
       `no node of the data folder ${dataFolder} is a member of its cluster any more: see with "atoll admin quarantine list --data ${dataFolder}" whether they have left writes, and take an empty folder`,
     );
   if (membership === "own" && clusterId === undefined) await checkIdFile(dataFolder);
+  const folders = kept.map(({ data = "" }) => data);
+  if (membership === "own" && kept.every(({ rejoin }) => rejoin === undefined))
+    await refuseLostStores(dataFolder, folders, clusterId);
   return { isNew: made === undefined, kept };
 }
 
@@ -88,6 +95,11 @@ async function hasLeftForGood(coreFolder: string): Promise<boolean> {
 /** Whether the node of this core has joined a cluster at an earlier start. */
 export function hasCoreJoined({ data = "" }: Settings): boolean {
   return existsSync(join(data, JOINED_FILE));
+}
+
+/** Notes in the folder of the host that the node of a core has a store, if it has one. Never rejects. */
+export async function noteCoreStore(coreFolder: string): Promise<void> {
+  await noteStore(dirname(coreFolder), coreFolder);
 }
 
 /** Notes that the node of a core is no member any more, and has saved what only it had. Never rejects: the next start tries again. */

@@ -1,8 +1,11 @@
 import { mkdir, readdir, readFile, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
+import { keptRejoining } from "../../../../src/server/config/cluster-layout.js";
+import { parseConfig } from "../../../../src/server/config/config.js";
 import {
   noteCoreLeft,
+  noteCoreStore,
   openCoresFolder,
   refuseCoresFolder,
 } from "../../../../src/server/config/cores-folder.js";
@@ -129,4 +132,52 @@ it("is refused, and left as it was, when one of its own files is missing or cann
   }
   await rm(join(data, "cores"));
   await expect(refuseCoresFolder(data)).rejects.toThrow("cores is missing");
+});
+
+/** Gives the cores their stores, as their nodes do at the first start. */
+async function run(data: string, ...cores: number[]): Promise<void> {
+  for (const core of cores) {
+    await mkdir(join(data, `core-${core}`, "store"), { recursive: true });
+    await writeFile(join(data, `core-${core}`, "store", "CURRENT"), "");
+    await noteCoreStore(join(data, `core-${core}`));
+  }
+}
+
+it.each(["", "store", "store/CURRENT"])(
+  "does not begin its cluster anew when every core has lost ./%s, but waits with --rejoin",
+  async (lost) => {
+    const data = await folders.make();
+    const first = await openCoresFolder(host(data, 2));
+    const id = first[0]?.cluster?.id;
+    await run(data, 1, 2);
+    await rm(join(data, "core-1", lost), { recursive: true });
+    expect(await openCoresFolder(host(data, 2))).toEqual(first);
+    await rm(join(data, "core-2", lost), { recursive: true });
+    for (const settings of [{}, { cluster: { id } }])
+      await expect(openCoresFolder(host(data, 2, settings))).rejects.toThrow(
+        `add --rejoin ${id}, and they fill it. To begin a new cluster, delete the whole folder ${data}`,
+      );
+    await openCoresFolder(host(data, 2, { node: "a", region: "eu", join: ["127.0.0.1:1"] }));
+    for (const node of await openCoresFolder(host(data, 2, { rejoin: id })))
+      await keptRejoining(parseConfig(node));
+    expect(await openCoresFolder(host(data, 2))).toEqual(first);
+  },
+);
+
+it("goes on after a first start that ended before any core had a store", async () => {
+  const data = await folders.make();
+  const first = await openCoresFolder(host(data, 2));
+  await mkdir(join(data, "core-1", "store"), { recursive: true });
+  await noteCoreStore(join(data, "core-1"));
+  expect(await openCoresFolder(host(data, 2))).toEqual(first);
+});
+
+it("opens as an earlier version has left it, and knows from then on that it had stores", async () => {
+  const data = await folders.make();
+  const first = await openCoresFolder(host(data, 1));
+  await run(data, 1);
+  await rm(join(data, "had-store"));
+  expect(await openCoresFolder(host(data, 1))).toEqual(first);
+  await rm(join(data, "core-1"), { recursive: true });
+  await expect(openCoresFolder(host(data, 1))).rejects.toThrow("has no store any more");
 });
