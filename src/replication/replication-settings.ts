@@ -26,4 +26,6 @@ export interface ReplicationSettings {
   readonly auditIntervalMs: number;
   /** The most partitions that the watches of this node may follow, all together. */
   readonly watchedPartitionsMax: number;
+  /** The node has lost its disk, and its cluster has members that the first layout does not name. Default: false. */
+  readonly isRejoining?: boolean;
 }

@@ -146,7 +146,7 @@ export class Replicator {
       views: this.#views,
       votes: this.votes,
     });
-    this.featureLevel = new FeatureLevel(environment, stored.featureLevel);
+    this.featureLevel = new FeatureLevel(environment, stored.featureLevel, settings.isRejoining);
     this.access = new AccessGossip(environment, stored.access, this.featureLevel);
     this.stability = new Stability(environment, this.#views, this.#statements, deltaSender);
     this.#clockGossip = new ClockGossip(

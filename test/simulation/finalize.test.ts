@@ -212,3 +212,9 @@ it("a member that has only just gone silent does not keep an upgrade open, and l
   cluster.waitUntil("all know", () => !open(cluster).includes(true));
   cluster.stopAll();
 });
+
+it("a first node that waits to rejoin its cluster has no level, and changes no layout", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], partitions: 1, settings: { isRejoining: true } });
+  expect(plan(cluster, "eu-1")).toMatchObject({ kind: "failed", reason: "NOT_READY" });
+  expect(cluster.node("eu-1").api.finalizedLevel).toBe(0);
+});

@@ -50,6 +50,7 @@ export type FinalizeOutcome =
 
 export class FeatureLevel {
   readonly #environment: Environment;
+  readonly #isRejoining: boolean;
   #level: number;
   /** That of each peer, as of its last message on the present link. */
   readonly #theirs = new Map<number, number>();
@@ -58,8 +59,10 @@ export class FeatureLevel {
   readonly #unheard = new Set<{ heard(): void; end(refusal: Failure): void }>();
   #timer: Timer | undefined;
 
-  constructor(environment: Environment, stored: number) {
+  /** @param isRejoining see `ReplicationSettings` */
+  constructor(environment: Environment, stored: number, isRejoining = false) {
     this.#environment = environment;
+    this.#isRejoining = isRejoining;
     this.#level = stored;
     this.#spreading = new Spreading<FinalizeOutcome>(environment, {
       isKnown: () =>
@@ -144,7 +147,9 @@ export class FeatureLevel {
   }
 
   get #hasHeard(): boolean {
-    return this.#level !== LEVEL_UNTOLD || this.#theirs.size > 0 || this.#others().length === 0;
+    if (this.#level !== LEVEL_UNTOLD) return true;
+    // A node that rejoins hears the other cores of its host first, and they know as little as it does.
+    return !this.#isRejoining && (this.#theirs.size > 0 || this.#others().length === 0);
   }
 
   /** Ends the way back. Refused if a member may still be of an earlier version. */
@@ -180,10 +185,13 @@ export class FeatureLevel {
    */
   #findBeginning(): void {
     if (this.#level !== LEVEL_UNTOLD) return;
+    // The first layout lacks the members that have joined, and those have the level.
+    if (this.#isRejoining && this.#environment.view.layout.version === 1) return;
     const others = this.#others();
     if (others.some((member) => this.#theirs.get(member) !== LEVEL_UNTOLD)) return;
     const { liveness } = this.#environment;
     this.#raise(Math.min(FEATURE_LEVEL, ...others.map((member) => liveness.featuresOf(member))));
+    this.#answerUnheard();
   }
 
   #raise(level: number): void {

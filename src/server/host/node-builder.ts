@@ -119,6 +119,7 @@ function nodeSettings(
 ): Omit<NodeSettings, "layout" | "minimumIncarnation" | "peerAddressOverrides"> {
   return {
     nodeId: config.nodeId,
+    isRejoining: config.isRejoining,
     fsync: config.fsync,
     fsyncIntervalMs: config.fsyncIntervalMs,
     maxClockDriftMs: config.maxClockDriftMs,

@@ -704,6 +704,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "rejoining-node-begins-the-cluster",
+    rule: "layouts",
+    why: "a node with an empty folder whose layout names no member with a level has begun the cluster",
+    edits: [
+      {
+        file: "src/replication/gossip/feature-level.ts",
+        find: "if (this.#isRejoining && this.#environment.view.layout.version === 1) return;",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "ready-by-its-member-list",
     rule: "layouts",
     why: "a node that holds no partitions has nothing to wait for",

@@ -82,9 +82,9 @@ function telling(level: number, isAnswerWanted: boolean): FeatureLevelMessage {
   return { type: "feature-level", level, isAnswerWanted };
 }
 
-function levelOf(members: number, begun: number) {
+function levelOf(members: number, begun: number, isRejoining = false) {
   const member = ScriptedNode.among({ eu: members });
-  const level = new FeatureLevel(member.environment, begun);
+  const level = new FeatureLevel(member.environment, begun, isRejoining);
   const outcomes: FinalizeOutcome[] = [];
   const answers: string[] = [];
   const stored = (): number | undefined => {
@@ -245,3 +245,28 @@ it.each([1, 2])(
     expect([level.isOpen, stored()]).toEqual([true, undefined]);
   },
 );
+
+describe("a node that rejoins", () => {
+  it.each([1, 2])("takes the level from a member that its first layout of %i lacks", (cores) => {
+    const { answers, ask, level, member, stored } = levelOf(cores, LEVEL_UNTOLD, true);
+    level.start();
+    if (cores > 1) level.receive(2, telling(LEVEL_UNTOLD, false));
+    ask(FEATURE_LEVEL);
+    member.runFor(3_000);
+    expect([stored(), answers]).toEqual([undefined, []]);
+    member.goBy({ version: 2, members: ScriptedNode.among({ eu: cores + 1 }).layout.members });
+    member.runFor(1_500);
+    level.receive(cores + 1, telling(FEATURE_LEVEL - 1, false));
+    expect([stored(), level.isOpen, answers]).toEqual([FEATURE_LEVEL - 1, true, ["NOT_FINALIZED"]]);
+  });
+
+  it("finds a level if no member of the later layout has one", () => {
+    const { answers, ask, level, member, stored } = levelOf(2, LEVEL_UNTOLD, true);
+    level.start();
+    level.receive(2, telling(LEVEL_UNTOLD, false));
+    ask(FEATURE_LEVEL);
+    member.goBy({ version: 2 });
+    member.runFor(1_500);
+    expect([stored(), answers]).toEqual([FEATURE_LEVEL, ["allowed"]]);
+  });
+});
