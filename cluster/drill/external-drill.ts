@@ -20,7 +20,7 @@ const OPERATOR_MS = 30 * 60_000;
 /**
  * Resolves with the report once the target was away and is back. Rejects with `ClusterError` if the endpoints are not those
  * of all members, with `AtollError` if one does not answer.
- * @param target a region, or the id of a node
+ * @param target a region, the name of a host with cores, or the id of a node
  * @param endpoints the client ports of all nodes
  */
 export async function watchDrill(

@@ -1,4 +1,5 @@
 /** What goes away in a drill, and what is left. */
+import { hostIdOf } from "../../src/topology/index.js";
 import { ClusterError } from "../cluster-error.js";
 import type { ClusterPlaces } from "../session.js";
 
@@ -12,9 +13,9 @@ export function isDrillKind(text: string): text is DrillKind {
 }
 
 export interface Outage {
-  /** `external`: somebody else takes a region or a node away. */
+  /** `external`: somebody else takes a region, a host with cores or a node away. */
   readonly kind: DrillKind | "external";
-  /** The region or node that goes away. */
+  /** The region, host or node that goes away. */
   readonly target: string;
   /** The region of the target. */
   readonly region: string;
@@ -26,7 +27,7 @@ export interface Outage {
 
 /**
  * @param target by default the first region, or the first node
- * @throws ClusterError if there is no such region or node, or nobody who would be left
+ * @throws ClusterError if there is no such region, host or node, or nobody who would be left
  */
 export function planOutage({ nodes, regions }: ClusterPlaces, kind: Outage["kind"], target?: string): Outage {
   const ids = nodes.map(({ id }) => id);
@@ -34,12 +35,13 @@ export function planOutage({ nodes, regions }: ClusterPlaces, kind: Outage["kind
     "region-loss": regions,
     "node-loss": ids,
     "link-cut": regions,
-    external: [...regions, ...ids],
+    external: [...new Set([...regions, ...ids.map(hostIdOf), ...ids])],
   }[kind];
   const name = target ?? known[0] ?? "";
   if (!known.includes(name))
     throw new ClusterError("NOT_FOUND", `there is no ${JSON.stringify(name)} here, only ${known.join(", ")}`);
-  const gone = nodes.filter(({ id, region }) => id === name || region === name);
+  const named = nodes.filter(({ id, region }) => id === name || region === name);
+  const gone = named.length > 0 ? named : nodes.filter(({ id }) => hostIdOf(id) === name);
   const left = nodes.filter((node) => !gone.includes(node));
   if (left.length === 0)
     throw new ClusterError("INVALID", `${name} is all there is: a drill needs somebody who goes on`);

@@ -64,7 +64,10 @@ export function drillCommand(): Command {
   const external = command
     .command("external")
     .description("take nothing away, and measure while you stop a region or node of any cluster")
-    .argument("<NAME>", "the region or node that you will stop, and start again, when the command says so");
+    .argument(
+      "<NAME>",
+      "the region, node or host with cores that you will stop, and start again, when the command says so",
+    );
   addEndpointOptions(addLoadOptions(external), TIMEOUT_MS, "client ports of all nodes").action(
     (target: string, flags: LoadFlags & EndpointOptions) =>
       run(flags, `if you have stopped ${target}, start it again`, async (options) => {

@@ -25,6 +25,15 @@ describe("an outage", () => {
     expect(planOutage(CLUSTER, "external", "a-2").stopped).toEqual(["a-2"]);
   });
 
+  it("may be of a host with cores if somebody else causes it", () => {
+    const hosts = { ...CLUSTER, nodes: ["a-1-core-1", "a-1-core-2", "a-10-core-1", "b-1"].map(node) };
+    expect(planOutage(hosts, "external", "a-1")).toMatchObject({
+      ...{ target: "a-1", region: "a", stopped: ["a-1-core-1", "a-1-core-2"], surviving: ["a", "b"] },
+    });
+    expect(planOutage(hosts, "external", "a-1-core-2").stopped).toEqual(["a-1-core-2"]);
+    expect(() => planOutage(hosts, "external", "c")).toThrow("only a, b, a-1, a-10, b-1, a-1-core-1, ");
+  });
+
   it("is refused for a name of the wrong kind, and if nobody would be left", () => {
     expect(() => planOutage(CLUSTER, "region-loss", "a-1")).toThrow('there is no "a-1" here, only a, b');
     expect(() => planOutage(CLUSTER, "node-loss", "a")).toThrow("only a-1, a-2, b-1");
