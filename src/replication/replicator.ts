@@ -147,7 +147,7 @@ export class Replicator {
       votes: this.votes,
     });
     this.featureLevel = new FeatureLevel(environment, stored.featureLevel, settings.isRejoining);
-    this.access = new AccessGossip(environment, stored.access, this.featureLevel);
+    this.access = new AccessGossip(environment, stored.access, this.featureLevel, settings.isRejoining);
     this.stability = new Stability(environment, this.#views, this.#statements, deltaSender);
     this.#clockGossip = new ClockGossip(
       environment,

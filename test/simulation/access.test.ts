@@ -91,6 +91,17 @@ describe("users of a cluster", () => {
     cluster.stopAll();
   });
 
+  it("are unknown to a first node that waits to rejoin its cluster", () => {
+    const cluster = SimulatedCluster.ready({
+      regions: ["eu"],
+      partitions: 1,
+      settings: { isRejoining: true },
+    });
+    cluster.runFor(10_000);
+    expect(cluster.node("eu-1").api.access).toBeUndefined();
+    cluster.stopAll();
+  });
+
   it("are told again until they arrive, and outlive a power cut", () => {
     const cluster = SimulatedCluster.ready();
     for (const from of [1, 2, 3])

@@ -44,6 +44,7 @@ export type AccessOutcome =
 export class AccessGossip {
   readonly #environment: Environment;
   readonly #list: AccessList;
+  readonly #isRejoining: boolean;
   readonly #featureLevel: Pick<FeatureLevel, "askFor">;
   /** The fingerprint of each peer's list, as of its last message on the present link. */
   readonly #theirs = new Map<number, bigint>();
@@ -58,7 +59,14 @@ export class AccessGossip {
   #timer: Timer | undefined;
   #isClosed = false;
 
-  constructor(environment: Environment, list: AccessList, featureLevel: Pick<FeatureLevel, "askFor">) {
+  /** @param isRejoining see `ReplicationSettings` */
+  constructor(
+    environment: Environment,
+    list: AccessList,
+    featureLevel: Pick<FeatureLevel, "askFor">,
+    isRejoining = false,
+  ) {
+    this.#isRejoining = isRejoining;
     this.#environment = environment;
     this.#startWait = new StartWait(environment);
     this.#list = list;
@@ -101,6 +109,12 @@ export class AccessGossip {
 
   /** This cannot wait until somebody asks for the list, because what peers have said is forgotten with their links. */
   #noteIfKnown(): void {
+    const { clock, view } = this.#environment;
+    // The first layout lacks the members that have joined, and those have the list. The wait for them has not begun.
+    if (this.#isRejoining && view.layout.version === 1) {
+      this.#settingsWaitUntilMs = clock.monotonicMs() + OLD_SETTINGS_WAIT_MS;
+      return;
+    }
     this.#isKnown ||=
       this.#waitsUntilMs === undefined
         ? this.#list.hasUsers || this.#isConfirmedEmpty()
