@@ -36,7 +36,7 @@ export function usualCandidate({ home }: Route, policy: BalancingPolicy): NodeHa
 /**
  * The nodes to try for one request, best first: replicas at home by the policy, those that catch up after the others, other
  * nodes at home (they forward), replicas elsewhere from the fastest region on, other nodes elsewhere. Nodes and regions that failed of late, or are
- * silent, come after all others, as a last resort. So do the other cores of a host whose replica has failed: they fail with it, and may be many.
+ * silent, come after all others, as a last resort.
  */
 export function* candidates(
   { away: regions, home }: Route,
@@ -47,7 +47,7 @@ export function* candidates(
     lastResort.push(...home.replicas, ...home.others);
   } else {
     yield* available(currentFirst(rules.policy, home.replicas), rules, lastResort);
-    yield* available(rules.policy.order(home.others), rules, lastResort, home.replicas);
+    yield* forwarders(home.others, rules, lastResort);
   }
   const away = fastestFirst(regions).filter(({ region, replicas, others }) => {
     const isOut = rules.isOut(region);
@@ -55,8 +55,7 @@ export function* candidates(
     return !isOut;
   });
   for (const { replicas } of away) yield* available(rules.policy.order(replicas), rules, lastResort);
-  for (const { others, replicas } of away)
-    yield* available(rules.policy.order(others), rules, lastResort, replicas);
+  for (const { others } of away) yield* forwarders(others, rules, lastResort);
   for (const node of lastResort) {
     if (!rules.passed.refused.includes(node.region)) yield node;
   }
@@ -79,25 +78,37 @@ function isCatchingUp(node: NodeHandle): boolean {
   return node.isCatchingUp;
 }
 
-/** @param forwardTo the replicas in their region, if the nodes are none */
 function* available(
   nodes: readonly NodeHandle[],
   rules: CandidateRules,
   lastResort: NodeHandle[],
-  forwardTo: readonly NodeHandle[] = [],
 ): Generator<NodeHandle, undefined> {
   for (const node of nodes) {
     const { refused, silent } = rules.passed;
     if (refused.includes(node.region)) return;
-    const hasFailed =
-      node.isAvoided || forwardTo.some((replica) => replica.isAvoided && isSameHost(replica, node));
-    if (hasFailed || silent.includes(node.region) || rules.isLacking(node)) lastResort.push(node);
+    if (node.isAvoided || silent.includes(node.region) || rules.isLacking(node)) lastResort.push(node);
     else yield node;
   }
 }
 
-function isSameHost(one: NodeHandle, other: NodeHandle): boolean {
-  return hostIdOf(one.nodeId) === hostIdOf(other.nodeId);
+/**
+ * Once a core has failed this request, the other cores of its host come last: they fail together, and may be many. A failure in an earlier
+ * request does not count, because clients may reach only some of the ports of a host.
+ */
+function* forwarders(
+  nodes: readonly NodeHandle[],
+  rules: CandidateRules,
+  lastResort: NodeHandle[],
+): Generator<NodeHandle, undefined> {
+  const failedHosts = new Set<string>();
+  for (const node of available(rules.policy.order(nodes), rules, lastResort)) {
+    const host = hostIdOf(node.nodeId);
+    if (failedHosts.has(host)) lastResort.push(node);
+    else {
+      yield node;
+      if (node.isAvoided) failedHosts.add(host);
+    }
+  }
 }
 
 /** By the best answer time seen; regions that were never asked keep the layout's order, after the others. */

@@ -38,12 +38,12 @@ describe("replicas that catch up", () => {
   });
 });
 
-it("passes over the other cores of a host once its replica has failed", () => {
+it("passes over the other cores of a host in a request that one of them has failed, and not in the next", () => {
   const handle = (name: string) => new NodeHandle(name, name.slice(0, 2), "127.0.0.1:1", CHANNEL);
-  const replica = handle("eu-1-core-1");
-  onTestFinished(() => replica.close());
+  const [replica, second] = [handle("eu-1-core-1"), handle("eu-1-core-2")];
+  for (const node of [replica, second]) onTestFinished(() => node.close());
   const route = {
-    home: { region: "eu", replicas: [replica], others: ["eu-1-core-2", "eu-1-core-3", "eu-2"].map(handle) },
+    home: { region: "eu", replicas: [replica], others: [second, handle("eu-1-core-3"), handle("eu-2")] },
     away: [{ region: "us", replicas: [handle("us-1")], others: [] }],
   };
   const rules = {
@@ -52,8 +52,11 @@ it("passes over the other cores of a host once its replica has failed", () => {
     isLacking: () => false,
     passed: NONE_PASSED,
   };
-  const order = () => [...candidates(route, rules)].map(({ nodeId }) => nodeId);
-  expect(order()).toEqual(["eu-1-core-1", "eu-1-core-2", "eu-1-core-3", "eu-2", "us-1"]);
-  replica.failed("silence", performance.now());
-  expect(order()).toEqual(["eu-2", "us-1", "eu-1-core-1", "eu-1-core-2", "eu-1-core-3"]);
+  const order = (): string[] =>
+    Array.from(candidates(route, rules), (node) => {
+      if (node === replica || node === second) node.failed("failure", performance.now());
+      return node.nodeId;
+    });
+  expect(order()).toEqual(["eu-1-core-1", "eu-1-core-2", "eu-2", "us-1", "eu-1-core-3"]);
+  expect(order()).toEqual(["eu-1-core-3", "eu-2", "us-1", "eu-1-core-1", "eu-1-core-2"]);
 });
