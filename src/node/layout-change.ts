@@ -84,7 +84,7 @@ export class LayoutChange {
 
   /** See `NodeApi.changeLayout`. */
   change(request: LayoutRequest, done: (outcome: LayoutOutcome) => void): void {
-    const ahead = askerAhead(this.#parts.present(), request);
+    const ahead = this.#askerAhead(this.#parts.present(), request);
     if (ahead?.layout !== undefined && ahead.origins !== undefined) {
       this.#parts.learn(ahead.member.number, encodeLayout(ahead.layout), ahead.origins);
       if (this.#parts.isOver()) return done(ENDED);
@@ -120,7 +120,7 @@ export class LayoutChange {
     const original = memberAliveElsewhere(present, request, isHere);
     // A member that has just ended may count as alive for some seconds.
     if (original !== undefined) return { kind: "later", why: twoOfOneFolder(original) };
-    const ahead = askerAhead(present, request);
+    const ahead = this.#askerAhead(present, request);
     if (ahead !== undefined) return this.#whileBehind(present, ahead);
     const known = awayMember(present, request, isHere);
     if (request.kind !== "join" || known === undefined) return proposalOf(present, request, isHere);
@@ -129,6 +129,22 @@ export class LayoutChange {
     const returning = { ...newcomer, nodeId: known.nodeId };
     const next = proposalOf(present, { ...request, newcomer: returning, number: known.number }, isHere);
     return next.kind === "next" ? { ...next, emptied: known.number } : next;
+  }
+
+  /**
+   * Finds the other one of two members, if it is away and asks to join with a later layout. In a larger cluster, a majority knows that layout. An
+   * asker may also be a former node of that name, or one of another cluster with the same id, and their layouts count for nothing.
+   */
+  #askerAhead({ members, version }: Layout, request: LayoutRequest): AskerAhead | undefined {
+    const { replicator, self } = this.#parts;
+    if (request.kind !== "join" || members.length !== 2) return undefined;
+    const { newcomer, number, stored } = request;
+    const member = members.find((each) => each.number !== self.number);
+    if (stored === undefined || stored.version <= version || member?.nodeId !== newcomer.nodeId)
+      return undefined;
+    const claimed = stored.layout?.members.find(({ nodeId }) => nodeId === newcomer.nodeId)?.number ?? number;
+    const isThatMember = (claimed ?? member.number) === member.number && !replicator.isHere(member.number);
+    return isThatMember ? { ...stored, member } : undefined;
   }
 
   /** This node makes no layout out of one that the asker has left behind, because that version would exist twice. */
@@ -197,16 +213,6 @@ export class LayoutChange {
 
 interface AskerAhead extends AskersLayout {
   readonly member: Member;
-}
-
-/** Finds the member that asks to join with a later layout than the present one. The layout of a removed member counts for nothing. */
-function askerAhead({ members, version }: Layout, request: LayoutRequest): AskerAhead | undefined {
-  if (request.kind !== "join" || request.stored === undefined) return undefined;
-  const { newcomer, number, stored } = request;
-  const member = members.find(
-    (each) => each.nodeId === newcomer.nodeId && each.number === (number ?? each.number),
-  );
-  return member !== undefined && stored.version > version ? { ...stored, member } : undefined;
 }
 
 /**

@@ -84,6 +84,27 @@ it("takes no layout from an asker that it has removed", () => {
   });
 });
 
+it.each([
+  ["has the name of the asked member", "eu-1", false, 0],
+  ["has the name of a member that is alive", "eu-2", false, 0],
+  ["is a former member of that name", "eu-2", true, 7],
+])("takes no layout from a first node that %s", (_what, nodeId, isAway, renumbered) => {
+  const { layout, origins } = aheadOfTheFirst(two());
+  const cluster = two();
+  if (isAway) {
+    cluster.stop(cluster.node("eu-2"));
+    untilMissed(cluster, "eu-1");
+  }
+  const { capacity: _, number, ...member } = cluster.node(nodeId).member;
+  const members = [{ ...member, number: number + renumbered }];
+  const stored = { version: 9, layout: layout && { ...layout, version: 9, members }, origins };
+  const newcomer = { ...member, peerAddress: "elsewhere:2" };
+  change(cluster, "eu-1", { kind: "join", newcomer, number: undefined, stored });
+  const { api, ends } = cluster.node("eu-1");
+  expect(ends).toEqual([]);
+  expect(api.layout.version).toBeLessThan(9);
+});
+
 it("ends before it takes the layout if it has writes of a second history", () => {
   const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 2, replicas: 1, partitions: 2 });
   onTestFinished(() => cluster.stopAll());
