@@ -24,7 +24,7 @@ import {
   hostsOf,
 } from "./config/certificate-faults.js";
 import { tlsFilesProblem } from "./config/certificates.js";
-import { checkIdFile, JOINED_FILE } from "./config/cluster-layout.js";
+import { checkIdFile, JOINED_FILE, refuseLostStores } from "./config/cluster-layout.js";
 import { refuseCoresFolder } from "./config/cores-folder.js";
 import { completeConfig, type GivenConfig } from "./config/given-config.js";
 import type { ServerConfig } from "./config/server-config.js";
@@ -87,11 +87,13 @@ async function folderFinding(config: ServerConfig): Promise<Finding> {
 }
 
 /** Rejects as a start would, as far as the files beside the store tell. */
-async function checkFolder({ cluster, dataFolder }: ServerConfig): Promise<void> {
+async function checkFolder({ cluster, dataFolder, isRejoining }: ServerConfig): Promise<void> {
   await refuseCoresFolder(dataFolder);
   // A node that has joined has the id of its cluster in the layout that it was given.
   const hasJoined = existsSync(join(dataFolder, JOINED_FILE));
-  if (cluster.kind === "single" && cluster.id === undefined && !hasJoined) await checkIdFile(dataFolder);
+  if (cluster.kind !== "single" || hasJoined) return;
+  if (cluster.id === undefined) await checkIdFile(dataFolder);
+  if (!isRejoining) await refuseLostStores(dataFolder, [dataFolder], cluster.id);
 }
 
 async function diskFinding({ dataFolder, diskReserveBytes }: ServerConfig): Promise<Finding> {

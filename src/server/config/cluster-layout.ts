@@ -69,19 +69,20 @@ export async function refuseLostStores(
 ): Promise<void> {
   // The folder of a single node has a mark even if an earlier version has made it.
   const hadStore = [HAD_STORE_FILE, "mark"].some((name) => existsSync(join(folder, name)));
-  if (!hadStore || nodeFolders.some(hasStore)) return;
+  // A node that has joined begins no cluster, and is told to join again.
+  if (!hadStore || nodeFolders.some(hasStore) || existsSync(join(folder, JOINED_FILE))) return;
   if (nodeFolders.every((each) => existsSync(join(each, REJOIN_FILE)))) return;
   const bytes = await readFile(join(folder, ID_FILE)).catch(() => undefined);
   const id = bytes === undefined ? configuredId : textOfFile(bytes, "replace").trim();
   if (id === undefined || id === "" || (configuredId ?? id) !== id) return;
   throw new Error(
     `the data folder ${folder} has had data of cluster ${id}, and has no store any more; nothing was changed: if the cluster has ` +
-      `other members, add --rejoin ${id}, and they fill it. To begin a new cluster, delete the whole folder ${folder}`,
+      `other members, add --rejoin ${id}, and they fill it. To begin a new cluster, move the files of ${folder} aside`,
   );
 }
 
 /** A store that cannot be looked at counts, because the node says what is wrong with it. */
-function hasStore(nodeFolder: string): boolean {
+export function hasStore(nodeFolder: string): boolean {
   const store = join(nodeFolder, "store");
   try {
     return readdirSync(store).length > 0;

@@ -9,8 +9,6 @@ const HANDSHAKE = /Last error: Error: (.*?(?:certificate|SSL routines).*?)\s*(?:
 const HUNG_UP = /Last error: Failed to connect/;
 /** What it says of a server that has answered in another protocol than HTTP/2. */
 const NO_HTTP2 = /Last error: (?:Error: )?Protocol error/;
-/** What it says of a port where nothing listens. */
-const NOBODY_LISTENS = /\bECONNREFUSED\b/;
 /** The text that gRPC puts around the cause of a failed connection. */
 const WRAPPING = /^No connection established\. Last error: (?:Error: )?|\.?\s*Resolution note:\s*$/g;
 /** OpenSSL puts codes, and a place in its source, around the reason of an error. */
@@ -74,28 +72,14 @@ export async function joinRefusal(
   );
 }
 
-/**
- * Undefined unless the address is another port of a node that runs, and it is of no use to ask there again. Never rejects.
- *
- * @param peerAddress where the member was asked, if the address is a client port that has named its peer port
- */
+/** Undefined unless the address is the admin port of a node that runs, so that it is of no use to ask there again. Never rejects. */
 export async function wrongPort(
-  {
-    code,
-    details,
-    peerAddress,
-  }: Pick<ServiceError, "code" | "details"> & { readonly peerAddress?: string | undefined },
+  { code, details }: Pick<ServiceError, "code" | "details">,
   address: string,
 ): Promise<string | undefined> {
-  if (code !== status.UNAVAILABLE) return undefined;
-  if (peerAddress !== undefined && NOBODY_LISTENS.test(details))
-    return (
-      `${address} is a client port, and nothing listens at ${peerAddress}, which it names as the peer port of its node: ${PEER_PORT}. ` +
-      "That port has to be reached from here, so see to --peer and --announce of that member"
-    );
-  if (peerAddress === undefined && NO_HTTP2.test(details) && (await answersHealthCheck(address)))
-    return `${address} speaks HTTP, like the admin port of a node: ${PEER_PORT}`;
-  return undefined;
+  const isAdminPort =
+    code === status.UNAVAILABLE && NO_HTTP2.test(details) && (await answersHealthCheck(address));
+  return isAdminPort ? `${address} speaks HTTP, like the admin port of a node: ${PEER_PORT}` : undefined;
 }
 
 /**

@@ -21,7 +21,7 @@ import {
 } from "../../topology/index.js";
 import { HandshakeLimit, KvServiceClient, type kv, PeerServiceClient, type peer } from "../../wire/index.js";
 import { checkPorts } from "../bind-error.js";
-import { clusterIdInFolder, createFolder, JOINED_FILE } from "../config/cluster-layout.js";
+import { clusterIdInFolder, createFolder, hasStore, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
 import {
@@ -35,7 +35,7 @@ import {
   withoutMajority,
   wrongPort,
 } from "./join-refusal.js";
-import { hasStoreIn, type StoredLayout, storedLayoutIn } from "./stored-layout.js";
+import { type StoredLayout, storedLayoutIn } from "./stored-layout.js";
 
 const ANSWER_MS = 12_000;
 const RETRY_MS = 1_000;
@@ -161,7 +161,7 @@ export async function withoutJoining(config: ServerConfig, log: Log): Promise<Jo
  */
 function mayStartWith(known: Joined, config: ServerConfig): boolean {
   const own = memberOf(known);
-  const isComplete = known.layout.members.length > 1 || hasStoreIn(config.dataFolder);
+  const isComplete = known.layout.members.length > 1 || hasStore(config.dataFolder);
   return own !== undefined && isAt(own, addressesOf(config)) && isComplete;
 }
 
@@ -217,8 +217,8 @@ async function requestOf(
   // The first node of a cluster has other addresses now, and others to ask.
   const soleClusterId = known === undefined ? await clusterIdInFolder(config.dataFolder) : undefined;
   const name = soleClusterId !== undefined && config.nodeId === "" ? soleIdOf(cluster) : config.nodeId;
-  const hasStore = hasStoreIn(config.dataFolder);
-  if (name === "" && known === undefined && hasStore)
+  const isStored = hasStore(config.dataFolder);
+  if (name === "" && known === undefined && isStored)
     throw new Error(`${config.dataFolder} has the data of a member; say which one it is (--node ID)`);
   return {
     clusterId: known?.layout.clusterId ?? cluster.id ?? soleClusterId ?? "",
@@ -228,7 +228,7 @@ async function requestOf(
     zone: own?.zone ?? cluster.zone,
     host: own?.host ?? cluster.host,
     ...addressesOf(config),
-    hasStore,
+    hasStore: isStored,
     isOpen: !config.auth.isRequired,
     featureLevel: FEATURE_LEVEL,
     storedVersion: stored?.layout.version ?? 0,
@@ -272,7 +272,7 @@ function isAt(member: Member, addresses: Addresses): boolean {
 
 /**
  * Asks one address after the other. Whoever answers and refuses has the last word. A server that does not know the request is not asked
- * again, and neither is a node that has been removed, or another port that leads to no member.
+ * again, and neither is a node that has been removed, or an admin port.
  */
 async function untilTaken(
   addresses: readonly string[],
@@ -296,11 +296,7 @@ async function untilTaken(
         return await Promise.race([ask(address, request, asking), leaving]);
       } catch (error) {
         signal?.throwIfAborted();
-        const {
-          code,
-          details = String(error),
-          peerAddress,
-        } = error as ServiceError & { peerAddress?: string };
+        const { code, details = String(error) } = error as ServiceError;
         const gone = noMemberThere(address, details);
         if (code === status.UNIMPLEMENTED || gone !== undefined) {
           left = left.filter((other) => other !== address);
@@ -309,7 +305,7 @@ async function untilTaken(
           else log.warn({ address, reason: details }, "the node there is no member any more");
           continue;
         }
-        const wrong = await wrongPort({ code, details, peerAddress }, address);
+        const wrong = await wrongPort({ code, details }, address);
         if (wrong !== undefined) {
           left = left.filter((other) => other !== address);
           wrongPorts.push(wrong);
@@ -348,7 +344,7 @@ function aborted(signal: AbortSignal | undefined): Promise<never> {
   );
 }
 
-/** Whoever gives the address of a member's client port means the same member. An error then has the `peerAddress` that was asked. */
+/** Whoever gives the address of a member's client port means the same member. */
 async function ask(
   address: string,
   request: peer.JoinRequest,
@@ -361,10 +357,7 @@ async function ask(
     const { header, layout } = await layoutAt(address, asking.credentials, asking.adminToken);
     const member = layout?.members.find(({ nodeId }) => nodeId === header?.nodeId) ?? layout?.members[0];
     if (member === undefined) throw error;
-    const { peerAddress } = member;
-    return await askMember(peerAddress, request, asking).catch((failure: Error) => {
-      throw Object.assign(failure, { peerAddress });
-    });
+    return await askMember(member.peerAddress, request, asking);
   }
 }
 

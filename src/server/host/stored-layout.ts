@@ -1,10 +1,9 @@
 /** Looks at the layout of the data in a folder, before a node runs on it. */
-import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { isBehindItsMark, originsToShow, readStoredLayout } from "../../node/index.js";
 import type { Log, Store } from "../../runtime/index.js";
 import { NodeDisk } from "../../runtime/node/index.js";
 import type { Layout } from "../../topology/index.js";
+import { hasStore } from "../config/cluster-layout.js";
 
 export interface StoredLayout {
   readonly layout: Layout;
@@ -14,16 +13,12 @@ export interface StoredLayout {
   readonly mayBeOld: boolean;
 }
 
-export function hasStoreIn(dataFolder: string): boolean {
-  return existsSync(join(dataFolder, "store"));
-}
-
 /**
  * Resolves to undefined if the folder has no layout, and rejects if the store cannot be opened. If the store needs a repair, the repair stays
  * marked as due, so the node still learns of it when it opens the store.
  */
 export async function storedLayoutIn(dataFolder: string, log: Log): Promise<StoredLayout | undefined> {
-  if (!hasStoreIn(dataFolder)) return undefined;
+  if (!hasStore(dataFolder)) return undefined;
   const disk = new NodeDisk(dataFolder, log);
   try {
     const [store, wasRepaired] = await new Promise<[Store, boolean]>((resolve, reject) =>

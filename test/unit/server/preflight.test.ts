@@ -76,6 +76,12 @@ describe("a host before a node starts there", () => {
     ]);
   });
 
+  it("names a folder that has lost its store, as a start would", async () => {
+    const data = await folder();
+    for (const name of ["cluster-id", "had-store"]) await writeFile(join(data, name), "shop");
+    expect(await findingsOf({ data })).toContainEqual(expect.stringContaining("add --rejoin shop"));
+  });
+
   it("names members that are not reached, and a clock that is wrong", async () => {
     const gone = createServer();
     await new Promise<void>((done) => gone.listen(0, "127.0.0.1", done));

@@ -155,7 +155,7 @@ it.each(["", "store", "store/CURRENT"])(
     await rm(join(data, "core-2", lost), { recursive: true });
     for (const settings of [{}, { cluster: { id } }])
       await expect(openCoresFolder(host(data, 2, settings))).rejects.toThrow(
-        `add --rejoin ${id}, and they fill it. To begin a new cluster, delete the whole folder ${data}`,
+        `add --rejoin ${id}, and they fill it. To begin a new cluster, move the files of ${data}`,
       );
     await openCoresFolder(host(data, 2, { node: "a", region: "eu", join: ["127.0.0.1:1"] }));
     for (const node of await openCoresFolder(host(data, 2, { rejoin: id })))

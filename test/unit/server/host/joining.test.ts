@@ -1,6 +1,6 @@
 /** A member that comes back at other addresses, and asks the cluster first. */
 import { once } from "node:events";
-import { rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { createServer as createHttpServer } from "node:http";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
@@ -180,15 +180,6 @@ describe("another port than the peer port", () => {
   it("is not taken for an admin port if it is a proxy whose server is away", async () => {
     const failure = { code: status.UNAVAILABLE, details: "Last error: Protocol error" };
     expect(await wrongPort(failure, await httpPort(502))).toBeUndefined();
-  });
-
-  it("ends the start at once if it is a client port, and nothing listens where that has its peer port", async () => {
-    const { admin: peerAddress } = await freeAddresses();
-    const handlers: Pick<kv.KvServiceHandlers, "GetLayout"> = {
-      GetLayout: (_call, answer) => answer(null, { layout: { members: [{ nodeId: "n1", peerAddress }] } }),
-    };
-    const joining = start(await folders.make(), await freeAddresses(), await serving(kvService, handlers));
-    await expect(joining).rejects.toThrow(`is a client port, and nothing listens at ${peerAddress}`);
   });
 });
 
@@ -381,4 +372,11 @@ describe("a node that once joined, and is started without --join", () => {
     expect(await alone(data, listen, { cluster: { id: "other" } })).toBeUndefined();
     await expect(alone(data, { ...listen, peer: "127.0.0.1:0" })).rejects.toThrow("ports that stay");
   });
+});
+
+it("a start that fails makes no store in a folder that has lost the files of its own", async () => {
+  const data = await folders.make();
+  await mkdir(join(data, "store"));
+  await expect(start(data, await freeAddresses(), await serving(kvService, {}))).rejects.toThrow();
+  expect(await readdir(join(data, "store"))).toEqual([]);
 });
