@@ -241,7 +241,9 @@ it("a host with most of the members makes no first change alone, but for the rem
   const cluster = SimulatedCluster.ready({ ...SHAPE, cores: 3 });
   for (const nodeId of ["eu-4", "eu-5"]) cluster.kill(cluster.node(nodeId));
   cluster.runFor(5_000);
-  expect(change(cluster, "eu-1-core-1", planning("eu-4", 2))).toMatchObject({ reason: "LAYOUT_REFUSED" });
+  expect(change(cluster, "eu-1-core-1", planning("eu-4", 2))).toMatchObject({
+    message: expect.stringContaining("needs the vote of a second host"),
+  });
   const { api } = cluster.node("eu-1-core-1");
   api.removeMember("eu-4", () => undefined);
   cluster.waitUntil("it is removed", () => api.layout.members.length === 4, 10_000);

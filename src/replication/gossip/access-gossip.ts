@@ -296,5 +296,5 @@ const TOO_LATE = failure(
 
 const LIST_UNKNOWN = failure(
   "NOT_READY",
-  "this node has not heard from enough others yet which users and settings of buckets there are; if it is alone, start another member",
+  "this node has not heard from enough others yet which users and settings of buckets there are; if it is alone, start a member on another host",
 );

@@ -16,6 +16,7 @@ import {
   LayoutError,
   type LayoutView,
   layoutDifferences,
+  type Member,
   withListedAddresses,
 } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
@@ -328,22 +329,20 @@ export class LayoutVotes {
    * @param isEnough whether the answers of a majority will do. Otherwise the others are waited for, as long as there is time.
    */
   #ask(
-    { emptied, layout, voters }: Proposal,
+    proposal: Proposal,
     question: Pick<VoteRequest, "version" | "ballot" | "layout">,
     done: (granted: readonly Answer[] | undefined) => void,
     isEnough: (granted: readonly Answer[]) => boolean = () => true,
   ): void {
     const { calls, self, timers, view } = this.#environment;
     const present = this.#voter.isNear(question.version) ? view.layout : undefined;
-    const askable = voters.filter((member) => member !== emptied);
-    // An operator has to be able to remove dead hosts.
-    const needsWitness = present?.version === 1 && !removesMembers(present, layout);
+    const { emptied, voters } = proposal;
     const isQuorum = (members: readonly number[]): boolean =>
-      winsBallot(members, voters, present) && !(needsWitness && isOneHostOfSeveral(members, askable, view));
+      winsBallot(members, voters, present) && !lacksOtherHost(members, proposal, view);
     const agreed: number[] = [];
     const granted: Answer[] = [];
     const asked: number[] = [];
-    const open = new Set(askable);
+    const open = new Set(voters.filter((member) => member !== emptied));
     // Beside an emptied member, a ballot is also won if every other voter grants it or has forgotten its votes.
     let mayBeUnanimous = emptied !== undefined;
     let isOver = false;
@@ -417,7 +416,8 @@ export class LayoutVotes {
     return { kind: "next", layout: left, voters: members.map(({ number }) => number), isLeftover: true };
   }
 
-  #tooFew({ voters }: Proposal): Failure {
+  #tooFew(proposal: Proposal): Failure {
+    const { voters } = proposal;
     const { liveness, self, view } = this.#environment;
     const silent = voters.filter(
       (member) =>
@@ -427,6 +427,12 @@ export class LayoutVotes {
     const notAgreed = voters.filter((member) => this.#notAgreed.has(member) && !silent.includes(member));
     const namesOf = (members: readonly number[]): string =>
       members.flatMap((member) => view.memberByNumber(member)?.nodeId ?? []).join(", ");
+    const heard = voters.filter((member) => !silent.includes(member));
+    if (2 * heard.length > voters.length && lacksOtherHost(heard, proposal, view))
+      return failure(
+        "LAYOUT_REFUSED",
+        `the first change of the layout needs the vote of a second host, and these are not heard: ${namesOf(silent)}. Nothing was changed: start one of them, or remove them with \`atoll admin remove-member\``,
+      );
     const reasons = [
       ...(silent.length === 0 ? [] : [`; not heard, or of an earlier version: ${namesOf(silent)}`]),
       ...(notAgreed.length === 0 ? [] : [`; heard, and did not vote for it: ${namesOf(notAgreed)}`]),
@@ -459,12 +465,18 @@ function winsBallot(
 }
 
 /**
- * Whether only the cores of one host agree, although another host can vote. That does not do for the first change: the cores lose their disk
- * together and begin again with the layout of their member list, and only another host can tell them that they have voted before. A host with a
- * member that is no voter is away, and is not waited for.
+ * Whether only the cores of one host agree to the first change, although another host can vote. The cores lose their disk together and begin
+ * again with the layout of their member list, and only another host can tell them that they have voted before. The host of a member that asks to
+ * come back is not waited for, and an operator has to be able to remove dead hosts.
  */
-function isOneHostOfSeveral(agreed: readonly number[], voters: readonly number[], view: LayoutView): boolean {
-  const voting = view.machines.filter((cores) => cores.every(({ number }) => voters.includes(number)));
+function lacksOtherHost(
+  agreed: readonly number[],
+  { emptied, layout, voters }: Proposal,
+  view: LayoutView,
+): boolean {
+  if (view.layout.version > 1 || removesMembers(view.layout, layout)) return false;
+  const canVote = ({ number }: Member): boolean => number !== emptied && voters.includes(number);
+  const voting = view.machines.filter((cores) => cores.every(canVote));
   return voting.length > 1 && new Set(agreed.map((member) => view.machineOf(member))).size === 1;
 }
 

@@ -335,7 +335,7 @@ export const MOVING: readonly Mutant[] = [
     name: "one-host-makes-the-first-change",
     rule: "layouts",
     why: "a majority of the members never loses its disks at once",
-    edits: [{ file: VOTES, find: "present?.version === 1", replace: "present?.version === 0" }],
+    edits: [{ file: VOTES, find: "view.layout.version > 1 ||", replace: "view.layout.version > 0 ||" }],
   },
   {
     name: "outbid-recall-waits",
