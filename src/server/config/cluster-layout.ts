@@ -69,8 +69,8 @@ export async function refuseLostStores(
 ): Promise<void> {
   // The folder of a single node has a mark even if an earlier version has made it.
   const hadStore = [HAD_STORE_FILE, "mark"].some((name) => existsSync(join(folder, name)));
-  // A node that has joined begins no cluster, and is told to join again.
-  if (!hadStore || nodeFolders.some(hasStore) || existsSync(join(folder, JOINED_FILE))) return;
+  if (!hadStore || nodeFolders.some(hasStore)) return;
+  refuseJoined(folder);
   if (nodeFolders.every((each) => existsSync(join(each, REJOIN_FILE)))) return;
   const bytes = await readFile(join(folder, ID_FILE)).catch(() => undefined);
   const id = bytes === undefined ? configuredId : textOfFile(bytes, "replace").trim();
@@ -109,13 +109,18 @@ export async function storeGivenClusterId(dataFolder: string, id: string): Promi
 export async function keptClusterId(dataFolder: string): Promise<string> {
   const file = join(dataFolder, ID_FILE);
   await createFolder(dataFolder);
+  refuseJoined(dataFolder);
+  await checkIdFile(dataFolder);
+  const drawn = `cluster-${randomBytes(8).toString("hex")}`;
+  return createIdFile(dataFolder, drawn, true) ? drawn : await readIdFile(file);
+}
+
+/** A node that has joined a cluster must not begin one. */
+function refuseJoined(dataFolder: string): void {
   if (existsSync(join(dataFolder, JOINED_FILE)))
     throw new Error(
       `the node of ${dataFolder} has joined a cluster; nothing was changed: start it with --join and the address of any other member`,
     );
-  await checkIdFile(dataFolder);
-  const drawn = `cluster-${randomBytes(8).toString("hex")}`;
-  return createIdFile(dataFolder, drawn, true) ? drawn : await readIdFile(file);
 }
 
 /** Rejects if a folder has data and has lost the id of its cluster, or if the file with the id cannot be used. It only reads. */

@@ -36,6 +36,13 @@ it.each([[["store"]], [["store/CURRENT"]], [["store", "mark"]], [["store", "had-
   },
 );
 
+it("a node that has joined, and has lost its store, is told to join again", async () => {
+  const { data, id } = await used();
+  await rm(join(data, "store"), { recursive: true });
+  await writeFile(join(data, "joined-layout"), "");
+  await expect(start(data, { cluster: { id } })).rejects.toThrow("start it with --join");
+});
+
 it("a node without its store may begin a cluster with another id", async () => {
   const { data, id } = await used();
   await rm(join(data, "store"), { recursive: true });
