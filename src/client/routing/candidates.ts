@@ -14,15 +14,17 @@ interface CandidateRules {
   readonly passed: PassedRegions;
 }
 
-/** What one request has learned of regions. Both may grow while the candidates are taken. */
+/** What one request has learned of regions and nodes. It may grow while the candidates are taken. */
 export interface PassedRegions {
   /** They refused this very request, and their other nodes would, too. */
   readonly refused: readonly string[];
   /** Several of their nodes did not answer, so the others come last. */
   readonly silent: readonly string[];
+  /** The ids of the nodes that have failed it, or are silent. */
+  readonly failed: readonly string[];
 }
 
-export const NONE_PASSED: PassedRegions = { refused: [], silent: [] };
+export const NONE_PASSED: PassedRegions = { refused: [], silent: [], failed: [] };
 
 /**
  * The node to try first while nothing has gone wrong: the policy's choice among the replicas at home. Undefined if that one has failed of late.
@@ -100,14 +102,10 @@ function* forwarders(
   rules: CandidateRules,
   lastResort: NodeHandle[],
 ): Generator<NodeHandle, undefined> {
-  const failedHosts = new Set<string>();
   for (const node of available(rules.policy.order(nodes), rules, lastResort)) {
     const host = hostIdOf(node.nodeId);
-    if (failedHosts.has(host)) lastResort.push(node);
-    else {
-      yield node;
-      if (node.isAvoided) failedHosts.add(host);
-    }
+    if (rules.passed.failed.some((nodeId) => hostIdOf(nodeId) === host)) lastResort.push(node);
+    else yield node;
   }
 }
 

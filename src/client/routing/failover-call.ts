@@ -26,6 +26,7 @@ import {
 } from "../errors/failure-messages.js";
 import { onAbort } from "../options/on-abort.js";
 import type { PassedRegions } from "./candidates.js";
+import type { TripCause } from "./circuit-breaker.js";
 import type { NodeHandle } from "./node-handle.js";
 import type { RetryBudget } from "./retry-budget.js";
 import { sharedTimeouts } from "./shared-timeouts.js";
@@ -146,6 +147,7 @@ class OwnAttempt implements Attempt {
 export class FailoverCall<Reply> implements PassedRegions, Waiting {
   refused = NOTHING;
   silent = NOTHING;
+  failed = NOTHING;
   wakeAtMs = 0;
   timerLink: Waiting["timerLink"];
   readonly #timeouts: SharedTimer;
@@ -354,7 +356,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
       else if (error.reason !== "MAYBE_APPLIED" || this.#out.length === 0) this.#fail(error);
       return;
     }
-    if (scope === "node") node.failed("failure", startedAtMs);
+    if (scope === "node") this.#noteFailure(node, "failure", startedAtMs);
     else if (!isTooOld) node.refused();
     if (scope === "region" && this.#request.onLacking?.(node) !== false)
       this.refused = [...this.refused, node.region];
@@ -384,7 +386,7 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
       call.cancel();
       return this.ended(attempt, notResponding(), undefined);
     }
-    node.failed("silence", startedAtMs);
+    this.#noteFailure(node, "silence", startedAtMs);
     this.#request.onSilent?.();
     this.#keepTime(startedAtMs);
     this.#silentOnce ??= new Set();
@@ -392,6 +394,11 @@ export class FailoverCall<Reply> implements PassedRegions, Waiting {
     this.#silentOnce.add(node.region);
     if (this.#failure?.reason === "MAYBE_APPLIED") return;
     if (this.#request.budget.withdraw(performance.now())) this.#launch();
+  }
+
+  #noteFailure(node: NodeHandle, cause: TripCause, startedAtMs: number): void {
+    node.failed(cause, startedAtMs);
+    this.failed = [...this.failed, node.nodeId];
   }
 
   #keepTime(startedAtMs: number): void {

@@ -40,23 +40,16 @@ describe("replicas that catch up", () => {
 
 it("passes over the other cores of a host in a request that one of them has failed, and not in the next", () => {
   const handle = (name: string) => new NodeHandle(name, name.slice(0, 2), "127.0.0.1:1", CHANNEL);
-  const [replica, second] = [handle("eu-1-core-1"), handle("eu-1-core-2")];
-  for (const node of [replica, second]) onTestFinished(() => node.close());
+  const replica = handle("eu-1-core-1");
+  onTestFinished(() => replica.close());
+  replica.failed("failure", performance.now());
   const route = {
-    home: { region: "eu", replicas: [replica], others: [second, handle("eu-1-core-3"), handle("eu-2")] },
+    home: { region: "eu", replicas: [replica], others: [handle("eu-1-core-2"), handle("eu-2")] },
     away: [{ region: "us", replicas: [handle("us-1")], others: [] }],
   };
-  const rules = {
-    policy: balancingPolicy("layout", () => 0.5),
-    isOut: () => false,
-    isLacking: () => false,
-    passed: NONE_PASSED,
-  };
-  const order = (): string[] =>
-    Array.from(candidates(route, rules), (node) => {
-      if (node === replica || node === second) node.failed("failure", performance.now());
-      return node.nodeId;
-    });
-  expect(order()).toEqual(["eu-1-core-1", "eu-1-core-2", "eu-2", "us-1", "eu-1-core-3"]);
-  expect(order()).toEqual(["eu-1-core-3", "eu-2", "us-1", "eu-1-core-1", "eu-1-core-2"]);
+  const rules = { policy: balancingPolicy("layout", () => 0.5), isOut: () => false, isLacking: () => false };
+  const order = (failed: readonly string[]): string[] =>
+    Array.from(candidates(route, { ...rules, passed: { ...NONE_PASSED, failed } }), ({ nodeId }) => nodeId);
+  expect(order([replica.nodeId])).toEqual(["eu-2", "us-1", "eu-1-core-1", "eu-1-core-2"]);
+  expect(order([])).toEqual(["eu-1-core-2", "eu-2", "us-1", "eu-1-core-1"]);
 });
