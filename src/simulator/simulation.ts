@@ -215,7 +215,7 @@ export class Simulation {
   }
 
   #watchStranded(): void {
-    if (this.#budget.hasRemoved) this.#keeper.stopStranded();
+    if (this.#budget.hasDestroyed) this.#keeper.stopStranded();
     this.#cluster.world.time.schedule(SAMPLE_MS, () => this.#watchStranded());
   }
 
