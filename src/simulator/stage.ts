@@ -35,6 +35,7 @@ export class Stage implements FaultStage {
   readonly #underWay: (() => boolean)[] = [];
   #isCalm = false;
   hasTwoCopiesOnOneDisk: boolean;
+  hasGivenUp = false;
 
   constructor(cluster: ClusterProcesses, keeper: NodeKeeper, losses: Losses) {
     this.#cluster = cluster;
@@ -127,6 +128,7 @@ export class Stage implements FaultStage {
   }
 
   givingUp(nodes: readonly RunningNode[]): void {
+    this.hasGivenUp = true;
     this.#losses.givingUp(nodes);
   }
 
@@ -168,12 +170,14 @@ export class Stage implements FaultStage {
   }
 }
 
-/** Whether two replicas of a partition are on one machine, or will be after a move. */
+/** Whether two replicas of a partition are on one machine. An old and a new one count, too, because both acknowledge a write. */
 function doublesUp(layout: Layout): boolean {
   const view = viewOf(layout);
-  return [...layout.replicaSets, ...(layout.moves ?? []).map(({ replicas }) => replicas)].some(
-    (set) => new Set(set.map((member) => view.machineOf(member))).size < set.length,
-  );
+  return layout.replicaSets.some((set, partition) => {
+    const move = layout.moves?.find((each) => each.partition === partition);
+    const holders = new Set([...set, ...(move?.replicas ?? [])]);
+    return new Set([...holders].map((member) => view.machineOf(member))).size < holders.size;
+  });
 }
 
 function added<T>(watches: Set<T>, watch: T): () => void {

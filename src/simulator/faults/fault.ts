@@ -67,6 +67,8 @@ export interface FaultStage {
   readonly regions: readonly string[];
   /** Whether any layout so far has put two copies of a partition on one machine. */
   readonly hasTwoCopiesOnOneDisk: boolean;
+  /** Whether an operator has begun to give members up. See `givingUp`. */
+  readonly hasGivenUp: boolean;
   /** Starts a new node, which has become a member with this layout. */
   join(member: Member, layout: Layout): void;
   /** Notes that the fault had an effect. For the coverage of a run, one call is enough. */

@@ -11,13 +11,14 @@ export function coresOf(stage: FaultStage, node: RunningNode): RunningNode[] {
 
 /**
  * Empties the disk of a node that is down. The other cores of its host lose their power and their folders with it, and start again after
- * `downMs`. They are spared where nothing is promised: once a machine has held two copies of a partition, and while only this one has the latest
- * layout.
+ * `downMs`. They are spared where nothing is promised: once a machine has held two copies of a partition, while only this one has the latest
+ * layout, and once members are given up. With so many votes forgotten, a removal on the lost side would give members up, too.
  */
 export function loseDisk(stage: FaultStage, node: RunningNode, downMs: number): void {
   const cores = coresOf(stage, node).filter((each) => each === node || !each.isRemoved);
   const others = stage.nodes.filter((each) => !cores.includes(each));
-  const isSpared = stage.hasTwoCopiesOnOneDisk || latestVersionAt(cores) > latestVersionAt(others);
+  const isSpared =
+    stage.hasTwoCopiesOnOneDisk || stage.hasGivenUp || latestVersionAt(cores) > latestVersionAt(others);
   for (const core of isSpared ? [node] : cores) {
     stage.keeper.crash(core, { loseUnsynced: false }, downMs);
     core.host.disk.wipe();
