@@ -64,7 +64,8 @@ const FORGETTING_STEP_MS = 2_000;
 /** A node compares its sketches with a peer this many times for each partition whose rows it reads from disk. */
 const AUDITS_A_SCRUB = 6;
 const ANSWER_WITHIN_MS = 5_000;
-const READ_ATTEMPTS_MAX = 5;
+/** Of two replicas, both are needed for a read, and one that has just started may take three seconds to repair a row. */
+const READ_ATTEMPTS_MAX = 8;
 const LAST_VALUE = "at-rest";
 
 /** What clients did and were told, and what may have been lost of it. */
