@@ -1,7 +1,7 @@
 /**
  * Three suites with three budgets. `unit` holds everything that runs in one process on virtual or no time, in parallel;
- * `integration` and `e2e` start real nodes, so they run after the fast ones, from built code, two files at a time: they
- * wait more than they compute, and three of them make a machine with two cores so slow that timeouts pass.
+ * `integration` and `e2e` start real nodes, so they run after the fast ones, from built code, two files at a time:
+ * three of them make a machine with two cores so slow that timeouts pass.
  *
  * `unit` runs on the sources, so that a change needs no build. With `--mode built`, as in `npm test`, it runs on built code, too.
  */

@@ -46,7 +46,7 @@ export class Stage implements FaultStage {
     this.nodes = cluster.nodes;
     this.regions = [...new Set(cluster.nodes.map(({ member }) => member.region))];
     this.#losses = losses;
-    this.hasTwoCopiesOnOneDisk = doublesUp(cluster.layout);
+    this.hasTwoCopiesOnOneDisk = hasCopiesOnOneMachine(cluster.layout);
   }
 
   get firedFaults(): readonly string[] {
@@ -153,7 +153,7 @@ export class Stage implements FaultStage {
   }
 
   noteLayout(maker: number, layout: Layout): void {
-    this.hasTwoCopiesOnOneDisk ||= doublesUp(layout);
+    this.hasTwoCopiesOnOneDisk ||= hasCopiesOnOneMachine(layout);
     for (const watch of this.#layoutWatches) watch(maker, layout);
   }
 
@@ -171,7 +171,7 @@ export class Stage implements FaultStage {
 }
 
 /** Whether two replicas of a partition are on one machine. An old and a new one count, too, because both acknowledge a write. */
-function doublesUp(layout: Layout): boolean {
+function hasCopiesOnOneMachine(layout: Layout): boolean {
   const view = viewOf(layout);
   return layout.replicaSets.some((set, partition) => {
     const move = layout.moves?.find((each) => each.partition === partition);

@@ -11,11 +11,11 @@ interface CandidateRules {
   isOut(region: string): boolean;
   /** True when the node alone has shown that. */
   isLacking(node: NodeHandle): boolean;
-  readonly passed: PassedRegions;
+  readonly passed: CallFailures;
 }
 
 /** What one request has learned of regions and nodes. It may grow while the candidates are taken. */
-export interface PassedRegions {
+export interface CallFailures {
   /** They refused this very request, and their other nodes would, too. */
   readonly refused: readonly string[];
   /** Several of their nodes did not answer, so the others come last. */
@@ -24,7 +24,7 @@ export interface PassedRegions {
   readonly failed: readonly string[];
 }
 
-export const NONE_PASSED: PassedRegions = { refused: [], silent: [], failed: [] };
+export const NONE_PASSED: CallFailures = { refused: [], silent: [], failed: [] };
 
 /**
  * The node to try first while nothing has gone wrong: the policy's choice among the replicas at home. Undefined if that one has failed of late.

@@ -3,7 +3,7 @@ import type { SharedTimer } from "../../runtime/index.js";
 import type { kv, TraceContext } from "../../wire/index.js";
 import type { CallTerms } from "../connection/call-terms.js";
 import type { AttemptCall } from "../connection/node-calls.js";
-import type { PassedRegions } from "./candidates.js";
+import type { CallFailures } from "./candidates.js";
 import type { FailoverLimits, FailoverRequest, Send } from "./failover-call.js";
 import type { NodeHandle } from "./node-handle.js";
 import type { RetryBudget } from "./retry-budget.js";
@@ -38,7 +38,7 @@ export interface DispatchEvents {
   readonly timeouts: SharedTimer;
   /** Undefined if the first candidate is not obvious. */
   usualNode(partition: number): NodeHandle | undefined;
-  candidates(partition: number, terms: CallTerms, passed: PassedRegions): Iterator<NodeHandle, undefined>;
+  candidates(partition: number, terms: CallTerms, passed: CallFailures): Iterator<NodeHandle, undefined>;
   answered(
     node: NodeHandle,
     header: kv.ReplyHeader__Output | null,
@@ -113,7 +113,7 @@ export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRe
     return first ?? (isFirstRound ? this.#events.usualNode(partition) : undefined);
   }
 
-  candidates(passed: PassedRegions): Iterator<NodeHandle, undefined> {
+  candidates(passed: CallFailures): Iterator<NodeHandle, undefined> {
     return this.#events.candidates(this.#dispatch.partition, this.#dispatch.terms, passed);
   }
 

@@ -11,7 +11,7 @@ import { checkTimeoutMs, type UpdateOptions } from "../options/settings.js";
 import { checkIdempotencyKey } from "../values/request-id.js";
 import type { SessionState } from "../values/session-state.js";
 import type { BalancingPolicy } from "./balancing.js";
-import { candidates, NONE_PASSED, type PassedRegions, usualCandidate } from "./candidates.js";
+import { type CallFailures, candidates, NONE_PASSED, usualCandidate } from "./candidates.js";
 import type { ClusterView } from "./cluster-view.js";
 import {
   type Dispatch,
@@ -279,7 +279,7 @@ export class Dispatcher {
   #candidates(
     partition: number,
     { level, needs }: CallTerms,
-    passed: PassedRegions,
+    passed: CallFailures,
   ): Iterator<NodeHandle, undefined> {
     const route = this.#view.routeTo(partition);
     const isOut = (place: string): boolean => this.#outages.isOut(place, performance.now());

@@ -25,7 +25,7 @@ import {
   withState,
 } from "../errors/failure-messages.js";
 import { onAbort } from "../options/on-abort.js";
-import type { PassedRegions } from "./candidates.js";
+import type { CallFailures } from "./candidates.js";
 import type { TripCause } from "./circuit-breaker.js";
 import type { NodeHandle } from "./node-handle.js";
 import type { RetryBudget } from "./retry-budget.js";
@@ -44,7 +44,7 @@ export interface FailoverRequest<Reply> {
   /** The node with which a round begins, if that is known without listing the candidates. */
   first?(isFirstRound: boolean): NodeHandle | undefined;
   /** The nodes to try in one round, best first. Regions may be added to `passed` while they are taken. */
-  candidates(passed: PassedRegions): Iterator<NodeHandle, undefined>;
+  candidates(passed: CallFailures): Iterator<NodeHandle, undefined>;
   readonly isWrite: boolean;
   /** It asks for a stream that lasts: a node that has no room for one more makes way for the next. */
   readonly isLasting?: boolean;
@@ -144,7 +144,7 @@ class OwnAttempt implements Attempt {
  * A node that is full, or holds a damaged row, ends the call only if no other attempt is out, and the call asks for no stream
  * that lasts. One that is cut off and refuses the credentials makes way for the next, but is no reason for another round.
  */
-export class FailoverCall<Reply> implements PassedRegions, Waiting {
+export class FailoverCall<Reply> implements CallFailures, Waiting {
   refused = NOTHING;
   silent = NOTHING;
   failed = NOTHING;

@@ -1,4 +1,4 @@
-/** Tells the admin port of a node from a peer port that is away. gRPC says no more of it than "Protocol error". */
+/** Recognizes the admin port of a node. If a node tries to join there, gRPC reports only "Protocol error". */
 import { request } from "node:http";
 import { targetOf } from "../../wire/index.js";
 

@@ -73,7 +73,7 @@ export async function joinRefusal(
 }
 
 /** Undefined unless the address is the admin port of a node that runs, so that it is of no use to ask there again. Never rejects. */
-export async function wrongPort(
+export async function adminPortRefusal(
   { code, details }: Pick<ServiceError, "code" | "details">,
   address: string,
 ): Promise<string | undefined> {

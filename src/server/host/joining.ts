@@ -25,6 +25,7 @@ import { clusterIdInFolder, createFolder, hasStore, JOINED_FILE } from "../confi
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
 import { announcedAddress, soleIdOf } from "../config/sole-node.js";
 import {
+  adminPortRefusal,
   causeIn,
   joinRefusal,
   lags,
@@ -33,7 +34,6 @@ import {
   takesNoNodes,
   unreachable,
   withoutMajority,
-  wrongPort,
 } from "./join-refusal.js";
 import { type StoredLayout, storedLayoutIn } from "./stored-layout.js";
 
@@ -75,7 +75,7 @@ interface Asking extends Showing {
   readonly stored: StoredLayout | undefined;
 }
 
-/** All that were asked are no members by the layout of this node. */
+/** The layout of this node shows that the nodes that it has asked were removed. */
 class OnlyRemovedError extends Error {}
 
 /** Rejects with a message for people if no member takes the node in within 20 seconds, or once `signal` is aborted. */
@@ -305,7 +305,7 @@ async function untilTaken(
           else log.warn({ address, reason: details }, "the node there is no member any more");
           continue;
         }
-        const wrong = await wrongPort({ code, details }, address);
+        const wrong = await adminPortRefusal({ code, details }, address);
         if (wrong !== undefined) {
           left = left.filter((other) => other !== address);
           wrongPorts.push(wrong);

@@ -11,8 +11,11 @@ export function coresOf(stage: FaultStage, node: RunningNode): RunningNode[] {
 
 /**
  * Empties the disk of a node that is down. The other cores of its host lose their power and their folders with it, and start again after
- * `downMs`. They are spared where nothing is promised: once a machine has held two copies of a partition, while only this one has the latest
- * layout, and once members are given up. With so many votes forgotten, a removal on the lost side would give members up, too.
+ * `downMs`. They are spared in three cases, in which the store promises nothing:
+ *
+ * - a machine has held two copies of a partition;
+ * - only this machine has the latest layout;
+ * - members are being given up, and the lost side could do the same once it has forgotten its votes.
  */
 export function loseDisk(stage: FaultStage, node: RunningNode, downMs: number): void {
   const cores = coresOf(stage, node).filter((each) => each === node || !each.isRemoved);

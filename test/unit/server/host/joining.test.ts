@@ -20,7 +20,7 @@ import { encodeMark } from "../../../../src/node/folder/mark.js";
 import { LAYOUT_KEY, sealLayout } from "../../../../src/node/folder/node-record.js";
 import { NodeDisk, unpackLayout } from "../../../../src/runtime/node/index.js";
 import { parseConfig } from "../../../../src/server/config/config.js";
-import { wrongPort } from "../../../../src/server/host/join-refusal.js";
+import { adminPortRefusal } from "../../../../src/server/host/join-refusal.js";
 import { joinCluster, withoutJoining } from "../../../../src/server/host/joining.js";
 import {
   createLayout,
@@ -179,7 +179,7 @@ describe("another port than the peer port", () => {
 
   it("is not taken for an admin port if it is a proxy whose server is away", async () => {
     const failure = { code: status.UNAVAILABLE, details: "Last error: Protocol error" };
-    expect(await wrongPort(failure, await httpPort(502))).toBeUndefined();
+    expect(await adminPortRefusal(failure, await httpPort(502))).toBeUndefined();
   });
 });
 
