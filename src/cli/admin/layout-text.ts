@@ -68,6 +68,7 @@ export function layoutText(layout: LayoutReport, isAll = false): string {
     .filter(({ isAlive, nodeId }) => !isAlive && (planned.get(nodeId)?.partitionsReceived ?? 0) > 0)
     .map(({ nodeId }) => nodeId);
   const cramped = roomText(plan);
+  const risk = riskText(layout);
   const fields = fieldLines([
     ["layout", `${version}, with ${counted(partitionCount, "partition")}`],
     ["copies", `${next(replicasPerRegion, plannedCopies(layout))} in each region${fewerText(layout)}`],
@@ -79,6 +80,7 @@ export function layoutText(layout: LayoutReport, isAll = false): string {
     ...(plan === undefined || plan.estimatedMs === 0 || cannotLeave.length > 0
       ? []
       : [["takes", timeText(plan)] as const]),
+    ...(risk === "" ? [] : [["less safe", risk] as const]),
     ...(cramped === "" ? [] : [["does not fit", cramped] as const]),
     ...(cannotLeave.length === 0
       ? []
@@ -132,6 +134,29 @@ export function unknownRoomText({ members, plan }: LayoutReport): string {
   return names.length === 0
     ? ""
     : `it is not known whether the data fits on ${names.join(", ")}: no report of the disk has come. The move waits for a disk that is nearly full`;
+}
+
+/** Says which loss the cluster outlives at present, and would not outlive once the plan is applied. Empty if there is none. */
+function riskText({ members, plan, replicasPerRegion }: LayoutReport): string {
+  if (plan?.problem !== "") return "";
+  const planned = new Map(plan.members.map(({ nodeId, partitions }) => [nodeId, partitions]));
+  const regions = [...new Set(members.map(({ region }) => region))].map((name) => {
+    const nodes = members.filter(({ region }) => region === name);
+    const holders = nodes.filter(({ partitions }) => partitions > 0);
+    const next = nodes.filter(({ nodeId, partitions }) => (planned.get(nodeId) ?? partitions) > 0);
+    return {
+      name,
+      before: Math.min(replicasPerRegion, holders.length),
+      after: Math.min(plan.replicasPerRegion, next.length),
+    };
+  });
+  const copies = (time: "before" | "after"): number => regions.reduce((sum, region) => sum + region[time], 0);
+  if (copies("after") === 1 && copies("before") > 1)
+    return "one copy of the data is left, and the loss of a disk loses data";
+  const tight = regions.filter(({ after, before }) => before >= 3 && after > 0 && after < 3);
+  return tight.length === 0
+    ? ""
+    : `the loss of one node leaves partitions without a quorum in ${tight.map(({ name }) => name).join(", ")}`;
 }
 
 /** A plan that cannot be applied tells no number of copies. */
@@ -234,12 +259,17 @@ function dataText({ dataBytes }: LayoutMember, after: PlannedMember | undefined)
   return after === undefined || after.bytesReceived === 0 ? has : `${has} + ${sizeText(after.bytesReceived)}`;
 }
 
-function planText({ plan, version }: LayoutReport): string {
+function planText({ moving, plan, version }: LayoutReport): string {
   if (plan === undefined) return "nothing";
   if (plan.problem !== "") return `it cannot be applied: ${plan.problem}`;
   const bytes = plan.members.reduce((sum, { bytesReceived }) => sum + bytesReceived, 0);
   const size = bytes === 0 ? "" : `, ${sizeText(bytes)}`;
-  return `${counted(plan.partitionsMoved, "partition")} ${plan.partitionsMoved === 1 ? "gets" : "get"} other replicas${size}; begin with: atoll admin layout apply --only ${version}`;
+  // Each step of a move makes another version, so the present one will be refused by the time that the plan can begin.
+  const next =
+    moving.copy + moving.both + moving.leave > 0
+      ? "it can begin when the present change has ended: atoll admin layout wait"
+      : `begin with: atoll admin layout apply --only ${version}`;
+  return `${counted(plan.partitionsMoved, "partition")} ${plan.partitionsMoved === 1 ? "gets" : "get"} other replicas${size}; ${next}`;
 }
 
 function timeText({ estimatedMs, members }: LayoutPlan): string {

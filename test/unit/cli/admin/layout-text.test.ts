@@ -219,3 +219,50 @@ it("says how to give a region up if none of its nodes is there", () => {
   const line = linesOf({ ...rest, members: alone }).find((each) => each.startsWith("cannot leave"));
   expect(line).toContain("atoll admin layout remove-region us --lost");
 });
+
+/** Three nodes in `eu` and `others` nodes in `us`, with three copies, and a plan that leaves data on the nodes that are named. */
+function shrunk(others: number, staying: readonly string[], replicasPerRegion = 3): typeof LAYOUT {
+  const names = ["eu-1", "eu-2", "eu-3", "us-1", "us-2", "us-3"].slice(0, 3 + others);
+  const size = { capacity: 1, partitions: 256, dataBytes: 0 };
+  const members = names.map((nodeId) => ({
+    ...MEMBER,
+    ...size,
+    nodeId,
+    region: nodeId.slice(0, 2),
+    host: nodeId,
+  }));
+  const planned = members.map((member) => ({
+    ...{ ...member, partitionsReceived: 0, bytesReceived: 0, bytesLacking: 0 },
+    partitions: staying.includes(member.nodeId) ? 256 : 0,
+  }));
+  const plan = {
+    replicasPerRegion,
+    members: planned,
+    partitionsMoved: 256,
+    problem: "",
+    estimatedMs: 0,
+    flows: [],
+  };
+  return { ...LAYOUT, replicasPerRegion: 3, members, plan };
+}
+
+const ONE_COPY = "less safe one copy of the data is left, and the loss of a disk loses data";
+const NO_SPARE = "less safe the loss of one node leaves partitions without a quorum in eu";
+
+it.each([
+  ["one node", shrunk(0, ["eu-1"]), [ONE_COPY]],
+  ["one copy on three nodes", shrunk(0, ["eu-1", "eu-2", "eu-3"], 1), [ONE_COPY]],
+  ["two nodes", shrunk(0, ["eu-1", "eu-2"]), [NO_SPARE]],
+  ["one node in each of two regions", shrunk(1, ["eu-1", "us-1"]), [NO_SPARE]],
+  ["one of two whole regions", shrunk(3, ["eu-1", "eu-2", "eu-3"]), []],
+  ["a region as small as it was", shrunk(1, ["eu-1", "eu-2", "eu-3", "us-1"]), []],
+])("tells what safety is lost by a plan that leaves %s", (_left, layout, lines) => {
+  expect(linesOf(layout).filter((line) => line.startsWith("less safe"))).toEqual(lines);
+});
+
+it("names no version to apply while a move makes new ones", () => {
+  const lines = linesOf({ ...shrunk(0, ["eu-1"]), moving: { copy: 1, both: 0, leave: 0 } });
+  expect(lines).toContain(
+    "planned 256 partitions get other replicas; it can begin when the present change has ended: atoll admin layout wait",
+  );
+});
