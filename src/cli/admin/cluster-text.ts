@@ -148,5 +148,5 @@ function delayText({ delays, region }: RegionStatus): string {
   );
   if (worst === undefined) return "-";
   if (worst.silentMs > worst.delayMs) return `nothing from ${worst.region} for ${duration(worst.silentMs)}`;
-  return worst.delayMs === 0 ? "-" : `${duration(worst.delayMs)} late, from ${worst.region}`;
+  return worst.delayMs === 0 ? "-" : `up to ${duration(worst.delayMs)} late, from ${worst.region}`;
 }

@@ -77,7 +77,7 @@ export class ClusterView {
     if (!regions.includes(homeRegion))
       throw AtollError.invalid(
         "region",
-        `the cluster has no region "${homeRegion}"; it has: ${regions.join(", ")}`,
+        `the cluster has no region "${homeRegion}"; it has: ${regions.join(", ")}. Name one of these, or leave the option out`,
       );
     this.#quietTimer = setInterval(() => this.#askIfQuiet(), QUIET_MS).unref();
   }

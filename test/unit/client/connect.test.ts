@@ -122,7 +122,7 @@ describe("connect", () => {
     const cluster = await FakeCluster.start({ eu: 1, us: 1 });
     await expect(cluster.connect({ region: "mars" })).rejects.toMatchObject({
       code: "INVALID_ARGUMENT",
-      message: 'the cluster has no region "mars"; it has: eu, us',
+      message: 'the cluster has no region "mars"; it has: eu, us. Name one of these, or leave the option out',
     });
   });
 
