@@ -35,11 +35,13 @@ interface Asker {
  * Undefined if the member may only be away. Never rejects.
  *
  * @param address what was asked
+ * @param greeted has the addresses that were greeted in TLS. None is greeted again, because that takes a turn at a balancer.
  */
 export async function joinRefusal(
   { code, details }: Pick<ServiceError, "code" | "details">,
   address: string,
   { adminToken, certificateFaults, usesTls }: Asker,
+  greeted = new Set<string>(),
 ): Promise<string | undefined> {
   if (code === status.FAILED_PRECONDITION)
     return `the cluster at ${address} does not take this node in: ${details}`;
@@ -56,7 +58,8 @@ export async function joinRefusal(
     );
   if (cause !== undefined)
     return `no TLS connection with ${address} (${cause}): ${PEER_PORT}, and check that "tls" is set here as it is there${also(certificateFaults)}`;
-  if (!HUNG_UP.test(details)) return undefined;
+  if (!HUNG_UP.test(details) || greeted.has(address)) return undefined;
+  greeted.add(address);
   const answer = await greetTls(address, usesTls);
   if (!usesTls && answer !== "nothing") return `${address} requires TLS: set "tls" for this node, too`;
   if (answer !== "wants a certificate") return undefined;

@@ -40,6 +40,15 @@ import { type StoredLayout, storedLayoutIn } from "./stored-layout.js";
 const ANSWER_MS = 12_000;
 const RETRY_MS = 1_000;
 const GIVE_UP_MS = 20_000;
+/**
+ * Each request has a connection of its own. gRPC dials once more after a failure, even for a client that is closed. That must not happen
+ * while the node asks, because it would take a turn at a balancer, and each request could then meet the same backend.
+ */
+const CHANNEL_OPTIONS = {
+  "grpc.max_receive_message_length": 16 * 2 ** 20,
+  "grpc.use_local_subchannel_pool": 1,
+  "grpc.initial_reconnect_backoff_ms": 60_000,
+};
 const IN_DOUBT =
   "the cluster may have other addresses for this node; it starts all the same, and asks again at its next start";
 
@@ -289,6 +298,7 @@ async function untilTaken(
   let removed: string | undefined;
   const wrongPorts: string[] = [];
   const logged = new Map<string, string>();
+  const greeted = new Set<string>();
   let left = addresses;
   while (left.length > 0) {
     for (const address of left) {
@@ -312,10 +322,13 @@ async function untilTaken(
           if (left.length > 0) log.warn({ address }, wrong);
           continue;
         }
-        const refusal = await joinRefusal({ code, details }, address, asking);
+        const isLate = performance.now() >= giveUpAtMs;
+        // The server may have come up since the first greeting.
+        if (isLate) greeted.clear();
+        const refusal = await joinRefusal({ code, details }, address, asking, greeted);
         if (refusal !== undefined) throw new Error(refusal, { cause: error });
         answer = withoutMajority(address, details) ?? stillLagging(address, details) ?? answer;
-        if (performance.now() >= giveUpAtMs)
+        if (isLate)
           throw new Error(answer ?? unreachable(left, details, asking.certificateFaults), { cause: error });
         const state =
           answer === undefined
@@ -382,9 +395,7 @@ function askPeer(
   request: peer.JoinRequest,
   credentials: ChannelCredentials,
 ): Promise<peer.JoinResponse__Output> {
-  const client = new PeerServiceClient(address, new HandshakeLimit(credentials), {
-    "grpc.max_receive_message_length": 16 * 2 ** 20,
-  });
+  const client = new PeerServiceClient(address, new HandshakeLimit(credentials), CHANNEL_OPTIONS);
   return new Promise<peer.JoinResponse__Output>((resolve, reject) => {
     client.join(request, { deadline: Date.now() + ANSWER_MS }, (error, response) => {
       if (response === undefined) reject(error ?? new Error("the member answered with no message"));
@@ -400,9 +411,7 @@ function layoutAt(
 ): Promise<kv.GetLayoutResponse__Output> {
   const metadata = new Metadata();
   if (adminToken !== undefined) metadata.set("authorization", `Bearer ${adminToken}`);
-  const client = new KvServiceClient(address, new HandshakeLimit(credentials), {
-    "grpc.max_receive_message_length": 16 * 2 ** 20,
-  });
+  const client = new KvServiceClient(address, new HandshakeLimit(credentials), CHANNEL_OPTIONS);
   return new Promise<kv.GetLayoutResponse__Output>((resolve, reject) => {
     client.getLayout({}, metadata, { deadline: Date.now() + ANSWER_MS }, (error, response) => {
       if (response?.layout == null) reject(error ?? new Error("the member answered with no layout"));

@@ -2,6 +2,7 @@
 import { status } from "@grpc/grpc-js";
 import { expect, it } from "vitest";
 import { joinRefusal, unreachable, withoutMajority } from "../../../../src/server/host/join-refusal.js";
+import { balancer } from "../../balancer.js";
 
 const ASKER = { usesTls: true, adminToken: undefined, certificateFaults: [] };
 
@@ -16,6 +17,15 @@ it.each([
   expect(unreachable(["a:1", "b:1"], details, [])).toBe(
     `no member could be reached at a:1, b:1 (${cause}): check that it runs, and give --join the peer port of a member, which is 7401 by default`,
   );
+});
+
+it("greets an address that hangs up only once", async () => {
+  const { address, sockets } = await balancer("closes");
+  const failure = { code: status.UNAVAILABLE, details: "Last error: Failed to connect" };
+  const greeted = new Set<string>();
+  await joinRefusal(failure, address, ASKER, greeted);
+  await joinRefusal(failure, address, ASKER, greeted);
+  expect(sockets).toHaveLength(1);
 });
 
 it("says that a member has answered where too few have voted, and how a first host comes back", () => {

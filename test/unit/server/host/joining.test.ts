@@ -31,6 +31,7 @@ import {
   withMember,
 } from "../../../../src/topology/index.js";
 import { type kv, kvService, type peer, peerService } from "../../../../src/wire/index.js";
+import { balancer } from "../../balancer.js";
 import { members } from "../../topology/clusters.js";
 import { SILENT } from "../server-fixture.js";
 import { TemporaryFolders } from "../temporary-folders.js";
@@ -379,4 +380,12 @@ it("a start that fails makes no store in a folder that has lost the files of its
   await mkdir(join(data, "store"));
   await expect(start(data, await freeAddresses(), await serving(kvService, {}))).rejects.toThrow();
   expect(await readdir(join(data, "store"))).toEqual([]);
+});
+
+it("reaches a member behind a balancer whose first backend hangs up", async () => {
+  const member = await memberWith(BEFORE);
+  const { address, sockets } = await balancer("closes", member, member);
+  expect((await start(await joinedFolder(), await freeAddresses(), address)).nodeId).toBe("n2");
+  // The second connection is the greeting of TLS.
+  expect(sockets).toHaveLength(3);
 });
