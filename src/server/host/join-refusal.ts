@@ -11,6 +11,8 @@ const HUNG_UP = /Last error: Failed to connect/;
 const NO_HTTP2 = /Last error: (?:Error: )?Protocol error/;
 /** The text that gRPC puts around the cause of a failed connection. */
 const WRAPPING = /^No connection established\. Last error: (?:Error: )?|\.?\s*Resolution note:\s*$/g;
+/** gRPC follows this with the steps of its own work. */
+const TOO_LATE = /^Deadline exceeded after .*/s;
 /** OpenSSL puts codes, and a place in its source, around the reason of an error. */
 const SSL_REASON = /SSL routines:[^:]*:([^:]+)/;
 /** What OpenSSL says of a certificate whose authority this node does not have. */
@@ -148,5 +150,5 @@ function also(certificateFaults: readonly string[]): string {
 
 /** What gRPC has said of an attempt, without the text that it puts around every cause. */
 export function causeIn(details: string): string {
-  return details.replace(WRAPPING, "");
+  return details.replace(WRAPPING, "").replace(TOO_LATE, "no answer in time");
 }

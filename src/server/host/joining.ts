@@ -8,7 +8,13 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { type ChannelCredentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
+import {
+  type ChannelCredentials,
+  connectivityState,
+  Metadata,
+  type ServiceError,
+  status,
+} from "@grpc/grpc-js";
 import { FEATURE_LEVEL } from "../../codec/index.js";
 import type { Log } from "../../runtime/index.js";
 import { cannotRead, NodeDisk, packLayout, replaceDurably } from "../../runtime/node/index.js";
@@ -38,6 +44,8 @@ import {
 import { type StoredLayout, storedLayoutIn } from "./stored-layout.js";
 
 const ANSWER_MS = 12_000;
+/** The first connection gets this time. It doubles whenever it was not enough, so a slow link gets all of `ANSWER_MS` in the end. */
+const CONNECT_MS = 3_000;
 const RETRY_MS = 1_000;
 const GIVE_UP_MS = 20_000;
 /**
@@ -82,6 +90,8 @@ interface Showing {
 interface Asking extends Showing {
   readonly usesTls: boolean;
   readonly stored: StoredLayout | undefined;
+  /** The next connection has to be made within this time. */
+  connectMs: number;
 }
 
 /** The layout of this node shows that the nodes that it has asked were removed. */
@@ -110,7 +120,7 @@ export async function joinCluster(
   return await new NodeDisk(config.dataFolder, log).whileLocked(async () => {
     await checkPorts(config);
     const request = await requestOf(config, cluster, known, stored);
-    const asking = { ...showing, usesTls: config.tls !== undefined, stored };
+    const asking = { ...showing, usesTls: config.tls !== undefined, stored, connectMs: CONNECT_MS };
     if (kept?.isInDoubt === false) keep(file, { ...kept, isInDoubt: true });
     try {
       const { isUnconfirmed, layout, nodeId } = await untilTaken(
@@ -378,30 +388,43 @@ async function ask(
 async function askMember(
   address: string,
   request: peer.JoinRequest,
-  { credentials, stored }: Asking,
+  asking: Asking,
 ): Promise<peer.JoinResponse__Output> {
+  const { stored } = asking;
   try {
-    return await askPeer(address, request, credentials);
+    return await askPeer(address, request, asking);
   } catch (error) {
     if (stored === undefined || !lags((error as ServiceError).details)) throw error;
     const { layout, origins = Buffer.alloc(0) } = stored;
     const storedLayout = packLayout(encodeLayout(layout));
-    return await askPeer(address, { ...request, storedLayout, origins }, credentials);
+    return await askPeer(address, { ...request, storedLayout, origins }, asking);
   }
 }
 
 function askPeer(
   address: string,
   request: peer.JoinRequest,
-  credentials: ChannelCredentials,
+  asking: Asking,
 ): Promise<peer.JoinResponse__Output> {
-  const client = new PeerServiceClient(address, new HandshakeLimit(credentials), CHANNEL_OPTIONS);
+  const client = new PeerServiceClient(address, new HandshakeLimit(asking.credentials), CHANNEL_OPTIONS);
+  const { connectMs } = asking;
+  let timer: NodeJS.Timeout | undefined;
   return new Promise<peer.JoinResponse__Output>((resolve, reject) => {
-    client.join(request, { deadline: Date.now() + ANSWER_MS }, (error, response) => {
+    const call = client.join(request, { deadline: Date.now() + ANSWER_MS }, (error, response) => {
       if (response === undefined) reject(error ?? new Error("the member answered with no message"));
       else resolve(response);
     });
-  }).finally(() => client.close());
+    timer = setTimeout(() => {
+      if (client.getChannel().getConnectivityState(false) === connectivityState.READY) return;
+      asking.connectMs = Math.min(2 * connectMs, ANSWER_MS);
+      const details = `no connection within ${connectMs / 1_000} s`;
+      reject(Object.assign(new Error(details), { code: status.DEADLINE_EXCEEDED, details }));
+      call.cancel();
+    }, connectMs);
+  }).finally(() => {
+    clearTimeout(timer);
+    client.close();
+  });
 }
 
 function layoutAt(

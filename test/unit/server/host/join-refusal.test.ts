@@ -13,6 +13,7 @@ it.each([
   ],
   ["No connection established. Last error: Protocol error. Resolution note: ", "Protocol error"],
   ["Deadline exceeded", "Deadline exceeded"],
+  ["Deadline exceeded after 12.001s,name resolution: 0.001s,Waiting for LB pick", "no answer in time"],
 ])("names the cause in %j, and the port to ask at", (details, cause) => {
   expect(unreachable(["a:1", "b:1"], details, [])).toBe(
     `no member could be reached at a:1, b:1 (${cause}): check that it runs, and give --join the peer port of a member, which is 7401 by default`,

@@ -184,7 +184,7 @@ describe("another port than the peer port", () => {
   });
 });
 
-it("leaves no connection open to an address that accepts it and never answers", async () => {
+it("soon passes over an address that accepts a connection and never answers, and leaves none open", async () => {
   const silent = createServer((socket) => socket.on("error", () => undefined).resume());
   await once(silent.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void silent.close());
@@ -195,10 +195,23 @@ it("leaves no connection open to an address that accepts it and never answers", 
   const joining = start(data, listen, asked);
   const [socket] = (await once(silent, "connection")) as [Socket];
   await once(socket, "data");
-  vi.advanceTimersByTime(12_000);
+  vi.advanceTimersByTime(3_000);
   vi.useRealTimers();
   expect((await joining).nodeId).toBe("n2");
   await expect.poll(() => socket.closed).toBe(true);
+});
+
+it("gives a member that is connected more time than that for its answer", async () => {
+  const onAsked = vi.fn(() => void vi.advanceTimersByTime(11_000));
+  const [data, listen, member] = [
+    await joinedFolder(),
+    await freeAddresses(),
+    await memberWith(BEFORE, onAsked),
+  ];
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  await start(data, listen, member);
+  expect(onAsked).toHaveBeenCalledTimes(1);
 });
 
 describe("a node that was stopped while it asked for other addresses, and is back at its former ones", () => {
