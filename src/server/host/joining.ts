@@ -48,6 +48,8 @@ const ANSWER_MS = 12_000;
 const CONNECT_MS = 3_000;
 const RETRY_MS = 1_000;
 const GIVE_UP_MS = 20_000;
+/** An address is asked so many more times after a removed node has answered there. */
+const ASKS_PAST_REMOVED = 8;
 /**
  * Each request has a connection of its own. gRPC dials once more after a failure, even for a client that is closed. That must not happen
  * while the node asks, because it would take a turn at a balancer, and each request could then meet the same backend.
@@ -291,7 +293,7 @@ function isAt(member: Member, addresses: Addresses): boolean {
 
 /**
  * Asks one address after the other. Whoever answers and refuses has the last word. A server that does not know the request is not asked
- * again, and neither is a node that has been removed, or an admin port.
+ * again, and neither is an address with nothing but removed nodes, or an admin port.
  */
 async function untilTaken(
   addresses: readonly string[],
@@ -313,7 +315,12 @@ async function untilTaken(
   while (left.length > 0) {
     for (const address of left) {
       try {
-        return await Promise.race([ask(address, request, asking), leaving]);
+        const askOnce = () => Promise.race([ask(address, request, asking), leaving]);
+        return await pastRemoved(
+          address,
+          askOnce,
+          () => signal?.aborted !== true && performance.now() < giveUpAtMs,
+        );
       } catch (error) {
         signal?.throwIfAborted();
         const { code, details = String(error) } = error as ServiceError;
@@ -358,6 +365,32 @@ async function untilTaken(
   }
   if (removed !== undefined) throw new OnlyRemovedError(removed);
   throw new Error(wrongPorts.length > 0 ? wrongPorts.join(". ") : takesNoNodes(addresses));
+}
+
+/**
+ * An address may stand for many nodes, so a removed one does not speak for it. Its answer holds unless a member answers soon afterwards.
+ * Other failures do not count, because a removed node may end at any moment.
+ */
+async function pastRemoved(
+  address: string,
+  askOnce: () => Promise<peer.JoinResponse__Output>,
+  hasTime: () => boolean,
+): Promise<peer.JoinResponse__Output> {
+  let removal: unknown;
+  for (let asks = 0; ; asks++) {
+    try {
+      return await askOnce();
+    } catch (error) {
+      const { code, details = "" } = error as ServiceError;
+      const isOfMember =
+        code === status.FAILED_PRECONDITION ||
+        lags(details) ||
+        withoutMajority(address, details) !== undefined;
+      if (noMemberThere(address, details) !== undefined) removal = error;
+      else if (removal === undefined || isOfMember) throw error;
+      if (asks === ASKS_PAST_REMOVED || !hasTime()) throw removal;
+    }
+  }
 }
 
 /** Rejects once the signal is aborted, and never resolves. */

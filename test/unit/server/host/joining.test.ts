@@ -357,6 +357,12 @@ describe("a node whose store has a later layout than the member that it asks", (
     expect((await start(data, listen, [gone, await memberWith(BEFORE)])).nodeId).toBe("n2");
   });
 
+  it("asks again at an address that leads to a removed node and to a member in turn", async () => {
+    const data = await withStored(await joinedFolder(), { ...BEFORE, version: 9 });
+    const { address } = await balancer(await removed(), "closes", await memberWith(BEFORE));
+    expect((await start(data, await freeAddresses(), address)).nodeId).toBe("n2");
+  });
+
   it("starts alone if it is a first node that has removed the other one, unless its store may be old", async () => {
     const sole = { ...ALONE, members: ALONE.members.map((member) => ({ ...member, nodeId: "eu-1" })) };
     const [data, listen] = [await withStored(await folders.make(), sole, 7), await freeAddresses()];
