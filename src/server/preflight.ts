@@ -89,10 +89,10 @@ async function folderFinding(config: ServerConfig): Promise<Finding> {
 /** Rejects as a start would, as far as the files beside the store tell. */
 async function checkFolder({ cluster, dataFolder, isRejoining }: ServerConfig): Promise<void> {
   await refuseCoresFolder(dataFolder);
+  if (cluster.kind !== "single") return;
   // A node that has joined has the id of its cluster in the layout that it was given.
   const hasJoined = existsSync(join(dataFolder, JOINED_FILE));
-  if (cluster.kind !== "single" || hasJoined) return;
-  if (cluster.id === undefined) await checkIdFile(dataFolder);
+  if (cluster.id === undefined && !hasJoined) await checkIdFile(dataFolder);
   if (!isRejoining) await refuseLostStores(dataFolder, [dataFolder], cluster.id);
 }
 

@@ -1,4 +1,4 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -80,6 +80,15 @@ describe("a host before a node starts there", () => {
     const data = await folder();
     for (const name of ["cluster-id", "had-store"]) await writeFile(join(data, name), "shop");
     expect(await findingsOf({ data })).toContainEqual(expect.stringContaining("add --rejoin shop"));
+  });
+
+  it("names a folder that has joined and lost its store, and not one that has its store", async () => {
+    const data = await folder();
+    for (const name of ["joined-layout", "had-store"]) await writeFile(join(data, name), "");
+    expect(await findingsOf({ data })).toEqual([expect.stringContaining("start it with --join")]);
+    await mkdir(join(data, "store"));
+    await writeFile(join(data, "store", "CURRENT"), "");
+    expect(await findingsOf({ data })).toEqual([]);
   });
 
   it("names members that are not reached, and a clock that is wrong", async () => {
