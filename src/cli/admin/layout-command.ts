@@ -67,6 +67,16 @@ interface LastLook {
   readonly farewell?: string;
 }
 
+/** A change that a command is to follow. */
+interface Begun {
+  readonly planned: LayoutGoal | undefined;
+  /** The layout of this version has the change. Versions only rise, also when members are given up. */
+  readonly version: number;
+}
+
+/** The connection has broken, and a balancer has given the next one to a member that lags or is cut off. */
+class OlderLayoutError extends Error {}
+
 interface ShowOptions extends EndpointOptions {
   readonly all?: boolean;
 }
@@ -171,7 +181,12 @@ export function layoutCommand(): Command {
 
   verb(command, "wait", "wait until the change that is under way is done")
     .addHelpText("after", WAIT_HELP)
-    .action((options: EndpointOptions) => follow(options, (admin) => informedLook(admin, options)));
+    .action((options: EndpointOptions) =>
+      follow(options, async (admin) => {
+        const planned = await informedLook(admin, options);
+        return { planned, version: planned.version };
+      }),
+    );
 
   verb(command, "abort", "end a change that is under way; what has moved by then stays").action(
     (options: EndpointOptions) =>
@@ -311,7 +326,7 @@ async function change(
 
 function apply(options: ApplyOptions): Promise<void> {
   const { maxMbps, only, timeout: timeoutMs } = options;
-  const begin = async (admin: AdminClient): Promise<LayoutGoal | undefined> => {
+  const begin = async (admin: AdminClient): Promise<Begun> => {
     const layout = await describe(admin, options);
     const { plan: planned, version } = layout;
     const cramped = options.force === true ? "" : roomText(planned);
@@ -323,12 +338,12 @@ function apply(options: ApplyOptions): Promise<void> {
     const unknown = unknownRoomText(layout);
     if (unknown !== "") process.stderr.write(`warning: ${unknown}\n`);
     // Of no other version, so that it is known what was applied.
-    await admin.layout.apply({
+    const { layoutVersion } = await admin.layout.apply({
       timeoutMs,
       version: only ?? version,
       ...(maxMbps === undefined ? {} : { maxMbps }),
     });
-    return planned;
+    return { planned, version: layoutVersion };
   };
   return follow(options, begin);
 }
@@ -340,16 +355,16 @@ function apply(options: ApplyOptions): Promise<void> {
  */
 async function follow(
   options: EndpointOptions & { readonly wait?: boolean },
-  begin: (admin: AdminClient) => Promise<LayoutGoal | undefined>,
+  begin: (admin: AdminClient) => Promise<Begun>,
 ): Promise<void> {
   const bar = ProgressBar.onStderr("partitions");
   try {
     const { farewell, layout } = await withAnyAdmin(options, async (admin): Promise<LastLook> => {
       const asked = await askedNode(admin, options);
-      const planned = await begin(admin);
+      const begun = await begin(admin);
       return options.wait === false
         ? { layout: await describe(admin, options) }
-        : await moved(admin, options, bar, { asked, planned });
+        : await moved(admin, options, bar, { asked, ...begun });
     });
     bar.clear();
     if (farewell !== undefined) process.stderr.write(`${farewell}\n`);
@@ -369,7 +384,7 @@ async function moved(
   admin: AdminClient,
   options: EndpointOptions,
   bar: ProgressBar,
-  { asked, planned }: { readonly asked: AskedNode; readonly planned: LayoutGoal | undefined },
+  { asked, planned, version }: Begun & { readonly asked: AskedNode },
 ): Promise<LastLook> {
   // The other commands of an operator start sooner without the code of local clusters.
   const { movePollMs } = await import("../../../cluster/index.js");
@@ -381,7 +396,7 @@ async function moved(
   let lineAtMs = begunAtMs;
   for (let failures = 0; ; await pause(movePollMs(performance.now() - begunAtMs))) {
     try {
-      last = await describe(admin, options);
+      last = notOlder(await describe(admin, options), last?.version ?? version);
       const awaited = awaitedText(last);
       if (awaited !== "" && awaited !== toldOf) {
         bar.clear();
@@ -414,6 +429,13 @@ async function moved(
   }
 }
 
+function notOlder(layout: LayoutReport, version: number): LayoutReport {
+  if (layout.version >= version) return layout;
+  throw new OlderLayoutError(
+    `the node that answers has layout ${layout.version}, and the cluster has had ${version}`,
+  );
+}
+
 function notAsPlanned(differences: readonly string[]): CommandFailure {
   return failed(
     `nothing moves any more, and the change is not complete: ${differences.join(", ")}`,
@@ -438,7 +460,9 @@ async function lastOf(
 ): Promise<LastLook> {
   const cause = error instanceof Error ? error.message : String(error);
   const silence = failed(
-    `the node that was asked does not answer any more; the move goes on, so ask another node (${cause})`,
+    error instanceof OlderLayoutError
+      ? `${cause}; the move goes on, so run \`atoll admin layout wait\` at another node`
+      : `the node that was asked does not answer any more; the move goes on, so ask another node (${cause})`,
   );
   if (!last?.members.some(({ isLeaving, nodeId }) => isLeaving && nodeId === asked.nodeId)) throw silence;
   const layout = await layoutElsewhere(asked, last, options);

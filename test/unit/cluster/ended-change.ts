@@ -19,7 +19,7 @@ const member = (nodeId: string, capacity: number) => ({ nodeId, region: "eu", ca
  * n2 in its place is planned.
  */
 export function nodeOfEndedChange(): Promise<string> {
-  return nodeWithLayout("n1", planned);
+  return nodeWithLayout("n1", planned, undefined, () => 4);
 }
 
 /**
@@ -175,7 +175,7 @@ export function nodeThatFallsSilent(
   const { address, waitsFor = [] } = others;
   const describe = () => (answers-- <= 0 ? undefined : { ...leaving(), waitsFor });
   const listed = address === undefined ? [] : [{ nodeId: "n2", clientAddress: address }];
-  return nodeWithLayout(nodeId, describe, undefined, undefined, listed);
+  return nodeWithLayout(nodeId, describe, undefined, () => 4, listed);
 }
 
 /** This is n2 of that cluster, or a node with the same id in the cluster that is named. */

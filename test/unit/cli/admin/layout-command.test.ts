@@ -140,6 +140,17 @@ it("a change that somebody ends is no success of the command that waits for it",
   });
 });
 
+it("a layout from before the change is not taken for the end of it", async () => {
+  const staged = { ...stageChange(FOUR, { capacities: new Map([["n4", 0]]) }), version: 4 };
+  const done = [1, 2, 3].reduce((layout) => advanceMoves(layout, () => true) ?? layout, applyChange(staged));
+  const stdout = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const endpoint = await nodeThatGoesThrough([staged, staged, done]);
+  await layoutCommand().parseAsync(["apply", "--json", "--endpoint", endpoint], { from: "user" });
+  expect(JSON.parse(stdout.mock.calls.join("")).version).toBe(done.version);
+});
+
 it("the silence of a node is a success only if it was to leave, and was not seen to stay", async () => {
   const said = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const shown = vi.spyOn(process.stdout, "write").mockReturnValue(true);
@@ -271,6 +282,17 @@ describe("layout wait", () => {
       looks < 2 ? [] : ["n2", "n3"],
     );
     expect(await waitedAt(endpoint)).toMatchObject({ version: done.version });
+  });
+
+  it("passes over a layout that is older than one that it has seen", async () => {
+    const done = [1, 2, 3].reduce((layout) => advanceMoves(layout, () => true) ?? layout, MOVING);
+    expect(await waited(MOVING, FOUR, done)).toMatchObject({ version: done.version });
+  });
+
+  it("says so if it gets nothing but older layouts", async () => {
+    await expect(waited(MOVING, FOUR)).rejects.toThrow(
+      `has layout ${FOUR.version}, and the cluster has had ${MOVING.version}`,
+    );
   });
 
   it("gives up on a node that stays cut off", async () => {
