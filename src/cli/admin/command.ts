@@ -3,7 +3,7 @@
  * the command fails.
  */
 import { Command } from "commander";
-import type { AdminClient, NodeDigest } from "../../client/index.js";
+import type { AdminClient } from "../../client/index.js";
 import {
   addEndpointOptions,
   type EndpointOptions,
@@ -12,7 +12,14 @@ import {
   singleEndpointOf,
 } from "../client-options.js";
 import { withAdmin } from "../client-session.js";
-import { CommandFailure, EXIT, printDocument, report as reportFailure, usageError } from "../failure.js";
+import {
+  CommandFailure,
+  EXIT,
+  failed,
+  printDocument,
+  report as reportFailure,
+  usageError,
+} from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
 import { initCommand, tokenCommand, userCommand, whoamiCommand } from "./access-commands.js";
 import { conflictsCommand } from "./conflicts-command.js";
@@ -88,13 +95,16 @@ export function adminCommand(): Command {
     .action(async (options: EndpointOptions) => {
       const endpoints = endpointsOf(options);
       checkCount(endpoints);
-      const digests = await Promise.all(endpoints.map((endpoint) => digestOf(endpoint, options)));
-      const [only, ...more] = digests;
+      const [only, ...more] = endpoints;
       if (only !== undefined && more.length === 0) {
-        print(options, only, digestText, ({ partitions, all }) => ({ partitions, all }));
+        const digest = await withAdmin(only, options, (admin) =>
+          admin.digest({ timeoutMs: options.timeout }),
+        );
+        print(options, digest, digestText, ({ partitions, all }) => ({ partitions, all }));
         return;
       }
-      const comparison = compareDigests(endpoints, await identified(endpoints, digests, options));
+      const digests = await Promise.all(endpoints.map((endpoint) => identifiedDigest(endpoint, options)));
+      const comparison = compareDigests(endpoints, digests);
       print(options, comparison, (each) => `${coverageText(each)}\n\n${comparisonText(each)}`);
       if (!comparison.equal) process.exitCode = EXIT.failed;
     });
@@ -198,25 +208,21 @@ async function repair(endpoint: string, options: RepairOptions): Promise<RepairO
   }
 }
 
-function digestOf(endpoint: string, options: EndpointOptions): Promise<NodeDigest> {
-  return withAdmin(endpoint, options, (admin) => admin.digest({ timeoutMs: options.timeout }));
-}
-
-/** Nodes that have the same id are asked for their cluster and their start, which tell whether they are one node. */
-function identified(
-  endpoints: readonly string[],
-  digests: readonly NodeDigest[],
-  options: EndpointOptions,
-): Promise<IdentifiedDigest[]> {
-  return Promise.all(
-    digests.map(async (digest, at) => {
-      if (!digests.some((other) => other !== digest && other.nodeId === digest.nodeId)) return digest;
-      const { clusterId, incarnation } = await withAdmin(endpoints[at] ?? "", options, (admin) =>
-        admin.status({ timeoutMs: options.timeout }),
+/**
+ * The cluster and the start of a node tell whether two with the same id are one. They are asked for on the connection of the digest, because
+ * a balancer may give the next connection to another node.
+ */
+function identifiedDigest(endpoint: string, options: EndpointOptions): Promise<IdentifiedDigest> {
+  return withAdmin(endpoint, options, async (admin) => {
+    const digest = await admin.digest({ timeoutMs: options.timeout });
+    const { clusterId, incarnation, nodeId } = await admin.status({ timeoutMs: options.timeout });
+    if (nodeId !== digest.nodeId)
+      throw failed(
+        `${endpoint} has led to ${digest.nodeId}, and then to ${nodeId}, so nothing was compared`,
+        "Name each node by its own address.",
       );
-      return { ...digest, identity: `${clusterId} ${digest.nodeId} ${incarnation}` };
-    }),
-  );
+    return { ...digest, identity: `${clusterId} ${nodeId} ${incarnation}` };
+  });
 }
 
 function print<Report extends object>(

@@ -1,0 +1,39 @@
+import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { expect, it, onTestFinished } from "vitest";
+import { adminCommand } from "../../../../src/cli/admin/command.js";
+import { type admin, adminService } from "../../../../src/wire/index.js";
+import { balancer } from "../../balancer.js";
+
+/** @param statusOf another id than `nodeId` stands for a connection that has broken between two calls */
+async function node(nodeId: string, statusOf = nodeId): Promise<string> {
+  const server = new Server();
+  server.addService(adminService, {
+    GetStatus: (_call, done) => done(null, { nodeId: statusOf }),
+    GetDigest: (_call, done) => done(null, { nodeId, partitions: { 0: "a" }, all: "a" }),
+  } satisfies Pick<admin.AdminServiceHandlers, "GetStatus" | "GetDigest">);
+  onTestFinished(() => server.forceShutdown());
+  const port = await new Promise<number>((resolve, reject) =>
+    server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
+      error === null ? resolve(bound) : reject(error),
+    ),
+  );
+  return `127.0.0.1:${port}`;
+}
+
+function digest(...endpoints: string[]): Promise<unknown> {
+  return adminCommand().parseAsync(["digest", "--endpoint", endpoints.join(",")], { from: "user" });
+}
+
+it("does not compare a node with itself if one endpoint is a balancer", async () => {
+  const [first, second] = [await node("eu-1"), await node("eu-2")];
+  const { address, sockets } = await balancer(first, second);
+  await expect(digest(address, first)).rejects.toThrow("lead to the same node, eu-1");
+  expect(sockets).toHaveLength(1);
+});
+
+it("does not take the status of one node for that of another", async () => {
+  const changing = await node("eu-1", "eu-2");
+  await expect(digest(changing, await node("eu-1"))).rejects.toThrow(
+    `${changing} has led to eu-1, and then to eu-2`,
+  );
+});
