@@ -49,7 +49,7 @@ export function withClient<Result>(
   return translated(options, async () => {
     const terms = await connectOptionsOf(options, tls);
     await using client = await openWithNotice(terms.endpoints, () => connect(terms));
-    return await work(client);
+    return await connected(terms, () => work(client));
   });
 }
 
@@ -66,8 +66,33 @@ export function withBackupClient<Result>(
   return translated(options, async () => {
     const terms = await connectOptionsOf(options, tls);
     await using client = await openWithNotice(terms.endpoints, () => connectBackup(terms));
-    return await work(client);
+    return await connected(terms, () => work(client));
   });
+}
+
+/** The SDK names an address that it does not reach in one of these ways. */
+const NOT_REACHED =
+  /(?:nothing listens on|the host name in|no connection to) (\S+:\d+)|(\S+:\d+) cannot be reached/;
+
+/** Once connected, a client asks the nodes at the addresses that they announce, which --endpoint does not change. */
+async function connected<Result>(
+  { endpoints }: ConnectOptions,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await work();
+  } catch (thrown) {
+    if (!(thrown instanceof AtollError) || thrown.reason !== undefined || !isUnavailable(thrown))
+      throw thrown;
+    const found = NOT_REACHED.exec(thrown.message);
+    const address = found?.[1] ?? found?.[2];
+    if (address === undefined || endpoints.includes(address)) throw thrown;
+    throw failureOf(
+      thrown,
+      `The cluster announces ${address} for one of its nodes, and requests go there, not to --endpoint. If that node runs, use a machine ` +
+        "that reaches it, or let it announce an address that clients reach: --announce, or `client` in a member list.",
+    );
+  }
 }
 
 async function connectOptionsOf(options: RoutingOptions, tlsFrom = tlsOf): Promise<ConnectOptions> {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { failureOf } from "../../../src/cli/client-session.js";
+import { failureOf, withClient } from "../../../src/cli/client-session.js";
 import { AtollError, type AtollErrorInit } from "../../../src/client/index.js";
+import { FakeCluster } from "../client/fake-cluster.js";
 
 const failure = (init: Partial<AtollErrorInit>) =>
   failureOf(new AtollError({ code: "UNKNOWN", reason: undefined, message: "it failed", ...init }));
@@ -89,4 +90,18 @@ describe("what they are to a program", () => {
     });
     expect(failure({}).document).toMatchObject({ error: { reason: null, metadata: {} } });
   });
+});
+
+it("says that the cluster announces an address that is not reached, unless it is an endpoint", async () => {
+  const { address } = (await FakeCluster.start({ eu: 1 })).node("eu-1");
+  const textOf = (code: AtollErrorInit["code"], message: string): Promise<string> =>
+    withClient({ endpoint: [address], timeout: 20_000 }, () => {
+      throw new AtollError({ code, reason: undefined, message });
+    }).then(String, (error: { readonly text: string }) => error.text);
+  const announced = /The cluster announces eu-1:7400 .*--announce/;
+  expect(await textOf("UNAVAILABLE", "nothing listens on eu-1:7400; nothing was written")).toMatch(announced);
+  expect(await textOf("UNAVAILABLE", "the host name in eu-1:7400 cannot be resolved")).toMatch(announced);
+  expect(await textOf("UNAVAILABLE", "eu-1:7400 cannot be reached (EHOSTUNREACH)")).toMatch(announced);
+  expect(await textOf("DEADLINE_EXCEEDED", "no connection to eu-1:7400 within 5.0 s")).toMatch(announced);
+  expect(await textOf("UNAVAILABLE", `nothing listens on ${address}`)).toContain("Does a node run there?");
 });
