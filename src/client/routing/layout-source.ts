@@ -3,6 +3,8 @@ import type { kv } from "../../wire/index.js";
 import type { ChannelTerms } from "../connection/channel.js";
 import { withTlsTold } from "../connection/tls-probe.js";
 import { AtollError } from "../errors/atoll-error.js";
+import { mayBeKnownElsewhere } from "../errors/attempt-failure.js";
+import { onAbort } from "../options/on-abort.js";
 import { FailoverCall, type FailoverLimits } from "./failover-call.js";
 import { NodeHandle } from "./node-handle.js";
 import { RETRY_BUDGET_LIMITS, RetryBudget } from "./retry-budget.js";
@@ -50,8 +52,7 @@ export async function fetchFirstLayout(
   const deadlineMs = performance.now() + timeoutMs;
   const nodes = endpointHandles(endpoints, terms);
   try {
-    const explain = (failure: Error, address: string) => withTlsTold(failure, address, usesTls);
-    const first = await askOneOf(nodes, LIMITS, deadlineMs, signal, explain);
+    const first = await askWithSpares(nodes, terms, usesTls, deadlineMs, signal);
     await checkOneCluster(nodes, first, deadlineMs, signal);
     return first;
   } catch (thrown) {
@@ -65,6 +66,59 @@ export async function fetchFirstLayout(
     });
   } finally {
     for (const node of nodes) node.close();
+  }
+}
+
+/** Spare connections are made after this time, and again whenever the wait has doubled. */
+const SPARES_MS = 1_000;
+
+/**
+ * An endpoint may be a balancer, which keeps a connection at a node that hangs or is not ready. So each endpoint that is not at work on an
+ * answer is also asked once on a spare connection. The next spares replace it. On a slow link that happens before its handshake is over, so
+ * the layout is not sent twice. The failure of a spare counts only if it is a refused sign-in, which must not be repeated.
+ */
+async function askWithSpares(
+  nodes: readonly NodeHandle[],
+  terms: Omit<ChannelTerms, "pipelineTo">,
+  usesTls: boolean,
+  deadlineMs: number,
+  signal: AbortSignal | undefined,
+): Promise<Told> {
+  if (signal?.aborted) throw AtollError.cancelled(signal.reason);
+  const asking = new AbortController();
+  const unheed = signal && onAbort(signal, () => asking.abort(signal.reason));
+  let spares: readonly NodeHandle[] = [];
+  let sparing: AbortController | undefined;
+  let timer: NodeJS.Timeout | undefined;
+  try {
+    return await new Promise<Told>((resolve, reject) => {
+      const renewSpares = (waitedMs: number): void => {
+        if (performance.now() + waitedMs < deadlineMs)
+          timer = setTimeout(renewSpares, waitedMs, 2 * waitedMs);
+        if (spares.some((spare) => spare.isAtWork)) return;
+        sparing?.abort();
+        sparing = new AbortController();
+        const idle = nodes.filter((node) => !node.isAtWork).map(({ address }) => address);
+        const opened = endpointHandles(idle, terms);
+        spares = opened;
+        void askOneOf(opened, { ...LIMITS, roundsMax: 1 }, deadlineMs, sparing.signal)
+          .then(resolve, (thrown: unknown) => {
+            const error = AtollError.from(thrown);
+            if (error.reason === "NOT_SIGNED_IN" && !mayBeKnownElsewhere(error)) reject(error);
+          })
+          .finally(() => {
+            for (const spare of opened) spare.close();
+          });
+      };
+      timer = setTimeout(renewSpares, SPARES_MS, SPARES_MS);
+      const explain = (failure: Error, address: string) => withTlsTold(failure, address, usesTls);
+      askOneOf(nodes, LIMITS, deadlineMs, asking.signal, explain).then(resolve, reject);
+    });
+  } finally {
+    clearTimeout(timer);
+    unheed?.();
+    asking.abort();
+    sparing?.abort();
   }
 }
 
@@ -126,7 +180,7 @@ async function checkOneCluster(
   signal: AbortSignal | undefined,
 ): Promise<void> {
   const known = new Set(first.layout.members.map(({ clientAddress }) => clientAddress));
-  const strangers = nodes.filter((node) => node !== first.by && !known.has(node.address));
+  const strangers = nodes.filter((node) => node.address !== first.by?.address && !known.has(node.address));
   const byMs = Math.min(deadlineMs, performance.now() + STRANGERS_TIMEOUT_MS);
   await Promise.all(
     strangers.map(async (node) => {

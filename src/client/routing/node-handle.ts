@@ -1,4 +1,5 @@
 /** One node as the client sees it: its connection, load, latency and health. */
+import { connectivityState } from "@grpc/grpc-js";
 import { type ChannelTerms, checkHealth, closeStub, type KvStub, openKvStub } from "../connection/channel.js";
 import type { NodeCalls } from "../connection/node-calls.js";
 import { NodeLevel } from "../connection/node-level.js";
@@ -63,6 +64,13 @@ export class NodeHandle implements Candidate {
 
   get inFlight(): number {
     return this.#inFlight;
+  }
+
+  /** Whether a request is under way on a connection that the node has answered. This opens no connection. */
+  get isAtWork(): boolean {
+    return (
+      this.#inFlight > 0 && this.#stub?.getChannel().getConnectivityState(false) === connectivityState.READY
+    );
   }
 
   get latencyMs(): number | undefined {

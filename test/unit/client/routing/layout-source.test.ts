@@ -1,8 +1,11 @@
+import { once } from "node:events";
 import { credentials } from "@grpc/grpc-js";
-import { expect, it, onTestFinished } from "vitest";
-import { LayoutSource } from "../../../../src/client/routing/layout-source.js";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { channelSecurity } from "../../../../src/client/connection/channel.js";
+import { fetchFirstLayout, LayoutSource } from "../../../../src/client/routing/layout-source.js";
 import { NodeHandle } from "../../../../src/client/routing/node-handle.js";
 import { RETRY_BUDGET_LIMITS, RetryBudget } from "../../../../src/client/routing/retry-budget.js";
+import { balancer } from "../../balancer.js";
 import { FakeCluster } from "../fake-cluster.js";
 
 it("tells that a node has refused the sign-in, although the endpoint that is asked next is away", async () => {
@@ -34,4 +37,37 @@ it("waits longer for a layout of many partitions, and fetches it from one node",
   const known = { clusterId: cluster.clusterId, version: 0n };
   expect(await source.newerLayout(nodes, known)).toBeDefined();
   expect([nodes[0]?.isAvoided, cluster.node("eu-2").received]).toEqual([false, []]);
+});
+
+describe("an endpoint that is a balancer", () => {
+  /** Timers run only when the test says so. */
+  function fetchFrom(address: string): ReturnType<typeof fetchFirstLayout> {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    return fetchFirstLayout([address], { security: channelSecurity(undefined) }, false, 60_000, undefined);
+  }
+
+  it("is dialled again beside a connection that hangs", async () => {
+    const cluster = await FakeCluster.start({ eu: 1 });
+    const { address, server } = await balancer("hangs", cluster.node("eu-1").address);
+    const fetched = fetchFrom(address);
+    await once(server, "connection");
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect((await fetched).region).toBe("eu");
+  });
+
+  it("is dialled again if its node is not ready, and a refused sign-in there ends the wait", async () => {
+    const cluster = await FakeCluster.start({ eu: 2 });
+    const [starting, refusing] = [cluster.node("eu-1"), cluster.node("eu-2")];
+    starting.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "NOT_READY" };
+    refusing.behaviour = { does: "refuse", code: "UNAUTHENTICATED", reason: "NOT_SIGNED_IN" };
+    const { address } = await balancer(starting.address, refusing.address);
+    const failed = vi.spyOn(NodeHandle.prototype, "failed");
+    onTestFinished(() => failed.mockRestore());
+    const hasFailed = new Promise((resolve) => failed.mockImplementation(resolve));
+    const outcome = fetchFrom(address).catch((error: unknown) => error);
+    await hasFailed;
+    vi.advanceTimersByTime(1_000);
+    expect(await outcome).toMatchObject({ reason: "NOT_SIGNED_IN" });
+  });
 });
