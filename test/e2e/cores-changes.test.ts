@@ -58,8 +58,8 @@ async function joinedHost() {
   return { change, data, endpoint, first, flags, host, id, other, otherFlags, second };
 }
 
-it("goes on without a core that has left the cluster, and ends with 0 when all have left", async () => {
-  const { change, first, flags, host, id, second } = await joinedHost();
+it("goes on without a core that has left, also without its folder, and ends with 0 when all have left", async () => {
+  const { change, data, first, flags, host, id, second } = await joinedHost();
   expect([first.id, id]).toEqual(["local-1-core-1", "local-2"]);
   await change("remove", second.id);
   await until("the core to leave", () => (isAlive(second.pid) ? "it runs" : undefined), 90_000);
@@ -69,21 +69,14 @@ it("goes on without a core that has left the cluster, and ends with 0 when all h
 
   const again = new NodeProcess(flags);
   expect(Host.parse(await again.document()).nodes.map((node) => node.id)).toEqual([first.id]);
-  await change("remove", first.id);
-  expect(await again.exit()).toMatchObject({ code: 0 });
-});
-
-it("starts when the folder of a core that has left was deleted", async () => {
-  const { change, data, first, flags, host, second } = await joinedHost();
-  await change("remove", second.id);
-  await until("the core to leave", () => (isAlive(second.pid) ? "it runs" : undefined), 90_000);
-  await host.stop();
+  expect(await again.stop()).toMatchObject({ code: 0 });
   await rm(join(data, "core-2"), { recursive: true });
 
-  const again = new NodeProcess(flags);
-  expect(Host.parse(await again.document()).nodes.map((node) => node.id)).toEqual([first.id]);
+  const last = new NodeProcess(flags);
+  expect(Host.parse(await last.document()).nodes.map((node) => node.id)).toEqual([first.id]);
   expect(await atoll(["put", "k", "v", "--endpoint", first.endpoint])).toMatchObject({ code: 0 });
-  expect(await again.stop()).toMatchObject({ code: 0 });
+  await change("remove", first.id);
+  expect(await last.exit()).toMatchObject({ code: 0 });
   expect(existsSync(join(data, "core-2"))).toBe(false);
 });
 
