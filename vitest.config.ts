@@ -5,6 +5,7 @@
  *
  * `unit` runs on the sources, so that a change needs no build. With `--mode built`, as in `npm test`, it runs on built code, too.
  */
+import { join } from "node:path";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { builtCode } from "./.ci/built-code.js";
 import LongestFirst from "./.ci/longest-first.js";
@@ -36,6 +37,8 @@ const IN_ONE_PROCESS = {
   sequence: { groupOrder: 0 },
 };
 
+const SHORT_LIVED = `--require ${JSON.stringify(join(import.meta.dirname, ".ci", "short-lived.cjs"))}`;
+
 function onBuiltCode(test: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
   return { plugins: [builtCode()], test: { ...test, globalSetup: "./.ci/fresh-build.mjs" } };
 }
@@ -53,6 +56,7 @@ function withRealNodes(name: string): TestProjectInlineConfiguration {
   return onBuiltCode({
     ...ALL_SUITES,
     name,
+    env: { ...ALL_SUITES.env, NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ""} ${SHORT_LIVED}` },
     include: [`test/${name}/**/*.test.ts`],
     sequence: { groupOrder: 1 },
   });

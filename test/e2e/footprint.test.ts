@@ -1,7 +1,7 @@
 /** What a cluster costs before anybody uses it: the time until it is ready, and the memory that it then takes. */
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { it } from "vitest";
+import { it, onTestFinished, vi } from "vitest";
 import { until } from "./support/polling.js";
 import { report } from "./support/report.js";
 import { TestCluster } from "./support/test-cluster.js";
@@ -16,6 +16,9 @@ function residentMib(pid: number): number {
 }
 
 it.runIf(process.platform === "linux")("nine nodes idle in 120 MB each", async () => {
+  // Other tests start processes that optimize less code, and these would take less memory than those of a user.
+  vi.stubEnv("NODE_OPTIONS", "");
+  onTestFinished(() => void vi.unstubAllEnvs());
   const readyMs: number[] = [];
   const startMs = performance.now();
   const cluster = await TestCluster.start({
