@@ -120,20 +120,40 @@ export function authorityWarning(
   return `the authority in ${setting} ${atMs <= nowMs ? "has expired" : "expires"} on ${date}, and all its certificates with it: change the authority`;
 }
 
-/** Short hashes of names. A node cannot trust another one unless it has one of that one's issuers among its authorities. */
+/** Short hashes of names and keys. A node cannot trust another one unless it has one of that one's issuers among its authorities. */
 interface TrustNames {
   /** Who has signed the node's certificate, and each one of its chain. */
   readonly issuers: string[];
   readonly authorities: string[];
+  /** The public keys, in the order of the names. That of an issuer is empty if the node has no certificate of it. */
+  readonly issuerKeys: string[];
+  readonly authorityKeys: string[];
 }
 
 export function trustNamesOf({ ca, cert }: Pick<TlsFiles, "ca" | "cert">): TrustNames {
-  const hashOf = (name: string): string =>
-    createHash("sha256").update(name.toLowerCase()).digest("hex").slice(0, 12);
-  return {
-    issuers: certificatesIn(cert).map(({ issuer }) => hashOf(issuer ?? "")),
-    authorities: certificatesIn(ca).map(({ subject }) => hashOf(subject ?? "")),
+  const hashOf = (data: string | Buffer): string =>
+    createHash("sha256").update(data).digest("hex").slice(0, 12);
+  const nameOf = (name = ""): string => hashOf(name.toLowerCase());
+  const keyOf = (holder: X509Certificate | undefined): string => {
+    try {
+      return holder === undefined ? "" : hashOf(holder.publicKey.export({ type: "spki", format: "der" }));
+    } catch {
+      // A bundle of authorities may have a kind of key that this OpenSSL does not know.
+      return "";
+    }
   };
+  const [shown, trusted] = [certificatesIn(cert), certificatesIn(ca)];
+  const known = [...trusted, ...shown];
+  return {
+    issuers: shown.map(({ issuer }) => nameOf(issuer)),
+    authorities: trusted.map(({ subject }) => nameOf(subject)),
+    issuerKeys: shown.map((signed) => keyOf(known.find((each) => hasSigned(each, signed)))),
+    authorityKeys: trusted.map(keyOf),
+  };
+}
+
+function hasSigned(issuer: X509Certificate, signed: X509Certificate): boolean {
+  return signed.checkIssued(issuer) && signed.verify(issuer.publicKey);
 }
 
 /**

@@ -2,6 +2,7 @@
  * The risks that lie between two members. Both may be alive and well, so that neither tells of anything wrong. But they do not count for
  * each other's quorums, and requests fail once a third member stops. A member that has a link and does not answer is such a risk, too.
  */
+import type { MemberReport } from "./member-report.js";
 import type { ClusterParts, Risk } from "./risk.js";
 
 /** A message names so many nodes or pairs, and counts the rest. */
@@ -10,16 +11,24 @@ const NAMED_MAX = 3;
 /** A link outlasts a change of the certificates. So the distrust would otherwise show only at the next restart of either node. */
 export function trustRisks({ layout, reports }: ClusterParts): Risk[] {
   return layout.members.flatMap(({ nodeId, region }): Risk[] => {
-    const issuers = reports.get(nodeId)?.issuers ?? [];
-    const refusing = layout.members.flatMap(({ nodeId: other }) => {
-      const authorities = reports.get(other)?.authorities ?? [];
-      const isKnown = other !== nodeId && issuers.length > 0 && authorities.length > 0;
-      return isKnown && !issuers.some((issuer) => authorities.includes(issuer)) ? [other] : [];
-    });
+    const refusing = layout.members.flatMap(({ nodeId: other }) =>
+      other !== nodeId && lacksAuthority(reports.get(other), reports.get(nodeId)) ? [other] : [],
+    );
     if (refusing.length === 0) return [];
     const message = `${nodeId}: tls.ca of ${someOf(refusing)} lacks the authority of its certificate, so a link that ends is not made again: add that authority there, or give this node another certificate`;
     return [{ kind: "RISK_KIND_CERTIFICATE", region, nodeId, message }];
   });
+}
+
+/** Two authorities may have one name. So their keys have to agree, too, where both nodes tell them. */
+function lacksAuthority(judge: MemberReport | undefined, shown: MemberReport | undefined): boolean {
+  if (!judge?.authorities.length || !shown?.issuers.length) return false;
+  return !shown.issuers.some((issuer, link) =>
+    judge.authorities.some((authority, at) => {
+      const [needed, held] = [shown.issuerKeys[link], judge.authorityKeys[at]];
+      return authority === issuer && (!needed || !held || needed === held);
+    }),
+  );
 }
 
 /** Two members have no link if neither hears the other. It is enough that one of them tells so. */

@@ -54,9 +54,11 @@ const REPORT = z.object({
     .catch([]),
   /** Whether it has `tls.client_ca`. Undefined if its version does not tell. */
   clientCertificates: z.enum(["optional", "required"]).optional().catch(undefined),
-  /** See `trustNamesOf`. Both are empty without TLS. */
+  /** See `trustNamesOf`. All four are empty without TLS, and the keys also if its version does not tell. */
   issuers: z.array(z.string()).max(1_000).catch([]),
   authorities: z.array(z.string()).max(1_000).catch([]),
+  issuerKeys: z.array(z.string()).max(1_000).catch([]),
+  authorityKeys: z.array(z.string()).max(1_000).catch([]),
   /** Its setting. Undefined if its version does not tell. */
   auth: z.enum(["optional", "required"]).optional().catch(undefined),
   /** Whether it has the settings `jwt`. Undefined if its version does not tell. */
@@ -123,7 +125,9 @@ export function describeSelf({
     certificateExpiresAtMs: certificates?.expiresAtMs ?? 0,
     certificateFaults: certificates === undefined ? [] : faultsOf(certificates, hosts),
     authorityEnds: [...(certificates?.authorityEnds ?? [])],
-    ...(certificates === undefined ? { issuers: [], authorities: [] } : trustNamesOf(certificates.files)),
+    ...(certificates === undefined
+      ? { issuers: [], authorities: [], issuerKeys: [], authorityKeys: [] }
+      : trustNamesOf(certificates.files)),
     clientCertificates: certificates?.files.clientCa === undefined ? "optional" : "required",
     auth: auth.isRequired ? "required" : "optional",
     takesJwts: auth.jwt !== undefined,

@@ -14,6 +14,7 @@ import {
   authorityEnds,
   authorityFaults,
   certificateFaults,
+  trustNamesOf,
 } from "../../../../src/server/config/certificate-faults.js";
 import { peerCheck } from "../../../../src/server/host/peer-certificate.js";
 import { fakeLayout } from "../fake-node.js";
@@ -100,6 +101,14 @@ it("finds the authority of a certificate as TLS does, by name", async () => {
     const faults = certificateFaults({ cert: Buffer.from(shown.cert), ca: Buffer.from(ca) }, "node.crt", []);
     expect(faults.join("; ")).toMatch(fault);
   }
+});
+
+it("tells the key of the authority that has signed the certificate, if the node has it", async () => {
+  const [first, second] = [await makeAuthority("alike", 10), await makeAuthority("alike", 10)];
+  const cert = Buffer.from((await makeNodeCertificate(second, ["127.0.0.1"], 5)).cert);
+  const { authorityKeys, issuerKeys } = trustNamesOf({ cert, ca: Buffer.from(first.cert + second.cert) });
+  expect(authorityKeys.map((key) => issuerKeys.includes(key))).toEqual([false, true]);
+  expect(trustNamesOf({ cert, ca: Buffer.from(first.cert) }).issuerKeys).toEqual([""]);
 });
 
 it("tells of a block that is damaged or cut off in a file of authorities", async () => {

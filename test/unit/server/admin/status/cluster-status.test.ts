@@ -88,6 +88,21 @@ describe("the state of a cluster", () => {
     ]);
   });
 
+  it("tells two authorities of one name apart by their keys, where both nodes know them", () => {
+    const named = { issuers: ["ca"], authorities: ["ca"] };
+    const both = { ...named, authorities: ["ca", "ca"], authorityKeys: ["old", "next"] };
+    const reports = {
+      "eu-1": { ...both, issuerKeys: ["next"] },
+      "eu-2": { ...named, issuerKeys: ["old"], authorityKeys: ["old"] },
+      "eu-3": { ...both, issuerKeys: [""] },
+      // This one is of a version that tells no keys.
+      "eu-4": named,
+    };
+    expect(statusOf(layoutOf({ eu: 4 }), [], reports).risks).toMatchObject([
+      { kind: "RISK_KIND_CERTIFICATE", message: expect.stringMatching(/^eu-1: tls.ca of eu-2 lacks/) },
+    ]);
+  });
+
   it("passes on what a node has found wrong with its certificate", () => {
     const status = statusOf(layoutOf({ eu: 3 }), [], { "eu-2": { certificateFaults: ["it is bad"] } });
     expect(status.risks).toMatchObject([{ kind: "RISK_KIND_CERTIFICATE", message: "eu-2: it is bad" }]);
