@@ -341,8 +341,10 @@ function memberRisks(
         : `the certificate expires in ${Math.floor(certificateDays)} days: renew it`,
     );
   // An expired certificate is among the faults, too.
-  if (report.certificateExpiresAtMs === 0 || certificateDays >= 0)
-    for (const fault of report.certificateFaults) add("RISK_KIND_CERTIFICATE", fault);
+  const isExpiryTold = report.certificateExpiresAtMs > 0 && certificateDays < 0;
+  for (const fault of report.certificateFaults)
+    if (!isExpiryTold || !fault.startsWith("its certificate has expired"))
+      add("RISK_KIND_CERTIFICATE", fault);
   for (const end of report.authorityEnds) {
     const warning = authorityWarning(end, CERTIFICATE_DAYS_MIN, nowMs);
     if (warning !== undefined) add("RISK_KIND_CERTIFICATE", warning);

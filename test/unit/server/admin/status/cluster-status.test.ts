@@ -108,6 +108,15 @@ describe("the state of a cluster", () => {
     expect(status.risks).toMatchObject([{ kind: "RISK_KIND_CERTIFICATE", message: "eu-2: it is bad" }]);
   });
 
+  it("says once that a certificate has expired, and why its renewal is not in use", () => {
+    const certificateFaults = ["its certificate has expired on 2027-01-14", "the key is another one"];
+    const reports = { "eu-2": { certificateExpiresAtMs: NOW_MS - DAY_MS, certificateFaults } };
+    expect(statusOf(layoutOf({ eu: 3 }), [], reports).risks.map(({ message }) => message)).toEqual([
+      "eu-2: the certificate has expired: renew it",
+      "eu-2: the key is another one",
+    ]);
+  });
+
   it("names the hosts that a region cannot do without", () => {
     const layout = layoutOf({ eu: 3, us: 3 });
     const members = layout.members.map((member) =>
