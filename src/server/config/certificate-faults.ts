@@ -84,29 +84,46 @@ export interface AuthorityEnd {
 
 /**
  * The certificates of an authority expire with it, whatever their own dates say. While one authority replaces another, the file has
- * both. For the node it counts which of them has signed its certificate, and for clients the one that lasts longest.
+ * both. For the node it counts which of them has signed its certificate, and for clients the chain that lasts longest.
  */
 export function authorityEnds({
   ca,
   cert,
   clientCa,
 }: Pick<TlsFiles, "ca" | "cert" | "clientCa">): AuthorityEnd[] {
-  const endOf = ({ validTo }: X509Certificate): number => Date.parse(validTo);
   const [own, ...chain] = certificatesIn(cert);
-  const left = new Set([...certificatesIn(ca), ...chain]);
+  const ofClients = certificatesIn(clientCa ?? Buffer.alloc(0));
+  const chainEnds = lowestOf(ofClients).map((each) => Math.min(endOf(each), endAbove(each, ofClients)));
+  const ends = [
+    { setting: "tls.ca", atMs: endAbove(own, [...certificatesIn(ca), ...chain]) },
+    { setting: "tls.client_ca", atMs: Math.max(...chainEnds) },
+  ] as const;
+  return ends.filter(({ atMs }) => Number.isFinite(atMs));
+}
+
+/** The authorities that have signed no other one, and so are taken to sign clients. All of them, if they sign each other in a ring. */
+function lowestOf(authorities: readonly X509Certificate[]): readonly X509Certificate[] {
+  const lowest = authorities.filter(
+    (one) => !authorities.some((other) => other.subject !== one.subject && hasSigned(one, other)),
+  );
+  return lowest.length > 0 ? lowest : authorities;
+}
+
+/** When the first authority on the way from a certificate to its root expires. Infinity if none of them has signed it. */
+function endAbove(lowest: X509Certificate | undefined, authorities: readonly X509Certificate[]): number {
+  const left = new Set(authorities);
   const path: number[] = [];
-  for (let signed = own; signed !== undefined; ) {
+  for (let signed = lowest; signed !== undefined; ) {
     const issuers = [...left].filter((each) => signed?.checkIssued(each));
     for (const issuer of issuers) left.delete(issuer);
     signed = issuers.toSorted((one, other) => endOf(other) - endOf(one))[0];
     if (signed !== undefined) path.push(endOf(signed));
   }
-  const ofClients = certificatesIn(clientCa ?? Buffer.alloc(0)).map(endOf);
-  const ends = [
-    { setting: "tls.ca", atMs: Math.min(...path) },
-    { setting: "tls.client_ca", atMs: Math.max(...ofClients) },
-  ] as const;
-  return ends.filter(({ atMs }) => Number.isFinite(atMs));
+  return Math.min(...path);
+}
+
+function endOf({ validTo }: X509Certificate): number {
+  return Date.parse(validTo);
 }
 
 /** Undefined while the authority has this many days left. */

@@ -64,6 +64,27 @@ it("tells when the authority ends that has signed the certificate, and the last 
   ]);
 });
 
+it("tells that the authority of clients ends with the first certificate of its chain", async () => {
+  const [root, other] = [await makeAuthority("root", 50), await makeAuthority("other", 20)];
+  const daysOf = (...pems: string[]): number[] =>
+    authorityEnds({ ca: Buffer.alloc(0), cert: Buffer.alloc(0), clientCa: Buffer.from(pems.join("\n")) }).map(
+      ({ atMs }) => Math.round((atMs - Date.now()) / DAY_MS),
+    );
+  const between = async (days: number): Promise<string> => {
+    const { cert } = await generate([{ name: "commonName", value: `for ${days} days` }], {
+      ...{ ca: root, keyType: "ec", algorithm: "sha256" },
+      notAfterDate: new Date(Date.now() + days * DAY_MS),
+      extensions: [{ name: "basicConstraints", cA: true }],
+    });
+    return cert;
+  };
+  const [short, long] = [await between(3), await between(90)];
+  expect(daysOf(short, root.cert)).toEqual([3]);
+  expect(daysOf(short, long, root.cert)).toEqual([50]);
+  expect(daysOf(short, root.cert, other.cert)).toEqual([20]);
+  expect(daysOf(root.cert, root.cert)).toEqual([50]);
+});
+
 it("finds the authority of a certificate as TLS does, by name", async () => {
   const name = "AtollDB authority";
   const [first, second] = [await makeAuthority(name, 10), await makeAuthority(name, 10)];
