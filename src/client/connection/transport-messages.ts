@@ -30,7 +30,7 @@ export function withAddress(error: AtollError, address: string, ownExpiry?: OwnE
   const message =
     expiry === undefined
       ? account.message
-      : `${address} has hung up, and the certificate of the client (${CERT}) has expired on ${expiry.toISOString().slice(0, 10)}: renew it`;
+      : `${address} has hung up, and the certificate of the client (${CERT}) ${expiry}`;
   return new AtollError({ code, reason, message, metadata, maybeApplied, cause });
 }
 

@@ -47,7 +47,7 @@ export function certificateFaults(
   const dateOf = (text: string): string => new Date(text).toISOString().slice(0, 10);
   if (Date.parse(own.validTo) <= nowMs) faults.push(`${file} has expired on ${dateOf(own.validTo)}`);
   if (Date.parse(own.validFrom) > nowMs)
-    faults.push(`${file} is not valid before ${dateOf(own.validFrom)}: check this machine's clock, too`);
+    faults.push(`${file} is not valid before ${beginningOf(own)}: check this machine's clock, too`);
   const authorities = certificatesIn(ca);
   const distrust = distrustOf(own, chain, authorities, nowMs);
   const confusion = confusionAmong(authorities);
@@ -197,6 +197,8 @@ function distrustOf(
         ? `is refused, because ${alike(name)}`
         : `is signed by no authority in tls.ca (the one named ${name} has another key than its issuer)`;
     if (Date.parse(issuer.validTo) <= nowMs) return `is signed by an authority that has expired (${name})`;
+    if (!isValid(issuer, nowMs))
+      return `is signed by an authority that is not valid before ${beginningOf(issuer)} (${name})`;
     if (trusted.includes(issuer) && issuer.checkIssued(issuer)) return undefined;
     left.delete(issuer);
     signed = issuer;
@@ -218,6 +220,11 @@ function alike(name: string): string {
 
 function isValid({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {
   return Date.parse(validFrom) <= nowMs && nowMs < Date.parse(validTo);
+}
+
+/** The time of day is a part of it, because a certificate that is not valid yet mostly begins within minutes. */
+function beginningOf({ validFrom }: X509Certificate): string {
+  return new Date(validFrom).toISOString().replace(".000", "");
 }
 
 /** Whether the certificate is for a host name or an IP address. */

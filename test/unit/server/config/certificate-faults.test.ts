@@ -36,7 +36,9 @@ it("tells what others will refuse about a certificate", async () => {
   expect(faults(cert, authority.cert, [], Date.now() + 6 * DAY_MS)).toMatch(
     /^node.crt has expired on \d{4}-/,
   );
-  expect(faults(cert, authority.cert, [], Date.now() - 6 * DAY_MS)).toContain("is not valid before");
+  const early = faults(cert, authority.cert, [], Date.now() - 6 * DAY_MS);
+  expect(early).toMatch(/^node.crt is not valid before [\d-]{10}T[\d:]{8}Z: check/);
+  expect(early).toMatch(/is signed by an authority that is not valid before [\d-]{10}T[\d:]{8}Z \(CN=one\)/);
   const client = await makeClientCertificate(authority, "shop", 5);
   expect(faults(client.cert, authority.cert, [])).toContain("is for clients only");
   const server = await generate([{ name: "commonName", value: "server" }], {
