@@ -191,7 +191,7 @@ function tellClient(dir: string, { cert, key }: CertificatePair, isJson: boolean
   process.stdout.write(`--cert ${cert} --cert-key ${key}\n`);
 }
 
-/** Warns if it expires before a certificate that is to be valid for so many days. */
+/** Refuses one that has expired, and warns if it expires before a certificate that is to be valid for so many days. */
 async function readAuthority(dir: string, name: string, days: number): Promise<CertificatePair> {
   const { cert, key } = pathsOf(dir, name);
   const verb = name === AUTHORITY ? "init" : "client";
@@ -205,10 +205,14 @@ async function readAuthority(dir: string, name: string, days: number): Promise<C
       "put back the two files that were made together",
     );
   const endMs = Date.parse(certificatesIn(authority.cert)[0]?.validTo ?? "");
-  if (endMs < Date.now() + (days - 1) * DAY_MS)
-    process.stderr.write(
-      `warning: ${cert} is valid only until ${new Date(endMs).toISOString().slice(0, 10)}, and so is all that it signs\n`,
+  const end = new Date(endMs).toISOString().slice(0, 10);
+  if (endMs <= Date.now())
+    throw failed(
+      `${cert} has expired on ${end}, so nobody would trust a certificate that it signs`,
+      `make another authority ("atoll certs ${verb} --dir OTHER"), and new certificates with it: "Change the authority" in docs/security.md says how`,
     );
+  if (endMs < Date.now() + (days - 1) * DAY_MS)
+    process.stderr.write(`warning: ${cert} is valid only until ${end}, and so is all that it signs\n`);
   return authority;
 }
 

@@ -59,6 +59,18 @@ describe("atoll certs", () => {
     expect(err).toMatch(/ca.crt is valid only until \d{4}-.*\n.*client_ca/);
   });
 
+  it("signs nothing with an authority that has expired, and leaves the old files", async () => {
+    await certs("init");
+    await certs("node", "eu-1.example");
+    const before = certificate("eu-1.example").serialNumber;
+    const { cert, key } = await makeAuthority("expired", -0.01);
+    await Promise.all([writeFile(join(folder, "ca.crt"), cert), writeFile(join(folder, "ca.key"), key)]);
+    const { code, err } = await certs("renew", "eu-1.example");
+    expect(code).toBe(1);
+    expect(err).toMatch(/ca.crt has expired on \d{4}-/);
+    expect(certificate("eu-1.example").serialNumber).toBe(before);
+  });
+
   it("renews a certificate for the same names", async () => {
     await certs("init");
     await certs("node", "eu-1.example", "10.0.0.1", "::1");
