@@ -10,7 +10,7 @@ import { identityProblem, isCertificate, isCutOff } from "../../wire/index.js";
 import { type AuthorityEnd, authorityEnds, authorityWarning } from "./certificate-faults.js";
 import { ConfigError } from "./layers.js";
 import type { TlsConfig } from "./server-config.js";
-import { readTlsFiles, type TlsFiles } from "./tls.js";
+import { readClientCa, readNodeFiles, readTlsFiles, type TlsFiles } from "./tls.js";
 
 const LOOK_MS = 10_000;
 const PROBLEM_EVERY_MS = 60 * 60 * 1_000;
@@ -112,7 +112,7 @@ export class Certificates implements experimental.CertificateProvider {
     this.#isLooking = true;
     const [files, problem] = await this.#read();
     this.#isLooking = false;
-    if (problem === undefined && files !== undefined && !isSame(files, this.#files)) {
+    if (!isSame(files, this.#files)) {
       this.#take(files);
       this.#log.info(
         { expiresAt: new Date(this.#expiresAtMs).toISOString() },
@@ -162,13 +162,21 @@ export class Certificates implements experimental.CertificateProvider {
     return { certificate: this.#files.cert, privateKey: this.#files.key };
   }
 
-  async #read(): Promise<[files: TlsFiles | undefined, problem: string | undefined]> {
-    try {
-      const files = await readTlsFiles(this.#config);
-      return [files, tlsFilesProblem(files, this.#config) ?? this.#truncation(files)];
-    } catch (error) {
-      return [undefined, causeOf(error)];
-    }
+  /** Returns the files to use. The authority of clients counts by itself, so that a failed renewal does not hold back its removal. */
+  async #read(): Promise<[files: TlsFiles, problem: string | undefined]> {
+    let files = this.#files;
+    const problems: string[] = [];
+    for (const read of [readNodeFiles, readClientCa])
+      try {
+        const next = { ...files, ...(await read(this.#config)) };
+        if (isSame(next, files)) continue;
+        const problem = tlsFilesProblem(next, this.#config) ?? this.#truncation(next);
+        if (problem === undefined) files = next;
+        else problems.push(problem);
+      } catch (error) {
+        problems.push(causeOf(error));
+      }
+    return [files, problems.length === 0 ? undefined : problems.join("; ")];
   }
 
   /** Names a file that was complete and is now cut off. The node keeps the complete one. */

@@ -18,12 +18,19 @@ export interface TlsFiles {
 }
 
 export async function readTlsFiles(config: TlsConfig): Promise<TlsFiles> {
+  return { ...(await readNodeFiles(config)), ...(await readClientCa(config)) };
+}
+
+export async function readNodeFiles(config: TlsConfig): Promise<Omit<TlsFiles, "clientCa">> {
   // One after the other, so that the message always names the first file that is missing.
   const cert = await read("cert", config.cert);
   const key = await read("key", config.key);
   const ca = await read("ca", config.ca);
-  const clientCa = config.clientCa === undefined ? undefined : await read("client_ca", config.clientCa);
-  return { cert, key, ca, clientCa };
+  return { cert, key, ca };
+}
+
+export async function readClientCa({ clientCa }: TlsConfig): Promise<Pick<TlsFiles, "clientCa">> {
+  return { clientCa: clientCa === undefined ? undefined : await read("client_ca", clientCa) };
 }
 
 async function read(name: string, path: string): Promise<Buffer> {

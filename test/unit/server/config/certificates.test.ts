@@ -1,4 +1,4 @@
-import { copyFile, writeFile } from "node:fs/promises";
+import { copyFile, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
@@ -25,7 +25,7 @@ afterEach(async () => {
   await folders.removeAll();
 });
 
-async function open() {
+async function open(hasClientCa = false) {
   const folder = await folders.make();
   const put = async (cert: string, key: string): Promise<void> => {
     await copyFile(join(FIXTURES, cert), join(folder, "node.crt"));
@@ -37,7 +37,9 @@ async function open() {
   const at = (level: string) => (fields: object, message: string) => lines.push({ level, message, fields });
   const log = { debug: at("debug"), info: at("info"), warn: at("warn"), error: at("error") };
   const of = (name: string): string => join(folder, name);
-  const config = { cert: of("node.crt"), key: of("node.key"), ca: of("ca.crt"), clientCa: undefined };
+  const clientCa = hasClientCa ? of("client-ca.crt") : undefined;
+  if (clientCa !== undefined) await copyFile(join(FIXTURES, "cert.pem"), clientCa);
+  const config = { cert: of("node.crt"), key: of("node.key"), ca: of("ca.crt"), clientCa };
   const certificates = await Certificates.open(config, log);
   opened.push(certificates);
   return { certificates, config, lines, put };
@@ -90,6 +92,23 @@ describe("the certificate files of a node", () => {
     await put("renewed-cert.pem", "renewed-key.pem");
     await certificates.look();
     expect(certificates.files.cert.equals(before.cert)).toBe(false);
+  });
+
+  it("of the node and of the clients' authority do not hold each other back", async () => {
+    const { certificates, config, put } = await open(true);
+    const [before, clientCa = ""] = [certificates.files, config.clientCa];
+    await rm(config.key);
+    await copyFile(join(FIXTURES, "renewed-cert.pem"), clientCa);
+    await certificates.look();
+    const changed = await readFile(clientCa);
+    expect(certificates.files).toEqual({ ...before, clientCa: changed });
+    expect(certificates.problem).toContain("tls.key: cannot be read");
+    await put("renewed-cert.pem", "renewed-key.pem");
+    await copyFile(config.cert, config.ca);
+    await writeFile(clientCa, "");
+    await certificates.look();
+    expect(certificates.files).toMatchObject({ cert: await readFile(config.cert), clientCa: changed });
+    expect(certificates.problem).toBe(`${clientCa} holds no certificate in PEM`);
   });
 
   it("change nothing while a second authority is written in part", async () => {
