@@ -45,7 +45,7 @@ it("names a step that was left out at one node, though its link is still open", 
   await give("n2", next, next);
   await give("n1", old, next);
   await Promise.all([first.readCertificates(), second.readCertificates()]);
-  await expectRisks("n1: its certificate is signed by no authority in tls.ca", "n1: tls.ca of n2 lacks");
+  await expectRisks("n1: do not restart it before its certificate files are mended");
 
   await give("n1", next, next);
   await first.readCertificates();

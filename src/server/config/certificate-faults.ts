@@ -43,11 +43,8 @@ export function certificateFaults(
 ): string[] {
   const [own, ...chain] = certificatesIn(cert);
   if (own === undefined) return [`${file} holds no certificate in PEM`];
-  const faults: string[] = [];
-  const dateOf = (text: string): string => new Date(text).toISOString().slice(0, 10);
-  if (Date.parse(own.validTo) <= nowMs) faults.push(`${file} has expired on ${dateOf(own.validTo)}`);
-  if (Date.parse(own.validFrom) > nowMs)
-    faults.push(`${file} is not valid before ${beginningOf(own)}: check this machine's clock, too`);
+  const untimely = dateFaultOf(own, nowMs);
+  const faults = untimely === undefined ? [] : [`${file} ${untimely}`];
   const authorities = certificatesIn(ca);
   const distrust = distrustOf(own, chain, authorities, nowMs);
   const confusion = confusionAmong(authorities);
@@ -61,6 +58,22 @@ export function certificateFaults(
     faults.push(`${file} is for servers only, and nodes show it as clients, too: it needs "clientAuth"`);
   if (!uses.includes(SERVER_USE)) faults.push(`${file} is for clients only: it needs "serverAuth"`);
   return faults;
+}
+
+/** Why a node with these authorities refuses the certificate, whatever it names. Undefined if it does not. */
+export function certificateRefusal(
+  { ca, cert }: Pick<TlsFiles, "ca" | "cert">,
+  nowMs: number,
+): string | undefined {
+  const [own, ...chain] = certificatesIn(cert);
+  return own && (dateFaultOf(own, nowMs) ?? distrustOf(own, chain, certificatesIn(ca), nowMs));
+}
+
+function dateFaultOf(own: X509Certificate, nowMs: number): string | undefined {
+  if (endOf(own) <= nowMs) return `has expired on ${new Date(own.validTo).toISOString().slice(0, 10)}`;
+  return Date.parse(own.validFrom) > nowMs
+    ? `is not valid before ${beginningOf(own)}: check this machine's clock, too`
+    : undefined;
 }
 
 /** Names the files of authorities that TLS reads only in part. TLS itself stops at the first block that it cannot read, and reports nothing. */

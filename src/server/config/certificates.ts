@@ -7,7 +7,12 @@ import { X509Certificate } from "node:crypto";
 import type { experimental } from "@grpc/grpc-js";
 import type { Log } from "../../runtime/index.js";
 import { identityProblem, isCertificate, isCutOff } from "../../wire/index.js";
-import { type AuthorityEnd, authorityEnds, authorityWarning } from "./certificate-faults.js";
+import {
+  type AuthorityEnd,
+  authorityEnds,
+  authorityWarning,
+  certificateRefusal,
+} from "./certificate-faults.js";
 import { ConfigError } from "./layers.js";
 import type { TlsConfig } from "./server-config.js";
 import { readClientCa, readNodeFiles, readTlsFiles, type TlsFiles } from "./tls.js";
@@ -110,7 +115,7 @@ export class Certificates implements experimental.CertificateProvider {
   async look(nowMs = Date.now()): Promise<void> {
     if (this.#isLooking) return;
     this.#isLooking = true;
-    const [files, problem] = await this.#read();
+    const [files, problem] = await this.#read(nowMs);
     this.#isLooking = false;
     if (!isSame(files, this.#files)) {
       this.#take(files);
@@ -163,7 +168,7 @@ export class Certificates implements experimental.CertificateProvider {
   }
 
   /** Returns the files to use. The authority of clients counts by itself, so that a failed renewal does not hold back its removal. */
-  async #read(): Promise<[files: TlsFiles, problem: string | undefined]> {
+  async #read(nowMs: number): Promise<[files: TlsFiles, problem: string | undefined]> {
     let files = this.#files;
     const problems: string[] = [];
     for (const read of [readNodeFiles, readClientCa])
@@ -171,8 +176,13 @@ export class Certificates implements experimental.CertificateProvider {
         const next = { ...files, ...(await read(this.#config)) };
         if (isSame(next, files)) continue;
         const problem = tlsFilesProblem(next, this.#config) ?? this.#truncation(next);
-        if (problem === undefined) files = next;
-        else problems.push(problem);
+        if (problem !== undefined) {
+          problems.push(problem);
+          continue;
+        }
+        const refusal = lossBy(next, files, nowMs);
+        if (refusal !== undefined) problems.push(`${this.#config.cert} ${refusal}`);
+        files = refusal === undefined ? next : { ...next, cert: files.cert, key: files.key };
       } catch (error) {
         problems.push(causeOf(error));
       }
@@ -231,6 +241,15 @@ export class Certificates implements experimental.CertificateProvider {
         `the node's certificate expires in ${days === 1 ? "a day" : `${days} days`} or less; renew the file, which needs no restart`,
       );
   }
+}
+
+/**
+ * Why the next certificate would be refused, while the next authorities accept the one in use. Undefined if the node loses nothing by
+ * the change. Every look asks again, so a certificate is taken once it is valid, or once the one in use is not.
+ */
+function lossBy(next: TlsFiles, inUse: TlsFiles, nowMs: number): string | undefined {
+  const isWorthKeeping = certificateRefusal({ ca: next.ca, cert: inUse.cert }, nowMs) === undefined;
+  return isWorthKeeping ? certificateRefusal(next, nowMs) : undefined;
 }
 
 function isSame(a: TlsFiles, b: TlsFiles): boolean {

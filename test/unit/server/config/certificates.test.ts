@@ -2,8 +2,12 @@ import { copyFile, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
-import { afterEach, describe, expect, it } from "vitest";
-import { makeAuthority, makeNodeCertificate } from "../../../../src/cli/certs/authority.js";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import {
+  type CertificatePair,
+  makeAuthority,
+  makeNodeCertificate,
+} from "../../../../src/cli/certs/authority.js";
 import { Certificates } from "../../../../src/server/config/certificates.js";
 import { makeCredentials } from "../../../../src/server/config/tls.js";
 import { SILENT } from "../server-fixture.js";
@@ -30,9 +34,9 @@ async function open(hasClientCa = false) {
   const put = async (cert: string, key: string): Promise<void> => {
     await copyFile(join(FIXTURES, cert), join(folder, "node.crt"));
     await copyFile(join(FIXTURES, key), join(folder, "node.key"));
+    await copyFile(join(FIXTURES, cert), join(folder, "ca.crt"));
   };
   await put("cert.pem", "key.pem");
-  await copyFile(join(FIXTURES, "cert.pem"), join(folder, "ca.crt"));
   const lines: Line[] = [];
   const at = (level: string) => (fields: object, message: string) => lines.push({ level, message, fields });
   const log = { debug: at("debug"), info: at("info"), warn: at("warn"), error: at("error") };
@@ -104,7 +108,6 @@ describe("the certificate files of a node", () => {
     expect(certificates.files).toEqual({ ...before, clientCa: changed });
     expect(certificates.problem).toContain("tls.key: cannot be read");
     await put("renewed-cert.pem", "renewed-key.pem");
-    await copyFile(config.cert, config.ca);
     await writeFile(clientCa, "");
     await certificates.look();
     expect(certificates.files).toMatchObject({ cert: await readFile(config.cert), clientCa: changed });
@@ -117,6 +120,41 @@ describe("the certificate files of a node", () => {
     await writeFile(config.ca, Buffer.concat([before.ca, before.cert.subarray(0, 200)]));
     await certificates.look();
     expect(certificates.files).toBe(before);
+  });
+
+  it("replace a good certificate only by one that others will accept, and wait for it", async () => {
+    const { certificates, config } = await open();
+    const [old, next] = [await makeAuthority("old", 90), await makeAuthority("next", 90)];
+    const give = async (signer: CertificatePair, beginsInDays: number): Promise<string> => {
+      vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + beginsInDays * DAY_MS });
+      const made = makeNodeCertificate(signer, ["127.0.0.1"], 10);
+      const { cert, key } = await made.finally(() => vi.useRealTimers());
+      await Promise.all([writeFile(config.cert, cert), writeFile(config.key, key)]);
+      return cert;
+    };
+    const inUseAt = async (day: number): Promise<unknown[]> => {
+      await certificates.look(Date.now() + day * DAY_MS);
+      return [String(certificates.files.cert), certificates.problem];
+    };
+    await writeFile(config.ca, old.cert);
+    const first = await give(old, 0);
+    expect(await inUseAt(0)).toEqual([first, undefined]);
+
+    const early = await give(old, 1);
+    await writeFile(config.ca, old.cert + old.cert);
+    expect(await inUseAt(0)).toEqual([first, expect.stringContaining(`${config.cert} is not valid before`)]);
+    expect(String(certificates.files.ca)).toBe(old.cert + old.cert);
+    expect(await inUseAt(1)).toEqual([early, undefined]);
+
+    const foreign = await give(next, 0);
+    expect(await inUseAt(1)).toEqual([early, expect.stringContaining("is signed by no authority in tls.ca")]);
+    await writeFile(config.ca, old.cert + next.cert);
+    expect(await inUseAt(1)).toEqual([foreign, undefined]);
+
+    // Once the old one has expired, there is nothing to keep.
+    const late = await give(next, 20);
+    expect((await inUseAt(9))[0]).toBe(foreign);
+    expect(await inUseAt(11)).toEqual([late, undefined]);
   });
 
   it("are said to end 30, 7 and 1 days ahead, and when they have, once each", async () => {
