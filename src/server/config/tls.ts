@@ -2,6 +2,7 @@
  * Turns the configured certificate files into gRPC credentials. Peers check each other's certificates. Clients check the
  * server's, and need one themselves if their authority is configured.
  */
+import { constants } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { type ChannelCredentials, credentials, experimental, ServerCredentials } from "@grpc/grpc-js";
 import { separateBlocks } from "../../wire/index.js";
@@ -42,6 +43,37 @@ async function read(name: string, path: string): Promise<Buffer> {
   }
 }
 
+type ContextWatcher = Parameters<ServerCredentials["_addWatcher"]>[0];
+
+/**
+ * A resumed TLS session shows no certificate, so it would let in whoever had a valid one hours ago. Node.js resumes by tickets alone,
+ * and gRPC has no option to turn them off, so this adds one to every context that other credentials make.
+ */
+class WithoutResumption extends ServerCredentials {
+  readonly #inner: ServerCredentials;
+  readonly #relay: ContextWatcher = (context) =>
+    this.updateSecureContextOptions(context && { ...context, secureOptions: constants.SSL_OP_NO_TICKET });
+
+  constructor(inner: ServerCredentials) {
+    super(inner._getConstructorOptions());
+    this.#inner = inner;
+  }
+
+  override _addWatcher(watcher: ContextWatcher): void {
+    super._addWatcher(watcher);
+    this.#inner._addWatcher(this.#relay);
+  }
+
+  override _removeWatcher(watcher: ContextWatcher): void {
+    super._removeWatcher(watcher);
+    if (this.getWatcherCount() === 0) this.#inner._removeWatcher(this.#relay);
+  }
+
+  override _equals(other: ServerCredentials): boolean {
+    return this === other;
+  }
+}
+
 export interface Credentials {
   readonly clients: ServerCredentials;
   readonly peersAccepted: ServerCredentials;
@@ -65,14 +97,14 @@ export function makeCredentials(
   }
   const { createCertificateProviderChannelCredentials, createCertificateProviderServerCredentials } =
     experimental;
+  // The first one is for the identity, whatever its name says, and the second for the authority.
+  const accepting = (authority: experimental.CertificateProvider | undefined): ServerCredentials =>
+    authority === undefined
+      ? createCertificateProviderServerCredentials(certificates, null, false)
+      : new WithoutResumption(createCertificateProviderServerCredentials(certificates, authority, true));
   return {
-    // The first one is for the identity, whatever its name says, and the second for the authority.
-    clients: createCertificateProviderServerCredentials(
-      certificates,
-      clientAuthority ?? null,
-      clientAuthority !== undefined,
-    ),
-    peersAccepted: createCertificateProviderServerCredentials(certificates, certificates, true),
+    clients: accepting(clientAuthority),
+    peersAccepted: accepting(certificates),
     peersDialled: createCertificateProviderChannelCredentials(certificates, certificates),
   };
 }

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { copyFile, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { connect } from "node:tls";
@@ -189,6 +190,34 @@ describe("the certificate files of a node", () => {
     await writeFile(config.ca, "nothing");
     await expect(opening()).rejects.toThrow(`tls: ${config.ca} holds no certificate`);
   });
+
+  it.each(["clients", "peersAccepted"] as const)(
+    "judge every connection of %s anew, because no session is resumed",
+    async (kind) => {
+      const { certificates } = await open(true);
+      const server = new Server();
+      opened.push({ close: () => server.forceShutdown() });
+      const security = makeCredentials(certificates, certificates.clientAuthority)[kind];
+      const port = await new Promise<number>((done, failed) =>
+        server.bindAsync("127.0.0.1:0", security, (error, bound) => (error ? failed(error) : done(bound))),
+      );
+      const { cert, key } = certificates.files;
+      let session: Buffer | undefined;
+      const isResumed = async (): Promise<boolean> => {
+        const options = { cert, key, session, rejectUnauthorized: false, ALPNProtocols: ["h2"] };
+        const socket = connect({ ...options, port, host: "127.0.0.1" });
+        socket.on("session", (offered) => {
+          session = offered;
+        });
+        // The settings of HTTP/2 come after the offer of a session.
+        await once(socket, "data");
+        const isReused = socket.isSessionReused();
+        socket.destroy();
+        return isReused;
+      };
+      expect([await isResumed(), await isResumed()]).toEqual([false, false]);
+    },
+  );
 
   it("are not needed without TLS", () => {
     expect(makeCredentials(undefined).clients).toBeInstanceOf(ServerCredentials);
