@@ -7,7 +7,11 @@ const CERTIFICATE_ACCOUNTS: readonly (readonly [RegExp, Account])[] = [
     /certificate signature failure|self[- ]signed certificate|unable to (?:get (?:local )?issuer|verify the first) certificate/,
     () => "its certificate is signed by no authority in tls.ca",
   ],
-  [/certificate (has expired|is not yet valid)/, (state) => `its certificate ${state}`],
+  // OpenSSL has the same words for every certificate of a chain.
+  [
+    /certificate (has expired|is not yet valid)/,
+    (state) => `its certificate, or the authority of it, ${state}`,
+  ],
   [
     /does not match certificate's altnames: (.*?)\.?(?: Resolution note: .*)?$/,
     (names) => `its certificate is for other addresses (${names})`,

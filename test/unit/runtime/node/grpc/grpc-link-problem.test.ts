@@ -10,7 +10,7 @@ it.each([
     "Error: self-signed certificate in certificate chain",
     "its certificate is signed by no authority in tls.ca",
   ],
-  ["Error: certificate has expired", "its certificate has expired"],
+  ["Error: certificate has expired", "its certificate, or the authority of it, has expired"],
   [
     "Error: Hostname/IP does not match certificate's altnames: Host: b. is not in the cert's altnames: DNS:a",
     "its certificate is for other addresses (Host: b. is not in the cert's altnames: DNS:a)",
