@@ -256,7 +256,7 @@ async function memberFindings(config: ServerConfig): Promise<readonly Finding[]>
       if (hasStalled) return [{ subject: "members", state: "warning", message: `${peer} ${STALLED}` }];
       if (fault === undefined) return [];
       const remedy = /expired/.test(fault)
-        ? "renew the certificate that has expired"
+        ? "renew the certificate that has expired, or change the authority if that has"
         : "both certificates have to be valid, and of an authority that the other node has in tls.ca";
       const message = `no TLS connection with ${peer} (${fault}): ${remedy}`;
       return [{ subject: "members", state: "problem", message }];

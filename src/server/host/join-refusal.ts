@@ -58,6 +58,9 @@ export async function joinRefusal(
       `no TLS connection with ${address} (${cause}): this node does not trust the certificate there; tls.ca has to have the authority ` +
       `of the members, and tls.cert has to be of that authority. If both hold, ${OTHER_AUTHORITY}${also(certificateFaults)}`
     );
+  const [, dates] = /certificate (has expired|is not yet valid)/.exec(cause ?? "") ?? [];
+  if (dates !== undefined)
+    return `no TLS connection with ${address}: the certificate there, or its authority, ${dates}: renew it, or set the clock of this machine right${also(certificateFaults)}`;
   if (cause !== undefined)
     return `no TLS connection with ${address} (${cause}): ${PEER_PORT}, and check that "tls" is set here as it is there${also(certificateFaults)}`;
   if (!HUNG_UP.test(details) || greeted.has(address)) return undefined;

@@ -44,6 +44,13 @@ it("gives the reason of a failed handshake without the codes and places of OpenS
   );
 });
 
+it("advises no other port where the member's certificate or its authority has expired", async () => {
+  const failure = { code: status.UNAVAILABLE, details: "Last error: Error: certificate has expired" };
+  expect(await joinRefusal(failure, "a:1", ASKER)).toMatch(
+    /its authority, has expired: renew it, or .* right$/,
+  );
+});
+
 it("adds what is wrong with the node's own certificate where no connection was made", async () => {
   const certificateFaults = ["n.crt has expired on 2026-01-01", "n.crt is for servers only"];
   const told =
