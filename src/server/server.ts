@@ -299,6 +299,7 @@ export class AtollServer {
         certificates: this.#certificates,
         hosts: hostsOf(this.config),
         auth: this.config.auth,
+        lacksJwtKeys: this.#signIn?.lacksJwtKeys ?? false,
       }),
     );
   }

@@ -38,6 +38,11 @@ export class IssuerKeys {
     return this.#read?.keys;
   }
 
+  /** False until the file was read for the first time. */
+  get isUnusable(): boolean {
+    return this.#hasFailed && this.#read === undefined;
+  }
+
   /** Reads the file, or joins a read that is under way. Never rejects. */
   look(): Promise<void> {
     this.#looking ??= this.#readAgain().finally(() => {

@@ -65,6 +65,11 @@ export class SignIn {
     return this.#parts.config.isRequired;
   }
 
+  /** Whether every JWT is refused, because the keys of the issuer cannot be used. */
+  get lacksJwtKeys(): boolean {
+    return this.#jwt?.keys.isUnusable ?? false;
+  }
+
   close(): void {
     this.#jwt?.keys.close();
   }

@@ -63,6 +63,8 @@ const REPORT = z.object({
   auth: z.enum(["optional", "required"]).optional().catch(undefined),
   /** Whether it has the settings `jwt`. Undefined if its version does not tell. */
   takesJwts: z.boolean().optional().catch(undefined),
+  /** Whether its file `jwt.keys` cannot be used. */
+  lacksJwtKeys: z.boolean().catch(false),
   /** The ids of members that it hears: some may be cut off from whoever asks. */
   hears: z.array(z.string()).max(1_000).catch([]),
   /** How late the writes of each region arrived in the last minute, at most. */
@@ -86,6 +88,7 @@ interface SelfParts {
   /** At which others reach the node. */
   readonly hosts: readonly string[];
   readonly auth: AuthConfig;
+  readonly lacksJwtKeys?: boolean;
   readonly traffic: Traffic;
 }
 
@@ -94,6 +97,7 @@ export function describeSelf({
   certificates,
   disk,
   hosts,
+  lacksJwtKeys = false,
   node,
   region,
   traffic,
@@ -131,6 +135,7 @@ export function describeSelf({
     clientCertificates: certificates?.files.clientCa === undefined ? "optional" : "required",
     auth: auth.isRequired ? "required" : "optional",
     takesJwts: auth.jwt !== undefined,
+    lacksJwtKeys,
     ...traffic,
     hears: status.peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : [])),
     delays: delaysOf(node, region),

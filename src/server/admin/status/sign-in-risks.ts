@@ -3,7 +3,7 @@ import type { Member } from "../../../topology/index.js";
 import type { ClusterParts, Risk } from "./risk.js";
 
 export function signInRisks(parts: ClusterParts): Risk[] {
-  return [...openNodeRisks(parts), ...jwtRisks(parts)];
+  return [...openNodeRisks(parts), ...jwtRisks(parts), ...jwtKeyRisks(parts)];
 }
 
 /** What lets a node refuse strangers, and what it means if the node lacks it while others have it. */
@@ -40,6 +40,15 @@ function jwtRisks({ layout, reports }: ClusterParts): Risk[] {
     .filter((member) => regions.has(member.region) && takesJwts(member) === false)
     .map(({ nodeId, region }): Risk => {
       const message = `${nodeId}: this node refuses the JWTs that others of ${region} accept: give it their settings "jwt", and restart it`;
+      return { kind: "RISK_KIND_SIGN_IN", region, nodeId, message };
+    });
+}
+
+function jwtKeyRisks({ layout, reports }: ClusterParts): Risk[] {
+  return layout.members
+    .filter(({ nodeId }) => reports.get(nodeId)?.lacksJwtKeys)
+    .map(({ nodeId, region }): Risk => {
+      const message = `${nodeId}: this node refuses all JWTs, because its file jwt.keys cannot be used: mend the file; the node's log says what is wrong`;
       return { kind: "RISK_KIND_SIGN_IN", region, nodeId, message };
     });
 }

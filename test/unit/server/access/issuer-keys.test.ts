@@ -2,9 +2,9 @@ import { createPublicKey } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { generate } from "selfsigned";
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, onTestFinished } from "vitest";
 import { type CertificatePair, makeAuthority } from "../../../../src/cli/certs/authority.js";
-import { readIssuerKeys } from "../../../../src/server/access/issuer-keys.js";
+import { IssuerKeys, readIssuerKeys } from "../../../../src/server/access/issuer-keys.js";
 import { TemporaryFolders } from "../temporary-folders.js";
 
 const folders = new TemporaryFolders();
@@ -65,4 +65,16 @@ it.each([
     keys.has(createPublicKey(cert).export({ type: "spki", format: "der" }).toString("base64")),
   );
   expect(counted.map(([name]) => name).join(" ")).toBe(expected);
+});
+
+it("counts as unusable once a read has found no key, until the file is mended", async () => {
+  const path = join(await folders.make(), "keys");
+  const keys = new IssuerKeys(path, { secretsUnreadable: () => undefined });
+  onTestFinished(() => keys.close());
+  expect(keys.isUnusable).toBe(false);
+  await keys.look();
+  expect(keys.isUnusable).toBe(true);
+  await writeFile(path, blockOf("old.pub"));
+  await keys.look();
+  expect(keys.isUnusable).toBe(false);
 });

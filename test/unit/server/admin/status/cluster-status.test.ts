@@ -425,6 +425,12 @@ describe("the state of a cluster", () => {
     ]);
   });
 
+  it("names a node that cannot use its keys for JWTs", () => {
+    expect(statusOf(layoutOf({ eu: 3 }), [], { "eu-2": { lacksJwtKeys: true } }).risks).toMatchObject([
+      { kind: "RISK_KIND_SIGN_IN", nodeId: "eu-2", message: expect.stringContaining("jwt.keys") },
+    ]);
+  });
+
   it("names the nodes that admit clients without a certificate, if another one does not", () => {
     const open = { clientCertificates: "optional" } as const;
     const reports = { "eu-1": { clientCertificates: "required" }, "eu-2": open } as const;
