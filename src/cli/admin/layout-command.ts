@@ -28,6 +28,8 @@ const FAILURES_MAX = 4;
 const HEARING_PAUSE_MS = 250;
 /** Without a terminal there is no bar, and a line tells this often how far a move is. */
 const PROGRESS_LINE_MS = 10_000;
+/** A node that leaves has to wait for the same members so long before the command says so. */
+const LAST_MOMENTS_MS = 5_000;
 const VERSION_MAX = 999_999_999;
 
 const HELP = `
@@ -390,7 +392,7 @@ async function moved(
   const { movePollMs } = await import("../../../cluster/index.js");
   let total = 0;
   let last: LayoutReport | undefined;
-  let toldOf = "";
+  let wait = { text: "", sinceMs: 0, isTold: false };
   let isHeldUp = false;
   const begunAtMs = performance.now();
   let lineAtMs = begunAtMs;
@@ -398,13 +400,15 @@ async function moved(
     try {
       last = notOlder(await describe(admin, options), last?.version ?? version);
       const awaited = awaitedText(last);
-      if (awaited !== "" && awaited !== toldOf) {
+      // The others stop talking to a node that has left, so in its last moments it may take them for dead.
+      isHeldUp = awaited !== "" && awaited === wait.text && hearsEnough(last);
+      if (awaited !== wait.text) wait = { text: awaited, sinceMs: performance.now(), isTold: false };
+      const isSure = !isLeavingIn(last, asked) || performance.now() - wait.sinceMs >= LAST_MOMENTS_MS;
+      if (awaited !== "" && isSure && !wait.isTold) {
+        wait.isTold = true;
         bar.clear();
         process.stderr.write(`waits for ${awaited}\n`);
       }
-      // The others stop talking to a node that has left, so in its last moments it may take them for dead.
-      isHeldUp = awaited !== "" && awaited === toldOf && hearsEnough(last);
-      toldOf = awaited;
       const abandoned = awaited === "" || planned === undefined ? [] : abandonedOf(planned, last);
       if (abandoned.length > 0) throw notAsPlanned(abandoned);
       const { both, copy, leave } = last.moving;
@@ -427,6 +431,10 @@ async function moved(
       if (++failures > FAILURES_MAX) return await lastOf({ asked, isHeldUp, last, planned }, options, error);
     }
   }
+}
+
+function isLeavingIn({ members }: LayoutReport, asked: AskedNode): boolean {
+  return members.some(({ isLeaving, nodeId }) => isLeaving && nodeId === asked.nodeId);
 }
 
 function notOlder(layout: LayoutReport, version: number): LayoutReport {
@@ -464,7 +472,7 @@ async function lastOf(
       ? `${cause}; the move goes on, so run \`atoll admin layout wait\` at another node`
       : `the node that was asked does not answer any more; the move goes on, so ask another node (${cause})`,
   );
-  if (!last?.members.some(({ isLeaving, nodeId }) => isLeaving && nodeId === asked.nodeId)) throw silence;
+  if (last === undefined || !isLeavingIn(last, asked)) throw silence;
   const layout = await layoutElsewhere(asked, last, options);
   if (layout !== undefined) {
     if (isMember(layout, asked.nodeId))

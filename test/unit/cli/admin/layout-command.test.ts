@@ -181,6 +181,8 @@ it("the silence of a node is a success only if it was to leave, and was not seen
   const count = (words: string): number =>
     said.mock.calls.filter(([text]) => `${text}`.includes(words)).length;
   expect([count("has left the cluster"), count("No other member could be asked")]).toEqual([1, 2]);
+  // That node has said so only in its last moments, and the line would advise to give n2 up.
+  expect(count("waits for n2")).toBe(0);
   expect(shown).not.toHaveBeenCalled();
 });
 
