@@ -44,7 +44,7 @@ import {
 import { type StoredLayout, storedLayoutIn } from "./stored-layout.js";
 
 const ANSWER_MS = 12_000;
-/** The first connection gets this time. It doubles whenever it was not enough, so a slow link gets all of `ANSWER_MS` in the end. */
+/** The first connection to an address gets this time. It doubles whenever it was not enough, so a slow link gets all of `ANSWER_MS` in the end. */
 const CONNECT_MS = 3_000;
 const RETRY_MS = 1_000;
 const GIVE_UP_MS = 20_000;
@@ -92,8 +92,8 @@ interface Showing {
 interface Asking extends Showing {
   readonly usesTls: boolean;
   readonly stored: StoredLayout | undefined;
-  /** The next connection has to be made within this time. */
-  connectMs: number;
+  /** The time within which the next connection to an address has to be made, where `CONNECT_MS` was not enough. */
+  readonly connectMs: Map<string, number>;
 }
 
 /** The layout of this node shows that the nodes that it has asked were removed. */
@@ -122,7 +122,7 @@ export async function joinCluster(
   return await new NodeDisk(config.dataFolder, log).whileLocked(async () => {
     await checkPorts(config);
     const request = await requestOf(config, cluster, known, stored);
-    const asking = { ...showing, usesTls: config.tls !== undefined, stored, connectMs: CONNECT_MS };
+    const asking = { ...showing, usesTls: config.tls !== undefined, stored, connectMs: new Map() };
     if (kept?.isInDoubt === false) keep(file, { ...kept, isInDoubt: true });
     try {
       const { isUnconfirmed, layout, nodeId } = await untilTaken(
@@ -440,7 +440,7 @@ function askPeer(
   asking: Asking,
 ): Promise<peer.JoinResponse__Output> {
   const client = new PeerServiceClient(address, new HandshakeLimit(asking.credentials), CHANNEL_OPTIONS);
-  const { connectMs } = asking;
+  const connectMs = asking.connectMs.get(address) ?? CONNECT_MS;
   let timer: NodeJS.Timeout | undefined;
   return new Promise<peer.JoinResponse__Output>((resolve, reject) => {
     const call = client.join(request, { deadline: Date.now() + ANSWER_MS }, (error, response) => {
@@ -449,7 +449,7 @@ function askPeer(
     });
     timer = setTimeout(() => {
       if (client.getChannel().getConnectivityState(false) === connectivityState.READY) return;
-      asking.connectMs = Math.min(2 * connectMs, ANSWER_MS);
+      asking.connectMs.set(address, Math.min(2 * connectMs, ANSWER_MS));
       const details = `no connection within ${connectMs / 1_000} s`;
       reject(Object.assign(new Error(details), { code: status.DEADLINE_EXCEEDED, details }));
       call.cancel();

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { createServer as createHttpServer } from "node:http";
-import { type AddressInfo, createServer, type Socket } from "node:net";
+import { type AddressInfo, type Socket } from "node:net";
 import { join } from "node:path";
 import {
   credentials,
@@ -184,21 +184,23 @@ describe("another port than the peer port", () => {
   });
 });
 
-it("soon passes over an address that accepts a connection and never answers, and leaves none open", async () => {
-  const silent = createServer((socket) => socket.on("error", () => undefined).resume());
-  await once(silent.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void silent.close());
-  const asked = [`127.0.0.1:${(silent.address() as AddressInfo).port}`, await memberWith(BEFORE)];
+it("soon passes over each address that accepts a connection and never answers, and leaves none open", async () => {
+  const silent = [await balancer("hangs"), await balancer("hangs")];
+  const asked = [...silent.map(({ address }) => address), await memberWith(BEFORE)];
   const [data, listen] = [await joinedFolder(), await freeAddresses()];
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   onTestFinished(() => void vi.useRealTimers());
   const joining = start(data, listen, asked);
-  const [socket] = (await once(silent, "connection")) as [Socket];
-  await once(socket, "data");
-  vi.advanceTimersByTime(3_000);
+  for (const { server } of silent) {
+    const [socket] = (await once(server, "connection")) as [Socket];
+    await once(socket, "data");
+    vi.advanceTimersByTime(3_000);
+  }
   vi.useRealTimers();
   expect((await joining).nodeId).toBe("n2");
-  await expect.poll(() => socket.closed).toBe(true);
+  await expect
+    .poll(() => silent.flatMap(({ sockets }) => sockets.map(({ closed }) => closed)))
+    .toEqual([true, true]);
 });
 
 it("gives a member that is connected more time than that for its answer", async () => {
