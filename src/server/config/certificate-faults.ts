@@ -147,7 +147,11 @@ export function authorityWarning(
 ): string | undefined {
   if (atMs - nowMs >= daysMin * DAY_MS) return undefined;
   const date = new Date(atMs).toISOString().slice(0, 10);
-  return `the authority in ${setting} ${atMs <= nowMs ? "has expired" : "expires"} on ${date}, and all its certificates with it: change the authority`;
+  const unused =
+    setting === "tls.client_ca"
+      ? ", or take it out of the file if it is an intermediate that no client needs"
+      : "";
+  return `the authority in ${setting} ${atMs <= nowMs ? "has expired" : "expires"} on ${date}, and all its certificates with it: change the authority${unused}`;
 }
 
 /** Short hashes of names and keys. A node cannot trust another one unless it has one of that one's issuers among its authorities. */
@@ -196,6 +200,8 @@ function distrustOf(
   trusted: readonly X509Certificate[],
   nowMs: number,
 ): string | undefined {
+  // TLS takes a certificate that has signed itself as it is, also if it may sign no other one.
+  if (own.issuer === own.subject && trusted.some(({ raw }) => raw.equals(own.raw))) return undefined;
   const left = new Set([...trusted, ...chain]);
   for (let signed = own; ; ) {
     const name = inOneLine(signed.issuer);

@@ -245,10 +245,10 @@ export class Certificates implements experimental.CertificateProvider {
 
 /**
  * Why the next certificate would be refused, while the next authorities accept the one in use. Undefined if the node loses nothing by
- * the change. Every look asks again, so a certificate is taken once it is valid, or once the one in use is not.
+ * the change. Every look asks again, so a certificate is taken once it is valid, or if the one in use does not last until the look after it.
  */
 function lossBy(next: TlsFiles, inUse: TlsFiles, nowMs: number): string | undefined {
-  const isWorthKeeping = certificateRefusal({ ca: next.ca, cert: inUse.cert }, nowMs) === undefined;
+  const isWorthKeeping = certificateRefusal({ ca: next.ca, cert: inUse.cert }, nowMs + LOOK_MS) === undefined;
   return isWorthKeeping ? certificateRefusal(next, nowMs) : undefined;
 }
 

@@ -51,6 +51,19 @@ it("tells what others will refuse about a certificate", async () => {
   expect(faults("nothing", authority.cert, [])).toContain("holds no certificate");
 });
 
+it("trusts a certificate that has signed itself and may sign no other, if tls.ca has it", async () => {
+  const { cert } = await generate([{ name: "commonName", value: "node" }], {
+    ...{ keyType: "ec", algorithm: "sha256" },
+    extensions: [{ name: "keyUsage", digitalSignature: true }],
+  });
+  const faults = (ca: string): string[] =>
+    certificateFaults({ cert: Buffer.from(cert), ca: Buffer.from(ca) }, "node.crt", []);
+  expect(faults(cert)).toEqual([]);
+  expect(faults((await makeAuthority("other", 1)).cert)).toEqual([
+    expect.stringContaining("no authority in tls.ca"),
+  ]);
+});
+
 it("tells when the authority ends that has signed the certificate, and the last one of clients", async () => {
   const [early, late] = [await makeAuthority("early", 3), await makeAuthority("late", 50)];
   const both = Buffer.from(`${early.cert}\n${late.cert}`);

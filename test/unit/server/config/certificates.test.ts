@@ -152,10 +152,13 @@ describe("the certificate files of a node", () => {
     await writeFile(config.ca, old.cert + next.cert);
     expect(await inUseAt(1)).toEqual([foreign, undefined]);
 
-    // Once the old one has expired, there is nothing to keep.
+    // An old one that expires before the next look is not kept.
     const late = await give(next, 20);
     expect((await inUseAt(9))[0]).toBe(foreign);
-    expect(await inUseAt(11)).toEqual([late, undefined]);
+    expect(await inUseAt((certificates.expiresAtMs - 5_000 - Date.now()) / DAY_MS)).toEqual([
+      late,
+      undefined,
+    ]);
   });
 
   it("are said to end 30, 7 and 1 days ahead, and when they have, once each", async () => {
