@@ -1,7 +1,20 @@
 #!/usr/bin/env node
 /** The entry point of the `atoll` command; `program.ts` defines its verbs. */
+import { fstatSync, writeFileSync } from "node:fs";
 import { EXIT } from "./failure.js";
 import { runProgram } from "./program.js";
+
+// Node.js writes to a file with one call, and does not look how much the file took. So the write that fills a disk would pass for done, and
+// a subscription would acknowledge a change that it has printed in part. `writeFileSync` goes on with the rest, which then fails.
+if (fstatSync(process.stdout.fd).isFile())
+  process.stdout._write = (chunk: Buffer, _encoding, done) => {
+    try {
+      writeFileSync(process.stdout.fd, chunk);
+    } catch (error) {
+      return done(error as Error);
+    }
+    done();
+  };
 
 // The reader of our output may have closed the pipe (`atoll export … | head`): exit without a message. Any other
 // failure, such as a full disk, is named.

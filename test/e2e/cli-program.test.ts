@@ -1,9 +1,11 @@
 /** The grammar of the command, without a node. */
+import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
-import { atoll, failureIn } from "./cli-fixture.js";
+import { atoll, failureIn, MAIN } from "./cli-fixture.js";
+import { temporaryFolder } from "./support/node-process.js";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const VERBS = [
@@ -113,3 +115,14 @@ describe("loading", () => {
     }
   });
 });
+
+it.runIf(process.platform === "linux")(
+  "fails if the file of its output takes only a part of the last write",
+  () => {
+    // The file may have 512 bytes.
+    const script = 'ulimit -f 1; head -c 510 /dev/zero > "$2"; "$0" "$1" --version >> "$2"';
+    const args = ["-c", script, process.execPath, MAIN, join(temporaryFolder(), "output")];
+    const { status, stderr } = spawnSync("sh", args, { encoding: "utf8" });
+    expect([status, stderr]).toEqual([1, expect.stringContaining("the output cannot be written")]);
+  },
+);
