@@ -4,8 +4,9 @@ import type { Log } from "../runtime/index.js";
 import type { ServerConfig } from "./config/server-config.js";
 
 const STDERR = 2;
-/** Lines that cannot be written, as on a full disk, wait for the next one that can. Beyond this they are dropped. */
+/** Lines that cannot be written, as on a full disk, wait in memory. Beyond this they are dropped. */
 const WAITING_BYTES_MAX = 1024 * 1024;
+const RETRY_MS = 1_000;
 
 /**
  * Written synchronously: what a crash was about is in it. Throws when the file cannot be opened. Later failures end nothing,
@@ -19,6 +20,33 @@ export function openLog(nodeId: () => string, { level, file }: ServerConfig["log
     file === undefined
       ? destination({ ...options, dest: STDERR })
       : destination({ ...options, dest: file, mkdir: true });
-  target.on("error", () => undefined);
-  return pino({ level, base: null, mixin: () => ({ node: nodeId() }) }, target);
+  const log = pino({ level, base: null, mixin: () => ({ node: nodeId() }) }, target);
+  retryAfterFailures(target, log);
+  return log;
+}
+
+/**
+ * The destination tries again only with a line that it keeps. None may come, and it keeps none once its memory is full. So this tries until
+ * the waiting lines are written, and a last time when the process ends. The timer keeps no process alive.
+ */
+function retryAfterFailures(target: ReturnType<typeof destination>, log: Log): void {
+  let timer: NodeJS.Timeout | undefined;
+  let dropped = 0;
+  const retry = (): void => {
+    clearTimeout(timer);
+    timer = undefined;
+    process.off("exit", retry);
+    target.write("");
+    const hasFailedAgain = timer !== undefined;
+    if (hasFailedAgain || dropped === 0) return;
+    const lines = dropped;
+    dropped = 0;
+    log.error({ lines }, "lines of this log are lost, because it could not be written for a while");
+  };
+  target.on("drop", () => dropped++);
+  target.on("error", () => {
+    if (timer !== undefined) return;
+    timer = setTimeout(retry, RETRY_MS).unref();
+    process.on("exit", retry);
+  });
 }
