@@ -138,7 +138,7 @@ export async function withAnyAdmin<Result>(
   const endpoint = await translated(options, () =>
     firstThatAnswers(endpointsOf(options), async (asked, timeoutMs) => {
       await using admin = connectAdmin(asked, await tlsOf(options), signInOf(options));
-      await admin.status({ timeoutMs });
+      return await admin.status({ timeoutMs });
     }),
   );
   return withAdmin(endpoint, options, work);

@@ -1,12 +1,13 @@
 import { expect, it } from "vitest";
 import { firstThatAnswers } from "../../../src/cli/first-that-answers.js";
-import { AtollError, type ErrorCode } from "../../../src/client/index.js";
+import { AtollError, type ErrorCode, type NodeState } from "../../../src/client/index.js";
 
 /** Each endpoint is named after its answer. */
 function choose(...endpoints: readonly (ErrorCode | "well")[]): Promise<string> {
   return firstThatAnswers(endpoints, async (endpoint) => {
     if (endpoint !== "well")
       throw new AtollError({ code: endpoint as ErrorCode, reason: undefined, message: endpoint });
+    return { state: "ready" };
   });
 }
 
@@ -30,10 +31,45 @@ it("does not try a wrong password at another node", async () => {
 it("passes over a node that is cut off and may not know the credentials yet, and tells of it if none answers", async () => {
   const metadata = { users: "unconfirmed" };
   const refusal = new AtollError({ code: "UNAUTHENTICATED", reason: "NOT_SIGNED_IN", message: "", metadata });
-  const ask = async (endpoint: string): Promise<void> => {
+  const ask = async (endpoint: string): Promise<{ state: NodeState }> => {
     if (endpoint === "cut off") throw refusal;
     if (endpoint === "away") throw new AtollError({ code: "UNAVAILABLE", reason: undefined, message: "" });
+    return { state: "ready" };
   };
   expect(await firstThatAnswers(["cut off", "well"], ask)).toBe("well");
   await expect(firstThatAnswers(["away", "cut off"], ask)).rejects.toBe(refusal);
+});
+
+/** The result has the chosen endpoint, and then those that were asked. */
+async function chooseByState(...endpoints: readonly string[]): Promise<readonly string[]> {
+  const asked: string[] = [];
+  const chosen = await firstThatAnswers(endpoints, async (endpoint) => {
+    asked.push(endpoint);
+    const reason = endpoint === "not ready" ? "NOT_READY" : undefined;
+    const code = endpoint === "refusing" ? "UNAUTHENTICATED" : "UNAVAILABLE";
+    if (["away", "not ready", "refusing"].includes(endpoint))
+      throw new AtollError({ code, reason, message: "" });
+    return { state: endpoint as NodeState };
+  });
+  return [chosen, ...asked];
+}
+
+it("passes over nodes that recover or drain, and asks each node once", async () => {
+  expect(await chooseByState("recovering", "draining", "ready", "away")).toEqual([
+    "ready",
+    "recovering",
+    "draining",
+    "ready",
+  ]);
+  expect(await chooseByState("recovering")).toEqual(["recovering"]);
+});
+
+it.each([
+  ["recovering", "away", "recovering"],
+  ["away", "recovering", "recovering"],
+  ["away", "not ready", "not ready"],
+  ["not ready", "draining", "draining"],
+  ["draining", "refusing", "draining"],
+])("of a node that is %s and one that is %s, takes the one that is %s", async (first, second, chosen) => {
+  expect(await chooseByState(first, second)).toEqual([chosen, first, second]);
 });
