@@ -123,9 +123,16 @@ export function withAdmin<Result>(
     } catch (thrown) {
       // The command itself has refused to go on.
       if (thrown instanceof CommandFailure) throw thrown;
-      const { code, reason, message, metadata } = AtollError.from(thrown);
+      const { code, reason, message, metadata, maybeApplied } = AtollError.from(thrown);
       if (message.includes(endpoint)) throw thrown;
-      throw new AtollError({ code, reason, message: `${endpoint}: ${message}`, metadata, cause: thrown });
+      throw new AtollError({
+        code,
+        reason,
+        message: `${endpoint}: ${message}`,
+        metadata,
+        maybeApplied,
+        cause: thrown,
+      });
     }
   });
 }

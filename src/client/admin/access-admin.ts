@@ -67,6 +67,7 @@ type Stub = InstanceType<typeof AdminServiceClient>;
 type Call = <Reply>(
   options: AdminCallOptions,
   send: (options: GrpcCallOptions, done: requestCallback<Reply>) => ClientUnaryCall,
+  kind?: "change",
 ) => Promise<Reply>;
 
 /** The users of a cluster, from `AdminClient.access`. A change holds for the whole cluster. */
@@ -146,6 +147,7 @@ export class AccessAdmin {
     const { info, nodesLacking, token } = await this.#call<admin.CreateTokenResponse__Output>(
       callOptions,
       (sent, done) => this.#stub.createToken({ user, days, note }, sent, done),
+      "change",
     );
     return { token, nodesLacking, ...tokenOf(info ?? { id: "", note: "", endsAtMs: "0" }) };
   }
@@ -162,7 +164,7 @@ export class AccessAdmin {
       done: requestCallback<{ readonly nodesLacking: string[] }>,
     ) => ClientUnaryCall,
   ): Promise<AccessChanged> {
-    const { nodesLacking } = await this.#call(options, send);
+    const { nodesLacking } = await this.#call(options, send, "change");
     return { nodesLacking };
   }
 }

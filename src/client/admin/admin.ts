@@ -7,7 +7,7 @@ import { AdminServiceClient, type admin, type kv, kvService } from "../../wire/i
 import { channelOptions, channelSecurity, closeStub } from "../connection/channel.js";
 import { type OwnExpiry, ownExpiryOf } from "../connection/own-expiry.js";
 import { withTlsTold } from "../connection/tls-probe.js";
-import { withAddress } from "../connection/transport-messages.js";
+import { isWrongAddress, withAddress } from "../connection/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure } from "../errors/attempt-failure.js";
 import { onAbort } from "../options/on-abort.js";
@@ -81,9 +81,9 @@ export class AdminClient implements AsyncDisposable {
       channelSecurity(tls),
       channelOptions(authorizationOf(signIn)),
     );
-    const send: ConstructorParameters<typeof LayoutAdmin>[1] = (options, call) => {
+    const send: ConstructorParameters<typeof LayoutAdmin>[1] = (options, call, kind) => {
       checkOptions(options, CALL_OPTIONS);
-      return this.#call(options, call);
+      return this.#call(options, call, kind);
     };
     this.access = new AccessAdmin(this.#stub, send);
     this.layout = new LayoutAdmin(this.#stub, send);
@@ -234,6 +234,7 @@ export class AdminClient implements AsyncDisposable {
     const { layoutVersion } = await this.#call<admin.RemoveMemberResponse__Output>(
       { ...options, timeoutMs: options.timeoutMs ?? LAYOUT_TIMEOUT_MS },
       (callOptions, done) => this.#stub.removeMember({ nodeId }, callOptions, done),
+      "change",
     ).catch((error: AtollError) => {
       throw withRemovalState(error);
     });
@@ -247,8 +248,10 @@ export class AdminClient implements AsyncDisposable {
    */
   async finalize(options: AdminCallOptions = {}): Promise<{ readonly level: number }> {
     checkOptions(options, CALL_OPTIONS);
-    const { level } = await this.#call<admin.FinalizeResponse__Output>(options, (callOptions, done) =>
-      this.#stub.finalize({}, callOptions, done),
+    const { level } = await this.#call<admin.FinalizeResponse__Output>(
+      options,
+      (callOptions, done) => this.#stub.finalize({}, callOptions, done),
+      "change",
     );
     return { level };
   }
@@ -272,9 +275,11 @@ export class AdminClient implements AsyncDisposable {
     return this.close();
   }
 
+  /** @param kind The failure of a change says whether it may have been made. */
   async #call<Reply>(
     options: AdminCallOptions,
     send: (options: GrpcCallOptions, done: requestCallback<Reply>) => ClientUnaryCall,
+    kind?: "change",
   ): Promise<Reply> {
     const timeoutMs = checkTimeoutMs(options.timeoutMs ?? TIMEOUT_MS_DEFAULT);
     const { signal } = options;
@@ -290,7 +295,9 @@ export class AdminClient implements AsyncDisposable {
         unheed = signal === undefined ? undefined : onAbort(signal, () => call.cancel());
       });
     } catch (thrown) {
-      throw await this.#told(thrown);
+      const error = await this.#told(thrown);
+      const isInDoubt = kind === "change" && attemptFailure(error).mayHaveArrived && !isWrongAddress(error);
+      throw isInDoubt ? error.asMaybeApplied() : error;
     } finally {
       unheed?.();
     }
@@ -305,12 +312,12 @@ export class AdminClient implements AsyncDisposable {
 
 /** A node that answers says itself what it did. */
 function withRemovalState(error: AtollError): AtollError {
-  const { code, reason, metadata, message, cause } = error;
+  const { code, reason, metadata, maybeApplied, message, cause } = error;
   if (reason !== undefined) return error;
-  const state = attemptFailure(error).mayHaveArrived
+  const state = maybeApplied
     ? "it may have removed the member: ask again, and it says so"
     : "nothing was done";
-  return new AtollError({ code, reason, metadata, message: `${message}; ${state}`, cause });
+  return new AtollError({ code, reason, metadata, message: `${message}; ${state}`, maybeApplied, cause });
 }
 
 function blockerOf(blocker: admin.Blocker__Output): Blocker {

@@ -49,6 +49,7 @@ export interface BucketSurvey {
 type Send = <Reply>(
   options: AdminCallOptions,
   send: (options: GrpcCallOptions, done: requestCallback<Reply>) => ClientUnaryCall,
+  kind?: "change",
 ) => Promise<Reply>;
 
 /** By the names of the SDK, those between nodes. */
@@ -111,6 +112,7 @@ export class BucketAdmin {
       options,
       (callOptions, done) =>
         this.#stub.alterBucket({ bucket, settings: Object.fromEntries(asked) }, callOptions, done),
+      "change",
     );
     return { nodesLacking };
   }

@@ -148,6 +148,7 @@ export interface ApplyOptions extends AdminCallOptions {
 type Send = <Reply>(
   options: AdminCallOptions,
   send: (options: GrpcCallOptions, done: requestCallback<Reply>) => ClientUnaryCall,
+  kind?: "change",
 ) => Promise<Reply>;
 
 /** What has changed. */
@@ -244,6 +245,7 @@ export class LayoutAdmin {
     const { layoutVersion } = await this.#send<admin.ChangeLayoutResponse__Output>(
       { ...options, timeoutMs: options.timeoutMs ?? LAYOUT_TIMEOUT_MS },
       (callOptions, done) => this.#stub.changeLayout(request, callOptions, done),
+      "change",
     );
     return { layoutVersion: Number(layoutVersion) };
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { failureOf, withClient } from "../../../src/cli/client-session.js";
+import { failureOf, withAdmin, withClient } from "../../../src/cli/client-session.js";
 import { AtollError, type AtollErrorInit } from "../../../src/client/index.js";
 import { FakeCluster } from "../client/fake-cluster.js";
 
@@ -104,4 +104,19 @@ it("says that the cluster announces an address that is not reached, unless it is
   expect(await textOf("UNAVAILABLE", "eu-1:7400 cannot be reached (EHOSTUNREACH)")).toMatch(announced);
   expect(await textOf("DEADLINE_EXCEEDED", "no connection to eu-1:7400 within 5.0 s")).toMatch(announced);
   expect(await textOf("UNAVAILABLE", `nothing listens on ${address}`)).toContain("Does a node run there?");
+});
+
+it("the failure of an admin call keeps its doubt when it gets the address of the node", async () => {
+  const doubt = new AtollError({
+    code: "UNKNOWN",
+    reason: "MAYBE_APPLIED",
+    message: "it stopped",
+    maybeApplied: true,
+  });
+  await expect(
+    withAdmin("127.0.0.1:21400", { timeout: 1_000 }, () => Promise.reject(doubt)),
+  ).rejects.toMatchObject({
+    exitCode: 1,
+    document: { error: { message: "127.0.0.1:21400: it stopped", maybeApplied: true } },
+  });
 });

@@ -3,6 +3,7 @@ import {
   ServerCredentials,
   type ServerUnaryCall,
   type sendUnaryData,
+  status,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -176,5 +177,37 @@ describe("an admin client", () => {
     expect(() => connectAdmin("nowhere")).toThrow(/is not host:port/);
     await client.close();
     await client.close();
+  });
+});
+
+describe("the failure of an admin call", () => {
+  const changes: readonly ((client: AdminClient) => Promise<unknown>)[] = [
+    (client) => client.access.removeToken("t"),
+    (client) => client.access.createToken("ann"),
+    (client) => client.buckets.alter("b", {}),
+    (client) => client.layout.abort(),
+    (client) => client.removeMember("n"),
+    (client) => client.finalize(),
+  ];
+  const failingWith = (error: object): Promise<AdminClient> =>
+    adminOf(
+      Object.fromEntries(
+        Object.keys(adminService).map((name) => [
+          name,
+          (_call: unknown, done: (error: object) => void) => done(error),
+        ]),
+      ),
+    );
+
+  it.each([
+    ["a node that cannot tell", refusal("UNKNOWN", "MAYBE_APPLIED"), true],
+    ["a timeout", { code: status.DEADLINE_EXCEEDED, details: "Deadline exceeded" }, true],
+    ["a broken connection", { code: status.UNAVAILABLE, details: "Connection dropped" }, true],
+    ["no connection", { code: status.UNAVAILABLE, details: "No connection established" }, false],
+    ["a refusal", refusal("UNAVAILABLE", "NOT_READY"), false],
+  ])("says after %s whether a change may have been made", async (_name, error, maybeApplied) => {
+    const client = await failingWith(error);
+    for (const change of changes) await expect(change(client)).rejects.toMatchObject({ maybeApplied });
+    await expect(client.access.users()).rejects.toMatchObject({ maybeApplied: false });
   });
 });
