@@ -456,7 +456,10 @@ export type FrontApi = Omit<
   | "inspect"
   | "inspectRows"
   | "unreplicated"
->;
+> & {
+  /** Only a front without a node has this. It says why there is none, and may name files of the server. */
+  readonly absence?: Failure;
+};
 
 /** Of a node that fetches nothing. */
 export const NO_CATCH_UP: CatchUpReport = {

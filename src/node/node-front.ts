@@ -194,6 +194,10 @@ export class AbsentNode extends NodeFront {
     this.#why = why;
   }
 
+  get absence(): Failure {
+    return this.refusal;
+  }
+
   protected get noStore(): Error {
     return new NodeStartError(this.#why);
   }

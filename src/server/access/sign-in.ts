@@ -31,7 +31,7 @@ export interface Credentials {
 interface SignInParts {
   readonly config: AuthConfig;
   readonly nodeId: string;
-  readonly node: Present<"access" | "hasOldUsers" | "mayLackUsers">;
+  readonly node: Present<"absence" | "access" | "hasOldUsers" | "mayLackUsers">;
   readonly audit: AuditLog;
   readonly limits: RateLimits;
 }
@@ -87,7 +87,7 @@ export class SignIn {
       if (certificateName !== undefined && hasOldUsers) return USERS_UNKNOWN;
       if (!this.isRequired)
         return certificateName === undefined ? this.#anybody : this.#maybeUser(certificateName);
-      if (certificateName !== undefined && list === undefined) return USERS_UNKNOWN;
+      if (certificateName !== undefined && list === undefined) return this.#withoutList();
       this.#parts.audit.strangerRefused(certificateName, credentials.address);
       return certificateName === undefined ? WHO : this.#notInList(noUserNamed(certificateName));
     }
@@ -103,6 +103,11 @@ export class SignIn {
     return isUnguarded && list?.hasUsers === false;
   }
 
+  /** The client has not signed in, so it does not learn why there is no node. */
+  #withoutList(): Failure {
+    return this.#parts.node.present.absence === undefined ? USERS_UNKNOWN : RECOVERING;
+  }
+
   #byToken(
     token: string,
     credentials: Credentials,
@@ -112,7 +117,7 @@ export class SignIn {
       return this.#jwt !== undefined && JWT.test(token)
         ? this.#byJwt(this.#jwt, token, credentials, list)
         : this.#byAdminToken(token, credentials);
-    if (list === undefined) return USERS_UNKNOWN;
+    if (list === undefined) return this.#withoutList();
     const [id = "", secret = ""] = token.slice(TOKEN_PREFIX.length).split(".");
     if (endOfToken(id) <= Date.now()) return this.#refused(undefined, credentials);
     const known = list.token(id);
@@ -128,7 +133,7 @@ export class SignIn {
     credentials: Credentials,
     list: AccessList | undefined,
   ): Promise<Caller | Failure> {
-    if (list === undefined) return USERS_UNKNOWN;
+    if (list === undefined) return this.#withoutList();
     const named = await tokens.userOf(token);
     if (named === undefined) return SECRETS_UNREADABLE;
     if ("fault" in named) return this.#tokenRefused(undefined, credentials, named.fault);
@@ -159,7 +164,7 @@ export class SignIn {
     credentials: Credentials,
     list: AccessList | undefined,
   ): Promise<Caller | Failure> {
-    if (list === undefined) return USERS_UNKNOWN;
+    if (list === undefined) return this.#withoutList();
     const text = Buffer.from(encoded, "base64").toString();
     const colon = text.indexOf(":");
     const name = text.slice(0, Math.max(0, colon));
@@ -236,6 +241,10 @@ function slowedDown(waitMs: number): Failure {
   );
 }
 
+const RECOVERING = failure(
+  "NOT_READY",
+  "this node is recovering; nothing was done: try again, or ask another node",
+);
 const WHO = failure(
   "NOT_SIGNED_IN",
   "this cluster asks who you are; nothing was done: give a user and its password, a token, or a client certificate of a user",

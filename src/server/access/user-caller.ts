@@ -23,7 +23,7 @@ export type Proof =
   | { readonly kind: "jwt"; readonly endsAtMs: number; keyRefusal(): Failure | undefined };
 
 interface UserCallerParts {
-  readonly node: Present<"access">;
+  readonly node: Present<"absence" | "access">;
   readonly audit: Pick<AuditLog, "refused">;
   readonly meter: Meter | undefined;
 }
@@ -33,7 +33,7 @@ export class UserCaller implements Caller {
   readonly meter: Meter | undefined;
   readonly #id: string;
   readonly #proof: Proof;
-  readonly #node: Present<"access">;
+  readonly #node: Present<"absence" | "access">;
   readonly #audit: Pick<AuditLog, "refused">;
   /** What the rights were looked up in. */
   #list: AccessList | undefined;
@@ -57,8 +57,8 @@ export class UserCaller implements Caller {
   }
 
   refusal(verb: Verb, scope: Scope): Failure | undefined {
-    const list = this.#node.present.access;
-    if (list === undefined) return USERS_UNKNOWN;
+    const { absence, access: list } = this.#node.present;
+    if (list === undefined) return absence ?? USERS_UNKNOWN;
     if (list !== this.#list || list.version !== this.#version) this.#look(list);
     if (this.#rights === undefined) return this.hasToken ? TOKEN_WITHDRAWN : SIGNED_OUT;
     if (this.#endsAtMs <= Date.now()) return TOKEN_EXPIRED;

@@ -96,8 +96,8 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
       answer({ user: caller.user ?? "", rights: rights.map(encodeRight), isRequired: isSignInRequired });
     },
     ListUsers: (_request, _remainingMs, answer, caller) => {
-      const { access } = node.present;
-      if (access === undefined) return answer(USERS_UNKNOWN);
+      const { absence, access } = node.present;
+      if (access === undefined) return answer(absence ?? USERS_UNKNOWN);
       const seesAll = caller.refusal("admin", EVERYTHING) === undefined;
       const users = access.users().filter(({ name }) => seesAll || name === caller.user);
       answer({
