@@ -25,7 +25,7 @@ import { isGeneration } from "../format/followed-folder.js";
 import { readKeyFile } from "../format/key-file.js";
 import { type FoundMoment, momentAt, momentsOf } from "../format/moments.js";
 import { unpackBackup } from "../format/tar-stream.js";
-import { type LongRun, runLong } from "../long-run.js";
+import { isDiskFull, type LongRun, runLong } from "../long-run.js";
 import { notedMoment, type RestoreOptions, type RestoreOutcome, restoreBackup } from "./restore-backup.js";
 import {
   type InPlaceOptions,
@@ -149,7 +149,14 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
       const shared = { chain, momentMs, selection, progress, timeoutMs: options.timeout, ...run };
       return await withBackupClient(options, async (client) => {
         if (options.inPlace === true)
-          return await confirmedInPlace({ client, onEmptying, ...shared }, moment, options, beginWriting);
+          return await confirmedInPlace(
+            { client, onEmptying, ...shared },
+            moment,
+            options,
+            beginWriting,
+          ).catch((thrown: unknown) => {
+            throw isDiskFull(thrown) ? noRoomFor(noted) : thrown;
+          });
         await warnOfUnheard(options);
         return await restoreBackup({
           client,
@@ -181,6 +188,14 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
     await reading?.end(isDone || !isBegun);
     if (unpacked !== undefined) await rm(unpacked, { recursive: true, force: true });
   }
+}
+
+/** The progress file is the only one that a restore in place writes while it runs. */
+function noRoomFor(progressFile: string): CommandFailure {
+  return failed(
+    `the disk of the progress file ${progressFile} is full`,
+    "Make room, or name a file on another disk with --progress FILE.",
+  );
 }
 
 function tellOfNoKeys({ bucket, prefix }: RestoreFlags): void {

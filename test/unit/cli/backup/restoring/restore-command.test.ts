@@ -1,5 +1,6 @@
 /** Which moment `atoll restore` chooses, what it says, and how it exits. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { BackupFolder } from "../../../../../src/cli/backup/format/backup-files.js";
 import { FollowedFolder, WHOLE } from "../../../../../src/cli/backup/format/followed-folder.js";
 import { openBackup } from "../../../../../src/cli/backup/format/manifest.js";
 import { followCluster } from "../../../../../src/cli/backup/taking/follow-cluster.js";
@@ -157,6 +158,15 @@ async function withChangedSet() {
   const inPlace = (...flags: string[]) => session.run("restore", sun, "--in-place", "--yes", ...flags);
   return { changed, inPlace, session };
 }
+
+test("--in-place names the progress file whose disk is full, and the way out", async () => {
+  const { inPlace } = await withChangedSet();
+  const full = Object.assign(new Error("ENOSPC"), { code: "ENOSPC", syscall: "write" });
+  const write = vi.spyOn(BackupFolder.prototype, "write").mockRejectedValue(full);
+  const { code, stderr } = await inPlace().finally(() => write.mockRestore());
+  expect(code).toBe(1);
+  expect(stderr).toMatch(/the disk of the progress file \S+\.in-place\.restore is full\n.*--progress FILE/);
+});
 
 test("--in-place deletes new keys, and empties no key whose partition takes no values", async () => {
   const { changed, inPlace, session } = await withChangedSet();
