@@ -16,15 +16,7 @@ import {
   makeNodeCertificate,
   namesIn,
 } from "./authority.js";
-import {
-  makeFolder,
-  pathsOf,
-  read,
-  refuseExisting,
-  replacePair,
-  writePair,
-  writeSecret,
-} from "./pair-files.js";
+import { makeFolder, pathsOf, read, refuseExisting, replacePair, writePair } from "./pair-files.js";
 
 const AUTHORITY = "ca";
 /** Clients have an authority of their own. Who has a certificate of the nodes' authority can pose as a node. */
@@ -104,8 +96,8 @@ async function init({ days, dir, json }: CertsOptions): Promise<void> {
   const [paths, adminToken] = [pathsOf(dir, AUTHORITY), join(dir, ADMIN_TOKEN)];
   await makeFolder(dir);
   refuseExisting([paths.cert, paths.key, adminToken]);
-  await writePair(paths, await makeAuthority(newName("AtollDB authority"), days));
-  await writeSecret(adminToken, `${randomBytes(ADMIN_TOKEN_BYTES).toString("base64url")}\n`);
+  const token = { path: adminToken, text: `${randomBytes(ADMIN_TOKEN_BYTES).toString("base64url")}\n` };
+  await writePair(paths, await makeAuthority(newName("AtollDB authority"), days), [token]);
   if (json === true) return printDocument({ ...paths, adminToken });
   process.stdout.write(
     `${paths.cert} is for all nodes and clients, ${adminToken} for all nodes, and ${paths.key} for nobody else\n`,

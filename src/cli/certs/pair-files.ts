@@ -3,9 +3,9 @@
  * and a way out.
  */
 import { existsSync } from "node:fs";
-import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
+import { mkdir, open, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { failed } from "../failure.js";
+import { type CommandFailure, failed } from "../failure.js";
 import type { CertificatePair } from "./authority.js";
 
 const KEY_MODE = 0o600;
@@ -40,16 +40,34 @@ export function refuseExisting(paths: readonly string[]): void {
     );
 }
 
-/** Never replaces a file. */
-export async function writePair(paths: CertificatePair, { cert, key }: CertificatePair): Promise<void> {
+/**
+ * Never replaces a file. If one cannot be written, those that this call has made are removed, because they would block the next try.
+ *
+ * @param secrets further files that belong to the pair. As with the key, only their owner may read them.
+ */
+export async function writePair(
+  paths: CertificatePair,
+  { cert, key }: CertificatePair,
+  secrets: readonly { readonly path: string; readonly text: string }[] = [],
+): Promise<void> {
   refuseExisting([paths.cert, paths.key]);
-  await writeSecret(paths.key, key);
-  await write(paths.cert, cert, { flag: "wx" });
-}
-
-/** Only the owner of the file may read it. Never replaces one. */
-export async function writeSecret(path: string, text: string): Promise<void> {
-  await write(path, text, { flag: "wx", mode: KEY_MODE });
+  const files = [
+    { path: paths.key, text: key, mode: KEY_MODE },
+    { path: paths.cert, text: cert, mode: undefined },
+    ...secrets.map((secret) => ({ ...secret, mode: KEY_MODE })),
+  ];
+  const made: string[] = [];
+  for (const { mode, path, text } of files) {
+    try {
+      await using file = await open(path, "wx", mode);
+      made.push(path);
+      await file.writeFile(text);
+      await file.sync();
+    } catch (error) {
+      await Promise.allSettled(made.map((own) => rm(own)));
+      throw unwritable(path, error);
+    }
+  }
 }
 
 /** A node that looks in between finds files that do not belong together, and looks again. */
@@ -64,14 +82,14 @@ export async function replacePair(paths: CertificatePair, { cert, key }: Certifi
   }
 }
 
-async function write(
-  path: string,
-  text: string,
-  options: { readonly flag?: string; readonly mode?: number },
-): Promise<void> {
+async function write(path: string, text: string, options: { readonly mode?: number }): Promise<void> {
   await writeFile(path, text, { ...options, flush: true }).catch((error: unknown) => {
-    throw failed(`${path} cannot be written: ${causeOf(error)}`);
+    throw unwritable(path, error);
   });
+}
+
+function unwritable(path: string, error: unknown): CommandFailure {
+  return failed(`${path} cannot be written: ${causeOf(error)}`);
 }
 
 function causeOf(error: unknown): string {

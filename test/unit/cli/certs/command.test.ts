@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
-import { copyFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { copyFile, mkdtemp, open, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
@@ -49,6 +49,24 @@ describe("atoll certs", () => {
     const days = (Date.parse(node.validTo) - Date.now()) / 86_400_000;
     expect(Math.round(days)).toBe(30);
     expect(statSync(join(folder, "eu-1.example.key")).mode & 0o077).toBe(0);
+  });
+
+  it("leaves no empty file on a full disk, so that the same command works once there is room", async () => {
+    await using file = await open(join(folder, "other"), "w");
+    vi.spyOn(Object.getPrototypeOf(file), "writeFile").mockRejectedValue(new Error("ENOSPC"));
+    expect(await certs("init")).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("ca.key cannot be written: ENOSPC"),
+    });
+    expect(await readdir(folder)).toEqual(["other"]);
+    expect((await certs("init")).code).toBe(0);
+  });
+
+  it("removes the files that it has made if a later one fails, and no other", async () => {
+    // A link to nothing passes the look for existing files, like a file that another run makes after it.
+    await symlink(join(folder, "nothing"), join(folder, "admin-token"));
+    expect((await certs("init")).code).toBe(1);
+    expect(await readdir(folder)).toEqual(["admin-token"]);
   });
 
   it("warns of an authority that ends before the certificate, and reminds of client_ca", async () => {
