@@ -92,8 +92,9 @@ function replaceDisks(stage: FaultStage, fault: PlannedFault): void {
       stage.replaced(node);
       if (isAsking) stage.time.schedule(fault.forMs, () => joinInPlace(stage, node, members));
       const look = (): void => {
-        if (!node.isUp || node.api.status().state !== "READY")
-          return void stage.time.schedule(LOOK_EVERY_MS, look);
+        // A node that began alone takes the cluster for new until a member connects. The operator sees that its status names nobody else.
+        const isBack = node.isUp && node.api.status().state === "READY" && node.api.layout.members.length > 1;
+        if (!isBack) return void stage.time.schedule(LOOK_EVERY_MS, look);
         left.shift();
         replaceNext();
       };
