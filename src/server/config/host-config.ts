@@ -39,7 +39,7 @@ const ID_TO_COME = "to-come";
 
 /** Throws `ConfigError`. */
 export function resolveHost(settings: Settings): HostConfig {
-  if (settings.rejoin !== undefined && settings.cluster?.members !== undefined)
+  if (settings.rejoin !== undefined && (settings.cluster?.members?.length ?? 0) > 1)
     throw new ConfigError(["rejoin: a node of a member list knows whom to ask; leave rejoin out"]);
   const entry = coresEntryOf(settings);
   if (entry === undefined) return { kind: "node", config: resolveConfig(settings) };

@@ -284,6 +284,11 @@ describe("wrong settings of cores", () => {
   });
 });
 
+it("rejoin is taken by the only node of a member list, which knows nobody to ask", () => {
+  const cluster = { id: "c1", members: [entry(1)] };
+  expect(problemsOf({ cluster, node: "web-1", rejoin: "c1" })).toEqual([]);
+});
+
 it.each([
   [{ cluster: THREE, node: "web-1" }, "a node of a member list knows whom to ask"],
   [{ join: "127.0.0.1:7501", region: "eu" }, "a node that joins asks a member by itself"],
