@@ -2,6 +2,8 @@
  * Channel credentials that stand around the real ones. The credentials are the only place where gRPC for Node hands over its sockets, and
  * their methods are not public API, so only this file and its subclasses depend on them.
  */
+import { isIP, type Socket } from "node:net";
+import tls, { type ConnectionOptions } from "node:tls";
 import { ChannelCredentials } from "@grpc/grpc-js";
 
 type ConnectorOptions = Parameters<ChannelCredentials["_createSecureConnector"]>;
@@ -29,13 +31,30 @@ export abstract class WrappingCredentials extends ChannelCredentials {
   }
 
   override _createSecureConnector(...options: ConnectorOptions): Connector {
-    const real = this.#real._createSecureConnector(...options);
-    return {
-      connect: (socket) => real.connect(socket),
-      waitForReady: () => real.waitForReady(),
-      getCallCredentials: () => real.getCallCredentials(),
-      destroy: () => real.destroy(),
-      ...this.wrap(real),
+    const inner = this.#real._createSecureConnector(...options);
+    const real: Connector = {
+      connect: (socket) => connectWithoutAddressAsName(inner, socket),
+      waitForReady: () => inner.waitForReady(),
+      getCallCredentials: () => inner.getCallCredentials(),
+      destroy: () => inner.destroy(),
     };
+    return { ...real, ...this.wrap(real) };
+  }
+}
+
+/**
+ * gRPC gives TLS the host as the name of the server, even if it is an IP address. RFC 6066 forbids that: Node.js 20 warns, and Node.js 26
+ * makes no connection. gRPC has no option against it, but it calls `tls.connect` before it returns. So that function is replaced for the
+ * moment of this call, in which no other code runs. Without a name, Node.js checks the certificate against the host, which gRPC gives too.
+ */
+function connectWithoutAddressAsName(connector: Connector, socket: Socket): ReturnType<Connector["connect"]> {
+  const { connect } = tls;
+  const corrected = ({ servername = "", ...options }: ConnectionOptions, onSecure: () => void) =>
+    connect(isIP(servername) === 0 ? { ...options, servername } : options, onSecure);
+  Object.assign(tls, { connect: corrected });
+  try {
+    return connector.connect(socket);
+  } finally {
+    Object.assign(tls, { connect });
   }
 }

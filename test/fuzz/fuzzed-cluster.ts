@@ -9,6 +9,7 @@ import { findFreePorts } from "../../cluster/free-ports.js";
 import { incarnationAt } from "../../src/causality/index.js";
 import { makeAuthority, makeNodeCertificate } from "../../src/cli/certs/authority.js";
 import { type AtollClient, connect, connectAdmin } from "../../src/client/index.js";
+import { HandshakeLimit } from "../../src/wire/index.js";
 import { until } from "../e2e/support/polling.js";
 import { HostileMember } from "./hostile-member.js";
 import type { PeerPort } from "./peer-port.js";
@@ -96,7 +97,9 @@ export class FuzzedCluster {
   async open(): Promise<PeerPort> {
     const { ca, cert, key } = this.#certificates ?? {};
     const credentials =
-      ca === undefined ? ChannelCredentials.createInsecure() : ChannelCredentials.createSsl(ca, key, cert);
+      ca === undefined
+        ? ChannelCredentials.createInsecure()
+        : new HandshakeLimit(ChannelCredentials.createSsl(ca, key, cert));
     const serverCredentials =
       ca === undefined || cert === undefined || key === undefined
         ? ServerCredentials.createInsecure()

@@ -13,7 +13,7 @@ import { statusText } from "../../src/cli/admin/text.js";
 import { type CertificatePair, makeAuthority, makeNodeCertificate } from "../../src/cli/certs/authority.js";
 import { connectAdmin } from "../../src/client/index.js";
 import { AtollServer, parseConfig } from "../../src/server/index.js";
-import { PeerServiceClient, type peer } from "../../src/wire/index.js";
+import { HandshakeLimit, PeerServiceClient, type peer } from "../../src/wire/index.js";
 import { call, failureOf, SILENT } from "../unit/server/server-fixture.js";
 
 const DAY_MS = 86_400_000;
@@ -102,7 +102,7 @@ async function answerTo(signer: CertificatePair | undefined): Promise<string> {
     shown === undefined
       ? credentials.createSsl(authorities)
       : credentials.createSsl(authorities, Buffer.from(shown.key), Buffer.from(shown.cert));
-  const client = new PeerServiceClient(server(0).addresses.peer, security);
+  const client = new PeerServiceClient(server(0).addresses.peer, new HandshakeLimit(security));
   const request: peer.JoinRequest = { clusterId: "of nobody" };
   const { code } = await failureOf(
     call((metadata, options, done) => client.join(request, metadata, options, done)),

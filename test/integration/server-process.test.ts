@@ -14,7 +14,7 @@ import {
 } from "../../src/cli/certs/authority.js";
 import { connect, type TlsOptions } from "../../src/client/index.js";
 import { AtollServer, parseConfig } from "../../src/server/index.js";
-import { KvServiceClient, type kv } from "../../src/wire/index.js";
+import { HandshakeLimit, KvServiceClient, type kv } from "../../src/wire/index.js";
 import { call, failureOf, SILENT } from "../unit/server/server-fixture.js";
 import { TemporaryFolders } from "../unit/server/temporary-folders.js";
 
@@ -207,7 +207,7 @@ describe("TLS", () => {
       });
 
     const ca = await readFile(tls.ca);
-    const trusting = clientOf(first?.addresses.client, credentials.createSsl(ca));
+    const trusting = clientOf(first?.addresses.client, new HandshakeLimit(credentials.createSsl(ca)));
     const options: kv.RequestOptions = { consistency: { level: "CONSISTENCY_LEVEL_ALL" } };
     const put: kv.PutRequest = { address, value: { data: Buffer.from("Ada") }, options };
     expect(await call((...rest) => trusting.put(put, ...rest))).toMatchObject({ acksReceived: 2 });
