@@ -155,7 +155,8 @@ describe("bytes", () => {
 });
 
 describe("a long value", () => {
-  const value = Buffer.alloc(20_000, 7);
+  // Node.js 26 takes buffers of up to 32 KiB from a pool of its own.
+  const value = Buffer.alloc(40_000, 7);
   const write = (writer: ByteWriter): void => {
     writer.bytes(value);
     writer.uint32(1);
