@@ -290,4 +290,52 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "address-as-server-name",
+    rule: "links",
+    why: "TLS takes any host as the name of the server",
+    edits: [
+      {
+        file: "src/wire/wrapping-credentials.ts",
+        find: "isIP(servername) === 0",
+        replace: "isIP(servername) >= 0",
+      },
+    ],
+  },
+  {
+    name: "log-waits-for-a-line",
+    rule: "full disks",
+    why: "the next line brings the waiting ones out",
+    edits: [
+      {
+        file: "src/server/server-log.ts",
+        find: 'target.write("");',
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "any-renewal-is-taken",
+    rule: "links",
+    why: "a certificate that fits its key is better than the old one",
+    edits: [
+      {
+        file: "src/server/config/certificates.ts",
+        find: "return isWorthKeeping ? certificateRefusal(next, nowMs) : undefined;",
+        replace: "return undefined;",
+      },
+    ],
+  },
+  {
+    name: "older-layout-ends-the-wait",
+    rule: "links",
+    why: "one address is one node, whose layout only gets later",
+    edits: [
+      {
+        file: "src/cli/admin/layout-command.ts",
+        find: "if (layout.version >= version) return layout;",
+        replace: "if (version >= 0) return layout;",
+      },
+    ],
+  },
 ];
