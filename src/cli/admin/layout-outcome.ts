@@ -28,7 +28,12 @@ export function abandonedOf(plan: LayoutGoal, layout: LayoutReport): string[] {
 
 /** Whether partitions move, or members wait to leave. */
 export function isUnderWay({ members, moving }: LayoutReport): boolean {
-  return moving.copy + moving.both + moving.leave > 0 || members.some(({ isLeaving }) => isLeaving);
+  return isMoving(moving) || members.some(({ isLeaving }) => isLeaving);
+}
+
+/** Whether any partition is in a step of a move. */
+export function isMoving({ both, copy, leave }: LayoutReport["moving"]): boolean {
+  return copy + both + leave > 0;
 }
 
 /** Whether the node hears half of the members or more, itself included. The others are then too few to begin a move without them. */

@@ -9,6 +9,7 @@ import type {
   PlannedMember,
 } from "../../client/index.js";
 import { type Column, counted, duration, fieldLines, sizeText, tableLines, wholeNumber } from "../table.js";
+import { isMoving } from "./layout-outcome.js";
 
 const COLUMNS: readonly Column[] = [
   { title: "NODE" },
@@ -136,7 +137,7 @@ export function unknownRoomText({ members, plan }: LayoutReport): string {
     : `it is not known whether the data fits on ${names.join(", ")}: no report of the disk has come. The move waits for a disk that is nearly full`;
 }
 
-/** Says which loss the cluster outlives at present, and would not outlive once the plan is applied. Empty if there is none. */
+/** Names the failure that the cluster tolerates now, and would not tolerate after the plan. Empty if there is none. */
 function riskText({ members, plan, replicasPerRegion }: LayoutReport): string {
   if (plan?.problem !== "") return "";
   const planned = new Map(plan.members.map(({ nodeId, partitions }) => [nodeId, partitions]));
@@ -177,9 +178,8 @@ function fewerText(layout: LayoutReport): string {
     .filter(([, count]) => count % partitionCount === 0)
     .map(([region, count]) => `${count / partitionCount} in ${region}`);
   // A moving partition is counted at its former and its next nodes, so only whole multiples of the partitions are copies then.
-  const isMoving = moving.copy + moving.both + moving.leave > 0;
   const uneven = fewer
-    .filter(([, count]) => !isMoving && count % partitionCount !== 0)
+    .filter(([, count]) => !isMoving(moving) && count % partitionCount !== 0)
     .map(([region, count]) => `${Math.floor((count * 100) / partitionCount) / 100} on average in ${region}`);
   const notes = [
     ...(whole.length === 0 ? [] : [`${whole.join(" and ")}: each copy needs a node of its own`]),
@@ -190,7 +190,7 @@ function fewerText(layout: LayoutReport): string {
 
 /** What a change that is under way still has to do. */
 export function underWayText({ members, moving }: LayoutReport): string {
-  if (moving.copy + moving.both + moving.leave > 0) return `moving ${movingText(moving)}`;
+  if (isMoving(moving)) return `moving ${movingText(moving)}`;
   const leaving = members.filter(({ isLeaving }) => isLeaving).map(({ nodeId }) => nodeId);
   return `all has moved; still to leave: ${leaving.join(", ")}`;
 }
@@ -265,10 +265,9 @@ function planText({ moving, plan, version }: LayoutReport): string {
   const bytes = plan.members.reduce((sum, { bytesReceived }) => sum + bytesReceived, 0);
   const size = bytes === 0 ? "" : `, ${sizeText(bytes)}`;
   // Each step of a move makes another version, so the present one will be refused by the time that the plan can begin.
-  const next =
-    moving.copy + moving.both + moving.leave > 0
-      ? "it can begin when the present change has ended: atoll admin layout wait"
-      : `begin with: atoll admin layout apply --only ${version}`;
+  const next = isMoving(moving)
+    ? "it can begin when the present change has ended: atoll admin layout wait"
+    : `begin with: atoll admin layout apply --only ${version}`;
   return `${counted(plan.partitionsMoved, "partition")} ${plan.partitionsMoved === 1 ? "gets" : "get"} other replicas${size}; ${next}`;
 }
 
