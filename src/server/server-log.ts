@@ -26,8 +26,8 @@ export function openLog(nodeId: () => string, { level, file }: ServerConfig["log
 }
 
 /**
- * The destination tries again only with a line that it keeps. None may come, and it keeps none once its memory is full. So this tries until
- * the waiting lines are written, and a last time when the process ends. The timer keeps no process alive.
+ * Pino retries a failed write only when it buffers another line, and it buffers none once its buffer is full. So a timer retries until the
+ * waiting lines are written, and so does the end of the process. The timer keeps no process alive.
  */
 function retryAfterFailures(target: ReturnType<typeof destination>, log: Log): void {
   let timer: NodeJS.Timeout | undefined;

@@ -167,7 +167,7 @@ export class Certificates implements experimental.CertificateProvider {
     return { certificate: this.#files.cert, privateKey: this.#files.key };
   }
 
-  /** Returns the files to use. The authority of clients counts by itself, so that a failed renewal does not hold back its removal. */
+  /** Returns the files to use. `client_ca` is read separately, so that a failed renewal does not delay the removal of a client authority. */
   async #read(nowMs: number): Promise<[files: TlsFiles, problem: string | undefined]> {
     let files = this.#files;
     const problems: string[] = [];
@@ -180,7 +180,7 @@ export class Certificates implements experimental.CertificateProvider {
           problems.push(problem);
           continue;
         }
-        const refusal = lossBy(next, files, nowMs);
+        const refusal = renewalRefusal(next, files, nowMs);
         if (refusal !== undefined) problems.push(`${this.#config.cert} ${refusal}`);
         files = refusal === undefined ? next : { ...next, cert: files.cert, key: files.key };
       } catch (error) {
@@ -244,10 +244,10 @@ export class Certificates implements experimental.CertificateProvider {
 }
 
 /**
- * Why the next certificate would be refused, while the next authorities accept the one in use. Undefined if the node loses nothing by
- * the change. Every look asks again, so a certificate is taken once it is valid, or if the one in use does not last until the look after it.
+ * Why the node keeps its certificate instead of the next one, which others would refuse. Undefined if the next one is good, or if the one in
+ * use will not be good until the next look at the files. Each look asks again.
  */
-function lossBy(next: TlsFiles, inUse: TlsFiles, nowMs: number): string | undefined {
+function renewalRefusal(next: TlsFiles, inUse: TlsFiles, nowMs: number): string | undefined {
   const isWorthKeeping = certificateRefusal({ ca: next.ca, cert: inUse.cert }, nowMs + LOOK_MS) === undefined;
   return isWorthKeeping ? certificateRefusal(next, nowMs) : undefined;
 }
