@@ -32,6 +32,10 @@ export class LinkedList<T> {
     return this.#size;
   }
 
+  get first(): Link<T> | undefined {
+    return this.#first;
+  }
+
   add(item: T): Link<T> {
     const link = new Link(item, this.#last);
     if (this.#last === undefined) this.#first = link;

@@ -40,6 +40,8 @@ export interface AttemptOptions {
   readonly deadlineMs: number;
   /** The trace to which the call belongs. */
   readonly traced?: TraceContext | undefined;
+  /** Called when the connection has taken the whole request. Only a gRPC call of its own tells this. */
+  readonly onSent?: () => void;
 }
 
 /** Called once: with a reply, or with why there is none. */

@@ -16,15 +16,12 @@ import { NumberMap } from "../../runtime/index.js";
 import type { kv } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { onceUnanswered } from "./answer-timer.js";
+import { type Backlog, neverLeft, STALLED_MS, UNSENT_BYTES_MAX } from "./backlog.js";
 import { type KvStub, RECEIVE_BYTES_MAX } from "./channel.js";
 import type { NodeCalls } from "./node-calls.js";
-import type { AskAgain, Backlog, PipelinedOperation } from "./pipelined-operation.js";
-import { neverSent, notResponding, TransportFailure } from "./transport-failure.js";
+import type { AskAgain, PipelinedOperation } from "./pipelined-operation.js";
+import { neverSent, TransportFailure } from "./transport-failure.js";
 
-/** Most bytes handed to the connection and not sent yet. Further requests wait unencoded. */
-const UNSENT_BYTES_MAX = 1024 * 1024;
-/** If nothing leaves or arrives for this time, requests that wait may go to another node. */
-const STALLED_MS = 1_000;
 /** A frame is closed once it has so many: with the last operation in it, it is no longer than what every node takes. */
 const FRAME_BYTES_MAX = 128 * 1024;
 /** A frame of nothing: its version. */
@@ -229,9 +226,7 @@ export class Pipeline implements Backlog {
       operation.failed(
         operation.hasLeft
           ? new TransportFailure(status.DEADLINE_EXCEEDED, "Deadline exceeded")
-          : operation.isHeldBack
-            ? neverSent(new Error("earlier requests of this client took all the time to send"))
-            : notResponding(),
+          : neverLeft(operation.isHeldBack),
       );
     }
     this.#endIfIdle();

@@ -2,7 +2,8 @@
 import { kvService } from "../../wire/index.js";
 import type { Authorization } from "../options/sign-in.js";
 import type { KvStub } from "./channel.js";
-import type { AttemptOptions, NodeCall, NodeCalls } from "./node-calls.js";
+import { LargeRequests } from "./large-requests.js";
+import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCall, NodeCalls } from "./node-calls.js";
 import { Pipeline } from "./pipeline.js";
 import type { PipelinedOperation } from "./pipelined-operation.js";
 import { CallOperation, GetOperation, PutOperation } from "./pipelined-operations.js";
@@ -17,6 +18,10 @@ const REQUEST_BYTES_MAX = 64 * 1024;
 const REFUSED_FOR_MS = 30_000;
 /** After a node has refused credentials, requests with the same ones fail for this time without a new stream. */
 const SIGN_IN_REFUSED_FOR_MS = 1_000;
+
+function isLarge({ bytes }: PipelinedOperation): boolean {
+  return bytes > REQUEST_BYTES_MAX;
+}
 
 /** A unary method, as the generated code has it. */
 interface Method<Request, Reply> {
@@ -33,6 +38,7 @@ export class PipelinedCalls implements NodeCalls {
   readonly #clusterId: string;
   readonly #beside: NodeCalls;
   readonly #authorization: Authorization | undefined;
+  readonly #large = new LargeRequests();
   #pipeline: Pipeline | undefined;
   /** The header with which the latest pipeline has signed in. */
   #signedInWith: string | undefined;
@@ -75,18 +81,15 @@ export class PipelinedCalls implements NodeCalls {
 
   readonly getValue: NodeCalls["getValue"] = (get, options, done) => {
     const operation = new GetOperation(get, options.deadlineMs, done);
-    return this.#goesBeside(operation, options)
-      ? this.#beside.getValue(get, options, done)
-      : this.#ask(operation);
+    return this.#route(operation, this.#beside.getValue, get, options, done);
   };
 
   readonly putValue: NodeCalls["putValue"] = (put, options, done) => {
     const operation = new PutOperation(put, options.deadlineMs, done);
     // The bytes of a pipelined put have no place for it.
-    if (put.terms.order !== undefined) return this.#beside.putValue(put, options, done);
-    return this.#goesBeside(operation, options)
-      ? this.#beside.putValue(put, options, done)
-      : this.#ask(operation);
+    if (put.terms.order !== undefined && !isLarge(operation))
+      return this.#beside.putValue(put, options, done);
+    return this.#route(operation, this.#beside.putValue, put, options, done);
   };
 
   /** What was asked may end. Idempotent. */
@@ -104,15 +107,27 @@ export class PipelinedCalls implements NodeCalls {
       const call = { method: name, body: requestSerialize(request) };
       const { deadlineMs } = options;
       const operation = new CallOperation(call, responseDeserialize, request, beside, deadlineMs, done);
-      return this.#goesBeside(operation, options) ? beside(request, options, done) : this.#ask(operation);
+      return this.#route(operation, beside, request, options, done);
     };
   }
 
+  /** @param beside the same call, outside of a pipeline */
+  #route<Request, Reply>(
+    operation: PipelinedOperation,
+    beside: NodeCall<Request, Reply>,
+    request: Request,
+    options: AttemptOptions,
+    done: AttemptCallback<Reply>,
+  ): AttemptCall {
+    if (isLarge(operation)) return this.#large.ask(beside, request, operation.bytes, options, done);
+    return this.#goesBeside(options) ? beside(request, options, done) : this.#ask(operation);
+  }
+
   /** The frames of a pipeline have no place for a trace. */
-  #goesBeside({ bytes }: PipelinedOperation, { traced }: AttemptOptions): boolean {
+  #goesBeside({ traced }: AttemptOptions): boolean {
     const refusedAtMs = this.#pipeline?.refusedAtMs;
     const isRefused = refusedAtMs !== undefined && performance.now() - refusedAtMs < REFUSED_FOR_MS;
-    return traced !== undefined || isRefused || bytes > REQUEST_BYTES_MAX;
+    return traced !== undefined || isRefused;
   }
 
   #ask(operation: PipelinedOperation): PipelinedOperation {

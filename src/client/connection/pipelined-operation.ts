@@ -1,16 +1,11 @@
 /** The state of one request on a pipeline, whatever it asks. */
 import type { ByteWriter, PipelineReply, ServerHello } from "../../codec/index.js";
 import type { kv } from "../../wire/index.js";
+import type { Backlog } from "./backlog.js";
 import type { AttemptCall, NodeCalls } from "./node-calls.js";
 import { neverSent } from "./transport-failure.js";
 
 export type PipelineAnswer = Exclude<PipelineReply, ServerHello>;
-
-/** A stream that has more to send than its connection takes at once. */
-export interface Backlog {
-  /** Whether something has left or arrived lately. If not, the node may hang. */
-  readonly isMoving: boolean;
-}
 
 /** Takes an operation that was refused because the sign-in of its stream has ended. Returns whether another stream carries it. */
 export type AskAgain = (operation: PipelinedOperation) => boolean;

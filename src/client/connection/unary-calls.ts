@@ -1,5 +1,5 @@
 /** The methods of a node, each as a gRPC call of its own. */
-import type { Metadata } from "@grpc/grpc-js";
+import { type CallOptions, InterceptingCall, type Metadata } from "@grpc/grpc-js";
 import type { kv } from "../../wire/index.js";
 import { valueRead, valueWritten, wirePutTerms, wireValue } from "../values/values.js";
 import { readOptions, writeOptions } from "./call-terms.js";
@@ -7,9 +7,27 @@ import type { KvStub } from "./channel.js";
 import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCall, NodeCalls } from "./node-calls.js";
 import { tracedAttempt } from "./traced-attempt.js";
 
-/** As gRPC has it. */
-function byDate({ deadlineMs }: AttemptOptions): { readonly deadline: Date } {
-  return { deadline: new Date(Date.now() + deadlineMs - performance.now()) };
+function grpcOptions({ deadlineMs, onSent }: AttemptOptions): CallOptions {
+  const deadline = new Date(Date.now() + deadlineMs - performance.now());
+  if (onSent === undefined) return { deadline };
+  return { deadline, interceptors: [(options, nextCall) => new SentCall(nextCall(options), onSent)] };
+}
+
+/** A unary call that tells when its request has been written to the connection, as streams do for each message. */
+class SentCall extends InterceptingCall {
+  readonly #onSent: () => void;
+
+  constructor(next: ConstructorParameters<typeof InterceptingCall>[0], onSent: () => void) {
+    super(next);
+    this.#onSent = onSent;
+  }
+
+  override sendMessage(request: unknown): void {
+    const callback = (error?: Error | null): void => {
+      if (!error) this.#onSent();
+    };
+    this.sendMessageWithContext({ callback }, request);
+  }
 }
 
 export function unaryCalls(stub: KvStub, watches: Pick<NodeCalls, "watch">): NodeCalls {
@@ -17,7 +35,7 @@ export function unaryCalls(stub: KvStub, watches: Pick<NodeCalls, "watch">): Nod
     <Request, Reply>(name: string, send: UnaryMethod<Request, Reply>): NodeCall<Request, Reply> =>
     (request, options, given) => {
       const { done, metadata } = tracedAttempt(name, stub, options, given);
-      return send(request, metadata, byDate(options), done);
+      return send(request, metadata, grpcOptions(options), done);
     };
   const get = call<kv.GetRequest, kv.GetResponse__Output>("Get", stub.get.bind(stub));
   const put = call<kv.PutRequest, kv.PutResponse__Output>("Put", stub.put.bind(stub));
@@ -51,6 +69,6 @@ export function unaryCalls(stub: KvStub, watches: Pick<NodeCalls, "watch">): Nod
 type UnaryMethod<Request, Reply> = (
   request: Request,
   metadata: Metadata,
-  options: { readonly deadline: Date },
+  options: CallOptions,
   done: AttemptCallback<Reply>,
 ) => AttemptCall;

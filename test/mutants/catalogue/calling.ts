@@ -218,4 +218,16 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "large-requests-side-by-side",
+    rule: "links",
+    why: "HTTP/2 shares a connection fairly",
+    edits: [
+      {
+        file: "src/client/connection/large-requests.ts",
+        find: "this.#unsentBytes += bytes;",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -251,6 +251,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "pending-record-is-compared": REGISTER_READ,
   "comparison-keeps-its-layout": REGISTER_READ,
   "address-as-server-name": { file: "test/unit/wire/wrapping-credentials.test.ts" },
+  "large-requests-side-by-side": { file: "test/unit/client/connection/large-requests.test.ts" },
   "log-waits-for-a-line": { file: "test/unit/server/server-log.test.ts" },
   "any-renewal-is-taken": { file: "test/unit/server/config/certificates.test.ts" },
   "older-layout-ends-the-wait": { file: "test/unit/cli/admin/layout-command.test.ts" },

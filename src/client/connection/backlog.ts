@@ -1,0 +1,20 @@
+/** What holds for all requests that wait in the client because a connection takes no more: on a pipeline, and beside it. */
+import { neverSent, notResponding, type TransportFailure } from "./transport-failure.js";
+
+/** Most bytes handed to the connection and not sent yet. Further requests wait unencoded. */
+export const UNSENT_BYTES_MAX = 1024 * 1024;
+/** If nothing leaves or arrives for this time, requests that wait may go to another node. */
+export const STALLED_MS = 1_000;
+
+/** A queue that has more to send than its connection takes at once. */
+export interface Backlog {
+  /** Whether something has left or arrived lately. If not, the node may hang. */
+  readonly isMoving: boolean;
+}
+
+/** The failure of a request that still waits at its deadline. */
+export function neverLeft(isMoving: boolean): TransportFailure {
+  return isMoving
+    ? neverSent(new Error("earlier requests of this client took all the time to send"))
+    : notResponding();
+}
