@@ -1,5 +1,6 @@
 /** The gRPC server that clients and operators speak to: KvService, AdminService, health, and reflection by option. */
 import { Server, type ServerCredentials } from "@grpc/grpc-js";
+import type { Log } from "../runtime/index.js";
 import { AcceptedSockets } from "../runtime/node/index.js";
 import { describedFiles, kvService } from "../wire/index.js";
 import { gate } from "./access/gate.js";
@@ -10,6 +11,7 @@ import type { Health } from "./admin/health.js";
 import { ADMIN_SERVICE, type AdminServiceParts, adminServiceHandlers } from "./admin/service.js";
 import { BindError } from "./bind-error.js";
 import { formatHostPort, type HostPort } from "./config/addresses.js";
+import { boundConnections, openFilesMax } from "./connection-bound.js";
 import { endsWithin } from "./host/signal.js";
 import { type KvServiceParts, kvServiceHandlers } from "./kv-service.js";
 import { grpcServerOptions, unreadBytesMax } from "./limits.js";
@@ -21,6 +23,7 @@ interface ClientPortParts extends KvServiceParts, AdminServiceParts {
   readonly credentials: ServerCredentials;
   readonly signIn: SignIn;
   readonly reflection: boolean;
+  readonly log: Log;
 }
 
 /** After the answers have gone out: how long connections may take to close by themselves. Health watches never do. */
@@ -78,6 +81,7 @@ export class ClientPort {
           this.#bound = formatHostPort({ ...address, port });
           this.#sockets = new AcceptedSockets(this.#server);
           this.#unread.countAt(this.#server);
+          boundConnections(this.#server, openFilesMax(), this.#parts.log);
           resolve(port);
           return;
         }

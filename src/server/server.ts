@@ -269,6 +269,7 @@ export class AtollServer {
         health: this.#health,
         credentials: clientCredentials,
         reflection: config.reflection,
+        log: this.#log,
         audit,
         isSignInRequired: config.auth.isRequired,
         certificates: this.#certificates,

@@ -1,0 +1,34 @@
+import { once } from "node:events";
+import { connect } from "node:net";
+import { promisify } from "node:util";
+import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { boundConnections, openFilesMax } from "../../../src/server/connection-bound.js";
+import { SILENT } from "./server-fixture.js";
+
+it.runIf(process.platform === "linux")("finds the limit of open files", () => {
+  expect(openFilesMax()).toBeGreaterThan(20);
+});
+
+it("refuses the connections that would take the files of the store, and warns once a minute", async () => {
+  const server = new Server();
+  const bind = promisify(server.bindAsync.bind(server));
+  const port = await bind("127.0.0.1:0", ServerCredentials.createInsecure());
+  const warn = vi.fn();
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => {
+    server.forceShutdown();
+    vi.useRealTimers();
+  });
+  boundConnections(server, 4, { ...SILENT, warn });
+  const isTaken = (): Promise<boolean> => {
+    const socket = connect(port, "127.0.0.1");
+    onTestFinished(() => void socket.destroy());
+    return Promise.race([once(socket, "data").then(() => true), once(socket, "close").then(() => false)]);
+  };
+  for (const expected of [true, true, false, false]) expect(await isTaken()).toBe(expected);
+  expect(warn.mock.calls).toEqual([[{ connections: 2, openFiles: 4 }, expect.stringContaining("ulimit -n")]]);
+  vi.advanceTimersByTime(60_000);
+  expect(await isTaken()).toBe(false);
+  expect(warn).toHaveBeenCalledTimes(2);
+});
