@@ -37,5 +37,6 @@ function explain(message: string, listener: ListenerName, { host, port }: HostPo
   }
   if (message.includes("EACCES")) return `this user may not use port ${port}`;
   if (message.includes("EADDRNOTAVAIL")) return `${host} is no address of this machine`;
+  if (message.includes("EMFILE")) return "this process has too many open files; let it open more (ulimit -n)";
   return message;
 }

@@ -70,6 +70,7 @@ const WAYS_OUT = new Map<unknown, string>([
   ["EPERM", "let the node's user read and write it"],
   ["EMFILE", "let this process open more files (ulimit -n)"],
   ["ENFILE", "let this machine open more files (fs.file-max)"],
+  ["EROFS", "mount the file system for writing; if it was, see what the system's log says of the disk"],
   ["EISDIR", "put the file back in its place"],
   ["EIO", "see what the system's log says of the disk"],
 ]);
@@ -85,6 +86,20 @@ export function cannotRead(path: string, error: unknown): StoreError {
     `${path} cannot be read (${cause}); nothing was changed: ${wayOut}, and start again`,
     error,
   );
+}
+
+/** LevelDB tells these failures in the words of the system, without their codes. */
+const CODES_BY_WORDS = [
+  [/too many open files in system/i, "ENFILE"],
+  [/too many open files/i, "EMFILE"],
+  [/read-only file system/i, "EROFS"],
+] as const;
+
+/** Returns the message of an error, with the way out if the process has run out of files or the file system is read-only. */
+export function withWayOut(error: unknown): string {
+  const message = error instanceof Error ? error.message : String(error);
+  const code = CODES_BY_WORDS.find(([words]) => words.test(message))?.[1];
+  return code === undefined ? message : `${message}: ${WAYS_OUT.get(code)}`;
 }
 
 export function codeOf(error: unknown): unknown {

@@ -8,7 +8,7 @@ import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
-import { cannotRead, createOnce, makeFolder } from "../../runtime/node/index.js";
+import { cannotRead, createOnce, makeFolder, withWayOut } from "../../runtime/node/index.js";
 import { createLayout, type Layout, LayoutError, type Member } from "../../topology/index.js";
 import { ConfigError } from "./layers.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "./server-config.js";
@@ -158,9 +158,7 @@ function createIdFile(dataFolder: string, id: string, isFounding: boolean): bool
     if (isFounding) writeFileSync(join(dataFolder, FOUNDING_FILE), `${Date.now()}\n`, { flush: true });
     return createOnce(file, `${id}\n`);
   } catch (error) {
-    throw new Error(`${file} cannot be written (${error instanceof Error ? error.message : String(error)})`, {
-      cause: error,
-    });
+    throw new Error(`${file} cannot be written (${withWayOut(error)})`, { cause: error });
   }
 }
 
@@ -176,7 +174,7 @@ export async function createFolder(folder: string): Promise<void> {
   } catch (error) {
     // The system says "file exists" where the path names a file. What helps the reader is that it is no folder.
     const isFile = error instanceof Error && "code" in error && error.code === "EEXIST";
-    const why = isFile ? "it is not a folder" : error instanceof Error ? error.message : String(error);
+    const why = isFile ? "it is not a folder" : withWayOut(error);
     throw new Error(`the data folder ${folder} cannot be used: ${why}`, { cause: error });
   }
 }

@@ -13,7 +13,7 @@ import { existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
-import { cannotRead, createOnce } from "../../runtime/node/index.js";
+import { cannotRead, createOnce, withWayOut } from "../../runtime/node/index.js";
 import {
   checkIdFile,
   clusterIdInFolder,
@@ -129,7 +129,14 @@ async function clusterIdOfHost(config: CoresConfig): Promise<string | undefined>
 
 async function claim(dataFolder: string, cores: number): Promise<void> {
   await createFolder(dataFolder);
-  if (!createOnce(join(dataFolder, CORES_FILE), `${cores}\n`))
+  const file = join(dataFolder, CORES_FILE);
+  let isFirst: boolean;
+  try {
+    isFirst = createOnce(file, `${cores}\n`);
+  } catch (error) {
+    throw new Error(`${file} cannot be written (${withWayOut(error)})`, { cause: error });
+  }
+  if (!isFirst)
     throw new Error(
       `the data folder ${dataFolder} was just begun by another host: give this one a folder of its own`,
     );

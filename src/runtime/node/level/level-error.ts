@@ -4,6 +4,7 @@
  * is read.
  */
 import { StoreError, type StoreErrorCode } from "../../store.js";
+import { withWayOut } from "../store-files.js";
 
 const CLOSED_CODES: ReadonlySet<string | undefined> = new Set([
   "LEVEL_DATABASE_NOT_OPEN",
@@ -23,8 +24,7 @@ export function toStoreError(error: unknown, action: string): StoreError {
   }
   const chain = causes(error);
   const code = chain.map(codeOf).find((found) => found !== undefined);
-  const innermost = chain.at(-1);
-  const detail = innermost instanceof Error ? innermost.message : String(innermost);
+  const detail = withWayOut(chain.at(-1));
   return new StoreError(code ?? closedCode(chain) ?? "IO", `${action}: ${detail}`, error);
 }
 
