@@ -9,7 +9,7 @@ import { request as requestTls } from "node:https";
 import { connect, isIP } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
-import { freeBytes } from "../runtime/node/index.js";
+import { freeBytes, refuseBrokenLink, withWayOut } from "../runtime/node/index.js";
 import { hostIdOf } from "../topology/index.js";
 import { greetTls, takesConnections } from "../wire/index.js";
 import { readAdminToken } from "./access/admin-token.js";
@@ -81,13 +81,16 @@ async function folderFinding(config: ServerConfig): Promise<Finding> {
       state: "ok",
       message: isNew ? `${dataFolder} will be created` : `${dataFolder} is there`,
     };
-  } catch {
-    return { subject, state: "problem", message: `${found} cannot be written: give it to the node's user` };
+  } catch (error) {
+    const isReadOnly = error instanceof Error && "code" in error && error.code === "EROFS";
+    const why = isReadOnly ? withWayOut(error) : "give it to the node's user";
+    return { subject, state: "problem", message: `${found} cannot be written: ${why}` };
   }
 }
 
 /** Rejects as a start would, as far as the files beside the store tell. */
 async function checkFolder({ cluster, dataFolder, isRejoining }: ServerConfig): Promise<void> {
+  refuseBrokenLink(resolve(dataFolder));
   await refuseCoresFolder(dataFolder);
   if (cluster.kind !== "single") return;
   // A node that has joined has the id of its cluster in the layout that it was given.

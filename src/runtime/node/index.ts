@@ -9,7 +9,7 @@ export { AcceptedSockets, listenersOf } from "./grpc/grpc-sockets.js";
 export { GrpcTransport } from "./grpc/grpc-transport.js";
 export type { LevelDatabase } from "./level/level-database.js";
 export { LevelStore } from "./level/level-store.js";
-export { makeFolder } from "./make-folder.js";
+export { makeFolder, refuseBrokenLink } from "./make-folder.js";
 export { NodeClock } from "./node-clock.js";
 export { NodeDisk } from "./node-disk.js";
 export { NodeRandom } from "./node-random.js";

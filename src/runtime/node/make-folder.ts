@@ -1,5 +1,5 @@
 /** Creates a folder and those above it. */
-import { existsSync, mkdirSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readlinkSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 
 /**
@@ -12,6 +12,28 @@ export function makeFolder(folder: string): void {
   try {
     mkdirSync(folder);
   } catch (error) {
-    if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) throw error;
+    if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === true) return;
+    refuseBrokenLink(folder);
+    throw error;
+  }
+}
+
+/** Throws if the folder, or one above it, is a link to nothing. Its target is not created, because it may be on a disk that is not mounted. */
+export function refuseBrokenLink(folder: string): void {
+  for (let path = folder; !existsSync(path) && path !== dirname(path); path = dirname(path)) {
+    const target = targetOf(path);
+    if (target !== undefined)
+      throw new Error(
+        `${path} is a link to ${target}, which is missing: mount its disk, or create that folder`,
+      );
+  }
+}
+
+/** Returns undefined if the path is no link, or if more keeps it from being followed than a missing target. */
+function targetOf(path: string): string | undefined {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) === undefined ? readlinkSync(path) : undefined;
+  } catch {
+    return undefined;
   }
 }

@@ -1,10 +1,11 @@
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import promises, { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
+import { syncBuiltinESMExports } from "node:module";
 import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createServer as createTlsServer } from "node:tls";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { findFreeRange } from "../../../cluster/index.js";
 import {
   type CertificatePair,
@@ -63,6 +64,26 @@ function entry(id: string, number: number, peer: string, admin: string): object 
 describe("a host before a node starts there", () => {
   it("is well with a free disk and free ports", async () => {
     expect(await findingsOf({})).toEqual([]);
+  });
+
+  it("names the missing target of a link at the data folder, or above it", async () => {
+    const link = join(await folder(), "link");
+    await symlink("nowhere", link);
+    for (const data of [link, join(link, "below")])
+      expect(await findingsOf({ data })).toEqual([
+        expect.stringContaining(`data folder: ${link} is a link to nowhere, which is missing`),
+      ]);
+  });
+
+  it("does not blame the owner of a folder for a file system that is read-only", async () => {
+    const readOnly = Object.assign(new Error("EROFS: read-only file system"), { code: "EROFS" });
+    const access = vi.spyOn(promises, "access").mockRejectedValue(readOnly);
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      access.mockRestore();
+      syncBuiltinESMExports();
+    });
+    expect(await findingsOf({})).toEqual([expect.stringContaining("mount the file system for writing")]);
   });
 
   it("names a port that is in use, and a data folder that is none", async () => {

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
@@ -16,5 +16,9 @@ it("makes a folder with those above it, and says at once where that is impossibl
   await writeFile(file, "");
   expect(() => makeFolder(file)).toThrow("EEXIST");
   expect(() => makeFolder(join(file, "below"))).toThrow("ENOTDIR");
+  const link = join(root, "link");
+  await symlink(join("nowhere", "x"), link);
+  for (const path of [link, join(link, "below")])
+    expect(() => makeFolder(path)).toThrow(`${link} is a link to ${join("nowhere", "x")}, which is missing`);
   if (process.platform === "linux") expect(() => makeFolder("/proc/atoll/data")).toThrow("ENOENT");
 });
