@@ -43,7 +43,7 @@ interface OpenCluster {
 
 /** What every kind of client is built on. @throws AtollError as `connect` */
 export async function openCluster(options: ConnectOptions): Promise<OpenCluster> {
-  checkOptions(options, CONNECT_OPTIONS);
+  checkOptions(options, CONNECT_OPTIONS, 'give an object like { endpoints: ["127.0.0.1:7400"] }');
   const endpoints = checkEndpoints(options.endpoints);
   const policy = balancingPolicy(checkBalancing(options.balancing ?? "layout"), Math.random);
   const terms = {

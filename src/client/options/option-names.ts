@@ -39,14 +39,20 @@ export function optionNames<Options>(
 const NULL_KNOWN: ReadonlySet<string> = new Set(["context", "ifUnchanged", "pageToken"]);
 
 /**
+ * @param advice what to give in place of something that is no object
  * @throws AtollError INVALID_ARGUMENT that names the wrong option, and suggests the known option with the most similar
  *   name
  */
-export function checkOptions(options: object, known: OptionNames): void {
+export function checkOptions(
+  options: object,
+  known: OptionNames,
+  advice = "give an object, or leave them out",
+): void {
+  if (options === undefined) throw AtollError.invalid("options", `the options are missing: ${advice}`);
   if (typeof options !== "object" || options === null)
     throw AtollError.invalid(
       "options",
-      `the options are ${options === null ? "null" : `a ${typeof options}`}: give an object, or leave them out`,
+      `the options are ${options === null ? "null" : `a ${typeof options}`}: ${advice}`,
     );
   for (const name in options) {
     const kind = known.get(name);

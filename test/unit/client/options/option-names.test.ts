@@ -263,3 +263,12 @@ describe("what is given instead of a name, a token or a list", () => {
     }
   });
 });
+
+it.each([
+  [undefined, "missing"],
+  ["127.0.0.1:7400", "a string"],
+])("connect(%s) says which options it needs", async (options, what) => {
+  expect((await refusal(() => untyped(connect)(options))).message).toBe(
+    `the options are ${what}: give an object like { endpoints: ["127.0.0.1:7400"] }`,
+  );
+});
