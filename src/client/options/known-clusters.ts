@@ -26,10 +26,11 @@ const FILE_NAME = join("atoll", "config.yaml");
 /** @throws AtollError INVALID_ARGUMENT if the file cannot be used, or does not have the name */
 export function clusterNamed(asked: string | undefined): ChosenCluster {
   const name = asked ?? variable("ATOLL_CLUSTER");
-  const file = join(variable("XDG_CONFIG_HOME") ?? join(homedir(), ".config"), FILE_NAME);
-  if (!existsSync(file)) {
+  const file = fileOfUser();
+  if (file === undefined || !existsSync(file)) {
     if (!name) return { cluster: {}, isAsked: false };
-    throw refused(`cluster ${name}: there is no file ${file}`);
+    const missing = file ?? `${FILE_NAME}, because this user has no home folder: set HOME or XDG_CONFIG_HOME`;
+    throw refused(`cluster ${name}: there is no file ${missing}`);
   }
   const { clusters, current } = read(file);
   const chosen = name || current;
@@ -38,6 +39,15 @@ export function clusterNamed(asked: string | undefined): ChosenCluster {
   if (cluster === undefined)
     throw refused(`${file} has no cluster ${chosen}; it has ${[...clusters.keys()].join(", ") || "none"}`);
   return { cluster: withAbsolutePaths(cluster, dirname(file)), isAsked: asked !== undefined };
+}
+
+/** Returns undefined for a user without a home folder, as in a container that runs under an arbitrary user id. */
+function fileOfUser(): string | undefined {
+  try {
+    return join(variable("XDG_CONFIG_HOME") ?? join(homedir(), ".config"), FILE_NAME);
+  } catch {
+    return undefined;
+  }
 }
 
 export function variable(name: string): string | undefined {

@@ -1,7 +1,8 @@
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { syncBuiltinESMExports } from "node:module";
+import os, { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { clusterFromEnvironment } from "../../../../src/client/index.js";
 
 const VARIABLES = ["ENDPOINT", "CLUSTER", "USER", "PASSWORD", "TOKEN", "CA", "CERT", "CERT_KEY"];
@@ -26,6 +27,20 @@ describe("the cluster that the environment names", () => {
   it("is one on this machine where nothing is said", () => {
     expect(clusterFromEnvironment()).toEqual({ endpoints: ["127.0.0.1:7400"] });
     expect(() => clusterFromEnvironment({ cluster: "prod" })).toThrow("there is no file");
+  });
+
+  it("needs no home folder", () => {
+    vi.stubEnv("XDG_CONFIG_HOME", "");
+    const homedir = vi.spyOn(os, "homedir").mockImplementation(() => {
+      throw new Error("uv_os_homedir returned ENOENT");
+    });
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      homedir.mockRestore();
+      syncBuiltinESMExports();
+    });
+    expect(clusterFromEnvironment()).toEqual({ endpoints: ["127.0.0.1:7400"] });
+    expect(() => clusterFromEnvironment({ cluster: "prod" })).toThrow("set HOME or XDG_CONFIG_HOME");
   });
 
   it("is that of the variables", () => {
