@@ -3,6 +3,9 @@
 import { fstatSync, writeFileSync } from "node:fs";
 import { EXIT } from "./failure.js";
 import { runProgram } from "./program.js";
+import { heedEarlySignals } from "./start/early-signals.js";
+
+if (process.argv[2] === "start") heedEarlySignals();
 
 // Node.js writes to a file with one call, and does not look how much the file took. So the write that fills a disk would pass for done, and
 // a subscription would acknowledge a change that it has printed in part. `writeFileSync` goes on with the rest, which then fails.

@@ -7,6 +7,7 @@ import { type HostConfig, type ServerConfig, strayVariables } from "../../server
 import { EXIT, type ExitCode } from "../failure.js";
 import { stopOnSignals } from "../stop-on-signals.js";
 import { tuneCollector } from "./collector.js";
+import { handOverSignals } from "./early-signals.js";
 import { explainStart, readConfig, type StartFlags, startFlags } from "./flags.js";
 import { onHangup } from "./hangup.js";
 import { printLasting } from "./lasting-output.js";
@@ -79,6 +80,7 @@ async function runNode(
     const host = await reread();
     if (host.kind === "node") server.setPeerAddresses(host.config.peerAddresses);
   });
+  handOverSignals();
   try {
     const server = await starting.catch((error: unknown) =>
       leaving.signal.aborted ? undefined : explainStart(error),

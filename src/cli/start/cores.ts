@@ -15,6 +15,7 @@ import { beginDocument, type CommandFailure, EXIT, type ExitCode, failed, usageE
 import { stopOnSignals } from "../stop-on-signals.js";
 import type { CoreChild } from "./core-child.js";
 import { CoreGroup, type GroupFailure } from "./core-group.js";
+import { handOverSignals } from "./early-signals.js";
 import { onHangup } from "./hangup.js";
 import { printLasting } from "./lasting-output.js";
 import { emptyHintFor } from "./readiness.js";
@@ -41,6 +42,7 @@ export async function runCores(
     const addresses = host.kind === "cores" ? host.nodes[0]?.peer_addresses : undefined;
     for (const child of group.running) child.reread(addresses ?? {});
   });
+  handOverSignals();
   const impatience = setTimeout(() => printLasting(waitingText(group.running), process.stderr), PATIENCE_MS);
   try {
     void group.ready.then(() => {
