@@ -8,6 +8,7 @@
  * `npm run generate` copies the descriptions to docs/configuration.md.
  */
 import { existsSync } from "node:fs";
+import { isIPv6 } from "node:net";
 import * as z from "zod";
 import { MEMBER_NUMBER_MAX } from "../../causality/index.js";
 import { isWildcard, parseHostPort } from "./addresses.js";
@@ -38,6 +39,15 @@ const HIGHEST_CONFLICT_LOG_MB = 1_024;
 
 const id = z.string().trim().regex(ID, "must be 1 to 63 of a-z 0-9 - and start with a letter or digit");
 const host = z.string().trim().regex(HOST, "must be a host name: letters, digits, dots, _ and -");
+/** An IPv6 address loses its brackets. It has no zone, as in `%eth0`, because that means nothing to another machine. */
+const hostOrAddress = z
+  .string()
+  .trim()
+  .overwrite((text) => text.replace(/^\[(.*:.*)\]$/, "$1"))
+  .refine(
+    (text) => HOST.test(text) || (isIPv6(text) && !text.includes("%")),
+    "must be a host name or an IP address, without a port or a %zone",
+  );
 const path = z
   .string()
   .overwrite(meantPath)
@@ -254,14 +264,14 @@ export const settingsSchema = z.strictObject({
         .describe("Where it serves `/console`, `/livez`, `/readyz`, `/startupz` and `/metrics`."),
     })
     .optional(),
-  announce: host
+  announce: hostOrAddress
     .refine(
       (text) => !isWildcard(text),
       "must be an address that others can connect to, and not every interface",
     )
     .optional()
     .describe(
-      "The name or IPv4 address under which clients and other nodes reach this node, at the ports that it listens on. Default: the host that it listens on, or the name of the machine if that is every interface. With a member list, the node's entry says it.",
+      "The name or IP address under which clients and other nodes reach this node, at the ports that it listens on. Default: the host that it listens on, or the name of the machine if that is every interface. With a member list, the node's entry says it.",
     ),
   cluster: clusterSchema.optional(),
   peer_addresses: z

@@ -73,6 +73,15 @@ describe("settings", () => {
     ]);
   });
 
+  it("announce an IPv6 address, with brackets or without", () => {
+    for (const given of ["fd00::1", "[fd00::1]"]) {
+      const { announce, listen } = parseConfig({ announce: given });
+      expect(announcedAddress(listen.peer, announce)).toBe("[fd00::1]:7401");
+    }
+    for (const wrong of ["::", "[::]", "[fd00::1]:7400", "[fd00::1", "[n1.example]", "fe80::1%eth0"])
+      expect(problemsOf({ announce: wrong })).toEqual([expect.stringMatching(/^announce: must be /)]);
+  });
+
   it("need nothing: a node alone, on loopback, with the documented defaults", () => {
     expect(parseConfig({})).toEqual({
       nodeId: "local-1",
