@@ -14,6 +14,9 @@ join: []
 # regions are in other Kubernetes clusters, give a domain that all of them resolve; ExternalDNS is told to fill it.
 domain: ""
 
+# true where pods have IPv6 addresses, alone or beside those of IPv4: the nodes listen on both. With false, they listen on IPv4 alone.
+ipv6: false
+
 # Further settings of the nodes, as in docs/configuration.md. For example:
 # settings: { cluster: { id: shop }, auth: required, buckets: { sessions: { default_ttl_ms: 1800000 } } }
 settings: {}

@@ -75,6 +75,12 @@ spec:
             # Kubernetes 1.35 and later copy this label to pods. Without it, all nodes count as one zone.
             - { name: ATOLL_ZONE, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
             - { name: ATOLL_ANNOUNCE, value: $(ATOLL_NODE).{{ include "atoll.domain" . }} }
+            {{- if .Values.ipv6 }}
+            # The image sets these variables to 0.0.0.0, and variables win over the file of settings.
+            - { name: ATOLL_LISTEN_CLIENT, value: "[::]:7400" }
+            - { name: ATOLL_LISTEN_PEER, value: "[::]:7401" }
+            - { name: ATOLL_LISTEN_ADMIN, value: "[::]:7402" }
+            {{- end }}
             # For commands in the pod: kubectl exec POD -- atoll admin status
             - { name: ATOLL_ENDPOINT, value: "$(ATOLL_NODE).{{ include "atoll.ownDomain" . }}:7400" }
             {{- if $tls }}

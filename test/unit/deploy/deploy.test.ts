@@ -152,6 +152,14 @@ describe("the chart", () => {
     expect(keys.filter((key) => !isValue(key))).toEqual([]);
   });
 
+  it("replaces each address of the image for IPv6, at the same port", () => {
+    const ofImage = matchesIn(["deploy/Dockerfile"], /(ATOLL_LISTEN_\w+=\S+)/g);
+    const ofChart = read(`${CHART}/templates/nodes.yaml`).matchAll(/(ATOLL_LISTEN_\w+), value: "(.+)"/g);
+    expect([...ofChart].map(([, name, value]) => `${name}=${value}`)).toEqual(
+      ofImage.map((variable) => variable.replace("0.0.0.0", "[::]")),
+    );
+  });
+
   it("writes settings that a node takes", async () => {
     const names = read(`${CHART}/templates/_names.tpl`);
     const set = [...names.matchAll(/(?:set \$settings|\$settings := dict) "(\w+)"/g)].map(([, key]) => key);
