@@ -246,10 +246,10 @@ function beginningOf({ validFrom }: X509Certificate): string {
   return new Date(validFrom).toISOString().replace(".000", "");
 }
 
-/** Whether the certificate is for a host name or an IP address. */
+/** Whether the certificate is for a host name or an IP address. TLS takes a name with a dot at its end for the one without. */
 export function isNamed(certificate: X509Certificate, host: string): boolean {
-  const found = isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host);
-  return found !== undefined;
+  if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
+  return [host, host.replace(/\b\.$/, "")].some((name) => certificate.checkHost(name) !== undefined);
 }
 
 function certificatesIn(pem: Buffer): X509Certificate[] {

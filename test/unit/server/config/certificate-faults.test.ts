@@ -28,6 +28,7 @@ it("tells what others will refuse about a certificate", async () => {
   const faults = (pem: string, ca: string, hosts: string[], nowMs = Date.now()): string =>
     certificateFaults({ cert: Buffer.from(pem), ca: Buffer.from(ca) }, "node.crt", hosts, nowMs).join("; ");
   expect(faults(cert, authority.cert, ["eu-1.example", "10.0.0.1"])).toBe("");
+  expect(faults(cert, authority.cert, ["eu-1.example."])).toBe("");
   expect(faults(cert, `${other.cert}\n${authority.cert}`, [])).toBe("");
   expect(faults(cert, other.cert, [])).toContain("is signed by no authority in tls.ca");
   expect(faults(cert, authority.cert, ["eu-2.example", "10.0.0.1"])).toBe(
