@@ -1,6 +1,6 @@
 /** Makes authorities, and certificates of nodes and clients that they sign. */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
+import { isIPv4, isIPv6 } from "node:net";
 // In Node.js 20, `toLegacyObject` leaves TLS unusable for the whole process, unless this module was loaded before.
 import "node:tls";
 import { generate } from "selfsigned";
@@ -46,14 +46,27 @@ export async function makeNodeCertificate(
   days: number,
 ): Promise<CertificatePair> {
   const altNames = names.map((name) => {
-    if (isIP(name) !== 0) return { type: 7, ip: name } as const;
-    if (HOST_NAME.test(name) && name.length <= HOST_NAME_MAX) return { type: 2, value: name } as const;
+    const ip = addressOf(name);
+    if (ip !== undefined) return { type: 7, ip } as const;
+    // A name in a certificate has no dot at its end.
+    const value = name.replace(/\.$/, "");
+    if (HOST_NAME.test(value) && value.length <= HOST_NAME_MAX) return { type: 2, value } as const;
     throw usageError(`${JSON.stringify(name)} is neither a host name nor an IP address; leave out the port`);
   });
   return await signed(authority, names[0] ?? "", days, [
     { name: "extKeyUsage", serverAuth: true, clientAuth: true },
     { name: "subjectAltName", altNames },
   ]);
+}
+
+/**
+ * The IP address that a name is, if it is one. One of IPv6 may stand in brackets, and comes back in hexadecimal groups alone: the
+ * library that signs takes `::ffff:10.0.0.1` for `::ffff:10`.
+ */
+function addressOf(name: string): string | undefined {
+  if (isIPv4(name)) return name;
+  const bare = name.replace(/^\[(.*)\]$/, "$1");
+  return isIPv6(bare) ? new URL(`http://[${bare.replace(/%.*/, "")}]`).hostname.slice(1, -1) : undefined;
 }
 
 /** Makes a certificate that a client shows to nodes. */

@@ -51,6 +51,17 @@ describe("atoll certs", () => {
     expect(statSync(join(folder, "eu-1.example.key")).mode & 0o077).toBe(0);
   });
 
+  it.each([
+    ["eu-1.example.", "DNS:eu-1.example"],
+    ["[fd00::4]", "IP Address:FD00:0:0:0:0:0:0:4"],
+    ["::ffff:10.0.0.1", "IP Address:0:0:0:0:0:FFFF:A00:1"],
+    ["fe80::1%eth0", "IP Address:FE80:0:0:0:0:0:0:1"],
+  ])("signs for %s what TLS looks for", async (name, signed) => {
+    await certs("init");
+    expect((await certs("node", "eu-1", name)).code).toBe(0);
+    expect(certificate("eu-1").subjectAltName).toBe(`DNS:eu-1, ${signed}`);
+  });
+
   it("leaves no empty file on a full disk, so that the same command works once there is room", async () => {
     await using file = await open(join(folder, "other"), "w");
     vi.spyOn(Object.getPrototypeOf(file), "writeFile").mockRejectedValue(new Error("ENOSPC"));
