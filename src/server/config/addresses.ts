@@ -2,6 +2,7 @@
  * Parses and prints `host:port`. Listeners and member addresses share one parser, so every address that a node
  * announces can be dialled.
  */
+import { isIPv6, SocketAddress } from "node:net";
 
 export interface HostPort {
   /** A name, an IPv4 address, or an IPv6 address without brackets. */
@@ -27,10 +28,22 @@ export function formatHostPort(address: HostPort): string {
 
 /** Whether only this machine can reach the address. */
 export function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
+  return /^(localhost|::1|127(\.\d{1,3}){3})$/.test(plainHost(host));
 }
 
 /** Whether the address stands for every interface of the machine. A server can listen on it, and nobody can dial it. */
 export function isWildcard(host: string): boolean {
-  return host === "0.0.0.0" || /^[0:]+$/.test(host);
+  return /^(0\.0\.0\.0|[0:]+)$/.test(plainHost(host));
+}
+
+/** The usual spelling of a host, of the many that a name or an IPv6 address has. */
+function plainHost(host: string): string {
+  return isIPv6(host)
+    ? unmapped(new SocketAddress({ address: host, family: "ipv6" }).address)
+    : host.toLowerCase();
+}
+
+/** A socket of IPv6 reports the IPv4 address 10.0.0.1 as `::ffff:10.0.0.1`. This returns the former. */
+function unmapped(address: string): string {
+  return address.replace(/^::ffff:(?=\d+\.)/, "");
 }
