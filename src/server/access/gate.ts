@@ -11,6 +11,7 @@ import {
 import { EVERYTHING } from "../../access/index.js";
 import type { Failure } from "../../replication/index.js";
 import { adminService, kvService } from "../../wire/index.js";
+import { unmapped } from "../config/addresses.js";
 import { type Caller, rememberCaller, trustedCaller } from "../requests/caller.js";
 import { isFailure, toStatus, unimplemented } from "../requests/failure.js";
 import type { CallsInFlight } from "../requests/unary-call.js";
@@ -158,6 +159,6 @@ function credentialsOf(
 ): Credentials {
   const name = call.getAuthContext().sslPeerCertificate?.subject?.CN;
   // The port is another one for each connection.
-  const address = call.getPeer().replace(/:\d+$/, "");
+  const address = unmapped(call.getPeer().replace(/:\d+$/, ""));
   return { authorization, certificateName: Array.isArray(name) ? name[0] : name, address };
 }

@@ -21,7 +21,7 @@ import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
 import type { SignIn } from "../access/sign-in.js";
 import { BindError } from "../bind-error.js";
-import type { HostPort } from "../config/addresses.js";
+import { type HostPort, unmapped } from "../config/addresses.js";
 import type { Certificates } from "../config/certificates.js";
 import type { HostedNode } from "../host/node-host.js";
 import type { Caller } from "../requests/caller.js";
@@ -148,7 +148,7 @@ export class AdminHttp {
     const caller = await this.#parts.signIn.callerOf({
       authorization: request.headers.authorization,
       certificateName: undefined,
-      address: request.socket.remoteAddress ?? "",
+      address: unmapped(request.socket.remoteAddress ?? ""),
     });
     if (isFailure(caller))
       return json(caller.reason === "NOT_SIGNED_IN" ? 401 : 503, { error: caller.message });

@@ -44,6 +44,6 @@ function plainHost(host: string): string {
 }
 
 /** A socket of IPv6 reports the IPv4 address 10.0.0.1 as `::ffff:10.0.0.1`. This returns the former. */
-function unmapped(address: string): string {
+export function unmapped(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)/, "");
 }

@@ -1,11 +1,13 @@
 /** Who may pass the gate of the client port, and how far. */
 import { randomBytes } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { AccessChange, AccessList } from "../../../../src/access/index.js";
 import { AtollError, connect, connectAdmin, type SignInOptions } from "../../../../src/client/index.js";
+import { SignIn } from "../../../../src/server/access/sign-in.js";
 import { adminService, kvService } from "../../../../src/wire/index.js";
 import { ServerFixture } from "../server-fixture.js";
 
@@ -54,6 +56,23 @@ async function client(signIn: object) {
 }
 
 describe("a server where everybody has to sign in", () => {
+  it.each([
+    ["::ffff:10.0.0.1", "10.0.0.1"],
+    ["fd00::1", "fd00::1"],
+  ])("knows a client at %s as %s, on both ports", async (reported, known) => {
+    // The machine may have no IPv6, and `remoteAddress` itself cannot be replaced.
+    const sockets = Socket.prototype as unknown as { _getpeername(): object };
+    const remote = vi.spyOn(sockets, "_getpeername").mockReturnValue({ address: reported, port: 50_000 });
+    const asked = vi.spyOn(SignIn.prototype, "callerOf");
+    onTestFinished(() => {
+      remote.mockRestore();
+      asked.mockRestore();
+    });
+    await fixture.raw(kvService.Get.path, Buffer.alloc(0));
+    await fixture.http("/metrics");
+    expect(asked.mock.calls.map(([credentials]) => credentials.address)).toEqual([known, known]);
+  });
+
   it("answers no method without that, but for health", async () => {
     for (const { path } of [...Object.values(kvService), ...Object.values(adminService)])
       expect([path, (await fixture.raw(path, Buffer.alloc(0))).code]).toEqual([path, "UNAUTHENTICATED"]);
