@@ -23,5 +23,5 @@ export function neverSent({ message }: Error): TransportFailure {
 
 /** Of a request that was not sent, because its node did not greet or took nothing more. */
 export function notResponding(): TransportFailure {
-  return neverSent(new Error("the node accepted the connection and has not responded"));
+  return neverSent(new Error("the node has not responded: it hangs, or the network is interrupted"));
 }
