@@ -14,6 +14,7 @@ export type * as kv from "./kv-messages.js";
 export { nearestName } from "./nearest-name.js";
 export type * as peer from "./peer-messages.js";
 export { identityProblem, isCertificate, isCutOff, separateBlocks } from "./pem.js";
+export { CLOSABLE_CONNECTS, CONNECT_SECONDS_MAX, LIMITED_CONNECTS } from "./pending-connects.js";
 export { decodeStatusDetails, encodeStatusDetails, STATUS_DETAILS_KEY } from "./rich-error.js";
 export {
   AdminServiceClient,

@@ -5,6 +5,7 @@
 import { isIP, type Socket } from "node:net";
 import tls, { type ConnectionOptions } from "node:tls";
 import { ChannelCredentials } from "@grpc/grpc-js";
+import { PendingConnects } from "./pending-connects.js";
 
 type ConnectorOptions = Parameters<ChannelCredentials["_createSecureConnector"]>;
 
@@ -32,11 +33,19 @@ export abstract class WrappingCredentials extends ChannelCredentials {
 
   override _createSecureConnector(...options: ConnectorOptions): Connector {
     const inner = this.#real._createSecureConnector(...options);
+    const connects = new PendingConnects(options[1]);
     const real: Connector = {
-      connect: (socket) => connectWithoutAddressAsName(inner, socket),
-      waitForReady: () => inner.waitForReady(),
+      connect: (socket) => {
+        connects.forget();
+        return connectWithoutAddressAsName(inner, socket);
+      },
+      // gRPC awaits this before each connect of TCP.
+      waitForReady: () => inner.waitForReady().then(() => connects.begin()),
       getCallCredentials: () => inner.getCallCredentials(),
-      destroy: () => inner.destroy(),
+      destroy: () => {
+        connects.close();
+        inner.destroy();
+      },
     };
     return { ...real, ...this.wrap(real) };
   }

@@ -15,6 +15,7 @@ import {
   identityProblem,
   isCertificate,
   KvServiceClient,
+  LIMITED_CONNECTS,
   separateBlocks,
 } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
@@ -38,6 +39,7 @@ const RECEIVE_WINDOW_BYTES = 4 * MIB;
 
 /** How every connection of this package is made. Failing over is the SDK's work, so gRPC's own retries are off. */
 const CHANNEL_OPTIONS = {
+  ...LIMITED_CONNECTS,
   // Two clients in one process fail, back off and close each on their own.
   "grpc.use_local_subchannel_pool": 1,
   "grpc.enable_retries": 0,

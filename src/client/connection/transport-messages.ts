@@ -3,7 +3,7 @@
  * check. Errors with a reason come from an AtollDB server and keep its message; the SDK only adds the address when
  * that server belongs to another cluster.
  */
-import { UNANSWERED } from "../../wire/index.js";
+import { CONNECT_SECONDS_MAX, UNANSWERED } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { grpcText } from "../errors/attempt-failure.js";
 import { RECEIVE_BYTES_MAX } from "./channel.js";
@@ -110,6 +110,7 @@ const FAILURES: readonly (readonly [RegExp, Account])[] = [
     /\b(ETIMEDOUT|EHOSTUNREACH|ENETUNREACH)\b/,
     (address, [, code]) => `${address} cannot be reached (${code})`,
   ],
+  [/^AbortError\b/, (address) => `${address} cannot be reached (no answer within ${CONNECT_SECONDS_MAX} s)`],
   [
     new RegExp(UNANSWERED),
     (address) =>

@@ -25,7 +25,14 @@ import {
   type Member,
   tellsOfRemoval,
 } from "../../topology/index.js";
-import { HandshakeLimit, KvServiceClient, type kv, PeerServiceClient, type peer } from "../../wire/index.js";
+import {
+  CLOSABLE_CONNECTS,
+  HandshakeLimit,
+  KvServiceClient,
+  type kv,
+  PeerServiceClient,
+  type peer,
+} from "../../wire/index.js";
 import { checkPorts } from "../bind-error.js";
 import { clusterIdInFolder, createFolder, hasStore, JOINED_FILE } from "../config/cluster-layout.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "../config/server-config.js";
@@ -55,6 +62,7 @@ const ASKS_PAST_REMOVED = 8;
  * while the node asks, because it would take a turn at a balancer, and each request could then meet the same backend.
  */
 const CHANNEL_OPTIONS = {
+  ...CLOSABLE_CONNECTS,
   "grpc.max_receive_message_length": 16 * 2 ** 20,
   "grpc.use_local_subchannel_pool": 1,
   "grpc.initial_reconnect_backoff_ms": 60_000,

@@ -3,6 +3,7 @@
  * (retry buffers, channels that share connections, proxies from the environment) are wrong between nodes.
  */
 import type { ChannelOptions } from "@grpc/grpc-js";
+import { CLOSABLE_CONNECTS } from "../../../wire/index.js";
 
 export interface GrpcTransportLimits {
   /** The longest frame, sent or received. A peer that sends a longer one loses the link. */
@@ -81,6 +82,7 @@ export function serverOptions({ frameBytes }: GrpcTransportLimits): ChannelOptio
 export function channelOptions({ frameBytes }: GrpcTransportLimits): ChannelOptions {
   return {
     ...COMMON_OPTIONS,
+    ...CLOSABLE_CONNECTS,
     "grpc.max_receive_message_length": frameBytes + ENVELOPE_BYTES,
     "grpc-node.flow_control_window": RECEIVE_WINDOW_BYTES,
     // A frame sent twice is a protocol error: what a broken link lost, clocks show.

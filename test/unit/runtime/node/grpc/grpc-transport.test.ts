@@ -5,6 +5,7 @@ import { makeAuthority, makeNodeCertificate } from "../../../../../src/cli/certs
 import { DIAL_TIMEOUT_MS } from "../../../../../src/runtime/node/grpc/grpc-limits.js";
 import type { PeerHello } from "../../../../../src/runtime/transport.js";
 import { PeerServiceClient } from "../../../../../src/wire/index.js";
+import { holdConnects, SILENT_HOST } from "../../../wire/held-connects.js";
 import { acquaint, mesh, TestNode, type TestNodeOptions, until } from "./grpc-test-node.js";
 import { TestProxy } from "./grpc-test-proxy.js";
 
@@ -36,6 +37,16 @@ function numbered(number: number): Buffer {
 }
 
 describe("GrpcTransport", () => {
+  it("ends a pending connect together with its dial", async () => {
+    const held = holdConnects();
+    const one = await started(1);
+    one.transport.setPeers([{ number: 2, nodeId: "node-2", address: `${SILENT_HOST}:1` }]);
+    const { socket } = await held;
+    one.transport.setPeers([]);
+    await new Promise(setImmediate);
+    expect(socket.destroyed).toBe(true);
+  });
+
   it("links two nodes, which learn each other's Hello as it was", async () => {
     const [one, two] = [
       await started(1, { hello: { instance: "ffffffffffffffff", incarnation: 7 } }),
