@@ -65,6 +65,8 @@ const CHANNEL_OPTIONS = {
   ...CLOSABLE_CONNECTS,
   "grpc.max_receive_message_length": 16 * 2 ** 20,
   "grpc.use_local_subchannel_pool": 1,
+  // The links between nodes take no proxy from the environment, and a join goes the same way as they will.
+  "grpc.enable_http_proxy": 0,
   "grpc.initial_reconnect_backoff_ms": 60_000,
 };
 const IN_DOUBT =
