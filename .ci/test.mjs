@@ -93,8 +93,9 @@ function runSuites() {
       ? count(JSON.parse(readFileSync(report, "utf8")))
       : { passed: 0, failed: 0 };
     const isUnexplained = counts.failed === 0 && (result.status !== 0 || counts.passed === 0);
+    const why = result.error === undefined ? "" : `: ${result.error.message}`;
     if (isUnexplained)
-      console.log(`FAILED  the suites ended with ${result.status ?? result.signal} and no failed test`);
+      console.log(`FAILED  the suites ended with ${result.status ?? result.signal} and no failed test${why}`);
     passed += counts.passed;
     failed += counts.failed + (isUnexplained ? 1 : 0);
   } finally {
