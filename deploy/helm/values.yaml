@@ -55,10 +55,10 @@ storage:
   # The default is the default class of the Kubernetes cluster.
   className: ""
 
-# A node uses one core, and a little more for its disk.
+# A node uses one core, and a little more for its disk. It needs more than 1Gi only while it is overloaded with large values.
 resources:
   requests: { cpu: "1", memory: 1Gi }
-  limits: { memory: 1Gi }
+  limits: { memory: 2Gi }
 
 # DoNotSchedule: each pod has a machine of its own, and zones get equal numbers of pods. ScheduleAnyway: only if possible, for
 # clusters with fewer machines or without zones.

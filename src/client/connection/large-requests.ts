@@ -9,11 +9,18 @@ import { type Backlog, neverLeft, STALLED_MS, UNSENT_BYTES_MAX } from "./backlog
 import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCall } from "./node-calls.js";
 import { neverSent } from "./transport-failure.js";
 
+/**
+ * A node reads requests faster than its disk and its replicas take them. With this bound they wait in the client, where they cost no
+ * further memory and are in no doubt. It lets a client write 80 MiB a second to one node if each write takes 200 ms.
+ */
+const UNANSWERED_BYTES_MAX = 16 * 1024 * 1024;
+
 export class LargeRequests implements Backlog {
   /** Each of these sends a request. */
   readonly #waiting = new LinkedList<() => void>();
   #unsentBytes = 0;
-  /** When a request last left as a whole, or when sending began after a pause. */
+  #unansweredBytes = 0;
+  /** When a request last left as a whole or was answered, or when sending began after a pause. */
   #movedAtMs = 0;
 
   get isMoving(): boolean {
@@ -28,8 +35,10 @@ export class LargeRequests implements Backlog {
     options: AttemptOptions,
     done: AttemptCallback<Reply>,
   ): AttemptCall {
-    if (this.#unsentBytes === 0 && this.#waiting.size === 0) this.#movedAtMs = performance.now();
-    if (this.#hasRoom && this.#waiting.size === 0) return this.#send(call, request, bytes, options, done);
+    if (this.#hasRoom && this.#waiting.size === 0) {
+      if (this.#unsentBytes === 0) this.#movedAtMs = performance.now();
+      return this.#send(call, request, bytes, options, done);
+    }
     let sent: AttemptCall | undefined;
     const stopTimer = onceUnanswered(Math.max(1, options.deadlineMs - performance.now()), () => {
       this.#waiting.delete(link);
@@ -63,10 +72,9 @@ export class LargeRequests implements Backlog {
   }
 
   get #hasRoom(): boolean {
-    return this.#unsentBytes < UNSENT_BYTES_MAX;
+    return this.#unsentBytes < UNSENT_BYTES_MAX && this.#unansweredBytes < UNANSWERED_BYTES_MAX;
   }
 
-  /** The next request does not wait for the answer, so writes that wait for far replicas hold up no others. */
   #send<Request, Reply>(
     call: NodeCall<Request, Reply>,
     request: Request,
@@ -74,22 +82,20 @@ export class LargeRequests implements Backlog {
     { deadlineMs, traced }: AttemptOptions,
     done: AttemptCallback<Reply>,
   ): AttemptCall {
-    let isCounted = true;
-    const makeRoom = (): void => {
-      if (!isCounted) return;
-      isCounted = false;
-      this.#unsentBytes -= bytes;
+    let unsentBytes = bytes;
+    const makeRoom = (hasMoved: boolean): void => {
+      if (hasMoved) this.#movedAtMs = performance.now();
+      this.#unsentBytes -= unsentBytes;
+      unsentBytes = 0;
       this.#sendNext();
     };
-    const onSent = (): void => {
-      this.#movedAtMs = performance.now();
-      makeRoom();
-    };
-    const sent = call(request, { deadlineMs, traced, onSent }, (error, reply) => {
-      makeRoom();
+    const sent = call(request, { deadlineMs, traced, onSent: () => makeRoom(true) }, (error, reply) => {
+      this.#unansweredBytes -= bytes;
+      makeRoom(error === null);
       done(error, reply);
     });
     this.#unsentBytes += bytes;
+    this.#unansweredBytes += bytes;
     return sent;
   }
 

@@ -51,6 +51,18 @@ describe("large requests", () => {
     expect(begun()).toEqual(["a", "b", "c"]);
   });
 
+  it("wait while 16 MiB have no answer, and count an answer as a sign of life", () => {
+    const { answer, ask, begun, take } = slowConnection();
+    const names = Array.from({ length: 18 }, (_, index) => String(index));
+    const last = names.map((name) => ask(name)).at(-1);
+    for (const name of names) take(name);
+    expect(begun()).toHaveLength(16);
+    vi.advanceTimersByTime(1_100);
+    answer("3");
+    expect(begun()).toHaveLength(17);
+    expect(last).toMatchObject({ hasLeft: false, isHeldBack: true });
+  });
+
   it("make room when they end before they have left, and are never sent once they are cancelled", () => {
     const { ask, begun } = slowConnection();
     const [first, second, third] = ["a", "b", "c"].map((name) => ask(name));
