@@ -12,7 +12,7 @@ export interface Backlog {
   readonly isMoving: boolean;
 }
 
-/** The failure of a request that still waits at its deadline. */
+/** The failure of a request that still waits when its time is over. */
 export function neverLeft(isMoving: boolean): TransportFailure {
   return isMoving
     ? neverSent(new Error("earlier requests of this client took all the time to send"))

@@ -32,6 +32,12 @@ const MIB = 1024 * 1024;
 export const RECEIVE_BYTES_MAX = 128 * MIB;
 
 /**
+ * Larger requests are sent as gRPC calls of their own, so that others do not wait behind them and frames stay within
+ * the limit of a node.
+ */
+export const SMALL_REQUEST_BYTES_MAX = 64 * 1024;
+
+/**
  * The receive window of HTTP/2: bandwidth of a link times its round trip. Only clients have a window this wide. If both
  * sides had one and both wrote more than the sockets hold, neither would read again (see runtime/node/grpc/grpc-limits.ts).
  */
@@ -43,6 +49,8 @@ const CHANNEL_OPTIONS = {
   // Two clients in one process fail, back off and close each on their own.
   "grpc.use_local_subchannel_pool": 1,
   "grpc.enable_retries": 0,
+  // gRPC takes a request for sent as soon as it is in this buffer, and `LargeRequests` has to know when one has really left.
+  "grpc.per_rpc_retry_buffer_size": SMALL_REQUEST_BYTES_MAX,
   "grpc.service_config_disable_resolution": 1,
   "grpc.enable_http_proxy": 0,
   // A peer that vanished without a word is noticed within 13 s even between requests, so that none runs into it.

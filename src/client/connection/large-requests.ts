@@ -2,32 +2,35 @@
  * The queue for requests to one node that are too large for its pipeline. Each is a gRPC call of its own, and HTTP/2 would send all of
  * them side by side. Then none would be complete before the others: the node would hold them all in memory, and they would run out of
  * time together. So they leave in order, and only a few are on their way at a time.
+ *
+ * A request never waits for the answer to another one. Otherwise writes that wait for a far region would hold up those of a local level.
  */
 import { LinkedList } from "../../runtime/index.js";
 import { onceUnanswered } from "./answer-timer.js";
 import { type Backlog, neverLeft, STALLED_MS, UNSENT_BYTES_MAX } from "./backlog.js";
-import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCall } from "./node-calls.js";
+import {
+  type AttemptCall,
+  type AttemptCallback,
+  type AttemptOptions,
+  type NodeCall,
+  PART_LEAST,
+} from "./node-calls.js";
 import { neverSent } from "./transport-failure.js";
-
-/**
- * A node reads requests faster than its disk and its replicas take them. With this bound they wait in the client, where they cost no
- * further memory and are in no doubt. It lets a client write 80 MiB a second to one node if each write takes 200 ms.
- */
-const UNANSWERED_BYTES_MAX = 16 * 1024 * 1024;
 
 export class LargeRequests implements Backlog {
   /** Each of these sends a request. */
   readonly #waiting = new LinkedList<() => void>();
   #unsentBytes = 0;
-  #unansweredBytes = 0;
-  /** When a request last left as a whole or was answered, or when sending began after a pause. */
+  /** When a request last left as a whole, or when sending began after a pause. */
   #movedAtMs = 0;
+  /** How long that request took to leave. Over a slow link, that is longer than `STALLED_MS`. */
+  #leavingMs = 0;
 
   get isMoving(): boolean {
-    return performance.now() - this.#movedAtMs < STALLED_MS;
+    return performance.now() - this.#movedAtMs < Math.max(STALLED_MS, 2 * this.#leavingMs);
   }
 
-  /** Makes the call when its turn has come. It fails as never sent if its deadline comes first. */
+  /** Makes the call when its turn has come. It fails as never sent if too little of its time is left by then. */
   ask<Request, Reply>(
     call: NodeCall<Request, Reply>,
     request: Request,
@@ -35,19 +38,20 @@ export class LargeRequests implements Backlog {
     options: AttemptOptions,
     done: AttemptCallback<Reply>,
   ): AttemptCall {
+    const nowMs = performance.now();
     if (this.#hasRoom && this.#waiting.size === 0) {
-      if (this.#unsentBytes === 0) this.#movedAtMs = performance.now();
+      if (this.#unsentBytes === 0) this.#movedAtMs = nowMs;
       return this.#send(call, request, bytes, options, done);
     }
+    const lastChanceMs = options.deadlineMs - (options.deadlineMs - nowMs) * PART_LEAST;
     let sent: AttemptCall | undefined;
-    const stopTimer = onceUnanswered(Math.max(1, options.deadlineMs - performance.now()), () => {
+    const stopTimer = onceUnanswered(Math.max(1, lastChanceMs - nowMs), () => {
       this.#waiting.delete(link);
       done(neverLeft(this.isMoving));
     });
     const link = this.#waiting.add(() => {
       stopTimer();
-      // Sent now, a write would be in doubt without a chance to succeed.
-      if (performance.now() >= options.deadlineMs) return done(neverLeft(this.isMoving));
+      if (performance.now() >= lastChanceMs) return done(neverLeft(this.isMoving));
       try {
         sent = this.#send(call, request, bytes, options, done);
       } catch (error) {
@@ -72,7 +76,7 @@ export class LargeRequests implements Backlog {
   }
 
   get #hasRoom(): boolean {
-    return this.#unsentBytes < UNSENT_BYTES_MAX && this.#unansweredBytes < UNANSWERED_BYTES_MAX;
+    return this.#unsentBytes < UNSENT_BYTES_MAX;
   }
 
   #send<Request, Reply>(
@@ -82,20 +86,25 @@ export class LargeRequests implements Backlog {
     { deadlineMs, traced }: AttemptOptions,
     done: AttemptCallback<Reply>,
   ): AttemptCall {
-    let unsentBytes = bytes;
-    const makeRoom = (hasMoved: boolean): void => {
-      if (hasMoved) this.#movedAtMs = performance.now();
-      this.#unsentBytes -= unsentBytes;
-      unsentBytes = 0;
+    const begunAtMs = performance.now();
+    let isCounted = true;
+    const makeRoom = (): void => {
+      if (!isCounted) return;
+      isCounted = false;
+      this.#unsentBytes -= bytes;
       this.#sendNext();
     };
-    const sent = call(request, { deadlineMs, traced, onSent: () => makeRoom(true) }, (error, reply) => {
-      this.#unansweredBytes -= bytes;
-      makeRoom(error === null);
+    const onSent = (): void => {
+      if (!isCounted) return;
+      this.#movedAtMs = performance.now();
+      this.#leavingMs = this.#movedAtMs - begunAtMs;
+      makeRoom();
+    };
+    const sent = call(request, { deadlineMs, traced, onSent }, (error, reply) => {
+      makeRoom();
       done(error, reply);
     });
     this.#unsentBytes += bytes;
-    this.#unansweredBytes += bytes;
     return sent;
   }
 

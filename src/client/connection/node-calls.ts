@@ -25,6 +25,9 @@ export interface ValuePut extends PutTerms {
   readonly isRetry: boolean;
 }
 
+/** No attempt starts in the last sixteenth of a call's time: its reply would come too late, and leave a write in doubt. */
+export const PART_LEAST = 1 / 16;
+
 /** An attempt under way. */
 export interface AttemptCall {
   /** False for what waits on this side: cancelled, it never arrives. Undefined where nobody can tell. */

@@ -1,7 +1,7 @@
 /** Decides for each request to a node whether the pipeline carries it or a gRPC call of its own. */
 import { kvService } from "../../wire/index.js";
 import type { Authorization } from "../options/sign-in.js";
-import type { KvStub } from "./channel.js";
+import { type KvStub, SMALL_REQUEST_BYTES_MAX } from "./channel.js";
 import { LargeRequests } from "./large-requests.js";
 import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCall, NodeCalls } from "./node-calls.js";
 import { Pipeline } from "./pipeline.js";
@@ -9,18 +9,13 @@ import type { PipelinedOperation } from "./pipelined-operation.js";
 import { CallOperation, GetOperation, PutOperation } from "./pipelined-operations.js";
 import { unaryCalls } from "./unary-calls.js";
 
-/**
- * Larger requests are sent as gRPC calls of their own, so that others do not wait behind them and frames stay within
- * the limit of a node.
- */
-const REQUEST_BYTES_MAX = 64 * 1024;
 /** After a node has refused a pipeline, the client tries again after this time: the node may have been upgraded. */
 const REFUSED_FOR_MS = 30_000;
 /** After a node has refused credentials, requests with the same ones fail for this time without a new stream. */
 const SIGN_IN_REFUSED_FOR_MS = 1_000;
 
 function isLarge({ bytes }: PipelinedOperation): boolean {
-  return bytes > REQUEST_BYTES_MAX;
+  return bytes > SMALL_REQUEST_BYTES_MAX;
 }
 
 /** A unary method, as the generated code has it. */

@@ -3,7 +3,13 @@
  */
 import type { SharedTimer, Waiting } from "../../runtime/index.js";
 import { inTrace, type TraceContext } from "../../wire/index.js";
-import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCalls } from "../connection/node-calls.js";
+import {
+  type AttemptCall,
+  type AttemptCallback,
+  type AttemptOptions,
+  type NodeCalls,
+  PART_LEAST,
+} from "../connection/node-calls.js";
 import { notResponding } from "../connection/transport-failure.js";
 import { isWrongAddress } from "../connection/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
@@ -85,8 +91,6 @@ export interface FailoverLimits {
 const BACKOFF_MS_MIN = 50;
 const BACKOFF_MS_MAX = 1_000;
 const PATIENCE_MS_MIN = 50;
-/** No attempt starts in the last sixteenth of a call's time: its reply would come too late, and leave a write in doubt. */
-const PART_LEAST = 1 / 16;
 
 /** Who waits for a call. */
 export interface Caller<Reply> {

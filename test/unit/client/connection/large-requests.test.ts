@@ -51,18 +51,6 @@ describe("large requests", () => {
     expect(begun()).toEqual(["a", "b", "c"]);
   });
 
-  it("wait while 16 MiB have no answer, and count an answer as a sign of life", () => {
-    const { answer, ask, begun, take } = slowConnection();
-    const names = Array.from({ length: 18 }, (_, index) => String(index));
-    const last = names.map((name) => ask(name)).at(-1);
-    for (const name of names) take(name);
-    expect(begun()).toHaveLength(16);
-    vi.advanceTimersByTime(1_100);
-    answer("3");
-    expect(begun()).toHaveLength(17);
-    expect(last).toMatchObject({ hasLeft: false, isHeldBack: true });
-  });
-
   it("make room when they end before they have left, and are never sent once they are cancelled", () => {
     const { ask, begun } = slowConnection();
     const [first, second, third] = ["a", "b", "c"].map((name) => ask(name));
@@ -73,26 +61,29 @@ describe("large requests", () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it("are held back while others leave, and take the node for silent after a second without that", () => {
+  it.each([
+    { leavingMs: 300, silentMs: 1_000 },
+    { leavingMs: 3_000, silentMs: 6_000 },
+  ])("take the node for silent after $silentMs ms if the last one took $leavingMs ms to leave", (times) => {
     const { ask, take } = slowConnection();
     const last = ["a", "b", "c"].map((name) => ask(name)).at(-1);
-    vi.advanceTimersByTime(900);
+    vi.advanceTimersByTime(times.leavingMs);
     take("a");
-    vi.advanceTimersByTime(900);
+    vi.advanceTimersByTime(times.silentMs - 100);
     expect(last).toMatchObject({ hasLeft: false, isHeldBack: true });
     vi.advanceTimersByTime(200);
     expect(last).toMatchObject({ hasLeft: false, isHeldBack: false });
   });
 
-  it("fail without a doubt if they still wait at their deadline", () => {
+  it("fail without a doubt if they still wait shortly before their deadline", () => {
     const { ask, begun, errors, take } = slowConnection();
     ask("a");
     ask("hasty", MIB, 100);
     ask("late", MIB, 500);
     vi.advanceTimersByTime(200);
     expectNeverSent(errors.get("hasty"));
-    // The program is busy, so the timer of this deadline has not run yet.
-    const busy = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 400);
+    // The program is busy, so the timer of this request has not run yet.
+    const busy = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 290);
     take("a");
     busy.mockRestore();
     expectNeverSent(errors.get("late"));
@@ -115,13 +106,14 @@ describe("large requests", () => {
     const { signal } = stop;
     const files = db.register<Buffer>("files");
     const writes = Promise.allSettled([
-      files.put("long", Buffer.alloc(2 * MIB), { signal }),
+      files.put("long", Buffer.alloc(MIB - 1_000), { signal }),
+      files.put("second", Buffer.alloc(MIB - 1_000), { signal }),
       files.putMany([{ key: "short", value: Buffer.alloc(100_000) }], { signal }),
     ]);
     const arrived = () => node.received.map(({ method }) => method).filter((name) => name !== "getLayout");
-    await expect.poll(() => arrived().length, { timeout: 15_000 }).toBe(2);
+    await expect.poll(() => arrived().length, { timeout: 15_000 }).toBe(3);
     stop.abort();
     await writes;
-    expect(arrived()).toEqual(["put", "batchWrite"]);
+    expect(arrived()[0]).toBe("put");
   });
 });
