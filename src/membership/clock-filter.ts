@@ -1,6 +1,9 @@
 /**
  * Estimates a peer's clock from its latest measurements. The one with the shortest round trip is the best (RFC 5905,
  * section 10).
+ *
+ * A measurement assumes that both ways take equally long. On a line that is full in one direction they do not, and all measurements are
+ * wrong by half of the wait, which can be many seconds. So the estimate moves only as far as such a wait cannot explain the difference.
  */
 const SAMPLES = 8;
 
@@ -13,13 +16,22 @@ interface ClockSample {
 export class ClockFilter {
   readonly #samples: ClockSample[] = [];
   #best: ClockSample | undefined;
+  /** The shortest round trip so far. What a later one takes beyond it may have been spent in a queue. */
+  #shortestMs = Number.POSITIVE_INFINITY;
 
   add(sample: ClockSample): void {
     this.#samples.push(sample);
     if (this.#samples.length > SAMPLES) this.#samples.shift();
-    this.#best = this.#samples.reduce((best, other) =>
+    const { offsetMs, roundTripMs } = this.#samples.reduce((best, other) =>
       other.roundTripMs <= best.roundTripMs ? other : best,
     );
+    this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
+    const errorMs = (roundTripMs - this.#shortestMs) / 2;
+    const formerMs = this.#best?.offsetMs ?? offsetMs;
+    this.#best = {
+      roundTripMs,
+      offsetMs: Math.min(Math.max(formerMs, offsetMs - errorMs), offsetMs + errorMs),
+    };
   }
 
   get best(): ClockSample | undefined {

@@ -248,3 +248,41 @@ it("a node tells its peers a stamp above what a crash may have lost, before it h
   const outcome = cluster.put("us-1", "k", "v", { consistency: { level: "QUORUM" }, isOrdered: true });
   expect(outcome.kind === "written" && hlcWallMs(outcome.hlc)).toBeGreaterThanOrEqual(startMs + 1_000);
 });
+
+describe("behind a line that is full in one direction", () => {
+  const LOCAL = { consistency: { level: "LOCAL_QUORUM" } } as const;
+
+  /** eu-1 writes twice as much as its lines carry, so that its heartbeats wait for seconds. Returns how the writes have ended. */
+  function overfill(cluster: SimulatedCluster): Set<string> {
+    for (const region of ["us", "ap"]) cluster.world.network.limitBandwidth("eu", region, 50_000);
+    const outcomes = new Set<string>();
+    for (let at = 0; at < 100; at++) {
+      outcomes.add(cluster.put("eu-1", `k${at}`, "x".repeat(20_000), LOCAL).kind);
+      cluster.runFor(200);
+    }
+    return outcomes;
+  }
+
+  function offsetsMs(cluster: SimulatedCluster): number[] {
+    const { peers } = cluster.node("eu-1").api.status();
+    expect(Math.min(...peers.map(({ roundTripMs }) => roundTripMs))).toBeGreaterThan(3_000);
+    return peers.map(({ clockOffsetMs }) => clockOffsetMs);
+  }
+
+  it("a right clock is not taken for a wrong one", () => {
+    const cluster = clusterOf();
+    cluster.runFor(2_000);
+    expect([...overfill(cluster)]).toEqual(["written"]);
+    expect(cluster.counter("eu-1", "writes_coordinated")).toBe(100);
+    for (const offsetMs of offsetsMs(cluster)) expect(Math.abs(offsetMs)).toBeLessThan(50);
+  });
+
+  it.each([1_000, -1_000])("a step of the own clock by %i ms is still found", (byMs) => {
+    const cluster = clusterOf();
+    cluster.runFor(2_000);
+    overfill(cluster);
+    cluster.node("eu-1").host.clock.step(byMs);
+    cluster.runFor(1_000);
+    for (const offsetMs of offsetsMs(cluster)) expect(Math.abs(offsetMs + byMs)).toBeLessThan(50);
+  });
+});

@@ -338,4 +338,28 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "full-line-is-a-wrong-clock",
+    rule: "21",
+    why: "both ways of a heartbeat take equally long",
+    edits: [
+      {
+        file: "src/membership/clock-filter.ts",
+        find: "const formerMs = this.#best?.offsetMs ?? offsetMs;",
+        replace: "const formerMs = offsetMs;",
+      },
+    ],
+  },
+  {
+    name: "buffered-counts-as-sent",
+    rule: "links",
+    why: "gRPC keeps no request for a retry if retries are off",
+    edits: [
+      {
+        file: "src/client/connection/channel.ts",
+        find: '"grpc.per_rpc_retry_buffer_size": SMALL_REQUEST_BYTES_MAX,',
+        replace: "",
+      },
+    ],
+  },
 ];

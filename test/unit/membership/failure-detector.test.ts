@@ -128,7 +128,21 @@ describe("the clock filter", () => {
     for (let i = 0; i < 7; i++) filter.add({ roundTripMs: 10, offsetMs: 100 + i });
     expect(filter.best?.offsetMs).toBe(1);
     filter.add({ roundTripMs: 10, offsetMs: 200 });
-    expect(filter.best?.offsetMs).toBe(200);
+    expect(filter.best).toEqual({ roundTripMs: 10, offsetMs: 197.5 });
+  });
+
+  it.each([
+    { measuredMs: 3_070, estimatedMs: 70 },
+    { measuredMs: -2_930, estimatedMs: 70 },
+    { measuredMs: 10_000, estimatedMs: 7_000 },
+    { measuredMs: -10_000, estimatedMs: -7_000 },
+  ])("makes $estimatedMs ms of $measuredMs ms, if heartbeats wait for six seconds", (times) => {
+    const filter = new ClockFilter();
+    filter.add({ roundTripMs: 100, offsetMs: 70 });
+    for (let i = 0; i < 8; i++) filter.add({ roundTripMs: 6_100, offsetMs: times.measuredMs });
+    expect(filter.best).toEqual({ roundTripMs: 6_100, offsetMs: times.estimatedMs });
+    filter.add({ roundTripMs: 100, offsetMs: 80 });
+    expect(filter.best?.offsetMs).toBe(80);
   });
 });
 
