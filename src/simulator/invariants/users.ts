@@ -22,7 +22,10 @@ export function checkUsers(
     const { kind, startedAtMs, user } = change;
     const others = userChanges.filter((other) => other.user === user && other.kind !== kind);
     if (kind === "remove-user") {
-      if (present.has(user) && !others.some((added) => added.startedAtMs >= startedAtMs))
+      // A node that has just started holds a change back, so an add may be made as late as its answer.
+      const isLater = (added: UserChange): boolean =>
+        (isDone(added) ? added.endedAtMs : added.startedAtMs) >= startedAtMs;
+      if (present.has(user) && !others.some(isLater))
         throw new Violation("users", `${user} was removed at ${startedAtMs.toFixed(0)}, and is a user again`);
       continue;
     }

@@ -20,6 +20,7 @@ it("finds a removed user that is back although nobody added it again", () => {
   expect(
     check([...history, at("add-user", 40, { endedAtMs: Number.POSITIVE_INFINITY })], true),
   ).not.toThrow();
+  expect(check([at("add-user", 10, { endedAtMs: 32 }), at("remove-user", 30)], true)).not.toThrow();
   expect(check(history, true, true)).not.toThrow();
   expect(check([at("add-user", 10), at("remove-user", 30, { node: 3 })], true)).not.toThrow();
 });
