@@ -80,6 +80,8 @@ export class StartedNode {
   readonly log: Runtime["log"];
   readonly self: Member;
   readonly incarnation: number;
+  /** It has started with an empty store and the first layout: the cluster is new, or the node was emptied. */
+  readonly hasBegunAnew: boolean;
   readonly membership: Membership;
   readonly replicator: Replicator;
   readonly layoutChange: LayoutChange;
@@ -137,6 +139,7 @@ export class StartedNode {
     this.#view = viewOf(opened.layout);
     this.self = opened.self;
     this.incarnation = opened.incarnation;
+    this.hasBegunAnew = opened.origins.begunIn === opened.incarnation;
     this.#count = new BatchCount(runtime.disk.mark, opened);
     const isRepaired = opened.salvagedIn === opened.incarnation;
     if (isRepaired) this.counters.add("stores_repaired");

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { VersionVector } from "../../src/causality/index.js";
 import type { Outcome } from "../../src/replication/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
-import { change, isMoved, move } from "./moving.js";
+import { apply, change, isMoved, move } from "./moving.js";
 
 const QUORUM = { consistency: { level: "LOCAL_QUORUM" } } as const;
 
@@ -321,5 +321,19 @@ it("an emptied member to which its list gives no partition is not ready before i
   expect(emptied.api.status()).toMatchObject({ state: "READY", partitionsHeld: 1 });
   cluster.kill(cluster.node("eu-1"));
   expect(cluster.held("eu-2", "k")).toEqual(["v"]);
+  cluster.stopAll();
+});
+
+it("an emptied member whose list has a single copy is not ready before it has the copies of the present layout", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 2, partitions: 2, replicas: 1 });
+  const keys = ["a", "b", "c", "d", "e", "f"];
+  for (const key of keys) cluster.put("eu-1", key, "v");
+  apply(cluster, "eu-1", { replicasPerRegion: 2 });
+  cluster.waitUntil("it has moved", () => isMoved(cluster));
+  const emptied = cluster.node("eu-2");
+  cluster.wipe(emptied);
+  cluster.start(emptied);
+  cluster.waitUntil("it is ready", () => emptied.api.status().state === "READY");
+  expect(keys.map((key) => cluster.held("eu-2", key))).toEqual(keys.map(() => ["v"]));
   cluster.stopAll();
 });

@@ -50,7 +50,10 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   );
   const isMeeting = node.membership.isDiscovering && partitionsWithoutQuorum(node, () => true) > 0;
   const isUnsure =
-    mayLackPartitions(node) || node.membership.mayBeDuplicate || node.replicator.access.hasOldUsers;
+    mayLackPartitions(node) ||
+    mayLackCopies(node) ||
+    node.membership.mayBeDuplicate ||
+    node.replicator.access.hasOldUsers;
   const sendsClientsAway = isDraining || node.view.isAboutToLeave(node.self.number);
   const behind = node.replicator.countPartitionsBehind();
   const state: NodeState = sendsClientsAway
@@ -216,6 +219,14 @@ function mayLackPartitions({ replicas, replicator }: StartedNode): boolean {
   return replicas.size === 0 && !replicator.layouts.isShared;
 }
 
+/**
+ * With a single copy in the member list, an emptied node is in no doubt, although a later layout may have more copies. It waits only for
+ * its first seconds, because the nodes of a new cluster may be started one after the other, each when the one before is ready.
+ */
+function mayLackCopies({ hasBegunAnew, membership, replicator, view }: StartedNode): boolean {
+  return hasBegunAnew && membership.isNew && view.layout.members.length > 1 && !replicator.layouts.isShared;
+}
+
 function reasonFor(
   node: StartedNode,
   state: NodeState,
@@ -248,6 +259,7 @@ function awaitedBy(node: StartedNode, waiting: number): string {
     return "the node holds no partitions by the layout with which it has started, and no peer has confirmed that layout yet";
   if (waiting > 0)
     return `${waiting} partitions are new on this node or have lost data, and wait for their first catch-up`;
+  if (mayLackCopies(node)) return "the node has started empty, and no peer has confirmed its layout yet";
   return node.replicator.access.hasOldUsers
     ? "the node has just started, and has not heard yet whether users have changed meanwhile"
     : "the node has just started, and has not reached enough peers for a quorum yet";

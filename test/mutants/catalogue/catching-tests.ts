@@ -193,6 +193,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "damaged-row-heals-from-one": { file: "test/unit/replication/repair/row-repair.test.ts" },
   "watch-stays-where-it-was": { file: "test/unit/replication/replicator.test.ts" },
   "twin-takes-writes": { file: "test/unit/node/node.test.ts" },
+  "ready-with-its-only-copy": { file: "test/simulation/layout-moves.test.ts" },
   "ready-by-its-member-list": { file: "test/simulation/layout-moves.test.ts" },
   "early-clocks-are-dropped": { file: "test/simulation/layout-moves.test.ts" },
   "first-change-fails-reads": { file: "test/simulation/layout-moves.test.ts" },

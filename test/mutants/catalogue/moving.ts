@@ -716,6 +716,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "ready-with-its-only-copy",
+    rule: "layouts",
+    why: "a node that has the only copy has nobody to wait for",
+    edits: [
+      {
+        file: "src/node/node.ts",
+        find: "this.hasBegunAnew = opened.origins.begunIn === opened.incarnation;",
+        replace: "this.hasBegunAnew = false;",
+      },
+    ],
+  },
+  {
     name: "ready-by-its-member-list",
     rule: "layouts",
     why: "a node that holds no partitions has nothing to wait for",
