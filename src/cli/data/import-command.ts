@@ -65,6 +65,7 @@ async function importFile(file: string, options: ImportFlags): Promise<ImportOut
       RowImporter.run(textLines(chunks), {
         bucket: options.ifAbsent === true ? whereAbsent(bucket, options.type) : bucket,
         lifetime: lifetimeOf(options),
+        timeoutMs: options.timeout,
         signal: interrupted.signal,
         onProgress: (rows, bytes) =>
           progress.update(rows, totalBytes === undefined ? undefined : bytes / totalBytes),

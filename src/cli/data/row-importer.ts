@@ -1,7 +1,7 @@
 /**
  * Writes rows in batches, several at a time. It starts with one batch, allows one more after each success, and halves
- * the number after a timeout, so that it adapts to what the cluster can take. Two rows with the same key are never in
- * flight together, so the later line wins.
+ * the number after a timeout, so that it adapts to what the cluster can take. `ImportPace` keeps the batches so small
+ * and so few that a slow link carries them in time. Two rows with the same key are never in flight together, so the later line wins.
  *
  * Rows beyond what the user may write in a second are sent again after a wait, and the import stops if that does not help.
  * A row that fails for another reason is recorded and the import continues. When many rows fail in sequence without a success, the
@@ -11,14 +11,13 @@ import { isOverLimit, LimitWaits } from "../../client/backup.js";
 import { AtollError, type BatchResult, type Lifetime, type PutResult } from "../../client/index.js";
 import { isUnavailable } from "../client-session.js";
 import { inCommandTerms } from "./command-terms.js";
+import { ImportPace } from "./import-pace.js";
 import { type JsonRow, parseRow } from "./json-row.js";
 import { LineProblems } from "./line-problems.js";
 import type { TextLine } from "./text-lines.js";
 import type { ValueBucket } from "./value-bucket.js";
 
 const BATCH_ROWS_MAX = 128;
-/** Of lines; one larger line is a batch of its own. */
-const BATCH_CHARACTERS_MAX = 2 ** 20;
 const BATCHES_IN_FLIGHT_MAX = 8;
 const FAILURES_IN_A_ROW_MAX = 128;
 
@@ -26,6 +25,8 @@ export interface ImportOptions {
   readonly bucket: Pick<ValueBucket, "putMany">;
   /** Of each row. */
   readonly lifetime: Lifetime;
+  /** How long the bucket waits for the answer to a batch. */
+  readonly timeoutMs: number;
   /** Ends the import in order: what is in flight is waited for. */
   readonly signal: AbortSignal;
   /** Called after each request, with the rows written so far and the bytes of the file behind them. */
@@ -46,7 +47,7 @@ export interface ImportOutcome {
 }
 
 interface Batch {
-  readonly rows: (JsonRow & { readonly line: number })[];
+  readonly rows: (JsonRow & { readonly line: number; readonly characters: number })[];
   readonly keys: Set<string>;
   characters: number;
   endBytes: number;
@@ -57,6 +58,7 @@ export class RowImporter {
   readonly #problems = new LineProblems();
   readonly #inFlight = new Set<Batch>();
   readonly #waits: LimitWaits;
+  readonly #pace: ImportPace;
   #open = newBatch();
   /** Batches that may be in flight. */
   #window = 1;
@@ -72,6 +74,7 @@ export class RowImporter {
   private constructor(options: ImportOptions) {
     this.#options = options;
     this.#waits = options.waits ?? new LimitWaits();
+    this.#pace = new ImportPace(options.timeoutMs);
   }
 
   /** Resolves when every row is written or has failed. Never rejects. */
@@ -125,12 +128,12 @@ export class RowImporter {
 
   async #add(row: JsonRow, line: TextLine): Promise<void> {
     const characters = "text" in line.content ? line.content.text.length : 0;
-    if (this.#open.keys.has(row.key) || this.#open.characters + characters > BATCH_CHARACTERS_MAX) {
+    if (this.#open.keys.has(row.key) || this.#open.characters + characters > this.#pace.batchCharactersMax) {
       await this.#flush();
     }
     await this.#until(() => !this.#isInFlight(row.key));
     const open = this.#open;
-    open.rows.push({ ...row, line: line.number });
+    open.rows.push({ ...row, line: line.number, characters });
     open.keys.add(row.key);
     open.characters += characters;
     open.endBytes = line.endBytes;
@@ -140,7 +143,9 @@ export class RowImporter {
   }
 
   async #flush(): Promise<void> {
-    await this.#until(() => this.#inFlight.size < this.#window);
+    await this.#until(
+      () => this.#inFlight.size < this.#window && this.#pace.hasRoomFor(this.#open.characters),
+    );
     this.#send();
   }
 
@@ -154,7 +159,9 @@ export class RowImporter {
     if (batch.rows.length === 0) return;
     this.#open = newBatch();
     this.#inFlight.add(batch);
-    this.#write(batch.rows).then(() => {
+    const ended = this.#pace.begin(batch.characters);
+    this.#write(batch.rows).then((delivered) => {
+      ended(delivered);
       this.#inFlight.delete(batch);
       this.#bytes = batch.endBytes;
       this.#options.onProgress(this.#rows, this.#bytes);
@@ -163,8 +170,9 @@ export class RowImporter {
     });
   }
 
-  /** Until each row is written or has failed. Never rejects. */
-  async #write(rows: Batch["rows"]): Promise<void> {
+  /** Until each row is written or has failed. Resolves with the characters of the rows that have not failed, and never rejects. */
+  async #write(rows: Batch["rows"]): Promise<number> {
+    let delivered = 0;
     for (let pending = rows; pending.length > 0; ) {
       const heldUp: Batch["rows"] = [];
       let refusal: AtollError | undefined;
@@ -172,9 +180,13 @@ export class RowImporter {
       const results = await this.#put(pending);
       for (const [at, row] of pending.entries()) {
         const result = results[at];
-        if (result?.ok !== false) this.#written();
-        else if (result.error.reason === "CONDITION_FAILED") this.#skip();
-        else if (isOverLimit(result.error)) {
+        if (result?.ok !== false) {
+          this.#written();
+          delivered += row.characters;
+        } else if (result.error.reason === "CONDITION_FAILED") {
+          this.#skip();
+          delivered += row.characters;
+        } else if (isOverLimit(result.error)) {
           refusal = result.error;
           heldUp.push(row);
         } else {
@@ -183,15 +195,16 @@ export class RowImporter {
         }
       }
       this.#resize(isTooMuch || refusal !== undefined);
-      if (refusal === undefined) return;
+      if (refusal === undefined) break;
       this.#options.onProgress(this.#rows, this.#bytes);
       if (!(await this.#waits.mayRetry(refusal, this.#options.signal))) {
         for (const { line } of heldUp) this.#failed(line, refusal);
         if (!this.#options.signal.aborted) this.#gone ??= refusal;
-        return;
+        break;
       }
       pending = heldUp;
     }
+    return delivered;
   }
 
   /** Never rejects: that a batch could not even be tried is the failure of each of its rows. */

@@ -1,5 +1,9 @@
-import { describe, expect, it } from "vitest";
-import { type ImportOptions, RowImporter } from "../../../../src/cli/data/row-importer.js";
+import { afterEach, describe, expect, it, vi } from "vitest";
+import {
+  type ImportOptions,
+  type ImportOutcome,
+  RowImporter,
+} from "../../../../src/cli/data/row-importer.js";
 import { textLines } from "../../../../src/cli/data/text-lines.js";
 import type { ValueBucket } from "../../../../src/cli/data/value-bucket.js";
 import { AtollError } from "../../../../src/client/index.js";
@@ -8,6 +12,7 @@ import { LimitedUser } from "../limited-user.js";
 type Entries = Parameters<ValueBucket["putMany"]>[0];
 type Results = Awaited<ReturnType<ValueBucket["putMany"]>>;
 
+const TIMEOUT_MS = 30_000;
 const WRITTEN = { hlc: 1n, context: new Uint8Array(0), acksReceived: 1, fallbackAcks: 0, region: "eu" };
 const GONE = new AtollError({ code: "UNAVAILABLE", reason: undefined, message: "nobody is there" });
 
@@ -50,6 +55,56 @@ class HeldBucket {
   }
 }
 
+/** A link on virtual time. The batches in flight share it evenly, and one that takes longer than the timeout fails. */
+class SlowLink {
+  readonly keys: unknown[] = [];
+  nowMs = 0;
+  inFlightMax = 0;
+  readonly #inFlight = new Set<{ left: number; endMs: number; answer: (isInTime: boolean) => void }>();
+  readonly #bytesPerSecond: (nowMs: number) => number;
+
+  constructor(bytesPerSecond: (nowMs: number) => number) {
+    this.#bytesPerSecond = bytesPerSecond;
+  }
+
+  async putMany(entries: Entries): Promise<Results> {
+    this.keys.push(...entries.map(({ key }) => key));
+    const left = entries.reduce((sum, { value }) => sum + String(value).length, 0);
+    const isInTime = await new Promise<boolean>((answer) => {
+      this.#inFlight.add({ left, endMs: this.nowMs + TIMEOUT_MS, answer });
+      this.inFlightMax = Math.max(this.inFlightMax, this.#inFlight.size);
+    });
+    return entries.map(({ key }) =>
+      isInTime ? { key, ok: true, result: WRITTEN } : { key, ok: false, error: GONE },
+    );
+  }
+
+  /** Imports one row for each of the sizes. */
+  async import(sizes: readonly number[]): Promise<ImportOutcome> {
+    vi.spyOn(performance, "now").mockImplementation(() => this.nowMs);
+    const imported = run(
+      this,
+      sizes.map((size, at) => `{"key":"k${at}","value":"${"x".repeat(size)}"}`),
+    );
+    for (;;) {
+      await new Promise((done) => setImmediate(done));
+      if (this.#inFlight.size === 0) return imported;
+      this.#pass(100);
+    }
+  }
+
+  #pass(ms: number): void {
+    const share = (this.#bytesPerSecond(this.nowMs) * ms) / 1_000 / this.#inFlight.size;
+    this.nowMs += ms;
+    for (const batch of this.#inFlight) {
+      batch.left -= share;
+      if (batch.left > 0 && this.nowMs < batch.endMs) continue;
+      this.#inFlight.delete(batch);
+      batch.answer(batch.left <= 0);
+    }
+  }
+}
+
 async function* bytesOf(lines: Iterable<string>): AsyncGenerator<Uint8Array> {
   for (const line of lines) yield Buffer.from(`${line}\n`);
 }
@@ -58,10 +113,10 @@ function rows(count: number, keyOf: (at: number) => string = (at) => `k${at}`): 
   return Array.from({ length: count }, (_, at) => JSON.stringify({ key: keyOf(at), value: at }));
 }
 
-function run(bucket: HeldBucket, lines: Iterable<string>, options: Partial<ImportOptions> = {}) {
+function run(bucket: ImportOptions["bucket"], lines: Iterable<string>, options: Partial<ImportOptions> = {}) {
   const { signal } = new AbortController();
   return RowImporter.run(textLines(bytesOf(lines)), {
-    ...{ bucket, signal, lifetime: {}, onProgress: () => {} },
+    ...{ bucket, signal, lifetime: {}, timeoutMs: TIMEOUT_MS, onProgress: () => {} },
     ...options,
   });
 }
@@ -124,12 +179,12 @@ describe("an import", () => {
     const large = "x".repeat(400_000);
     const imported = run(
       bucket,
-      ["a", "b", "c", "d", "e"].map((key) => JSON.stringify({ key, value: large })),
+      ["a", "b", "c", "d", "e", "f"].map((key) => JSON.stringify({ key, value: large })),
     );
     await settle();
     bucket.open();
     await imported;
-    expect(bucket.sizes).toEqual([1, 2, 2]);
+    expect(bucket.sizes).toEqual([1, 1, 2, 2]);
   });
 
   it("lets the later of two lines with one key win", async () => {
@@ -281,9 +336,33 @@ describe("an import", () => {
       throw new Error("the disk is on fire");
     };
     const { signal } = new AbortController();
-    const options = { bucket, signal, lifetime: {}, onProgress: () => {} };
+    const options = { bucket, signal, lifetime: {}, timeoutMs: TIMEOUT_MS, onProgress: () => {} };
     const { rows: written, stopped } = await RowImporter.run(textLines(broken()), options);
     expect(stopped).toMatchObject({ line: 3, cause: { unreadable: { message: "the disk is on fire" } } });
     expect([written, bucket.stored.size]).toEqual([3, 3]);
+  });
+});
+
+describe("the pace of an import", () => {
+  afterEach(() => void vi.restoreAllMocks());
+
+  const sized = (count: number, size: number): number[] => Array(count).fill(size);
+
+  it.each<[string, (nowMs: number) => number, number[]]>([
+    ["carries only a few batches within the timeout", () => 100_000, sized(100, 100_000)],
+    ["carries no whole batch within the timeout", () => 20_000, sized(150, 10_000)],
+    ["carries only one row within the timeout", () => 5_000, sized(5, 100_000)],
+    ["becomes slower", (nowMs) => Math.max(20_000, 200_000 - 3 * nowMs), sized(100, 100_000)],
+    ["lets small rows pass large ones", () => 60_000, sized(6, 0).flatMap(() => [1_100_000, 10])],
+  ])("sends each row once and in time over a link that %s", async (_, bytesPerSecond, sizes) => {
+    const link = new SlowLink(bytesPerSecond);
+    const outcome = await link.import(sizes);
+    expect([outcome.rows, link.keys.length]).toEqual([sizes.length, sizes.length]);
+  });
+
+  it("has all batches in flight over a fast link", async () => {
+    const link = new SlowLink(() => 20_000_000);
+    await link.import(sized(24, 600_000));
+    expect(link.inFlightMax).toBe(8);
   });
 });
