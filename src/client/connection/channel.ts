@@ -11,7 +11,6 @@ import {
   status,
 } from "@grpc/grpc-js";
 import {
-  HandshakeLimit,
   identityProblem,
   isCertificate,
   KvServiceClient,
@@ -25,6 +24,7 @@ import type { Authorization } from "../options/sign-in.js";
 import { CertificateFiles } from "./certificate-files.js";
 import type { OwnExpiry } from "./own-expiry.js";
 import { RenewedChannel } from "./renewed-channel.js";
+import { PINGS, SilenceLimit } from "./silence-limit.js";
 
 const MIB = 1024 * 1024;
 
@@ -46,6 +46,7 @@ const RECEIVE_WINDOW_BYTES = 4 * MIB;
 /** How every connection of this package is made. Failing over is the SDK's work, so gRPC's own retries are off. */
 const CHANNEL_OPTIONS = {
   ...LIMITED_CONNECTS,
+  ...PINGS,
   // Two clients in one process fail, back off and close each on their own.
   "grpc.use_local_subchannel_pool": 1,
   "grpc.enable_retries": 0,
@@ -53,10 +54,6 @@ const CHANNEL_OPTIONS = {
   "grpc.per_rpc_retry_buffer_size": SMALL_REQUEST_BYTES_MAX,
   "grpc.service_config_disable_resolution": 1,
   "grpc.enable_http_proxy": 0,
-  // A peer that vanished without a word is noticed within 13 s even between requests, so that none runs into it.
-  "grpc.keepalive_time_ms": 10_000,
-  "grpc.keepalive_timeout_ms": 3_000,
-  "grpc.keepalive_permit_without_calls": 1,
   "grpc.initial_reconnect_backoff_ms": 100,
   "grpc.max_reconnect_backoff_ms": 1_000,
   // A node that restarts may have another IP address. Its name is resolved again only when a connection breaks or fails.
@@ -119,7 +116,7 @@ const FILES_MS = 10_000;
 
 /** @throws AtollError INVALID_ARGUMENT for what is no PEM, and for a key that is not the certificate's. */
 export function channelSecurity(tls: TlsOptions | undefined): ChannelCredentials {
-  return new HandshakeLimit(credentialsOf(tls));
+  return new SilenceLimit(credentialsOf(tls));
 }
 
 function credentialsOf(tls: TlsOptions | undefined): ChannelCredentials {

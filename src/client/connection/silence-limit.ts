@@ -1,0 +1,66 @@
+/**
+ * Ends connections over which nothing comes any more.
+ *
+ * gRPC would end one when the answer to a ping is late. But that answer waits behind all that the node has sent before, which a slow
+ * line carries for minutes. So pings only make a node say something, and every byte counts as a sign of life.
+ */
+import type { Socket } from "node:net";
+import type { ChannelOptions } from "@grpc/grpc-js";
+import { type Connector, HandshakeLimit } from "../../wire/index.js";
+
+const PING_SECONDS = 10;
+/** A peer that vanished without a word is noticed after this time even between requests, so that none runs into it. */
+const SILENT_SECONDS_MAX = PING_SECONDS + 3;
+
+/** A channel with a `SilenceLimit` must have these options. */
+export const PINGS = {
+  "grpc.keepalive_time_ms": PING_SECONDS * 1_000,
+  // This is the longest possible timer.
+  "grpc.keepalive_timeout_ms": 2 ** 31 - 1,
+  "grpc.keepalive_permit_without_calls": 1,
+} satisfies ChannelOptions;
+
+export class SilenceLimit extends HandshakeLimit {
+  protected override wrap(real: Connector): Partial<Connector> {
+    return super.wrap({
+      ...real,
+      connect: async (socket) => {
+        const secured = await real.connect(socket);
+        if (!socket.destroyed) new WatchedConnection(socket, secured.socket);
+        return secured;
+      },
+    });
+  }
+}
+
+/** Watches one connection until it is closed. */
+class WatchedConnection {
+  /** This is the socket of TCP, which also counts the bytes of a record of TLS that is not yet whole. */
+  readonly #socket: Socket;
+  /** This socket carries HTTP/2. */
+  readonly #inner: Socket;
+  readonly #innerBytesBefore: number;
+  readonly #timer: NodeJS.Timeout;
+  #bytesRead = 0;
+  #silentSeconds = 0;
+
+  constructor(socket: Socket, inner: Socket) {
+    this.#socket = socket;
+    this.#inner = inner;
+    this.#innerBytesBefore = inner.bytesRead;
+    // Seconds are counted one by one, so that a program that was busy sends its ping and reads what has come before it gives up.
+    this.#timer = setTimeout(() => this.#look(), 1_000).unref();
+    socket.once("close", () => clearTimeout(this.#timer));
+  }
+
+  #look(): void {
+    const { bytesRead } = this.#socket;
+    // There are no pings before the server has begun to speak HTTP/2. Until then, the limit of the handshake holds.
+    const isSilent = bytesRead === this.#bytesRead && this.#inner.bytesRead > this.#innerBytesBefore;
+    this.#silentSeconds = isSilent ? this.#silentSeconds + 1 : 0;
+    this.#bytesRead = bytesRead;
+    if (this.#silentSeconds < SILENT_SECONDS_MAX) return void this.#timer.refresh();
+    this.#inner.destroy();
+    this.#socket.destroy();
+  }
+}
