@@ -5,6 +5,7 @@
  * hung and was then reset, and the socket would outlive the channel. Once a socket is closed, gRPC dials again by itself.
  */
 import type { Socket } from "node:net";
+import type { ChannelOptions } from "@grpc/grpc-js";
 import { type Connector, WrappingCredentials } from "./wrapping-credentials.js";
 
 /** The specification of gRPC gives an attempt to connect at least this long. Here, each byte that comes begins the time anew. */
@@ -14,7 +15,7 @@ const SILENT_SECONDS_MAX = 20;
 export const UNANSWERED = `has accepted a connection and said nothing for ${SILENT_SECONDS_MAX} s`;
 
 export class HandshakeLimit extends WrappingCredentials {
-  protected override wrap(real: Connector): Partial<Connector> {
+  protected override wrap(real: Connector, _options: ChannelOptions): Partial<Connector> {
     let latest: Handshake | undefined;
     let isDestroyed = false;
     return {

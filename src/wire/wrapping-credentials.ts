@@ -4,7 +4,7 @@
  */
 import { isIP, type Socket } from "node:net";
 import tls, { type ConnectionOptions } from "node:tls";
-import { ChannelCredentials } from "@grpc/grpc-js";
+import { ChannelCredentials, type ChannelOptions } from "@grpc/grpc-js";
 import { PendingConnects } from "./pending-connects.js";
 
 type ConnectorOptions = Parameters<ChannelCredentials["_createSecureConnector"]>;
@@ -21,7 +21,7 @@ export abstract class WrappingCredentials extends ChannelCredentials {
   }
 
   /** Returns the methods that take the place of those of a real connector. */
-  protected abstract wrap(real: Connector): Partial<Connector>;
+  protected abstract wrap(real: Connector, options: ChannelOptions): Partial<Connector>;
 
   override _isSecure(): boolean {
     return this.#real._isSecure();
@@ -47,7 +47,7 @@ export abstract class WrappingCredentials extends ChannelCredentials {
         inner.destroy();
       },
     };
-    return { ...real, ...this.wrap(real) };
+    return { ...real, ...this.wrap(real, options[1]) };
   }
 }
 

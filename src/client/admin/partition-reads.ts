@@ -6,7 +6,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { CallOptions as GrpcCallOptions } from "@grpc/grpc-js";
 import { AdminServiceClient, type admin, adminService } from "../../wire/index.js";
 import { firstPageError, PageStream } from "../calls/page-stream.js";
-import { channelOptions, channelSecurity, closeStub } from "../connection/channel.js";
+import { channelOptions, channelSecurity, closeStub, isReceiving, RENEWED } from "../connection/channel.js";
 import { withAddress } from "../connection/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure } from "../errors/attempt-failure.js";
@@ -64,6 +64,8 @@ const PAUSE_MS_MAX = 8_000;
  * gives up sooner begins that wait anew with each attempt, and its abandoned reads fill the node.
  */
 const FIRST_MESSAGE_MS_MIN = 8_000;
+/** While rows keep arriving over a slow line, a message is waited for up to so many timeouts more. A new read would begin the partition anew. */
+const MORE_TIMEOUTS_MAX = 10;
 
 type ReadTerms = Pick<ConnectOptions, "tls"> & SignInOptions;
 type AdminStub = InstanceType<typeof AdminServiceClient>;
@@ -146,8 +148,10 @@ export class PartitionReads {
     const stub = this.#stub(address);
     const stream = new PageStream<Buffer>((options) => openRaw(stub, request, options));
     const next = async (timeoutMs = patience.timeoutMs) => {
+      let timeouts = 0;
+      const moreMs = (): number => (timeouts++ < MORE_TIMEOUTS_MAX && isReceiving(stub) ? timeoutMs : 0);
       try {
-        const frame = await stream.next({ ...patience, timeoutMs });
+        const frame = await stream.next({ ...patience, timeoutMs, moreMs });
         return frame === undefined ? cutOff() : { frame, ...countRows(frame) };
       } catch (thrown) {
         return firstPageError(thrown);
@@ -180,11 +184,10 @@ export class PartitionReads {
     let stub = this.#stubs.get(address);
     if (stub === undefined) {
       const { tls } = this.#terms;
-      stub = new AdminServiceClient(
-        address,
-        channelSecurity(tls),
-        channelOptions(authorizationOf(this.#terms)),
-      );
+      stub = new AdminServiceClient(address, channelSecurity(tls), {
+        ...channelOptions(authorizationOf(this.#terms)),
+        ...RENEWED,
+      });
       this.#stubs.set(address, stub);
     }
     return stub;

@@ -16,6 +16,8 @@ export type OpenStream<Page> = (options: CallOptions) => ClientReadableStream<Pa
 interface PagePatience {
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
+  /** Whenever the time is over, this says how much longer to wait. It must come to 0 or less in the end. */
+  readonly moreMs?: () => number;
 }
 
 /** The longest wait for a node to end a stream whose last page has come. */
@@ -70,7 +72,7 @@ export class PageStream<Page> {
    * Returns the next page, or undefined after the last one. Call it again only after it has settled. @throws
    * PageTimeout, or the error that ended the stream
    */
-  async next({ timeoutMs, signal }: PagePatience): Promise<Page | undefined> {
+  async next({ moreMs, timeoutMs, signal }: PagePatience): Promise<Page | undefined> {
     let unheed: (() => void) | undefined;
     let stopTimer: (() => void) | undefined;
     try {
@@ -78,7 +80,12 @@ export class PageStream<Page> {
         const abort = (): void => reject(AtollError.cancelled(signal?.reason));
         if (signal?.aborted === true) return abort();
         unheed = signal === undefined ? undefined : onAbort(signal, abort);
-        stopTimer = onceUnanswered(timeoutMs, () => reject(new PageTimeout("no page came in time")));
+        const timeIsOver = (): void => {
+          const waitMs = moreMs?.() ?? 0;
+          if (waitMs > 0) stopTimer = onceUnanswered(waitMs, timeIsOver);
+          else reject(new PageTimeout("no page came in time"));
+        };
+        stopTimer = onceUnanswered(timeoutMs, timeIsOver);
         this.#settle = (outcome) => (outcome instanceof Error ? reject(outcome) : resolve(outcome));
         this.#ask();
       });

@@ -102,8 +102,11 @@ async function nextPage(
   { header, node, session, stream }: Opened,
 ): Promise<ScanPage | undefined> {
   const { done: endSpan } = node.traced("Scan", terms, () => undefined);
+  // A page that is still arriving would come no sooner if it were asked for again.
+  const moreMs = (): number =>
+    node.isReceiving() ? Math.min(dispatcher.patienceMs(terms), terms.deadlineMs - performance.now()) : 0;
   try {
-    const page = await stream.next({ timeoutMs: dispatcher.patienceMs(terms), signal: terms.signal });
+    const page = await stream.next({ timeoutMs: dispatcher.patienceMs(terms), signal: terms.signal, moreMs });
     endSpan(page === undefined ? new Error("the stream has ended") : null);
     if (page !== undefined) session?.saw(page.header, false);
     return page;

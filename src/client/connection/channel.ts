@@ -70,10 +70,16 @@ export function openKvStub(
   security: ChannelCredentials,
   authorization?: Authorization,
 ): KvStub {
-  return new KvServiceClient(address, security, {
-    ...channelOptions(authorization),
-    channelFactoryOverride: (...how) => new RenewedChannel(...how),
-  });
+  return new KvServiceClient(address, security, { ...channelOptions(authorization), ...RENEWED });
+}
+
+/** With these options, a stub has a `RenewedChannel`. */
+export const RENEWED: ClientOptions = { channelFactoryOverride: (...how) => new RenewedChannel(...how) };
+
+/** Whether a long message is coming in for some call of the stub. Only a stub that is `RENEWED` can tell. */
+export function isReceiving(stub: Client): boolean {
+  const channel = stub.getChannel();
+  return channel instanceof RenewedChannel && channel.arrivals.isReceiving;
 }
 
 /** @param authorization undefined if the client does not sign in */

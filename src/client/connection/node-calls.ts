@@ -80,6 +80,8 @@ export interface NodeCalls {
     metadata: Metadata,
     options: CallOptions,
   ) => ClientReadableStream<kv.WatchResponse__Output>;
+  /** Whether a long message is coming in over the connection of the scans. */
+  readonly isReceiving: () => boolean;
   /** Shows the wait for a page of a stream as a span, as every other call does by itself. */
   traced<Reply>(method: string, options: AttemptOptions, done: AttemptCallback<Reply>): TracedAttempt<Reply>;
 }

@@ -47,6 +47,7 @@ export class PipelinedCalls implements NodeCalls {
   readonly getLayout: NodeCalls["getLayout"];
   readonly scan: NodeCalls["scan"];
   readonly watch: NodeCalls["watch"];
+  readonly isReceiving: NodeCalls["isReceiving"];
   readonly traced: NodeCalls["traced"];
 
   /**
@@ -71,6 +72,7 @@ export class PipelinedCalls implements NodeCalls {
     this.getLayout = this.#beside.getLayout;
     this.scan = this.#beside.scan;
     this.watch = this.#beside.watch;
+    this.isReceiving = this.#beside.isReceiving;
     this.traced = this.#beside.traced;
   }
 

@@ -7,6 +7,7 @@
  */
 import { Channel, type ChannelCredentials, type ChannelInterface, type ChannelOptions } from "@grpc/grpc-js";
 import { isExhausted } from "../errors/attempt-failure.js";
+import { Arrivals } from "./silence-limit.js";
 
 interface Connection {
   readonly channel: ChannelInterface;
@@ -15,13 +16,15 @@ interface Connection {
 }
 
 export class RenewedChannel implements ChannelInterface {
+  readonly arrivals = new Arrivals();
   readonly #open: () => Connection;
   readonly #former = new Set<Connection>();
   #present: Connection;
   #isClosed = false;
 
   constructor(address: string, security: ChannelCredentials, options: ChannelOptions) {
-    this.#open = () => ({ channel: new Channel(address, security, options), calls: 0 });
+    const all = { ...options, ...this.arrivals.options };
+    this.#open = () => ({ channel: new Channel(address, security, all), calls: 0 });
     this.#present = this.#open();
   }
 
@@ -33,7 +36,10 @@ export class RenewedChannel implements ChannelInterface {
       connection.calls += 1;
       start(metadata, {
         onReceiveMetadata: (received) => listener.onReceiveMetadata(received),
-        onReceiveMessage: (message) => listener.onReceiveMessage(message),
+        onReceiveMessage: (message) => {
+          this.arrivals.completed();
+          listener.onReceiveMessage(message);
+        },
         onReceiveStatus: (status) => {
           // This comes first, so that a retry takes the new connection.
           this.#ended(connection, status.details);
