@@ -83,7 +83,8 @@ export function grpcServerOptions(limits: Limits): ServerOptions {
     // Session memory has no limit, because Node.js miscounts it. `access/unread-replies.ts` bounds what a connection holds.
     // A client whose machine vanished says nothing: pings find that out and free what its calls hold.
     "grpc.keepalive_time_ms": 30_000,
-    "grpc.keepalive_timeout_ms": 10_000,
+    // A ping waits behind the replies that are on their way. The SDK takes 4 MiB at once, which 400 kbit/s carry within this time.
+    "grpc.keepalive_timeout_ms": 90_000,
     // Connections of clients that went home. Health watches count as activity, so watchers keep theirs.
     "grpc.max_connection_idle_ms": 15 * 60_000,
     // Connections have no greatest age. gRPC for Node.js takes its next ping for failed once a server has asked it to leave, and drops

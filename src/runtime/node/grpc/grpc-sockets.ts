@@ -7,7 +7,7 @@ import type { Socket } from "node:net";
 import type { Server } from "@grpc/grpc-js";
 
 const LOOK_MS = 30_000;
-/** Both ports end a session much sooner if the answer to a ping is missing. Looks are counted, so a pause of this process ends no connection. */
+/** Both ports end a session no later if the answer to a ping is missing. Looks are counted, so a pause of this process ends no connection. */
 const SILENT_LOOKS_MAX = 4;
 
 /** The HTTP/2 servers of a gRPC server that is bound. gRPC has no public way to them. */
