@@ -6,7 +6,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { CallOptions as GrpcCallOptions } from "@grpc/grpc-js";
 import { AdminServiceClient, type admin, adminService } from "../../wire/index.js";
 import { firstPageError, PageStream } from "../calls/page-stream.js";
-import { channelOptions, channelSecurity, closeStub, isReceiving, RENEWED } from "../connection/channel.js";
+import { arrivedBytes, channelOptions, channelSecurity, closeStub, RENEWED } from "../connection/channel.js";
 import { withAddress } from "../connection/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure } from "../errors/attempt-failure.js";
@@ -149,7 +149,7 @@ export class PartitionReads {
     const stream = new PageStream<Buffer>((options) => openRaw(stub, request, options));
     const next = async (timeoutMs = patience.timeoutMs) => {
       let timeouts = 0;
-      const moreMs = (): number => (timeouts++ < MORE_TIMEOUTS_MAX && isReceiving(stub) ? timeoutMs : 0);
+      const moreMs = (): number => (timeouts++ < MORE_TIMEOUTS_MAX && arrivedBytes(stub) > 0 ? timeoutMs : 0);
       try {
         const frame = await stream.next({ ...patience, timeoutMs, moreMs });
         return frame === undefined ? cutOff() : { frame, ...countRows(frame) };

@@ -102,9 +102,14 @@ async function nextPage(
   { header, node, session, stream }: Opened,
 ): Promise<ScanPage | undefined> {
   const { done: endSpan } = node.traced("Scan", terms, () => undefined);
-  // A page that is still arriving would come no sooner if it were asked for again.
-  const moreMs = (): number =>
-    node.isReceiving() ? Math.min(dispatcher.patienceMs(terms), terms.deadlineMs - performance.now()) : 0;
+  let arrivedBytes = 0;
+  // A page that is still arriving would come no sooner if it were asked for again. One that has stopped must leave time for another node.
+  const moreMs = (): number => {
+    const bytesBefore = arrivedBytes;
+    arrivedBytes = node.arrivedBytes();
+    if (arrivedBytes === 0 || arrivedBytes === bytesBefore) return 0;
+    return Math.min(dispatcher.patienceMs(terms), terms.deadlineMs - performance.now());
+  };
   try {
     const page = await stream.next({ timeoutMs: dispatcher.patienceMs(terms), signal: terms.signal, moreMs });
     endSpan(page === undefined ? new Error("the stream has ended") : null);

@@ -76,10 +76,10 @@ export function openKvStub(
 /** With these options, a stub has a `RenewedChannel`. */
 export const RENEWED: ClientOptions = { channelFactoryOverride: (...how) => new RenewedChannel(...how) };
 
-/** Whether a long message is coming in for some call of the stub. Only a stub that is `RENEWED` can tell. */
-export function isReceiving(stub: Client): boolean {
+/** See `Arrivals`. Only a stub that is `RENEWED` can tell. */
+export function arrivedBytes(stub: Client): number {
   const channel = stub.getChannel();
-  return channel instanceof RenewedChannel && channel.arrivals.isReceiving;
+  return channel instanceof RenewedChannel ? channel.arrivals.arrivedBytes : 0;
 }
 
 /** @param authorization undefined if the client does not sign in */

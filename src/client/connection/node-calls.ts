@@ -80,8 +80,8 @@ export interface NodeCalls {
     metadata: Metadata,
     options: CallOptions,
   ) => ClientReadableStream<kv.WatchResponse__Output>;
-  /** Whether a long message is coming in over the connection of the scans. */
-  readonly isReceiving: () => boolean;
+  /** How much has come of a long message over the connection of the scans. 0 if none is coming in. */
+  readonly arrivedBytes: () => number;
   /** Shows the wait for a page of a stream as a span, as every other call does by itself. */
   traced<Reply>(method: string, options: AttemptOptions, done: AttemptCallback<Reply>): TracedAttempt<Reply>;
 }

@@ -47,7 +47,7 @@ export class PipelinedCalls implements NodeCalls {
   readonly getLayout: NodeCalls["getLayout"];
   readonly scan: NodeCalls["scan"];
   readonly watch: NodeCalls["watch"];
-  readonly isReceiving: NodeCalls["isReceiving"];
+  readonly arrivedBytes: NodeCalls["arrivedBytes"];
   readonly traced: NodeCalls["traced"];
 
   /**
@@ -72,7 +72,7 @@ export class PipelinedCalls implements NodeCalls {
     this.getLayout = this.#beside.getLayout;
     this.scan = this.#beside.scan;
     this.watch = this.#beside.watch;
-    this.isReceiving = this.#beside.isReceiving;
+    this.arrivedBytes = this.#beside.arrivedBytes;
     this.traced = this.#beside.traced;
   }
 

@@ -40,11 +40,12 @@ export class Arrivals {
     },
   };
 
-  /** A part of a message has come, and more of it keeps coming. The message may belong to any call. */
-  get isReceiving(): boolean {
-    return [...this.#connections].some(
-      ([{ isStalled, socket }, bytes]) => !isStalled && socket.bytesRead - bytes >= PART_BYTES_MIN,
+  /** How much has come of a long message, which may belong to any call. 0 if there is none, or if it has stalled. */
+  get arrivedBytes(): number {
+    const parts = [...this.#connections].map(([{ isStalled, socket }, before]) =>
+      isStalled ? 0 : socket.bytesRead - before,
     );
+    return Math.max(0, ...parts.filter((bytes) => bytes >= PART_BYTES_MIN));
   }
 
   /** A call has got a whole message. */

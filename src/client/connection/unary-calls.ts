@@ -3,7 +3,7 @@ import { type CallOptions, InterceptingCall, type Metadata } from "@grpc/grpc-js
 import type { kv } from "../../wire/index.js";
 import { valueRead, valueWritten, wirePutTerms, wireValue } from "../values/values.js";
 import { readOptions, writeOptions } from "./call-terms.js";
-import { isReceiving, type KvStub } from "./channel.js";
+import { arrivedBytes, type KvStub } from "./channel.js";
 import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCall, NodeCalls } from "./node-calls.js";
 import { tracedAttempt } from "./traced-attempt.js";
 
@@ -61,7 +61,7 @@ export function unaryCalls(stub: KvStub, watches: Pick<NodeCalls, "watch">): Nod
     getLayout: call("GetLayout", stub.getLayout.bind(stub)),
     scan: stub.scan.bind(stub),
     watch: watches.watch,
-    isReceiving: () => isReceiving(stub),
+    arrivedBytes: () => arrivedBytes(stub),
     traced: (method, options, done) => tracedAttempt(method, stub, options, done),
   };
 }

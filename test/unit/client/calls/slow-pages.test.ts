@@ -11,13 +11,13 @@ import { SlowLine } from "../slow-line.js";
 beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "Date", "performance"] }));
 afterEach(() => void vi.useRealTimers());
 
-/** The first of two pages has come. The second one has 100,000 bytes, and its timeout is 15 s. */
-async function scanning(bytesPerSecond: number) {
+/** The first of two pages has come. The second one has 100,000 bytes. */
+async function scanning(bytesPerSecond: number, timeoutMs = 15_000) {
   const cluster = await FakeCluster.start({ eu: 1 }, 1);
   const node = cluster.node("eu-1");
   const line = await SlowLine.to(node.address);
   vi.spyOn(node, "address", "get").mockReturnValue(line.address);
-  const bucket = (await cluster.connect({ timeoutMs: 15_000 })).register<string>("b");
+  const bucket = (await cluster.connect({ timeoutMs })).register<string>("b");
   for (const key of ["a", "b", "c"]) await bucket.put(key, key === "c" ? "v".repeat(100_000) : "v");
   line.bytesPerSecond = bytesPerSecond;
   const scan = bucket.scan();
@@ -49,6 +49,17 @@ it("a scan asks again after a third of its timeout if a page has stopped halfway
   line.bytesPerSecond = 0;
   await line.pass(6);
   expect(asked()).toBe(2);
+  line.bytesPerSecond = Number.POSITIVE_INFINITY;
+  await line.pass(1);
+});
+
+it("a scan with a short timeout has time left to ask again if a page has stopped halfway", async () => {
+  const { asked, line } = await scanning(10_000, 4_500);
+  await line.pass(1);
+  line.bytesPerSecond = 0;
+  const askedBefore = asked();
+  await line.pass(2);
+  expect(asked()).toBeGreaterThan(askedBefore);
   line.bytesPerSecond = Number.POSITIVE_INFINITY;
   await line.pass(1);
 });
