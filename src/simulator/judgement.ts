@@ -143,7 +143,9 @@ export class Judgement {
     if (hasGrown("rows_damaged")) return;
     // A slow client may have seen the last state of each key, and not yet all changes.
     // What was found a moment before may be healed now.
-    if (!isAgain && (hasGrown("watch_changes") || hasGrown("rows_healed"))) return this.#checkIdle(true);
+    // Replicas close a past incarnation each in its own time, and one may learn of that by a catch-up.
+    if (!isAgain && ["watch_changes", "rows_healed", "catch_up_sessions"].some(hasGrown))
+      return this.#checkIdle(true);
     const audits = Math.ceil(IDLE_MS / this.#settings.auditIntervalMs) + 1;
     for (const [{ api, member }, counters] of before)
       checkIdle(member.nodeId, counters, api.counters(), audits);
