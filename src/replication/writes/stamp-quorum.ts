@@ -25,6 +25,8 @@ const SLOW_MS = 10;
 const SLOW_PART_OF_TIME_LEFT = 1 / 4;
 /** So long a peer that was slow or in doubt is asked last. */
 const AVOIDED_MS = 1_000;
+/** This is added to the round trip of such a peer, and is longer than any. */
+const AVOIDED_DISTANCE_MS = 1e9;
 
 /** A write that waits for its stamp. */
 interface OrderedWrite {
@@ -139,8 +141,9 @@ export class StampQuorum<Write extends OrderedWrite> {
 
   /** Those who are asked in this turn anyway come first, then the nearest. Those who have just been slow or in doubt come last. */
   #distance(peer: number, nowMs: number): number {
-    if ((this.#avoided.get(peer) ?? 0) > nowMs) return Number.MAX_SAFE_INTEGER;
-    return this.#asked.has(peer) ? -1 : this.#environment.liveness.roundTripMs(peer);
+    const { liveness } = this.#environment;
+    if ((this.#avoided.get(peer) ?? 0) > nowMs) return AVOIDED_DISTANCE_MS + liveness.roundTripMs(peer);
+    return this.#asked.has(peer) ? -1 : liveness.roundTripMs(peer);
   }
 
   #avoid(peer: number): void {
@@ -179,7 +182,9 @@ export class StampQuorum<Write extends OrderedWrite> {
     round.open += asked.length - before;
     if (round.open === 0) return this.#end(round);
     round.askedAtMs = nowMs;
-    round.slowMs = next === undefined ? undefined : 2 * roundTripMs + SLOW_MS;
+    // The next peer may be much nearer, and avoided only for one late answer.
+    round.slowMs =
+      next === undefined ? undefined : 2 * Math.min(roundTripMs, liveness.roundTripMs(next)) + SLOW_MS;
     round.wakeAtMs = Number.POSITIVE_INFINITY;
     for (const write of round.writes) round.wakeAtMs = Math.min(round.wakeAtMs, wakeOf(round, write));
     this.#deadlines.add(round);

@@ -202,6 +202,24 @@ it("asks the next replica as soon as one cannot tell, and gives up as soon as no
   });
 });
 
+it("does not wait for a slow replica because the other one was late once", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.node(1).environment.liveness.roundTripMs = (member) => (member === 2 ? 400 : 2);
+  const isWrittenWithin = (ms: number): boolean => {
+    const write = lab.begin(1, putOf("k", "v"));
+    lab.runFor(ms);
+    return write.outcome?.kind === "written";
+  };
+  lab.loses = ({ type }, from) => type === "stamp-reply" && from === 3;
+  expect(isWrittenWithin(50)).toBe(true);
+  lab.loses = ({ type }, from) => type === "stamp-reply" && from === 2;
+  expect(isWrittenWithin(50)).toBe(true);
+  // Both have been late by now, so the nearer one is asked, and nobody else.
+  const askedBefore = stampRequests(lab, 1);
+  expect(isWrittenWithin(50)).toBe(true);
+  expect(stampRequests(lab, 1) - askedBefore).toBe(1);
+});
+
 describe("the writes of one round", () => {
   it("give up one by one, each at its own deadline", () => {
     const lab = new Lab({ eu: 3 });
