@@ -93,6 +93,8 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
   #deadline: Timer | undefined;
   /** During a repair. */
   #nextOffer: Timer | undefined;
+  /** During a repair, the members whose answer to an offer is open, and since when on the monotonic clock. */
+  #offeredAtMs: Map<number, number> | undefined;
   /** Then another replica is asked. */
   wakeAtMs = 0;
   timerLink: Waiting["timerLink"];
@@ -154,8 +156,15 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
     };
     const involved = new Set(this.#given().map(({ member }) => member));
     const holders = [...involved].filter((member) => !stale.includes(member));
-    const offerTo = (member: number): void =>
-      offer(member, (isTaken) => (isTaken ? hold(member) : offerAnother()));
+    const offerTo = (member: number): void => {
+      this.#offeredAtMs ??= new Map();
+      this.#offeredAtMs.set(member, this.#environment.clock.monotonicMs());
+      offer(member, (isTaken) => {
+        this.#noteOffer(member, isTaken);
+        if (isTaken) hold(member);
+        else offerAnother();
+      });
+    };
     const offerAnother = (): void => {
       const next = this.#nextCandidate((member) => involved.has(member));
       if (next === undefined || this.#state === "over") return;
@@ -390,6 +399,17 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
     for (const { answer, atMs, member, refusal } of this.#asked)
       if (answer === undefined && refusal === undefined)
         this.#plan.waits?.add("replica", member, atMs, nowMs, false);
+    for (const member of this.#offeredAtMs?.keys() ?? []) this.#noteOffer(member, false);
+  }
+
+  /** Notes one wait for each member, although it may refuse each row of a page by itself. */
+  #noteOffer(member: number, isTaken: boolean): void {
+    const atMs = this.#offeredAtMs?.get(member);
+    if (atMs === undefined) return;
+    this.#offeredAtMs?.delete(member);
+    const nowMs = this.#environment.clock.monotonicMs();
+    if (this.#isSelf(member)) this.#plan.waits?.add("disk", undefined, atMs, nowMs, isTaken);
+    else this.#plan.waits?.add("replica", member, atMs, nowMs, isTaken);
   }
 
   #cancelCalls(): void {

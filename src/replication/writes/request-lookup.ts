@@ -8,6 +8,7 @@ import type { LookupReply } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
 import { type QuorumPart, QuorumTracker } from "../operations/quorum.js";
+import type { Waits } from "../operations/waits.js";
 
 /** Replicas that do not have the dot are asked again after this time. */
 const AGAIN_MS = 100;
@@ -31,6 +32,7 @@ interface Goal {
   readonly parts: () => readonly QuorumPart[];
   /** On the monotonic clock. */
   readonly deadlineMs: number;
+  readonly waits?: Waits | undefined;
 }
 
 type Found = Exclude<LookupReply["found"], "nothing-to-do" | undefined>;
@@ -61,7 +63,10 @@ export class RequestLookup {
     this.#layoutVersion = this.#environment.view.layout.version;
     const trace = this.#replica.findRequest(this.#requestId);
     if (trace !== undefined && trace.kind !== "damaged") this.#found = trace.dot;
-    this.#environment.commit.whenDurable(() => {
+    const { clock, commit } = this.#environment;
+    const begunAtMs = clock.monotonicMs();
+    commit.whenDurable(() => {
+      this.#goal.waits?.add("disk", undefined, begunAtMs, clock.monotonicMs());
       if (trace?.kind === "applied") this.#tracker.succeed(this.#environment.self.number);
       this.#isTraceDamaged =
         trace?.kind === "damaged" || (trace === undefined && this.#replica.log.hasLostRequests);
@@ -76,6 +81,12 @@ export class RequestLookup {
     let answered = 0;
     let left = toAsk.length + 1;
     const callIds: number[] = [];
+    const askedAtMs = clock.monotonicMs();
+    const silent = new Set(toAsk);
+    const noteWait = (member: number, isAnswered: boolean): void => {
+      silent.delete(member);
+      this.#goal.waits?.add("replica", member, askedAtMs, clock.monotonicMs(), isAnswered);
+    };
     const settle = (): void => {
       if (left === 0) return;
       left = 0;
@@ -87,13 +98,17 @@ export class RequestLookup {
       if (left === 1 || this.#isMet()) settle();
       else left--;
     };
-    const timer = timers.after(Math.max(0, this.#goal.deadlineMs - clock.monotonicMs()), settle);
+    const timer = timers.after(Math.max(0, this.#goal.deadlineMs - askedAtMs), () => {
+      for (const member of silent) noteWait(member, false);
+      settle();
+    });
     for (const member of toAsk) {
       const id = calls.call(
         member,
         "lookup-reply",
         (callId) => this.#request(callId),
         (reply) => {
+          noteWait(member, reply !== undefined);
           if (reply !== undefined) answered++;
           const found = reply?.found;
           if (found === "nothing-to-do") {

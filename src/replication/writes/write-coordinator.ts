@@ -197,6 +197,7 @@ export class WriteCoordinator {
     const lookup = new RequestLookup(this.#environment, write.replica, requestId, {
       parts: () => this.#presentParts(write),
       deadlineMs: write.deadlineMs,
+      waits: write.options.waits,
     });
     lookup.run((result) => {
       switch (result.kind) {

@@ -70,6 +70,27 @@ describe("the repair of a read", () => {
     expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
   });
 
+  it.each([
+    ["answers late", true],
+    ["stays silent", false],
+  ])("is noted as a wait for a replica that %s", (_, isAnswered) => {
+    const lab = ahead(2);
+    const waits = new Waits();
+    lab.holds = ({ type }) => type === "repair-reply";
+    lab.begin(1, GET, { waits });
+    lab.runFor(300);
+    if (isAnswered) lab.release();
+    lab.runFor(1_000);
+    const long = waits.all.filter(({ fromMs, toMs }) => toMs - fromMs > 250);
+    expect(long).toMatchObject([{ on: "replica", member: 2, isAnswered }]);
+  });
+
+  it("of this node's replica is noted as a wait for its disk", () => {
+    const waits = new Waits();
+    ahead(2).execute(2, GET, { waits });
+    expect(waits.all.at(-1)).toMatchObject({ on: "disk", member: undefined, isAnswered: true });
+  });
+
   it("of a page does not count a replica that puts its rows off", () => {
     const lab = ahead(2);
     vi.spyOn(lab.node(2).environment.commit, "isBehind", "get").mockReturnValue(true);

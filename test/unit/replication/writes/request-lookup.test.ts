@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
+import { Waits } from "../../../../src/replication/index.js";
 import type { QuorumPart } from "../../../../src/replication/operations/quorum.js";
 import { RequestLookup } from "../../../../src/replication/writes/request-lookup.js";
 import { putOf } from "../../../../src/simulator/index.js";
@@ -103,4 +104,40 @@ it("does not take a request for unknown where the log of this replica has lost s
   vi.spyOn(lab.node(1).replica.log, "hasLostRequests", "get").mockReturnValue(true);
   const outcome = lab.execute(1, putOf("k", "v"), { requestId: REQUEST_ID, isRetry: true });
   expect(outcome).toMatchObject({ reason: "MAYBE_APPLIED" });
+});
+
+describe("what a retry notes of its lookup", () => {
+  function waitsOf(change: (lab: Lab) => void): unknown[] {
+    const lab = new Lab({ eu: 3 });
+    const waits = new Waits();
+    lab.holds = ({ type }, from) => type === "lookup-reply" && from === 3;
+    lab.begin(1, putOf("k", "v"), { requestId: REQUEST_ID, isRetry: true, waits });
+    lab.runFor(300);
+    change(lab);
+    lab.runFor(1_000);
+    return waits.all
+      .slice(0, 3)
+      .map(({ fromMs, isAnswered, member, on, toMs }) => [on, member, toMs - fromMs > 250, isAnswered]);
+  }
+
+  it.each([
+    ["answers late", (lab: Lab) => lab.release(), true],
+    ["is lost", (lab: Lab) => lab.breakLink(1, 3), false],
+    ["stays silent", () => undefined, false],
+  ])("names a replica that %s", (_, change, isAnswered) => {
+    expect(waitsOf(change)).toEqual([
+      ["disk", undefined, false, true],
+      ["replica", 2, false, true],
+      ["replica", 3, true, isAnswered],
+    ]);
+  });
+
+  it("leaves out a replica whose answer was not needed", () => {
+    const lab = new Lab({ eu: 3 });
+    const waits = new Waits();
+    lab.loses = (_message, from) => from === 3;
+    lab.execute(1, putOf("k", "v"), { requestId: REQUEST_ID });
+    lab.execute(1, putOf("k", "v"), { requestId: REQUEST_ID, isRetry: true, waits });
+    expect(waits.all.map(({ member }) => member)).toEqual([undefined, 2]);
+  });
 });
