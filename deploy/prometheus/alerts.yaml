@@ -41,11 +41,12 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the requests in {{ $labels.region }} fail"
           runbook: docs/alerts.md#atollrequestsfail
       - alert: AtollRequestsSlow
-        expr: histogram_quantile(0.99, sum by (le, method) (rate(atoll_request_duration_seconds_bucket{method=~"Get|Put"}[5m]))) > 0.5
+        expr: >-
+          histogram_quantile(0.99, sum by (le, instance, method) (rate(atoll_request_duration_seconds_bucket{method=~"Get|Put"}[5m]))) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "one {{ $labels.method }} in a hundred takes {{ $value | humanizeDuration }}"
+          summary: "one {{ $labels.method }} in a hundred takes {{ $value | humanizeDuration }} at {{ $labels.instance }}"
           runbook: docs/alerts.md#atollrequestsslow
       - alert: AtollReplicationLag
         expr: >-
