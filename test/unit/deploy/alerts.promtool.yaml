@@ -92,12 +92,30 @@ tests:
   - name: a slow node is named, although it answers few of the requests
     interval: 1m
     input_series:
-      - { series: 'atoll_request_duration_seconds_bucket{instance="a",region="eu",method="Put",le="0.1"}', values: 0x15 }
-      - { series: 'atoll_request_duration_seconds_bucket{instance="a",region="eu",method="Put",le="1"}', values: 0+50x15 }
-      - { series: 'atoll_request_duration_seconds_bucket{instance="a",region="eu",method="Put",le="+Inf"}', values: 0+50x15 }
-      - { series: 'atoll_request_duration_seconds_bucket{instance="b",region="eu",method="Put",le="0.1"}', values: 0+9000x15 }
-      - { series: 'atoll_request_duration_seconds_bucket{instance="b",region="eu",method="Put",le="1"}', values: 0+9000x15 }
-      - { series: 'atoll_request_duration_seconds_bucket{instance="b",region="eu",method="Put",le="+Inf"}', values: 0+9000x15 }
+      - {
+          series: 'atoll_request_duration_seconds_bucket{instance="a",region="eu",method="Put",le="0.1"}',
+          values: 0x15,
+        }
+      - {
+          series: 'atoll_request_duration_seconds_bucket{instance="a",region="eu",method="Put",le="1"}',
+          values: 0+50x15,
+        }
+      - {
+          series: 'atoll_request_duration_seconds_bucket{instance="a",region="eu",method="Put",le="+Inf"}',
+          values: 0+50x15,
+        }
+      - {
+          series: 'atoll_request_duration_seconds_bucket{instance="b",region="eu",method="Put",le="0.1"}',
+          values: 0+9000x15,
+        }
+      - {
+          series: 'atoll_request_duration_seconds_bucket{instance="b",region="eu",method="Put",le="1"}',
+          values: 0+9000x15,
+        }
+      - {
+          series: 'atoll_request_duration_seconds_bucket{instance="b",region="eu",method="Put",le="+Inf"}',
+          values: 0+9000x15,
+        }
     alert_rule_test:
       - alertname: AtollRequestsSlow
         eval_time: 15m
