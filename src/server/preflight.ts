@@ -9,7 +9,7 @@ import { request as requestTls } from "node:https";
 import { connect, isIP } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
-import { freeBytes, refuseBrokenLink, withWayOut } from "../runtime/node/index.js";
+import { codeOf, freeBytes, refuseBrokenLink, withWayOut } from "../runtime/node/index.js";
 import { hostIdOf } from "../topology/index.js";
 import { greetTls, takesConnections } from "../wire/index.js";
 import { readAdminToken } from "./access/admin-token.js";
@@ -82,8 +82,7 @@ async function folderFinding(config: ServerConfig): Promise<Finding> {
       message: isNew ? `${dataFolder} will be created` : `${dataFolder} is there`,
     };
   } catch (error) {
-    const isReadOnly = error instanceof Error && "code" in error && error.code === "EROFS";
-    const why = isReadOnly ? withWayOut(error) : "give it to the node's user";
+    const why = codeOf(error) === "EROFS" ? withWayOut(error) : "give it to the node's user";
     return { subject, state: "problem", message: `${found} cannot be written: ${why}` };
   }
 }

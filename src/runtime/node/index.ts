@@ -15,4 +15,4 @@ export { NodeDisk } from "./node-disk.js";
 export { NodeRandom } from "./node-random.js";
 export { NodeTimers } from "./node-timers.js";
 export { PauseWatchingClock } from "./pause-watching-clock.js";
-export { cannotRead, withWayOut } from "./store-files.js";
+export { cannotRead, codeOf, withWayOut } from "./store-files.js";
