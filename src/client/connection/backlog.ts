@@ -1,4 +1,4 @@
-/** What holds for all requests that wait in the client because a connection takes no more: on a pipeline, and beside it. */
+/** The limits and the failure that the two queues of a connection share: that of its pipeline, and that of its large requests. */
 import { neverSent, notResponding, type TransportFailure } from "./transport-failure.js";
 
 /** Most bytes handed to the connection and not sent yet. Further requests wait unencoded. */

@@ -76,7 +76,7 @@ export function openKvStub(
 /** With these options, a stub has a `RenewedChannel`. */
 export const RENEWED: ClientOptions = { channelFactoryOverride: (...how) => new RenewedChannel(...how) };
 
-/** See `Arrivals`. Only a stub that is `RENEWED` can tell. */
+/** Returns how much of a long message has arrived, or 0 if none is coming in. The stub must have the options `RENEWED`. */
 export function arrivedBytes(stub: Client): number {
   const channel = stub.getChannel();
   return channel instanceof RenewedChannel ? channel.arrivals.arrivedBytes : 0;

@@ -83,7 +83,7 @@ export class PipelinedCalls implements NodeCalls {
 
   readonly putValue: NodeCalls["putValue"] = (put, options, done) => {
     const operation = new PutOperation(put, options.deadlineMs, done);
-    // The bytes of a pipelined put have no place for it.
+    // A pipelined put has no field for `order`. A large put is never pipelined, and has to wait in its queue.
     if (put.terms.order !== undefined && !isLarge(operation))
       return this.#beside.putValue(put, options, done);
     return this.#route(operation, this.#beside.putValue, put, options, done);

@@ -1,8 +1,8 @@
 /**
- * Ends connections over which nothing comes any more.
+ * Watches the bytes that arrive on connections. It ends a connection that has fallen silent, and tells whether a long message is coming in.
  *
- * gRPC would end one when the answer to a ping is late. But that answer waits behind all that the node has sent before, which a slow
- * line carries for minutes. So pings only make a node say something, and every byte counts as a sign of life.
+ * gRPC would end a connection when the answer to a ping is late. But that answer waits behind all that the node has sent before, which
+ * a slow line carries for minutes. So pings only make a node say something, and every byte counts as a sign of life.
  */
 import type { Socket } from "node:net";
 import type { ChannelOptions } from "@grpc/grpc-js";

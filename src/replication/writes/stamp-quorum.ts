@@ -25,7 +25,7 @@ const SLOW_MS = 10;
 const SLOW_PART_OF_TIME_LEFT = 1 / 4;
 /** So long a peer that was slow or in doubt is asked last. */
 const AVOIDED_MS = 1_000;
-/** This is added to the round trip of such a peer, and is longer than any. */
+/** This is added to the round trip of an avoided peer. Avoided peers thus come last, and the nearest of them first. */
 const AVOIDED_DISTANCE_MS = 1e9;
 
 /** A write that waits for its stamp. */
