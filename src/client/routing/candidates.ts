@@ -36,7 +36,7 @@ export function usualCandidate({ home }: Route, policy: BalancingPolicy): NodeHa
 }
 
 /**
- * The nodes to try for one request, best first: replicas at home by the policy, those that catch up after the others, other
+ * The nodes to try for one request, best first: replicas at home by the policy, those that are slow or catch up after the others, other
  * nodes at home (they forward), replicas elsewhere from the fastest region on, other nodes elsewhere. Nodes and regions that failed of late, or are
  * silent, come after all others, as a last resort.
  */
@@ -64,20 +64,20 @@ export function* candidates(
 }
 
 /**
- * By the policy, and those that catch up after the others; but for the request that finds out whether the first one still
- * does.
+ * By the policy, then those that are slow, then those that catch up; but for the request that finds out whether the first one still
+ * catches up.
  */
 function currentFirst(policy: BalancingPolicy, replicas: readonly NodeHandle[]): readonly NodeHandle[] {
   const ordered = policy.order(replicas);
   const [first] = ordered;
-  if (!ordered.some(isCatchingUp) || (first?.isCatchingUp === true && first.claimTrial())) return ordered;
+  if (!ordered.some(isPassedOver) || (first?.isCatchingUp === true && first.claimTrial())) return ordered;
   const rank = (node: NodeHandle): number =>
-    policy.isSpare?.(node) === true ? 2 : isCatchingUp(node) ? 1 : 0;
+    policy.isSpare?.(node) === true ? 3 : node.isCatchingUp ? 2 : node.isSlow ? 1 : 0;
   return ordered.toSorted((a, b) => rank(a) - rank(b));
 }
 
-function isCatchingUp(node: NodeHandle): boolean {
-  return node.isCatchingUp;
+function isPassedOver(node: NodeHandle): boolean {
+  return node.isCatchingUp || node.isSlow;
 }
 
 function* available(

@@ -4,7 +4,7 @@ import type { ChannelTerms } from "../connection/channel.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { mayBeKnownElsewhere } from "../errors/attempt-failure.js";
 import { LayoutSource } from "./layout-source.js";
-import { NodeHandle } from "./node-handle.js";
+import { type HandleKeeper, NodeHandle } from "./node-handle.js";
 import type { RetryBudget } from "./retry-budget.js";
 import { type Route, RoutingTable } from "./routing-table.js";
 
@@ -52,9 +52,13 @@ export class ClusterView {
   #refreshRefused: Credentials | undefined;
   /** The same holds for the requests of `search`. They have their own mark, because a stranger may have caused the one above. */
   #searchRefused: Credentials | undefined;
-  /** All handles share this callback. A closure for each handle would keep the handles of all earlier layouts in memory. */
-  readonly #stillAway = (): void => {
-    if (!this.#stillHas(this.#refreshRefused)) this.refresh();
+  /** All handles share these callbacks. A closure for each handle would keep the handles of all earlier layouts in memory. */
+  readonly #keeper: HandleKeeper = {
+    stillAway: () => {
+      if (!this.#stillHas(this.#refreshRefused)) this.refresh();
+    },
+    neighboursOf: (node) =>
+      this.#table.nodes.filter((other) => other !== node && other.region === node.region),
   };
 
   /**
@@ -235,7 +239,7 @@ export class ClusterView {
       const isSame = known?.address === clientAddress && known.region === region;
       const node = isSame
         ? known
-        : new NodeHandle(nodeId, region, clientAddress, this.#channel, this.#stillAway);
+        : new NodeHandle(nodeId, region, clientAddress, this.#channel, this.#keeper);
       nodes.set(nodeId, node);
       return node;
     });

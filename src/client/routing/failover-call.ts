@@ -31,6 +31,7 @@ import {
   withState,
 } from "../errors/failure-messages.js";
 import { onAbort } from "../options/on-abort.js";
+import type { RequestKind } from "./answer-times.js";
 import type { CallFailures } from "./candidates.js";
 import type { TripCause } from "./circuit-breaker.js";
 import type { NodeHandle } from "./node-handle.js";
@@ -62,6 +63,8 @@ export interface FailoverRequest<Reply> {
   readonly traced?: TraceContext | undefined;
   readonly budget: RetryBudget;
   readonly limits: FailoverLimits;
+  /** See `NodeHandle.answered`. */
+  readonly kind?: RequestKind | undefined;
   /** Those of the client, for one of many calls. */
   readonly timeouts?: SharedTimer;
   /** A node answered. @throws AtollError when the answer is of no use: it fails the call */
@@ -310,10 +313,11 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
   ended(attempt: Attempt, thrown: Error | null, reply: Reply | undefined): void {
     if (!this.#out.includes(attempt)) return;
     this.#out = this.#out.filter((other) => other !== attempt);
-    const { node, startedAtMs } = attempt;
+    const { isRetry, node, startedAtMs } = attempt;
     node.ended();
     if (thrown === null && reply !== undefined) {
-      node.answered(startedAtMs, performance.now());
+      // A retry waits for all replicas, so its time says little of the node that coordinates it.
+      node.answered(startedAtMs, performance.now(), isRetry ? undefined : this.#request.kind);
       this.#answered(node, reply);
       return;
     }

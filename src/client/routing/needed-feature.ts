@@ -22,8 +22,17 @@ export function needing<Reply>(feature: ClientFeature, dispatch: Dispatch<Reply>
     return afterQuestion((told) => level.ask(attempt.deadlineMs, told), sendAt, done);
   };
   // Some calls are of classes, whose getters a spread would leave out.
-  const { first, isLasting = false, isWrite, onSilent, partition, terms } = dispatch;
-  return { ...(first === undefined ? {} : { first }), isLasting, isWrite, onSilent, partition, send, terms };
+  const { first, isLasting = false, isStream = false, isWrite, onSilent, partition, terms } = dispatch;
+  return {
+    ...(first === undefined ? {} : { first }),
+    isLasting,
+    isStream,
+    isWrite,
+    onSilent,
+    partition,
+    send,
+    terms,
+  };
 }
 
 /** An attempt that has not left as long as its node has not told its level. */

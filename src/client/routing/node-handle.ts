@@ -8,6 +8,7 @@ import { withAddress } from "../connection/transport-messages.js";
 import { unaryCalls } from "../connection/unary-calls.js";
 import { WatchConnections } from "../connection/watch-connections.js";
 import { AtollError } from "../errors/atoll-error.js";
+import { AnswerTimes, type RequestKind } from "./answer-times.js";
 import type { Candidate } from "./balancing.js";
 import { CircuitBreaker, type TripCause } from "./circuit-breaker.js";
 
@@ -15,6 +16,16 @@ import { CircuitBreaker, type TripCause } from "./circuit-breaker.js";
 const CATCHING_UP_TRIAL_MS = 1_000;
 /** The weight of the newest answer in the moving average of a node's answer times. */
 const LATENCY_WEIGHT = 0.2;
+
+/** What a handle needs of whoever keeps the handles of a cluster. */
+export interface HandleKeeper {
+  /** Is told of each health check that fails. */
+  stillAway(): void;
+  /** The other nodes of its region. */
+  neighboursOf(node: NodeHandle): readonly NodeHandle[];
+}
+
+const NO_KEEPER: HandleKeeper = { stillAway: () => undefined, neighboursOf: () => [] };
 
 /**
  * One node as this client knows it: its connection, how busy and how fast it is, and whether to leave it alone for now.
@@ -28,8 +39,11 @@ export class NodeHandle implements Candidate {
   /** True from an answer that may be of another server at this address, until the node serves a call. */
   mayHaveMoved = false;
   readonly #terms: ChannelTerms;
-  readonly #stillAway: () => void;
+  readonly #keeper: HandleKeeper;
   readonly #breaker = new CircuitBreaker();
+  readonly #times: AnswerTimes = new AnswerTimes(() =>
+    this.#keeper.neighboursOf(this).map((node) => node.#times),
+  );
   #stub: KvStub | undefined;
   #calls: NodeCalls | undefined;
   #pipelined: PipelinedCalls | undefined;
@@ -42,19 +56,18 @@ export class NodeHandle implements Candidate {
   #isCatchingUp = false;
   #trialAtMs = 0;
 
-  /** @param stillAway is told of each health check that fails */
   constructor(
     nodeId: string,
     region: string,
     address: string,
     terms: ChannelTerms,
-    stillAway: () => void = () => undefined,
+    keeper: HandleKeeper = NO_KEEPER,
   ) {
     this.nodeId = nodeId;
     this.region = region;
     this.address = address;
     this.#terms = terms;
-    this.#stillAway = stillAway;
+    this.#keeper = keeper;
   }
 
   /** A failure of a call to this node, with a message that says what happened here. */
@@ -80,6 +93,11 @@ export class NodeHandle implements Candidate {
   /** True while requests should go elsewhere. */
   get isAvoided(): boolean {
     return this.#breaker.isOpen;
+  }
+
+  /** True while other replicas of its region are preferred, because they answer much sooner. */
+  get isSlow(): boolean {
+    return this.#times.isSlow;
   }
 
   /** From its last reply. Other nodes of its region are preferred: they answer sooner and have all writes. */
@@ -158,8 +176,12 @@ export class NodeHandle implements Candidate {
     this.#breaker.answered(performance.now());
   }
 
-  /** The node served a request. Both times are of `performance.now()`. */
-  answered(startedAtMs: number, nowMs: number): void {
+  /**
+   * The node served a request. Both times are of `performance.now()`.
+   * @param kind undefined if the time that the request took cannot be compared with that at other nodes
+   */
+  answered(startedAtMs: number, nowMs: number, kind?: RequestKind): void {
+    if (kind !== undefined) this.#times.add(kind, startedAtMs, nowMs);
     const tookMs = nowMs - startedAtMs;
     this.#latencyMs =
       this.#latencyMs === undefined ? tookMs : this.#latencyMs + LATENCY_WEIGHT * (tookMs - this.#latencyMs);
@@ -196,6 +218,6 @@ export class NodeHandle implements Candidate {
     const waitMs = this.#breaker.probed(isHealthy, performance.now());
     if (waitMs === undefined) return;
     this.#probeIn(waitMs);
-    this.#stillAway();
+    this.#keeper.stillAway();
   }
 }

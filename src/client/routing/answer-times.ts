@@ -1,0 +1,111 @@
+/**
+ * Finds a node that answers far later than the others of its region, as one with a slow disk or a stalling process does. Such a node
+ * fails no request and passes its health checks, so the circuit breaker never opens for it.
+ *
+ * Only requests of one kind are compared: reads with reads, writes with writes, each at the same level. A slow node is passed over
+ * for all kinds at once, and for a while, so that the reads and writes of a key still meet at one node. Then it gets its share again.
+ */
+import type { CallTerms } from "../connection/call-terms.js";
+
+/** A period lasts until it has so many answers, and for at least so long. */
+const PERIOD_ANSWERS_MIN = 5;
+const PERIOD_MS_MIN = 1_000;
+/** A period is slow if its mean is at least this long, and so many times as long as is usual at the other nodes. */
+const SLOW_MS_MIN = 50;
+const SLOW_FACTOR = 5;
+/** One pause, such as a garbage collection, makes only one period slow. */
+const SLOW_PERIODS_MIN = 2;
+/** The wait doubles each time that the node is still slow afterwards. */
+const WAIT_MS_MIN = 10_000;
+const WAIT_MS_MAX = 60_000;
+
+export interface RequestKind {
+  readonly isWrite: boolean;
+  readonly terms: Pick<CallTerms, "level">;
+}
+
+/** The answers of one node to one kind of request. */
+class Periods {
+  /** Of the last period that has ended. */
+  meanMs: number | undefined;
+  /** How many periods in a row were slow. */
+  slowCount = 0;
+  /** Requests from before do not count: they may have waited for what made the last period slow. */
+  #lastEndMs = Number.NEGATIVE_INFINITY;
+  #beganAtMs = 0;
+  #answers = 0;
+  #sumMs = 0;
+
+  /** @returns the mean, if this answer ends a period */
+  add(startedAtMs: number, nowMs: number): number | undefined {
+    if (startedAtMs < this.#lastEndMs) return undefined;
+    if (this.#answers === 0) this.#beganAtMs = nowMs;
+    this.#answers += 1;
+    this.#sumMs += nowMs - startedAtMs;
+    if (this.#answers < PERIOD_ANSWERS_MIN || nowMs - this.#beganAtMs < PERIOD_MS_MIN) return undefined;
+    this.meanMs = this.#sumMs / this.#answers;
+    this.beginAt(nowMs);
+    return this.meanMs;
+  }
+
+  beginAt(atMs: number): void {
+    this.#lastEndMs = atMs;
+    this.#answers = 0;
+    this.#sumMs = 0;
+  }
+}
+
+/** Of one node. All times are of `performance.now()`. */
+export class AnswerTimes {
+  /** By level. */
+  readonly #reads = new Map<CallTerms["level"], Periods>();
+  readonly #writes = new Map<CallTerms["level"], Periods>();
+  readonly #neighbours: () => readonly AnswerTimes[];
+  /** Undefined while the node is not passed over, which spares nearly all requests a look at the clock. */
+  #slowUntilMs: number | undefined;
+
+  /** @param neighbours gives those of the other nodes of the region */
+  constructor(neighbours: () => readonly AnswerTimes[]) {
+    this.#neighbours = neighbours;
+  }
+
+  get isSlow(): boolean {
+    if (this.#slowUntilMs !== undefined && performance.now() >= this.#slowUntilMs)
+      this.#slowUntilMs = undefined;
+    return this.#slowUntilMs !== undefined;
+  }
+
+  add(kind: RequestKind, startedAtMs: number, nowMs: number): void {
+    if (this.isSlow) return;
+    const periods = this.#periodsOf(kind);
+    const meanMs = periods.add(startedAtMs, nowMs);
+    if (meanMs === undefined) return;
+    const isSlow = meanMs >= SLOW_MS_MIN && meanMs >= SLOW_FACTOR * this.#usualMs(kind);
+    periods.slowCount = isSlow ? periods.slowCount + 1 : 0;
+    if (periods.slowCount < SLOW_PERIODS_MIN) return;
+    const waitMs = WAIT_MS_MIN * 2 ** (periods.slowCount - SLOW_PERIODS_MIN);
+    const untilMs = nowMs + Math.min(waitMs, WAIT_MS_MAX);
+    this.#slowUntilMs = untilMs;
+    // The node is judged by fresh answers when it comes back.
+    for (const each of [...this.#reads.values(), ...this.#writes.values()]) each.beginAt(untilMs);
+  }
+
+  /**
+   * The upper median of the other nodes, or infinity if none is known. A node that is passed over keeps its long mean. So if slow
+   * requests only follow their keys to the next node, that one does not count as slow, too.
+   */
+  #usualMs(kind: RequestKind): number {
+    const means = this.#neighbours().flatMap((other) => other.#periodsOf(kind).meanMs ?? []);
+    return means.sort((a, b) => a - b)[means.length >> 1] ?? Number.POSITIVE_INFINITY;
+  }
+
+  #periodsOf({ isWrite, terms: { level } }: RequestKind): Periods {
+    const byLevel = isWrite ? this.#writes : this.#reads;
+    let periods = byLevel.get(level);
+    if (periods === undefined) {
+      periods = new Periods();
+      byLevel.set(level, periods);
+    }
+    return periods;
+  }
+}
