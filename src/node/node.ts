@@ -128,6 +128,7 @@ export class StartedNode {
   #hasFailed = false;
   /** Batches written from now on carry the sketches. */
   #isClosing = false;
+  #commitBeganAtMs = 0;
 
   constructor(runtime: Runtime, settings: NodeSettings, opened: OpenedStore, end: (end: NodeEnd) => void) {
     this.#runtime = runtime;
@@ -582,6 +583,7 @@ export class StartedNode {
     this.replicator.witness.save();
     this.history.save();
     if (this.#isClosing) this.#saveSketches();
+    this.#commitBeganAtMs = this.#runtime.clock.monotonicMs();
   }
 
   #saveSketches(): void {
@@ -594,6 +596,7 @@ export class StartedNode {
 
   #afterCommit(): void {
     this.counters.add("commits");
+    this.counters.add("commit_seconds", (this.#runtime.clock.monotonicMs() - this.#commitBeganAtMs) / 1_000);
     this.#count.noteDurable();
     this.#guard(() => this.#count.writeMark(false));
   }

@@ -8,6 +8,7 @@ export const COUNTER_NAMES = [
   "audit_rounds",
   "catch_up_rows",
   "catch_up_sessions",
+  "commit_seconds",
   "commits",
   "conflicts_dropped",
   "conflicts_noted",

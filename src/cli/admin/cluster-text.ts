@@ -109,7 +109,7 @@ function regionCells(region: RegionStatus, { members }: ClusterStatus): string[]
   ];
 }
 
-/** How long writes have waited for nodes that are away, and whether replicas still compare their data: the worst node of each. */
+/** How long writes have waited for nodes that are away, whether replicas still compare their data, and how fast disks are: the worst node of each. */
 function upkeepLines(members: readonly MemberStatus[]): string[] {
   // Without a version, a node has told nothing of itself. One that shares no data has nobody to compare it with.
   const told = members.filter(({ partitionsHeld, version }) => version !== "" && partitionsHeld > 0);
@@ -129,8 +129,20 @@ function upkeepLines(members: readonly MemberStatus[]): string[] {
         hint && hint.oldestHintMs > 0 ? `${duration(hint.oldestHintMs)} (${hint.nodeId})` : "none",
       ],
       ["last audit", audits.join(", ")],
+      ...diskFields(told),
     ]),
   ];
+}
+
+/** Nodes that have written nothing of late have no figure. */
+function diskFields(members: readonly MemberStatus[]): [string, string][] {
+  const [slowest, ...others] = members
+    .filter(({ commitMs }) => commitMs > 0)
+    .sort((one, other) => other.commitMs - one.commitMs);
+  if (slowest === undefined) return [];
+  const usual = others[others.length >> 1];
+  const compared = usual === undefined ? "" : `, ${duration(usual.commitMs)} at others`;
+  return [["disk write", `${duration(slowest.commitMs)} at the slowest node (${slowest.nodeId})${compared}`]];
 }
 
 const NAMES_MAX = 3;

@@ -89,6 +89,8 @@ export interface MemberStatus {
   readonly operationsPerSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
+  /** The mean time that its disk took for a batch of writes in the last ten seconds. 0 if it wrote none. */
+  readonly commitMs: number;
 }
 
 /** The cluster, as one of its nodes sees it. */

@@ -34,7 +34,7 @@ export class ServerMetrics {
   readonly #node: HostedNode;
   readonly #surroundings: Surroundings;
   readonly #durations = new RequestDurations();
-  readonly #traffic = new TrafficMeter(this.#durations);
+  readonly #traffic: TrafficMeter;
   readonly #eventLoop: IntervalHistogram = monitorEventLoopDelay({ resolution: EVENT_LOOP_SAMPLE_MS });
   readonly #items: Record<string, number> = { scan_rows: 0, batch_get_items: 0, batch_write_items: 0 };
   readonly #layoutTimer: NodeJS.Timeout;
@@ -43,6 +43,7 @@ export class ServerMetrics {
   constructor(node: HostedNode, surroundings: Surroundings) {
     this.#node = node;
     this.#surroundings = surroundings;
+    this.#traffic = new TrafficMeter(this.#durations, () => node.counters());
     this.#eventLoop.enable();
     this.moves = new MoveMeter(node);
     this.#layoutTimer = setInterval(() => this.moves.look(performance.now()), LAYOUT_SAMPLE_MS);

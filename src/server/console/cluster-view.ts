@@ -98,7 +98,7 @@ function delayCell(region: RegionState, writer: string): Html {
 
 const NODE_COLUMNS = [
   ...["node", "region", "state", "operations/s", "p50", "p99", "partitions", "data", "disk free"],
-  ...["kept for others", "version"],
+  ...["disk write", "kept for others", "version"],
 ].map((title) => html`<th scope="col">${title}</th>`);
 
 function nodes({ members }: ClusterState): Html {
@@ -108,7 +108,7 @@ function nodes({ members }: ClusterState): Html {
 function nodeRow({ isAlive, nodeId, region, report }: MemberState): Html {
   const name = html`<th scope="row">${nodeId}</th><td>${region}</td>`;
   if (report === undefined)
-    return html`<tr>${name}<td class="${isAlive ? "" : "bad"}">${isAlive ? "alive" : "away"}</td><td colspan="8"></td></tr>`;
+    return html`<tr>${name}<td class="${isAlive ? "" : "bad"}">${isAlive ? "alive" : "away"}</td><td colspan="9"></td></tr>`;
   const catching = report.partitionsCatchingUp === 0 ? "" : `, ${report.partitionsCatchingUp} catching up`;
   const state = report.state === "READY" ? "ready" : report.state.toLowerCase().replace("_", " ");
   const cells = [
@@ -118,6 +118,7 @@ function nodeRow({ isAlive, nodeId, region, report }: MemberState): Html {
     `${report.partitionsHeld}${catching}`,
     size(report.dataBytes),
     report.diskTotalBytes === 0 ? "-" : size(report.diskFreeBytes),
+    report.commitMs === 0 ? "-" : duration(report.commitMs),
     keptText(report),
     report.version,
   ];

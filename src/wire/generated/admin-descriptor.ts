@@ -507,6 +507,10 @@ export const descriptor = `{
           "p99Ms": {
            "type": "double",
            "id": 19
+          },
+          "commitMs": {
+           "type": "double",
+           "id": 20
           }
          }
         },

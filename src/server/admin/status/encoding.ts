@@ -41,7 +41,7 @@ const WHOLE_AMOUNTS = [
 ] as const satisfies readonly (keyof MemberReport & keyof admin.MemberStatus)[];
 
 function encodeReport(report: MemberReport): Omit<admin.MemberStatus, "nodeId" | "region" | "isAlive"> {
-  const { clockOffsetMs, p50Ms, p99Ms, state, version } = report;
+  const { clockOffsetMs, commitMs, p50Ms, p99Ms, state, version } = report;
   const whole = Object.fromEntries(WHOLE_AMOUNTS.map((name) => [name, Math.round(report[name])]));
-  return { ...whole, clockOffsetMs, p50Ms, p99Ms, version, state: STATES[state] };
+  return { ...whole, clockOffsetMs, commitMs, p50Ms, p99Ms, version, state: STATES[state] };
 }

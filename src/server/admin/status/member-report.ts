@@ -45,6 +45,8 @@ const REPORT = z.object({
   operationsPerSecond: amount,
   p50Ms: amount,
   p99Ms: amount,
+  /** In the last seconds: the mean time that its disk took for a batch. */
+  commitMs: amount,
   certificateExpiresAtMs: amount,
   /** Why others refuse its certificate, as far as it can tell by itself. */
   certificateFaults: z.array(z.string()).max(16).catch([]),

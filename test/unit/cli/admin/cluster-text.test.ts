@@ -18,7 +18,7 @@ function cluster(risks: readonly Risk[], ...regions: readonly RegionStatus[]): C
 function member(nodeId: string, told: Partial<MemberStatus> = {}): MemberStatus {
   const sizes = { diskTotalBytes: 0, diskFreeBytes: 0, dataBytes: 0, hintsPending: 0, oldestHintMs: 0 };
   const ages = { deletesBlockedMs: 0, auditAgeMs: 8_000, clockOffsetMs: 0, certificateExpiresAtMs: 0 };
-  const speed = { operationsPerSecond: 0, p50Ms: 0, p99Ms: 0 };
+  const speed = { operationsPerSecond: 0, p50Ms: 0, p99Ms: 0, commitMs: 0 };
   const parts = { partitionsHeld: 8, partitionsCatchingUp: 0, ...sizes, ...ages, ...speed };
   return { nodeId, region: "eu", isAlive: true, version: "1.0.0", state: "ready", ...parts, ...told };
 }
@@ -41,6 +41,15 @@ it("tells how old the oldest hint is, and how long ago data was compared, by the
   ).toEqual(["oldest hint  12 min (eu-1)", "last audit   at most 8.0 s ago (eu-1), none yet on eu-2"]);
   const fresh = ["eu-1", "eu-2", "eu-3", "eu-4", "eu-5"].map((nodeId) => member(nodeId, { auditAgeMs: 0 }));
   expect(upkeepOf(...fresh)[1]).toBe("last audit   none yet on eu-1, eu-2, eu-3 and 2 more");
+});
+
+it("names the node with the slowest disk, among those that have written of late", () => {
+  const slow = member("eu-2", { commitMs: 850 });
+  const [quick, idle] = [member("eu-1", { commitMs: 2 }), member("eu-3")];
+  expect(upkeepOf(quick, slow, idle)[2]).toBe(
+    "disk write   850 ms at the slowest node (eu-2), 2.0 ms at others",
+  );
+  expect(upkeepOf(slow, idle)[2]).toBe("disk write   850 ms at the slowest node (eu-2)");
 });
 
 it("says nothing of hints and audits where no node has another one", () => {

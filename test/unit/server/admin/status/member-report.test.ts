@@ -22,7 +22,7 @@ it("tells how far the clock is from the median of the hosts, however many cores 
     certificates: undefined,
     hosts: [],
     auth: { isRequired: false, adminTokenFile: undefined, jwt: undefined },
-    traffic: { operationsPerSecond: 0, p50Ms: 0, p99Ms: 0 },
+    traffic: { operationsPerSecond: 0, p50Ms: 0, p99Ms: 0, commitMs: 0 },
   });
   expect(clockOffsetMs).toBe(5_000);
 });

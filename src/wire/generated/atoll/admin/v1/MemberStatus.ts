@@ -47,6 +47,10 @@ export interface MemberStatus {
   'operationsPerSecond'?: (number | string | Long);
   'p50Ms'?: (number | string);
   'p99Ms'?: (number | string);
+  /**
+   * The mean time that its disk took for a batch of writes in the last ten seconds. 0: it wrote none.
+   */
+  'commitMs'?: (number | string);
 }
 
 /**
@@ -93,4 +97,8 @@ export interface MemberStatus__Output {
   'operationsPerSecond': (string);
   'p50Ms': (number);
   'p99Ms': (number);
+  /**
+   * The mean time that its disk took for a batch of writes in the last ten seconds. 0: it wrote none.
+   */
+  'commitMs': (number);
 }
