@@ -3,14 +3,18 @@
  * `integration` and `e2e` start real nodes, so they run after the fast ones, from built code, two files at a time:
  * three of them make a machine with two cores so slow that timeouts pass.
  *
- * `unit` runs on the sources, so that a change needs no build. With `--mode built`, as in `npm test`, it runs on built code, too.
+ * `unit` runs on the sources, so that a change needs no build. With `--mode built`, as in `npm test`, it runs on built code, too, and
+ * the simulations are a suite of their own, which `.ci/test.mjs` runs at a low priority beside the others.
  */
 import { join } from "node:path";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { builtCode } from "./.ci/built-code.js";
 import LongestFirst from "./.ci/longest-first.js";
 
-const UNIT_TESTS = ["test/unit/**/*.test.ts", "test/simulation/**/*.test.ts"];
+const UNIT_TESTS = "test/unit/**/*.test.ts";
+const SIMULATIONS = "test/simulation/**/*.test.ts";
+/** At a low priority, a test may get little of the processor for minutes. */
+const LOW_PRIORITY_TIMEOUT_MS = 20 * 60_000;
 /** These replace exports of modules, so they always run on the sources. */
 const REPLACING_EXPORTS = [
   "test/unit/cli/backup/backup-command.test.ts",
@@ -44,9 +48,11 @@ function onBuiltCode(test: TestProjectInlineConfiguration["test"]): TestProjectI
 }
 
 function unitSuites(isBuilt: boolean): TestProjectInlineConfiguration[] {
-  const unit = { ...IN_ONE_PROCESS, name: "unit", include: UNIT_TESTS };
-  if (!isBuilt) return [{ test: unit }];
+  const unit = { ...IN_ONE_PROCESS, name: "unit", include: [UNIT_TESTS] };
+  if (!isBuilt) return [{ test: { ...unit, include: [UNIT_TESTS, SIMULATIONS] } }];
+  const patience = { testTimeout: LOW_PRIORITY_TIMEOUT_MS, hookTimeout: LOW_PRIORITY_TIMEOUT_MS };
   return [
+    onBuiltCode({ ...unit, ...patience, name: "simulation", include: [SIMULATIONS] }),
     onBuiltCode({ ...unit, exclude: REPLACING_EXPORTS }),
     { test: { ...unit, name: "sources", include: REPLACING_EXPORTS } },
   ];

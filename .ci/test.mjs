@@ -1,14 +1,21 @@
 // Everything that must hold before a change is shared: `npm test`. Each check counts as one test beside the suites' own;
 // a check that fails does not hide the next one. The last line is "N passed, N failed", and a failure fails the run.
-import { spawnSync } from "node:child_process";
+//
+// Tests with real nodes often wait, and fail if they have to share the cores with many others. So what only computes runs beside
+// them at a low priority, and takes the time that they leave.
+import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { getPriority, setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
+
+/** @typedef {{ name: string, command: string, args: readonly string[] }} Check */
 
 const bin = (name) => join("node_modules", ".bin", name);
 
-/** @type {readonly { name: string, command: string, args: readonly string[] }[]} */
-const checks = [
+/** @type {Check} */
+const BUILD = { name: "build", command: process.execPath, args: [join(".ci", "build.mjs"), "--noCheck"] };
+/** @type {readonly Check[]} */
+const CHECKS = [
   { name: "types", command: bin("tsc"), args: ["-p", ".", "--noEmit"] },
   { name: "lint and format", command: bin("biome"), args: ["check", "--error-on-warnings"] },
   { name: "proto lint", command: bin("buf"), args: ["lint"] },
@@ -18,34 +25,62 @@ const checks = [
     command: process.execPath,
     args: [join(".ci", "generate.mjs"), "--check"],
   },
-  { name: "build", command: process.execPath, args: [join(".ci", "build.mjs"), "--noCheck"] },
 ];
 const AUDIT_TIMEOUT_MS = 30_000;
-const CHECK_TIMEOUT_MS = 5 * 60_000;
-/** Half as long again as a build may take. */
-const SUITES_TIMEOUT_MS = 30 * 60_000;
+/** Half as long again as everything may take. */
+const TIMEOUT_MS = 30 * 60_000;
+/** On a busy core, Linux gives such a process a tenth of the time of another one. With less, vitest might not start in time. */
+const LOW_PRIORITY = Math.min(19, getPriority() + 10);
 
+const endsAt = AbortSignal.timeout(TIMEOUT_MS);
 let passed = 0;
 let failed = 0;
-for (const check of checks) runCheck(check);
 checkDependencies();
-runSuites();
+await runCheck(BUILD, "ahead");
+await Promise.all([runSuites("!simulation", "ahead"), runBeside()]);
 console.log(`${passed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;
 
-/** @param {{ name: string, command: string, args: readonly string[] }} check */
-function runCheck({ name, command, args }) {
-  const startMs = performance.now();
-  const result = spawnSync(command, args, { encoding: "utf8", timeout: CHECK_TIMEOUT_MS });
-  const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
-  if (result.status === 0) {
+async function runBeside() {
+  for (const check of CHECKS) await runCheck(check, "beside");
+  await runSuites("simulation", "beside");
+}
+
+/**
+ * What runs ahead prints at once. The output of what runs beside it is kept, so that the two do not mix.
+ * @param {Pick<Check, "command" | "args">} program
+ * @param {"ahead" | "beside"} place
+ * @returns {Promise<{ problem: string | undefined, output: string }>}
+ */
+function run({ command, args }, place) {
+  return new Promise((ended) => {
+    const stdio = place === "ahead" ? "inherit" : "pipe";
+    const child = spawn(command, args, { stdio: ["ignore", stdio, stdio], signal: endsAt });
+    if (place === "beside" && child.pid !== undefined) setPriority(child.pid, LOW_PRIORITY);
+    let output = "";
+    for (const stream of [child.stdout, child.stderr])
+      stream?.setEncoding("utf8").on("data", (text) => {
+        output += text;
+      });
+    child.on("error", ({ message }) =>
+      ended({ problem: endsAt.aborted ? `no end within ${TIMEOUT_MS / 60_000} minutes` : message, output }),
+    );
+    child.on("close", (code, signal) =>
+      ended({ problem: code === 0 ? undefined : `it ended with ${code ?? signal}`, output }),
+    );
+  });
+}
+
+/** @param {Check} check @param {"ahead" | "beside"} place */
+async function runCheck(check, place) {
+  const { output, problem } = await run(check, place);
+  if (problem === undefined) {
     passed++;
-    console.log(`ok      ${name} (${seconds} s)`);
+    console.log(`\nok      ${check.name}`);
     return;
   }
   failed++;
-  console.log(`FAILED  ${name} (${seconds} s)`);
-  console.log(`${result.stdout ?? ""}${result.stderr ?? ""}${result.error?.message ?? ""}`.trim());
+  console.log(`\nFAILED  ${check.name}: ${problem}\n${output.trim()}`);
 }
 
 /** Known weaknesses of what users install. Not every registry answers that, and then nothing is said. */
@@ -74,28 +109,33 @@ function countsOf(report) {
   }
 }
 
-/** All vitest projects. Their counts come from the JSON report, so that a suite that crashed is not a silent zero. */
-function runSuites() {
+/**
+ * Counts come from the JSON report, so that a suite that crashed is not a silent zero.
+ * @param {string} projects as vitest selects them
+ * @param {"ahead" | "beside"} place
+ */
+async function runSuites(projects, place) {
   const folder = mkdtempSync(join(tmpdir(), "atoll-test-"));
   try {
     const report = join(folder, "report.json");
     const args = [
       "run",
       "--mode=built",
+      `--project=${projects}`,
       "--allowOnly=false",
       "--reporter=dot",
       "--reporter=json",
       `--reporter=${join(".ci", "progress.mjs")}`,
       `--outputFile.json=${report}`,
     ];
-    const result = spawnSync(bin("vitest"), args, { stdio: "inherit", timeout: SUITES_TIMEOUT_MS });
+    const { output, problem } = await run({ command: bin("vitest"), args }, place);
     const counts = existsSync(report)
       ? count(JSON.parse(readFileSync(report, "utf8")))
       : { passed: 0, failed: 0 };
-    const isUnexplained = counts.failed === 0 && (result.status !== 0 || counts.passed === 0);
-    const why = result.error === undefined ? "" : `: ${result.error.message}`;
-    if (isUnexplained)
-      console.log(`FAILED  the suites ended with ${result.status ?? result.signal} and no failed test${why}`);
+    const isUnexplained = counts.failed === 0 && (problem !== undefined || counts.passed === 0);
+    if (isUnexplained || counts.failed > 0) console.log(output);
+    else if (place === "beside") console.log(`\nok      ${projects}: ${counts.passed} tests`);
+    if (isUnexplained) console.log(`FAILED  the suites, with no failed test: ${problem ?? "none has run"}`);
     passed += counts.passed;
     failed += counts.failed + (isUnexplained ? 1 : 0);
   } finally {

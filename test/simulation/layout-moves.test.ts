@@ -223,7 +223,7 @@ it("a read at a quorum sees the latest write while partitions come and go, also 
   }
   expect(seen).toBeGreaterThan(100);
   cluster.stopAll();
-}, 120_000);
+});
 
 it("every node tells its peers by which layout it goes, from the first change on", () => {
   const told = new Map<string, number>();
