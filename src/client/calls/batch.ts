@@ -144,6 +144,7 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
       partition: first.partition,
       terms,
       isWrite: method.isWrite,
+      kind: method.isWrite ? "batch-write" : "batch-get",
       ...(node === undefined ? {} : { first: node }),
       onSilent: onFailover,
       send: (stub, isRetry, options, done) => {

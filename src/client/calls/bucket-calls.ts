@@ -83,6 +83,7 @@ export class BucketCalls {
       partition: this.dispatcher.partitionOf(this.bucket, address.key),
       terms,
       isWrite: false,
+      kind: part.pageToken === undefined ? "get" : undefined,
       send: (stub, _isRetry, callOptions, done) => stub.get(request, callOptions, done),
     });
   }
@@ -233,6 +234,7 @@ export class BucketCalls {
       partition,
       terms,
       isWrite: true,
+      kind: "write",
       send: (node, isRetry, callOptions, done) =>
         send(node, { address, options: writeOptions(terms, requestId, isRetry) }, callOptions, done),
     });

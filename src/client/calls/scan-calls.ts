@@ -135,7 +135,6 @@ async function openScan(
     partition,
     terms,
     isWrite: false,
-    isStream: true,
     send: (node, _isRetry, attempt, done) => {
       // The node gets the time that is left now. If it waited any longer, its answer would come too late.
       const timeoutMs = Math.max(1, Math.ceil(terms.deadlineMs - performance.now()));

@@ -12,6 +12,7 @@ import type {
   ValuePut,
 } from "../connection/node-calls.js";
 import type { AtollError } from "../errors/atoll-error.js";
+import type { RequestKind } from "../routing/answer-times.js";
 import type { Dispatch } from "../routing/dispatched-call.js";
 import type { Caller } from "../routing/failover-call.js";
 import type { AddressedKey, Key } from "../values/key.js";
@@ -49,6 +50,10 @@ export class ValueGetCall<Result> implements Dispatch<ValueRead>, Caller<ValueRe
 
   get isWrite(): boolean {
     return false;
+  }
+
+  get kind(): RequestKind {
+    return "get";
   }
 
   send(
@@ -103,6 +108,10 @@ export class ValuePutCall implements Dispatch<ValueWritten>, Caller<ValueWritten
 
   get isWrite(): boolean {
     return true;
+  }
+
+  get kind(): RequestKind {
+    return "write";
   }
 
   send(

@@ -137,7 +137,6 @@ function openWatch(
       terms,
       isWrite: false,
       isLasting: true,
-      isStream: true,
       send: (node, _isRetry, attempt, done) => {
         const timeoutMs = Math.max(1, terms.deadlineMs - performance.now());
         return openStream<WatchReply>(

@@ -3,7 +3,7 @@ import type { SharedTimer } from "../../runtime/index.js";
 import type { kv, TraceContext } from "../../wire/index.js";
 import type { CallTerms } from "../connection/call-terms.js";
 import type { AttemptCall } from "../connection/node-calls.js";
-import type { RequestKind } from "./answer-times.js";
+import type { RequestKind, TimedRequest } from "./answer-times.js";
 import type { CallFailures } from "./candidates.js";
 import type { FailoverLimits, FailoverRequest, Send } from "./failover-call.js";
 import type { NodeHandle } from "./node-handle.js";
@@ -27,8 +27,8 @@ export interface Dispatch<Reply> {
   readonly isWrite: boolean;
   /** See `FailoverRequest`. */
   readonly isLasting?: boolean;
-  /** Its first answer may take any time, as that of a scan or a watch does. */
-  readonly isStream?: boolean;
+  /** Undefined if its time says nothing of how fast its node is. */
+  readonly kind?: RequestKind | undefined;
   readonly send: Send<Reply>;
   /** Ask this node before the others. */
   readonly first?: NodeHandle;
@@ -54,11 +54,6 @@ export interface DispatchEvents {
   mayHaveMoved(node: NodeHandle): void;
   roundFailed(): void;
   ended(): void;
-}
-
-/** See `NodeHandle.answered`. */
-export function kindOf<Reply>(dispatch: Dispatch<Reply>): RequestKind | undefined {
-  return dispatch.isStream === true ? undefined : dispatch;
 }
 
 /** Tells the dispatcher and the session of the call what a reply says of them. */
@@ -100,8 +95,8 @@ export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRe
     return this.#dispatch.isLasting ?? false;
   }
 
-  get kind(): RequestKind | undefined {
-    return kindOf(this.#dispatch);
+  get timed(): TimedRequest {
+    return this.#dispatch;
   }
 
   get isRepeated(): boolean {

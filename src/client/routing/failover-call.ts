@@ -31,7 +31,7 @@ import {
   withState,
 } from "../errors/failure-messages.js";
 import { onAbort } from "../options/on-abort.js";
-import type { RequestKind } from "./answer-times.js";
+import type { TimedRequest } from "./answer-times.js";
 import type { CallFailures } from "./candidates.js";
 import type { TripCause } from "./circuit-breaker.js";
 import type { NodeHandle } from "./node-handle.js";
@@ -64,7 +64,7 @@ export interface FailoverRequest<Reply> {
   readonly budget: RetryBudget;
   readonly limits: FailoverLimits;
   /** See `NodeHandle.answered`. */
-  readonly kind?: RequestKind | undefined;
+  readonly timed?: TimedRequest;
   /** Those of the client, for one of many calls. */
   readonly timeouts?: SharedTimer;
   /** A node answered. @throws AtollError when the answer is of no use: it fails the call */
@@ -317,7 +317,7 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
     node.ended();
     if (thrown === null && reply !== undefined) {
       // A retry waits for all replicas, so its time says little of the node that coordinates it.
-      node.answered(startedAtMs, performance.now(), isRetry ? undefined : this.#request.kind);
+      node.answered(startedAtMs, performance.now(), isRetry ? undefined : this.#request.timed);
       this.#answered(node, reply);
       return;
     }

@@ -11,7 +11,6 @@ import {
   type DispatchEvents,
   DispatchedCall,
   FAILOVER_LIMITS,
-  kindOf,
   noteAnswer,
   type ReplyWithHeader,
 } from "./dispatched-call.js";
@@ -92,7 +91,7 @@ export class FirstAttempt<Reply extends ReplyWithHeader> implements Attempt, Wai
     this.#fate = "answered";
     this.#events.timeouts.delete(this);
     this.node.ended();
-    this.node.answered(this.startedAtMs, performance.now(), kindOf(this.#dispatch));
+    this.node.answered(this.startedAtMs, performance.now(), this.#dispatch);
     this.#events.ended();
     try {
       noteAnswer(this.#dispatch, this.#events, this.node, reply);

@@ -8,7 +8,7 @@ import { withAddress } from "../connection/transport-messages.js";
 import { unaryCalls } from "../connection/unary-calls.js";
 import { WatchConnections } from "../connection/watch-connections.js";
 import { AtollError } from "../errors/atoll-error.js";
-import { AnswerTimes, type RequestKind } from "./answer-times.js";
+import { AnswerTimes, type TimedRequest } from "./answer-times.js";
 import type { Candidate } from "./balancing.js";
 import { CircuitBreaker, type TripCause } from "./circuit-breaker.js";
 
@@ -178,10 +178,10 @@ export class NodeHandle implements Candidate {
 
   /**
    * The node served a request. Both times are of `performance.now()`.
-   * @param kind undefined if the time that the request took cannot be compared with that at other nodes
+   * @param request undefined if the time that it took cannot be compared with that at other nodes
    */
-  answered(startedAtMs: number, nowMs: number, kind?: RequestKind): void {
-    if (kind !== undefined) this.#times.add(kind, startedAtMs, nowMs);
+  answered(startedAtMs: number, nowMs: number, request?: TimedRequest): void {
+    if (request !== undefined) this.#times.add(request, startedAtMs, nowMs);
     const tookMs = nowMs - startedAtMs;
     this.#latencyMs =
       this.#latencyMs === undefined ? tookMs : this.#latencyMs + LATENCY_WEIGHT * (tookMs - this.#latencyMs);

@@ -1,10 +1,10 @@
 import { beforeEach, expect, it, vi } from "vitest";
-import { AnswerTimes, type RequestKind } from "../../../../src/client/routing/answer-times.js";
+import { AnswerTimes, type TimedRequest } from "../../../../src/client/routing/answer-times.js";
 import { FakeCluster } from "../fake-cluster.js";
 
-const WRITE: RequestKind = { isWrite: true, terms: { level: "" } };
-const READ: RequestKind = { isWrite: false, terms: { level: "" } };
-const GLOBAL_WRITE: RequestKind = { isWrite: true, terms: { level: "QUORUM" } };
+const WRITE: TimedRequest = { kind: "write", terms: { level: "" } };
+const READ: TimedRequest = { kind: "get", terms: { level: "" } };
+const GLOBAL_WRITE: TimedRequest = { kind: "write", terms: { level: "QUORUM" } };
 const STEP_MS = 100;
 
 let nowMs = 0;
@@ -25,7 +25,7 @@ function region(): [AnswerTimes, AnswerTimes, AnswerTimes] {
 }
 
 /** Each node answers ten requests a second, each after its time. */
-function serve(seconds: number, ...nodes: readonly [AnswerTimes, number, RequestKind?][]): void {
+function serve(seconds: number, ...nodes: readonly [AnswerTimes, number, TimedRequest?][]): void {
   for (const endMs = nowMs + seconds * 1_000; nowMs < endMs; nowMs += STEP_MS)
     for (const [times, tookMs, kind = WRITE] of nodes) times.add(kind, nowMs - tookMs, nowMs);
 }
@@ -51,6 +51,13 @@ it.each([
 ])("does not compare writes with %s", (_what, kind) => {
   const [a, b, c] = region();
   serve(8, [a, 300, GLOBAL_WRITE], [b, 3, kind], [c, 3, kind]);
+  expect(a.isSlow).toBe(false);
+});
+
+it("does not pass over a node of which a third of the answers are late, or all that have no kind", () => {
+  const [a, b, c] = region();
+  const page = { terms: WRITE.terms };
+  serve(8, [a, 3], [a, 3], [a, 400], [a, 400, page], [b, 3], [c, 3], [b, 3, page], [c, 3, page]);
   expect(a.isSlow).toBe(false);
 });
 
