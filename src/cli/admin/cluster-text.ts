@@ -134,14 +134,13 @@ function upkeepLines(members: readonly MemberStatus[]): string[] {
   ];
 }
 
-/** Nodes that have written nothing of late have no figure. */
+/** Nodes that have written nothing of late have no figure. A disk that stands still is among the risks. */
 function diskFields(members: readonly MemberStatus[]): [string, string][] {
-  const [slowest, ...others] = members
+  const [slowest, next] = members
     .filter(({ commitMs }) => commitMs > 0)
     .sort((one, other) => other.commitMs - one.commitMs);
   if (slowest === undefined) return [];
-  const usual = others[others.length >> 1];
-  const compared = usual === undefined ? "" : `, ${duration(usual.commitMs)} at others`;
+  const compared = next === undefined ? "" : `, at most ${duration(next.commitMs)} at the others`;
   return [["disk write", `${duration(slowest.commitMs)} at the slowest node (${slowest.nodeId})${compared}`]];
 }
 

@@ -46,8 +46,8 @@ it("tells how old the oldest hint is, and how long ago data was compared, by the
 it("names the node with the slowest disk, among those that have written of late", () => {
   const slow = member("eu-2", { commitMs: 850 });
   const [quick, idle] = [member("eu-1", { commitMs: 2 }), member("eu-3")];
-  expect(upkeepOf(quick, slow, idle)[2]).toBe(
-    "disk write   850 ms at the slowest node (eu-2), 2.0 ms at others",
+  expect(upkeepOf(quick, slow, idle, member("eu-4", { commitMs: 40 }))[2]).toBe(
+    "disk write   850 ms at the slowest node (eu-2), at most 40 ms at the others",
   );
   expect(upkeepOf(slow, idle)[2]).toBe("disk write   850 ms at the slowest node (eu-2)");
 });
