@@ -4,8 +4,11 @@
  *
  * A measurement assumes that both ways take equally long. On a line that is full in one direction they do not, and all measurements are
  * wrong by half of the wait, which can be many seconds. So the estimate moves only as far as such a wait cannot explain the difference.
+ * Before the first measurement, the peer is taken to have our time.
  */
 const SAMPLES = 8;
+/** No free line takes longer, even by satellite. Without this bound, a line that is full from the start would count as that long. */
+const FREE_ROUND_TRIP_MS_MAX = 600;
 
 interface ClockSample {
   readonly roundTripMs: number;
@@ -17,9 +20,10 @@ export class ClockFilter {
   readonly #samples: ClockSample[] = [];
   #best: ClockSample | undefined;
   /** The shortest round trip so far. What a later one takes beyond it may have been spent in a queue. */
-  #shortestMs = Number.POSITIVE_INFINITY;
+  #shortestMs = FREE_ROUND_TRIP_MS_MAX;
 
-  add(sample: ClockSample): void {
+  /** @param ownOffsetMs our wall clock minus our monotonic one */
+  add(sample: ClockSample, ownOffsetMs: number): void {
     this.#samples.push(sample);
     if (this.#samples.length > SAMPLES) this.#samples.shift();
     const { offsetMs, roundTripMs } = this.#samples.reduce((best, other) =>
@@ -27,7 +31,7 @@ export class ClockFilter {
     );
     this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
     const errorMs = (roundTripMs - this.#shortestMs) / 2;
-    const formerMs = this.#best?.offsetMs ?? offsetMs;
+    const formerMs = this.#best?.offsetMs ?? ownOffsetMs;
     this.#best = {
       roundTripMs,
       offsetMs: Math.min(Math.max(formerMs, offsetMs - errorMs), offsetMs + errorMs),

@@ -64,8 +64,8 @@ export class FailureDetector {
     if (known !== undefined) known.isLinked = false;
   }
 
-  /** @param nowMs monotonic */
-  heartbeat(from: number, message: HeartbeatMessage, nowMs: number): void {
+  /** @param nowMs monotonic; @param wallMs our wall clock at the same moment */
+  heartbeat(from: number, message: HeartbeatMessage, nowMs: number, wallMs: number): void {
     const peer = this.#peers.get(from);
     if (peer === undefined) return;
     if (isSilent(peer, nowMs) && isSending(peer, nowMs)) peer.heldUpUntilMs = nowMs;
@@ -74,7 +74,7 @@ export class FailureDetector {
     peer.sentMs = message.sentMs;
     if (message.echoMs === 0 || message.echoMs < peer.heldUpUntilMs) return;
     const roundTripMs = Math.max(0, nowMs - message.echoMs - message.echoDelayMs);
-    peer.filter.add({ roundTripMs, offsetMs: message.wallMs + roundTripMs / 2 - nowMs });
+    peer.filter.add({ roundTripMs, offsetMs: message.wallMs + roundTripMs / 2 - nowMs }, wallMs - nowMs);
   }
 
   /** @param bytes all that has come over the link of the peer */

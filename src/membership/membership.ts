@@ -328,7 +328,7 @@ export class Membership {
 
   heartbeat(from: number, message: HeartbeatMessage): void {
     this.#hlc.observe(message.hlc);
-    this.#detector.heartbeat(from, message, this.#nowMs());
+    this.#detector.heartbeat(from, message, this.#nowMs(), this.#runtime.clock.wallMs());
     // The first heartbeat of a link is echoed at once, because the requests of a peer that has just started wait for our clock.
     if (message.echoMs === 0 && message.sentMs > 0) this.#sendHeartbeat(from);
     if (!this.#hasFirstStamp && this.isNew) this.#takeFirstStamp();

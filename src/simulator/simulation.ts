@@ -30,6 +30,7 @@ import { checkQuarantineComplete } from "./invariants/quarantine.js";
 import { checkLaterWriteWins, checkRemovalTakes } from "./invariants/real-time.js";
 import { checkNothingRepaired } from "./invariants/repairs.js";
 import { checkAppliedOnce, checkRefusedLeftNothing } from "./invariants/retries.js";
+import { areClocksRight, checkNoClockBlamed } from "./invariants/right-clocks.js";
 import { checkScans } from "./invariants/scans.js";
 import { checkStampNotFarAhead, checkStamps } from "./invariants/stamps.js";
 import { checkStrictLooks } from "./invariants/strict-looks.js";
@@ -97,6 +98,7 @@ export class Simulation {
   #readyAtMs = 0;
   readonly #cutPeers: CutPeers;
   readonly #cutHints: CutHints;
+  readonly #areClocksRight: boolean;
 
   constructor(plan: Plan, trace: Trace) {
     this.#plan = plan;
@@ -108,6 +110,7 @@ export class Simulation {
     this.#moves = new MoveChecks(this.#clocks, this.#budget, plan.swarm);
     this.#cutPeers = new CutPeers(plan.swarm);
     this.#cutHints = new CutHints(plan.settings.maxHintWindowMs, plan.swarm);
+    this.#areClocksRight = areClocksRight(plan);
     this.#cluster = this.#build();
     this.#doubtWatch = new DoubtWatch(this.#cluster.nodes, this.#clocks.doubts);
     this.#told = new ToldWatch(this.#clocks, (member) => {
@@ -253,6 +256,7 @@ export class Simulation {
       if (inspection !== undefined) checkFills(member.nodeId, inspection);
       if (!isUp) continue;
       checkHintsAddUp(member.nodeId, api.hints());
+      if (this.#areClocksRight) checkNoClockBlamed(member.nodeId, api.status().peers);
       const gone = this.#cutHints.check(node, (nodeId) => this.#nodeNamed(nodeId) ?? JOINING, this.nowMs);
       // A process that stands still cannot notice that a peer has gone.
       if (inspection !== undefined && !this.#budget.hasDestroyed && !node.host.isPaused)

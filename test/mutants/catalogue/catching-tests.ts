@@ -254,7 +254,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "address-as-server-name": { file: "test/unit/wire/wrapping-credentials.test.ts" },
   "large-requests-side-by-side": { file: "test/unit/client/connection/large-requests.test.ts" },
   "buffered-counts-as-sent": { file: "test/unit/client/connection/large-requests.test.ts" },
-  "full-line-is-a-wrong-clock": { file: "test/simulation/wrong-clocks.test.ts" },
   "log-waits-for-a-line": { file: "test/unit/server/server-log.test.ts" },
   "any-renewal-is-taken": { file: "test/unit/server/config/certificates.test.ts" },
   "older-layout-ends-the-wait": { file: "test/unit/cli/admin/layout-command.test.ts" },

@@ -345,8 +345,20 @@ export const RUNNING: readonly Mutant[] = [
     edits: [
       {
         file: "src/membership/clock-filter.ts",
-        find: "const formerMs = this.#best?.offsetMs ?? offsetMs;",
+        find: "const formerMs = this.#best?.offsetMs ?? ownOffsetMs;",
         replace: "const formerMs = offsetMs;",
+      },
+    ],
+  },
+  {
+    name: "first-heartbeat-never-waits",
+    rule: "21",
+    why: "a line is free when a node measures it first",
+    edits: [
+      {
+        file: "src/membership/clock-filter.ts",
+        find: "#shortestMs = FREE_ROUND_TRIP_MS_MAX;",
+        replace: "#shortestMs = Number.POSITIVE_INFINITY;",
       },
     ],
   },

@@ -19,7 +19,7 @@ describe("the failure detector", () => {
     detector.linkUp(PEER, 1_000);
     expect(detector.isAlive(PEER, 1_000 + FAILURE_TIMEOUT_MS)).toBe(true);
     expect(detector.isAlive(PEER, 1_001 + FAILURE_TIMEOUT_MS)).toBe(false);
-    detector.heartbeat(PEER, heartbeat(), 3_000);
+    detector.heartbeat(PEER, heartbeat(), 3_000, 3_000);
     expect(detector.isAlive(PEER, 3_000 + FAILURE_TIMEOUT_MS)).toBe(true);
     expect(detector.silent(3_000 + FAILURE_TIMEOUT_MS)).toEqual([]);
     expect(detector.silent(3_001 + FAILURE_TIMEOUT_MS)).toEqual([PEER]);
@@ -28,10 +28,10 @@ describe("the failure detector", () => {
   it("does not count on a peer that does not hear us, nor on one whose link is down", () => {
     const detector = new FailureDetector();
     detector.linkUp(PEER, 0);
-    detector.heartbeat(PEER, heartbeat({ isHeard: false }), 100);
+    detector.heartbeat(PEER, heartbeat({ isHeard: false }), 100, 100);
     expect(detector.isAlive(PEER, 100)).toBe(false);
     expect(detector.health(PEER, 150, 0)).toMatchObject({ isLinked: true, isAlive: false, silentMs: 50 });
-    detector.heartbeat(PEER, heartbeat(), 200);
+    detector.heartbeat(PEER, heartbeat(), 200, 200);
     expect(detector.isAlive(PEER, 200)).toBe(true);
     detector.linkDown(PEER);
     expect(detector.isAlive(PEER, 200)).toBe(false);
@@ -71,7 +71,7 @@ describe("the failure detector", () => {
     expect(detector.echo(PEER, 0).isHeard).toBe(false);
     detector.linkUp(PEER, 0);
     expect(detector.echo(PEER, 10)).toEqual({ echoMs: 0, echoDelayMs: 0, isHeard: true });
-    detector.heartbeat(PEER, heartbeat({ sentMs: 777 }), 100);
+    detector.heartbeat(PEER, heartbeat({ sentMs: 777 }), 100, 100);
     expect(detector.echo(PEER, 130)).toEqual({ echoMs: 777, echoDelayMs: 30, isHeard: true });
     expect(detector.echo(PEER, 101 + FAILURE_TIMEOUT_MS).isHeard).toBe(false);
     // Of an earlier link nothing is echoed: it may have been another process.
@@ -81,7 +81,7 @@ describe("the failure detector", () => {
 
   it("ignores whom it never shook hands with", () => {
     const detector = new FailureDetector();
-    detector.heartbeat(9, heartbeat(), 0);
+    detector.heartbeat(9, heartbeat(), 0, 0);
     expect(detector.isAlive(9, 0)).toBe(false);
     expect(detector.health(9, 50, 0)).toEqual({
       isLinked: false,
@@ -97,10 +97,10 @@ describe("the failure detector", () => {
     detector.linkUp(PEER, 0);
     // Sent at 1,000, taken 20 later, echoed after 300 there, back 20 later; its clock is 5,000 ahead.
     const echo = { echoMs: 1_000, echoDelayMs: 300 };
-    detector.heartbeat(PEER, heartbeat({ ...echo, wallMs: 10_320 + 5_000 }), 1_340);
+    detector.heartbeat(PEER, heartbeat({ ...echo, wallMs: 10_320 + 5_000 }), 1_340, 1_340);
     expect(detector.health(PEER, 1_340, 10_340)).toMatchObject({ roundTripMs: 40, clockOffsetMs: 5_000 });
     // A slower way says less about the clock.
-    detector.heartbeat(PEER, heartbeat({ ...echo, echoMs: 2_000, wallMs: 11_000 }), 2_900);
+    detector.heartbeat(PEER, heartbeat({ ...echo, echoMs: 2_000, wallMs: 11_000 }), 2_900, 2_900);
     expect(detector.health(PEER, 2_900, 11_900)).toMatchObject({ roundTripMs: 40, clockOffsetMs: 5_000 });
     // When our own clock is set, it is known at once.
     expect(detector.health(PEER, 2_900, 13_900)).toMatchObject({ clockOffsetMs: 3_000 });
@@ -109,13 +109,13 @@ describe("the failure detector", () => {
   it("measures nothing by heartbeats that waited behind a long frame", () => {
     const detector = new FailureDetector();
     detector.linkUp(PEER, 0);
-    detector.heartbeat(PEER, heartbeat({ echoMs: 960, wallMs: 980 }), 1_000);
+    detector.heartbeat(PEER, heartbeat({ echoMs: 960, wallMs: 980 }), 1_000, 1_000);
     detector.received(PEER, 2 ** 20, 60_000);
     for (let sentMs = 1_500; sentMs < 60_000; sentMs += 500) {
-      detector.heartbeat(PEER, heartbeat({ echoMs: sentMs - 20, wallMs: sentMs }), 60_000);
+      detector.heartbeat(PEER, heartbeat({ echoMs: sentMs - 20, wallMs: sentMs }), 60_000, 60_000);
       expect(detector.health(PEER, 60_000, 60_000)).toMatchObject({ clockOffsetMs: 0, roundTripMs: 40 });
     }
-    detector.heartbeat(PEER, heartbeat({ echoMs: 60_100, wallMs: 60_110 }), 60_120);
+    detector.heartbeat(PEER, heartbeat({ echoMs: 60_100, wallMs: 60_110 }), 60_120, 60_120);
     expect(detector.health(PEER, 60_120, 60_120).roundTripMs).toBe(20);
   });
 });
@@ -124,10 +124,10 @@ describe("the clock filter", () => {
   it("takes the shortest way of the last eight, and of equals the newest", () => {
     const filter = new ClockFilter();
     expect(filter.best).toBeUndefined();
-    filter.add({ roundTripMs: 5, offsetMs: 1 });
-    for (let i = 0; i < 7; i++) filter.add({ roundTripMs: 10, offsetMs: 100 + i });
+    filter.add({ roundTripMs: 5, offsetMs: 1 }, 0);
+    for (let i = 0; i < 7; i++) filter.add({ roundTripMs: 10, offsetMs: 100 + i }, 0);
     expect(filter.best?.offsetMs).toBe(1);
-    filter.add({ roundTripMs: 10, offsetMs: 200 });
+    filter.add({ roundTripMs: 10, offsetMs: 200 }, 0);
     expect(filter.best).toEqual({ roundTripMs: 10, offsetMs: 197.5 });
   });
 
@@ -138,12 +138,24 @@ describe("the clock filter", () => {
     { measuredMs: -10_000, estimatedMs: -7_000 },
   ])("makes $estimatedMs ms of $measuredMs ms, if heartbeats wait for six seconds", (times) => {
     const filter = new ClockFilter();
-    filter.add({ roundTripMs: 100, offsetMs: 70 });
-    for (let i = 0; i < 8; i++) filter.add({ roundTripMs: 6_100, offsetMs: times.measuredMs });
+    filter.add({ roundTripMs: 100, offsetMs: 70 }, 0);
+    for (let i = 0; i < 8; i++) filter.add({ roundTripMs: 6_100, offsetMs: times.measuredMs }, 0);
     expect(filter.best).toEqual({ roundTripMs: 6_100, offsetMs: times.estimatedMs });
-    filter.add({ roundTripMs: 100, offsetMs: 80 });
+    filter.add({ roundTripMs: 100, offsetMs: 80 }, 0);
     expect(filter.best?.offsetMs).toBe(80);
   });
+
+  it.each([
+    { measuredMs: 12_000, estimatedMs: 9_300 },
+    { measuredMs: 3_609_000, estimatedMs: 3_606_300 },
+  ])(
+    "makes $estimatedMs ms of $measuredMs ms, if the first heartbeat has waited for six seconds",
+    (times) => {
+      const filter = new ClockFilter();
+      filter.add({ roundTripMs: 6_000, offsetMs: times.measuredMs }, 9_000);
+      expect(filter.best?.offsetMs).toBe(times.estimatedMs);
+    },
+  );
 });
 
 describe("the drift from the median", () => {
