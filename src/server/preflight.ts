@@ -2,6 +2,7 @@
  * Looks at a host before a node starts there, and says what would keep it from working: its data folder and disk, its ports, its
  * certificate, the files that tokens are checked with, and whether it reaches the other members. Nothing is created or changed.
  */
+
 import { constants, existsSync } from "node:fs";
 import { access, readFile, stat, statfs } from "node:fs/promises";
 import { request } from "node:http";
@@ -9,6 +10,7 @@ import { request as requestTls } from "node:https";
 import { connect, isIP } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
+import { types } from "node:util";
 import { codeOf, freeBytes, refuseBrokenLink, withWayOut } from "../runtime/node/index.js";
 import { hostIdOf } from "../topology/index.js";
 import { greetTls, takesConnections } from "../wire/index.js";
@@ -74,7 +76,7 @@ async function folderFinding(config: ServerConfig): Promise<Finding> {
       return { subject, state: "problem", message: `${found} is no folder: name another one with --data` };
     await access(found, constants.W_OK | constants.X_OK);
     const refusal = await checkFolder(config).catch((error: Error) => error);
-    if (refusal instanceof Error) return { subject, state: "problem", message: refusal.message };
+    if (types.isNativeError(refusal)) return { subject, state: "problem", message: refusal.message };
     const isNew = found !== resolve(dataFolder);
     return {
       subject,

@@ -102,6 +102,7 @@ export function withWayOut(error: unknown): string {
   return code === undefined ? message : `${message}: ${WAYS_OUT.get(code)}`;
 }
 
+/** Returns the code of an error. It does not ask for the class: under test runners such as Jest, the errors of Node.js are of another realm. */
 export function codeOf(error: unknown): unknown {
-  return error instanceof Error && "code" in error ? error.code : undefined;
+  return typeof error === "object" && error !== null && "code" in error ? error.code : undefined;
 }

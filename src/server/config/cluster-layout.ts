@@ -8,7 +8,7 @@ import { existsSync, readdirSync, writeFileSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
-import { cannotRead, createOnce, makeFolder, withWayOut } from "../../runtime/node/index.js";
+import { cannotRead, codeOf, createOnce, makeFolder, withWayOut } from "../../runtime/node/index.js";
 import { createLayout, type Layout, LayoutError, type Member } from "../../topology/index.js";
 import { ConfigError } from "./layers.js";
 import type { ClusterConfig, ListenerName, ServerConfig } from "./server-config.js";
@@ -173,7 +173,7 @@ export async function createFolder(folder: string): Promise<void> {
     makeFolder(folder);
   } catch (error) {
     // The system says "file exists" where the path names a file. What helps the reader is that it is no folder.
-    const isFile = error instanceof Error && "code" in error && error.code === "EEXIST";
+    const isFile = codeOf(error) === "EEXIST";
     const why = isFile ? "it is not a folder" : withWayOut(error);
     throw new Error(`the data folder ${folder} cannot be used: ${why}`, { cause: error });
   }

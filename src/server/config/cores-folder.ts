@@ -13,7 +13,7 @@ import { existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { textOfFile } from "../../codec/index.js";
-import { cannotRead, createOnce, withWayOut } from "../../runtime/node/index.js";
+import { cannotRead, codeOf, createOnce, withWayOut } from "../../runtime/node/index.js";
 import {
   checkIdFile,
   clusterIdInFolder,
@@ -149,7 +149,7 @@ async function readCores(dataFolder: string): Promise<number | undefined> {
   try {
     text = textOfFile(await readFile(file), "replace").trim();
   } catch (error) {
-    const code = error instanceof Error && "code" in error ? error.code : undefined;
+    const code = codeOf(error);
     // Without a folder here there is nothing to read. `createFolder` reports a path that cannot be one.
     if (code !== "ENOENT" && code !== "ENOTDIR") throw cannotRead(file, error);
     if (!existsSync(join(dataFolder, FIRST_NODE))) return undefined;

@@ -17,7 +17,7 @@ import {
 } from "@grpc/grpc-js";
 import { FEATURE_LEVEL } from "../../codec/index.js";
 import type { Log } from "../../runtime/index.js";
-import { cannotRead, NodeDisk, packLayout, replaceDurably } from "../../runtime/node/index.js";
+import { cannotRead, codeOf, NodeDisk, packLayout, replaceDurably } from "../../runtime/node/index.js";
 import {
   decodeLayout,
   encodeLayout,
@@ -276,7 +276,7 @@ async function keptLayout(file: string): Promise<Kept | undefined> {
   try {
     text = await readFile(file, "utf8");
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
+    if (codeOf(error) === "ENOENT") return undefined;
     throw cannotRead(file, error);
   }
   try {

@@ -3,10 +3,11 @@
  * LevelDB reports most failures as text, and abstract-level wraps some of them twice, so the whole chain of causes
  * is read.
  */
+import { types } from "node:util";
 import { StoreError, type StoreErrorCode } from "../../store.js";
-import { withWayOut } from "../store-files.js";
+import { codeOf, withWayOut } from "../store-files.js";
 
-const CLOSED_CODES: ReadonlySet<string | undefined> = new Set([
+const CLOSED_CODES: ReadonlySet<unknown> = new Set([
   "LEVEL_DATABASE_NOT_OPEN",
   "LEVEL_ITERATOR_NOT_OPEN",
   "LEVEL_SNAPSHOT_NOT_OPEN",
@@ -23,7 +24,7 @@ export function toStoreError(error: unknown, action: string): StoreError {
     return error;
   }
   const chain = causes(error);
-  const code = chain.map(codeOf).find((found) => found !== undefined);
+  const code = chain.map(storeCodeOf).find((found) => found !== undefined);
   const detail = withWayOut(chain.at(-1));
   return new StoreError(code ?? closedCode(chain) ?? "IO", `${action}: ${detail}`, error);
 }
@@ -33,16 +34,16 @@ function causes(error: unknown): unknown[] {
   for (
     let next: unknown = error;
     next !== undefined && chain.length < MAX_CAUSES;
-    next = next instanceof Error ? next.cause : undefined
+    next = types.isNativeError(next) ? next.cause : undefined
   ) {
     chain.push(next);
   }
   return chain;
 }
 
-function codeOf(error: unknown): StoreErrorCode | undefined {
-  const code = systemCode(error);
-  const message = error instanceof Error ? error.message : "";
+function storeCodeOf(error: unknown): StoreErrorCode | undefined {
+  const code = codeOf(error);
+  const message = types.isNativeError(error) ? error.message : "";
   // First, because LevelDB may dress a full disk up as any kind of failure.
   if (
     code === "ENOSPC" ||
@@ -62,9 +63,5 @@ function codeOf(error: unknown): StoreErrorCode | undefined {
 
 /** "Not open" is the whole story only when no cause behind it says why. */
 function closedCode(chain: readonly unknown[]): StoreErrorCode | undefined {
-  return CLOSED_CODES.has(systemCode(chain.at(-1))) ? "CLOSED" : undefined;
-}
-
-function systemCode(error: unknown): string | undefined {
-  return error instanceof Error && "code" in error && typeof error.code === "string" ? error.code : undefined;
+  return CLOSED_CODES.has(codeOf(chain.at(-1))) ? "CLOSED" : undefined;
 }

@@ -4,8 +4,10 @@
  *
  * The methods reject with what the database throws. Call one at a time.
  */
+
 import type { AbstractIterator, AbstractSnapshot } from "abstract-level";
 import type { Entry, KeyRange } from "../../store.js";
+import { codeOf } from "../store-files.js";
 import { asBuffer, type LevelDatabase } from "./level-database.js";
 import { atThisMoment } from "./level-moment.js";
 
@@ -76,7 +78,7 @@ export class LevelIterator {
       return Reflect.apply(read, this.#iterator, words);
     });
     await this.#iterator.nextv(1).catch((error: unknown) => {
-      if (!(error instanceof Error && "code" in error && error.code === "LEVEL_ABORTED")) throw error;
+      if (codeOf(error) !== "LEVEL_ABORTED") throw error;
     });
   }
 

@@ -2,6 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { runInNewContext } from "node:vm";
 import { Level } from "level";
 import { MemoryLevel } from "memory-level";
 import { expect, test } from "vitest";
@@ -69,6 +70,11 @@ test.each([
     "DISK_FULL",
     new Error("wrapped", { cause: levelError("ENOSPC", "ENOSPC: no space left on device, write") }),
   ],
+  [
+    "DISK_FULL",
+    runInNewContext('new Error("of another realm", { cause: new Error("No space left on device") })'),
+  ],
+  ["LOCKED", runInNewContext('Object.assign(new Error("of another realm"), { code: "LEVEL_LOCKED" })')],
   ["CORRUPT", levelError("LEVEL_CORRUPTION", "Corruption: block checksum mismatch")],
   ["IO", levelError("LEVEL_IO_ERROR", "IO error: /d/000005.log: Input/output error")],
   ["LOCKED", levelError("LEVEL_LOCKED", "IO error: lock /d/LOCK: already held by process")],
