@@ -1,5 +1,7 @@
 /** Keys and buckets: their encoding, their checks, and how error messages name them. */
+
 import { Buffer } from "node:buffer";
+import { types } from "node:util";
 import type { kv } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { given, givenText } from "../options/given.js";
@@ -42,7 +44,7 @@ export function keyBytes(key: Key, what: "key" | "member" | "path" | ScanBound =
     }
     return notEmpty(Buffer.from(key, "utf8"), what);
   }
-  if (key instanceof Uint8Array) return notEmpty(Buffer.from(key), what);
+  if (types.isUint8Array(key)) return notEmpty(Buffer.from(key), what);
   throw AtollError.invalid(what, `the ${what} is ${given(key)}: use a string or a Uint8Array`);
 }
 
@@ -51,7 +53,7 @@ export function keyBytes(key: Key, what: "key" | "member" | "path" | ScanBound =
  * @throws AtollError INVALID_ARGUMENT
  */
 export function boundBytes(bound: Key | undefined, what: ScanBound): Buffer {
-  const isNone = bound === undefined || bound === "" || (bound instanceof Uint8Array && bound.length === 0);
+  const isNone = bound === undefined || bound === "" || (types.isUint8Array(bound) && bound.length === 0);
   return isNone ? NO_BOUND : keyBytes(bound, what);
 }
 

@@ -1,11 +1,13 @@
 /** Codecs turn application values into stored bytes and back. `autoCodec` is the default. */
+
 import { Buffer } from "node:buffer";
+import { types } from "node:util";
 import { Packr } from "msgpackr";
 import { AtollError } from "../errors/atoll-error.js";
 import { type KeyLocation, locationMetadata, locationText } from "./key.js";
 import { msgpackFault } from "./msgpack-shape.js";
 import { decodeText } from "./utf8.js";
-import { valueFault } from "./value-shape.js";
+import { packable } from "./value-shape.js";
 
 /** How stored bytes are to be read. The store keeps it beside the bytes and never looks inside. */
 export type Encoding = (typeof ENCODINGS)[number];
@@ -70,18 +72,15 @@ export function isAutoEncoded(value: unknown, { data, encoding }: EncodedValue):
 }
 
 function encodeAuto(value: unknown): EncodedValue {
-  if (value instanceof Uint8Array) return copied({ data: value, encoding: "bytes" });
+  if (types.isUint8Array(value)) return copied({ data: value, encoding: "bytes" });
   if (typeof value === "string") {
-    const misfit = valueFault(value);
-    if (misfit !== undefined) throw new TypeError(misfit);
+    packable(value);
     return { data: Buffer.from(value, "utf8"), encoding: "text" };
   }
   if (value === undefined || typeof value === "function" || typeof value === "symbol") {
     throw new TypeError(`${typeof value} is no value; to remove a key, delete it`);
   }
-  const misfit = valueFault(value);
-  if (misfit !== undefined) throw new TypeError(misfit);
-  const data = packr.pack(value);
+  const data = packr.pack(packable(value));
   const fault = msgpackFault(data);
   if (fault !== undefined) throw new TypeError(`it could not be read back: ${fault}`);
   return { data, encoding: "msgpack" };
@@ -125,7 +124,7 @@ function viewOf(data: Uint8Array): Uint8Array {
 export function encodeValue<T>(codec: Codec<T>, value: T, bucket: string): EncodedValue {
   try {
     const encoded = codec.encode(value);
-    if (encoded.data instanceof Uint8Array && ENCODINGS.includes(encoded.encoding))
+    if (types.isUint8Array(encoded.data) && ENCODINGS.includes(encoded.encoding))
       return codec.encode === encodeAuto ? encoded : copied(encoded);
     throw new TypeError(`its codec must return { data: Uint8Array, encoding: ${ENCODINGS.join(" or ")} }`);
   } catch (cause) {

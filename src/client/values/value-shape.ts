@@ -4,6 +4,7 @@
  * that two field names may become one. What would come back as another value is refused instead. Walked without recursion, and no
  * deeper than what can be read.
  */
+import { types } from "node:util";
 import { DEPTH_MAX } from "./msgpack-shape.js";
 import { isWellFormed } from "./utf8.js";
 
@@ -13,8 +14,20 @@ interface Part {
   readonly depth: number;
 }
 
+/**
+ * Returns what to pack for a value: itself, or a copy if parts of it are of another realm, as what Node.js makes is under test runners
+ * such as Jest. The packer knows only the classes of its own realm.
+ * @throws TypeError that says what of it could not be read back
+ */
+export function packable(value: unknown): unknown {
+  const found = { isForeign: false };
+  const fault = valueFault(value, found);
+  if (fault !== undefined) throw new TypeError(fault);
+  return found.isForeign ? ownCopy(value) : value;
+}
+
 /** What of this value could not be read back as it is; undefined when all of it can. */
-export function valueFault(whole: unknown): string | undefined {
+function valueFault(whole: unknown, found: { isForeign: boolean }): string | undefined {
   const parts: Part[] = [{ value: whole, path: "it", depth: 0 }];
   for (let part = parts.pop(); part !== undefined; part = parts.pop()) {
     const { value, path, depth } = part;
@@ -22,7 +35,11 @@ export function valueFault(whole: unknown): string | undefined {
     if (typeof value !== "object" || value === null) continue;
     if (value instanceof Date || value instanceof Uint8Array) continue;
     const isArray = Array.isArray(value);
-    if (!isArray && !isPlain(value)) return `${path} is ${nameOf(value)}; ${KEEPS}`;
+    if (!isArray && !isPlain(value)) {
+      found.isForeign = true;
+      if (types.isDate(value) || types.isUint8Array(value)) continue;
+      if (!isPlainElsewhere(value)) return `${path} is ${nameOf(value)}; ${KEEPS}`;
+    }
     if (depth >= DEPTH_MAX) return `it is nested deeper than ${DEPTH_MAX}, or contains itself`;
     for (const [name, inner] of Object.entries(value)) {
       if (name === "__proto__")
@@ -51,6 +68,22 @@ const KEEPS =
 function isPlain(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === null || prototype === Object.prototype;
+}
+
+/** Whether its prototype is the `Object.prototype` of another realm. */
+function isPlainElsewhere(value: object): boolean {
+  const prototype: object = Object.getPrototypeOf(value);
+  const { constructor: made } = prototype;
+  return Object.getPrototypeOf(prototype) === null && made?.name === "Object" && made.prototype === prototype;
+}
+
+/** Copies a value into this realm. It must have no fault, which bounds its depth. */
+function ownCopy(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
+  if (types.isDate(value)) return new Date(value.getTime());
+  if (types.isUint8Array(value)) return new Uint8Array(value);
+  if (Array.isArray(value)) return Array.from(value, ownCopy);
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, ownCopy(inner)]));
 }
 
 function nameOf(value: object): string {

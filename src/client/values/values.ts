@@ -1,4 +1,5 @@
 /** Whole values of registers and multis in requests and replies, for single calls, batches and pipelines alike. */
+import { types } from "node:util";
 import type { kv } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { checkTtl, NEVER_EXPIRES, type PutOptions } from "../options/settings.js";
@@ -48,7 +49,7 @@ const NOTHING = Buffer.alloc(0);
  * @throws AtollError INVALID_ARGUMENT that names the option
  */
 export function checkContext(option: "context" | "ifUnchanged", context: unknown): Uint8Array {
-  if (context instanceof Uint8Array) return Buffer.from(context);
+  if (types.isUint8Array(context)) return Buffer.from(context);
   throw AtollError.invalid(
     option,
     `${option} is ${context === null ? "null" : `of type ${typeof context}`}: give it the bytes (a Uint8Array) that a read gave; of one that was kept as base64, Buffer.from(text, "base64")`,

@@ -1,7 +1,8 @@
 /** What a value may be: what would come back as another one is refused. */
+import { runInNewContext, runInThisContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { autoCodec } from "../../../../src/client/values/value-codec.js";
-import { valueFault } from "../../../../src/client/values/value-shape.js";
+import { packable } from "../../../../src/client/values/value-shape.js";
 
 const codec = autoCodec<unknown>();
 
@@ -28,7 +29,7 @@ describe("a value", () => {
     nested(100),
     { "\ud83d\ude00": ["\ud83d\ude00", "\ufffd"] },
   ])("that can be read back is taken (%#)", (value) => {
-    expect(valueFault(value)).toBeUndefined();
+    expect(packable(value)).toBe(value);
     expect(() => codec.encode(value)).not.toThrow();
   });
 
@@ -42,6 +43,11 @@ describe("a value", () => {
     [/x/, "it is a RegExp"],
     [new Error("x"), "it is a Error"],
     [new Point(), "it is a Point"],
+    [Object.create(Object.assign(Object.create(null), { a: 1 })), "it is no plain object"],
+    [runInNewContext("({ of: new Map() })"), "it.of is a Map"],
+    [runInNewContext("new Float32Array(1)"), "it is a Float32Array"],
+    [runInNewContext("new (class Point {})()"), "it is a Point"],
+    [runInNewContext("const ring = {}; ring.self = ring"), "contains itself"],
     [JSON.parse('{"a":{"__proto__":1}}'), "it.a has a field named __proto__"],
     [nested(200), "nested deeper than 128"],
     [{ a: [{ save: () => 1 }] }, "it.a[0].save is a function"],
@@ -52,6 +58,17 @@ describe("a value", () => {
     [{ "k\ud800": 1, "k\ud801": 2 }, 'it has a field whose name, "k\\ud800", has a lone surrogate'],
   ])("that would come back as another one is refused (%#)", (value, message) => {
     expect(() => codec.encode(value)).toThrow(message);
+  });
+
+  it.each([
+    "new Date(5)",
+    "Uint8Array.of(1, 2)",
+    "[new Date(5), [Uint8Array.of(1)]]",
+    "({ a: { b: new Date(5) }, c: [1n, null], toJSON: 1 })",
+  ])("of another realm is stored like one of this realm: %s", (source) => {
+    const [foreign, own] = [runInNewContext(source), runInThisContext(source)];
+    expect(codec.encode(foreign)).toEqual(codec.encode(own));
+    expect(codec.decode(codec.encode({ foreign }))).toEqual({ foreign: own });
   });
 
   it("that contains itself is refused", () => {
