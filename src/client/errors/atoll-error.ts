@@ -58,7 +58,8 @@ export class AtollError extends Error {
         cause: thrown,
       });
     }
-    if (thrown instanceof Error && thrown.name === "AbortError") return AtollError.cancelled(thrown);
+    if (isNamed(thrown, "AbortError")) return AtollError.cancelled(thrown);
+    if (isOfOtherCopy(thrown)) return new AtollError(thrown);
     const message = thrown instanceof Error ? thrown.message : String(thrown);
     return new AtollError({ code: "INTERNAL", reason: undefined, message, cause: thrown });
   }
@@ -135,6 +136,16 @@ const CODE_NAMES: ReadonlyMap<number, ErrorCode> = new Map(
     ] satisfies ErrorCode[]
   ).map((name) => [GrpcStatus[name], name]),
 );
+
+/** Checks the name and not the class, because the error may come from another realm. */
+function isNamed(thrown: unknown, name: string): thrown is object {
+  return typeof thrown === "object" && thrown !== null && "name" in thrown && thrown.name === name;
+}
+
+/** A program may have two copies of this package, each with a class of its own. */
+function isOfOtherCopy(thrown: unknown): thrown is AtollErrorInit {
+  return isNamed(thrown, "AtollError") && "code" in thrown && "maybeApplied" in thrown;
+}
 
 function isServiceError(thrown: unknown): thrown is ServiceError {
   return (

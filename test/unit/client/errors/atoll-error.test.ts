@@ -1,3 +1,4 @@
+import { runInNewContext } from "node:vm";
 import { Metadata, status } from "@grpc/grpc-js";
 import { describe, expect, it } from "vitest";
 import { AtollError } from "../../../../src/client/index.js";
@@ -37,6 +38,26 @@ describe("AtollError.from", () => {
       reason: undefined,
       message: "new",
     });
+  });
+
+  it("knows an abort of another realm", () => {
+    const abort = runInNewContext('Object.assign(new Error("stop"), { name: "AbortError" })');
+    expect(AtollError.from(abort).code).toBe("CANCELLED");
+  });
+
+  it("keeps what an error of another copy of the package says", () => {
+    const said = {
+      name: "AtollError",
+      code: "DEADLINE_EXCEEDED",
+      reason: "QUORUM_TIMEOUT",
+      message: "late",
+      metadata: { required: "2" },
+      maybeApplied: true,
+    };
+    const error = AtollError.from(asError(said));
+    expect(error).toBeInstanceOf(AtollError);
+    expect(error).toMatchObject(said);
+    expect(AtollError.from(asError({ name: "AtollError" })).code).toBe("INTERNAL");
   });
 
   it("normalises whatever else was thrown", () => {
