@@ -1,5 +1,7 @@
 /** gRPC channels to nodes: their options, their TLS credentials, and the health check. */
+
 import { existsSync, readFileSync } from "node:fs";
+import { setImmediate } from "node:timers";
 import {
   type ChannelCredentials,
   type ChannelOptions,

@@ -2,6 +2,7 @@
  * One bidirectional stream to a node that carries many requests at once. A frame holds all requests of one turn of
  * the event loop, which saves most of the cost of a gRPC call.
  */
+import { setImmediate } from "node:timers";
 import { type ClientDuplexStream, status } from "@grpc/grpc-js";
 import {
   type ByteWriter,
@@ -115,6 +116,7 @@ export class Pipeline implements Backlog {
     if (operation.deadlineMs < this.#timerAtMs) this.#watchDeadlines(operation.deadlineMs);
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
+    // The global `setImmediate` may be faked by a program's tests. If it never ran, no frame would leave again.
     setImmediate(() => {
       this.#isFlushDue = false;
       this.#flush();

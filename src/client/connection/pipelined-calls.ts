@@ -1,4 +1,5 @@
 /** Decides for each request to a node whether the pipeline carries it or a gRPC call of its own. */
+import { setImmediate } from "node:timers";
 import { kvService } from "../../wire/index.js";
 import type { Authorization } from "../options/sign-in.js";
 import { type KvStub, SMALL_REQUEST_BYTES_MAX } from "./channel.js";

@@ -5,7 +5,9 @@
  * It hands out changes only while its lease lasts: for ten seconds after the start of the last round that succeeded. After
  * that others may have its shares, and it waits until it knows which ones are still its own.
  */
+
 import { randomBytes } from "node:crypto";
+import { setImmediate } from "node:timers";
 import {
   isDeletedBy,
   SUBSCRIPTION_BUCKET,

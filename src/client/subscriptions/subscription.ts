@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers";
 import type { TextKeys } from "../calls/scan.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { given } from "../options/given.js";

@@ -126,6 +126,15 @@ function readOf(id: number): PipelineReply {
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe("a pipeline sends", () => {
+  it("what was asked while a program's test faked the timers", async () => {
+    const client = await Client.start();
+    const pipeline = await client.begun();
+    vi.useFakeTimers();
+    client.put();
+    vi.useRealTimers();
+    await pipeline.askedSoFar(2);
+  });
+
   it("its hello, and once it is greeted what one turn asked as one frame", async () => {
     const client = await Client.start();
     for (let count = 0; count < 3; count++) client.get();
