@@ -58,9 +58,9 @@ export interface TokenCreated extends AccessChanged, TokenInfo {
 /** What a new token may have. */
 export interface TokenOptions extends AdminCallOptions {
   /** Days until the token ends. Default: 90. */
-  readonly days?: number;
+  readonly days?: number | undefined;
   /** What the token is for. */
-  readonly note?: string;
+  readonly note?: string | undefined;
 }
 
 type Stub = InstanceType<typeof AdminServiceClient>;

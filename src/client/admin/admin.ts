@@ -35,15 +35,15 @@ import {
 export interface AdminConflictOptions extends AdminCallOptions, ConflictSelection {}
 
 interface AdminDigestOptions extends AdminCallOptions {
-  readonly summaryOnly?: boolean;
+  readonly summaryOnly?: boolean | undefined;
 }
 
 /** What a repair may set. */
 export interface AdminRepairOptions extends AdminCallOptions {
   /** Read every row of the node from its disk first. */
-  readonly full?: boolean;
+  readonly full?: boolean | undefined;
   /** Hears how far it is. */
-  readonly onProgress?: (progress: RepairProgress) => void;
+  readonly onProgress?: ((progress: RepairProgress) => void) | undefined;
 }
 
 const CALL = { timeoutMs: true, signal: "signal" } as const;

@@ -10,13 +10,13 @@ const PAGE_SIZE = 100;
 /** Which conflicts to list, and what of them. */
 export interface ConflictSelection {
   /** Default: every bucket. */
-  readonly bucket?: string;
+  readonly bucket?: string | undefined;
   /** Only keys that begin with this. */
-  readonly prefix?: Key;
+  readonly prefix?: Key | undefined;
   /** The most to list. Default: all. */
-  readonly limit?: number;
+  readonly limit?: number | undefined;
   /** Fetch the values, too. Default: false. */
-  readonly values?: boolean;
+  readonly values?: boolean | undefined;
 }
 
 export async function* listConflicts(

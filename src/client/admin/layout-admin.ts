@@ -121,28 +121,28 @@ export interface LayoutReport {
 /** What to add to the plan. */
 export interface LayoutEdit {
   /** By node id. 0: the node is to be emptied. */
-  readonly capacities?: Readonly<Record<string, number>>;
+  readonly capacities?: Readonly<Record<string, number>> | undefined;
   /** Ids of nodes that are to leave the cluster. They are emptied first, whether or not others take their place. None may get a capacity above 0 in the same edit. */
-  readonly leaving?: readonly string[];
+  readonly leaving?: readonly string[] | undefined;
   /** Copies of each partition in each region. */
-  readonly replicasPerRegion?: number;
+  readonly replicasPerRegion?: number | undefined;
 }
 
 /** What forgetting a plan may set. */
 export interface RevertOptions extends AdminCallOptions {
   /** Forget only what the layout of this version plans. Default: whatever is planned. */
-  readonly version?: number;
+  readonly version?: number | undefined;
 }
 
 /** What applying a plan may set. */
 export interface ApplyOptions extends AdminCallOptions {
   /** Apply only what the layout of this version plans. Default: whatever is planned. */
-  readonly version?: number;
+  readonly version?: number | undefined;
   /**
    * The megabits that each node may take in during a second while the data moves: 1 to 1,000,000. Default: no more than its
    * configuration allows.
    */
-  readonly maxMbps?: number;
+  readonly maxMbps?: number | undefined;
 }
 
 type Send = <Reply>(

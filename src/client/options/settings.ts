@@ -12,26 +12,26 @@ export interface ConnectOptions extends SignInOptions {
    * The client's region. Requests go there as long as it can serve them. Default: the region of the first node that
    * answers.
    */
-  readonly region?: string;
+  readonly region?: string | undefined;
   /** Whether calls fail if that region cannot serve them. Otherwise, other regions are asked. Default: false. */
-  readonly regionOnly?: boolean;
+  readonly regionOnly?: boolean | undefined;
   /** Which replica of the region is asked first. Default: `layout`. */
-  readonly balancing?: Balancing;
+  readonly balancing?: Balancing | undefined;
   /** The consistency of calls that name none. Default: that of the bucket, and else LOCAL_QUORUM. */
-  readonly consistency?: Consistency;
+  readonly consistency?: Consistency | undefined;
   /** How many milliseconds a call may take if it names no timeout. Default: 5000. */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** How many milliseconds `connect` may take. Default: 10000. */
-  readonly connectTimeoutMs?: number;
+  readonly connectTimeoutMs?: number | undefined;
   /**
    * Whether requests to the same node share a stream, which is many times faster than a gRPC call for each. Use false
    * if a proxy between the client and the nodes has to see each call. Default: true.
    */
-  readonly pipelining?: boolean;
+  readonly pipelining?: boolean | undefined;
   /** For clusters that use TLS. Default: no TLS. */
-  readonly tls?: TlsOptions;
+  readonly tls?: TlsOptions | undefined;
   /** Aborts connecting. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**
@@ -56,33 +56,33 @@ export type Balancing =
 /** How to verify the certificates of a cluster that uses TLS, and what to show to one that asks clients for theirs. */
 export interface TlsOptions {
   /** The authority that signed the nodes' certificates, as PEM. Default: the authorities that Node.js trusts. */
-  readonly ca?: Uint8Array;
+  readonly ca?: Uint8Array | undefined;
   /** The client's own certificate, as PEM. */
-  readonly cert?: Uint8Array;
+  readonly cert?: Uint8Array | undefined;
   /** The private key of the client's certificate, as PEM. */
-  readonly key?: Uint8Array;
+  readonly key?: Uint8Array | undefined;
   /**
    * The path of the authority, instead of `ca`. The files are read again every ten seconds, and new connections use them. So a
    * program that runs for months needs no restart when certificates are renewed.
    */
-  readonly caFile?: string;
+  readonly caFile?: string | undefined;
   /** The path of the client's own certificate, instead of `cert`. Needs `caFile`. */
-  readonly certFile?: string;
+  readonly certFile?: string | undefined;
   /** The path of its private key, instead of `key`. */
-  readonly keyFile?: string;
+  readonly keyFile?: string | undefined;
 }
 
 /** The options of every call. */
 export interface CallOptions {
   /** How many replicas to wait for. */
-  readonly consistency?: Consistency;
+  readonly consistency?: Consistency | undefined;
   /**
    * How many milliseconds the call may take, including retries and failover. After that it fails with
    * DEADLINE_EXCEEDED.
    */
-  readonly timeoutMs?: number;
+  readonly timeoutMs?: number | undefined;
   /** Aborts the call with CANCELLED. A write that was already sent may still be applied: see `maybeApplied`. */
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Names a write, so that it can be repeated, even by another process, and is applied only once. */
@@ -102,7 +102,7 @@ export interface RequestOptions {
    * Says that no write with this `requestId` was sent before, so that the replicas need not be asked. Default: false,
    * which is always safe.
    */
-  readonly firstAttempt?: boolean;
+  readonly firstAttempt?: boolean | undefined;
 }
 
 /** The options of every write. */
@@ -113,14 +113,14 @@ export interface UpdateOptions extends CallOptions, RequestOptions {
    * reads may miss the write at any consistency (R + W > N does not hold), because they do not ask those nodes. A retry
    * of such a write may end with `maybeApplied`. Default: false.
    */
-  readonly sloppy?: boolean;
+  readonly sloppy?: boolean | undefined;
   /**
    * Applies to writes of registers, including those in maps. With true, the write wins over everything that was
    * acknowledged at an overlapping consistency before it began, even if the clocks of the nodes differ. This takes an
    * additional round trip between the replicas. With false, the clocks decide. Default: the bucket's default on the
    * server, or else true if the consistency needs replicas of one region only, as LOCAL_QUORUM does.
    */
-  readonly order?: boolean;
+  readonly order?: boolean | undefined;
 }
 
 /** How long written data lasts. */
@@ -129,7 +129,7 @@ export interface Lifetime {
    * Milliseconds until the data expires, from 1 to 2^52, or "never". The clock of the node that takes the write counts.
    * Default: the bucket's default on the server, or else "never".
    */
-  readonly ttlMs?: number | "never";
+  readonly ttlMs?: number | "never" | undefined;
 }
 
 /** The options of updates that write data. */
@@ -141,7 +141,7 @@ export interface WriteOptions extends UpdateOptions {
    * The context of a read. The write replaces what that read returned. What was written since then, here or elsewhere,
    * stays.
    */
-  readonly context?: Uint8Array;
+  readonly context?: Uint8Array | undefined;
 }
 
 /**
@@ -152,18 +152,18 @@ export interface WriteOptions extends UpdateOptions {
  */
 export interface PutOptions extends WriteOptions, Lifetime {
   /** Writes only if the key holds nothing. */
-  readonly ifAbsent?: boolean;
+  readonly ifAbsent?: boolean | undefined;
   /**
    * The context of a read. Writes only if the key has not changed since that read, and then replaces its value, as
    * `context` does.
    */
-  readonly ifUnchanged?: Uint8Array;
+  readonly ifUnchanged?: Uint8Array | undefined;
 }
 
 /** The options for reading many elements. Each page is a call of its own, to which the call options apply. */
 export interface PageOptions extends CallOptions {
   /** The most elements that one call fetches, from 1 to 1000. Default: the server decides. */
-  readonly pageSize?: number;
+  readonly pageSize?: number | undefined;
 }
 
 export const TIMEOUT_MS_DEFAULT = 5_000;
