@@ -38,6 +38,9 @@ const AGE_MAX_MS = 30_000;
 /** A node that has not ended its side of a finished stream after this time may hang, and would keep the process alive. */
 const ENDING_MS = 1_000;
 
+/** A timer that is so late is set again, which does no harm if it was only delayed. */
+const TIMER_LOST_MS = 100;
+
 const NOTHING = Buffer.alloc(0);
 
 interface SignInRefusal {
@@ -119,6 +122,7 @@ export class Pipeline implements Backlog {
     // The global `setImmediate` may be faked by a program's tests. If it never ran, no frame would leave again.
     setImmediate(() => {
       this.#isFlushDue = false;
+      this.#renewLostTimer();
       this.#flush();
     });
   }
@@ -207,6 +211,12 @@ export class Pipeline implements Backlog {
     this.#stopTimer();
     this.#timerAtMs = atMs;
     this.#stopTimer = onceUnanswered(Math.max(1, atMs - performance.now()), () => this.#expire());
+  }
+
+  /** Fake timers are discarded when a program's test ends, and later deadlines would wait for such a timer for ever. */
+  #renewLostTimer(): void {
+    if (!this.#isOver && performance.now() - this.#timerAtMs > TIMER_LOST_MS)
+      this.#watchDeadlines(this.#timerAtMs);
   }
 
   /** As a rule the earliest was answered long ago, and the next one is as far away as it was: this looks seldom. */

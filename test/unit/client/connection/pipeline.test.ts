@@ -125,6 +125,17 @@ function readOf(id: number): PipelineReply {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
+it("a pipeline keeps deadlines after a program's test has discarded its timer", async () => {
+  const client = await Client.start();
+  await client.begun();
+  vi.useFakeTimers();
+  const first = client.get(getOf(), -10_000);
+  vi.useRealTimers();
+  const second = client.get(getOf(), 1);
+  for (const told of [first, second])
+    expect((await told.failure()).code).toMatch(/DEADLINE_EXCEEDED|UNAVAILABLE/);
+});
+
 describe("a pipeline sends", () => {
   it("what was asked while a program's test faked the timers", async () => {
     const client = await Client.start();
