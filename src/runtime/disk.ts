@@ -2,7 +2,7 @@ import type { Store, StoreError } from "./store.js";
 
 /** The folder of one node: its store, and its mark. */
 export interface Disk {
-  /** Opens the one store of this disk, creating it when absent. One whose files are damaged is repaired first. */
+  /** Opens the one store of this disk, creating it if this process has seen none there. One whose files are damaged is repaired first. */
   openStore(done: StoreOpened): void;
   /** What an opening does that takes long, for people. */
   readonly busyWith: string | undefined;

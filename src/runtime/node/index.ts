@@ -16,3 +16,4 @@ export { NodeRandom } from "./node-random.js";
 export { NodeTimers } from "./node-timers.js";
 export { PauseWatchingClock } from "./pause-watching-clock.js";
 export { cannotRead, codeOf, withWayOut } from "./store-files.js";
+export { StorePlace } from "./store-place.js";

@@ -31,6 +31,7 @@ import { findDamagedTable, TableCheck, tablesIn } from "./level/level-tables.js"
 import { makeFolder } from "./make-folder.js";
 import { NodeMarkFile } from "./node-mark-file.js";
 import { bytesOf, filesIn } from "./store-files.js";
+import { StorePlace } from "./store-place.js";
 
 const MEBIBYTE = 1024 * 1024;
 
@@ -62,6 +63,7 @@ export class NodeDisk implements Disk {
   readonly #mark: NodeMarkFile;
   /** Held from before the first look at the store until that is closed. */
   readonly #lock: FolderLock;
+  readonly #place: StorePlace;
   readonly #log: Log;
   #busyWith: string | undefined;
   /** What had to be free for the last thing that was tried. */
@@ -71,8 +73,13 @@ export class NodeDisk implements Disk {
   /** A compaction waits for room, and the log has said so. */
   #awaitsRoom = false;
 
-  /** Nothing is touched until the store is opened or the mark is used. */
-  constructor(folder: string, log: Log) {
+  /**
+   * Nothing is touched until the store is opened or the mark is used.
+   *
+   * @param place is that of the disks which this process has had on the folder before
+   */
+  constructor(folder: string, log: Log, place = new StorePlace(folder)) {
+    this.#place = place;
     this.#folder = folder;
     this.#log = log;
     this.#storeFolder = join(folder, "store");
@@ -124,6 +131,7 @@ export class NodeDisk implements Disk {
   }
 
   async #open(): Promise<{ store: Store; wasRepaired: boolean }> {
+    await this.#place.check();
     prepareFolder(this.#folder);
     await this.#lock.take();
     try {
@@ -294,10 +302,14 @@ export class NodeDisk implements Disk {
   async #openLevel(found: FoundManifest, isDisordered = false): Promise<LevelStore | StoreError> {
     const wasUnchecked = existsSync(this.#uncheckedMarker);
     createDurably(this.#uncheckedMarker);
-    const database = new Level<Buffer, Buffer>(this.#storeFolder, LEVEL_OPTIONS);
+    const options = { ...LEVEL_OPTIONS, createIfMissing: found.kind === "none" };
+    const database = new Level<Buffer, Buffer>(this.#storeFolder, options);
     const forgetMarker = (): void => rmSync(this.#uncheckedMarker, { force: true });
     const check = new TableCheck(this.#storeFolder);
     let isUnreadable = false;
+    // What is in the place of a store that is gone belongs to somebody else, and must not be changed.
+    let isGone = false;
+    let endWatch: (() => void) | undefined;
     const store = await new Promise<LevelStore | StoreError>((resolve) => {
       LevelStore.open(
         database,
@@ -307,15 +319,19 @@ export class NodeDisk implements Disk {
           full: () => void this.#timesFull++,
           unreadable: () => {
             isUnreadable = true;
-            createDurably(this.#uncheckedMarker);
+            if (!isGone) createDurably(this.#uncheckedMarker);
           },
           flushLogs: () => flushFiles(this.#storeFolder, ".log"),
           hasRoom: (bytes) => this.#hasRoomToCompact(bytes),
           isFree: (bytes) => hasRoom(this.#folder, bytes),
           compacted: (freedBytes) => this.#log.info({ freedBytes }, "disk space of removed data was freed"),
-          closing: () => check.stop(),
+          closing: () => {
+            check.stop();
+            endWatch?.();
+          },
           closed: async () => {
             try {
+              if (isGone) return;
               if (!isUnreadable) forgetMarker();
               // LevelDB would delete them only at its next opening, for which there may be no room because of them.
               await removeStrayTables(this.#storeFolder);
@@ -331,6 +347,10 @@ export class NodeDisk implements Disk {
       return store;
     }
     try {
+      endWatch = this.#place.watch((error) => {
+        isGone = true;
+        store.fail(error);
+      });
       if (found.kind === "whole") await rewriteSplitKeys(store, found.manifest.tables);
     } catch (error) {
       await new Promise<void>((resolve) => store.close(resolve));

@@ -256,5 +256,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "buffered-counts-as-sent": { file: "test/unit/client/connection/large-requests.test.ts" },
   "log-waits-for-a-line": { file: "test/unit/server/server-log.test.ts" },
   "any-renewal-is-taken": { file: "test/unit/server/config/certificates.test.ts" },
+  "reopening-makes-a-store": { file: "test/unit/runtime/node/store-place.test.ts" },
+  "deleted-store-takes-writes": { file: "test/unit/runtime/node/store-place.test.ts" },
   "older-layout-ends-the-wait": { file: "test/unit/cli/admin/layout-command.test.ts" },
 };

@@ -374,4 +374,28 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "reopening-makes-a-store",
+    rule: "2",
+    why: "a store that is opened again is opened as at a start",
+    edits: [
+      {
+        file: "src/runtime/node/node-disk.ts",
+        find: "await this.#place.check();",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "deleted-store-takes-writes",
+    rule: "1",
+    why: "LevelDB fails by itself when its files are gone",
+    edits: [
+      {
+        file: "src/runtime/node/store-place.ts",
+        find: "if (await this.#isGone(dev)) gone(this.#gone());",
+        replace: "await this.#isGone(dev);",
+      },
+    ],
+  },
 ];

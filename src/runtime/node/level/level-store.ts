@@ -192,7 +192,7 @@ export class LevelStore implements Store {
     this.#endSnapshots = end;
   }
 
-  /** Its files were found damaged: whatever is asked from now on fails with `error`, rather than be answered wrongly. */
+  /** Its files are damaged or gone: whatever is asked from now on fails with `error`, rather than be answered wrongly. */
   fail(error: StoreError): void {
     this.#refusal ??= error;
   }
