@@ -11,7 +11,7 @@ import { connect, isIP } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { types } from "node:util";
-import { codeOf, freeBytes, refuseBrokenLink, withWayOut } from "../runtime/node/index.js";
+import { codeOf, freeBytes, lacksInodes, refuseBrokenLink, withWayOut } from "../runtime/node/index.js";
 import { hostIdOf } from "../topology/index.js";
 import { greetTls, takesConnections } from "../wire/index.js";
 import { readAdminToken } from "./access/admin-token.js";
@@ -107,6 +107,12 @@ async function diskFinding({ dataFolder, diskReserveBytes }: ServerConfig): Prom
   if (total === 0) return { subject: "disk", state: "ok", message: "the file system does not tell its size" };
   const state = diskStateOf({ free, total }, diskReserveBytes, "well");
   const room = `${Math.floor(free / MIB).toLocaleString("en-US")} MiB are free`;
+  if (state !== "low" && lacksInodes(disk))
+    return {
+      subject: "disk",
+      state: "problem",
+      message: `${room}, but no inodes (df -i): delete other files`,
+    };
   if (state === "well") return { subject: "disk", state: "ok", message: room };
   const what = state === "low" ? "the node would refuse values" : "the disk is filling up";
   return { subject: "disk", state: state === "low" ? "problem" : "warning", message: `${room}: ${what}` };

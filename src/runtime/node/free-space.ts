@@ -11,6 +11,8 @@ import type { Table } from "./level/level-manifest.js";
 const SPARE_BYTES = 1024 * 1024;
 /** With so many tables in level 0, LevelDB merges them with level 1. */
 const MERGED_TABLES_MIN = 4;
+/** An opening makes about so many files. One that fails gives some of them back. */
+const INODES_MIN = 8;
 
 /**
  * What must be free for the store in `folder` to open. LevelDB makes tables of all its logs then, and deletes the logs afterwards.
@@ -47,6 +49,23 @@ export function hasRoom(folder: string, neededBytes: number): boolean {
   } catch {
     return false;
   }
+}
+
+/** Returns what else a disk lacks that refuses to write although so many bytes are free. It is undefined if they are not. */
+export function lackBesideRoom(folder: string, neededBytes: number): string | undefined {
+  try {
+    if (freeIn(folder) < neededBytes) return undefined;
+    return lacksInodes(statfsSync(folder))
+      ? "it has no free inodes (df -i), so delete other files on it"
+      : "it refuses to write although it reports enough room, so see whether a quota is used up";
+  } catch {
+    return undefined;
+  }
+}
+
+/** A file system that has no fixed number of inodes reports none at all. */
+export function lacksInodes({ ffree, files }: Pick<StatsFs, "ffree" | "files">): boolean {
+  return files > 0 && ffree < INODES_MIN;
 }
 
 function freeIn(folder: string): number {

@@ -1,7 +1,7 @@
 /** The real runtime: this machine's clocks, timers, randomness, disk and network. Only servers and embedders use it. */
 
 export { createOnce, replaceDurably } from "./durable-files.js";
-export { freeBytes } from "./free-space.js";
+export { freeBytes, lacksInodes } from "./free-space.js";
 export { JoinLaterError } from "./grpc/grpc-acceptor.js";
 export { packLayout, unpackLayout } from "./grpc/grpc-hello.js";
 export { limitsFor } from "./grpc/grpc-limits.js";

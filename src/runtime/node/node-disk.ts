@@ -13,7 +13,7 @@ import type { Log } from "../log.js";
 import { type Store, StoreError } from "../store.js";
 import { copyAside, createDurably, flushFiles } from "./durable-files.js";
 import { FolderLock } from "./folder-lock.js";
-import { checkRoom, hasRoom, roomToMerge, roomToOpen } from "./free-space.js";
+import { checkRoom, hasRoom, lackBesideRoom, roomToMerge, roomToOpen } from "./free-space.js";
 import { toStoreError } from "./level/level-error.js";
 import { findLogDamage } from "./level/level-log.js";
 import type { FoundManifest, Table } from "./level/level-manifest.js";
@@ -404,6 +404,14 @@ export class NodeDisk implements Disk {
     this.#mark.close();
   }
 
+  #whatLacks(): string {
+    const neededBytes = Math.max(this.#neededBytes, roomToOpen(this.#storeFolder));
+    const lack = lackBesideRoom(this.#folder, neededBytes);
+    return lack === undefined
+      ? `the node tries again once ${Math.ceil(neededBytes / MEBIBYTE)} MiB are free`
+      : `${lack}; the node tries again every few seconds`;
+  }
+
   #explain(error: StoreError): StoreError {
     const folder = this.#folder;
     switch (error.code) {
@@ -416,8 +424,7 @@ export class NodeDisk implements Disk {
       case "DISK_FULL":
         return new StoreError(
           "DISK_FULL",
-          `the disk of the data folder ${folder} is too full: the node tries again once ` +
-            `${Math.ceil(Math.max(this.#neededBytes, roomToOpen(this.#storeFolder)) / MEBIBYTE)} MiB are free`,
+          `the disk of the data folder ${folder} is too full: ${this.#whatLacks()}`,
           error,
         );
       case "CORRUPT":

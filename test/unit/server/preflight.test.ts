@@ -86,6 +86,17 @@ describe("a host before a node starts there", () => {
     expect(await findingsOf({})).toEqual([expect.stringContaining("mount the file system for writing")]);
   });
 
+  it("names a disk that has room and no inodes", async () => {
+    const disk = { ...(await promises.statfs(tmpdir())), files: 200, ffree: 0 };
+    const statfs = vi.spyOn(promises, "statfs").mockResolvedValue(disk);
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      statfs.mockRestore();
+      syncBuiltinESMExports();
+    });
+    expect(await findingsOf({})).toEqual([expect.stringMatching(/^disk: .* but no inodes/)]);
+  });
+
   it("names a port that is in use, and a data folder that is none", async () => {
     const taken = await member();
     const file = join(await folder(), "file");

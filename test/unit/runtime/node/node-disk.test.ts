@@ -1,12 +1,13 @@
 import { spawn } from "node:child_process";
-import { readdirSync } from "node:fs";
+import fs, { readdirSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, truncate, writeFile } from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import fc from "fast-check";
 import { Level } from "level";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Store } from "../../../../src/runtime/index.js";
 import { NodeDisk } from "../../../../src/runtime/node/index.js";
 import { compactRange } from "../../../../src/runtime/node/level/level-database.js";
@@ -115,6 +116,23 @@ describe("the store of a folder", () => {
       code: "IO",
       message: expect.stringContaining("ENOTDIR"),
     });
+  });
+
+  test.each([
+    ["no free inodes", 200],
+    ["whether a quota is used up", 0],
+  ])("says of a disk that has room and takes no file: %s", async (cause, files) => {
+    const reported = { ...fs.statfsSync(folder), files, ffree: 0 };
+    vi.spyOn(fs, "statfsSync").mockReturnValue(reported);
+    vi.spyOn(fs, "accessSync").mockImplementation(() => {
+      throw Object.assign(new Error("ENOSPC"), { code: "ENOSPC" });
+    });
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      vi.restoreAllMocks();
+      syncBuiltinESMExports();
+    });
+    await expect(openStore(disk)).rejects.toThrow(cause);
   });
 
   test("says how much room it needs, which its logs tell", async () => {
