@@ -68,7 +68,7 @@ export class BackupFolder implements BackupTarget, BackupSource {
     } catch (thrown) {
       // A disk that is full gets its room back.
       await rm(unfinished, { force: true });
-      throw thrown;
+      throw this.#withPath(thrown);
     }
     await rename(unfinished, join(this.path, name));
     await flushFolder(this.path);
@@ -76,8 +76,12 @@ export class BackupFolder implements BackupTarget, BackupSource {
 
   async append(name: string, line: string): Promise<void> {
     await using file = await open(join(this.path, name), "a");
-    await file.writeFile(line);
-    await file.sync();
+    try {
+      await file.writeFile(line);
+      await file.sync();
+    } catch (thrown) {
+      throw this.#withPath(thrown);
+    }
   }
 
   async remove(name: string): Promise<void> {
@@ -103,6 +107,11 @@ export class BackupFolder implements BackupTarget, BackupSource {
 
   async touchedAtMs(name: string): Promise<number | undefined> {
     return (await this.#ifThere(stat(join(this.path, name))))?.mtimeMs;
+  }
+
+  /** The error of a file that is open does not say where that is. */
+  #withPath(thrown: unknown): unknown {
+    return thrown instanceof Error ? Object.assign(thrown, { path: this.path }) : thrown;
   }
 
   async #ifThere<Result>(asked: Promise<Result>): Promise<Result | undefined> {

@@ -25,7 +25,7 @@ import { isGeneration } from "../format/followed-folder.js";
 import { readKeyFile } from "../format/key-file.js";
 import { type FoundMoment, momentAt, momentsOf } from "../format/moments.js";
 import { unpackBackup } from "../format/tar-stream.js";
-import { isDiskFull, type LongRun, runLong } from "../long-run.js";
+import { isDiskFull, isFileError, type LongRun, runLong } from "../long-run.js";
 import { notedMoment, type RestoreOptions, type RestoreOutcome, restoreBackup } from "./restore-backup.js";
 import {
   type InPlaceOptions,
@@ -149,14 +149,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
       const shared = { chain, momentMs, selection, progress, timeoutMs: options.timeout, ...run };
       return await withBackupClient(options, async (client) => {
         if (options.inPlace === true)
-          return await confirmedInPlace(
-            { client, onEmptying, ...shared },
-            moment,
-            options,
-            beginWriting,
-          ).catch((thrown: unknown) => {
-            throw isDiskFull(thrown) ? noRoomFor(noted) : thrown;
-          });
+          return await confirmedInPlace({ client, onEmptying, ...shared }, moment, options, beginWriting);
         await warnOfUnheard(options);
         return await restoreBackup({
           client,
@@ -169,6 +162,8 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
           },
           ...shared,
         });
+      }).catch((thrown: unknown) => {
+        throw progressFailure(thrown, noted) ?? thrown;
       });
     });
     isDone = true;
@@ -190,12 +185,13 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
   }
 }
 
-/** The progress file is the only one that a restore in place writes while it runs. */
-function noRoomFor(progressFile: string): CommandFailure {
-  return failed(
-    `the disk of the progress file ${progressFile} is full`,
-    "Make room, or name a file on another disk with --progress FILE.",
-  );
+/** The progress file is the only one that a restore writes while it runs. Returns undefined for a failure of something else. */
+function progressFailure(thrown: unknown, progressFile: string): CommandFailure | undefined {
+  const disk = `the disk of the progress file ${progressFile}`;
+  const other = "a file on another disk with --progress FILE. If this one exists, copy it there first.";
+  if (isDiskFull(thrown)) return failed(`${disk} is full`, `Make room, or name ${other}`);
+  const isReadOnly = isFileError(thrown) && thrown.code === "EROFS";
+  return isReadOnly ? failed(`${disk} is read-only`, `Name ${other}`) : undefined;
 }
 
 function tellOfNoKeys({ bucket, prefix }: RestoreFlags): void {

@@ -1,10 +1,11 @@
 /** Backups in real folders and streams, and their key files. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { BackupFolder } from "../../../../../src/cli/backup/format/backup-files.js";
 import { newKeyText, readKeyFile } from "../../../../../src/cli/backup/format/key-file.js";
 import { TarTarget, unpackBackup } from "../../../../../src/cli/backup/format/tar-stream.js";
@@ -29,6 +30,17 @@ test("a folder keeps files, lines and their sizes, and has no file that is unfin
   await files.remove("one");
   expect(await files.read("one")).toBeUndefined();
   expect(await files.size("one")).toBeUndefined();
+});
+
+test("a write that finds the disk full names the folder", async () => {
+  const files = new BackupFolder(folder());
+  await using any = await open(join(files.path, "any"), "w");
+  const write = vi.spyOn(Object.getPrototypeOf(any), "sync");
+  onTestFinished(() => write.mockRestore());
+  write.mockImplementation(() => Promise.reject(Object.assign(new Error("full"), { code: "ENOSPC" })));
+  const named = { code: "ENOSPC", path: files.path };
+  await expect(files.write("one", [])).rejects.toMatchObject(named);
+  await expect(files.append("lines", "first\n")).rejects.toMatchObject(named);
 });
 
 test("a file is no folder, and is called what it is", async () => {

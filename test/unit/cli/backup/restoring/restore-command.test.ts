@@ -168,6 +168,18 @@ test("--in-place names the progress file whose disk is full, and the way out", a
   expect(stderr).toMatch(/the disk of the progress file \S+\.in-place\.restore is full\n.*--progress FILE/);
 });
 
+test.each([
+  ["ENOSPC", "full"],
+  ["EROFS", "read-only"],
+])("a restore names the progress file that fails with %s, and the way out", async (code, state) => {
+  const { session } = await withChangedSet();
+  session.cluster = new FakeBackupCluster("new");
+  const refusal = Object.assign(new Error(code), { code, syscall: "write" });
+  const write = vi.spyOn(BackupFolder.prototype, "write").mockRejectedValue(refusal);
+  const { stderr } = await session.run("restore", session.path("sun")).finally(() => write.mockRestore());
+  expect(stderr).toMatch(new RegExp(`progress file \\S+sun\\.restore is ${state}\n.*--progress FILE`));
+});
+
 test("--in-place deletes new keys, and empties no key whose partition takes no values", async () => {
   const { changed, inPlace, session } = await withChangedSet();
   session.cluster.keysWithoutRoom = ["s"];
