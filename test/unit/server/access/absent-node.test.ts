@@ -40,7 +40,8 @@ it.each([
     const signIn = new SignIn({ config, nodeId: "eu-1", node, audit, limits });
     expect(await signIn.callerOf({ authorization, certificateName, address: "10.0.0.1" })).toMatchObject({
       reason: "NOT_READY",
-      message: "this node is recovering; nothing was done: try again, or ask another node",
+      message:
+        "this node is recovering, and its /readyz and its log say why; nothing was done: try again, or ask another node",
     });
   },
 );
