@@ -131,13 +131,13 @@ export interface LayoutEdit {
 /** What forgetting a plan may set. */
 export interface RevertOptions extends AdminCallOptions {
   /** Forget only what the layout of this version plans. Default: whatever is planned. */
-  readonly version?: number | undefined;
+  readonly version?: number;
 }
 
 /** What applying a plan may set. */
 export interface ApplyOptions extends AdminCallOptions {
   /** Apply only what the layout of this version plans. Default: whatever is planned. */
-  readonly version?: number | undefined;
+  readonly version?: number;
   /**
    * The megabits that each node may take in during a second while the data moves: 1 to 1,000,000. Default: no more than its
    * configuration allows.

@@ -20,15 +20,15 @@ export interface ScanOptions extends PageOptions {
    * Only keys that begin with this. If it contains a whole `{tag}`, the scan reads one partition; otherwise, it reads
    * all.
    */
-  readonly prefix?: Key;
+  readonly prefix?: Key | undefined;
   /** Only this key and those after it. */
-  readonly start?: Key;
+  readonly start?: Key | undefined;
   /** Only keys before this one. */
-  readonly end?: Key;
+  readonly end?: Key | undefined;
   /** Whether to read from the last key to the first. Default: false. */
-  readonly reverse?: boolean;
+  readonly reverse?: boolean | undefined;
   /** The most keys to read in total. */
-  readonly limit?: number;
+  readonly limit?: number | undefined;
   /**
    * The `pageToken` of an earlier scan with the same options. This scan continues after the last row of that one. With
    * null, it returns nothing.

@@ -157,7 +157,7 @@ export interface PutOptions extends WriteOptions, Lifetime {
    * The context of a read. Writes only if the key has not changed since that read, and then replaces its value, as
    * `context` does.
    */
-  readonly ifUnchanged?: Uint8Array | undefined;
+  readonly ifUnchanged?: Uint8Array;
 }
 
 /** The options for reading many elements. Each page is a call of its own, to which the call options apply. */
