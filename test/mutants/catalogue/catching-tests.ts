@@ -254,6 +254,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "address-as-server-name": { file: "test/unit/wire/wrapping-credentials.test.ts" },
   "large-requests-side-by-side": { file: "test/unit/client/connection/large-requests.test.ts" },
   "buffered-counts-as-sent": { file: "test/unit/client/connection/large-requests.test.ts" },
+  "first-heartbeat-never-waits": fixture("first-heartbeat-on-a-full-line"),
   "log-waits-for-a-line": { file: "test/unit/server/server-log.test.ts" },
   "any-renewal-is-taken": { file: "test/unit/server/config/certificates.test.ts" },
   "reopening-makes-a-store": { file: "test/unit/runtime/node/store-place.test.ts" },
