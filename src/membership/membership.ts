@@ -137,9 +137,12 @@ export class Membership {
 
   /** It may yet reach peers that it has not reached since it started. */
   get isDiscovering(): boolean {
-    const { self, view } = this.#settings;
-    const isMet = (member: number): boolean => member === self.number || this.#linkIncarnations.has(member);
-    return this.isNew && !view.layout.members.every(({ number }) => isMet(number));
+    return this.isNew && !this.#settings.view.layout.members.every(({ number }) => this.hasMet(number));
+  }
+
+  /** Whether it has had a link with this member since it started. */
+  hasMet(member: number): boolean {
+    return member === this.#settings.self.number || this.#linkIncarnations.has(member);
   }
 
   /** The process stood still so short ago that peers which are well may not have a link with it again. */

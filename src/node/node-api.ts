@@ -138,6 +138,8 @@ export interface NodeStatus {
    * takes them all.
    */
   readonly writeProblem: string;
+  /** Why the next node may not be restarted yet, although this one is ready. Left out in other states, and once the start is over. */
+  readonly startProblem?: string;
   /** The disk stands still, or takes less than is to be written. */
   readonly isDiskBehind?: boolean;
   readonly incarnation: number;

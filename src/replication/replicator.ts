@@ -244,7 +244,14 @@ export class Replicator {
 
   /** See `MissedWrites`. */
   countPartitionsBehind(): number {
-    return this.#antiEntropy.missed.countPartitions();
+    const { missed } = this.#antiEntropy;
+    return missed.isLate ? 0 : missed.countPartitions();
+  }
+
+  /** Counts the same for a node that was ready before it met a replica of its region. */
+  countPartitionsBehindLate(): number {
+    const { missed } = this.#antiEntropy;
+    return missed.isLate ? missed.countPartitions() : 0;
   }
 
   /** See `Audit`. */

@@ -157,6 +157,11 @@ describe("the admin port", () => {
     // Disks fill up on all nodes at about the same time: a probe that minded would end all reads and deletes.
     fixture.nodes.last.writeProblem = "a disk is nearly full";
     expect(await codes()).toEqual([200, 200]);
+    fixture.nodes.last.startProblem = "it has met nobody";
+    expect(await codes()).toEqual([200, 503]);
+    expect(await (await fixture.http("/startupz")).json()).toMatchObject({ reason: "it has met nobody" });
+    expect(await (await fixture.http("/readyz")).json()).toMatchObject({ reason: "" });
+    fixture.nodes.last.startProblem = undefined;
     fixture.nodes.last.state = "CATCHING_UP";
     expect(await codes()).toEqual([200, 503]);
     fixture.nodes.last.state = "JOINING";

@@ -65,10 +65,13 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
         : "READY";
   const reason = reasonFor(node, state, { waiting: waiting.length, doubtful: doubtful.length, behind });
   const isServing = state === "READY" || state === "CATCHING_UP";
+  const writeProblem = isServing ? writeProblemOf(node) : reason;
+  const startProblem = state === "READY" ? startProblemOf(node, writeProblem === "") : undefined;
   return {
     state,
     reason,
-    writeProblem: isServing ? writeProblemOf(node) : reason,
+    writeProblem,
+    ...(startProblem === undefined ? {} : { startProblem }),
     isDiskBehind: node.isDiskBehind,
     incarnation: node.incarnation,
     layoutVersion: node.view.layout.version,
@@ -113,13 +116,15 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
  * Counts the partitions of which the node reaches too few replicas in its region for LOCAL_QUORUM.
  *
  * @param counts whether the replica of a member that is reached counts
+ * @param isReached by default, whether the member is alive
  */
 function partitionsWithoutQuorum(
   { membership, replicas, replicator, self, view }: StartedNode,
   counts: (partition: number, member: number) => boolean,
+  isReached = (member: number): boolean => membership.isAlive(member),
 ): number {
   const needed = membersNeeded(view, self.region).map(({ number }) => number);
-  const reached = needed.filter((number) => number === self.number || membership.isAlive(number));
+  const reached = needed.filter((number) => number === self.number || isReached(number));
   // This is asked several times a second, and nearly always everybody is there, and sure of its data.
   if (reached.length === needed.length && !reached.some((member) => replicator.hasDoubt(member))) return 0;
   // There may be 65,536 partitions, and in most of them all count.
@@ -139,6 +144,23 @@ function membersNeeded(view: LayoutView, region: string): readonly Member[] {
   const hasStandIn = ({ partition }: Move): boolean =>
     view.levelSets(partition).some((set) => !set.has(region));
   return moves.some(hasStandIn) ? members : view.membersIn(region);
+}
+
+/**
+ * A node that reaches nobody is ready after its first seconds, so that it serves reads and operators. If the next node were restarted then,
+ * the region would take no writes. A full disk and a wrong clock do not count, because the restart that mends them must not wait for that.
+ */
+function startProblemOf(node: StartedNode, canWrite: boolean): string | undefined {
+  const hasMet = (member: number): boolean => node.membership.hasMet(member);
+  const unmet = canWrite ? 0 : partitionsWithoutQuorum(node, () => true, hasMet);
+  if (unmet > 0)
+    return `since its start, the node has met too few replicas of ${unmet} partitions for LOCAL_QUORUM${notReached(node)}`;
+  const behind = node.replicator.countPartitionsBehindLate();
+  return behind > 0 ? mayLackWrites(behind) : undefined;
+}
+
+function mayLackWrites(partitions: number): string {
+  return `${partitions} partitions may still lack writes that the node missed while it was away`;
 }
 
 function writeProblemOf(node: StartedNode): string {
@@ -247,7 +269,7 @@ function reasonFor(
     case "CATCHING_UP":
       return doubtful > 0
         ? `${doubtful} partitions catch up and do not vote in reads yet${notReached(node)}`
-        : `${behind} partitions may still lack writes that the node missed while it was away`;
+        : mayLackWrites(behind);
     default:
       return node.membership.clockDrift() ?? "";
   }

@@ -162,6 +162,7 @@ export class AntiEntropy {
   }
 
   peerUp(peer: number): void {
+    this.missed.peerUp(peer);
     this.#clockGossip.peerUp(peer);
   }
 

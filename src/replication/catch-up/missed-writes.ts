@@ -12,7 +12,10 @@ const HEARING_MS = 10_000;
 export class MissedWrites {
   readonly #environment: Environment;
   readonly #isFetching: (partition: number) => boolean;
-  readonly #hearsUntilMs: number;
+  #hearsUntilMs: number;
+  /** The node has met no other replica of its region yet. */
+  #isAlone = true;
+  #isLate = false;
   /** By peer and partition. Undefined once the node has caught up, so that it does not fall back with every gap. */
   #firstClocks: Map<number, Map<number, VersionVector>> | undefined = new Map();
 
@@ -21,6 +24,26 @@ export class MissedWrites {
     this.#environment = environment;
     this.#isFetching = isFetching;
     this.#hearsUntilMs = environment.clock.monotonicMs() + HEARING_MS;
+  }
+
+  /** Whether the node had stopped waiting before it met a replica of its region, and has begun again. */
+  get isLate(): boolean {
+    return this.#isLate;
+  }
+
+  /** A node that was cut off since its start learns what it has missed only when it meets the first replica of its region. */
+  peerUp(peer: number): void {
+    if (!this.#isAlone) return;
+    const { clock, self, view } = this.#environment;
+    const neighbours = view
+      .partitionsOf(self.number)
+      .flatMap((partition) => this.#environment.replicaPeers(partition).local);
+    const isNeighbour = neighbours.includes(peer);
+    this.#isAlone = neighbours.length > 0 && !isNeighbour;
+    if (!isNeighbour) return;
+    this.#isLate = this.#firstClocks === undefined;
+    this.#firstClocks ??= new Map();
+    this.#hearsUntilMs = clock.monotonicMs() + HEARING_MS;
   }
 
   told(peer: number, partition: number, clock: VersionVector): void {

@@ -4,7 +4,7 @@
  *     /          what this is, as JSON
  *     /livez     200 while the process answers
  *     /readyz    200 while the node takes requests, else 503 with the reason; and whether it takes writes
- *     /startupz  200 while it has also caught up in all its partitions, so that the next node may be restarted
+ *     /startupz  200 while it has also met a quorum and caught up in all its partitions, so that the next node may be restarted
  *     /metrics   Prometheus' text format
  *     /console   the cluster on a page, for people
  *
@@ -167,8 +167,10 @@ export class AdminHttp {
       case "/readyz":
       case "/startupz": {
         const status = node.status();
-        const ready = path === "/readyz" ? isServing(status) : status.state === "READY";
-        const { reason, state, writeProblem } = status;
+        const { startProblem, state, writeProblem } = status;
+        const ready =
+          path === "/readyz" ? isServing(status) : state === "READY" && startProblem === undefined;
+        const reason = path === "/readyz" ? status.reason : (startProblem ?? status.reason);
         return json(ready ? 200 : 503, { ready, state, reason, canWrite: writeProblem === "", writeProblem });
       }
       case "/": {

@@ -62,6 +62,7 @@ export class FakeNode implements NodeApi {
   state: NodeState = "READY";
   /** Why it takes no writes. */
   writeProblem = "";
+  startProblem: string | undefined;
   startError: Error | undefined;
   isCatchingUp = false;
   isComparingClocks = false;
@@ -213,6 +214,7 @@ export class FakeNode implements NodeApi {
       state: this.state,
       reason: this.state === "READY" ? "" : `the fake node is ${this.state}`,
       writeProblem: this.writeProblem,
+      ...(this.startProblem === undefined ? {} : { startProblem: this.startProblem }),
       incarnation: this.minimumIncarnation + 1,
       layoutVersion: this.layout.version,
       partitionsHeld: this.layout.partitionCount,

@@ -48,6 +48,48 @@ describe("why a node that has started serves nobody yet", () => {
   });
 });
 
+describe("the start of a node that is ready", () => {
+  /** Restarts eu-1, which then reaches nobody for longer than it listens for its peers. */
+  function restartAlone(cluster: SimulatedCluster) {
+    const node = cluster.node("eu-1");
+    cluster.stop(node);
+    cluster.isolate("eu-1");
+    cluster.start(node);
+    cluster.runFor(11_000);
+    return () => node.api.status();
+  }
+
+  it("is not over before it has met a quorum and has what it missed, and stays over", () => {
+    const cluster = SimulatedCluster.ready(REGION);
+    const status = restartAlone(cluster);
+    cluster.put("eu-2", "k", "missed");
+    expect(status()).toMatchObject({
+      ...{ state: "READY", reason: "" },
+      startProblem:
+        "since its start, the node has met too few replicas of 2 partitions for LOCAL_QUORUM; not reached: eu-2, eu-3",
+    });
+    cluster.kill(cluster.node("eu-3"));
+    cluster.healAll();
+    cluster.waitUntil("its start is over", () => status().startProblem === undefined, 10_000);
+    expect(cluster.node("eu-1").api.lag().peers[0]).toMatchObject({ nodeId: "eu-2", writesMissing: 0 });
+    cluster.kill(cluster.node("eu-2"));
+    cluster.runFor(5_000);
+    expect(status().writeProblem).toMatch(/too few replicas/);
+    expect(status()).not.toHaveProperty("startProblem");
+    cluster.stopAll();
+  });
+
+  it.each([
+    ["it is the only node of its region", { regions: ["eu", "us"], nodesPerRegion: 1, partitions: 2 }],
+    ["each partition has one copy", { ...REGION, nodesPerRegion: 2, replicas: 1 }],
+  ])("needs nobody else if %s", (_when, shape) => {
+    const cluster = SimulatedCluster.ready(shape);
+    const status = restartAlone(cluster)();
+    expect([status.state, status.startProblem]).toEqual(["READY", undefined]);
+    cluster.stopAll();
+  });
+});
+
 /** What differs from a healthy node. */
 interface Condition {
   readonly away?: readonly number[];
@@ -101,7 +143,7 @@ function nodeIn(condition: Condition): StartedNode {
     replicaPeers: () => ({ others: [2, 3, 4], local: [2, 3] }),
     isAdded: () => given === "added",
     membership: {
-      ...{ isAlive, isDiscovering, clockDrift: () => drift },
+      ...{ isAlive, hasMet: isAlive, isDiscovering, clockDrift: () => drift },
       refusals: new Map(refusal === undefined ? [] : [[2, refusal]]),
       disputes: () => [{ nodeId: "stranger", difference: "another cluster" }],
       incarnationOf: (number: number) => 10 + number,
@@ -121,6 +163,7 @@ function nodeIn(condition: Condition): StartedNode {
       auditAgeMs,
       isSound: () => true,
       countPartitionsBehind: () => 0,
+      countPartitionsBehindLate: () => 0,
       isInDoubt: (partition: number, number: number) => partition === 0 && number === condition.doubting,
       hasDoubt: (number: number) => (number === 1 ? doubts.length > 0 : number === condition.doubting),
       catchUp: { report: () => NO_CATCH_UP },
@@ -275,6 +318,14 @@ describe("the status of a node", () => {
       reason: condition.drift ?? "",
       writeProblem,
     }),
+  );
+
+  it.each<[string, Condition]>([
+    ["its clock drifts", { drift: "the clock is ahead" }],
+    ["its disk is nearly full", { full: ["n1"] }],
+    ["one neighbour is away and the other is being filled", { away: [3], doubting: 2 }],
+  ])("has started without taking writes if %s", (_when, condition) =>
+    expect(statusOf(nodeIn(condition), false)).not.toHaveProperty("startProblem"),
   );
 
   it("shows that its own disk is nearly full for as long as it is told so", () => {
