@@ -436,10 +436,11 @@ export class StartedNode {
     this.#runtime.transport.setPeers(
       members
         .filter(({ number }) => number !== this.self.number)
-        .map(({ number, nodeId, peerAddress }) => ({
+        .map(({ number, nodeId, peerAddress, region }) => ({
           number,
           nodeId,
           address: this.#peerAddresses[nodeId] ?? peerAddress,
+          isInOwnRegion: region === this.self.region,
         })),
     );
   }

@@ -51,6 +51,7 @@ export interface PeerAddress {
   readonly nodeId: string;
   /** host:port */
   readonly address: string;
+  readonly isInOwnRegion?: boolean;
 }
 
 /** How a node introduces itself on a link. */

@@ -164,8 +164,8 @@ describe("a node that starts", () => {
       features: FEATURE_LEVEL,
     });
     expect(f.dialled).toEqual([
-      { number: 2, nodeId: "n2", address: member(2).peerAddress },
-      { number: 3, nodeId: "n3", address: "detour.test:1" },
+      { number: 2, nodeId: "n2", address: member(2).peerAddress, isInOwnRegion: true },
+      { number: 3, nodeId: "n3", address: "detour.test:1", isInOwnRegion: true },
     ]);
     f.node.reachPeersAt({ n2: "moved.test:2" });
     expect(f.dialled?.map(({ address }) => address)).toEqual(["moved.test:2", member(3).peerAddress]);

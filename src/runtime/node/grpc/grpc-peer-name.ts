@@ -14,6 +14,11 @@ const SCHEME = "atoll-peer";
 const NAME_OPTION = "atoll.peer_name";
 /** After this time a dial takes the addresses that the name had last. */
 const LATE_MS = 500;
+/** A lookup that has got no answer in this time has timed out. */
+const SLOW_MS = 2_000;
+
+/** The end of the queue of names whose last lookup has timed out. They take turns, which leaves one lookup to all others. A name is in it once at most. */
+let slowLookups: Promise<void> = Promise.resolve();
 
 type Lookup = (host: string) => Promise<readonly LookupAddress[]>;
 
@@ -26,6 +31,7 @@ export class PeerName {
   /** Empty if the name has never resolved, or does not exist any more. */
   #known: readonly LookupAddress[] = [];
   #isLookingUp = false;
+  #isSlow = false;
   /** Ends the wait of the latest dial. Earlier ones are over. */
   #answer: (() => void) | undefined;
 
@@ -63,12 +69,21 @@ export class PeerName {
 
   async #lookUp(): Promise<void> {
     this.#isLookingUp = true;
-    // A name server that does not answer says nothing about the peer.
-    this.#known = await this.#lookup(this.#host).catch((error: NodeJS.ErrnoException) =>
-      error.code === "EAI_AGAIN" ? this.#known : [],
-    );
+    if (this.#isSlow) slowLookups = slowLookups.then(() => this.#ask());
+    await (this.#isSlow ? slowLookups : this.#ask());
     this.#isLookingUp = false;
     this.#answer?.();
+  }
+
+  /** Never rejects. */
+  async #ask(): Promise<void> {
+    const startedMs = performance.now();
+    // A name server that does not answer says nothing about the peer.
+    const found = await this.#lookup(this.#host).catch((error: NodeJS.ErrnoException) =>
+      error.code === "EAI_AGAIN" ? undefined : [],
+    );
+    this.#isSlow = found === undefined && performance.now() - startedMs >= SLOW_MS;
+    this.#known = found ?? this.#known;
   }
 }
 

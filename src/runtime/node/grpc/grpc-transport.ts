@@ -94,7 +94,9 @@ export class GrpcTransport implements Transport {
   }
 
   setPeers(peers: readonly PeerAddress[]): void {
-    this.#peers = peers;
+    // The own region is dialled first, so that its names are not looked up behind those of a lost region, which may time out.
+    const rankOf = ({ isInOwnRegion }: PeerAddress): number => (isInOwnRegion === true ? 0 : 1);
+    this.#peers = [...peers].sort((one, other) => rankOf(one) - rankOf(other));
     this.#dialPeers();
   }
 

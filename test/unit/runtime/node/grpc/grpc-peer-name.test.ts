@@ -71,6 +71,30 @@ it.each([
   expect(answers).toEqual([hosts]);
 });
 
+it("looks up one name at a time of those that have timed out, and others beside it", async () => {
+  const asked: string[] = [];
+  const lookUp = (host: string): Promise<LookupAddress[]> => {
+    asked.push(host);
+    // The name that is well is answered as late as the others, because it has waited behind them.
+    return new Promise((resolve, reject) =>
+      setTimeout(() => (host === "well" ? resolve([]) : reject({ code: "EAI_AGAIN" })), 10_000),
+    );
+  };
+  const names = ["lost-1", "lost-2", "well"].map((host) => new PeerName(`${host}:7401`, lookUp));
+  const dialAll = (): Promise<unknown> => {
+    for (const each of names) each.resolve(() => undefined);
+    return vi.advanceTimersByTimeAsync(0);
+  };
+  await dialAll();
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(asked.splice(0)).toHaveLength(3);
+  await dialAll();
+  await dialAll();
+  expect(asked.splice(0).sort()).toEqual(["lost-1", "well"]);
+  await vi.advanceTimersByTimeAsync(20_000);
+  expect(asked).toEqual(["lost-2"]);
+});
+
 it.each(["127.0.0.1:7401", "[::1]:7401"])("leaves %s to gRPC", (address) => {
   expect(new PeerName(address).channel({})).toEqual({ target: address, options: {} });
 });
