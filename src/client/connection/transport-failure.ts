@@ -21,7 +21,9 @@ export function neverSent({ message }: Error): TransportFailure {
   return new TransportFailure(status.UNAVAILABLE, `No connection established. Last error: ${message}`);
 }
 
+export const NOT_RESPONDED = "the node has not responded";
+
 /** Of a request that was not sent, because its node did not greet or took nothing more. */
 export function notResponding(): TransportFailure {
-  return neverSent(new Error("the node has not responded: it hangs, or the network is interrupted"));
+  return neverSent(new Error(`${NOT_RESPONDED}: it hangs, or the network is interrupted`));
 }

@@ -9,6 +9,7 @@ import { grpcText } from "../errors/attempt-failure.js";
 import { RECEIVE_BYTES_MAX } from "./channel.js";
 import type { OwnExpiry } from "./own-expiry.js";
 import { DISTRUSTS_CLIENT, REQUIRES_TLS } from "./tls-probe.js";
+import { NOT_RESPONDED } from "./transport-failure.js";
 
 /** The options that say whom to trust, and who the client is; the command line has flags for them. */
 const CA = "tls.ca";
@@ -102,6 +103,23 @@ const TLS_PROBLEMS: readonly (readonly [RegExp, Account])[] = [
   ],
 ];
 
+/** No name server is asked for these addresses. */
+const NEEDS_NO_LOOKUP = /^(?:\[|(?:[\d.]+|localhost)(?::|$))/;
+
+/** These come before `FAILURES` if the host is a name. */
+const NAME_FAILURES: readonly (readonly [RegExp, Account])[] = [
+  [
+    /^Deadline exceeded after (\d+\.\d)\d*s.*waiting for name resolution/,
+    (address, [, seconds]) =>
+      `no connection to ${address} within ${seconds} s: the name server has not answered`,
+  ],
+  [
+    new RegExp(`^${NOT_RESPONDED}`),
+    (address) =>
+      `${address}: ${NOT_RESPONDED}: it hangs, the network is interrupted, or the name server does not answer`,
+  ],
+];
+
 /** The first that matches counts. */
 const FAILURES: readonly (readonly [RegExp, Account])[] = [
   [/ECONNREFUSED/, (address) => `nothing listens on ${address}`],
@@ -159,7 +177,8 @@ function accountOf(error: AtollError, address: string): Told | undefined {
   const bare = said
     .replace(/^(?:No connection established\. Last error: )+/, "")
     .replace(/\s*\.? Resolution note: $/, "");
-  return { message: accountAmong(FAILURES, bare, address) ?? `${address}: ${bare}` };
+  const accounts = NEEDS_NO_LOOKUP.test(address) ? FAILURES : [...NAME_FAILURES, ...FAILURES];
+  return { message: accountAmong(accounts, bare, address) ?? `${address}: ${bare}` };
 }
 
 function accountAmong(

@@ -75,7 +75,10 @@ export class IncomingStream {
       client.close();
       credentials.closeSockets();
     };
-    this.#timer = this.#endAfter(DIAL_TIMEOUT_MS, `no answer from ${peer.address}`);
+    this.#timer = this.#endAfter(
+      DIAL_TIMEOUT_MS,
+      () => `no answer from ${name.isAwaited ? "the name server for " : ""}${peer.address}`,
+    );
     call.on("data", (message: peer.ExchangeResponse__Output) => this.#receive(message));
     call.on("status", ({ code, details }) => this.#finish(code, details, this.#state === "dialling"));
     // The status says the same; without a listener the error would end the process.
@@ -145,14 +148,14 @@ export class IncomingStream {
       );
     }
     clearTimeout(this.#timer);
-    this.#timer = this.#endAfter(this.#limits.pairTimeoutMs, "no other half of the link");
+    this.#timer = this.#endAfter(this.#limits.pairTimeoutMs, () => "no other half of the link");
     this.#state = "greeted";
     this.#hello = hello;
     this.#events.onGreeted();
   }
 
-  #endAfter(delayMs: number, missing: string): NodeJS.Timeout {
-    const late = (): void => this.end(status.DEADLINE_EXCEEDED, `${missing} within ${delayMs} ms`);
+  #endAfter(delayMs: number, missing: () => string): NodeJS.Timeout {
+    const late = (): void => this.end(status.DEADLINE_EXCEEDED, `${missing()} within ${delayMs} ms`);
     return setTimeout(late, delayMs);
   }
 

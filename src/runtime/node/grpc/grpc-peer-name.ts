@@ -44,6 +44,11 @@ export class PeerName {
     this.#lookup = lookUp;
   }
 
+  /** Whether the latest dial still waits for addresses. */
+  get isAwaited(): boolean {
+    return this.#answer !== undefined;
+  }
+
   /** What a channel is made with. gRPC handles IP addresses, and refuses malformed ones. TLS checks the name as it is written. */
   channel(options: ChannelOptions): { readonly target: string; readonly options: ChannelOptions } {
     if (!/^[\w.-]+:\d+$/.test(this.#address) || isIP(this.#host) !== 0)

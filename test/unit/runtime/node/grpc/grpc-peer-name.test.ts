@@ -50,6 +50,15 @@ it("takes the last address while a lookup is late, and the new one afterwards", 
   expect([late.answers, next.answers]).toEqual([[["127.0.0.1"]], [["127.0.0.2"]]]);
 });
 
+it("tells whether a dial still waits for the name server", async () => {
+  dial();
+  expect(name.isAwaited).toBe(true);
+  await find("127.0.0.1");
+  dial();
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(name.isAwaited).toBe(false);
+});
+
 it("prefers a lookup that is in time, and leaves no timer", async () => {
   dial();
   await find("127.0.0.1");
