@@ -1,6 +1,6 @@
+import { channelSecurity } from "./channels/channel.js";
+import { ownExpiryOf } from "./channels/own-expiry.js";
 import { AtollClient } from "./client.js";
-import { channelSecurity } from "./connection/channel.js";
-import { ownExpiryOf } from "./connection/own-expiry.js";
 import { wireConsistency } from "./options/consistency.js";
 import { CONNECT_OPTIONS, checkOptions } from "./options/option-names.js";
 import {

@@ -4,10 +4,10 @@
  */
 import type { ClientUnaryCall, CallOptions as GrpcCallOptions, requestCallback } from "@grpc/grpc-js";
 import { AdminServiceClient, type admin, type kv, kvService } from "../../wire/index.js";
-import { channelOptions, channelSecurity, closeStub } from "../connection/channel.js";
-import { type OwnExpiry, ownExpiryOf } from "../connection/own-expiry.js";
-import { withTlsTold } from "../connection/tls-probe.js";
-import { isWrongAddress, withAddress } from "../connection/transport-messages.js";
+import { channelOptions, channelSecurity, closeStub } from "../channels/channel.js";
+import { type OwnExpiry, ownExpiryOf } from "../channels/own-expiry.js";
+import { withTlsTold } from "../channels/tls-probe.js";
+import { isWrongAddress, withAddress } from "../channels/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure } from "../errors/attempt-failure.js";
 import { onAbort } from "../options/on-abort.js";

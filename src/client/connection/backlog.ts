@@ -1,5 +1,5 @@
 /** The limits and the failure that the two queues of a connection share: that of its pipeline, and that of its large requests. */
-import { neverSent, notResponding, type TransportFailure } from "./transport-failure.js";
+import { neverSent, notResponding, type TransportFailure } from "../channels/transport-failure.js";
 
 /** Most bytes handed to the connection and not sent yet. Further requests wait unencoded. */
 export const UNSENT_BYTES_MAX = 1024 * 1024;

@@ -6,6 +6,7 @@
  * A request never waits for the answer to another one. Otherwise writes that wait for a far region would hold up those of a local level.
  */
 import { LinkedList } from "../../runtime/index.js";
+import { neverSent } from "../channels/transport-failure.js";
 import { onceUnanswered } from "./answer-timer.js";
 import { type Backlog, neverLeft, STALLED_MS, UNSENT_BYTES_MAX } from "./backlog.js";
 import {
@@ -15,7 +16,6 @@ import {
   type NodeCall,
   PART_LEAST,
 } from "./node-calls.js";
-import { neverSent } from "./transport-failure.js";
 
 export class LargeRequests implements Backlog {
   /** Each of these sends a request. */

@@ -4,11 +4,11 @@
  */
 import type { CallOptions, ClientReadableStream, Metadata } from "@grpc/grpc-js";
 import type { kv, TraceContext } from "../../wire/index.js";
+import type { KvStub } from "../channels/channel.js";
 import type { AddressedKey } from "../values/key.js";
 import type { EncodedValue } from "../values/value-codec.js";
 import type { PutTerms, ValueRead, ValueWritten } from "../values/values.js";
 import type { CallTerms } from "./call-terms.js";
-import type { KvStub } from "./channel.js";
 
 /** Of a register or a multi. */
 export interface ValueGet {

@@ -15,13 +15,13 @@ import {
 } from "../../codec/index.js";
 import { NumberMap } from "../../runtime/index.js";
 import type { kv } from "../../wire/index.js";
+import { type KvStub, RECEIVE_BYTES_MAX } from "../channels/channel.js";
+import { neverSent, TransportFailure } from "../channels/transport-failure.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { onceUnanswered } from "./answer-timer.js";
 import { type Backlog, neverLeft, STALLED_MS, UNSENT_BYTES_MAX } from "./backlog.js";
-import { type KvStub, RECEIVE_BYTES_MAX } from "./channel.js";
 import type { NodeCalls } from "./node-calls.js";
 import type { AskAgain, PipelinedOperation } from "./pipelined-operation.js";
-import { neverSent, TransportFailure } from "./transport-failure.js";
 
 /** A frame is closed once it has so many: with the last operation in it, it is no longer than what every node takes. */
 const FRAME_BYTES_MAX = 128 * 1024;

@@ -1,8 +1,8 @@
 /** Decides for each request to a node whether the pipeline carries it or a gRPC call of its own. */
 import { setImmediate } from "node:timers";
 import { kvService } from "../../wire/index.js";
+import { type KvStub, SMALL_REQUEST_BYTES_MAX } from "../channels/channel.js";
 import type { Authorization } from "../options/sign-in.js";
-import { type KvStub, SMALL_REQUEST_BYTES_MAX } from "./channel.js";
 import { LargeRequests } from "./large-requests.js";
 import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCall, NodeCalls } from "./node-calls.js";
 import { Pipeline } from "./pipeline.js";

@@ -1,9 +1,9 @@
 /** The state of one request on a pipeline, whatever it asks. */
 import type { ByteWriter, PipelineReply, ServerHello } from "../../codec/index.js";
 import type { kv } from "../../wire/index.js";
+import { neverSent } from "../channels/transport-failure.js";
 import type { Backlog } from "./backlog.js";
 import type { AttemptCall, NodeCalls } from "./node-calls.js";
-import { neverSent } from "./transport-failure.js";
 
 export type PipelineAnswer = Exclude<PipelineReply, ServerHello>;
 

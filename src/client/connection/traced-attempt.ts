@@ -2,8 +2,8 @@
 import { Metadata } from "@grpc/grpc-js";
 import { SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import { metadataOf, TRACER } from "../../wire/index.js";
+import type { KvStub } from "../channels/channel.js";
 import { AtollError } from "../errors/atoll-error.js";
-import type { KvStub } from "./channel.js";
 import type { AttemptCallback, AttemptOptions, TracedAttempt } from "./node-calls.js";
 
 export function tracedAttempt<Reply>(

@@ -1,9 +1,9 @@
 /** The methods of a node, each as a gRPC call of its own. */
 import { type CallOptions, InterceptingCall, type Metadata } from "@grpc/grpc-js";
 import type { kv } from "../../wire/index.js";
+import { arrivedBytes, type KvStub } from "../channels/channel.js";
 import { valueRead, valueWritten, wirePutTerms, wireValue } from "../values/values.js";
 import { readOptions, writeOptions } from "./call-terms.js";
-import { arrivedBytes, type KvStub } from "./channel.js";
 import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCall, NodeCalls } from "./node-calls.js";
 import { tracedAttempt } from "./traced-attempt.js";
 

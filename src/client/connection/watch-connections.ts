@@ -3,7 +3,7 @@
  * word: enough open watches would hold up all other calls. So the first ones share the connection of the other calls, and more of them get
  * connections of their own.
  */
-import { closeStub, type KvStub } from "./channel.js";
+import { closeStub, type KvStub } from "../channels/channel.js";
 import type { NodeCalls } from "./node-calls.js";
 
 /** Nodes take 1,000 streams on a connection, if their settings say nothing else. */

@@ -1,6 +1,6 @@
 /** Keeps the client's copy of the cluster layout, and one handle for each node in it. */
 import type { kv } from "../../wire/index.js";
-import type { ChannelTerms } from "../connection/channel.js";
+import type { ChannelTerms } from "../channels/channel.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { mayBeKnownElsewhere } from "../errors/attempt-failure.js";
 import { LayoutSource } from "./layout-source.js";

@@ -3,6 +3,8 @@
  */
 import type { SharedTimer, Waiting } from "../../runtime/index.js";
 import { inTrace, type TraceContext } from "../../wire/index.js";
+import { notResponding } from "../channels/transport-failure.js";
+import { isWrongAddress } from "../channels/transport-messages.js";
 import {
   type AttemptCall,
   type AttemptCallback,
@@ -10,8 +12,6 @@ import {
   type NodeCalls,
   PART_LEAST,
 } from "../connection/node-calls.js";
-import { notResponding } from "../connection/transport-failure.js";
-import { isWrongAddress } from "../connection/transport-messages.js";
 import { AtollError } from "../errors/atoll-error.js";
 import {
   attemptFailure,

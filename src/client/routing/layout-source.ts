@@ -1,7 +1,7 @@
 /** Fetches the cluster layout: at first from the endpoints that the caller gave, later from any known node. */
 import type { kv } from "../../wire/index.js";
-import type { ChannelTerms } from "../connection/channel.js";
-import { withTlsTold } from "../connection/tls-probe.js";
+import type { ChannelTerms } from "../channels/channel.js";
+import { withTlsTold } from "../channels/tls-probe.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { mayBeKnownElsewhere } from "../errors/attempt-failure.js";
 import { onAbort } from "../options/on-abort.js";

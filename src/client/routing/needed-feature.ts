@@ -1,7 +1,7 @@
 /** Keeps a call that depends on a feature from the nodes that would ignore it. */
 import { CLIENT_FEATURES, type ClientFeature } from "../../wire/index.js";
+import { neverSent } from "../channels/transport-failure.js";
 import type { AttemptCall, AttemptCallback } from "../connection/node-calls.js";
-import { neverSent } from "../connection/transport-failure.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure } from "../errors/attempt-failure.js";
 import { lacksFeature } from "../errors/failure-messages.js";

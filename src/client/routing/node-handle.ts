@@ -1,10 +1,10 @@
 /** One node as the client sees it: its connection, load, latency and health. */
 import { connectivityState } from "@grpc/grpc-js";
-import { type ChannelTerms, checkHealth, closeStub, type KvStub, openKvStub } from "../connection/channel.js";
+import { type ChannelTerms, checkHealth, closeStub, type KvStub, openKvStub } from "../channels/channel.js";
+import { withAddress } from "../channels/transport-messages.js";
 import type { NodeCalls } from "../connection/node-calls.js";
 import { NodeLevel } from "../connection/node-level.js";
 import { PipelinedCalls } from "../connection/pipelined-calls.js";
-import { withAddress } from "../connection/transport-messages.js";
 import { unaryCalls } from "../connection/unary-calls.js";
 import { WatchConnections } from "../connection/watch-connections.js";
 import { AtollError } from "../errors/atoll-error.js";

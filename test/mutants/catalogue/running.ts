@@ -368,7 +368,7 @@ export const RUNNING: readonly Mutant[] = [
     why: "gRPC keeps no request for a retry if retries are off",
     edits: [
       {
-        file: "src/client/connection/channel.ts",
+        file: "src/client/channels/channel.ts",
         find: '"grpc.per_rpc_retry_buffer_size": SMALL_REQUEST_BYTES_MAX,',
         replace: "",
       },

@@ -2,7 +2,7 @@
 import { promisify } from "node:util";
 import { Server, ServerCredentials, type ServerWritableStream } from "@grpc/grpc-js";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { channelSecurity, closeStub, openKvStub } from "../../../src/client/connection/channel.js";
+import { channelSecurity, closeStub, openKvStub } from "../../../src/client/channels/channel.js";
 import { DEFAULT_LIMITS, grpcServerOptions } from "../../../src/server/limits.js";
 import { type kv, kvService } from "../../../src/wire/index.js";
 import { SlowLine } from "../client/slow-line.js";

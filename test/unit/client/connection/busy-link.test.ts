@@ -1,7 +1,7 @@
 /** A link over which more is to be sent than it takes at once. */
 import { EventEmitter } from "node:events";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import type { KvStub } from "../../../../src/client/connection/channel.js";
+import type { KvStub } from "../../../../src/client/channels/channel.js";
 import type { AttemptCall, NodeCalls } from "../../../../src/client/connection/node-calls.js";
 import { Pipeline } from "../../../../src/client/connection/pipeline.js";
 import { PipelinedOperation } from "../../../../src/client/connection/pipelined-operation.js";

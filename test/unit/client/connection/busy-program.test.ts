@@ -3,7 +3,7 @@ import { EventEmitter } from "node:events";
 import type { ClientReadableStream } from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { PageStream } from "../../../../src/client/calls/page-stream.js";
-import type { KvStub } from "../../../../src/client/connection/channel.js";
+import type { KvStub } from "../../../../src/client/channels/channel.js";
 import type { NodeCalls } from "../../../../src/client/connection/node-calls.js";
 import { Pipeline } from "../../../../src/client/connection/pipeline.js";
 import { CallOperation } from "../../../../src/client/connection/pipelined-operations.js";

@@ -12,7 +12,7 @@ import {
   checkHealth,
   closeStub,
   openKvStub,
-} from "../../../../src/client/connection/channel.js";
+} from "../../../../src/client/channels/channel.js";
 import { connectAdmin } from "../../../../src/client/index.js";
 import { TemporaryFolders } from "../../server/temporary-folders.js";
 import { FakeCluster } from "../fake-cluster.js";

@@ -1,7 +1,7 @@
 import { EventEmitter } from "node:events";
 import { Metadata } from "@grpc/grpc-js";
 import { expect, it, vi } from "vitest";
-import type { KvStub } from "../../../../src/client/connection/channel.js";
+import type { KvStub } from "../../../../src/client/channels/channel.js";
 import { WatchConnections } from "../../../../src/client/connection/watch-connections.js";
 
 class FakeConnection {

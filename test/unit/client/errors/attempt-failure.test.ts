@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { withAddress } from "../../../../src/client/connection/transport-messages.js";
+import { withAddress } from "../../../../src/client/channels/transport-messages.js";
 import { attemptFailure } from "../../../../src/client/errors/attempt-failure.js";
 import { AtollError, type ErrorCode } from "../../../../src/client/index.js";
 

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { credentials } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { channelSecurity } from "../../../../src/client/connection/channel.js";
+import { channelSecurity } from "../../../../src/client/channels/channel.js";
 import { fetchFirstLayout, LayoutSource } from "../../../../src/client/routing/layout-source.js";
 import { NodeHandle } from "../../../../src/client/routing/node-handle.js";
 import { RETRY_BUDGET_LIMITS, RetryBudget } from "../../../../src/client/routing/retry-budget.js";

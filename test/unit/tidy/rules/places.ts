@@ -50,7 +50,18 @@ const USES: ReadonlyMap<string, readonly string[]> = new Map<string, readonly st
 const ROOMS: ReadonlyMap<string, readonly string[]> = new Map([
   [
     "client",
-    ["errors", "options", "values", "connection", "routing", "calls", "types", "subscriptions", "admin"],
+    [
+      "errors",
+      "options",
+      "values",
+      "channels",
+      "connection",
+      "routing",
+      "calls",
+      "types",
+      "subscriptions",
+      "admin",
+    ],
   ],
   ["replica", ["log"]],
   [

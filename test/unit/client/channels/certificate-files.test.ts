@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { makeAuthority } from "../../../../src/cli/certs/authority.js";
-import { CertificateFiles } from "../../../../src/client/connection/certificate-files.js";
+import { CertificateFiles } from "../../../../src/client/channels/certificate-files.js";
 
 const READ_MS = 10_000;
 

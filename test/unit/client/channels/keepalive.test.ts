@@ -2,7 +2,7 @@
 import { connectivityState, ServerCredentials, status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { makeAuthority, makeNodeCertificate } from "../../../../src/cli/certs/authority.js";
-import { channelSecurity, closeStub, openKvStub } from "../../../../src/client/connection/channel.js";
+import { channelSecurity, closeStub, openKvStub } from "../../../../src/client/channels/channel.js";
 import { FakeCluster } from "../fake-cluster.js";
 import { SlowLine } from "../slow-line.js";
 

@@ -8,7 +8,7 @@ import {
   checkHealth,
   closeStub,
   openKvStub,
-} from "../../../../src/client/connection/channel.js";
+} from "../../../../src/client/channels/channel.js";
 import { connectAdmin } from "../../../../src/client/index.js";
 import { holdConnects, SILENT_HOST } from "../../wire/held-connects.js";
 import { FakeCluster } from "../fake-cluster.js";

@@ -5,8 +5,8 @@ import { createServer } from "node:tls";
 import { status } from "@grpc/grpc-js";
 import { expect, it, onTestFinished } from "vitest";
 import { makeAuthority, makeNodeCertificate } from "../../../../src/cli/certs/authority.js";
-import { DISTRUSTS_CLIENT, withTlsTold } from "../../../../src/client/connection/tls-probe.js";
-import { TransportFailure } from "../../../../src/client/connection/transport-failure.js";
+import { DISTRUSTS_CLIENT, withTlsTold } from "../../../../src/client/channels/tls-probe.js";
+import { TransportFailure } from "../../../../src/client/channels/transport-failure.js";
 
 it.each([
   ["No connection established. Last error: Failed to connect", true],

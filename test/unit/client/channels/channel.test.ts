@@ -2,7 +2,7 @@ import { promises as dns } from "node:dns";
 import { setImmediate as turn } from "node:timers/promises";
 import { connectivityState, credentials, Server, ServerCredentials } from "@grpc/grpc-js";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { checkHealth, closeStub, openKvStub } from "../../../../src/client/connection/channel.js";
+import { checkHealth, closeStub, openKvStub } from "../../../../src/client/channels/channel.js";
 import { onVirtualTime } from "../virtual-time.js";
 
 it("a connection that is closed in the turn of its first call stays closed", async () => {

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from "vitest";
 import { makeAuthority } from "../../../../src/cli/certs/authority.js";
-import { ownExpiryOf } from "../../../../src/client/connection/own-expiry.js";
+import { ownExpiryOf } from "../../../../src/client/channels/own-expiry.js";
 
 afterEach(() => void vi.useRealTimers());
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { notResponding } from "../../../../src/client/connection/transport-failure.js";
-import { withAddress } from "../../../../src/client/connection/transport-messages.js";
+import { notResponding } from "../../../../src/client/channels/transport-failure.js";
+import { withAddress } from "../../../../src/client/channels/transport-messages.js";
 import { AtollError } from "../../../../src/client/index.js";
 
 const UNRESOLVED = "Deadline exceeded after 4.901s,waiting for name resolution";
