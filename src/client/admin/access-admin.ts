@@ -58,9 +58,9 @@ export interface TokenCreated extends AccessChanged, TokenInfo {
 /** What a new token may have. */
 export interface TokenOptions extends AdminCallOptions {
   /** Days until the token ends. Default: 90. */
-  readonly days?: number | undefined;
+  readonly days?: number;
   /** What the token is for. */
-  readonly note?: string | undefined;
+  readonly note?: string;
 }
 
 type Stub = InstanceType<typeof AdminServiceClient>;

@@ -35,15 +35,15 @@ import {
 export interface AdminConflictOptions extends AdminCallOptions, ConflictSelection {}
 
 interface AdminDigestOptions extends AdminCallOptions {
-  readonly summaryOnly?: boolean | undefined;
+  readonly summaryOnly?: boolean;
 }
 
 /** What a repair may set. */
 export interface AdminRepairOptions extends AdminCallOptions {
   /** Read every row of the node from its disk first. */
-  readonly full?: boolean | undefined;
+  readonly full?: boolean;
   /** Hears how far it is. */
-  readonly onProgress?: ((progress: RepairProgress) => void) | undefined;
+  readonly onProgress?: (progress: RepairProgress) => void;
 }
 
 const CALL = { timeoutMs: true, signal: "signal" } as const;

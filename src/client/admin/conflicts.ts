@@ -10,13 +10,13 @@ const PAGE_SIZE = 100;
 /** Which conflicts to list, and what of them. */
 export interface ConflictSelection {
   /** Default: every bucket. */
-  readonly bucket?: string | undefined;
+  readonly bucket?: string;
   /** Only keys that begin with this. */
-  readonly prefix?: Key | undefined;
+  readonly prefix?: Key;
   /** The most to list. Default: all. */
-  readonly limit?: number | undefined;
+  readonly limit?: number;
   /** Fetch the values, too. Default: false. */
-  readonly values?: boolean | undefined;
+  readonly values?: boolean;
 }
 
 export async function* listConflicts(

@@ -121,11 +121,11 @@ export interface LayoutReport {
 /** What to add to the plan. */
 export interface LayoutEdit {
   /** By node id. 0: the node is to be emptied. */
-  readonly capacities?: Readonly<Record<string, number>> | undefined;
+  readonly capacities?: Readonly<Record<string, number>>;
   /** Ids of nodes that are to leave the cluster. They are emptied first, whether or not others take their place. None may get a capacity above 0 in the same edit. */
-  readonly leaving?: readonly string[] | undefined;
+  readonly leaving?: readonly string[];
   /** Copies of each partition in each region. */
-  readonly replicasPerRegion?: number | undefined;
+  readonly replicasPerRegion?: number;
 }
 
 /** What forgetting a plan may set. */
@@ -142,7 +142,7 @@ export interface ApplyOptions extends AdminCallOptions {
    * The megabits that each node may take in during a second while the data moves: 1 to 1,000,000. Default: no more than its
    * configuration allows.
    */
-  readonly maxMbps?: number | undefined;
+  readonly maxMbps?: number;
 }
 
 type Send = <Reply>(

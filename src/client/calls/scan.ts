@@ -20,15 +20,15 @@ export interface ScanOptions extends PageOptions {
    * Only keys that begin with this. If it contains a whole `{tag}`, the scan reads one partition; otherwise, it reads
    * all.
    */
-  readonly prefix?: Key | undefined;
+  readonly prefix?: Key;
   /** Only this key and those after it. */
-  readonly start?: Key | undefined;
+  readonly start?: Key;
   /** Only keys before this one. */
-  readonly end?: Key | undefined;
+  readonly end?: Key;
   /** Whether to read from the last key to the first. Default: false. */
-  readonly reverse?: boolean | undefined;
+  readonly reverse?: boolean;
   /** The most keys to read in total. */
-  readonly limit?: number | undefined;
+  readonly limit?: number;
   /**
    * The `pageToken` of an earlier scan with the same options. This scan continues after the last row of that one. With
    * null, it returns nothing.

@@ -32,7 +32,7 @@ export interface WatchOptions extends CallOptions {
    * Only keys that begin with this. If it contains a whole `{tag}`, the watch follows one partition; otherwise, it
    * follows all.
    */
-  readonly prefix?: Key | undefined;
+  readonly prefix?: Key;
   /** Only this key. */
   readonly key?: Key;
   /**
@@ -45,7 +45,7 @@ export interface WatchOptions extends CallOptions {
    * the meantime comes as an existing value, as a change, or as both. It cannot be combined with `since`. Default:
    * false.
    */
-  readonly withExisting?: boolean | undefined;
+  readonly withExisting?: boolean;
   /**
    * Only one of `count` equal parts of the bucket, so that `count` watches with the indexes from 0 follow all of it. All
    * changes of a key are in the same share. `count` is at most the cluster's number of partitions. It cannot be combined

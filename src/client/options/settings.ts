@@ -12,26 +12,26 @@ export interface ConnectOptions extends SignInOptions {
    * The client's region. Requests go there as long as it can serve them. Default: the region of the first node that
    * answers.
    */
-  readonly region?: string | undefined;
+  readonly region?: string;
   /** Whether calls fail if that region cannot serve them. Otherwise, other regions are asked. Default: false. */
-  readonly regionOnly?: boolean | undefined;
+  readonly regionOnly?: boolean;
   /** Which replica of the region is asked first. Default: `layout`. */
-  readonly balancing?: Balancing | undefined;
+  readonly balancing?: Balancing;
   /** The consistency of calls that name none. Default: that of the bucket, and else LOCAL_QUORUM. */
-  readonly consistency?: Consistency | undefined;
+  readonly consistency?: Consistency;
   /** How many milliseconds a call may take if it names no timeout. Default: 5000. */
-  readonly timeoutMs?: number | undefined;
+  readonly timeoutMs?: number;
   /** How many milliseconds `connect` may take. Default: 10000. */
-  readonly connectTimeoutMs?: number | undefined;
+  readonly connectTimeoutMs?: number;
   /**
    * Whether requests to the same node share a stream, which is many times faster than a gRPC call for each. Use false
    * if a proxy between the client and the nodes has to see each call. Default: true.
    */
-  readonly pipelining?: boolean | undefined;
+  readonly pipelining?: boolean;
   /** For clusters that use TLS. Default: no TLS. */
-  readonly tls?: TlsOptions | undefined;
+  readonly tls?: TlsOptions;
   /** Aborts connecting. */
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
 }
 
 /**
@@ -56,33 +56,33 @@ export type Balancing =
 /** How to verify the certificates of a cluster that uses TLS, and what to show to one that asks clients for theirs. */
 export interface TlsOptions {
   /** The authority that signed the nodes' certificates, as PEM. Default: the authorities that Node.js trusts. */
-  readonly ca?: Uint8Array | undefined;
+  readonly ca?: Uint8Array;
   /** The client's own certificate, as PEM. */
-  readonly cert?: Uint8Array | undefined;
+  readonly cert?: Uint8Array;
   /** The private key of the client's certificate, as PEM. */
-  readonly key?: Uint8Array | undefined;
+  readonly key?: Uint8Array;
   /**
    * The path of the authority, instead of `ca`. The files are read again every ten seconds, and new connections use them. So a
    * program that runs for months needs no restart when certificates are renewed.
    */
-  readonly caFile?: string | undefined;
+  readonly caFile?: string;
   /** The path of the client's own certificate, instead of `cert`. Needs `caFile`. */
-  readonly certFile?: string | undefined;
+  readonly certFile?: string;
   /** The path of its private key, instead of `key`. */
-  readonly keyFile?: string | undefined;
+  readonly keyFile?: string;
 }
 
 /** The options of every call. */
 export interface CallOptions {
   /** How many replicas to wait for. */
-  readonly consistency?: Consistency | undefined;
+  readonly consistency?: Consistency;
   /**
    * How many milliseconds the call may take, including retries and failover. After that it fails with
    * DEADLINE_EXCEEDED.
    */
-  readonly timeoutMs?: number | undefined;
+  readonly timeoutMs?: number;
   /** Aborts the call with CANCELLED. A write that was already sent may still be applied: see `maybeApplied`. */
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
 }
 
 /** Names a write, so that it can be repeated, even by another process, and is applied only once. */
@@ -102,7 +102,7 @@ export interface RequestOptions {
    * Says that no write with this `requestId` was sent before, so that the replicas need not be asked. Default: false,
    * which is always safe.
    */
-  readonly firstAttempt?: boolean | undefined;
+  readonly firstAttempt?: boolean;
 }
 
 /** The options of every write. */
@@ -113,14 +113,14 @@ export interface UpdateOptions extends CallOptions, RequestOptions {
    * reads may miss the write at any consistency (R + W > N does not hold), because they do not ask those nodes. A retry
    * of such a write may end with `maybeApplied`. Default: false.
    */
-  readonly sloppy?: boolean | undefined;
+  readonly sloppy?: boolean;
   /**
    * Applies to writes of registers, including those in maps. With true, the write wins over everything that was
    * acknowledged at an overlapping consistency before it began, even if the clocks of the nodes differ. This takes an
    * additional round trip between the replicas. With false, the clocks decide. Default: the bucket's default on the
    * server, or else true if the consistency needs replicas of one region only, as LOCAL_QUORUM does.
    */
-  readonly order?: boolean | undefined;
+  readonly order?: boolean;
 }
 
 /** How long written data lasts. */
@@ -129,7 +129,7 @@ export interface Lifetime {
    * Milliseconds until the data expires, from 1 to 2^52, or "never". The clock of the node that takes the write counts.
    * Default: the bucket's default on the server, or else "never".
    */
-  readonly ttlMs?: number | "never" | undefined;
+  readonly ttlMs?: number | "never";
 }
 
 /** The options of updates that write data. */
@@ -141,7 +141,7 @@ export interface WriteOptions extends UpdateOptions {
    * The context of a read. The write replaces what that read returned. What was written since then, here or elsewhere,
    * stays.
    */
-  readonly context?: Uint8Array | undefined;
+  readonly context?: Uint8Array;
 }
 
 /**
@@ -152,7 +152,7 @@ export interface WriteOptions extends UpdateOptions {
  */
 export interface PutOptions extends WriteOptions, Lifetime {
   /** Writes only if the key holds nothing. */
-  readonly ifAbsent?: boolean | undefined;
+  readonly ifAbsent?: boolean;
   /**
    * The context of a read. Writes only if the key has not changed since that read, and then replaces its value, as
    * `context` does.
@@ -163,7 +163,7 @@ export interface PutOptions extends WriteOptions, Lifetime {
 /** The options for reading many elements. Each page is a call of its own, to which the call options apply. */
 export interface PageOptions extends CallOptions {
   /** The most elements that one call fetches, from 1 to 1000. Default: the server decides. */
-  readonly pageSize?: number | undefined;
+  readonly pageSize?: number;
 }
 
 export const TIMEOUT_MS_DEFAULT = 5_000;

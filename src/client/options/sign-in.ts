@@ -4,14 +4,14 @@ import { AtollError } from "../errors/atoll-error.js";
 /** Give a user and its password, or a token, or none of them. */
 export interface SignInOptions {
   /** The name of a user. Needs `password`. */
-  readonly user?: string | undefined;
-  readonly password?: string | undefined;
+  readonly user?: string;
+  readonly password?: string;
   /**
    * What `atoll admin token create` has printed, or a token of an identity provider. For tokens that the program renews, give a function.
    * It is asked for each call and stream, and has to return at once a token that is valid for another minute. If it fails later on,
    * the last token is used.
    */
-  readonly token?: string | (() => string) | undefined;
+  readonly token?: string | (() => string);
 }
 
 /** Returns the header that tells the nodes who sends a request. It never throws. */

@@ -16,9 +16,9 @@ export interface SubscribeOptions {
    * Whether a new subscription begins with all existing values, each with `initial: true`. It does not matter if there is a
    * subscription of this name already. Default: false.
    */
-  readonly withExisting?: boolean | undefined;
+  readonly withExisting?: boolean;
   /** Ends the subscription's loop with CANCELLED. */
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
 }
 
 export const SUBSCRIBE_OPTIONS = optionNames<SubscribeOptions & TextKeys>({

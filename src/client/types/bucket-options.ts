@@ -10,7 +10,7 @@ export interface BucketOptions<T> {
    * Turns values into bytes and back. Default: byte arrays and strings are stored as they are, everything else as
    * MessagePack.
    */
-  readonly codec?: Codec<T> | undefined;
+  readonly codec?: Codec<T>;
 }
 
 /** The options for using one bucket of sets. */
