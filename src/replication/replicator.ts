@@ -248,7 +248,7 @@ export class Replicator {
     return missed.isLate ? 0 : missed.countPartitions();
   }
 
-  /** Counts the same for a node that was ready before it met a replica of its region. */
+  /** Counts the same for a node that was ready before it met a quorum of its region. */
   countPartitionsBehindLate(): number {
     const { missed } = this.#antiEntropy;
     return missed.isLate ? missed.countPartitions() : 0;

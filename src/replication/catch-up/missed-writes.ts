@@ -13,8 +13,8 @@ export class MissedWrites {
   readonly #environment: Environment;
   readonly #isFetching: (partition: number) => boolean;
   #hearsUntilMs: number;
-  /** The node has met no other replica of its region yet. */
-  #isAlone = true;
+  /** The members that it has had a link with since its start, and itself. */
+  readonly #met: Set<number>;
   #isLate = false;
   /** By peer and partition. Undefined once the node has caught up, so that it does not fall back with every gap. */
   #firstClocks: Map<number, Map<number, VersionVector>> | undefined = new Map();
@@ -23,25 +23,29 @@ export class MissedWrites {
   constructor(environment: Environment, isFetching: (partition: number) => boolean) {
     this.#environment = environment;
     this.#isFetching = isFetching;
+    this.#met = new Set([environment.self.number]);
     this.#hearsUntilMs = environment.clock.monotonicMs() + HEARING_MS;
   }
 
-  /** Whether the node had stopped waiting before it met a replica of its region, and has begun again. */
+  /** Whether the node had stopped waiting before it met a quorum of its region, and has begun again. */
   get isLate(): boolean {
     return this.#isLate;
   }
 
-  /** A node that was cut off since its start learns what it has missed only when it meets the first replica of its region. */
+  /** A node that was cut off since its start learns what it has missed only as it meets a quorum of each partition. */
   peerUp(peer: number): void {
-    if (!this.#isAlone) return;
+    if (this.#met.has(peer)) return;
     const { clock, self, view } = this.#environment;
-    const neighbours = view
+    const wasNeeded = view
       .partitionsOf(self.number)
-      .flatMap((partition) => this.#environment.replicaPeers(partition).local);
-    const isNeighbour = neighbours.includes(peer);
-    this.#isAlone = neighbours.length > 0 && !isNeighbour;
-    if (!isNeighbour) return;
-    this.#isLate = this.#firstClocks === undefined;
+      .some(
+        (partition) =>
+          this.#environment.replicaPeers(partition).local.includes(peer) &&
+          !view.hasQuorum(partition, self.region, this.#met),
+      );
+    this.#met.add(peer);
+    if (!wasNeeded) return;
+    this.#isLate ||= this.#firstClocks === undefined;
     this.#firstClocks ??= new Map();
     this.#hearsUntilMs = clock.monotonicMs() + HEARING_MS;
   }

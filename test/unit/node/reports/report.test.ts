@@ -79,6 +79,25 @@ describe("the start of a node that is ready", () => {
     cluster.stopAll();
   });
 
+  it("is not over either when it meets one neighbour long before the others", () => {
+    const cluster = SimulatedCluster.ready({ ...REGION, nodesPerRegion: 4, partitions: 16 });
+    const [node, early, ...late] = ["eu-1", "eu-2", "eu-3", "eu-4"].map((id) => cluster.node(id));
+    if (node === undefined || early === undefined) throw new Error("the region has four nodes");
+    cluster.stop(node);
+    const keys = Array.from({ length: 40 }, (_, at) => `k${at}`).filter(
+      (key) => !cluster.replicasOf(key).includes("eu-2"),
+    );
+    for (const key of keys) cluster.put("eu-3", key, "missed");
+    for (const other of late) cluster.stop(other);
+    cluster.start(node);
+    cluster.runFor(15_000);
+    for (const other of late) cluster.start(other);
+    cluster.waitUntil("its start is over", () => node.api.status().startProblem === undefined, 20_000);
+    expect(keys).not.toEqual([]);
+    expect(keys.map((key) => cluster.held("eu-1", key))).toEqual(keys.map(() => ["missed"]));
+    cluster.stopAll();
+  });
+
   it.each([
     ["it is the only node of its region", { regions: ["eu", "us"], nodesPerRegion: 1, partitions: 2 }],
     ["each partition has one copy", { ...REGION, nodesPerRegion: 2, replicas: 1 }],
