@@ -42,7 +42,7 @@ export class PeerDialer {
 
   constructor(peer: PeerAddress, options: DialerOptions, events: DialerEvents) {
     this.#peer = peer;
-    this.#name = new PeerName(peer.address);
+    this.#name = new PeerName(peer);
     this.#options = options;
     this.#events = events;
   }

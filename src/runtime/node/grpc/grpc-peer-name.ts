@@ -8,6 +8,7 @@ import type { LookupAddress } from "node:dns";
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { type ChannelOptions, experimental, Metadata, status } from "@grpc/grpc-js";
+import type { PeerAddress } from "../../transport.js";
 
 const SCHEME = "atoll-peer";
 /** The option of a channel by which its resolver gets the name. */
@@ -17,8 +18,11 @@ const LATE_MS = 500;
 /** A lookup that has got no answer in this time has timed out. */
 const SLOW_MS = 2_000;
 
-/** The end of the queue of names whose last lookup has timed out. They take turns, which leaves one lookup to all others. A name is in it once at most. */
-let slowLookups: Promise<void> = Promise.resolve();
+/**
+ * The ends of the queues of names whose last lookup has timed out. They take turns, so that no other name waits behind many of them. The own
+ * region has a queue of its own, because its names must not wait for all those of a lost region. A name is in a queue once at most.
+ */
+const slowLookups = { own: Promise.resolve(), other: Promise.resolve() };
 
 type Lookup = (host: string) => Promise<readonly LookupAddress[]>;
 
@@ -27,6 +31,7 @@ export class PeerName {
   readonly #address: string;
   readonly #host: string;
   readonly #port: number;
+  readonly #queue: keyof typeof slowLookups;
   readonly #lookup: Lookup;
   /** Empty if the name has never resolved, or does not exist any more. */
   #known: readonly LookupAddress[] = [];
@@ -35,12 +40,15 @@ export class PeerName {
   /** Ends the wait of the latest dial. Earlier ones are over. */
   #answer: (() => void) | undefined;
 
-  /** @param address as `host:port` */
-  constructor(address: string, lookUp: Lookup = (host) => lookup(host, { all: true })) {
+  constructor(
+    { address, isInOwnRegion }: Pick<PeerAddress, "address" | "isInOwnRegion">,
+    lookUp: Lookup = (host) => lookup(host, { all: true }),
+  ) {
     const { host = "", port = 0 } = experimental.splitHostPort(address) ?? {};
     this.#address = address;
     this.#host = host;
     this.#port = port;
+    this.#queue = isInOwnRegion === true ? "own" : "other";
     this.#lookup = lookUp;
   }
 
@@ -74,8 +82,9 @@ export class PeerName {
 
   async #lookUp(): Promise<void> {
     this.#isLookingUp = true;
-    if (this.#isSlow) slowLookups = slowLookups.then(() => this.#ask());
-    await (this.#isSlow ? slowLookups : this.#ask());
+    const asked = this.#isSlow ? slowLookups[this.#queue].then(() => this.#ask()) : this.#ask();
+    if (this.#isSlow) slowLookups[this.#queue] = asked;
+    await asked;
     this.#isLookingUp = false;
     this.#answer?.();
   }

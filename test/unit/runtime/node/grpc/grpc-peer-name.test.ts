@@ -9,7 +9,7 @@ beforeEach(() => {
   vi.useFakeTimers();
   lookups = [];
   name = new PeerName(
-    "peer.test:7401",
+    { address: "peer.test:7401" },
     () => new Promise((resolve, reject) => lookups.push({ resolve, reject })),
   );
 });
@@ -80,7 +80,7 @@ it.each([
   expect(answers).toEqual([hosts]);
 });
 
-it("looks up one name at a time of those that have timed out, and others beside it", async () => {
+it("looks up one name at a time of those that have timed out, and others and the own region beside it", async () => {
   const asked: string[] = [];
   const lookUp = (host: string): Promise<LookupAddress[]> => {
     asked.push(host);
@@ -89,21 +89,23 @@ it("looks up one name at a time of those that have timed out, and others beside 
       setTimeout(() => (host === "well" ? resolve([]) : reject({ code: "EAI_AGAIN" })), 10_000),
     );
   };
-  const names = ["lost-1", "lost-2", "well"].map((host) => new PeerName(`${host}:7401`, lookUp));
+  const names = ["lost-1", "lost-2", "own", "well"].map(
+    (host) => new PeerName({ address: `${host}:7401`, isInOwnRegion: host === "own" }, lookUp),
+  );
   const dialAll = (): Promise<unknown> => {
     for (const each of names) each.resolve(() => undefined);
     return vi.advanceTimersByTimeAsync(0);
   };
   await dialAll();
   await vi.advanceTimersByTimeAsync(10_000);
-  expect(asked.splice(0)).toHaveLength(3);
+  expect(asked.splice(0)).toHaveLength(4);
   await dialAll();
   await dialAll();
-  expect(asked.splice(0).sort()).toEqual(["lost-1", "well"]);
+  expect(asked.splice(0).sort()).toEqual(["lost-1", "own", "well"]);
   await vi.advanceTimersByTimeAsync(20_000);
   expect(asked).toEqual(["lost-2"]);
 });
 
 it.each(["127.0.0.1:7401", "[::1]:7401"])("leaves %s to gRPC", (address) => {
-  expect(new PeerName(address).channel({})).toEqual({ target: address, options: {} });
+  expect(new PeerName({ address }).channel({})).toEqual({ target: address, options: {} });
 });
