@@ -5,7 +5,7 @@
  * in which all keys are absent. A member of a cluster must not do that either: it would be filled on the disk below the mount point, and
  * its volume would come back as an older copy.
  */
-import { statSync } from "node:fs";
+import { type BigIntStats, statSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { StoreError } from "../store.js";
@@ -18,8 +18,8 @@ const STORE_FILE = /^(?:CURRENT|\d+\.(?:log|ldb|sst))$/;
 /** All nodes that a process runs on one data folder share one. */
 export class StorePlace {
   readonly #folder: string;
-  /** Of the store's directory, once there was a store. A volume that is mounted again keeps it, and may get another device number. */
-  #inode: bigint | undefined;
+  /** The store's directory, once there was a store. */
+  #known: BigIntStats | undefined;
 
   constructor(dataFolder: string) {
     this.#folder = join(dataFolder, "store");
@@ -29,25 +29,27 @@ export class StorePlace {
   async check(): Promise<void> {
     const names = await filesIn(this.#folder).catch((error: unknown) => {
       // The first opening tells better what is wrong with its folder.
-      if (this.#inode === undefined) return [];
+      if (this.#known === undefined) return [];
       throw error;
     });
     const hasStore = names.some((name) => STORE_FILE.test(name));
-    const inode = hasStore ? statSync(this.#folder, { bigint: true }).ino : undefined;
-    this.#inode ??= inode;
-    if (inode !== this.#inode) throw this.#gone();
+    const found = hasStore ? statSync(this.#folder, { bigint: true }) : undefined;
+    this.#known ??= found;
+    // A volume that is mounted again may get another device number. Some file systems number a directory anew once no file in it is open.
+    const isSame = found?.ino === this.#known?.ino || found?.birthtimeNs === this.#known?.birthtimeNs;
+    if (!isSame) throw this.#gone();
   }
 
   /** Tells `gone` when the store that was just opened is not in its place any more. Returns what ends the watch. */
   watch(gone: (error: StoreError) => void): () => void {
-    const { dev, ino } = statSync(this.#folder, { bigint: true });
-    this.#inode ??= ino;
+    const opened = statSync(this.#folder, { bigint: true });
+    this.#known = opened;
     let isLooking = false;
     const look = async (): Promise<void> => {
       // A disk that hangs must not take up all threads.
       if (isLooking) return;
       isLooking = true;
-      if (await this.#isGone(dev)) gone(this.#gone());
+      if (await this.#isGone(opened)) gone(this.#gone());
       isLooking = false;
     };
     const timer = setInterval(() => void look(), LOOK_MS).unref();
@@ -55,9 +57,9 @@ export class StorePlace {
   }
 
   /** An open store always has its LOCK, so that shows a directory that was emptied. Other errors than a missing file may pass. */
-  #isGone(device: bigint): Promise<boolean> {
+  #isGone(opened: BigIntStats): Promise<boolean> {
     return Promise.all([stat(this.#folder, { bigint: true }), stat(join(this.#folder, "LOCK"))]).then(
-      ([{ dev, ino }]) => dev !== device || ino !== this.#inode,
+      ([{ dev, ino }]) => dev !== opened.dev || ino !== opened.ino,
       isMissing,
     );
   }

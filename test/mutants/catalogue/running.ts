@@ -393,8 +393,8 @@ export const RUNNING: readonly Mutant[] = [
     edits: [
       {
         file: "src/runtime/node/store-place.ts",
-        find: "if (await this.#isGone(dev)) gone(this.#gone());",
-        replace: "await this.#isGone(dev);",
+        find: "if (await this.#isGone(opened)) gone(this.#gone());",
+        replace: "await this.#isGone(opened);",
       },
     ],
   },

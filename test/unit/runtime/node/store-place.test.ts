@@ -102,6 +102,14 @@ describe("a store that is opened again", () => {
     await expect(open()).rejects.toThrow(GONE);
   });
 
+  it("is taken if the file system has given its directory another number", async () => {
+    await close(await filled());
+    const before = fs.statSync(join(folder, "store"), { bigint: true });
+    vi.spyOn(fs, "statSync").mockReturnValueOnce({ ...before, ino: before.ino + 1n });
+    syncBuiltinESMExports();
+    await expectKey();
+  });
+
   it("is repaired if it is damaged", async () => {
     await close(await filled());
     fs.writeFileSync(join(folder, "store", "CURRENT"), "garbage");
