@@ -6,7 +6,9 @@
  *     admin port (HTTP) ───┼──▶ NodeHost ──▶ node ──▶ peer port, disk
  *     health, metrics ─────┘
  */
+
 import { createRequire } from "node:module";
+import { resolve } from "node:path";
 import type { ServerCredentials } from "@grpc/grpc-js";
 import * as z from "zod";
 import type { NodeApi, NodeStatus } from "../node/index.js";
@@ -150,7 +152,9 @@ export class AtollServer {
    * `status`. Rejects with `ConfigError`, `BindError`, or what the node says of its data folder.
    */
   static async start(given: GivenConfig, options: AtollServerOptions = {}): Promise<AtollServer> {
-    const asked = completeConfig(given);
+    const complete = completeConfig(given);
+    // A program that runs the node may change its working directory later.
+    const asked = { ...complete, dataFolder: resolve(complete.dataFolder) };
     let { nodeId } = asked;
     const log = options.log ?? openLog(() => nodeId, asked.log);
     await refuseCoresFolder(asked.dataFolder);

@@ -4,8 +4,8 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { connect as connectHttp2 } from "node:http2";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, describe, expect, it } from "vitest";
+import { join, relative } from "node:path";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { type kv, kvService } from "../../src/wire/index.js";
 import { FakeNodes } from "../unit/server/fake-node.js";
 import { CALL_LIMIT_MS, call, failureOf, proto, ServerFixture } from "../unit/server/server-fixture.js";
@@ -25,6 +25,13 @@ async function start(settings?: object, nodes?: FakeNodes): Promise<ServerFixtur
 
 const get = (fixture: ServerFixture, deadline?: number) =>
   call<kv.GetResponse__Output>((...rest) => fixture.kv.get({ address }, ...rest), deadline);
+
+it("keeps to its data folder, wherever the working directory is later", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "atoll-relative-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const { server } = await start({ data: relative(process.cwd(), folder) });
+  expect(server.config.dataFolder).toBe(folder);
+});
 
 describe("draining", () => {
   it("answers what is in flight, refuses what is new, and then stops", async () => {
