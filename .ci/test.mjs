@@ -62,9 +62,14 @@ function run({ command, args }, place) {
       stream?.setEncoding("utf8").on("data", (text) => {
         output += text;
       });
-    child.on("error", ({ message }) =>
-      ended({ problem: endsAt.aborted ? `no end within ${TIMEOUT_MS / 60_000} minutes` : message, output }),
-    );
+    const giveUp = (/** @type {string} */ problem) => {
+      // A process that a test has left behind may keep these open.
+      for (const stream of [child.stdout, child.stderr]) stream?.destroy();
+      ended({ problem, output });
+    };
+    const tooLong = `no end within ${TIMEOUT_MS / 60_000} minutes`;
+    endsAt.addEventListener("abort", () => giveUp(tooLong));
+    child.on("error", ({ message }) => giveUp(endsAt.aborted ? tooLong : message));
     child.on("close", (code, signal) =>
       ended({ problem: code === 0 ? undefined : `it ended with ${code ?? signal}`, output }),
     );
