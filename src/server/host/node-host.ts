@@ -98,6 +98,9 @@ const LONGEST_PAUSE_MS = 5_000;
 const WELL_AFTER_MS = 10_000;
 const HAS_LEFT =
   "it has left the cluster, and the other members have all that it held; to join again, start with an empty data folder and --join";
+const HAS_LEFT_DAMAGED =
+  "it has left the cluster, but has found damage in data that had no other copy, so keys may be lost or have older values: " +
+  "keep its data folder, compare the cluster with a backup, and put back what differs";
 
 const REJOINING =
   'this node waits for another member of the cluster to connect. If one runs, "atoll admin status" at that member says why it has no link. ' +
@@ -325,7 +328,13 @@ export class NodeHost implements HostedNode {
   async #rescued(life: NodeLife, end: RescuedEnd): Promise<RescuedEnd> {
     const { advice, hasFailed = false, isNothingLost } = await this.#parts.rescue(life.node, end.kind);
     if (end.kind === "second-history") return { ...end, message: `${end.message}; ${advice}` };
-    if (end.wasEmptied && isNothingLost) return { ...end, message: HAS_LEFT };
+    if (end.wasEmptied && isNothingLost) {
+      // The status of the cluster names such a loss only while this node is a member.
+      const { rows_lost: rows = 0, sole_copies_damaged: partitions = 0 } = this.counters();
+      return rows + partitions === 0
+        ? { ...end, message: HAS_LEFT }
+        : { ...end, wasEmptied: false, message: HAS_LEFT_DAMAGED };
+    }
     return { ...end, wasEmptied: false, isUnsaved: hasFailed, message: `${end.message}; ${advice}` };
   }
 

@@ -231,6 +231,14 @@ describe("NodeHost", () => {
     ]);
   });
 
+  it.each(["rows_lost", "sole_copies_damaged"])("does not let it leave in silence after %s", async (name) => {
+    await host.start();
+    nodes.last.counts = { [name]: 1 };
+    nodes.last.end({ kind: "removed", message: "REMOVED 2", wasEmptied: true });
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(refusals).toEqual([expect.stringMatching(/keys may be lost.*keep its data folder/)]);
+  });
+
   it("reports a refused identity once, and builds no further node", async () => {
     await host.start();
     nodes.last.end(refused);
