@@ -153,7 +153,7 @@ function riskText({ members, plan, replicasPerRegion }: LayoutReport): string {
   });
   const copies = (time: "before" | "after"): number => regions.reduce((sum, region) => sum + region[time], 0);
   if (copies("after") === 1 && copies("before") > 1)
-    return "one copy of the data is left, and the loss of a disk loses data";
+    return 'one copy of the data is left, and the loss of a disk loses data. Run "atoll admin repair --full" at each node that stays first, while damage can still heal';
   const tight = regions.filter(({ after, before }) => before >= 3 && after > 0 && after < 3);
   return tight.length === 0
     ? ""

@@ -246,7 +246,8 @@ function shrunk(others: number, staying: readonly string[], replicasPerRegion = 
   return { ...LAYOUT, replicasPerRegion: 3, members, plan };
 }
 
-const ONE_COPY = "less safe one copy of the data is left, and the loss of a disk loses data";
+const ONE_COPY =
+  'less safe one copy of the data is left, and the loss of a disk loses data. Run "atoll admin repair --full" at each node that stays first, while damage can still heal';
 const NO_SPARE = "less safe the loss of one node leaves partitions without a quorum in eu";
 
 it.each([
