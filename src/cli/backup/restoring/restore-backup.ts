@@ -9,6 +9,7 @@ import { SUBSCRIPTION_BUCKET, SUBSCRIPTION_TAG } from "../../../codec/index.js";
 import { failed } from "../../failure.js";
 import type { BackupSource, BackupTarget } from "../format/backup-files.js";
 import { BackupSeal, peekDocument } from "../format/backup-seal.js";
+import { lockLog } from "../format/log-lock.js";
 import type { OpenBackup } from "../format/manifest.js";
 import { ProgressLog, readEntries, readLog } from "../format/progress-log.js";
 import { DamagedSegment, rowBatches, SegmentCache } from "../format/segment-reading.js";
@@ -105,6 +106,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreOut
       partitions.flatMap(({ steps }) => steps),
       true,
     );
+  await using _lock = await lockLog(options.progress.files, options.progress.name);
   const { head, isResumed, lines, log: begun } = await beginOrGoOn(options);
   await using log = begun;
   const run = new Restore(options, head, lines, log);

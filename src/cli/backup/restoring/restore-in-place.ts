@@ -25,8 +25,9 @@ import { SUBSCRIPTION_BUCKET } from "../../../codec/index.js";
 import { failed } from "../../failure.js";
 import type { BackupSource, BackupTarget } from "../format/backup-files.js";
 import { BackupSeal } from "../format/backup-seal.js";
+import { lockLog, refuseOwned } from "../format/log-lock.js";
 import type { OpenBackup } from "../format/manifest.js";
-import { ProgressLog, readEntries, readLog } from "../format/progress-log.js";
+import { ProgressLog } from "../format/progress-log.js";
 import { DamagedSegment, SegmentCache } from "../format/segment-reading.js";
 import { bytesDone } from "../row-garbage.js";
 import { allOrFirstFailure } from "../taking/create-backup.js";
@@ -105,6 +106,7 @@ export async function restoreInPlace(options: InPlaceOptions): Promise<InPlaceOu
     plans.flatMap(({ steps }) => steps),
     false,
   );
+  await using _lock = await lockLog(options.progress.files, options.progress.name);
   const log = await beginAlone(options);
   const stop = new AbortController();
   const run = new InPlace(options, AbortSignal.any([options.signal, stop.signal]));
@@ -132,7 +134,7 @@ export async function restoreInPlace(options: InPlaceOptions): Promise<InPlaceOu
 /** Two at once would write each counter and each sibling twice. @throws CommandFailure while another one runs */
 async function beginAlone({ client, progress: { files, name } }: InPlaceOptions): Promise<ProgressLog> {
   const seal = new BackupSeal("", undefined);
-  await readEntries((await readLog(files, name)) ?? [], seal, files, name);
+  await refuseOwned(files, name);
   return await ProgressLog.begin(files, name, seal, [{ inPlace: client.clusterId }]);
 }
 

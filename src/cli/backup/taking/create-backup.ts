@@ -7,6 +7,7 @@ import { failed } from "../../failure.js";
 import { type EarlierBackup, lacksSince, NotingReader, withNotes } from "../backup-gaps.js";
 import { type BackupSource, type BackupTarget, isUnfinished } from "../format/backup-files.js";
 import { BackupSeal, CIPHER, keyIdOf } from "../format/backup-seal.js";
+import { isLockOf, lockLog } from "../format/log-lock.js";
 import {
   addRowCounts,
   type BackupHead,
@@ -37,7 +38,9 @@ export interface CreateOptions {
   readonly client: Pick<BackupClient, "clusterId" | "partitionCount" | "readPartition">;
   readonly target: BackupTarget;
   /** The target, where it can be read: an interrupted backup in it goes on. */
-  readonly source: BackupSource | undefined;
+  readonly source: (BackupSource & BackupTarget) | undefined;
+  /** The caller has a lock that covers the folder. */
+  readonly isLocked?: boolean;
   readonly version: string;
   readonly selection: Selection;
   readonly base: BackupBase | undefined;
@@ -63,6 +66,7 @@ export async function createBackup(options: CreateOptions): Promise<Manifest> {
   const { segmentBytes = SEGMENT_BYTES } = options;
   const client = new NotingReader(options.client);
   checkBase(options);
+  await using _lock = options.isLocked ? undefined : options.source && (await lockFolder(options.source));
   const { head, log: begun, safe, seal } = await beginOrGoOn(options);
   await using log = begun;
   const positions = new Map(base?.manifest.parts.map(({ partition, position }) => [partition, position]));
@@ -167,15 +171,26 @@ interface Run {
   readonly safe: SafeLine[];
 }
 
+/** Nothing is written into a folder that holds something else, not even a lock. */
+async function lockFolder(folder: BackupSource & BackupTarget): Promise<AsyncDisposable> {
+  const names = await folder.names();
+  if (!names.includes(PROGRESS)) refuseFilled(folder.path, names);
+  return await lockLog(folder, PROGRESS);
+}
+
+function refuseFilled(path: string, names: readonly string[]): void {
+  if (!names.every((name) => isUnfinished(name) || isLockOf(PROGRESS, name)))
+    throw failed(
+      `${path} is not empty`,
+      "A backup needs a folder of its own: name one that is empty, or that does not exist.",
+    );
+}
+
 async function beginOrGoOn(options: CreateOptions): Promise<Run> {
   const { base, client, key, selection, source, target, version } = options;
   const lines = source && (await readLog(source, PROGRESS));
   if (source !== undefined && lines?.[0] !== undefined) return await goOn(options, source, lines);
-  if (source !== undefined && !(await source.names()).every(isUnfinished))
-    throw failed(
-      `${source.path} is not empty`,
-      "A backup needs a folder of its own: name one that is empty, or that does not exist.",
-    );
+  if (source !== undefined) refuseFilled(source.path, await source.names());
   const head: BackupHead = {
     format: FORMAT,
     id: randomUUID(),

@@ -25,9 +25,10 @@ import {
 } from "../backup-gaps.js";
 import { BackupSeal, keyIdOf } from "../format/backup-seal.js";
 import { FOLLOW_LOG, FollowedFolder, WHOLE } from "../format/followed-folder.js";
+import { lockLog, refuseOwned } from "../format/log-lock.js";
 import { type BackupMoment, type Manifest, openBackup } from "../format/manifest.js";
 import { momentsOf, unheardIn } from "../format/moments.js";
-import { ProgressLog, readEntries, readLog } from "../format/progress-log.js";
+import { ProgressLog } from "../format/progress-log.js";
 import { DamagedSegment } from "../format/segment-reading.js";
 import { isDiskFull } from "../long-run.js";
 import { ChainUpkeep } from "./chain-upkeep.js";
@@ -77,8 +78,8 @@ export async function followCluster(options: FollowOptions): Promise<FollowOutco
   const folder = new FollowedFolder(options.folder);
   await folder.generations();
   const seal = new BackupSeal("", undefined);
-  const lines = (await readLog(folder.files, FOLLOW_LOG)) ?? [];
-  await readEntries(lines, seal, folder.files, FOLLOW_LOG);
+  await using _lock = await lockLog(folder.files, FOLLOW_LOG);
+  await refuseOwned(folder.files, FOLLOW_LOG);
   const log = await ProgressLog.begin(folder.files, FOLLOW_LOG, seal, [
     { follows: options.client.clusterId },
   ]);
@@ -202,6 +203,7 @@ class Follower {
       client,
       target: files,
       source: files,
+      isLocked: true,
       version,
       selection,
       base,

@@ -1,7 +1,10 @@
 /** What `atoll backup create` says of the writes that a backup lacks. */
 import { expect, test } from "vitest";
-import { register } from "./fake-backup-cluster.js";
+import { BackupFolder } from "../../../../src/cli/backup/format/backup-files.js";
+import { createBackup } from "../../../../src/cli/backup/taking/create-backup.js";
+import { FakeBackupCluster, register } from "./fake-backup-cluster.js";
 import { FakeSession } from "./fake-session.js";
+import { ownLogsElsewhere } from "./other-machines.js";
 
 test("it names an unheard region on stderr and in --json, and exits with 0", async () => {
   const session = new FakeSession();
@@ -22,4 +25,41 @@ test("it names the earlier backup whose writes are lost on stderr and in --json,
   const { code, stderr, stdout } = await session.run("backup", "create", mon, "--since", sun, "--json");
   expect([code, JSON.parse(stdout)]).toMatchObject([0, { unheardRegions: [], lacksWritesOf: [at] }]);
   expect(stderr).toContain(`warning: the earlier backup ${sun} (${at}) has writes that this one lacks`);
+});
+
+test("of two backups that begin at once in one folder, one is refused", async () => {
+  ownLogsElsewhere();
+  const files = new BackupFolder(new FakeSession().path("sun"));
+  let onRefused = (): void => {};
+  const refused = new Promise<void>((resolve) => {
+    onRefused = resolve;
+  });
+  const cluster = new FakeBackupCluster("old");
+  const create = () =>
+    createBackup({
+      client: {
+        clusterId: cluster.clusterId,
+        partitionCount: cluster.partitionCount,
+        readPartition: (partition, asked, sink) =>
+          refused.then(() => cluster.readPartition(partition, asked, sink)),
+      },
+      target: files,
+      source: files,
+      version: "1.2.3",
+      selection: { bucket: null, prefix: null },
+      base: undefined,
+      key: undefined,
+      timeoutMs: 1_000,
+      signal: new AbortController().signal,
+      onProgress: () => {},
+    }).then(
+      () => "done",
+      (error: Error) => {
+        onRefused();
+        return error.message;
+      },
+    );
+  const outcomes = await Promise.all([create(), create()]);
+  expect(outcomes.sort()).toEqual(["done", "process 7 on elsewhere is at it already"]);
+  expect((await files.names()).filter((name) => !name.startsWith("segment-"))).toEqual(["manifest.json"]);
 });
