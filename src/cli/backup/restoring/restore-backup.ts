@@ -7,9 +7,7 @@ import * as z from "zod";
 import type { BackupClient, RowRefusal, RowToRestore } from "../../../client/backup.js";
 import { SUBSCRIPTION_BUCKET, SUBSCRIPTION_TAG } from "../../../codec/index.js";
 import { failed } from "../../failure.js";
-import type { BackupSource, BackupTarget } from "../format/backup-files.js";
 import { BackupSeal, peekDocument } from "../format/backup-seal.js";
-import { lockLog } from "../format/log-lock.js";
 import type { OpenBackup } from "../format/manifest.js";
 import { ProgressLog, readEntries, readLog } from "../format/progress-log.js";
 import { DamagedSegment, rowBatches, SegmentCache } from "../format/segment-reading.js";
@@ -24,6 +22,7 @@ import {
   refuseDamage,
   type Step,
 } from "./chain-rows.js";
+import { lockRestore, type ProgressFile } from "./restore-lock.js";
 import { bucketsFilledBy, firstEmptied, firstKeysFound } from "./restored-buckets.js";
 import { RowIdentities } from "./row-identities.js";
 import type { RowSelection } from "./row-selection.js";
@@ -44,8 +43,7 @@ export interface RestoreOptions {
   /** Of the newest, if it has several. In milliseconds since 1970; undefined: the last. */
   readonly momentMs?: number | undefined;
   readonly selection: RowSelection;
-  /** Where it says how far it has come. */
-  readonly progress: { readonly files: BackupSource & BackupTarget; readonly name: string };
+  readonly progress: ProgressFile;
   readonly isDamageSkipped: boolean;
   /** Of one partition. With more, its backups are read several times. Default: 200,000. */
   readonly changesInMemory?: number;
@@ -106,7 +104,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoreOut
       partitions.flatMap(({ steps }) => steps),
       true,
     );
-  await using _lock = await lockLog(options.progress.files, options.progress.name);
+  await using _lock = await lockRestore(options.progress);
   const { head, isResumed, lines, log: begun } = await beginOrGoOn(options);
   await using log = begun;
   const run = new Restore(options, head, lines, log);

@@ -110,12 +110,16 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
   const selection = new RowSelection(options);
   const key = options.keyFile === undefined ? undefined : await readKeyFile(options.keyFile);
   const unpacked = folder === "-" ? await folderToUnpack() : undefined;
-  // Beside that of another restore, which may have been interrupted.
-  const ending = options.inPlace === true ? "in-place.restore" : "restore";
-  const noted = resolve(
-    options.progress ?? `${folder === "-" ? await progressOfStdin() : resolve(folder)}.${ending}`,
-  );
-  const progress = { files: new BackupFolder(dirname(noted)), name: basename(noted) };
+  const stem = folder === "-" ? await progressOfStdin() : resolve(folder);
+  // Each kind has a file of its own, because a restore of the other kind may have been interrupted.
+  const [plain, inPlace] = [`${stem}.restore`, `${stem}.in-place.restore`];
+  const noted = resolve(options.progress ?? (options.inPlace === true ? inPlace : plain));
+  const isDefault = noted === resolve(plain) || noted === resolve(inPlace);
+  const progress = {
+    files: new BackupFolder(dirname(noted)),
+    name: basename(noted),
+    ofAllKinds: isDefault ? [basename(plain), basename(inPlace)] : undefined,
+  };
   let found: FoundMoment | undefined;
   const reading = await noteReading(folder);
   let [isDone, isWritten, isEmptying] = [false, false, false];

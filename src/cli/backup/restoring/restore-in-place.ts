@@ -23,9 +23,7 @@ import type {
 import { countRefusal, decodeRows, splitFrame } from "../../../client/backup.js";
 import { SUBSCRIPTION_BUCKET } from "../../../codec/index.js";
 import { failed } from "../../failure.js";
-import type { BackupSource, BackupTarget } from "../format/backup-files.js";
 import { BackupSeal } from "../format/backup-seal.js";
-import { lockLog, refuseOwned } from "../format/log-lock.js";
 import type { OpenBackup } from "../format/manifest.js";
 import { ProgressLog } from "../format/progress-log.js";
 import { DamagedSegment, SegmentCache } from "../format/segment-reading.js";
@@ -41,6 +39,7 @@ import {
   refuseDamage,
 } from "./chain-rows.js";
 import { addressOf, contentOf, type KeyState, keyIdOf } from "./key-states.js";
+import { lockRestore, type ProgressFile } from "./restore-lock.js";
 import { passOf } from "./row-identities.js";
 import type { RowSelection } from "./row-selection.js";
 
@@ -63,7 +62,7 @@ export interface InPlaceOptions {
   readonly momentMs?: number | undefined;
   readonly selection: RowSelection;
   /** A file that is there as long as it runs: no other restore begins, and a backup that is kept current removes nothing. */
-  readonly progress: { readonly files: BackupSource & BackupTarget; readonly name: string };
+  readonly progress: ProgressFile;
   /** Finds out what differs, and changes nothing. */
   readonly isDryRun: boolean;
   /** Is called whenever keys are about to be deleted in order to be written again. */
@@ -106,8 +105,10 @@ export async function restoreInPlace(options: InPlaceOptions): Promise<InPlaceOu
     plans.flatMap(({ steps }) => steps),
     false,
   );
-  await using _lock = await lockLog(options.progress.files, options.progress.name);
-  const log = await beginAlone(options);
+  await using _lock = await lockRestore(options.progress);
+  const { files, name } = options.progress;
+  const head = { inPlace: options.client.clusterId };
+  const log = await ProgressLog.begin(files, name, new BackupSeal("", undefined), [head]);
   const stop = new AbortController();
   const run = new InPlace(options, AbortSignal.any([options.signal, stop.signal]));
   const bytes = plans.reduce((sum, { steps }) => sum + bytesOf(steps), 0);
@@ -129,13 +130,6 @@ export async function restoreInPlace(options: InPlaceOptions): Promise<InPlaceOu
     await log.end();
   }
   return run.outcome;
-}
-
-/** Two at once would write each counter and each sibling twice. @throws CommandFailure while another one runs */
-async function beginAlone({ client, progress: { files, name } }: InPlaceOptions): Promise<ProgressLog> {
-  const seal = new BackupSeal("", undefined);
-  await refuseOwned(files, name);
-  return await ProgressLog.begin(files, name, seal, [{ inPlace: client.clusterId }]);
 }
 
 /** What a backup does not cover is not known to have been absent, and must not be deleted. */

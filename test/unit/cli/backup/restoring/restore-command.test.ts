@@ -1,6 +1,7 @@
 /** Which moment `atoll restore` chooses, what it says, and how it exits. */
 import { expect, test, vi } from "vitest";
 import { BackupFolder } from "../../../../../src/cli/backup/format/backup-files.js";
+import { BackupSeal } from "../../../../../src/cli/backup/format/backup-seal.js";
 import { FollowedFolder, WHOLE } from "../../../../../src/cli/backup/format/followed-folder.js";
 import { openBackup } from "../../../../../src/cli/backup/format/manifest.js";
 import { followCluster } from "../../../../../src/cli/backup/taking/follow-cluster.js";
@@ -228,4 +229,26 @@ test("--in-place writes the keys that it has emptied although another partition 
   };
   const { code } = await session.run("restore", session.path("sun"), "--in-place", "--yes");
   expect([code, cluster.rows()]).toEqual([1, expected]);
+});
+
+test.each([
+  ["sun.restore", ["--in-place", "--yes"]],
+  ["sun.in-place.restore", []],
+  ["sun.restore.lock-0.restore", ["--in-place", "--yes"]],
+  ["sun.restore.lock-0.restore", []],
+])("while the owner of %s runs, a restore with %j is refused", async (name, flags) => {
+  const session = new FakeSession();
+  const sun = session.path("sun");
+  session.cluster.write(register("a", "1"));
+  await session.run("backup", "create", sun);
+  session.cluster = new FakeBackupCluster("shop");
+  const beside = new BackupFolder(session.path("."));
+  const seal = new BackupSeal("", undefined);
+  const lines = [{}, { pid: 7, host: "elsewhere" }].map((entry) => Buffer.from(seal.closeDocument(entry)));
+  await beside.write(name, lines);
+  const { code, stderr } = await session.run("restore", sun, ...flags);
+  expect([code, session.cluster.rows()]).toEqual([1, []]);
+  expect(stderr).toContain("process 7 on elsewhere is at it already");
+  await beside.touch(name, 60_000);
+  expect((await session.run("restore", sun, ...flags)).code).toBe(0);
 });
