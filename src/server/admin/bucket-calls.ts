@@ -30,14 +30,17 @@ export function bucketCalls({ audit, node }: BucketCallParts): BucketCalls {
         (error, found) => {
           if (error !== undefined || found === undefined) return answer(reportFailure(error));
           const settings = node.present.bucketSettings();
-          const names = new Set([...found.contents.map(({ bucket }) => bucket), ...settings.keys()]);
+          const byName = new Map<string, admin.BucketContents[]>();
+          for (const { bucket, bytes, isEstimated, rows, type } of found.contents) {
+            const others = byName.get(bucket) ?? [];
+            byName.set(bucket, [...others, { type: type as kv.DataType, rows, bytes, isEstimated }]);
+          }
+          const names = new Set([...byName.keys(), ...settings.keys()]);
           answer({
             partitionsUnsearched: found.partitionsUnsearched,
             buckets: [...names].sort().map((name) => ({
               name,
-              contents: found.contents
-                .filter(({ bucket }) => bucket === name)
-                .map(({ bucket: _, type, ...contents }) => ({ ...contents, type: type as kv.DataType })),
+              contents: byName.get(name) ?? [],
               settings: { ...settings.get(name) },
             })),
           });

@@ -1,5 +1,7 @@
 /** What the admin service says of buckets, with a node of a simulated cluster behind it. */
 import { expect, it, vi } from "vitest";
+import { DataType } from "../../../../src/crdt/index.js";
+import type { NodeApi } from "../../../../src/node/index.js";
 import { bucketCalls } from "../../../../src/server/admin/bucket-calls.js";
 import type { Caller } from "../../../../src/server/requests/caller.js";
 import { SimulatedCluster } from "../../../../src/simulator/index.js";
@@ -34,4 +36,35 @@ it("lists the settings that a node applies, also while it has not heard the othe
   );
   expect(listed).toMatchObject({ buckets: [{ name: "b", settings }] });
   cluster.stopAll();
+});
+
+it("groups the types of each bucket without a pass over all contents for each name", () => {
+  let looks = 0;
+  const size = { rows: 1, bytes: 2, isEstimated: false };
+  const contents = [DataType.register, DataType.multi].flatMap((type) =>
+    Array.from({ length: 100 }, (_, at) => ({
+      ...size,
+      type,
+      get bucket() {
+        looks++;
+        return `b${at}`;
+      },
+    })),
+  );
+  const present: Pick<NodeApi, "bucketContents" | "bucketSettings"> = {
+    bucketContents: (_timeoutMs, done) => done(undefined, { contents, partitionsUnsearched: 0 }),
+    bucketSettings: () => new Map([["a", { ttl: "1000" }]]),
+  };
+  const answer = vi.fn();
+  const calls = bucketCalls({ audit: { changed: vi.fn() }, node: { present: present as NodeApi } });
+  calls.ListBuckets({}, 5_000, answer, ANYBODY);
+  expect(answer.mock.lastCall?.[0].buckets.slice(0, 2)).toEqual([
+    { name: "a", contents: [], settings: { ttl: "1000" } },
+    {
+      name: "b0",
+      contents: [DataType.register, DataType.multi].map((type) => ({ ...size, type })),
+      settings: {},
+    },
+  ]);
+  expect(looks).toBeLessThan(5 * contents.length);
 });
