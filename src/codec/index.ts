@@ -98,6 +98,7 @@ export type {
   VoteReply,
   VoteRequest,
 } from "./messages.js";
+export { BUCKETS_MAX } from "./messages.js";
 export { beginPipelineFrame, PipelineItems, PipelineVersionError } from "./pipeline-frame.js";
 export {
   LEVELS,

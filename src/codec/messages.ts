@@ -504,6 +504,9 @@ interface ReportRequest {
   readonly id: number;
 }
 
+/** A search for buckets ends with this many, each type counted by itself. Nodes and the CLI know by this length that a list was cut off. */
+export const BUCKETS_MAX = 10_000;
+
 /** Asks a member which buckets it has. It answers with a report. */
 interface ContentsRequest {
   readonly type: "contents-request";

@@ -7,6 +7,7 @@ import type {
   BucketSurvey,
   ConsistencyLevel,
 } from "../../client/index.js";
+import { BUCKETS_MAX } from "../../codec/index.js";
 import {
   ANY_NODE,
   addEndpointOptions,
@@ -73,10 +74,10 @@ export function bucketCommand(): Command {
     undefined,
     ANY_NODE,
   ).action(async (name: string, options: EndpointOptions) => {
-    const { buckets, partitionsUnsearched } = await bucketsOf(options);
-    const found = buckets.filter((bucket) => bucket.name === name);
-    if (found.length === 0) throw noBucket(name, partitionsUnsearched);
-    show(options, { buckets: found, partitionsUnsearched });
+    const survey = await bucketsOf(options);
+    const found = survey.buckets.filter((bucket) => bucket.name === name);
+    if (found.length === 0) throw noBucket(name, survey);
+    show(options, survey, found);
   });
 
   addEndpointOptions(
@@ -194,15 +195,25 @@ async function isUnknown(bucket: string, options: RoutingOptions): Promise<boole
   }
 }
 
-function show(options: EndpointOptions, survey: BucketSurvey): void {
-  if (options.json === true) return printDocument({ ...survey });
-  process.stdout.write(`${surveyText(survey)}\n`);
+function show(options: EndpointOptions, survey: BucketSurvey, shown = survey.buckets): void {
+  if (options.json === true) return printDocument({ ...survey, buckets: shown });
+  process.stdout.write(`${surveyText(survey, shown)}\n`);
 }
 
-export function surveyText({ buckets, partitionsUnsearched }: BucketSurvey): string {
-  if (partitionsUnsearched === 0) return bucketsText(buckets);
-  const warning = `buckets may be missing: ${unsearchedText(partitionsUnsearched)}`;
-  return buckets.length === 0 ? warning : `${bucketsText(buckets)}\n\n${warning}`;
+export function surveyText(survey: BucketSurvey, shown = survey.buckets): string {
+  if (survey.partitionsUnsearched === 0) return bucketsText(shown);
+  const warning = isCutOff(survey)
+    ? `buckets may be missing, and sizes too low: ${cutOffText()}`
+    : `buckets may be missing: ${unsearchedText(survey.partitionsUnsearched)}`;
+  return shown.length === 0 ? warning : `${bucketsText(shown)}\n\n${warning}`;
+}
+
+function isCutOff({ buckets }: BucketSurvey): boolean {
+  return buckets.reduce((sum, { contents }) => sum + contents.length, 0) >= BUCKETS_MAX;
+}
+
+function cutOffText(): string {
+  return `the search ends at ${counted(BUCKETS_MAX, "bucket")}`;
 }
 
 function unsearchedText(partitions: number): string {
@@ -244,11 +255,15 @@ function settingsText({ conflictLog, consistency, order, siblings, ttlMs }: Buck
   return parts.length === 0 ? "as configured" : parts.join(", ");
 }
 
-function noBucket(name: string, partitionsUnsearched: number): CommandFailure {
-  if (partitionsUnsearched > 0) {
-    const message = `no bucket ${name} was found, but ${unsearchedText(partitionsUnsearched)}`;
-    const advice =
-      'Nodes may be away, slow or of an earlier version: see "atoll admin status", or raise --timeout.';
+function noBucket(name: string, survey: BucketSurvey): CommandFailure {
+  if (survey.partitionsUnsearched > 0) {
+    const [reason, advice] = isCutOff(survey)
+      ? [cutOffText(), `"atoll scan TYPE ${name}" shows whether it has keys.`]
+      : [
+          unsearchedText(survey.partitionsUnsearched),
+          'Nodes may be away, slow or of an earlier version: see "atoll admin status", or raise --timeout.',
+        ];
+    const message = `no bucket ${name} was found, but ${reason}`;
     return new CommandFailure({ exitCode: EXIT.unavailable, code: "UNAVAILABLE", message, advice });
   }
   const message = `there is no bucket ${name} with data or settings`;

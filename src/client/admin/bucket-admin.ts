@@ -42,7 +42,7 @@ export interface BucketInfo {
 /** The buckets that a node has found. */
 export interface BucketSurvey {
   readonly buckets: readonly BucketInfo[];
-  /** Partitions of which no replica has answered. Buckets may be missing unless this is 0. */
+  /** Partitions of which no replica has answered, or all if the list ends at 10,000 buckets. Buckets may be missing unless this is 0. */
   readonly partitionsUnsearched: number;
 }
 

@@ -2,7 +2,7 @@
  * Which buckets there are, and about how much is in them. Small buckets are counted. Of the partitions in which a bucket is large, some are
  * counted, and the others taken to be alike, since keys are spread by their hash. Rows are taken to be as large as those that were read.
  */
-import { decodeRowKey, type RowKey, rowKeysOfBucket, rowKeyType } from "../../codec/index.js";
+import { BUCKETS_MAX, decodeRowKey, type RowKey, rowKeysOfBucket, rowKeyType } from "../../codec/index.js";
 import type { DataType } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import { StoreError } from "../../runtime/index.js";
@@ -12,7 +12,6 @@ const COUNTED_ROWS = 64;
 /** Of a large bucket, whole partitions are counted until they come to this many rows. */
 const SAMPLED_ROWS = 20_000;
 const PAGE_ROWS = 1_000;
-export const BUCKETS_MAX = 10_000;
 /** Of the values of a bucket in one partition, in one turn. */
 const READ_BYTES = 256 * 1024;
 

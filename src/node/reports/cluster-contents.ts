@@ -2,19 +2,26 @@
  * Finds the buckets of the whole cluster. A small bucket lies in few partitions, so a node that lacks some of them asks other members, and
  * joins what all have found.
  */
-import { ByteReader, type ByteWriter, CodecError, FEATURES, written } from "../../codec/index.js";
+import {
+  BUCKETS_MAX,
+  ByteReader,
+  type ByteWriter,
+  CodecError,
+  FEATURES,
+  written,
+} from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
 import { mayCoordinate, type PartitionReplica } from "../../replica/index.js";
 import type { Environment } from "../../replication/index.js";
 import type { Member } from "../../topology/index.js";
-import { BUCKETS_MAX, type BucketContents, bucketContents } from "./bucket-contents.js";
+import { type BucketContents, bucketContents } from "./bucket-contents.js";
 import type { MemberReports } from "./member-reports.js";
 import { SharedRead } from "./shared-read.js";
 
 /** The buckets that have data. */
 export interface FoundBuckets {
   readonly contents: readonly BucketContents[];
-  /** The number of partitions that no node has searched. Buckets may be missing unless it is 0. */
+  /** The number of partitions that no node has searched, or of all partitions if the list is cut off. Buckets may be missing unless it is 0. */
   readonly partitionsUnsearched: number;
 }
 
@@ -73,6 +80,7 @@ export class ClusterContents {
     const answer = (): void => {
       if (own === undefined || others === undefined) return;
       const contents = others.length === 0 ? own.contents : joined([own, ...others]);
+      if (contents.length >= BUCKETS_MAX) return done(undefined, this.#cutOff(contents));
       done(undefined, { contents, partitionsUnsearched: this.#countLeft(own.partitions, others) });
     };
     this.#own.ask((error, search) => {
@@ -112,6 +120,14 @@ export class ClusterContents {
     this.#reports.gather(view.layout.members.filter(isMeant).filter(isAble), request, timeoutMs, (answers) =>
       done([...known, ...[...answers.values()].flatMap((bytes) => decodeSearch(bytes) ?? [])]),
     );
+  }
+
+  /** A search does not tell in which partition it reached the limit, so any partition may have further buckets and rows. */
+  #cutOff(contents: readonly BucketContents[]): FoundBuckets {
+    return {
+      contents: contents.map((each) => ({ ...each, isEstimated: true })),
+      partitionsUnsearched: this.#environment.view.layout.partitionCount,
+    };
   }
 
   #countLeft(own: readonly number[], others: readonly Search[]): number {

@@ -5,7 +5,7 @@ import type { Bucket as _atoll_admin_v1_Bucket, Bucket__Output as _atoll_admin_v
 export interface ListBucketsResponse {
   'buckets'?: (_atoll_admin_v1_Bucket)[];
   /**
-   * Partitions of which no replica has answered. Buckets may be missing unless this is 0.
+   * Partitions of which no replica has answered, or all if the list ends at 10,000 buckets. Buckets may be missing unless this is 0.
    */
   'partitionsUnsearched'?: (number);
 }
@@ -13,7 +13,7 @@ export interface ListBucketsResponse {
 export interface ListBucketsResponse__Output {
   'buckets': (_atoll_admin_v1_Bucket__Output)[];
   /**
-   * Partitions of which no replica has answered. Buckets may be missing unless this is 0.
+   * Partitions of which no replica has answered, or all if the list ends at 10,000 buckets. Buckets may be missing unless this is 0.
    */
   'partitionsUnsearched': (number);
 }
