@@ -1,6 +1,7 @@
 /**
  * The lag of named subscriptions. Every node tells that of all of them, from what one replica knows, so the metric does not
- * depend on a single node. If the rows cannot be read in time, there is no value.
+ * depend on a single node. If the rows are too many or cannot be read in time, the last subscriptions have no value, and
+ * a gauge says so.
  */
 import { Gauge, type Registry } from "prom-client";
 import {
@@ -31,6 +32,7 @@ export class SubscriptionGauges {
   readonly #lag: Gauge;
   readonly #consumers: Gauge;
   readonly #resyncs: Gauge;
+  readonly #incomplete: Gauge;
 
   constructor(node: Pick<HostedNode, "layout" | "present">, registry: Registry) {
     const labelled = { labelNames: ["subscription"], registers: [registry] };
@@ -50,12 +52,19 @@ export class SubscriptionGauges {
       name: "atoll_subscription_resyncs",
       help: "How often a part of the bucket began anew, because the log no longer reached back to its position.",
     });
+    this.#incomplete = new Gauge({
+      registers: [registry],
+      name: "atoll_subscriptions_incomplete",
+      help: "1 if subscriptions may be missing from these metrics, because their rows were too many or could not be read in time.",
+    });
   }
 
   /** Reads the present values. */
   async update(): Promise<void> {
+    const rows: SubscriptionRow[] = [];
     // Whatever is wrong with the rows, the other metrics are shown.
-    const rows = await this.#rows().catch(() => []);
+    const isComplete = await this.#readInto(rows).catch(() => false);
+    this.#incomplete.set(isComplete ? 0 : 1);
     this.#lag.reset();
     this.#consumers.reset();
     this.#resyncs.reset();
@@ -67,23 +76,26 @@ export class SubscriptionGauges {
     }
   }
 
-  async #rows(): Promise<SubscriptionRow[]> {
+  /**
+   * Returns whether all rows were read. The target of a subscription sorts after its shares and consumers, so one that was
+   * read only in part has no target and is left out.
+   */
+  async #readInto(rows: SubscriptionRow[]): Promise<boolean> {
     const { partitionCount, version } = this.#node.layout;
     // The node has not started yet.
-    if (version === 0) return [];
+    if (version === 0) return false;
     const prefix = Buffer.from(SUBSCRIPTION_TAG);
     const partition = partitionOf(SUBSCRIPTION_BUCKET, prefix, partitionCount);
     const keys = { prefix, start: NOTHING, end: undefined };
-    const rows: SubscriptionRow[] = [];
     const deadlineMs = performance.now() + READ_MS;
     let range: RowKeyRange | undefined = rowKeysOfBucket(DataType.register, SUBSCRIPTION_BUCKET, keys, false);
     while (range !== undefined && rows.length < ROWS_MAX) {
       const page = await this.#page(partition, range, deadlineMs - performance.now());
-      if (page.kind !== "page") return [];
+      if (page.kind !== "page") return false;
       rows.push(...page.rows.flatMap(rowOf));
       range = page.upTo === undefined ? undefined : afterRowKey(range, page.upTo);
     }
-    return rows;
+    return range === undefined;
   }
 
   #page(partition: number, range: RowKeyRange, leftMs: number): Promise<Outcome> {
