@@ -140,6 +140,21 @@ export async function notedMoment({
   return atMs === undefined || id === undefined ? undefined : { atMs: Number(atMs), id };
 }
 
+/** @throws CommandFailure if one of the files is that of an interrupted restore into this cluster, other than in place */
+export async function refuseInterrupted(
+  { files, ofAllKinds = [] }: ProgressFile,
+  clusterId: string,
+): Promise<void> {
+  for (const name of ofAllKinds) {
+    const [first = ""] = (await readLog(files, name)) ?? [];
+    if (HeadLine.safeParse(peekDocument(first)).data?.clusterId === clusterId)
+      throw failed(
+        `${files.path}/${name} is of another restore, which has not ended, and would double counters and siblings if it went on after this one`,
+        "Run that one again to end it. If it is given up, remove the file.",
+      );
+  }
+}
+
 async function beginOrGoOn(options: RestoreOptions): Promise<Run> {
   const { chain, client, momentMs, progress, selection } = options;
   const backups = chain.map(({ manifest }) => manifest.id);

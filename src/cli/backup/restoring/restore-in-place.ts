@@ -39,6 +39,7 @@ import {
   refuseDamage,
 } from "./chain-rows.js";
 import { addressOf, contentOf, type KeyState, keyIdOf } from "./key-states.js";
+import { refuseInterrupted } from "./restore-backup.js";
 import { lockRestore, type ProgressFile } from "./restore-lock.js";
 import { passOf } from "./row-identities.js";
 import type { RowSelection } from "./row-selection.js";
@@ -106,6 +107,7 @@ export async function restoreInPlace(options: InPlaceOptions): Promise<InPlaceOu
     false,
   );
   await using _lock = await lockRestore(options.progress);
+  if (!options.isDryRun) await refuseInterrupted(options.progress, options.client.clusterId);
   const { files, name } = options.progress;
   const head = { inPlace: options.client.clusterId };
   const log = await ProgressLog.begin(files, name, new BackupSeal("", undefined), [head]);

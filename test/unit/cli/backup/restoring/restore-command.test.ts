@@ -252,3 +252,23 @@ test.each([
   await beside.touch(name, 60_000);
   expect((await session.run("restore", sun, ...flags)).code).toBe(0);
 });
+
+test("--in-place is refused while an interrupted restore into the cluster could go on after it", async () => {
+  const session = new FakeSession();
+  const sun = session.path("sun");
+  session.cluster.write(register("a", "1"), register("b", "1"));
+  await session.run("backup", "create", sun);
+  session.cluster = new FakeBackupCluster("shop");
+  let requests = 0;
+  session.cluster.before = () => {
+    if (++requests === 2) throw AtollError.invalid("row", "the cluster fails");
+  };
+  expect((await session.run("restore", sun)).stderr).toContain("the cluster fails");
+  const inPlace = () => session.run("restore", sun, "--in-place", "--yes");
+  expect(await inPlace()).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("sun.restore is of another"),
+  });
+  await new BackupFolder(session.path(".")).remove("sun.restore");
+  expect((await inPlace()).code).toBe(0);
+});
