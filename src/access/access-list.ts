@@ -7,6 +7,7 @@
  * nothing of what was granted before, on whichever side of a network partition that was.
  */
 import { ByteReader, ByteWriter, CodecError, hash64 } from "../codec/index.js";
+import { groupBy } from "../topology/index.js";
 import { type BucketSetting, type BucketSettings, RESET_VALUE, settingProblem } from "./bucket-settings.js";
 import { type Author, Grants } from "./grants.js";
 import type { Right, Verb } from "./right.js";
@@ -54,17 +55,28 @@ const RIGHT = "right/";
 const TOKEN = "token/";
 const BUCKET = "bucket/";
 
+/** What is found out once for each version of a list, when it is first asked for. Requests must not search the whole list. */
+interface Derived {
+  fingerprint?: bigint;
+  users?: readonly User[];
+  usersById?: ReadonlyMap<string, User>;
+  rightNamesByUserId?: ReadonlyMap<string, readonly string[]>;
+  tokensByUserId?: ReadonlyMap<string, readonly AccessToken[]>;
+  bucketSettings?: ReadonlyMap<string, BucketSettings>;
+}
+
 export class AccessList {
   #grants: Grants;
+  #keptSinceMs: number;
   #bytes: Buffer;
-  #fingerprint: bigint | undefined;
   #version = 0;
-  #usersCounted: { readonly version: number; readonly areAny: boolean } | undefined;
+  #derived: Derived = {};
 
   /** Without bytes, an empty list. Throws `CodecError`. */
   constructor(bytes?: Buffer) {
     const content = bytes === undefined ? { grants: new Grants(), keptSinceMs: 0 } : decoded(bytes);
     this.#grants = content.grants;
+    this.#keptSinceMs = content.keptSinceMs;
     this.#bytes = encoded(content);
   }
 
@@ -80,19 +92,19 @@ export class AccessList {
 
   /** Differs from that of any other list. */
   get fingerprint(): bigint {
-    this.#fingerprint ??= hash64(this.#bytes.toString("latin1"));
-    return this.#fingerprint;
+    this.#derived.fingerprint ??= hash64(this.#bytes.toString("latin1"));
+    return this.#derived.fingerprint;
   }
 
-  /** Every request of a user asks this, so it is found out once for each version. */
   get hasUsers(): boolean {
-    if (this.#usersCounted?.version !== this.#version)
-      this.#usersCounted = { version: this.#version, areAny: this.#grants.beginningWith(USER).length > 0 };
-    return this.#usersCounted.areAny;
+    return this.users().length > 0;
   }
 
-  users(): User[] {
-    return this.#grants.beginningWith(USER).map(([name, value]) => userOf(name.slice(USER.length), value));
+  users(): readonly User[] {
+    this.#derived.users ??= this.#grants
+      .beginningWith(USER)
+      .map(([name, value]) => userOf(name.slice(USER.length), value));
+    return this.#derived.users;
   }
 
   user(name: string): User | undefined {
@@ -101,11 +113,16 @@ export class AccessList {
   }
 
   userWithId(id: string): User | undefined {
-    return this.users().find((user) => user.id === id);
+    this.#derived.usersById ??= new Map(this.users().map((user) => [user.id, user]));
+    return this.#derived.usersById.get(id);
   }
 
   rightsOf({ id }: Pick<User, "id">): Right[] {
-    return this.#grants.beginningWith(`${RIGHT}${id}/`).map(([name]) => rightNamed(name));
+    this.#derived.rightNamesByUserId ??= groupBy(
+      this.#grants.beginningWith(RIGHT).map(([name]) => name),
+      userIdOfRight,
+    );
+    return this.#derived.rightNamesByUserId.get(id)?.map(rightNamed) ?? [];
   }
 
   token(id: string): AccessToken | undefined {
@@ -113,49 +130,48 @@ export class AccessList {
     return value === undefined ? undefined : tokenOf(id, value);
   }
 
-  tokensOf({ id }: Pick<User, "id">): AccessToken[] {
-    return this.#grants
-      .beginningWith(TOKEN)
-      .map(([name, value]) => tokenOf(name.slice(TOKEN.length), value))
-      .filter(({ userId }) => userId === id);
+  tokensOf({ id }: Pick<User, "id">): readonly AccessToken[] {
+    this.#derived.tokensByUserId ??= groupBy(
+      this.#grants.beginningWith(TOKEN).map(([name, value]) => tokenOf(name.slice(TOKEN.length), value)),
+      ({ userId }) => userId,
+    );
+    return this.#derived.tokensByUserId.get(id) ?? [];
   }
 
   /** By bucket, what was set. Buckets that are as configured are left out. */
   bucketSettings(): ReadonlyMap<string, BucketSettings> {
-    const buckets = new Map<string, Partial<Record<BucketSetting, string>>>();
-    for (const [name, value] of this.#grants.beginningWith(BUCKET)) {
-      const [, bucket = "", setting = ""] = name.split("/");
-      // This leaves out resets, and the settings and values that only a later version knows.
-      if (settingProblem(setting, value) !== undefined) continue;
-      buckets.set(bucket, { ...buckets.get(bucket), [setting]: value });
-    }
-    return buckets;
+    this.#derived.bucketSettings ??= bucketSettingsOf(this.#grants);
+    return this.#derived.bucketSettings;
   }
 
   /** Returns why the change cannot be made, or undefined once it is made. */
   change(change: AccessChange, author: Author, nowMs: number): string | undefined {
-    const next = decoded(this.#bytes);
+    const next = this.#copy();
     const problem = this.#apply(next.grants, change, author);
     if (problem !== undefined) return problem;
     next.keptSinceMs = Math.max(next.keptSinceMs, nowMs - TOKEN_KEPT_MS);
     if (change.kind === "add-token" && endOfToken(change.token.id) < next.keptSinceMs)
       return `the cluster forgets tokens that end as early as this one, because a clock was far ahead; check the clocks, and give it an end at least ${Math.ceil((next.keptSinceMs - endOfToken(change.token.id)) / DAY_MS)} days later`;
     const content = withoutOrphans(next);
-    if (encoded(content).length > BYTES_MAX && change.kind !== "revoke" && !change.kind.startsWith("remove"))
+    const bytes = encoded(content);
+    if (bytes.length > BYTES_MAX && change.kind !== "revoke" && !change.kind.startsWith("remove"))
       return `the list of users, rights and tokens would take more than ${BYTES_MAX} bytes: remove some first`;
-    this.#take(content);
+    this.#take(content, bytes);
     return undefined;
   }
 
   /** Adds what another node knows, and returns whether that was news. Throws `CodecError`. */
   merge(bytes: Buffer): boolean {
+    if (bytes.equals(this.#bytes)) return false;
     const theirs = decoded(bytes);
-    const before = this.#bytes;
-    const next = decoded(before);
+    const next = this.#copy();
     next.grants.merge(theirs.grants);
     next.keptSinceMs = Math.max(next.keptSinceMs, theirs.keptSinceMs);
-    this.#take(withoutOrphans(next));
-    return !this.#bytes.equals(before);
+    const content = withoutOrphans(next);
+    const merged = encoded(content);
+    if (merged.equals(this.#bytes)) return false;
+    this.#take(content, merged);
+    return true;
   }
 
   #apply(grants: Grants, change: AccessChange, author: Author): string | undefined {
@@ -209,10 +225,15 @@ export class AccessList {
     }
   }
 
-  #take(content: Content): void {
+  #copy(): Content {
+    return { grants: this.#grants.copy(), keptSinceMs: this.#keptSinceMs };
+  }
+
+  #take(content: Content, bytes: Buffer): void {
     this.#grants = content.grants;
-    this.#bytes = encoded(content);
-    this.#fingerprint = undefined;
+    this.#keptSinceMs = content.keptSinceMs;
+    this.#bytes = bytes;
+    this.#derived = {};
     this.#version++;
   }
 }
@@ -227,13 +248,25 @@ interface Content {
 function withoutOrphans({ grants, keptSinceMs }: Content): Content {
   const ids = new Set(grants.beginningWith(USER).map(([name, value]) => userOf(name, value).id));
   grants.forget((name) => {
-    if (name.startsWith(RIGHT)) return !ids.has(name.split("/")[1] ?? "");
+    if (name.startsWith(RIGHT)) return !ids.has(userIdOfRight(name));
     if (!name.startsWith(TOKEN)) return false;
     const id = name.slice(TOKEN.length);
     const value = grants.get(name);
     return endOfToken(id) < keptSinceMs || (value !== undefined && !ids.has(tokenOf(id, value).userId));
   });
   return { grants, keptSinceMs };
+}
+
+function bucketSettingsOf(grants: Grants): ReadonlyMap<string, BucketSettings> {
+  const buckets = new Map<string, Partial<Record<BucketSetting, string>>>();
+  for (const [name, value] of grants.beginningWith(BUCKET)) {
+    if (value === RESET_VALUE) continue;
+    const [, bucket = "", setting = ""] = name.split("/");
+    // This leaves out the settings and values that only a later version knows.
+    if (settingProblem(setting, value) !== undefined) continue;
+    buckets.set(bucket, { ...buckets.get(bucket), [setting]: value });
+  }
+  return buckets;
 }
 
 function encoded({ grants, keptSinceMs }: Content): Buffer {
@@ -274,6 +307,10 @@ function noUser(name: string): string {
 
 function nameOfRight({ id }: User, { bucket, prefix, verb }: Right): string {
   return `${RIGHT}${id}/${verb}/${bucket}/${prefix.toString("hex")}`;
+}
+
+function userIdOfRight(name: string): string {
+  return name.split("/")[1] ?? "";
 }
 
 function rightNamed(name: string): Right {

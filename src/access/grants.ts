@@ -41,10 +41,17 @@ export class Grants {
 
   /** What is granted under the names that begin like this, by name. */
   beginningWith(prefix: string): (readonly [name: string, value: string])[] {
-    return [...this.#entries]
-      .filter(([name, { grant }]) => grant !== undefined && name.startsWith(prefix))
-      .sort(byName)
-      .map(([name, { grant }]) => [name, grant?.value ?? ""]);
+    const found: (readonly [string, string])[] = [];
+    for (const [name, { grant }] of this.#entries)
+      if (grant !== undefined && name.startsWith(prefix)) found.push([name, grant.value]);
+    return found.sort(byName);
+  }
+
+  /** Changes of the copy leave this one as it is. */
+  copy(): Grants {
+    const copy = new Grants();
+    copy.merge(this);
+    return copy;
   }
 
   /** Takes the place of an earlier grant of the name. */
@@ -130,6 +137,6 @@ function later(a: Grant | undefined, b: Grant | undefined): Grant | undefined {
   return a.hlc > b.hlc ? a : b;
 }
 
-function byName([a]: readonly [string, Entry], [b]: readonly [string, Entry]): number {
+function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
   return a < b ? -1 : 1;
 }

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { settingProblem } from "../../../src/access/bucket-settings.js";
 import { Grants } from "../../../src/access/grants.js";
 import { type AccessChange, AccessList, EVERYTHING, tokenIdOf } from "../../../src/access/index.js";
@@ -107,6 +107,35 @@ describe("a list of users", () => {
       count += 1;
     expect(count).toBe(17);
     expect(changed(list, { kind: "remove-user", name: name(0) })).toBeUndefined();
+  });
+
+  it("is not searched for each user, and shows each change at once", () => {
+    const list = listWith(adds("ann", "1"), adds("bob", "2"), { kind: "grant", user: "ann", right: write });
+    const all = () =>
+      list.users().map((user) => [list.userWithId(user.id)?.name, list.rightsOf(user), list.tokensOf(user)]);
+    expect(all()).toEqual([
+      ["ann", [write], []],
+      ["bob", [], []],
+    ]);
+    const searches = vi.spyOn(Grants.prototype, "beginningWith");
+    onTestFinished(() => searches.mockRestore());
+    all();
+    expect(searches).not.toHaveBeenCalled();
+    const there = new AccessList(list.bytes);
+    const token = { id: tokenIdOf(NOW_MS + DAY_MS, "ab12"), secretHash: "s", note: "" };
+    changed(there, { kind: "add-token", user: "bob", token });
+    changed(list, { kind: "remove-user", name: "ann" });
+    expect([all(), list.userWithId("1")]).toEqual([[["bob", [], []]], undefined]);
+    list.merge(there.bytes);
+    expect(all()).toEqual([["bob", [], [{ ...token, userId: "2" }]]]);
+  });
+
+  it("keeps its version if a merge brings nothing new", () => {
+    const list = listWith(adds("ann", "1"));
+    const older = list.bytes;
+    changed(list, adds("bob", "2"));
+    const { version } = list;
+    expect([list.merge(older), list.merge(list.bytes), list.version]).toEqual([false, false, version]);
   });
 
   it("refuses bytes that are none", () => {
