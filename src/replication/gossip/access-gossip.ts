@@ -24,6 +24,8 @@ const TELL_MS = 1_000;
 const OLD_USERS_WAIT_MS = 5_000;
 /** Writes wait for the settings of buckets no longer than for clocks. */
 const OLD_SETTINGS_WAIT_MS = 3_000;
+/** A list counts as under way for one round of telling for each so many bytes. Copies of a long one would fill a slow link. */
+const BYTES_PER_ROUND = 128 * 1024;
 const NOTHING = Buffer.alloc(0);
 
 export const ACCESS_KEY = metaKey("access");
@@ -48,6 +50,8 @@ export class AccessGossip {
   readonly #featureLevel: Pick<FeatureLevel, "askFor">;
   /** The fingerprint of each peer's list, as of its last message on the present link. */
   readonly #theirs = new Map<number, bigint>();
+  /** The list that each peer was sent last on the present link, and until when, on the monotonic clock, it counts as under way. */
+  readonly #sent = new Map<number, { readonly fingerprint: bigint; readonly untilMs: number }>();
   readonly #spreading: Spreading<AccessOutcome>;
   /** Once it is, later changes do not make this node forget it. */
   #isKnown = false;
@@ -180,6 +184,7 @@ export class AccessGossip {
 
   peerDown(peer: number): void {
     this.#theirs.delete(peer);
+    this.#sent.delete(peer);
   }
 
   /** See `NodeApi.changeAccess`. */
@@ -228,7 +233,7 @@ export class AccessGossip {
     if (isNews) this.#save();
     // Whoever is told that this node has a change may rely on it.
     this.#environment.commit.whenDurable(() => {
-      if (!this.#hasOurs(from)) this.#tell(from, this.#list.bytes, true);
+      if (!this.#hasOurs(from)) this.#sendList(from);
       else if (isAnswerWanted) this.#tell(from, NOTHING, false);
       this.#spreading.answerWhereKnown();
     });
@@ -272,13 +277,22 @@ export class AccessGossip {
   }
 
   #tellAll(): void {
-    for (const peer of this.#peers()) if (!this.#hasOurs(peer)) this.#tell(peer, this.#list.bytes, true);
+    for (const peer of this.#peers()) if (!this.#hasOurs(peer)) this.#sendList(peer);
   }
 
-  /** A message that is lost is no loss: it is told again. */
-  #tell(peer: number, bytes: Buffer, isAnswerWanted: boolean): void {
+  #sendList(peer: number): void {
+    const { bytes, fingerprint } = this.#list;
+    const nowMs = this.#environment.clock.monotonicMs();
+    const sent = this.#sent.get(peer);
+    if (sent?.fingerprint === fingerprint && nowMs < sent.untilMs) return;
+    const untilMs = nowMs + Math.floor(bytes.length / BYTES_PER_ROUND) * TELL_MS;
+    if (this.#tell(peer, bytes, true)) this.#sent.set(peer, { fingerprint, untilMs });
+  }
+
+  /** A message that is lost is no loss: it is told again. Returns whether the link took it. */
+  #tell(peer: number, bytes: Buffer, isAnswerWanted: boolean): boolean {
     const { fingerprint } = this.#list;
-    this.#environment.links.send(peer, { type: "access", fingerprint, isAnswerWanted, bytes });
+    return this.#environment.links.send(peer, { type: "access", fingerprint, isAnswerWanted, bytes });
   }
 
   #save(): void {

@@ -267,6 +267,21 @@ describe("the fingerprint of the list", () => {
   });
 });
 
+it("does not send a long list again while it may be under way, unless it has changed or the link is new", () => {
+  const { access, add, list, member } = gossipOf(2, listWith("a".repeat(200_000)));
+  const listsSent = (afterMs: number): number => {
+    access.receive(2, telling(listWith(), true));
+    member.runFor(afterMs);
+    return member.takeAll().filter((sent) => sent.type === "access" && sent.bytes === list.bytes).length;
+  };
+  expect([1, 2, 3, 4].map(() => listsSent(1_100))).toEqual([1, 0, 0, 1]);
+  access.peerDown(2);
+  expect(listsSent(100)).toBe(1);
+  add("bob");
+  expect(listsSent(100)).toBe(1);
+  access.close();
+});
+
 describe("the list of a peer", () => {
   it("is confirmed only after its news is on the disk", () => {
     const { access, member, stored } = gossipOf(2);
