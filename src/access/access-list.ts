@@ -10,6 +10,7 @@ import { ByteReader, ByteWriter, CodecError, hash64 } from "../codec/index.js";
 import { groupBy } from "../topology/index.js";
 import { type BucketSetting, type BucketSettings, RESET_VALUE, settingProblem } from "./bucket-settings.js";
 import { type Author, Grants } from "./grants.js";
+import { type Addition, sizeProblem } from "./list-limits.js";
 import type { Right, Verb } from "./right.js";
 
 export interface User {
@@ -48,8 +49,6 @@ export type AccessChange =
 const DAY_MS = 24 * 3_600_000;
 /** Tokens are forgotten this long after their end. Until then, lists show them. */
 const TOKEN_KEPT_MS = 30 * DAY_MS;
-/** The list travels in one message, and each change writes all of it. */
-const BYTES_MAX = 2 ** 20;
 const USER = "user/";
 const RIGHT = "right/";
 const TOKEN = "token/";
@@ -58,6 +57,7 @@ const BUCKET = "bucket/";
 /** What is found out once for each version of a list, when it is first asked for. Requests must not search the whole list. */
 interface Derived {
   fingerprint?: bigint;
+  bytesInUse?: number;
   users?: readonly User[];
   usersById?: ReadonlyMap<string, User>;
   rightNamesByUserId?: ReadonlyMap<string, readonly string[]>;
@@ -88,6 +88,12 @@ export class AccessList {
   /** As it is stored, and sent to other nodes. Equal lists have equal bytes. */
   get bytes(): Buffer {
     return this.#bytes;
+  }
+
+  /** The length that `bytes` would have without the remains of removals and resets. */
+  get bytesInUse(): number {
+    this.#derived.bytesInUse ??= bytesInUseOf({ grants: this.#grants, keptSinceMs: this.#keptSinceMs });
+    return this.#derived.bytesInUse;
   }
 
   /** Differs from that of any other list. */
@@ -154,10 +160,12 @@ export class AccessList {
       return `the cluster forgets tokens that end as early as this one, because a clock was far ahead; check the clocks, and give it an end at least ${Math.ceil((next.keptSinceMs - endOfToken(change.token.id)) / DAY_MS)} days later`;
     const content = withoutOrphans(next);
     const bytes = encoded(content);
-    if (bytes.length > BYTES_MAX && change.kind !== "revoke" && !change.kind.startsWith("remove"))
-      return `the list of users, rights and tokens would take more than ${BYTES_MAX} bytes: remove some first`;
-    this.#take(content, bytes);
-    return undefined;
+    const before = { bytes: this.#bytes.length, bytesInUse: this.bytesInUse };
+    const after = { bytes: bytes.length, bytesInUse: bytesInUseOf(content) };
+    const isRemoval = change.kind === "revoke" || change.kind.startsWith("remove");
+    const refusal = isRemoval ? undefined : sizeProblem(before, after, this.#additionOf(change));
+    if (refusal === undefined) this.#take(content, bytes);
+    return refusal;
   }
 
   /** Adds what another node knows, and returns whether that was news. Throws `CodecError`. */
@@ -225,6 +233,28 @@ export class AccessList {
     }
   }
 
+  #additionOf(change: AccessChange): Addition {
+    const grants = this.#grants;
+    switch (change.kind) {
+      case "add-user":
+        return grants.knows(`${USER}${change.user.name}`) ? "other" : "name";
+      case "grant": {
+        const user = this.user(change.user);
+        return user !== undefined && grants.knows(nameOfRight(user, change.right))
+          ? "other"
+          : "right-or-setting";
+      }
+      case "alter-bucket": {
+        const prefix = `${BUCKET}${change.bucket}/`;
+        if (Object.keys(change.settings).every((setting) => grants.knows(`${prefix}${setting}`)))
+          return "other";
+        return grants.beginningWith(prefix).length > 0 ? "right-or-setting" : "name";
+      }
+      default:
+        return "other";
+    }
+  }
+
   #copy(): Content {
     return { grants: this.#grants.copy(), keptSinceMs: this.#keptSinceMs };
   }
@@ -267,6 +297,11 @@ function bucketSettingsOf(grants: Grants): ReadonlyMap<string, BucketSettings> {
     buckets.set(bucket, { ...buckets.get(bucket), [setting]: value });
   }
   return buckets;
+}
+
+function bytesInUseOf({ grants, keptSinceMs }: Content): number {
+  const inUse = grants.only((name, value) => !(name.startsWith(BUCKET) && value === RESET_VALUE));
+  return encoded({ grants: inUse, keptSinceMs }).length;
 }
 
 function encoded({ grants, keptSinceMs }: Content): Buffer {

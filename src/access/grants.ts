@@ -47,6 +47,19 @@ export class Grants {
     return found.sort(byName);
   }
 
+  /** Whether the name is granted, or was revoked. */
+  knows(name: string): boolean {
+    return this.#entries.has(name);
+  }
+
+  /** What is granted and wanted, without the names that are revoked. */
+  only(isWanted: (name: string, value: string) => boolean): Grants {
+    const part = new Grants();
+    for (const [name, entry] of this.#entries)
+      if (entry.grant !== undefined && isWanted(name, entry.grant.value)) part.#entries.set(name, entry);
+    return part;
+  }
+
   /** Changes of the copy leave this one as it is. */
   copy(): Grants {
     const copy = new Grants();

@@ -78,6 +78,16 @@ export class MetricsRegistry {
       "1 while an upgrade can still be undone: run atoll admin finalize.",
       () => (node.status().isUpgradeOpen ? 1 : 0),
     );
+    this.#gauge(
+      "atoll_access_list_bytes",
+      "The list of users, rights, tokens and settings of buckets, with the remains of removals. New names are refused at 3 MiB.",
+      () => node.present.access?.bytes.length ?? 0,
+    );
+    this.#gauge(
+      "atoll_access_list_in_use_bytes",
+      "That list without the remains of removals. It may take 1 MiB.",
+      () => node.present.access?.bytesInUse ?? 0,
+    );
     this.#gauge("atoll_incarnation", "The incarnation of the node.", () => node.status().incarnation);
     this.#gauge(
       "atoll_partitions_held",

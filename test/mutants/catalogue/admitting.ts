@@ -75,6 +75,18 @@ export const ADMITTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "remains-count-as-users",
+    rule: "users",
+    why: "a list that is too long gets shorter when users are removed",
+    edits: [
+      {
+        file: "src/access/list-limits.ts",
+        find: "after.bytesInUse > Math.max(IN_USE_BYTES_MAX, before.bytesInUse)",
+        replace: "after.bytes > IN_USE_BYTES_MAX",
+      },
+    ],
+  },
+  {
     name: "users-before-the-level",
     rule: "users",
     why: "the feature level was checked when the change came",

@@ -77,6 +77,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "open-change-holds-those-before": { file: "test/unit/client/subscriptions/acknowledgements.test.ts" },
   "deleted-generation-counts": { file: "test/integration/subscription-generations.test.ts" },
   "copies-keep-the-first-position": { file: "test/integration/subscription-generations.test.ts" },
+  "remains-count-as-users": { file: "test/unit/access/access-list.test.ts" },
   "asked-addresses-forgotten": { file: "test/unit/server/host/joining.test.ts" },
   "second-attempt-unlocks": { file: "test/unit/runtime/node/folder-lock.test.ts" },
   "followed-replica-is-never-cut-off": { file: "test/simulation/watch-failover.test.ts" },

@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { settingProblem } from "../../../src/access/bucket-settings.js";
 import { Grants } from "../../../src/access/grants.js";
 import { type AccessChange, AccessList, EVERYTHING, tokenIdOf } from "../../../src/access/index.js";
-import { ByteReader, CodecError } from "../../../src/codec/index.js";
+import { ByteReader, ByteWriter, CodecError } from "../../../src/codec/index.js";
 
 const DAY_MS = 24 * 3_600_000;
 const NOW_MS = 1_800_000_000_000;
@@ -143,6 +143,94 @@ describe("a list of users", () => {
     expect(() => new AccessList(bytes.subarray(0, -1))).toThrow(CodecError);
     const malformed = Buffer.from(bytes.toString("latin1").replace('["1"', '{"1"'), "latin1");
     expect(() => new AccessList(malformed)).toThrow("malformed");
+  });
+});
+
+describe("the size of a list", () => {
+  const MIB = 2 ** 20;
+  const alters = (bucket: string, settings: Record<string, string>): AccessChange => ({
+    kind: "alter-bucket",
+    bucket,
+    settings,
+  });
+  const grants: AccessChange = { kind: "grant", user: "ann", right: write };
+  const addsToken: AccessChange = {
+    kind: "add-token",
+    user: "ann",
+    token: { id: tokenIdOf(NOW_MS + DAY_MS, "ab12"), secretHash: "s", note: "" },
+  };
+  const setsPassword = (passwordHash: string): AccessChange => ({
+    kind: "set-password",
+    user: "ann",
+    passwordHash,
+  });
+
+  /** It has the user ann, the removed user bob, a setting of the bucket "kept", and one entry of so many bytes. */
+  function listBeside(bytes: number, entry: "user" | "removed user" | "reset"): AccessList {
+    const list = listWith(
+      adds("ann", "1"),
+      adds("bob", "2"),
+      { kind: "remove-user", name: "bob" },
+      alters("kept", { ttl: "5000" }),
+    );
+    const author = { member: 2, hlc: 1n };
+    const long = "x".repeat(bytes);
+    const other = new Grants();
+    if (entry === "reset") other.grant(`bucket/${long}/ttl`, "-", author);
+    else other.grant(`user/${long}`, '["9",null]', author);
+    if (entry === "removed user") other.revoke(`user/${long}`, author);
+    const writer = new ByteWriter();
+    writer.varint(0);
+    other.write(writer);
+    list.merge(writer.take());
+    return list;
+  }
+
+  it.each(["removed user", "reset"] as const)(
+    "leaves the room of those in use to them, beside the remains of a %s",
+    (entry) => {
+      const list = listBeside(MIB, entry);
+      for (const change of [adds("cid", "3"), alters("new", { ttl: "1" }), grants, addsToken])
+        expect(changed(list, change)).toBeUndefined();
+      expect(list.bytesInUse).toBeLessThan(1_000);
+    },
+  );
+
+  it("lets no more be in use than 1 MiB, and takes changes that add nothing to it", () => {
+    const list = listBeside(MIB, "user");
+    expect(changed(list, addsToken)).toMatch(/in use .* 1048576 bytes: remove some first/);
+    for (const change of [setsPassword("b hash"), alters("kept", { ttl: "", order: "" })])
+      expect(changed(list, change)).toBeUndefined();
+  });
+
+  it("refuses new users and buckets first, and lets the names that it has be used again", () => {
+    const list = listBeside(3 * MIB, "removed user");
+    for (const change of [adds("cid", "3"), alters("kep", { ttl: "1" }), alters("new", { ttl: "" })])
+      expect(changed(list, change)).toMatch(/3145728 bytes, the limit for new names .* names again/);
+    const again: AccessChange[] = [
+      adds("bob", "4"),
+      { kind: "grant", user: "bob", right: write },
+      alters("kept", { order: "true" }),
+    ];
+    for (const change of again) expect(changed(list, change)).toBeUndefined();
+  });
+
+  it("refuses new rights next, and keeps the rest for tokens and passwords", () => {
+    const list = listBeside(3.5 * MIB, "removed user");
+    expect(changed(list, grants)).toMatch(/3670016 bytes, the limit for new rights/);
+    for (const change of [addsToken, setsPassword("a longer hash")])
+      expect(changed(list, change)).toBeUndefined();
+  });
+
+  it("ends at 4 MiB for all changes that make it grow", () => {
+    const list = listBeside(4 * MIB, "removed user");
+    expect(changed(list, addsToken)).toMatch(/4194304 bytes, the limit for all changes/);
+    for (const change of [
+      setsPassword("b hash"),
+      alters("kept", { ttl: "" }),
+      { kind: "remove-user", name: "ann" } as const,
+    ])
+      expect(changed(list, change)).toBeUndefined();
   });
 });
 
