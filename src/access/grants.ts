@@ -116,9 +116,7 @@ export class Grants {
     const grants = new Grants();
     for (let left = reader.count(ENTRY_BYTES_MIN); left > 0; left--) {
       const name = reader.bytes().toString();
-      const revoked = new Map<number, Hlc>();
-      for (let more = reader.count(REVOCATION_BYTES); more > 0; more--)
-        revoked.set(reader.member(), reader.hlc());
+      const revoked = readRevocations(reader);
       const grant =
         reader.uint8() === 0 ? undefined : { hlc: reader.hlc(), value: reader.bytes().toString() };
       grants.#entries.set(name, { revoked, grant });
@@ -127,21 +125,37 @@ export class Grants {
   }
 }
 
+function readRevocations(reader: ByteReader): ReadonlyMap<number, Hlc> {
+  const count = reader.count(REVOCATION_BYTES);
+  if (count === 0) return NEVER_REVOKED;
+  const revoked = new Map<number, Hlc>();
+  for (let left = count; left > 0; left--) revoked.set(reader.member(), reader.hlc());
+  return revoked;
+}
+
 /** The stamp, or the next one after an earlier one of the name. A node that lost its disk may have given a later one before. */
 function above(hlc: Hlc, earlier: Hlc = 0n as Hlc): Hlc {
   return hlc > earlier ? hlc : ((earlier + 1n) as Hlc);
 }
 
 function joined(ours: Entry, theirs: Entry): Entry {
+  // Nearly all entries of two long lists are the same.
+  if (isSame(ours, theirs)) return ours;
   const revoked = new Map(ours.revoked);
   for (const [member, hlc] of theirs.revoked) if (hlc > (revoked.get(member) ?? 0n)) revoked.set(member, hlc);
   const [first, second] = [ours, theirs].map((entry) => (isAware(entry, revoked) ? entry.grant : undefined));
   return { revoked, grant: later(first, second) };
 }
 
+function isSame(a: Entry, b: Entry): boolean {
+  if (a.grant?.hlc !== b.grant?.hlc || a.grant?.value !== b.grant?.value) return false;
+  return a.revoked.size === b.revoked.size && isAware(a, b.revoked);
+}
+
 /** Whether the grant was made in knowledge of all these revocations, which include its own. */
 function isAware(entry: Entry, revoked: ReadonlyMap<number, Hlc>): boolean {
-  return [...revoked].every(([member, hlc]) => entry.revoked.get(member) === hlc);
+  for (const [member, hlc] of revoked) if (entry.revoked.get(member) !== hlc) return false;
+  return true;
 }
 
 function later(a: Grant | undefined, b: Grant | undefined): Grant | undefined {
