@@ -10,12 +10,12 @@ import {
   shrinkPlan,
   Trace,
 } from "../../simulator/index.js";
-import { EXIT, failed, printDocument, usageError } from "../failure.js";
+import { EXIT, printDocument, usageError } from "../failure.js";
 import { anyWholeNumber, wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
 import { stopOnSignals } from "../stop-on-signals.js";
 import { readFixture, writeFixture } from "./fixture.js";
-import { hoursPerMinute, scheduleLines, summaryLines, violationLines } from "./report.js";
+import { hoursPerMinute, interruption, scheduleLines, summaryLines, violationLines } from "./report.js";
 import { sweep } from "./sweep.js";
 import { type FoundViolation, NO_RUNS, type SimTally, sumOf, tallyOf } from "./tally.js";
 
@@ -127,7 +127,7 @@ async function runMany(
       onProgress: ({ runs }) =>
         progress.update(runs, Math.max(runs / (last - first + 1), elapsedMs() / limitMs)),
     });
-    if (interrupted.signal.aborted) throw failed(`interrupted after ${tally.runs} runs`);
+    if (interrupted.signal.aborted) throw interruption(tally);
     return { tally, plan: undefined };
   } finally {
     signals.close();

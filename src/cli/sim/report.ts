@@ -1,5 +1,7 @@
 /** Prints the results of the simulator for people. */
+
 import { FAULT_KINDS, type Plan, planLines } from "../../simulator/index.js";
+import { type CommandFailure, failed } from "../failure.js";
 import { fieldLines, tableLines, wholeNumber } from "../table.js";
 import type { FoundViolation, SimTally } from "./tally.js";
 
@@ -57,6 +59,13 @@ export function violationLines(violations: readonly FoundViolation[]): string[] 
     ...listed.map(({ seed, invariant, message }) => `seed ${seed} breaks (${invariant}): ${message}`),
     ...(left > 0 ? [`and ${wholeNumber(left)} more`] : []),
   ];
+}
+
+/** A sweep may have run for hours, so its interruption tells what it has found. */
+export function interruption({ runs, violations }: Pick<SimTally, "runs" | "violations">): CommandFailure {
+  const found =
+    violations.length === 0 ? "None of them broke a promise." : violationLines(violations).join("\n");
+  return failed(`interrupted after ${runs} runs`, found);
 }
 
 export function scheduleLines(plan: Plan, runs: number): string[] {
