@@ -2,6 +2,7 @@
  * Tells how far something long has come, line by line, so that it can go on after an interruption. Each line is sealed: one that
  * was cut off when the process ended says nothing.
  */
+import { readlinkSync } from "node:fs";
 import { hostname, uptime } from "node:os";
 import * as z from "zod";
 import { failed } from "../../failure.js";
@@ -9,7 +10,12 @@ import type { BackupSource, BackupTarget } from "./backup-files.js";
 import type { BackupSeal } from "./backup-seal.js";
 
 /** Who writes a log, and when that machine was started. Two that wrote one backup would spoil it. */
-const Owner = z.object({ pid: z.int().positive(), host: z.string(), bootedAtMs: z.number().optional() });
+const Owner = z.object({
+  pid: z.int().positive(),
+  host: z.string(),
+  bootedAtMs: z.number().optional(),
+  pidNamespace: z.string().optional(),
+});
 /** The start of a machine is computed from two clocks. */
 const BOOT_MS_MAX = 60_000;
 /** So often, a process that is at work touches its log, for those who look from other machines. */
@@ -43,7 +49,12 @@ export class ProgressLog implements AsyncDisposable {
     seal: BackupSeal,
     [head, ...entries]: readonly [object, ...object[]],
   ): Promise<ProgressLog> {
-    const owner = { pid: process.pid, host: hostname(), bootedAtMs: bootedAtMs() };
+    const owner = {
+      pid: process.pid,
+      host: hostname(),
+      bootedAtMs: bootedAtMs(),
+      pidNamespace: pidNamespace(),
+    };
     const lines = [head, owner, ...entries].map((entry) => Buffer.from(seal.closeDocument(entry)));
     await files.write(name, lines);
     return new ProgressLog(files, name, seal);
@@ -103,7 +114,9 @@ export async function readEntries(
 
 function refuseRunning(owner: z.infer<typeof Owner>, path: string, touchedAtMs = 0): void {
   const { host, pid } = owner;
-  if (host !== hostname()) {
+  // Containers can share a host name, and yet number their processes each by itself.
+  const isInOtherContainer = (owner.pidNamespace ?? pidNamespace()) !== pidNamespace();
+  if (host !== hostname() || isInOtherContainer) {
     if (Date.now() - touchedAtMs >= ELSEWHERE_MS) return;
     throw failed(
       `process ${pid} on ${host} is at it already`,
@@ -123,6 +136,15 @@ function refuseRunning(owner: z.infer<typeof Owner>, path: string, touchedAtMs =
     `process ${pid} is at it already`,
     `Once it has ended, the same command goes on. If it is another program by now, delete the second line of ${path}.`,
   );
+}
+
+/** Undefined where the system does not tell. */
+function pidNamespace(): string | undefined {
+  try {
+    return readlinkSync("/proc/self/ns/pid");
+  } catch {
+    return undefined;
+  }
 }
 
 function bootedAtMs(): number {

@@ -49,3 +49,12 @@ test("a followed folder may hold the locks of its own log and of a restore", asy
   await using _restore = await lockLog(folder.files, "from-20261220T000000000Z.restore");
   expect(await folder.generations()).toEqual([]);
 });
+
+test("heeds a lock of another container with the same host name and process number, while it is touched", async () => {
+  const files = new BackupFolder(emptyFolder());
+  await files.write("log.lock-0", lockOf({ pid: process.pid, host: hostname(), pidNamespace: "pid:[1]" }));
+  await expect(lockLog(files, "log")).rejects.toThrow("is at it already");
+  await files.touch("log.lock-0", 60_000);
+  await (await lockLog(files, "log"))[Symbol.asyncDispose]();
+  expect(await files.names()).toEqual([]);
+});
