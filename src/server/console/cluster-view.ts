@@ -21,7 +21,7 @@ export function clusterView(state: ClusterState, layout: Layout): Html {
 function verdict({ members, regions: all, risks }: ClusterState): Html {
   const alive = members.filter(({ isAlive }) => isAlive).length;
   const holding = all.filter(({ partitions }) => partitions > 0).length;
-  const where = `${all.length} regions${holding < all.length ? `, with data in ${holding}` : ""}`;
+  const where = `${all.length} ${all.length === 1 ? "region" : "regions"}${holding < all.length ? `, with data in ${holding}` : ""}`;
   if (risks.length === 0)
     return html`<p class="verdict safe" role="status"><b>SAFE</b> ${alive} of ${members.length} nodes in ${where}</p>`;
   return html`<div class="verdict risk" role="status"><b>AT RISK</b><ul>${risks.map(riskLine)}</ul></div>`;
