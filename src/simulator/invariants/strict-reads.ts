@@ -34,8 +34,10 @@ export function checkStrictReads(history: History, budget: DamageBudget, disks: 
 export function checkOverlappingReads(history: History, budget: DamageBudget, disks: DiskFacts): void {
   for (const key of history.keys) {
     const writes = history.writesOf(key);
-    const hasLost = ({ texts }: Read, untilMs: number): boolean =>
-      writes.some((write) => texts.includes(write.value) && budget.mayBeLost(write, untilMs));
+    const mayShow = ({ endedAtMs, texts }: Read, write: Write): boolean =>
+      write.kind === "delete" ? write.startedAtMs <= endedAtMs : texts.includes(write.value);
+    const hasLost = (read: Read, untilMs: number): boolean =>
+      writes.some((write) => mayShow(read, write) && budget.mayBeLost(write, untilMs));
     const isAfter = (earlier: Timed, read: Read): boolean =>
       !budget.hasRemovedBy(read.endedAtMs) && isOrdered(earlier, read, budget);
     const mayKeep = ({ kind, observed }: Write): boolean =>
