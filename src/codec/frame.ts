@@ -41,7 +41,8 @@ export const PROTOCOL_VERSION = 5;
  * remembers how far the stores of others have got. Level 9 finds the request ids of a copied log in its entries, and keeps
  * the logs on its disk in a journal. Level 10 takes over chunks of a copied log as they are. Level 11 shows no
  * receipt as a change. Level 12 hears from the source of a copy or a full sync what its log has lost and forgotten, and reads layouts that
- * name the former replicas which a removal has brought back. Level 13 tells other members which buckets it has.
+ * name the former replicas which a removal has brought back. Level 13 tells other members which buckets it has. Level 14 keeps
+ * the context of a row with the copy of a sloppy write.
  */
 export const FEATURES = {
   stamps: 1,
@@ -59,6 +60,7 @@ export const FEATURES = {
   logNotes: 12,
   returns: 12,
   contents: 13,
+  copyContexts: 14,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 

@@ -26,6 +26,7 @@ export interface Delta {
   readonly replaced: readonly Dot[];
   /**
    * Present when the whole row is announced again, because it has dots of closed actors that no clock reaches (rule 8).
+   * In the copy of a sloppy write, it holds only the context of the row (rule 15).
    */
   readonly announced?: Announcement;
 }

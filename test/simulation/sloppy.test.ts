@@ -4,6 +4,7 @@ import type { NodeSettings } from "../../src/node/index.js";
 import type { Outcome } from "../../src/replication/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import { copiesHeld, tombstones } from "./inspected.js";
+import { shownAlone, write } from "./lasting.js";
 import { isMoved, move } from "./moving.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
@@ -161,6 +162,29 @@ describe("a copy", () => {
     for (const nodeId of [coordinator, ...away]) expect(cluster.held(nodeId, "k")).toEqual(["v"]);
     cluster.stopAll();
   });
+
+  it.each(["counter", "flag", "set", "map"] as const)(
+    "of a delete takes all of a %s, although the write that it names is lost with the coordinator's disk",
+    (type) => {
+      const now = scene();
+      const { cluster, coordinator } = now;
+      onTestFinished(() => cluster.stopAll());
+      const node = cluster.node(coordinator);
+      const added = write(type, "v");
+      if (added.kind !== "update") throw new Error("these types are written by updates");
+      expect(cluster.execute(node, added, ALL).kind).toBe("written");
+      killBoth(now);
+      expect(cluster.execute(node, added, { consistency: { level: "ONE" } }).kind).toBe("written");
+      const deleted = { kind: "delete", address: added.address, context: Buffer.alloc(0) } as const;
+      expect(cluster.execute(node, deleted, SLOPPY)).toMatchObject({ fallbackAcks: 1 });
+      cluster.wipe(node);
+      cluster.start(node);
+      startBoth(now);
+      cluster.waitUntil("they are home", () => copiesHeld(cluster) === 0, 60_000);
+      cluster.converge();
+      expect(new Set(shownAlone(cluster, type))).toEqual(new Set([""]));
+    },
+  );
 
   it("keeps everybody from closing the actor that minted it, before it is home", () => {
     const now = scene();

@@ -8,8 +8,8 @@
  *
  * No replica may purge or close anything in a partition while a fallback keeps copies of it; see `Views`.
  */
-import { actorMember, Context } from "../../causality/index.js";
-import type { Delta, HoldRequest, RepairRequest } from "../../codec/index.js";
+import { actorMember } from "../../causality/index.js";
+import type { Delta, HoldRequest } from "../../codec/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
 import { copyAddressOf, type StoreKey } from "../../storage/index.js";
 import { partitionOfRow } from "../deltas/receiver.js";
@@ -17,6 +17,7 @@ import type { Environment } from "../environment.js";
 import type { DiskRoom } from "../gossip/disk-room.js";
 import type { ClockGossip } from "../stability/clock-gossip.js";
 import type { Views } from "../stability/views.js";
+import { isCopy, stateOfCopy } from "./copy-state.js";
 import type { FallbackCopies } from "./fallback-copies.js";
 
 const ROUND_MS = 2_000;
@@ -97,15 +98,12 @@ export class Fallback {
     commit.whenDurable(() => reply(true));
   }
 
-  /**
-   * Whoever minted it asks, and is not known to have a newer incarnation: of the past nothing is taken. An announcement
-   * is about dots that have actors of their own, which may be past.
-   */
+  /** The node that minted the delta has to ask, and must not be known to have a newer incarnation. */
   #isForUs(from: number, home: number, delta: Delta): boolean {
     const { self, view } = this.#environment;
     return (
       partitionOfRow(this.#environment, delta.rowKey) === delta.partition &&
-      delta.announced === undefined &&
+      isCopy(delta) &&
       actorMember(delta.actor) === from &&
       !this.#views.isPast(delta.actor) &&
       // It would take the copy along.
@@ -183,7 +181,8 @@ export class Fallback {
       return true;
     }
     const replica = this.#environment.replica(copy.partition);
-    const { rowKey, state } = rowStateOf(copy, 0, this.#environment.hlc.last);
+    const { rowKey } = copy;
+    const state = stateOfCopy(copy);
     if (replica === undefined || replica.rows.refusesRepair(rowKey, state)) return false;
     replica.join(rowKey, state);
     this.#environment.counters.add("fallback_delivered");
@@ -204,12 +203,13 @@ export class Fallback {
   /** Returns false if the link cannot take the copy now. */
   #send(to: number, key: StoreKey, copy: Delta, underWay: Map<StoreKey, UnderWay>): boolean {
     const { calls, clock, counters, hlc } = this.#environment;
+    const { partition, rowKey } = copy;
     const way: UnderWay = { callId: 0, sentAtMs: clock.monotonicMs() };
     underWay.set(key, way);
     way.callId = calls.call(
       to,
       "repair-reply",
-      (id) => rowStateOf(copy, id, hlc.last),
+      (id) => ({ type: "repair-request", id, partition, rowKey, hlc: hlc.last, state: stateOfCopy(copy) }),
       (reply) => {
         underWay.delete(key);
         if (reply !== undefined) this.#patienceMs.delete(copyAddressOf(key).home);
@@ -241,12 +241,4 @@ export class Fallback {
     counters.add("fallback_dropped");
     this.#copies.remove(key);
   }
-}
-
-/** The row as the delta alone would have made it. */
-function rowStateOf(delta: Delta, id: number, hlc: RepairRequest["hlc"]): RepairRequest {
-  const { actor, counter, partition, payload, replaced, rowKey } = delta;
-  const live = payload === undefined ? [] : [{ actor, counter, payload }];
-  const state = { live, context: Context.ofDots([{ actor, counter }, ...replaced]) };
-  return { type: "repair-request", id, partition, rowKey, hlc, state };
 }

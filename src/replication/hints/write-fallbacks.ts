@@ -4,9 +4,11 @@
  * refuses its copy, the next node takes its place. A copy that arrives after the write was answered is still handed
  * over.
  */
-import type { Delta } from "../../codec/index.js";
+import { type Delta, FEATURES } from "../../codec/index.js";
+import type { PartitionReplica } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
 import type { QuorumPart } from "../operations/quorum.js";
+import { copyOf, withoutContext } from "./copy-state.js";
 
 export class WriteFallbacks {
   readonly #environment: Environment;
@@ -15,6 +17,7 @@ export class WriteFallbacks {
   /** The chosen fallback, by the replica that is down. */
   readonly #chosen = new Map<number, number>();
   readonly #callIds: number[] = [];
+  #copies: readonly Delta[] = [];
   #isOver = false;
 
   constructor(environment: Environment, partition: number, parts: readonly QuorumPart[]) {
@@ -33,15 +36,20 @@ export class WriteFallbacks {
     return this.#chosen.has(home);
   }
 
+  /** Makes the copies of deltas that were just minted, before later writes change their rows. */
+  makeCopies(deltas: readonly Delta[], { clock, rows }: PartitionReplica): void {
+    this.#copies = deltas.map((delta) => copyOf(delta, rows.readPending(delta.rowKey), clock));
+  }
+
   /**
-   * Sends durable deltas to the fallbacks. Calls `held` for each replica that is down once its fallback has all of them
+   * Sends the copies to the fallbacks. Their batch has to be durable. Calls `held` for each replica that is down once its fallback has all of them
    * on disk.
    */
-  sendCopies(deltas: readonly Delta[], held: (home: number) => void): void {
+  sendCopies(held: (home: number) => void): void {
     for (const home of [...this.#chosen.keys()]) {
-      let left = deltas.length;
-      for (const delta of deltas)
-        this.#ask(home, delta, () => {
+      let left = this.#copies.length;
+      for (const copy of this.#copies)
+        this.#ask(home, copy, () => {
           left--;
           if (left === 0) held(home);
         });
@@ -61,10 +69,12 @@ export class WriteFallbacks {
     else this.#chosen.set(home, fallback);
   }
 
-  #ask(home: number, delta: Delta, held: () => void): void {
+  #ask(home: number, copy: Delta, held: () => void): void {
     const fallback = this.#chosen.get(home);
     if (fallback === undefined) return;
-    const id = this.#environment.calls.call(
+    const { calls, liveness } = this.#environment;
+    const delta = liveness.featuresOf(fallback) >= FEATURES.copyContexts ? copy : withoutContext(copy);
+    const id = calls.call(
       fallback,
       "hold-reply",
       (callId) => ({ type: "hold-request", id: callId, home, delta }),
@@ -73,7 +83,7 @@ export class WriteFallbacks {
         if (reply?.isHeld === true) return held();
         // One lost node fails the copies of all rows at once, and all of them go on to the same next one.
         if (this.#chosen.get(home) === fallback) this.#choose(home);
-        this.#ask(home, delta, held);
+        this.#ask(home, copy, held);
       },
     );
     this.#callIds.push(id);

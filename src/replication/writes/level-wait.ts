@@ -69,9 +69,9 @@ export class LevelWait<Write extends AwaitedWrite> implements PendingWrite {
 
   /** This node's own disk has the write. */
   noteDurable(nowMs: number): void {
-    const { deltas, fallbacks, write } = this.minted;
+    const { fallbacks, write } = this.minted;
     write.options.waits?.add("disk", undefined, this.#mintedAtMs, nowMs);
-    fallbacks?.sendCopies(deltas, (home) => {
+    fallbacks?.sendCopies((home) => {
       this.tracker.addFallbackCopy(home);
       this.changed();
     });

@@ -506,6 +506,7 @@ export class WriteCoordinator {
   #await(write: Write, deltas: readonly Delta[], fallbacks: WriteFallbacks | undefined): void {
     const last = deltas.at(-1);
     if (last === undefined) return;
+    fallbacks?.makeCopies(deltas, write.replica);
     if (this.#batch?.number !== this.#environment.commit.fillingBatch)
       this.#batch = new MintedBatch(this.#environment, this.#batchParts);
     this.#batch.add({ write, deltas, last, parts: this.#presentParts(write), fallbacks });

@@ -74,6 +74,18 @@ export const STANDING_IN: readonly Mutant[] = [
     ],
   },
   {
+    name: "copy-without-its-context",
+    rule: "15",
+    why: "a copy removes enough if it names the dots that its write replaced",
+    edits: [
+      {
+        file: "src/replication/hints/copy-state.ts",
+        find: "copy.announced.state.context.joined(state.context)",
+        replace: "state.context",
+      },
+    ],
+  },
+  {
     name: "copy-forgotten-when-sent",
     rule: "15",
     why: "a copy goes when it was sent home, whether or not it came there",

@@ -1,10 +1,11 @@
 /** Who stands in for whom. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { Context } from "../../../../src/causality/index.js";
+import { FEATURES } from "../../../../src/codec/index.js";
 import { WriteFallbacks } from "../../../../src/replication/hints/write-fallbacks.js";
 import type { Operation } from "../../../../src/replication/index.js";
 import type { QuorumPart } from "../../../../src/replication/operations/quorum.js";
-import { putOf } from "../../../../src/simulator/index.js";
+import { deleteOf, putOf } from "../../../../src/simulator/index.js";
 import { Lab, type LabNode } from "../lab.js";
 import { deltaOf, ScriptedNode } from "../scripted-node.js";
 
@@ -45,6 +46,25 @@ describe("a sloppy write", () => {
     expect(asked(lab.node(first))).toEqual([]);
     lab.runFor(100);
     expect(asked(lab.node(first))).toEqual([[replicas[1], others[2]]]);
+  });
+
+  it("sends the context of a row only to a fallback whose version takes it", () => {
+    const { lab, replicas, others, first } = scene();
+    lab.execute(first, putOf("k", "v", "multi"));
+    for (const member of replicas.slice(1)) lab.dead.add(member);
+    const { environment, sent } = lab.node(first);
+    vi.spyOn(environment.liveness, "featuresOf").mockImplementation(
+      (member) => FEATURES.copyContexts - (member === others[0] ? 1 : 0),
+    );
+    lab.execute(first, deleteOf("k", "multi"), SLOPPY);
+    expect(
+      sent.flatMap(({ message, to }) =>
+        message.type === "hold-request" ? [[to, message.delta.announced !== undefined]] : [],
+      ),
+    ).toEqual([
+      [others[0], false],
+      [others[1], true],
+    ]);
   });
 
   it("asks the next one when a node does not take its copy", () => {
@@ -106,7 +126,7 @@ describe("a fallback", () => {
       return reply?.type === "hold-reply" && reply.isHeld;
     };
     const home = away[0] ?? 0;
-    const announced = { state: { live: [], context: new Context() }, actors: [] };
+    const announced = { state: { live: [], context: new Context() }, actors: [delta.actor] };
     expect(answers(first, fallback, home, {})).toBe(true);
     expect(answers(first, replicas[2] ?? 0, home, {})).toBe(false);
     expect(answers(others[1] ?? 0, fallback, home, {})).toBe(false);
@@ -126,7 +146,8 @@ describe("the copies of a write of two rows", () => {
     const part: Pick<QuorumPart, "members"> = { members: [1, 2, 3] };
     const fallbacks = new WriteFallbacks(node.environment, 0, [part as QuorumPart]);
     const held: number[] = [];
-    fallbacks.sendCopies([deltaOf(0, "a", 1), deltaOf(0, "b", 2)], (home) => held.push(home));
+    fallbacks.makeCopies([deltaOf(0, "a", 1), deltaOf(0, "b", 2)], node.replica(0));
+    fallbacks.sendCopies((home) => held.push(home));
     const answers = node.take("hold-request").map(
       ({ id, to: peer }) =>
         (isHeld: boolean) =>
