@@ -164,7 +164,16 @@ interface TrustNames {
   readonly authorityKeys: string[];
 }
 
-export function trustNamesOf({ ca, cert }: Pick<TlsFiles, "ca" | "cert">): TrustNames {
+/** To export the keys of a bundle takes about as long as to parse it. */
+const trustNames = new WeakMap<object, TrustNames>();
+
+export function trustNamesOf(files: Pick<TlsFiles, "ca" | "cert">): TrustNames {
+  const names = trustNames.get(files) ?? hashTrustNames(files);
+  trustNames.set(files, names);
+  return names;
+}
+
+function hashTrustNames({ ca, cert }: Pick<TlsFiles, "ca" | "cert">): TrustNames {
   const hashOf = (data: string | Buffer): string =>
     createHash("sha256").update(data).digest("hex").slice(0, 12);
   const nameOf = (name = ""): string => hashOf(name.toLowerCase());
@@ -252,7 +261,16 @@ export function isNamed(certificate: X509Certificate, host: string): boolean {
   return [host, host.replace(/\b\.$/, "")].some((name) => certificate.checkHost(name) !== undefined);
 }
 
-function certificatesIn(pem: Buffer): X509Certificate[] {
+/** Each report of the node looks at its files, and to parse a bundle of the system's authorities holds up requests for tens of milliseconds. */
+const parsed = new WeakMap<Buffer, readonly X509Certificate[]>();
+
+function certificatesIn(pem: Buffer): readonly X509Certificate[] {
+  const certificates = parsed.get(pem) ?? parseCertificates(pem);
+  parsed.set(pem, certificates);
+  return certificates;
+}
+
+function parseCertificates(pem: Buffer): X509Certificate[] {
   return (pem.toString("latin1").match(PEM) ?? []).flatMap((text) => {
     try {
       return [new X509Certificate(text)];

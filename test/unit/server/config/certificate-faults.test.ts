@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { connect, createServer } from "node:tls";
 import { generate } from "selfsigned";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import {
   type CertificatePair,
   makeAuthority,
@@ -214,4 +214,16 @@ it("refuses a peer with the certificate of another node where everybody has to s
   // The settings were read again, and say that it is reached through the other one's host.
   peerAddresses = { [own]: `${other}:7401` };
   expect(strict(hello(own), raw)).toBeUndefined();
+});
+
+it("reads the files of a node once for all its reports, and judges their dates each time", async () => {
+  const authority = await makeAuthority("one", 10);
+  const { cert } = await makeNodeCertificate(authority, ["eu-1.example"], 5);
+  const files = { cert: Buffer.from(cert), ca: Buffer.from(authority.cert) };
+  const verify = vi.spyOn(X509Certificate.prototype, "verify");
+  onTestFinished(() => verify.mockRestore());
+  expect(certificateFaults(files, "it", [])).toEqual([]);
+  expect(certificateFaults(files, "it", [], Date.now() + 6 * DAY_MS).join()).toContain("has expired");
+  expect(new Set(verify.mock.contexts).size).toBe(1);
+  expect(trustNamesOf(files)).toBe(trustNamesOf(files));
 });
