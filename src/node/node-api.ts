@@ -272,6 +272,12 @@ interface RegionLag {
   readonly counts: readonly number[];
 }
 
+/** The part of the lag that takes no look at the partitions. */
+export interface DelayReport {
+  readonly peers: readonly Pick<PeerLag, "region" | "silentMs">[];
+  readonly regions: readonly RegionLag[];
+}
+
 export interface LagReport {
   readonly peers: readonly PeerLag[];
   readonly regions: readonly RegionLag[];
@@ -389,7 +395,9 @@ export interface NodeApi {
   /** For how long a request that is read now may have waited, because the process stood still. See `Clock`. */
   readonly unreadMs: number;
   status(): NodeStatus;
+  /** It compares the clocks of all partitions with those of all peers. Regular reports use `delays`. */
   lag(): LagReport;
+  delays(): DelayReport;
   /** What is kept for each peer that is away, or was since the node object was built. */
   hints(): readonly PeerHints[];
   digest(done: (error: Error | undefined, report: DigestReport | undefined) => void): void;

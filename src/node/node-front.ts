@@ -27,6 +27,7 @@ import type { StartedNode } from "./node.js";
 import type {
   ConflictPage,
   ConflictQuery,
+  DelayReport,
   DigestReport,
   FrontApi,
   LagReport,
@@ -37,7 +38,7 @@ import type {
   RemovalOutcome,
 } from "./node-api.js";
 import { NO_COPIES } from "./reports/replica-copies.js";
-import { lagOf } from "./reports/report.js";
+import { delaysOf, lagOf } from "./reports/report.js";
 
 export abstract class NodeFront implements FrontApi {
   /** The parts are there from the moment that the store is open, also after a stop. */
@@ -97,6 +98,10 @@ export abstract class NodeFront implements FrontApi {
 
   bucketSettings(): ReadonlyMap<string, BucketSettings> {
     return this.started?.replicator.access.bucketSettings() ?? new Map();
+  }
+
+  delays(): DelayReport {
+    return this.started === undefined ? { peers: [], regions: [] } : delaysOf(this.started);
   }
 
   lag(): LagReport {

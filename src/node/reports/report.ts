@@ -4,6 +4,7 @@ import { mayCoordinate } from "../../replica/index.js";
 import type { LayoutView, Member, Move } from "../../topology/index.js";
 import type { StartedNode } from "../node.js";
 import {
+  type DelayReport,
   type LagReport,
   NO_CATCH_UP,
   type NodeState,
@@ -311,6 +312,14 @@ export function lagOf(node: StartedNode): LagReport {
     const silentMs = node.membership.silentMs(number);
     return { nodeId, region, silentMs, ...counts };
   });
+  return { peers, regions: delaysOf(node).regions };
+}
+
+export function delaysOf(node: StartedNode): DelayReport {
+  const peers = others(node).map(({ number, region }) => ({
+    region,
+    silentMs: node.membership.silentMs(number),
+  }));
   const regions = node.replicator.lag.report(node.wallMs);
   return { peers, regions: regions.filter(({ region }) => node.view.regions.includes(region)) };
 }

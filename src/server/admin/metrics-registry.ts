@@ -40,6 +40,8 @@ export class MetricsRegistry {
   readonly #eventLoop: IntervalHistogram;
   readonly #counters = new Map<string, Counter>();
   readonly #subscriptions: SubscriptionGauges;
+  /** That of the present scrape. Two dozen metrics read it, and to make it takes a look at every partition. */
+  #status: NodeStatus;
 
   constructor(
     node: HostedNode,
@@ -48,18 +50,25 @@ export class MetricsRegistry {
     eventLoopSampleMs: number,
   ) {
     this.#node = node;
+    this.#status = node.status();
+    const scraped = {
+      get layout() {
+        return node.layout;
+      },
+      status: () => this.#status,
+    };
     this.#counts = counts;
     this.#eventLoop = eventLoop;
     this.#defineProcess(eventLoopSampleMs);
     this.#definePeers();
     this.#subscriptions = new SubscriptionGauges(node, this.#registry);
-    this.#gauge("atoll_ready", "1 when the node takes requests.", () => (isServing(node.status()) ? 1 : 0));
+    this.#gauge("atoll_ready", "1 when the node takes requests.", () => (isServing(this.#status) ? 1 : 0));
     this.#gauge(
       "atoll_can_write",
       "1 when the node takes all writes at LOCAL_QUORUM in all its partitions.",
-      () => (node.status().writeProblem === "" ? 1 : 0),
+      () => (this.#status.writeProblem === "" ? 1 : 0),
     );
-    defineReachGauges(node, counts.region, this.#registry);
+    defineReachGauges(scraped, counts.region, this.#registry);
     if (counts.certificates !== undefined) this.#defineCertificates(counts.certificates);
     const { disk } = counts;
     this.#gauge(
@@ -76,7 +85,7 @@ export class MetricsRegistry {
     this.#gauge(
       "atoll_upgrade_open",
       "1 while an upgrade can still be undone: run atoll admin finalize.",
-      () => (node.status().isUpgradeOpen ? 1 : 0),
+      () => (this.#status.isUpgradeOpen ? 1 : 0),
     );
     this.#gauge(
       "atoll_access_list_bytes",
@@ -88,11 +97,11 @@ export class MetricsRegistry {
       "That list without the remains of removals. It may take 1 MiB.",
       () => node.present.access?.bytesInUse ?? 0,
     );
-    this.#gauge("atoll_incarnation", "The incarnation of the node.", () => node.status().incarnation);
+    this.#gauge("atoll_incarnation", "The incarnation of the node.", () => this.#status.incarnation);
     this.#gauge(
       "atoll_partitions_held",
       "Partitions that the node holds.",
-      () => node.status().partitionsHeld,
+      () => this.#status.partitionsHeld,
     );
     this.#gauge(
       "atoll_reclaim_lag_seconds",
@@ -102,12 +111,12 @@ export class MetricsRegistry {
     this.#gauge(
       "atoll_rows_to_reclaim",
       "Rows of this node that are over by every clock and wait to be removed, up to 10000.",
-      () => node.status().rowsToReclaim,
+      () => this.#status.rowsToReclaim,
     );
     this.#gauge(
       "atoll_reclaim_blockers",
       "Members that keep these rows from being removed; the admin status names them.",
-      () => node.status().reclaimBlockers.length,
+      () => this.#status.reclaimBlockers.length,
     );
     this.#gauge("atoll_watches_open", "Watches that clients follow.", () => node.present.watchesOpen);
     this.#gauge(
@@ -115,11 +124,11 @@ export class MetricsRegistry {
       "Partitions of the cluster that get other replicas.",
       () => node.layout.moves?.length ?? 0,
     );
-    defineMoveGauges(node, counts.moves, this.#registry);
+    defineMoveGauges(scraped, counts.moves, this.#registry);
     this.#gauge(
       "atoll_partitions_catching_up",
       "Partitions that may not vote yet.",
-      () => node.status().partitionsCatchingUp,
+      () => this.#status.partitionsCatchingUp,
     );
   }
 
@@ -135,6 +144,7 @@ export class MetricsRegistry {
       counter.inc(count);
     }
     await this.#subscriptions.update();
+    this.#status = this.#node.status();
     const parts = [this.#requests(), this.#operations(), this.#lag(), this.#registry];
     return (await Promise.all(parts.map((registry) => registry.metrics()))).join("");
   }
@@ -153,7 +163,7 @@ export class MetricsRegistry {
   #lag(): Registry {
     const name = "atoll_replication_lag_seconds";
     const help = "From the stamp of a write to its place on the disk of this node, by regions.";
-    const values = this.#node.present.lag().regions.flatMap(({ count, counts, region, sumMs }) => {
+    const values = this.#node.present.delays().regions.flatMap(({ count, counts, region, sumMs }) => {
       const labels = { from_region: region, to_region: this.#counts.region };
       const buckets = counts.map((upTo, at) => {
         const le = (LAG_BOUNDS_MS[at] ?? 0) / 1_000;
@@ -257,12 +267,12 @@ export class MetricsRegistry {
     this.#gauge(
       "atoll_deletes_blocked_seconds",
       "For how long deletes have waited for a member that has not seen them.",
-      () => Math.max(0, ...node.status().purgeBlockers.map(({ blockingMs }) => blockingMs / 1_000)),
+      () => Math.max(0, ...this.#status.purgeBlockers.map(({ blockingMs }) => blockingMs / 1_000)),
     );
     this.#gauge(
       "atoll_audit_age_seconds",
       "Since the node last compared its data with that of another replica. 0 before the first time.",
-      () => (node.status().auditAgeMs ?? 0) / 1_000,
+      () => (this.#status.auditAgeMs ?? 0) / 1_000,
     );
   }
 
@@ -273,7 +283,7 @@ export class MetricsRegistry {
     help: string,
     read: (peer: Peer) => number,
   ): void {
-    const node = this.#node;
+    const peers = (): readonly Peer[] => this.#status.peers;
     new Metric({
       name,
       help,
@@ -281,7 +291,7 @@ export class MetricsRegistry {
       registers: [this.#registry],
       collect(this: Counter | Gauge) {
         this.reset();
-        for (const peer of node.status().peers) this.inc(labelsOf(peer), read(peer));
+        for (const peer of peers()) this.inc(labelsOf(peer), read(peer));
       },
     });
   }
@@ -290,7 +300,7 @@ export class MetricsRegistry {
     this.#gauge(
       "atoll_peers_connected",
       "Peers with a link that is up.",
-      () => this.#node.status().peers.filter((peer) => peer.isConnected).length,
+      () => this.#status.peers.filter((peer) => peer.isConnected).length,
     );
     this.#perPeer(
       Counter,

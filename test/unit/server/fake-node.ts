@@ -245,6 +245,10 @@ export class FakeNode implements NodeApi {
   }
 
   lag(): LagReport {
+    return this.delays();
+  }
+
+  delays(): LagReport {
     return {
       peers: [
         {

@@ -180,7 +180,7 @@ export function decodeReport(bytes: Buffer): MemberReport | undefined {
 
 /** A region is silent for as long as the last of its nodes that was heard. */
 function delaysOf(node: Pick<HostedNode, "present">, own: string): MemberReport["delays"] {
-  const { peers, regions } = node.present.lag();
+  const { peers, regions } = node.present.delays();
   const recent = new Map(regions.map(({ recentMaxMs, region }) => [region, recentMaxMs]));
   const names = new Set([...recent.keys(), ...peers.map(({ region }) => region)]);
   return [...names].sort().map((region) => {

@@ -1,9 +1,9 @@
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { ServerMetrics } from "../../../../src/server/admin/metrics.js";
 import { FakeNode, fakeLayout, hosted } from "../fake-node.js";
 import { ServerFixture } from "../server-fixture.js";
 
-it("shows counters from the start, and labels under names that no scrape overwrites", async () => {
+it("shows counters from the start, and labels under names that no scrape overwrites, from one status for each scrape", async () => {
   const node = new FakeNode(fakeLayout(), 0, () => undefined);
   node.writeProblem = "too few replicas";
   const metrics = new ServerMetrics(hosted(node), {
@@ -31,6 +31,12 @@ it("shows counters from the start, and labels under names that no scrape overwri
   ])
     expect(lines).toContain(line);
   expect(lines.join()).toContain('atoll_event_loop_lag_seconds{quantile="1",lag_quantile="1"}');
+
+  // Both calls look at every partition, and hold up requests meanwhile.
+  const calls = [vi.spyOn(node, "status"), vi.spyOn(node, "lag")];
+  node.writeProblem = "";
+  expect(await metrics.text()).toContain("atoll_can_write 1");
+  expect(calls.map(({ mock }) => mock.calls.length)).toEqual([1, 0]);
 });
 
 it("tells which peers are cores of its own host", async () => {
