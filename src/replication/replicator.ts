@@ -145,6 +145,7 @@ export class Replicator {
       statements: this.#statements,
       views: this.#views,
       votes: this.votes,
+      exchangeClocks: (partitions) => this.#antiEntropy.exchangeClocks(partitions),
     });
     this.featureLevel = new FeatureLevel(environment, stored.featureLevel, settings.isRejoining);
     this.access = new AccessGossip(environment, stored.access, this.featureLevel, settings.isRejoining);

@@ -46,6 +46,20 @@ it("a fourth node takes its share while three serve, and gives it back", () => {
   cluster.stopAll();
 });
 
+it("a former replica need not wait for anti-entropy to learn that the others have the latest writes", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us", "ap"], nodesPerRegion: 3, partitions: 2 });
+  move(cluster, "eu-1", { "ap-1": 0, "ap-2": 0, "ap-3": 0 });
+  let leavingMs = 0;
+  for (let count = 0; !isMoved(cluster) && count < 1_000; count++) {
+    cluster.begin(count % 2 === 0 ? "eu-2" : "us-2", putOf(`k${count}`, "v"), QUORUM);
+    cluster.runFor(20);
+    if (cluster.node("eu-1").api.layout.moves?.some(({ step }) => step === "leave")) leavingMs += 20;
+  }
+  expect(isMoved(cluster)).toBe(true);
+  expect(leavingMs).toBeLessThan(1_500);
+  cluster.stopAll();
+});
+
 it("a delete that found nothing is not applied when it is repeated after its partition has moved", () => {
   const cluster = SimulatedCluster.ready({
     regions: ["eu"],

@@ -154,6 +154,12 @@ export class AntiEntropy {
     this.#telling = this.#environment.timers.after(TELL_PAUSE_MS, () => this.#tell(partitions.slice(count)));
   }
 
+  /** Tells the clocks of these partitions and fetches what they lack, without waiting for their turn. */
+  exchangeClocks(partitions: readonly number[]): void {
+    this.#clockGossip.tell(partitions);
+    for (const partition of partitions) this.fetch(partition);
+  }
+
   close(): void {
     this.#timer?.cancel();
     this.#telling?.cancel();

@@ -53,6 +53,10 @@ const GATHER_MS_MOST = 20_000;
 const STEP_IN_MS = 30_000;
 /** What has not changed is told again in one of so many rounds. */
 const REPEAT_ROUNDS = 10;
+/** Awaited clocks are exchanged in so many rounds of a layout. A step that takes longer waits for something else. */
+const HURRIED_ROUNDS = 10;
+/** The clocks of more partitions in one turn would hold up requests. */
+const HURRIED_PARTITIONS_MAX = 256;
 
 interface Report {
   readonly version: number;
@@ -74,6 +78,8 @@ interface Parts {
   readonly statements: Statements;
   readonly views: Views;
   readonly votes: LayoutVotes;
+  /** Fetches what these replicas lack and tells their clocks, ahead of the next round of anti-entropy. */
+  readonly exchangeClocks: (partitions: readonly number[]) => void;
 }
 
 export class PartitionMoves {
@@ -84,6 +90,8 @@ export class PartitionMoves {
   readonly #rowHandover: RowHandover;
   #told = "";
   #rounds = 0;
+  /** The rounds that have run under the latest layout. */
+  #underLayout = { version: 0, rounds: 0 };
   #isChanging = false;
   /** When this node first saw that something moves, on the monotonic clock. Undefined: nothing does. */
   #begunAtMs: number | undefined;
@@ -141,7 +149,23 @@ export class PartitionMoves {
       unfinished: new Set(unfinished),
     });
     this.#tell({ type: "moves", version: layout.version, unfinished });
+    this.#hurry(layout);
     if (!this.#isChanging) this.#advance(layout, this.#isLeader());
+  }
+
+  /**
+   * The last two steps wait until replicas have heard each other's clocks. Anti-entropy takes seconds for that, and longer between regions.
+   * While other partitions still copy, the next layout waits anyway. In the first round, clocks and deltas are still on their way.
+   */
+  #hurry({ moves = [], version }: Layout): void {
+    if (this.#underLayout.version !== version) this.#underLayout = { version, rounds: 0 };
+    const round = this.#underLayout.rounds++;
+    if (round === 0 || round > HURRIED_ROUNDS || moves.some(({ step }) => step === "copy")) return;
+    const reports = [...this.#reports.values()].filter((report) => report.version === version);
+    const awaited = moves
+      .map(({ partition }) => partition)
+      .filter((partition) => reports.some(({ unfinished }) => unfinished.has(partition)));
+    if (awaited.length > 0) this.#parts.exchangeClocks(awaited.slice(0, HURRIED_PARTITIONS_MAX));
   }
 
   #tell(message: MovesMessage): void {

@@ -27,7 +27,7 @@ import { Lab } from "../lab.js";
 import { write, writeAhead } from "../next-delta.js";
 import { ScriptedNode } from "../scripted-node.js";
 
-const ROOM = { isLow: false };
+const OTHER_PARTS = { room: { isLow: false }, exchangeClocks: (): void => {} };
 
 interface NextReplica {
   readonly moves: PartitionMoves;
@@ -57,7 +57,7 @@ function nextReplica(): NextReplica {
   const statements = new Statements();
   const moves = new PartitionMoves(
     { ...next.environment, view: new LayoutView(layout) },
-    { peerClocks: new PeerClocks(), room: ROOM, statements, views, votes: next.replicator.votes },
+    { peerClocks: new PeerClocks(), ...OTHER_PARTS, statements, views, votes: next.replicator.votes },
   );
   let version = 0;
   return {
@@ -113,7 +113,7 @@ it("waits three seconds for other partitions once the first one is ready, and no
   const moves = new PartitionMoves(
     { ...environment, view: new LayoutView(layout) },
     {
-      ...{ peerClocks: new PeerClocks(), room: ROOM, statements: new Statements(), votes },
+      ...{ peerClocks: new PeerClocks(), ...OTHER_PARTS, statements: new Statements(), votes },
       views: new Views({ version: 2, hash: "" }, 1, new Map()),
     },
   );
@@ -145,7 +145,7 @@ it("lets no member go that is away, because it may keep writes for others", () =
   const views = new Views({ version: 2, hash: "" }, 1, new Map());
   const moves = new PartitionMoves(
     { ...environment, view: new LayoutView(layout) },
-    { peerClocks: new PeerClocks(), room: ROOM, statements: new Statements(), views, votes },
+    { peerClocks: new PeerClocks(), ...OTHER_PARTS, statements: new Statements(), views, votes },
   );
   moves.start();
   lab.dead.add(4);
@@ -177,7 +177,7 @@ it("gives the present replicas what no clock tells of, before a former one is fi
   }
   const moves = new PartitionMoves(
     { ...environment, view: new LayoutView(layout) },
-    { peerClocks: new PeerClocks(), room: ROOM, statements, views, votes: replicator.votes },
+    { peerClocks: new PeerClocks(), ...OTHER_PARTS, statements, views, votes: replicator.votes },
   );
   // Two writes of an author whose disk is gone. What came before them went with it.
   const author = actorOf(9, 1);
@@ -219,7 +219,7 @@ it("gives the next replicas what no clock tells of, before a present one is fini
       {
         ...{
           peerClocks: new PeerClocks(),
-          room: ROOM,
+          ...OTHER_PARTS,
           statements: new Statements(),
           votes: replicator.votes,
         },
@@ -252,7 +252,12 @@ it("tells members of an earlier version nothing of moves: they would end the lin
   const moves = new PartitionMoves(
     { ...environment, liveness, view },
     {
-      ...{ peerClocks: new PeerClocks(), room: ROOM, statements: new Statements(), votes: replicator.votes },
+      ...{
+        peerClocks: new PeerClocks(),
+        ...OTHER_PARTS,
+        statements: new Statements(),
+        votes: replicator.votes,
+      },
       views: new Views({ version: view.layout.version, hash: "" }, 1, new Map()),
     },
   );
@@ -347,8 +352,10 @@ function moving(self: number, step: Move["step"], partitions = 1) {
   const votes = new LayoutVotes(member.environment, []);
   votes.change = (propose, done) =>
     void changes.push({ propose, end: () => done({ kind: "adopted", layout: member.layout }) });
+  const exchanged: (readonly number[])[] = [];
   const parts = {
-    ...{ peerClocks: new PeerClocks(), room: ROOM, statements: new Statements(), votes },
+    ...{ peerClocks: new PeerClocks(), ...OTHER_PARTS, statements: new Statements(), votes },
+    exchangeClocks: (awaited: readonly number[]) => void exchanged.push(awaited),
     views: new Views({ version: 5, hash: "" }, self, new Map()),
   };
   const moves = new PartitionMoves(member.environment, parts);
@@ -365,8 +372,31 @@ function moving(self: number, step: Move["step"], partitions = 1) {
   };
   if (step === "leave") for (const from of [2, 3, 4]) hear(from);
   moves.start();
-  return { beginStep, changes, hear, member, moves, peerClocks: parts.peerClocks, report };
+  return { beginStep, changes, exchanged, hear, member, moves, peerClocks: parts.peerClocks, report };
 }
+
+describe("clocks are exchanged out of turn", () => {
+  it("for the partitions that a member waits for, in the first seconds of each layout", () => {
+    const { beginStep, exchanged, member, report } = moving(2, "leave", 4);
+    report([1], 5, [1]);
+    member.runFor(5_000);
+    expect(new Set(exchanged.splice(0).flat())).toEqual(new Set([1]));
+    member.runFor(5_000);
+    beginStep(6);
+    member.runFor(500);
+    expect(exchanged).toEqual([]);
+    report([1], 6, [2]);
+    member.runFor(500);
+    expect(new Set(exchanged.flat())).toEqual(new Set([2]));
+  });
+
+  it("not while partitions copy", () => {
+    const { exchanged, member, report } = moving(2, "copy");
+    report([4], 5, [0]);
+    member.runFor(5_000);
+    expect(exchanged).toEqual([]);
+  });
+});
 
 describe("the next step of a partition", () => {
   it.each([
