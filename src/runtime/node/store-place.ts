@@ -36,7 +36,9 @@ export class StorePlace {
     const found = hasStore ? statSync(this.#folder, { bigint: true }) : undefined;
     this.#known ??= found;
     // A volume that is mounted again may get another device number. Some file systems number a directory anew once no file in it is open.
-    const isSame = found?.ino === this.#known?.ino || found?.birthtimeNs === this.#known?.birthtimeNs;
+    // Others know no times of birth, and give 0 for all.
+    const isBornAlike = found?.birthtimeNs !== 0n && found?.birthtimeNs === this.#known?.birthtimeNs;
+    const isSame = found?.ino === this.#known?.ino || isBornAlike;
     if (!isSame) throw this.#gone();
   }
 

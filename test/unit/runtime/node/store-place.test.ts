@@ -102,12 +102,25 @@ describe("a store that is opened again", () => {
     await expect(open()).rejects.toThrow(GONE);
   });
 
-  it("is taken if the file system has given its directory another number", async () => {
+  it("is taken if the file system has given its directory another number", async ({ skip }) => {
     await close(await filled());
     const before = fs.statSync(join(folder, "store"), { bigint: true });
+    skip(before.birthtimeNs === 0n, "this file system knows no times of birth");
     vi.spyOn(fs, "statSync").mockReturnValueOnce({ ...before, ino: before.ino + 1n });
     syncBuiltinESMExports();
     await expectKey();
+  });
+
+  it("is refused if it has another number, and the file system knows no times of birth", async () => {
+    await close(await filled());
+    const before = { ...fs.statSync(join(folder, "store"), { bigint: true }), birthtimeNs: 0n };
+    vi.spyOn(fs, "statSync")
+      .mockReturnValueOnce(before)
+      .mockReturnValueOnce({ ...before, ino: before.ino + 1n });
+    syncBuiltinESMExports();
+    const untimed = new StorePlace(folder);
+    await untimed.check();
+    await expect(untimed.check()).rejects.toThrow(GONE);
   });
 
   it("is repaired if it is damaged", async () => {
