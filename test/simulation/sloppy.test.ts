@@ -4,7 +4,7 @@ import type { NodeSettings } from "../../src/node/index.js";
 import type { Outcome } from "../../src/replication/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import { copiesHeld, tombstones } from "./inspected.js";
-import { shownAlone, write } from "./lasting.js";
+import { shown, shownAlone, write } from "./lasting.js";
 import { isMoved, move } from "./moving.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
@@ -185,6 +185,32 @@ describe("a copy", () => {
       expect(new Set(shownAlone(cluster, type))).toEqual(new Set([""]));
     },
   );
+
+  it("of an add removes nothing that has vanished from the coordinator's disk", () => {
+    const now = scene();
+    const { away, cluster, coordinator } = now;
+    onTestFinished(() => cluster.stopAll());
+    const add = write("counter", "");
+    cluster.execute(cluster.node(away[0]), add, ALL);
+    const node = cluster.node(coordinator);
+    // A start makes tables of the store's log, and only these can lose a single record.
+    cluster.stop(node);
+    cluster.start(node);
+    cluster.runFor(1_000);
+    cluster.stop(node);
+    node.host.disk.loseRecord((key) => key.toString("latin1").startsWith("r"));
+    cluster.start(node);
+    cluster.runFor(1_000);
+    killBoth(now);
+    for (const _ of [1, 2]) expect(cluster.execute(node, add, SLOPPY)).toMatchObject({ fallbackAcks: 1 });
+    expect(shown(cluster, coordinator, "counter")).toBe("2");
+    cluster.wipe(node);
+    cluster.start(node);
+    startBoth(now);
+    cluster.waitUntil("they are home", () => copiesHeld(cluster) === 0, 60_000);
+    cluster.converge();
+    expect(shown(cluster, coordinator, "counter")).toBe("3");
+  });
 
   it("keeps everybody from closing the actor that minted it, before it is home", () => {
     const now = scene();

@@ -11,31 +11,23 @@ const { actor } = OF_REGISTER;
 const rowKey = encodeRowKey(DataType.multi, "b", Buffer.from("k"));
 const PUT: Delta = { ...OF_REGISTER, rowKey, replaced: [{ actor, counter: 2 }] };
 const REMOVAL: Delta = { ...PUT, payload: undefined };
-const OTHER: Delta = { ...PUT, counter: 4 };
 const CLOCK = VersionVector.from([[actor, 4]]);
+const WITH_VALUE: Row = { ...ABSENT_ROW, live: changeState(PUT).live };
 
-function rowWith(...deltas: Delta[]): Row {
-  return { ...ABSENT_ROW, live: deltas.flatMap((delta) => changeState(delta).live) };
-}
-
-it.each([
-  ["put", PUT],
-  ["removal", REMOVAL],
-])("a %s that is all of its row knows what the row knew", (_name, delta) => {
-  const copy = copyOf(delta, { ...rowWith(delta), ahead: Context.ofDots([{ actor, counter: 6 }]) }, CLOCK);
+it("a removal that empties its row knows what the row knew", () => {
+  const copy = copyOf(REMOVAL, { ...ABSENT_ROW, ahead: Context.ofDots([{ actor, counter: 6 }]) }, CLOCK);
   const { context, live } = stateOfCopy(copy);
   expect([1, 5, 6].map((counter) => context.covers(actor, counter))).toEqual([true, false, true]);
-  expect([isCopy(copy), live]).toEqual([true, rowWith(delta).live]);
+  expect([isCopy(copy), live]).toEqual([true, []]);
 });
 
 it.each([
-  ["a sibling stays beside a put", PUT, rowWith(PUT, OTHER)],
-  ["a sibling stays after a removal", REMOVAL, rowWith(OTHER)],
-  ["the put was replaced since", PUT, rowWith(OTHER)],
-  ["the put was removed since", PUT, rowWith()],
+  ["it is a put", PUT, WITH_VALUE],
+  ["it is a put that was removed since", PUT, ABSENT_ROW],
+  ["a sibling stays", REMOVAL, WITH_VALUE],
   ["the row is damaged", REMOVAL, { ...ABSENT_ROW, damagedAt: CLOCK }],
-  ["nothing was replaced", { ...PUT, replaced: [] }, rowWith(PUT)],
-  ["the stamp decides", { ...PUT, rowKey: OF_REGISTER.rowKey }, rowWith(PUT)],
+  ["it is a receipt", { ...REMOVAL, replaced: [] }, ABSENT_ROW],
+  ["the stamp decides", { ...REMOVAL, rowKey: OF_REGISTER.rowKey }, ABSENT_ROW],
 ])("a copy is the delta alone if %s", (_name, delta, row) => {
   expect(stateOfCopy(copyOf(delta, row, CLOCK))).toEqual(changeState(delta));
 });
