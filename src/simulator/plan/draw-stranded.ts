@@ -3,9 +3,10 @@
  * have closed the lost actor. Their clocks then cover the lost writes, and no node may conclude from this that it has them.
  */
 import type { SeededRandom } from "../../runtime/simulated/index.js";
+import { elementsOf } from "./compounds.js";
 import { isStaying, LISTED_KEYS, listedKey } from "./listed-keys.js";
-import type { Action, PlannedCall, PlannedFault, PlannedOperation } from "./plan.js";
-import { JOURNEY_KEYS, nodesOf, type Shape } from "./shape.js";
+import type { Action, PlannedCall, PlannedFault, PlannedOperation, PlannedUpdate } from "./plan.js";
+import { isSparse, JOURNEY_KEYS, nodesOf, type Shape } from "./shape.js";
 
 /** Enough for several pages. */
 const LISTED_WRITES = 14;
@@ -22,6 +23,10 @@ const VISITS = 3;
 const FIRST_SESSION = 10;
 /** Nodes take retries within 0.6 of their window. */
 const RETRIED_WITHIN = 0.55;
+/** An add has reached all replicas after this time. */
+const SPREAD_MS = 1_000;
+/** So long after the cut began, the node has noticed that the other replicas are away, and turns to fallbacks. */
+const NOTICED_MS = [3_200, 4_500] as const;
 
 export function drawStranded(random: SeededRandom, shape: Shape, fault: PlannedFault): Action[] {
   const story = new Story(random, shape, fault);
@@ -30,6 +35,7 @@ export function drawStranded(random: SeededRandom, shape: Shape, fault: PlannedF
     ...Array.from({ length: SESSIONS }, (_, at) => story.session(shape.clients + FIRST_SESSION + at)).flat(),
     ...Array.from({ length: RETRIED_PUTS }, () => story.retriedPuts()).flat(),
     story.backup(),
+    ...(isSparse(shape) ? story.sloppyRemoval() : []),
   ];
 }
 
@@ -91,6 +97,26 @@ class Story {
       pauseMs: this.#afterwardsMs() - atMs,
       pageMs: 1,
     };
+  }
+
+  /**
+   * All replicas have an add. The node adds again, and removes both with a sloppy write. If only a fallback's copy of that is left, it names
+   * a lost add, and the first one must not come back (rule 15).
+   */
+  sloppyRemoval(): PlannedUpdate[] {
+    const random = this.#random;
+    const { compounds } = this.#shape;
+    const removable = compounds.filter(({ isCleared, isStrict }) => isCleared && !isStrict);
+    const compound = removable[random.below(removable.length)];
+    if (compound === undefined) return [];
+    const row = { key: compounds.indexOf(compound), element: random.below(elementsOf(compound.type)) };
+    const add: PlannedUpdate = { ...this.#stranded(), ...row, kind: "update", deed: "add" };
+    const atMs = Math.round(this.#fault.atMs + random.between(...NOTICED_MS));
+    return [
+      { ...add, atMs: Math.max(0, this.#fault.atMs - SPREAD_MS) },
+      add,
+      { ...add, atMs, level: "TWO", isSloppy: true, deed: random.chance(0.5) ? "clear" : "remove" },
+    ];
   }
 
   /** A call at the node that is cut off. */

@@ -221,7 +221,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "sole-replica-trusted-among-others": { file: "test/simulation/small-clusters.test.ts" },
   "sole-replica-hears-one-newcomer": { file: "test/simulation/small-clusters.test.ts" },
   "copy-left-with-a-leaver": { file: "test/simulation/sloppy.test.ts" },
-  "copy-without-its-context": fixture("copy-of-a-clear-names-a-lost-add"),
   "damage-awaits-a-former-replica": { file: "test/simulation/small-clusters.test.ts" },
   "recalled-from-half": { file: "test/simulation/leftover-removals.test.ts" },
   "chosen-removal-dropped": { file: "test/simulation/leftover-removals.test.ts" },
