@@ -106,17 +106,19 @@ it("has what went only to a member that still copies the partition, which drops 
   const cluster = SimulatedCluster.ready({
     partitions: 1,
     regions: ["eu"],
-    nodesPerRegion: 3,
-    waiting: ["eu-3"],
+    nodesPerRegion: 4,
+    waiting: ["eu-3", "eu-4"],
   });
-  // With a disk that is nearly full, it never finishes its copy.
-  cluster.node("eu-3").api.setDiskLow(true);
-  move(cluster, "eu-1", { "eu-3": 1 });
+  // The second newcomer keeps the move in its first step, because its disk is nearly full.
+  cluster.node("eu-4").api.setDiskLow(true);
+  move(cluster, "eu-1", { "eu-2": 0, "eu-3": 1, "eu-4": 1 });
   cluster.runFor(5_000);
   cluster.isolate("eu-2");
   cluster.put("eu-1", "copied", "v", ONE);
   cluster.runFor(5_000);
   expect(cluster.node("eu-1").api.layout.moves).toMatchObject([{ step: "copy" }]);
+  const { peers } = cluster.node("eu-1").api.lag();
+  expect(peers.filter(({ dotsBehind }) => dotsBehind === 0)).toMatchObject([{ nodeId: "eu-3" }]);
   expect(keysTold(cluster)).toEqual(["copied", "done"]);
   cluster.stopAll();
 });
