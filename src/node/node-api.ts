@@ -272,7 +272,7 @@ interface RegionLag {
   readonly counts: readonly number[];
 }
 
-/** The part of the lag that takes no look at the partitions. */
+/** The part of the lag report that is known without comparing clocks. */
 export interface DelayReport {
   readonly peers: readonly Pick<PeerLag, "region" | "silentMs">[];
   readonly regions: readonly RegionLag[];

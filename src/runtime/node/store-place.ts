@@ -37,8 +37,8 @@ export class StorePlace {
     this.#known ??= found;
     // A volume that is mounted again may get another device number. Some file systems number a directory anew once no file in it is open.
     // Others know no times of birth, and give 0 for all.
-    const isBornAlike = found?.birthtimeNs !== 0n && found?.birthtimeNs === this.#known?.birthtimeNs;
-    const isSame = found?.ino === this.#known?.ino || isBornAlike;
+    const hasSameBirthTime = found?.birthtimeNs !== 0n && found?.birthtimeNs === this.#known?.birthtimeNs;
+    const isSame = found?.ino === this.#known?.ino || hasSameBirthTime;
     if (!isSame) throw this.#gone();
   }
 

@@ -40,7 +40,7 @@ export class MetricsRegistry {
   readonly #eventLoop: IntervalHistogram;
   readonly #counters = new Map<string, Counter>();
   readonly #subscriptions: SubscriptionGauges;
-  /** That of the present scrape. Two dozen metrics read it, and to make it takes a look at every partition. */
+  /** The status is made once for each scrape, because it looks at every partition and many metrics read it. */
   #status: NodeStatus;
 
   constructor(

@@ -164,7 +164,7 @@ interface TrustNames {
   readonly authorityKeys: string[];
 }
 
-/** To export the keys of a bundle takes about as long as to parse it. */
+/** Each report of the node has these names, and making them exports the key of every authority. */
 const trustNames = new WeakMap<object, TrustNames>();
 
 export function trustNamesOf(files: Pick<TlsFiles, "ca" | "cert">): TrustNames {
