@@ -10,7 +10,15 @@ import {
   writeLive,
   writeVector,
 } from "./causal.js";
-import type { CatchUpBody, CatchUpPage, CatchUpPointer, CatchUpRequest, LogNotes } from "./messages.js";
+import type {
+  CatchUpBody,
+  CatchUpPage,
+  CatchUpPointer,
+  CatchUpRequest,
+  ComparedRows,
+  CopyRequest,
+  LogNotes,
+} from "./messages.js";
 import { readLogEntry, writeLogEntry } from "./record.js";
 import { checkedRowKey, type RowKey } from "./row-key.js";
 import type { RowSnapshot } from "./row-snapshot.js";
@@ -22,10 +30,7 @@ export function writePageRequest(writer: ByteWriter, message: CatchUpRequest): v
   writer.uint8(message.target === undefined ? 0 : 1);
   if (message.target !== undefined) writeVector(writer, message.target);
   writeVector(writer, message.position);
-  if (message.copy !== undefined) {
-    writer.uint8(ASKS_FOR_COPY);
-    return writer.bytes(message.copy.after ?? NO_KEY);
-  }
+  if (message.copy !== undefined) return writeCopyRequest(writer, message.copy);
   writer.uint8(message.rows === undefined ? ASKS_FOR_LOG : ASKS_FOR_ROWS);
   if (message.rows !== undefined) writeOptionalRowKey(writer, message.rows.after);
 }
@@ -41,9 +46,31 @@ export function readPageRequest(reader: ByteReader): CatchUpRequest {
   return { type: "catch-up-request", partition, session, target, position, rows, copy };
 }
 
-function readCopyRequest(reader: ByteReader): NonNullable<CatchUpRequest["copy"]> {
-  const after = reader.bytes();
-  return { after: after.length === 0 ? undefined : after };
+function writeCopyRequest(writer: ByteWriter, { after, offer }: CopyRequest): void {
+  writer.uint8(ASKS_FOR_COPY);
+  writer.bytes(after ?? NO_KEY);
+  if (offer === undefined) return;
+  writer.bytes(offer.upTo);
+  writer.varint(offer.digests.length);
+  for (const digest of offer.digests) writer.uint64(digest);
+}
+
+function readCopyRequest(reader: ByteReader): CopyRequest {
+  const key = reader.bytes();
+  const after = key.length === 0 ? undefined : key;
+  if (reader.remaining === 0) return { after };
+  const upTo = reader.bytes();
+  const digests = Array.from({ length: readLeftoverCount(reader) }, () => reader.uint64());
+  return { after, offer: { upTo, digests } };
+}
+
+/** The most rows of an offer. */
+export const LEFTOVERS_MAX = 2_048;
+
+function readLeftoverCount(reader: ByteReader): number {
+  const count = reader.varint();
+  if (count > LEFTOVERS_MAX) throw new CodecError(`no offer has ${count} rows`);
+  return count;
 }
 
 const ASKS_FOR_LOG = 0;
@@ -56,6 +83,11 @@ const REFUSED = 1;
 const LOG = 2;
 const ROWS = 3;
 const COPY = 4;
+
+/** How a page of a copy ends. */
+const HAS_MORE = 0;
+const IS_LAST = 1;
+const IS_COMPARED = 2;
 
 export function writePage(writer: ByteWriter, message: CatchUpPage): void {
   writer.varint(message.partition);
@@ -98,8 +130,26 @@ function writePageBody(writer: ByteWriter, body: CatchUpBody): void {
       writeVector(writer, body.target);
       writeVector(writer, body.floor);
       body.entries.write(writer);
-      return writer.uint8(body.isLast ? 1 : 0);
+      if (body.compared === undefined) return writer.uint8(body.isLast ? IS_LAST : HAS_MORE);
+      writer.uint8(IS_COMPARED);
+      return writeCompared(writer, body.compared);
   }
+}
+
+function writeCompared(writer: ByteWriter, { areSame, from, upTo }: ComparedRows): void {
+  writer.bytes(from);
+  writer.bytes(upTo);
+  writer.varint(areSame.length);
+  for (const isSame of areSame) writer.uint8(isSame ? 1 : 0);
+}
+
+function readCompared(reader: ByteReader): ComparedRows {
+  const [from, upTo] = [reader.bytes(), reader.bytes()];
+  return {
+    from,
+    upTo,
+    areSame: Array.from({ length: readLeftoverCount(reader) }, () => reader.uint8() === 1),
+  };
 }
 
 export function readPage(reader: ByteReader): CatchUpPage {
@@ -119,14 +169,11 @@ function readPageBody(reader: ByteReader): CatchUpBody {
   if (kind === BELOW_FLOOR) return { kind: "below-floor" };
   if (kind === REFUSED) return { kind: "refused", reason: reader.bytes().toString("utf8") };
   const target = readVector(reader);
-  if (kind === COPY)
-    return {
-      kind: "copy",
-      target,
-      floor: readVector(reader),
-      entries: StoredEntries.read(reader),
-      isLast: reader.uint8() === 1,
-    };
+  if (kind === COPY) {
+    const [floor, entries, end] = [readVector(reader), StoredEntries.read(reader), reader.uint8()];
+    const page = { kind: "copy", target, floor, entries, isLast: end === IS_LAST } as const;
+    return end === IS_COMPARED ? { ...page, compared: readCompared(reader) } : page;
+  }
   const clock = readVector(reader);
   if (kind === LOG)
     return {

@@ -42,7 +42,7 @@ export const PROTOCOL_VERSION = 5;
  * the logs on its disk in a journal. Level 10 takes over chunks of a copied log as they are. Level 11 shows no
  * receipt as a change. Level 12 hears from the source of a copy or a full sync what its log has lost and forgotten, and reads layouts that
  * name the former replicas which a removal has brought back. Level 13 tells other members which buckets it has. Level 14 keeps
- * the context of a row with the copy of a sloppy write.
+ * the context of a row with the copy of a sloppy write. Level 15 compares the leftovers of an interrupted copy with its rows.
  */
 export const FEATURES = {
   stamps: 1,
@@ -61,6 +61,7 @@ export const FEATURES = {
   returns: 12,
   contents: 13,
   copyContexts: 14,
+  leftovers: 15,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 

@@ -4,6 +4,7 @@ import type { VersionVector } from "../causality/index.js";
 import type { LiveDot } from "../crdt/index.js";
 import { ByteWriter, LOW_HALF, withScratch } from "./bytes.js";
 import { writeLive, writeVector } from "./causal.js";
+import type { StoredEntry } from "./stored-entries.js";
 
 const { h64Raw } = await xxhash();
 
@@ -38,6 +39,11 @@ export function rowDigest(rowKey: string, live: readonly LiveDot[]): bigint {
  */
 export function recordDigest(record: Uint8Array | undefined): bigint {
   return record === undefined ? 0n : h64Raw(record);
+}
+
+/** A digest of a record together with its key. */
+export function entryDigest([key, record]: StoredEntry): bigint {
+  return h64Raw(record, h64Raw(key));
 }
 
 /** A digest of several clocks. It is equal if the clocks are equal and in the same order. */

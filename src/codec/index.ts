@@ -18,6 +18,7 @@ export type {
 } from "./audit-messages.js";
 export { CELL_WORDS } from "./audit-messages.js";
 export { ByteReader, ByteWriter, CodecError, written } from "./bytes.js";
+export { LEFTOVERS_MAX } from "./catch-up-codec.js";
 export {
   readContext,
   readDots,
@@ -44,7 +45,15 @@ export {
   readFrame,
   readMessagesOf,
 } from "./frame.js";
-export { clocksDigest, clusterFingerprint, hash64, KeyedHash, recordDigest, rowDigest } from "./hash.js";
+export {
+  clocksDigest,
+  clusterFingerprint,
+  entryDigest,
+  hash64,
+  KeyedHash,
+  recordDigest,
+  rowDigest,
+} from "./hash.js";
 export { latin1OfHex } from "./hex.js";
 export {
   type ChunkHead,
@@ -75,14 +84,17 @@ export type {
   CatchUpRowPage,
   ClockMessage,
   ComparedRow,
+  ComparedRows,
   CompareRequest,
   CoordinatorRow,
+  CopyRequest,
   Delta,
   DeltaMessage,
   FeatureLevelMessage,
   HeartbeatMessage,
   HoldRequest,
   LayoutMessage,
+  LeftoverOffer,
   LogNotes,
   LookupReply,
   LookupRequest,

@@ -222,7 +222,29 @@ export interface CatchUpRequest {
    * In a copy, asks for the stored entries after this key. The source then reads a snapshot that it keeps for this
    * session. Only for peers with the feature `copies`.
    */
-  readonly copy?: { readonly after: Buffer | undefined } | undefined;
+  readonly copy?: CopyRequest | undefined;
+}
+
+export interface CopyRequest {
+  readonly after: Buffer | undefined;
+  /** Only for peers with the feature `leftovers`. A page of rows then reaches no further than the offer. */
+  readonly offer?: LeftoverOffer | undefined;
+}
+
+/** The next rows that the requester still has of an interrupted copy. */
+export interface LeftoverOffer {
+  /** The store key of the last one. */
+  readonly upTo: Buffer;
+  /** The `entryDigest` of each, in order. */
+  readonly digests: readonly bigint[];
+}
+
+/** The answer to an offer. The source has passed its rows between two store keys, both included. */
+export interface ComparedRows {
+  readonly from: Buffer;
+  readonly upTo: Buffer;
+  /** For each offered row, whether it is one of these. The page has all the others. */
+  readonly areSame: readonly boolean[];
 }
 
 export interface CatchUpPage {
@@ -287,6 +309,8 @@ export interface CatchUpCopyPage {
   readonly floor: VersionVector;
   readonly entries: StoredEntries;
   readonly isLast: boolean;
+  /** A page of rows has it if the request had an offer. Such a page is never the last. */
+  readonly compared?: ComparedRows;
 }
 
 export interface CatchUpPointer {

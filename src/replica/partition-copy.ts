@@ -4,10 +4,16 @@
  * moment with the last of them.
  *
  * Until then, nothing else may write to the partition, because the records would overwrite it. So the replica is in
- * doubt and coordinates nothing, drops live deltas, and refuses repairs. A copy that did not end is worth nothing and is
- * discarded.
+ * doubt and coordinates nothing, drops live deltas, and refuses repairs. Of a copy that did not end, only the bytes of
+ * the rows are worth keeping; see `LeftoverRows`.
  */
-import { CodecError, openRecord, readLogEntry, type StoredEntries } from "../codec/index.js";
+import {
+  type CatchUpCopyPage,
+  CodecError,
+  openRecord,
+  readLogEntry,
+  type StoredEntries,
+} from "../codec/index.js";
 import {
   addressOfChunk,
   copiedRanges,
@@ -15,16 +21,24 @@ import {
   type GroupCommit,
   isRowOf,
   markedRowRanges,
+  markRanges,
   type StoreKey,
 } from "../storage/index.js";
+import { LeftoverRows } from "./leftover-rows.js";
 import type { PartitionLog } from "./log/partition-log.js";
 import type { RowStore } from "./row-store.js";
+
+interface TakenRows {
+  readonly brought: number;
+  readonly kept: number;
+}
 
 export class PartitionCopy {
   readonly #partition: number;
   readonly #commit: GroupCommit;
   readonly #rows: RowStore;
   readonly #log: PartitionLog;
+  #leftovers: LeftoverRows | undefined;
 
   constructor(partition: number, commit: GroupCommit, rows: RowStore, log: PartitionLog) {
     this.#log = log;
@@ -33,8 +47,14 @@ export class PartitionCopy {
     this.#rows = rows;
   }
 
-  /** Begins a copy if there is no row yet, and calls back with whether it did. */
+  /** Undefined unless the store may have rows of an earlier copy that no source has confirmed. They have no marks, and are in no sketch. */
+  get leftovers(): LeftoverRows | undefined {
+    return this.#leftovers?.areSettled === false ? this.#leftovers : undefined;
+  }
+
+  /** Begins a copy if there is no row yet but leftovers, and calls back with whether it did. */
   begin(done: (hasBegun: boolean) => void): void {
+    if (this.leftovers !== undefined) return done(true);
     // A live write that comes while the store looks for rows would be one that the copy does not know of.
     this.#rows.isCopying = true;
     this.#rows.scan(undefined, 1, "pending", (error, rowKeys) => {
@@ -45,10 +65,60 @@ export class PartitionCopy {
   }
 
   /**
-   * Stores the next entries and returns how many of them are rows. Throws `CodecError` if one is damaged or no part of
-   * this partition; the copy then has to be discarded.
+   * Stores the next page, and returns how many rows it has brought, and how many leftovers it has confirmed. Throws `CodecError` if an entry
+   * is damaged or no part of this partition; the copy then has to end.
    */
-  take(entries: StoredEntries): number {
+  take({ compared, entries, isLast }: Pick<CatchUpCopyPage, "compared" | "entries" | "isLast">): TakenRows {
+    const { leftovers } = this;
+    if (compared === undefined) {
+      const brought = this.#store(entries);
+      if (leftovers !== undefined && (brought > 0 || isLast))
+        throw new CodecError("the source has not compared the offered rows");
+      return { brought, kept: 0 };
+    }
+    if (leftovers === undefined) throw new CodecError("the source has compared rows that were not offered");
+    const kept = leftovers.settle(compared);
+    for (const [key, record] of kept) this.#rows.noteCopied(key.toString("latin1") as StoreKey, record);
+    return { brought: this.#store(entries), kept: kept.length };
+  }
+
+  /**
+   * Makes leftovers of the rows, removes all else that is stored of the partition, and calls back with whether there are any. If so, the
+   * replica stays frozen. There is no call if the disk fails first.
+   */
+  keepRows(done: (hasLeftovers: boolean) => void): void {
+    this.#rows.isCopying = true;
+    this.#leftovers = new LeftoverRows(this.#partition, this.#commit);
+    this.#commit.clear([...this.#log.clear(), ...markRanges(this.#partition)], () => {
+      this.#rows.cleared();
+      this.#rows.scan(undefined, 1, "pending", (error, rowKeys) => {
+        if (error !== undefined) return;
+        if (rowKeys.length === 0) this.#thaw();
+        done(rowKeys.length > 0);
+      });
+    });
+  }
+
+  /**
+   * Removes all that is stored of the partition: what a copy that did not end has brought, or what a former replica had. There is no
+   * call if the disk fails first.
+   */
+  discard(done: () => void): void {
+    this.#rows.isCopying = true;
+    this.#commit.clear([...this.#log.clear(), ...markedRowRanges(this.#partition)], () => {
+      this.#rows.cleared();
+      this.#thaw();
+      done();
+    });
+  }
+
+  #thaw(): void {
+    this.#leftovers = undefined;
+    this.#rows.isCopying = false;
+  }
+
+  /** Returns how many of the entries are rows. */
+  #store(entries: StoredEntries): number {
     const prefixes = copiedRanges(this.#partition).map(({ from }) => from);
     let rows = 0;
     entries.each((text, record) => {
@@ -65,18 +135,6 @@ export class PartitionCopy {
         if (isRowOf(this.#partition, key as StoreKey)) this.#commit.put(key as StoreKey, record);
       });
     return rows;
-  }
-
-  /**
-   * Removes all that is stored of the partition: what a copy that did not end has brought, or what a former replica had. There is no
-   * call if the disk fails first.
-   */
-  discard(done: () => void): void {
-    this.#commit.clear([...this.#log.clear(), ...markedRowRanges(this.#partition)], () => {
-      this.#rows.cleared();
-      this.#rows.isCopying = false;
-      done();
-    });
   }
 
   #addToLog(key: StoreKey, record: Buffer): void {

@@ -5,6 +5,8 @@
 import { type Dot, VersionVector } from "../causality/index.js";
 import {
   type ByteWriter,
+  type ComparedRows,
+  type CopyRequest,
   type LogEntry,
   openUnlessDamaged,
   type PartitionRecord,
@@ -33,8 +35,10 @@ import {
   rowStoreKey,
   rowsWithin,
   type StoreKey,
+  storedRowsAfter,
 } from "../storage/index.js";
 import type { ForgottenActors } from "./forgotten-actors.js";
+import { compareWithOffer } from "./leftover-rows.js";
 import type { ListedChunk, LogView, PartitionLog } from "./log/partition-log.js";
 
 /** How much of the log is read at a time. Each entry takes some microseconds. */
@@ -163,26 +167,24 @@ export class PartitionSnapshot {
 
   /**
    * Reads a page of what a copy of the partition consists of, after a key, and tells whether it was the last: the log, then the
-   * rows.
+   * rows, without those that the request offers.
    *
    * @param logAs what the receiver can read. Earlier versions take single entries, and the first ones need an index of the request
    *   ids beside them
    */
   stored(
-    after: Buffer | undefined,
+    request: CopyRequest,
     most: PageLimits,
     logAs: "chunks" | "entries" | "entries and index",
-    done: (entries: readonly StoredEntry[], isLast: boolean) => void,
+    done: OnCopyPage,
   ): void {
-    const rows = bytesOf(rowRange(this.partition));
-    if (after !== undefined && after.compare(rows.from) >= 0)
-      return this.#stored.scanBytes({ ...rows, from: Buffer.concat([after, NEXT]) }, most, done);
+    const key = request.after?.toString("latin1") as StoreKey | undefined;
+    if (key !== undefined && key >= rowRange(this.partition).from) return this.#rowPage(request, most, done);
     const onPage: OnLogPage = (page, passed) => {
       if (page.length > 0) done(page, false);
-      else if (passed !== undefined) this.stored(Buffer.from(passed, "latin1"), most, logAs, done);
-      else this.#stored.scanBytes(rows, most, done);
+      else if (passed === undefined) this.#rowPage(request, most, done);
+      else this.stored({ ...request, after: Buffer.from(passed, "latin1") }, most, logAs, done);
     };
-    const key = after?.toString("latin1") as StoreKey | undefined;
     const chunks = logAs === "chunks" ? this.#log.chunksAfter(key && addressOfChunk(key).number) : undefined;
     if (chunks !== undefined) this.#chunkPage(chunks, most, onPage);
     else this.#entryPage(key && dotOfLogKey(key), most, logAs === "entries and index", onPage);
@@ -196,6 +198,16 @@ export class PartitionSnapshot {
   /** Further calls do nothing. */
   close(): void {
     this.#stored.close();
+  }
+
+  #rowPage({ after, offer }: CopyRequest, most: PageLimits, done: OnCopyPage): void {
+    const range = storedRowsAfter(this.partition, after, offer?.upTo);
+    if (offer === undefined) return this.#stored.scanBytes(range, most, done);
+    this.#stored.scanBytes(range, most, (rows, isAllOfRange) => {
+      const { areSame, lacking } = compareWithOffer(rows, offer);
+      const last = isAllOfRange ? undefined : rows.at(-1);
+      done(lacking, false, { from: range.from, upTo: last?.[0] ?? offer.upTo, areSame });
+    });
   }
 
   #chunkPage(chunks: Iterable<ListedChunk>, most: PageLimits, done: OnLogPage): void {
@@ -259,6 +271,8 @@ export class PartitionSnapshot {
   }
 }
 
+type OnCopyPage = (entries: readonly StoredEntry[], isLast: boolean, compared?: ComparedRows) => void;
+
 /** A page of the log may be empty although the log goes on. `passed` is the last key that was looked at, and undefined at the end. */
 type OnLogPage = (page: readonly StoredEntry[], passed: StoreKey | undefined) => void;
 
@@ -268,6 +282,4 @@ function firstOf<Item>(items: Iterable<Item>, count: number): Item[] {
   return first;
 }
 
-/** A key with it appended is the next one. */
-const NEXT = Buffer.alloc(1);
 const NOTHING = { clock: new VersionVector(), floor: new VersionVector() };

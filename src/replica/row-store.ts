@@ -72,7 +72,7 @@ export class RowStore {
   sync: FullSync | undefined;
   /** How many rows other nodes have repaired here. See `RowHandover`. */
   repaired = 0;
-  /** A copy of the partition is under way, or did not end before the last start. See `PartitionCopy`. */
+  /** A copy of the partition is under way, or has left something behind. See `PartitionCopy`. */
   isCopying = false;
   #isHeld = true;
 
@@ -209,8 +209,8 @@ export class RowStore {
   }
 
   /**
-   * Checks the record of another replica for a row that is absent here, and adds the row to the sketch and the marks. The caller stores the
-   * record in the batch of this turn. Throws `CodecError` if key or record is damaged, or if that replica had marked the row as damaged.
+   * Checks the record of another replica for a row that is absent here or a leftover, and adds the row to the sketch and the marks. The caller
+   * has stored the record by the batch of this turn. Throws `CodecError` if key or record is damaged, or if that replica had marked the row as damaged.
    */
   noteCopied(key: StoreKey, record: Buffer): void {
     const rowKey = checkedRowKey(rowKeyOf(key));
@@ -225,7 +225,7 @@ export class RowStore {
     this.mayHaveTombstones ||= isTombstone(row);
   }
 
-  /** All rows were removed from the store at once. */
+  /** All rows were removed from the store at once, or have become leftovers. */
   cleared(): void {
     this.#sketch.clear();
   }

@@ -34,6 +34,8 @@ function scanOn(replica: PartitionReplica, after: RowKey | undefined, hooks: Scr
   const limit = knob("scrub-page-rows", PAGE_ROWS);
   replica.rows.scan(after, limit, "pending", (error, rowKeys) => {
     if (error !== undefined) return;
+    // The next copy checks the leftovers, and adds those that stay to the sketch.
+    if (replica.copy.leftovers !== undefined) return hooks.done(false);
     const read: RowKey[] = [];
     if (!replica.sketch.addScanned(readPage(replica, rowKeys, read)))
       return hooks.pause(() => scrub(replica, hooks));

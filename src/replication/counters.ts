@@ -7,6 +7,7 @@ export const COUNTER_NAMES = [
   "audit_mismatches",
   "audit_rounds",
   "catch_up_rows",
+  "catch_up_rows_kept",
   "catch_up_sessions",
   "commit_seconds",
   "commits",

@@ -21,6 +21,7 @@ export const KNOBS = [
   "clear-page-rows",
   "compared-rows",
   "copies-in-flight",
+  "copy-offer-rows",
   "copy-page-entries",
   "copy-tries",
   "early-delta-bytes",

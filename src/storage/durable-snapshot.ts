@@ -1,6 +1,6 @@
 /** The durable content of a store at one moment, by store keys. */
 import type { Entry, KeyRange, PageLimits, StoreError, StoreSnapshot } from "../runtime/index.js";
-import type { StoreKey, StoreKeyRange } from "./store-keys.js";
+import { rowRange, type StoreKey, type StoreKeyRange } from "./store-keys.js";
 
 /** The part of the group commit that its snapshots use. */
 interface SnapshotOwner {
@@ -71,3 +71,19 @@ export class DurableSnapshot {
 export function bytesOf({ from, to }: StoreKeyRange): { readonly from: Buffer; readonly to: Buffer } {
   return { from: Buffer.from(from, "latin1"), to: Buffer.from(to, "latin1") };
 }
+
+/** The rows of a partition that lie after any key of the disk. With `upTo`, the key of a row, only those up to that one. */
+export function storedRowsAfter(
+  partition: number,
+  after?: Buffer,
+  upTo?: Buffer,
+): ReturnType<typeof bytesOf> {
+  const { from, to } = bytesOf(rowRange(partition));
+  return {
+    from: after === undefined || after.compare(from) < 0 ? from : Buffer.concat([after, NEXT]),
+    to: upTo === undefined ? to : Buffer.concat([upTo, NEXT]),
+  };
+}
+
+/** A key with it appended is the next one. */
+const NEXT = Buffer.alloc(1);

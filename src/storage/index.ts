@@ -2,7 +2,7 @@
  * Keeps the rows, the log and the clocks of a node in one ordered store. It defines the keys, reads synchronously, and
  * writes one batch for each turn of the event loop.
  */
-export { bytesOf, type DurableSnapshot } from "./durable-snapshot.js";
+export { bytesOf, type DurableSnapshot, storedRowsAfter } from "./durable-snapshot.js";
 export { type FsyncPolicy, GroupCommit } from "./group-commit.js";
 export {
   addressOfChunk,
@@ -32,6 +32,7 @@ export {
   logKey,
   logRanges,
   markedRowRanges,
+  markRanges,
   metaKey,
   numberOfFence,
   numberOfJournal,

@@ -248,6 +248,11 @@ export function copiedRanges(partition: number): readonly StoreKeyRange[] {
   return (["k", "l", "q", "r"] as const).map((kind) => partitionRange(kind, partition, undefined));
 }
 
+/** The marks of the rows of a partition. */
+export function markRanges(partition: number): readonly StoreKeyRange[] {
+  return (["a", "t", "x"] as const).map((kind) => partitionRange(kind, partition, undefined));
+}
+
 /** The rows of a partition with their marks. */
 export function markedRowRanges(partition: number): readonly StoreKeyRange[] {
   return (["a", "r", "t", "x"] as const).map((kind) => partitionRange(kind, partition, undefined));

@@ -1,7 +1,9 @@
 /** A long catch-up that is cut short again and again, on both sides, does not begin again. */
 import { describe, expect, it } from "vitest";
 import type { Message } from "../../src/codec/index.js";
+import { bytesOf } from "../../src/replication/catch-up/throttle.js";
 import { deleteOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { isMoved, move } from "./moving.js";
 
 const ROWS = 1_500;
 const VALUE = "x".repeat(4_000);
@@ -81,6 +83,40 @@ describe.each([1, 2])("a catch-up that is cut short, seed %d", (seed) => {
     for (const key of ["gone", "a"]) expect(cluster.held("eu-1", key, "multi")).toEqual([]);
     cluster.stopAll();
   });
+});
+
+it("a partition that moves is sent about once, although its new node and its sources restart again and again", () => {
+  const sent = { bytes: 0, lastFrom: "" };
+  const cluster = SimulatedCluster.ready({
+    regions: ["us"],
+    nodesPerRegion: 3,
+    partitions: 1,
+    waiting: ["us-3"],
+    settings: { catchUpBytesPerSecond: 500_000 },
+    onMessage: (from: string, to: string, message: Message): void => {
+      if (message.type !== "catch-up-page" || to !== "us-3") return;
+      sent.bytes += bytesOf(message.body);
+      sent.lastFrom = from;
+    },
+  });
+  const dataBytes = ROWS * VALUE.length;
+  load(cluster);
+  cluster.put("us-1", "a", "old", { type: "multi" });
+  move(cluster, "us-1", { "us-3": 1 });
+  for (let kill = 1; kill <= KILLS; kill++) {
+    cluster.waitUntil("more has come", () => sent.bytes > (dataBytes * kill) / (KILLS + 1));
+    cluster.put("us-1", "k0", `new ${kill}`);
+    if (kill === 2) cluster.execute(cluster.node("us-1"), deleteOf("a", "multi"));
+    const node = cluster.node(kill % 2 === 0 ? sent.lastFrom : "us-3");
+    cluster.kill(node, true);
+    cluster.start(node);
+  }
+  cluster.waitUntil("all has moved", () => isMoved(cluster));
+  // Each restart costs the log, and the page that was on its way.
+  expect(sent.bytes).toBeLessThan(1.3 * dataBytes);
+  expect([cluster.held("us-3", "k0"), cluster.held("us-3", "a", "multi")]).toEqual([[`new ${KILLS}`], []]);
+  cluster.converge();
+  cluster.stopAll();
 });
 
 it("a full sync whose source is removed does not keep the rows that it has passed from healing", () => {

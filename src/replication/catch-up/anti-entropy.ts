@@ -423,6 +423,8 @@ export class AntiEntropy {
       (target) => this.#mayBeReached(partition, target),
       (target) => this.#hasSource(partition, target),
     );
+    if (this.#catchUp.hasLeftovers(partition) && (this.#room.isLow || !this.#mayFindSource(replica)))
+      this.#catchUp.discardLeftovers(replica);
     const missing = this.#missingIn(replica);
     this.#missing += missing;
     if (missing === 0 && replica.doubt === undefined) {
@@ -432,6 +434,15 @@ export class AntiEntropy {
     if (!this.#isLayoutConfirmed) this.#markEmptyPeers(partition);
     if (replica.doubt !== undefined || this.#behind.has(partition)) this.fetch(partition);
     this.#behind.add(partition);
+  }
+
+  /** A replica with leftovers hears nobody. So it keeps them only while it has a source, or has to wait for a peer that may be one. */
+  #mayFindSource(replica: PartitionReplica): boolean {
+    const { partition } = replica;
+    const isAwaited = (peer: number): boolean =>
+      !this.isInDoubt(partition, peer) && this.#doubts.needsToHear(replica, peer);
+    const { others } = this.#environment.replicaPeers(partition);
+    return others.some((peer) => this.#isSource(partition, peer) || isAwaited(peer));
   }
 
   #hasSource(partition: number, target: VersionVector): boolean {

@@ -3,24 +3,20 @@
  * sender's stamp was merged (rule 9). `CatchUpSession` says what a session does.
  *
  * A session that loses its source keeps its position and continues with the next source that covers its target. One that
- * the end of the node interrupts continues after the next start. A copy can only continue with its own source; see `CopyResumption`.
+ * the end of the node interrupts continues after the next start. A copy continues only with its own snapshot (`CopyResumption`), or else leaves
+ * its rows to the next one (`CopyAttempts`).
  */
 import type { VersionVector } from "../../causality/index.js";
-import { type CatchUpPage, type CatchUpRequest, FEATURES } from "../../codec/index.js";
-import {
-  aboveFloor,
-  FullSync,
-  isUnfilled,
-  mayCoordinate,
-  type PartitionReplica,
-} from "../../replica/index.js";
+import type { CatchUpPage, CatchUpRequest } from "../../codec/index.js";
+import { aboveFloor, FullSync, isUnfilled, type PartitionReplica } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
 import type { ReplicationSettings } from "../replication-settings.js";
+import { CopyAttempts } from "./copy-attempts.js";
 import { CatchUpIntake } from "./intake.js";
 import { type CatchUpReport, notBrought, type Progress, progressFrom, reportOf } from "./progress.js";
-import { type CatchUpRecord, catchUpKey, sealCopy } from "./record.js";
+import { type CatchUpRecord, catchUpKey } from "./record.js";
 import { CatchUpSender } from "./sender.js";
 import { CatchUpSession, type SessionOwner } from "./session.js";
 
@@ -35,11 +31,6 @@ const BOUNDED_MAX = 4;
 /** More sessions than this at once mean that much is missing, beyond the usual gaps of live traffic. */
 const BUSY_SESSIONS = 4;
 const BUSY_FOR_MS = 1_000;
-/**
- * After so many copies of a partition that did not end, a catch-up fills it. That is many times slower, but it keeps its progress, so it
- * also ends where nodes or links never last for a whole copy.
- */
-const COPY_TRIES = 2;
 /** A replica counts as being filled for so long after a page. It is longer than a round of anti-entropy, which asks. */
 const FILLING_FOR_MS = 3_000;
 
@@ -60,8 +51,7 @@ export class CatchUp {
   readonly #sessions = new Map<number, CatchUpSession>();
   /** Progress of sessions that lost their source. */
   readonly #kept = new Map<number, Progress>();
-  /** By partition, how many copies did not end. */
-  readonly #failedCopies = new Map<number, number>();
+  readonly #copies: CopyAttempts;
   readonly #intake: CatchUpIntake;
   readonly #sender: CatchUpSender;
   /** When a source last sent a page: behind one link it may be a long way to the next. */
@@ -71,6 +61,7 @@ export class CatchUp {
     pauseBefore: (session) => this.#pauseBefore(session),
     suspend: (session) => this.#suspend(session),
     refused: (session) => this.#refused(session),
+    copiedFurther: ({ replica, source }) => this.#copies.gotFurther(replica.partition, source),
     adopted: (session) => this.#adopted(session),
     joinedLater: ({ replica }) => this.#noteIfEnded(replica.partition),
   };
@@ -85,6 +76,7 @@ export class CatchUp {
   ) {
     this.#environment = environment;
     this.#hooks = hooks;
+    this.#copies = new CopyAttempts(environment, hooks);
     const isInDoubt = (partition: number, peer: number): boolean => hooks.isInDoubt(partition, peer);
     this.#sender = new CatchUpSender(environment, isInDoubt, settings.catchUpPageBytes);
     this.#intake = new CatchUpIntake(environment, settings.catchUpBytesPerSecond, (from, page) =>
@@ -102,8 +94,7 @@ export class CatchUp {
       const replica = this.#environment.replica(partition);
       if (replica?.clock.includes(record.begin) !== true) continue;
       if (record.isCopy) {
-        if (record.isSecondCopy === true) this.#failedCopies.set(partition, 1);
-        this.#discardCopy(replica);
+        this.#copies.restore(replica, record.tries ?? 1);
         continue;
       }
       this.#kept.set(partition, {
@@ -169,8 +160,9 @@ export class CatchUp {
     return [...this.#sessions.values()].filter(({ source }) => source === peer).length;
   }
 
-  /** Whether a session of this partition runs, or a copy that did not end is being discarded. */
+  /** Whether a session of this partition runs, or the store still clears up after a copy that did not end. */
   isRunning(partition: number): boolean {
+    if (this.hasLeftovers(partition)) return false;
     return this.#sessions.has(partition) || this.#environment.replica(partition)?.rows.isCopying === true;
   }
 
@@ -185,30 +177,33 @@ export class CatchUp {
   /** Begins, or goes on, with this source. Does nothing while one runs for this partition, or too many do. */
   start(replica: PartitionReplica, source: number, sourceClock: VersionVector): void {
     if (this.isRunning(replica.partition) || this.isFullFor(replica)) return;
+    if (this.hasLeftovers(replica.partition) && !this.mayCopy(replica, source))
+      return this.discardLeftovers(replica);
     const progress = this.#resumable(replica, sourceClock);
     const start = { id: ++this.#lastId, replica, source, progress, sourceClock };
     const session = new CatchUpSession(this.#environment, this.#owner, start);
     this.#sessions.set(replica.partition, session);
     this.#environment.counters.add("catch_up_sessions");
     if (this.mayCopy(replica, source)) this.#beginCopy(session);
-    else session.requestOncePaid();
+    else session.requestNext();
   }
 
   /**
    * A replica that has nothing takes over all of another one. See `PartitionCopy`. An interrupted catch-up goes on as it began, even if it
    * has brought no row yet: its target and position would be wrong for a copy.
    */
-  mayCopy({ doubt, clock, partition }: PartitionReplica, source: number): boolean {
-    const { liveness, replicaPeers } = this.#environment;
-    return (
-      doubt?.cause === "empty" &&
-      clock.size === 0 &&
-      (this.#failedCopies.get(partition) ?? 0) < knob("copy-tries", COPY_TRIES) &&
-      !this.#kept.has(partition) &&
-      !mayCoordinate(doubt, replicaPeers(partition)) &&
-      liveness.featuresOf(source) >= FEATURES.copies &&
-      !this.#hooks.isInDoubt(partition, source)
-    );
+  mayCopy(replica: PartitionReplica, source: number): boolean {
+    return !this.#kept.has(replica.partition) && this.#copies.mayBegin(replica, source);
+  }
+
+  /** Whether the rows of an interrupted copy wait for the next one. */
+  hasLeftovers(partition: number): boolean {
+    return this.#copies.isWaiting(partition);
+  }
+
+  /** No session can begin before that is done. */
+  discardLeftovers(replica: PartitionReplica): void {
+    this.#copies.discardLeftovers(replica);
   }
 
   #beginCopy(session: CatchUpSession): void {
@@ -217,28 +212,16 @@ export class CatchUp {
       // The node has given up the replica meanwhile. What the store has of the partition by now may be the next replica's.
       if (!replica.isHeld) return;
       if (hasBegun) {
-        const { partition } = replica;
-        const record = sealCopy(partition, this.#failedCopies.has(partition));
-        this.#environment.commit.put(catchUpKey(partition), record);
-        if (session.hasEnded || !this.mayCopy(replica, session.source)) {
+        const mayGoOn = !session.hasEnded && this.mayCopy(replica, session.source);
+        this.#copies.begun(replica.partition);
+        if (!mayGoOn) {
           // Pages that came while the store is cleared would be removed with the rest.
           this.#suspend(session);
-          return this.#discardCopy(replica);
+          return this.#copies.interrupted(replica);
         }
         session.becomeCopy();
       }
-      session.requestOncePaid();
-    });
-  }
-
-  /** No session can begin before that is done. */
-  #discardCopy(replica: PartitionReplica): void {
-    const { partition } = replica;
-    this.#failedCopies.set(partition, (this.#failedCopies.get(partition) ?? 0) + 1);
-    replica.rows.isCopying = true;
-    replica.copy.discard(() => {
-      this.#environment.commit.put(catchUpKey(partition), undefined);
-      this.#hooks.ended();
+      session.requestNext();
     });
   }
 
@@ -247,7 +230,7 @@ export class CatchUp {
     this.#sessions.get(partition)?.end();
     if (this.#sessions.delete(partition)) this.#hooks.ended();
     this.#kept.delete(partition);
-    this.#failedCopies.delete(partition);
+    this.#copies.partitionLeft(partition);
   }
 
   /**
@@ -369,7 +352,7 @@ export class CatchUp {
     const { progress, replica } = session;
     this.#end(session);
     // No other session can go on with a copy, because its source keeps the snapshot for this session only.
-    if (progress.copy !== undefined) return this.#discardCopy(replica);
+    if (progress.copy !== undefined) return this.#copies.interrupted(replica);
     if (replica.rows.sync !== undefined) replica.rows.sync.hasRefusedRepair = false;
     if (progress.target !== undefined) this.#kept.set(replica.partition, progress);
   }

@@ -47,7 +47,7 @@ export class CopyResumption {
    * @param after the last key that was stored
    */
   takes({ body }: CatchUpPage, after: Buffer | undefined): boolean {
-    const first = body.kind === "copy" ? body.entries.firstKey : undefined;
+    const first = body.kind === "copy" ? (body.compared?.from ?? body.entries.firstKey) : undefined;
     const isOld = first !== undefined && after !== undefined && first.compare(after) <= 0;
     if (this.#hasRepeated && (isOld || !this.#isAwaiting)) return false;
     this.#isAwaiting = false;

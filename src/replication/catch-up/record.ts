@@ -24,10 +24,10 @@ export interface CatchUpRecord {
   readonly floor: VersionVector | undefined;
   /** Rows that pointers came without, since they come with a later dot; undefined: nobody knows which. */
   readonly leftOut: ReadonlySet<RowKey> | undefined;
-  /** It is a copy, which cannot be continued. See `PartitionCopy`. */
+  /** It is a copy, which has no position to go on from. See `PartitionCopy`. */
   readonly isCopy: boolean;
-  /** An earlier copy of the partition did not end either. */
-  readonly isSecondCopy?: boolean;
+  /** How many copies have begun since one got further, up to two. Left out: one. See `CopyAttempts`. */
+  readonly tries?: number;
 }
 
 const HAS_ROWS = 0x01;
@@ -35,8 +35,9 @@ const HAS_ROWS_AFTER = 0x02;
 const HAS_FLOOR = 0x04;
 const HAS_LEFT_OUT = 0x08;
 const IS_COPY = 0x10;
-/** Earlier versions pass over this flag. */
-const IS_SECOND_COPY = 0x20;
+/** Earlier versions pass over these two flags. */
+const IS_SECOND_TRY = 0x20;
+const HAS_GOT_FURTHER = 0x40;
 /** A row key has a byte for its length, and at least one more. */
 const ROW_KEY_BYTES_MIN = 2;
 
@@ -46,14 +47,15 @@ export function catchUpKey(partition: number): StoreKey {
 
 export function sealCatchUp(partition: number, record: CatchUpRecord): Buffer {
   return sealRecord(catchUpKey(partition), (writer) => {
-    const { begin, floor, isCopy, isSecondCopy, leftOut, position, rows, target } = record;
+    const { begin, floor, isCopy, leftOut, position, rows, target, tries = 1 } = record;
     writer.uint8(
       (rows === undefined ? 0 : HAS_ROWS) |
         (rows?.after === undefined ? 0 : HAS_ROWS_AFTER) |
         (floor === undefined ? 0 : HAS_FLOOR) |
         (leftOut === undefined ? 0 : HAS_LEFT_OUT) |
         (isCopy ? IS_COPY : 0) |
-        (isSecondCopy === true ? IS_SECOND_COPY : 0),
+        (tries > 1 ? IS_SECOND_TRY : 0) |
+        (tries === 0 ? HAS_GOT_FURTHER : 0),
     );
     for (const vector of [begin, target, position, floor ?? NOTHING]) writeVector(writer, vector);
     if (rows?.after !== undefined) writer.latin1(rows.after);
@@ -62,8 +64,8 @@ export function sealCatchUp(partition: number, record: CatchUpRecord): Buffer {
   });
 }
 
-/** The record while a copy is under way. It tells the next start that the copy did not end, and whether it was the second one. */
-export function sealCopy(partition: number, isSecondCopy = false): Buffer {
+/** The record while a copy is under way. It tells the next start that the copy did not end. */
+export function sealCopy(partition: number, tries = 1): Buffer {
   return sealCatchUp(partition, {
     begin: NOTHING,
     target: NOTHING,
@@ -72,7 +74,7 @@ export function sealCopy(partition: number, isSecondCopy = false): Buffer {
     floor: undefined,
     leftOut: undefined,
     isCopy: true,
-    isSecondCopy,
+    tries,
   });
 }
 
@@ -94,9 +96,14 @@ export function openCatchUp(partition: number, bytes: Buffer): CatchUpRecord {
       floor: (flags & HAS_FLOOR) === 0 ? undefined : floor,
       leftOut: (flags & HAS_LEFT_OUT) === 0 ? undefined : new Set(leftOut),
       isCopy: (flags & IS_COPY) !== 0,
-      isSecondCopy: (flags & IS_SECOND_COPY) !== 0,
+      tries: triesOf(flags),
     };
   });
+}
+
+function triesOf(flags: number): number {
+  if ((flags & HAS_GOT_FURTHER) !== 0) return 0;
+  return (flags & IS_SECOND_TRY) === 0 ? 1 : 2;
 }
 
 const NOTHING = new VersionVector();

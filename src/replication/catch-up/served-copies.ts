@@ -3,10 +3,16 @@
  * pages have to be of one moment. A snapshot that nobody asks for any more is closed, since the disk keeps what was
  * overwritten in the meantime.
  */
-import { type CatchUpPage, type CatchUpRequest, FEATURES, StoredEntries } from "../../codec/index.js";
+import {
+  type CatchUpPage,
+  type CatchUpRequest,
+  type CopyRequest,
+  FEATURES,
+  StoredEntries,
+} from "../../codec/index.js";
 import type { PartitionReplica, PartitionSnapshot } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
-import { rowRange } from "../../storage/index.js";
+import { isRowOf, rowRange, type StoreKey } from "../../storage/index.js";
 import type { Environment } from "../environment.js";
 
 const SNAPSHOTS_MAX = 128;
@@ -48,17 +54,19 @@ export class ServedCopies {
    */
   serve(
     from: number,
-    { copy, partition, session }: CatchUpRequest,
+    { copy = { after: undefined }, partition, session }: CatchUpRequest,
     replica: PartitionReplica,
     answer: (body: CatchUpPage["body"]) => boolean,
   ): void {
     const name = `${from}/${partition}`;
-    if (copy?.after === undefined) return this.#begin(from, name, session, replica, answer);
+    if (!isOfferAhead(partition, copy))
+      return void answer(refused("the offer is not of the rows that follow"));
+    if (copy.after === undefined) return this.#begin(from, name, { copy, session }, replica, answer);
     const served = this.#served.get(name);
     if (served?.session !== session) return void answer(CLOSED);
     if (copy.after.toString("latin1") >= rowRange(partition).to)
       return void answer(refused("the key lies behind the partition"));
-    this.#read(from, name, served, copy.after, answer);
+    this.#read(from, name, served, copy, answer);
   }
 
   /** The peer may come back and go on, so its snapshots stay, unless others need the room. */
@@ -87,7 +95,7 @@ export class ServedCopies {
   #begin(
     from: number,
     name: string,
-    session: number,
+    { copy, session }: { readonly copy: CopyRequest; readonly session: number },
     replica: PartitionReplica,
     answer: (body: CatchUpPage["body"]) => boolean,
   ): void {
@@ -107,7 +115,7 @@ export class ServedCopies {
         isInterrupted: false,
       };
       this.#served.set(name, served);
-      this.#read(from, name, served, undefined, answer);
+      this.#read(from, name, served, copy, answer);
     });
   }
 
@@ -115,7 +123,7 @@ export class ServedCopies {
     from: number,
     name: string,
     served: Served,
-    after: Buffer | undefined,
+    copy: CopyRequest,
     answer: (body: CatchUpPage["body"]) => boolean,
   ): void {
     const { record } = served.snapshot;
@@ -143,12 +151,12 @@ export class ServedCopies {
           ? "entries"
           : "entries and index";
     served.waiting = answer;
-    served.snapshot.stored(after, most, logAs, (read, isLast) => {
+    served.snapshot.stored(copy, most, logAs, (read, isLast, compared) => {
       const entries = StoredEntries.of(read);
       const page = { kind: "copy", target: record.clock, floor: record.floor, entries, isLast } as const;
       if (!isLast) {
         served.waiting = undefined;
-        return void answer(page);
+        return void answer(compared === undefined ? page : { ...page, compared });
       }
       served.snapshot.verify(() => {
         served.waiting = undefined;
@@ -172,6 +180,12 @@ export class ServedCopies {
     served?.timer.cancel();
     served?.snapshot.close();
   }
+}
+
+function isOfferAhead(partition: number, { after, offer }: CopyRequest): boolean {
+  if (offer === undefined) return true;
+  const isRow = isRowOf(partition, offer.upTo.toString("latin1") as StoreKey);
+  return isRow && (after === undefined || offer.upTo.compare(after) > 0);
 }
 
 const CLOSED = refused("the snapshot of the copy is closed");

@@ -36,6 +36,8 @@ export interface SessionOwner {
   suspend(session: CatchUpSession): void;
   /** The source cannot serve this partition. */
   refused(session: CatchUpSession): void;
+  /** The copy has brought rows that no earlier one had reached. */
+  copiedFurther(session: CatchUpSession): void;
   /** The replica has taken over the target in this turn. */
   adopted(session: CatchUpSession): void;
   /** The session has joined rows that had to wait for a later batch, and may have ended with them. */
@@ -95,7 +97,14 @@ export class CatchUpSession {
   }
 
   /** Asks for the next page as soon as the budget allows. */
-  requestOncePaid(): void {
+  requestNext(): void {
+    if (this.#hasEnded) return;
+    const { leftovers } = this.replica.copy;
+    if (leftovers === undefined) this.#requestOncePaid();
+    else leftovers.read(() => this.#requestOncePaid());
+  }
+
+  #requestOncePaid(): void {
     if (this.#hasEnded) return;
     const pauseMs = this.#owner.pauseBefore(this);
     if (pauseMs === 0) this.#request();
@@ -149,7 +158,7 @@ export class CatchUpSession {
       target: progress.target,
       position: progress.position,
       rows: progress.rows,
-      copy: progress.copy,
+      copy: progress.copy && { after: progress.copy.after, offer: replica.copy.leftovers?.offer },
     });
     if (!isSent) this.interrupted();
   }
@@ -173,19 +182,23 @@ export class CatchUpSession {
     this.#owner.refused(this);
   }
 
-  #takeCopy({ entries, floor, isLast, target }: CatchUpCopyPage, forgotten: VersionVector | undefined): void {
+  #takeCopy(page: CatchUpCopyPage, forgotten: VersionVector | undefined): void {
+    const { compared, entries, floor, isLast, target } = page;
     const { progress, replica } = this;
     if (progress.copy === undefined) return this.#owner.suspend(this);
     progress.target ??= target;
     progress.floor ??= floor;
     try {
-      this.#noteRows(replica.copy.take(entries));
+      const { brought, kept } = replica.copy.take(page);
+      this.#noteRows(brought);
+      this.#environment.counters.add("catch_up_rows_kept", kept);
+      if (brought > 0 && compared === undefined) this.#owner.copiedFurther(this);
     } catch (error) {
       if (!(error instanceof CodecError)) throw error;
       return this.#refused(error.message);
     }
     if (isLast) return this.#adopt(progress.target, forgotten);
-    progress.copy = { after: entries.lastKey };
+    progress.copy = { after: compared?.upTo ?? entries.lastKey };
     this.#continue();
   }
 
@@ -265,7 +278,7 @@ export class CatchUpSession {
 
   /** The next page is asked for once this one is durable and paid for: the disk and the budget set the pace. */
   #continue(): void {
-    this.#onceDurable(() => this.requestOncePaid());
+    this.#onceDurable(() => this.requestNext());
   }
 
   #onceDurable(next: () => void): void {

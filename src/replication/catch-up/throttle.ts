@@ -90,12 +90,15 @@ export class CatchUpThrottle {
 /** About what a page brought over the link and to the disk. */
 export function bytesOf(page: CatchUpPage["body"]): number {
   if (page.kind === "refused" || page.kind === "below-floor") return 0;
-  if (page.kind === "copy") return page.entries.bytes.length;
+  if (page.kind === "copy")
+    return page.entries.bytes.length + (page.compared?.areSame.length ?? 0) * LEFTOVER_BYTES;
   let bytes = page.kind === "log" ? page.entries.length * POINTER_BYTES : 0;
   for (const { rowKey, live } of page.rows)
     bytes += live.reduce((sum, dot) => sum + dot.payload.data.length, rowKey.length + ROW_OVERHEAD_BYTES);
   return bytes;
 }
 
+/** The digest in the request, and the answer to it. */
+const LEFTOVER_BYTES = 9;
 const POINTER_BYTES = 64;
 const ROW_OVERHEAD_BYTES = 64;

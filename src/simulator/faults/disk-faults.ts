@@ -1,5 +1,5 @@
 /** Faults of disks: they are full, slow or broken, have flipped bits, are lost, or go back in time. */
-import { readMessagesOf } from "../../codec/index.js";
+import { type CatchUpCopyPage, readMessagesOf } from "../../codec/index.js";
 import type { RunningNode } from "../cluster/cluster-processes.js";
 import { votesOn } from "../ledgers/disk-votes.js";
 import type { PlannedFault } from "../plan/plan.js";
@@ -146,31 +146,41 @@ function loseWhatFewHave(stage: FaultStage, fault: PlannedFault): void {
   stage.later(fault.forMs + (isBackBefore ? (fault.amount / 0.3) * BACK_MS_MAX : 0), lose);
 }
 
-/** A node has lost its disk. In the middle of the first copy of a partition, it loses its source, or ends. */
+/**
+ * A node has lost its disk. In the middle of the first copy of a partition, it loses its source, or ends. In half of the cases, something
+ * else happens while the next copy compares the leftovers.
+ */
 function interruptCopy(stage: FaultStage, fault: PlannedFault): void {
   const node = nodeOf(stage, fault.node);
   if (!stage.keeper.crash(node, { loseUnsynced: true }, REPAIR_MS)) return;
   loseDisk(stage, node, REPAIR_MS);
-  const unwatch = stage.watchFrames((from, to, frame) => {
-    if (to !== node.member.number || !isAmidRows(frame)) return;
-    unwatch();
-    stage.fired(fault);
-    stage.later(0, () => {
-      if (fault.amount < 0.4) stage.network.dropLink(from, to);
-      else endAgain(stage, fault.amount < 0.7 ? node : nodeOf(stage, from - 1));
+  const interruptAt = (isIt: (page: CatchUpCopyPage) => boolean, how: number): void => {
+    const unwatch = stage.watchFrames((from, to, frame) => {
+      if (to !== node.member.number || !hasCopyPage(frame, isIt)) return;
+      unwatch();
+      stage.fired(fault);
+      stage.later(0, () => {
+        if (how < 0.4) stage.network.dropLink(from, to);
+        else endAgain(stage, how < 0.7 ? node : nodeOf(stage, from - 1));
+      });
     });
+    stage.during(COPIES_WITHIN_MS, unwatch);
+  };
+  interruptAt(isAmidRows, fault.amount);
+  if (fault.peer % 2 === 1) interruptAt(({ compared }) => compared !== undefined, (fault.amount * 10) % 1);
+}
+
+function hasCopyPage(frame: Buffer, isIt: (page: CatchUpCopyPage) => boolean): boolean {
+  let hasIt = false;
+  readMessagesOf(["catch-up-page"], frame, ({ body }) => {
+    hasIt ||= body.kind === "copy" && isIt(body);
   });
-  stage.during(COPIES_WITHIN_MS, unwatch);
+  return hasIt;
 }
 
 /** Rows come last, after the log. */
-function isAmidRows(frame: Buffer): boolean {
-  let isAmid = false;
-  readMessagesOf(["catch-up-page"], frame, ({ body }) => {
-    const key = body.kind === "copy" && !body.isLast ? body.entries.lastKey : undefined;
-    isAmid ||= key !== undefined && ofKind("r")(key);
-  });
-  return isAmid;
+function isAmidRows({ entries: { lastKey }, isLast }: CatchUpCopyPage): boolean {
+  return !isLast && lastKey !== undefined && ofKind("r")(lastKey);
 }
 
 export const DISK_FAULTS: readonly FaultKind[] = [

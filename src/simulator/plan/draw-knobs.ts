@@ -28,6 +28,7 @@ const SMALL: Readonly<Record<Knob, readonly [number, ...number[]]>> = {
   "clear-page-rows": [1, 2],
   "compared-rows": [1, 3],
   "copies-in-flight": [1],
+  "copy-offer-rows": [1, 3],
   "copy-page-entries": [1, 5],
   "copy-tries": [1],
   "early-delta-bytes": [0, 600],

@@ -208,6 +208,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "turn-never-passes-on": { file: "test/simulation/new-region.test.ts" },
   "journal-below-a-copied-chunk": { file: "test/unit/replica/log/dot-log.test.ts" },
   "copy-with-the-live-clock": { file: "test/unit/replication/catch-up/served-copies.test.ts" },
+  "catch-up-over-leftovers": { file: "test/unit/replication/catch-up/catch-up.test.ts" },
+  "comparison-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

@@ -437,6 +437,78 @@ export const MERGING: readonly Mutant[] = [
     ],
   },
   {
+    name: "leftover-outlives-its-row",
+    rule: "7, copies",
+    why: "the page overwrites each leftover that differs, so none has to be removed",
+    edits: [
+      {
+        file: "src/replica/leftover-rows.ts",
+        find: "if (!areSame[at]) this",
+        replace: "if (areSame[at] === undefined) this",
+      },
+    ],
+  },
+  {
+    name: "leftover-known-by-its-key",
+    rule: "7, copies",
+    why: "a row that was copied once need not come again",
+    edits: [
+      {
+        file: "src/codec/hash.ts",
+        find: "h64Raw(record, h64Raw(key))",
+        replace: "h64Raw(record.subarray(0, 0), h64Raw(key))",
+      },
+    ],
+  },
+  {
+    name: "leftover-without-its-marks",
+    rule: "7, copies",
+    why: "a leftover that stays has got its marks from the copy that brought it",
+    edits: [
+      {
+        file: "src/replica/partition-copy.ts",
+        find: "const [key, record] of kept)",
+        replace: "const [key, record] of kept.slice(0, 0))",
+      },
+    ],
+  },
+  {
+    name: "offer-passed-as-a-whole",
+    rule: "7, copies",
+    why: "the source has compared all that was offered, however long its page is",
+    edits: [
+      {
+        file: "src/replica/partition-snapshot.ts",
+        find: "upTo: last?.[0] ?? offer.upTo,",
+        replace: "upTo: offer.upTo ?? last?.[0],",
+      },
+    ],
+  },
+  {
+    name: "catch-up-over-leftovers",
+    rule: "7, copies",
+    why: "leftovers are rows like any others, with which a catch-up can join its own",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "return this.discardLeftovers(replica);",
+        replace: "replica.rows.isCopying = false;",
+      },
+    ],
+  },
+  {
+    name: "comparison-taken-twice",
+    rule: "7, copies",
+    why: "a page without entries cannot be the second answer to an earlier request",
+    edits: [
+      {
+        file: "src/replication/catch-up/copy-resumption.ts",
+        find: "(body.compared?.from ?? body.entries.firstKey)",
+        replace: "body.entries.firstKey",
+      },
+    ],
+  },
+  {
     name: "repeated-page-taken-twice",
     rule: "7, copies",
     why: "each request of a copy has one answer, also one that was repeated",
@@ -491,8 +563,8 @@ export const MERGING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/catch-up.ts",
-        find: "COPY_TRIES) &&\n      !this.#kept.has(partition) &&",
-        replace: "COPY_TRIES) &&",
+        find: "!this.#kept.has(replica.partition) && this.#copies.mayBegin",
+        replace: "this.#copies.mayBegin",
       },
     ],
   },

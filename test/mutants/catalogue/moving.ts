@@ -395,8 +395,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replica/partition-copy.ts",
-        find: "    this.#rows.isCopying = true;\n",
-        replace: "",
+        find: "    this.#rows.isCopying = true;\n    this.#rows.scan(",
+        replace: "    this.#rows.scan(",
       },
     ],
   },

@@ -78,6 +78,14 @@ export const anyPageBody = fc.oneof(
     entries: fc.array(fc.tuple(anyBytes, anyBytes), { maxLength: 3 }).map(StoredEntries.of),
     isLast: fc.boolean(),
   }),
+  fc.record({
+    kind: fc.constant("copy"),
+    target: anyVector,
+    floor: anyVector,
+    entries: fc.array(fc.tuple(anyBytes, anyBytes), { maxLength: 3 }).map(StoredEntries.of),
+    isLast: fc.constant(false),
+    compared: fc.record({ from: anyBytes, upTo: anyBytes, areSame: fc.array(fc.boolean()) }),
+  }),
 );
 
 /** What a catch-up asks for: the log, rows, or stored entries. */
@@ -89,12 +97,16 @@ const anyPart = fc.oneof(
   }),
   fc.record({
     rows: fc.constant(undefined),
-    copy: fc.record({
-      after: fc.option(
-        anyBytes.filter(({ length }) => length > 0),
-        { nil: undefined },
-      ),
-    }),
+    copy: fc.record(
+      {
+        after: fc.option(
+          anyBytes.filter(({ length }) => length > 0),
+          { nil: undefined },
+        ),
+        offer: fc.record({ upTo: anyBytes, digests: fc.array(fc.bigInt(0n, 2n ** 64n - 1n)) }),
+      },
+      { requiredKeys: ["after"] },
+    ),
   }),
 );
 

@@ -81,6 +81,10 @@ it("a copy that is discarded leaves nothing, and another one can take its place"
   expect(wereWrong).toEqual([false]);
 });
 
+function pageOf(entries: readonly StoredEntry[]) {
+  return { entries: StoredEntries.of(entries), isLast: false };
+}
+
 function stored(key: string, row: Row = { ...ABSENT_ROW, live: [live(B, 1, 1)] }): StoredEntry {
   return [Buffer.from(key, "latin1"), sealRecord(key, (writer) => writeRow(writer, row))];
 }
@@ -111,7 +115,7 @@ describe("a copy", () => {
     const f = new ReplicaFixture();
     const rows = [rowStoreKey(PARTITION, KEPT), rowStoreKey(PARTITION, BRIEF)];
     const keys = [chunkKey(PARTITION, 3), requestKey(PARTITION, idOf(1)), ...rows];
-    expect(f.replica.copy.take(StoredEntries.of(keys.map((key) => stored(key))))).toBe(2);
+    expect(f.replica.copy.take(pageOf(keys.map((key) => stored(key))))).toEqual({ brought: 2, kept: 0 });
     expect(f.replica.rows.isDurable).toBe(false);
     f.settle();
     expect(keysOfKind(f, "jklqr")).toEqual(rows.toSorted());
@@ -126,7 +130,7 @@ describe("a copy", () => {
     ["the record of the partition itself", partitionKey(PARTITION)],
   ])("refuses %s", (_name, key) => {
     const { copy } = new ReplicaFixture().replica;
-    expect(() => copy.take(StoredEntries.of([stored(key)]))).toThrow(
+    expect(() => copy.take(pageOf([stored(key)]))).toThrow(
       new CodecError("a copied entry is of another partition"),
     );
   });
@@ -134,7 +138,7 @@ describe("a copy", () => {
   it("refuses a row that its source has marked as damaged", () => {
     const { copy } = new ReplicaFixture().replica;
     const entry = stored(rowStoreKey(PARTITION, KEPT), damagedRow(clockOf([B, 1])));
-    expect(() => copy.take(StoredEntries.of([entry]))).toThrow(RecordDamagedError);
+    expect(() => copy.take(pageOf([entry]))).toThrow(RecordDamagedError);
   });
 
   it.each<[string, Row, readonly boolean[]]>([
@@ -145,7 +149,7 @@ describe("a copy", () => {
     const { copy, rows } = new ReplicaFixture().replica;
     rows.mayHaveTombstones = false;
     rows.mayBeAhead = false;
-    copy.take(StoredEntries.of([stored(rowStoreKey(PARTITION, REMOVED), row)]));
+    copy.take(pageOf([stored(rowStoreKey(PARTITION, REMOVED), row)]));
     expect([rows.mayHaveTombstones, rows.mayBeAhead]).toEqual(needs);
   });
 });

@@ -30,7 +30,9 @@ function pagesOf(f: ReplicaFixture, most: PageLimits, logAs: LogAs): (readonly S
   const pages: (readonly StoredEntry[])[] = [];
   for (let isLast = false; !isLast && pages.length < 20; ) {
     const [entries, isEnd] = answerOf<readonly [readonly StoredEntry[], boolean]>(f, (done) =>
-      snapshot.stored(pages.at(-1)?.at(-1)?.[0], most, logAs, (...page) => done(page)),
+      snapshot.stored({ after: pages.at(-1)?.at(-1)?.[0] }, most, logAs, (read, isEnd) =>
+        done([read, isEnd]),
+      ),
     );
     if (entries.length > 0) pages.push(entries);
     isLast = isEnd;

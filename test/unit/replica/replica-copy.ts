@@ -2,25 +2,49 @@ import { expect } from "vitest";
 import { StoredEntries } from "../../../src/codec/index.js";
 import type { ReplicaFixture } from "./replica-fixture.js";
 
-/** Makes one replica a copy of another. */
-export function copyAll(source: ReplicaFixture, target: ReplicaFixture, pageEntries = 100): void {
-  let isDone = false;
-  target.replica.copy.begin((hasBegun) => expect(hasBegun).toBe(true));
-  target.settle();
+/**
+ * Takes pages of a copy from one replica to another, until the last one or `pagesMax`. Returns how many rows they have brought, how many
+ * leftovers they have confirmed, and whether the copy has ended.
+ */
+export function copyPages(
+  source: ReplicaFixture,
+  target: ReplicaFixture,
+  pageEntries: number,
+  pagesMax: number,
+) {
+  const { copy } = target.replica;
+  const sum = { brought: 0, kept: 0, isDone: false };
+  let pages = 0;
+  copy.begin((hasBegun) => expect(hasBegun).toBe(true));
   source.replica.snapshot((snapshot) => {
-    const take = (after: Buffer | undefined): void =>
-      snapshot.stored(after, { entries: pageEntries, bytes: 10_000 }, "chunks", (entries, isLast) => {
-        target.replica.copy.take(StoredEntries.of(entries));
+    const ask = (after: Buffer | undefined): void => {
+      copy.leftovers?.read(() => undefined);
+      target.settle();
+      if (pages++ === pagesMax) return;
+      const most = { entries: pageEntries, bytes: 10_000 };
+      snapshot.stored({ after, offer: copy.leftovers?.offer }, most, "chunks", (read, isLast, compared) => {
+        const entries = StoredEntries.of(read);
+        const { brought, kept } = copy.take({ entries, isLast, ...(compared && { compared }) });
+        sum.brought += brought;
+        sum.kept += kept;
         target.settle();
-        if (!isLast) return take(entries.at(-1)?.[0]);
+        if (!isLast) return ask(compared?.upTo ?? entries.lastKey);
         const { clock, floor } = snapshot.record ?? {};
         if (clock !== undefined) target.replica.adopt(clock, floor);
         target.replica.rows.isCopying = false;
         target.settle();
-        isDone = true;
+        sum.isDone = true;
       });
-    take(undefined);
+    };
+    ask(undefined);
   });
   source.settle();
+  return sum;
+}
+
+/** Makes one replica a copy of another. */
+export function copyAll(source: ReplicaFixture, target: ReplicaFixture, pageEntries = 100) {
+  const { isDone, ...rows } = copyPages(source, target, pageEntries, Number.POSITIVE_INFINITY);
   expect(isDone).toBe(true);
+  return rows;
 }

@@ -176,9 +176,9 @@ describe("a log", () => {
   it("does not take over a chunk whose number leaves no room for later ones", () => {
     const { replica } = new ReplicaFixture();
     const key = Buffer.from(chunkKey(PARTITION, 2 ** 53 - 1), "latin1");
-    expect(() => replica.copy.take(StoredEntries.of([[key, Buffer.alloc(10)]]))).toThrow(
-      "no log has a chunk with the number",
-    );
+    expect(() =>
+      replica.copy.take({ entries: StoredEntries.of([[key, Buffer.alloc(10)]]), isLast: false }),
+    ).toThrow("no log has a chunk with the number");
   });
 
   it("forgets the request of a write that was lost, and leaves what others wrote beside it", () => {

@@ -186,7 +186,8 @@ const ROUND_MS = 2_000;
 /** The anti-entropy of node 1, with a record of what it asks of the parts around it. Member 4 is of another region. */
 function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
   const node = new ScriptedNode(replicaSets, { regions: ["eu", "eu", "eu", "us"] });
-  const state = { isFull: false, isFilling: false, isLayoutConfirmed: true };
+  const state = { isFull: false, isFilling: false, isLayoutConfirmed: true, hasLeftovers: false };
+  const room = { isLow: false };
   const started: [partition: number, source: number, counter: number][] = [];
   const [missing, advanced, blockers]: [number[], number[], number[]] = [[], [], []];
   const told: string[] = [];
@@ -199,6 +200,10 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
     },
     start: ({ partition }, source, clock) => void started.push([partition, source, clock.get(WRITER)]),
     dropIfOutdated: () => undefined,
+    hasLeftovers: () => state.hasLeftovers,
+    discardLeftovers: () => {
+      state.hasLeftovers = false;
+    },
     noteMissing: (dots) => void missing.push(dots),
   };
   const clockGossip: Partial<ClockGossip> = {
@@ -219,12 +224,12 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
     peerClocks: new PeerClocks(),
     catchUp: catchUp as CatchUp,
     clockGossip: clockGossip as ClockGossip,
-    room: { isLow: false },
+    room,
     stability: stability as Stability,
     views: views as Views,
   });
   return {
-    ...{ advanced, antiEntropy, blockers, missing, node, sessions, state, told },
+    ...{ advanced, antiEntropy, blockers, missing, node, room, sessions, state, told },
     /** The catch-ups that were begun since the last call. */
     started: () => started.splice(0),
     tell: (from: number, counter: number, { partition = 0, isInDoubt = false, hlc = 1n } = {}): void =>
@@ -239,6 +244,28 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
       }),
   };
 }
+
+it.each<[string, boolean, (scene: ReturnType<typeof deciding>) => unknown]>([
+  ["stay while a peer is away", true, () => undefined],
+  ["stay while there is a source", true, ({ tell }) => tell(3, 1)],
+  ["go if all peers are in doubt", false, ({ tell }) => tell(3, 0, { isInDoubt: true })],
+  [
+    "go if the peer that is away was heard before",
+    false,
+    ({ node }) => node.replica().setDoubt({ ...newDoubt("empty"), settled: [3] }),
+  ],
+  ["go if the disk is nearly full", false, ({ room }) => Object.assign(room, { isLow: true })],
+])("the leftovers of a copy %s", (_name, areKept, prepare) => {
+  const scene = deciding(alike(1, [1, 2, 3]));
+  scene.state.hasLeftovers = true;
+  scene.node.replica().setDoubt(newDoubt("empty"));
+  scene.node.replica().rows.isCopying = true;
+  scene.antiEntropy.start();
+  scene.tell(2, 0, { isInDoubt: true });
+  prepare(scene);
+  scene.node.runFor(2 * ROUND_MS);
+  expect(scene.state.hasLeftovers).toBe(areKept);
+});
 
 describe("the clock of a peer", () => {
   it("begins a catch-up at once on a new link, and later only if the replica is still behind after a round", () => {

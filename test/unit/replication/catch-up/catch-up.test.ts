@@ -6,6 +6,7 @@ import {
   type CatchUpLogPage,
   type CatchUpRowPage,
   encodeRowKey,
+  entryDigest,
   FEATURES,
   StoredEntries,
   type StoredEntry,
@@ -42,7 +43,7 @@ function withRows(count: number): Lab {
 describe("after the end of a node that was catching up", () => {
   it.each([
     ["the rows that had come are kept, and it goes on behind them", false, 1],
-    ["nothing is left of a copy, which cannot go on", true, 0],
+    ["nothing is left of a copy where no other one can follow", true, 0],
   ])("%s", (_name, isCopy, left) => {
     const lab = withRows(1);
     const { replica, replicator } = lab.node(2);
@@ -177,9 +178,14 @@ function recordsOf(keys: readonly string[]): StoredEntry[] {
   source.write(0, keys);
   let records: StoredEntry[] = [];
   source.replica().snapshot((snapshot) =>
-    snapshot.stored(Buffer.from("r\0\0"), { entries: 100, bytes: 2 ** 20 }, "chunks", (entries) => {
-      records = [...entries];
-    }),
+    snapshot.stored(
+      { after: Buffer.from("r\0\0") },
+      { entries: 100, bytes: 2 ** 20 },
+      "chunks",
+      (entries) => {
+        records = [...entries];
+      },
+    ),
   );
   source.settle();
   return records;
@@ -487,19 +493,54 @@ describe("a replica that has nothing", () => {
     expect(scene.asked()).toEqual([{ peer: 2, position: 0 }]);
   });
 
-  it("discards a copy that is refused, and tries another one", () => {
-    const { answer, asked, events, node, start, stored } = receiving({ isEmpty: true });
-    start(2, 2);
-    answer(copyPage(recordsOf(["a"]), false));
-    answer(REFUSAL);
-    expect([node.present(0, ["a"]), stored(), events]).toEqual([
-      [],
-      undefined,
+  /** A copy has brought the row "a", and was refused then. */
+  function interrupted(features = FEATURES.leftovers as number): Scene {
+    const scene = receiving({ isEmpty: true });
+    scene.node.features.set(2, features);
+    scene.start(2, 2);
+    scene.answer(copyPage(recordsOf(["a"]), false));
+    scene.answer(REFUSAL);
+    scene.asked();
+    return scene;
+  }
+
+  it("keeps the rows of a copy that is refused, needs no log meanwhile, and offers them to the next source", () => {
+    const { asked, catchUp, events, node, start, stored } = interrupted();
+    expect([stored()?.isCopy, catchUp.awaitsFirstCatchUp(node.replica()), events]).toEqual([
+      true,
+      true,
       ["refused by 2", "ended", "ended"],
     ]);
-    asked();
-    start(2, 2);
-    expect(asked()).toEqual([COPY]);
+    start(3, 2);
+    const records = recordsOf(["a"]);
+    const offer = { upTo: records[0]?.[0], digests: records.map(entryDigest) };
+    expect(asked()).toEqual([{ ...COPY, peer: 3, copy: { offer } }]);
+  });
+
+  it.each<[string, (scene: Scene) => unknown, object]>([
+    ["is too old to compare them", ({ node }) => node.features.set(2, FEATURES.leftovers - 1), COPY],
+    ["is in doubt", ({ inDoubt }) => inDoubt.add(2), { peer: 2, position: 0 }],
+  ])("discards these rows before it asks a source that %s", (_why, prepare, request) => {
+    const scene = interrupted();
+    prepare(scene);
+    scene.start(2, 2);
+    expect([scene.asked(), scene.node.present(0, ["a"]), scene.stored()]).toEqual([[], [], undefined]);
+    scene.start(2, 2);
+    expect(scene.asked()).toEqual([request]);
+  });
+
+  it("counts no copy that got further, unless its source is too old to compare leftovers", () => {
+    expect([0, 1].map((older) => interrupted(FEATURES.leftovers - older).stored()?.tries)).toEqual([0, 1]);
+  });
+
+  it("discards the leftovers after two copies that got no further", () => {
+    const { answer, node, start } = interrupted();
+    const left = [1, 2].map(() => {
+      start(2, 2);
+      answer(REFUSAL);
+      return node.present(0, ["a"]);
+    });
+    expect(left).toEqual([["a"], []]);
   });
 
   it("asks for the log after two copies that did not end, until the partition has left and come back", () => {

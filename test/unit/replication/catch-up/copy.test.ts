@@ -269,7 +269,7 @@ describe("a copy of a partition", () => {
       lab.node(1).replicator.setDiskLow(true);
       lab.runFor(1_000);
     });
-    expect([pagesOf(lab, 1).at(-1), lab.node(3).replica.rows.isCopying]).toEqual(["refused", false]);
+    expect([pagesOf(lab, 1).at(-1), lab.node(3).replicator.catchUp.isRunning(0)]).toEqual(["refused", false]);
   });
 
   it("keeps its snapshot through a new layout, unless the receiver is no replica in that", () => {
@@ -305,36 +305,58 @@ describe("a copy of a partition", () => {
       lab.breakLink(3, 1);
       lab.runFor(1_000);
     });
-    const { replica } = lab.node(3);
-    expect([replica.rows.isCopying, replica.clock.size]).toEqual([false, 0]);
+    const { replica, replicator } = lab.node(3);
+    expect([replicator.catchUp.isRunning(0), replica.clock.size]).toEqual([false, 0]);
   });
 
-  it.each([
-    ["another copy", 2, "copy"],
-    ["after the last try a catch-up", 1, "log"],
-  ])("that loses its source leaves nothing behind, and %s brings all", (_name, tries, kind) => {
+  /** Node 3 has lost node 1 after four of seven rows. */
+  function loseSource(lab: Lab): void {
+    tellClock(lab, 1);
+    lab.world.time.runUntil(() => lab.node(3).environment.counters.get("catch_up_rows") === 4, 5_000);
+    lab.loses = (_message, from, to) => from === 1 || to === 1;
+    lab.breakLink(3, 1);
+    lab.runFor(12_000);
+  }
+
+  function countsOf(lab: Lab): number[] {
+    const names = ["catch_up_sessions", "catch_up_rows", "catch_up_rows_kept"] as const;
+    return names.map((name) => lab.node(3).environment.counters.get(name));
+  }
+
+  it("that loses its source gets only the rest from another one, and what has changed since", () => {
     const lab = withEmptyNode();
-    withKnobs({ "copy-page-entries": 1, "copy-tries": tries }, () => {
-      tellClock(lab, 1);
-      const { environment, replica } = lab.node(3);
-      // The rows come last.
-      lab.world.time.runUntil(() => environment.counters.get("catch_up_rows") > 0, 5_000);
-      let left = -1;
-      replica.rows.scan(undefined, 100, "pending", (_error, rowKeys) => {
-        left = rowKeys.length;
-      });
-      lab.runFor(1);
-      expect(left).toBeGreaterThan(0);
-      lab.loses = (_message, from, to) => from === 1 || to === 1;
-      lab.breakLink(3, 1);
-      lab.runFor(12_000);
-      expect(replica.rows.isCopying).toBe(false);
-      expect(replica.clock.size).toBe(0);
-      expect(replica.sketch.check).toBe(0n);
+    withKnobs({ "copy-page-entries": 1 }, () => {
+      loseSource(lab);
+      lab.execute(2, put("k0", "later"), ONE);
+      lab.runFor(100);
       tellClock(lab, 2);
       lab.runFor(2_000);
     });
-    expect(new Set(pagesOf(lab, 2))).toEqual(new Set([kind]));
+    expect(countsOf(lab)).toEqual([2, 8, 3]);
+    expectSame(lab, 2);
+    expect(expirationsOf(lab, 3)).toBe(1);
+  });
+
+  it("takes a comparison of leftovers once that comes late, and again for the repeated request", () => {
+    const lab = withEmptyNode();
+    withKnobs({ "copy-page-entries": 1, "copy-offer-rows": 1 }, () => {
+      loseSource(lab);
+      const late: Message[] = [];
+      lab.loses = (message) =>
+        message.type === "catch-up-page" &&
+        "compared" in message.body &&
+        late.length === 0 &&
+        late.push(message) > 0;
+      tellClock(lab, 2);
+      lab.world.time.runUntil(() => countsOf(lab)[2] === 1, 20_000);
+      expect(late).toHaveLength(1);
+      for (let ms = 0; ms < 40; ms++) {
+        for (const message of late) lab.node(3).replicator.receive(2, message);
+        lab.runFor(1);
+      }
+      lab.runFor(1_000);
+    });
+    expect(countsOf(lab)).toEqual([2, 7, 4]);
     expectSame(lab, 2);
   });
 

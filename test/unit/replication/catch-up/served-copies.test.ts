@@ -61,6 +61,20 @@ describe("the snapshot of a copy", () => {
     expect([page?.kind, open.size, node.host.armedTimers]).toEqual(["copy", 0, 0]);
   });
 
+  it.each([
+    ["ends outside the rows of the partition", undefined, rowRange(1).from],
+    ["ends with a row that was passed", `${rowRange(0).from}a`, `${rowRange(0).from}a`],
+  ])("is not read for an offer that %s", (_name, after, upTo) => {
+    const { answers, ask, copies, node, replica } = source();
+    ask(2, 1);
+    const offer = { upTo: Buffer.from(upTo, "latin1"), digests: [1n] };
+    const copy = { after: after === undefined ? undefined : Buffer.from(after, "latin1"), offer };
+    const rest = { partition: 0, session: 1, target: undefined, position: clockAt(0), rows: undefined };
+    copies.serve(2, { type: "catch-up-request", copy, ...rest }, replica, (body) => answers.push(body) > 0);
+    node.settle();
+    expect(answers.at(-1)).toEqual({ kind: "refused", reason: "the offer is not of the rows that follow" });
+  });
+
   it("gives its last page again if the link has dropped it", () => {
     const { ask, link, open } = source();
     link.hasRoom = false;
