@@ -256,7 +256,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "comparison-keeps-its-layout": REGISTER_READ,
   "address-as-server-name": { file: "test/unit/wire/wrapping-credentials.test.ts" },
   "large-requests-side-by-side": { file: "test/unit/client/connection/large-requests.test.ts" },
-  "buffered-counts-as-sent": { file: "test/unit/client/connection/large-requests.test.ts" },
+  "buffered-counts-as-sent": { file: "test/unit/client/connection/unary-calls.test.ts" },
   "first-heartbeat-never-waits": fixture("first-heartbeat-on-a-full-line"),
   "log-waits-for-a-line": { file: "test/unit/server/server-log.test.ts" },
   "any-renewal-is-taken": { file: "test/unit/server/config/certificates.test.ts" },

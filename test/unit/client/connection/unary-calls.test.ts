@@ -1,0 +1,37 @@
+import { once } from "node:events";
+import { createServer } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { credentials } from "@grpc/grpc-js";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { openKvStub } from "../../../../src/client/channels/channel.js";
+import { unaryCalls } from "../../../../src/client/connection/unary-calls.js";
+
+it("a large request counts as sent only once the connection has taken it", async () => {
+  const bytes = 900_000;
+  let arrivedBytes = 0;
+  // The window of this server has 64 KiB, so the client cannot be much further ahead than that.
+  const server = createServer().on("stream", (stream) => {
+    stream.on("data", (chunk: Buffer) => {
+      arrivedBytes += chunk.length;
+    });
+    stream.on("end", () => stream.respond({ "grpc-status": "12" }, { endStream: true }));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const stub = openKvStub(
+    `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    credentials.createInsecure(),
+  );
+  onTestFinished(async () => {
+    stub.close();
+    await once(server.close(), "close");
+  });
+  const arrivedWhenSent: number[] = [];
+  const options = {
+    deadlineMs: performance.now() + 60_000,
+    onSent: () => void arrivedWhenSent.push(arrivedBytes),
+  };
+  const request = { address: { key: Buffer.alloc(bytes) } };
+  await new Promise((done) => unaryCalls(stub, { watch: vi.fn() }).get(request, options, done));
+  expect(arrivedWhenSent).toHaveLength(1);
+  expect(arrivedWhenSent[0]).toBeGreaterThan(bytes / 2);
+});
