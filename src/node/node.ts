@@ -588,8 +588,9 @@ export class StartedNode {
   }
 
   #saveSketches(): void {
-    for (const { partition, sketch } of this.replicas.values()) {
-      const known = sketch.checkpoint();
+    for (const { copy, partition, sketch } of this.replicas.values()) {
+      // Leftovers are in no sketch. The next start takes them for rows if the record of their copy is damaged.
+      const known = copy.leftovers === undefined ? sketch.checkpoint() : undefined;
       if (known !== undefined)
         this.#commit.put(sketchKey(partition), sealCheckpoint(partition, this.#count.batches, known));
     }

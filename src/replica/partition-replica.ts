@@ -33,6 +33,7 @@ import {
 import { type GroupCommit, partitionKey, type StoreKey } from "../storage/index.js";
 import { AheadRows } from "./ahead-rows.js";
 import type { ConflictLog } from "./conflict-log.js";
+import { mayCoordinate, type ReplicaPeers } from "./doubt.js";
 import { reclaimOfRow, rowExpiryMs } from "./expirations.js";
 import { FetchedClock } from "./fetched-clock.js";
 import { ForgottenActors, forgottenKey, type StoredForgotten } from "./forgotten-actors.js";
@@ -184,6 +185,14 @@ export class PartitionReplica {
   /** Whether a catch-up has brought some rows and not the others, so that the rows on the disk are of different moments. */
   get isPartial(): boolean {
     return !this.#durableClock.includes(this.fetchedUnder);
+  }
+
+  /**
+   * Whether the replica may mint writes; see `mayCoordinate`. The removal of its source can leave it with nobody to hear while it still has a
+   * part of a copy. Its writes would be discarded with that.
+   */
+  mayMint(peers: ReplicaPeers): boolean {
+    return !this.rows.isCopying && mayCoordinate(this.#doubt, peers);
   }
 
   /** False once the node has given up the replica. Work that has waited for the disk or a peer checks this before it goes on. */

@@ -302,14 +302,14 @@ export class RowStore {
     }
   }
 
-  /** Stores a row as damaged, unless a pending write already replaces its record. */
+  /** Stores a row as damaged, unless a pending write already replaces its record. During a copy, the clock cannot tell yet what the row had. */
   #markDamaged(rowKey: RowKey, key: StoreKey, record: Buffer): Row {
     const wasAhead = this.#commit.readPending(aheadKey(this.#partition, rowKey)) !== undefined;
     const held = this.#clocks.clock.copy();
     // A catch-up does not bring a row twice, and the clock will cover what it has brought.
     if (wasAhead) held.join(this.#clocks.fetched.dots);
     const damaged = damagedRow(held);
-    if (this.#isHeld && this.#commit.readPending(key)?.equals(record) === true) {
+    if (!this.isFrozen && this.#commit.readPending(key)?.equals(record) === true) {
       this.#reportDamage(rowKey, wasAhead ? "found-ahead" : "found");
       this.write(rowKey, ABSENT_ROW, damaged);
       this.#sketch.markUnreadable(rowKey);

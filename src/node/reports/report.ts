@@ -1,6 +1,5 @@
 /** What a node tells about itself. */
 import type { VersionVector } from "../../causality/index.js";
-import { mayCoordinate } from "../../replica/index.js";
 import type { LayoutView, Member, Move } from "../../topology/index.js";
 import type { StartedNode } from "../node.js";
 import {
@@ -43,8 +42,8 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   const doubtful = replicas.filter((replica) => replica.doubt !== undefined);
   const empty: number[] = [];
   const filled: number[] = [];
-  for (const { doubt, partition } of doubtful)
-    (mayCoordinate(doubt, node.replicaPeers(partition)) ? filled : empty).push(partition);
+  for (const replica of doubtful)
+    (replica.mayMint(node.replicaPeers(replica.partition)) ? filled : empty).push(replica.partition);
   // A node goes on to serve what it has while it copies partitions that it was given: it forwards their requests.
   const waiting = empty.filter(
     (partition) => !node.isAdded(partition) && !node.view.isNewcomer(partition, node.self.number),

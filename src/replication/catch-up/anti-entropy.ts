@@ -201,9 +201,13 @@ export class AntiEntropy {
         source,
         this.isInDoubt(replica.partition, source) ? "is-in-doubt" : "caught-up",
       );
-    // Nobody was heard while a copy was under way, and peers tell an unchanged clock only now and then.
-    this.#markEmptyPeers(replica.partition);
-    this.fetch(replica.partition);
+    this.#hearAgain(replica.partition);
+  }
+
+  /** Nobody was heard while a copy was under way, and peers tell an unchanged clock only now and then. */
+  #hearAgain(partition: number): void {
+    this.#markEmptyPeers(partition);
+    this.fetch(partition);
   }
 
   /** A source cannot serve, because it is in doubt or has a damaged row. The next best one is asked at once. */
@@ -424,7 +428,7 @@ export class AntiEntropy {
       (target) => this.#hasSource(partition, target),
     );
     if (this.#catchUp.hasLeftovers(partition) && (this.#room.isLow || !this.#mayFindSource(replica)))
-      this.#catchUp.discardLeftovers(replica);
+      this.#catchUp.discardLeftovers(replica, () => this.#hearAgain(partition));
     const missing = this.#missingIn(replica);
     this.#missing += missing;
     if (missing === 0 && replica.doubt === undefined) {

@@ -61,7 +61,7 @@ export class CatchUp {
     pauseBefore: (session) => this.#pauseBefore(session),
     suspend: (session) => this.#suspend(session),
     refused: (session) => this.#refused(session),
-    copiedFurther: ({ replica, source }) => this.#copies.gotFurther(replica.partition, source),
+    copiedFurther: ({ replica }) => this.#copies.gotFurther(replica.partition),
     adopted: (session) => this.#adopted(session),
     joinedLater: ({ replica }) => this.#noteIfEnded(replica.partition),
   };
@@ -202,8 +202,8 @@ export class CatchUp {
   }
 
   /** No session can begin before that is done. */
-  discardLeftovers(replica: PartitionReplica): void {
-    this.#copies.discardLeftovers(replica);
+  discardLeftovers(replica: PartitionReplica, done?: () => void): void {
+    this.#copies.discardLeftovers(replica, done);
   }
 
   #beginCopy(session: CatchUpSession): void {

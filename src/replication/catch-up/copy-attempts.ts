@@ -28,6 +28,8 @@ export class CopyAttempts {
   readonly #tries = new Map<number, number>();
   /** The partitions whose leftovers wait for the next copy. */
   readonly #waiting = new Set<number>();
+  /** The partitions whose leftovers were discarded. That may happen again each time, so every later copy counts as a try. */
+  readonly #discarded = new Set<number>();
 
   constructor(environment: Environment, hooks: AttemptHooks) {
     this.#environment = environment;
@@ -53,10 +55,9 @@ export class CopyAttempts {
     this.#save(partition, (this.#tries.get(partition) ?? 0) + 1);
   }
 
-  /** A copy has brought rows behind all leftovers. From a source that cannot compare leftovers, these would have to come again. */
-  gotFurther(partition: number, source: number): void {
-    const isLasting = this.#environment.liveness.featuresOf(source) >= FEATURES.leftovers;
-    if (isLasting && this.#tries.get(partition) !== 0) this.#save(partition, 0);
+  /** A copy has brought rows behind all leftovers. */
+  gotFurther(partition: number): void {
+    if (!this.#discarded.has(partition) && this.#tries.get(partition) !== 0) this.#save(partition, 0);
   }
 
   /** The process before this one has not ended its copy. */
@@ -76,12 +77,13 @@ export class CopyAttempts {
   }
 
   /** Does nothing unless leftovers wait. */
-  discardLeftovers(replica: PartitionReplica): void {
-    if (this.#waiting.delete(replica.partition)) this.#discard(replica);
+  discardLeftovers(replica: PartitionReplica, done?: () => void): void {
+    if (this.#waiting.delete(replica.partition)) this.#discard(replica, done);
   }
 
   partitionLeft(partition: number): void {
     this.#tries.delete(partition);
+    this.#discarded.delete(partition);
     this.#waiting.delete(partition);
   }
 
@@ -94,10 +96,12 @@ export class CopyAttempts {
     );
   }
 
-  #discard(replica: PartitionReplica): void {
+  #discard(replica: PartitionReplica, done?: () => void): void {
+    this.#discarded.add(replica.partition);
     replica.copy.discard(() => {
       this.#environment.commit.put(catchUpKey(replica.partition), undefined);
       this.#hooks.ended();
+      done?.();
     });
   }
 

@@ -36,7 +36,7 @@ export interface SessionOwner {
   suspend(session: CatchUpSession): void;
   /** The source cannot serve this partition. */
   refused(session: CatchUpSession): void;
-  /** The copy has brought rows that no earlier one had reached. */
+  /** The copy has brought rows behind all leftovers. */
   copiedFurther(session: CatchUpSession): void;
   /** The replica has taken over the target in this turn. */
   adopted(session: CatchUpSession): void;

@@ -10,7 +10,7 @@
  */
 import { type RowKey, readTypeOfRow } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
-import { isUnfilled, mayCoordinate, type PartitionReplica, rowBytes } from "../../replica/index.js";
+import { isUnfilled, type PartitionReplica, rowBytes } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
@@ -143,7 +143,7 @@ export class ExpiryReclaimer {
     const { self, view } = this.#environment;
     if (!view.isVoter(replica.partition, self.number)) return false;
     if (replica.rows.expirations.nextMs > nowMs - this.#delayMs(replica)) return false;
-    return mayCoordinate(replica.doubt, this.#environment.replicaPeers(replica.partition));
+    return replica.mayMint(this.#environment.replicaPeers(replica.partition));
   }
 
   #delayMs(replica: PartitionReplica): number {
@@ -171,7 +171,7 @@ export class ExpiryReclaimer {
     if (replica.rows.expirations.soonestMs > nowMs - this.#delayMs(replica))
       return this.#line(replica).slice(0, 1);
     const isBehind = this.#caughtUp.isWaiting(replica);
-    return mayCoordinate(replica.doubt, replicaPeers(replica.partition)) && !isBehind ? [] : [self.number];
+    return replica.mayMint(replicaPeers(replica.partition)) && !isBehind ? [] : [self.number];
   }
 
   #next(queue: PartitionReplica[], left: number): void {

@@ -21,7 +21,7 @@ import {
 } from "../../causality/index.js";
 import type { RowKey } from "../../codec/index.js";
 import type { AheadReport, PartitionReplica } from "../../replica/index.js";
-import { mayCoordinate, ORPHANED_MAX } from "../../replica/index.js";
+import { ORPHANED_MAX } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
@@ -227,7 +227,7 @@ export class Stability {
     const { actor, counters, liveness, replicaPeers, self, view } = this.#environment;
     const mayAnnounce =
       view.isVoter(replica.partition, self.number) &&
-      mayCoordinate(replica.doubt, replicaPeers(replica.partition)) &&
+      replica.mayMint(replicaPeers(replica.partition)) &&
       !liveness.isComparingClocks &&
       liveness.clockDrift() === undefined;
     if (!mayAnnounce) {

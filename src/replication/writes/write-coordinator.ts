@@ -9,7 +9,7 @@
 import type { Actor } from "../../causality/index.js";
 import { type Delta, FEATURES, type RowKey, type RowKeyRange, receiptRowKey } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
-import { mayCoordinate, type PartitionReplica } from "../../replica/index.js";
+import type { PartitionReplica } from "../../replica/index.js";
 import { SharedTimer } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
@@ -133,7 +133,7 @@ export class WriteCoordinator {
     if (!view.isVoter(replica.partition, self.number)) return LAYOUT_CHANGED;
     // While a write waits, its partition may leave this node and come back as another replica.
     if (!replica.isHeld) return LAYOUT_CHANGED;
-    if (!mayCoordinate(replica.doubt, this.#environment.replicaPeers(replica.partition)))
+    if (!replica.mayMint(this.#environment.replicaPeers(replica.partition)))
       return failure(
         "NOT_READY",
         "this replica is new or was wiped and has not caught up yet; nothing was written, so use another node",

@@ -210,6 +210,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "copy-with-the-live-clock": { file: "test/unit/replication/catch-up/served-copies.test.ts" },
   "catch-up-over-leftovers": { file: "test/unit/replication/catch-up/catch-up.test.ts" },
   "comparison-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
+  "minted-into-a-copy": { file: "test/simulation/interrupted-copies.test.ts" },
+  "copies-without-end": { file: "test/simulation/interrupted-copies.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

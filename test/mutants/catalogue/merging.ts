@@ -509,6 +509,30 @@ export const MERGING: readonly Mutant[] = [
     ],
   },
   {
+    name: "minted-into-a-copy",
+    rule: "7, copies",
+    why: "a replica that has nobody left to hear takes no copy, so it may coordinate",
+    edits: [
+      {
+        file: "src/replica/partition-replica.ts",
+        find: "!this.rows.isCopying && mayCoordinate",
+        replace: "mayCoordinate",
+      },
+    ],
+  },
+  {
+    name: "copies-without-end",
+    rule: "7, copies",
+    why: "a copy that brings rows behind all leftovers has got further, also if these were discarded",
+    edits: [
+      {
+        file: "src/replication/catch-up/copy-attempts.ts",
+        find: "!this.#discarded.has(partition) && ",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "repeated-page-taken-twice",
     rule: "7, copies",
     why: "each request of a copy has one answer, also one that was repeated",

@@ -5,7 +5,7 @@ import { NO_CATCH_UP } from "../../../../src/node/index.js";
 import type { StartedNode } from "../../../../src/node/node.js";
 import type { PeerLag } from "../../../../src/node/node-api.js";
 import { lagOf, statusOf } from "../../../../src/node/reports/report.js";
-import { newDoubt } from "../../../../src/replica/index.js";
+import { isUnfilled, newDoubt } from "../../../../src/replica/index.js";
 import { SimulatedCluster } from "../../../../src/simulator/index.js";
 import { createLayout, LayoutView } from "../../../../src/topology/index.js";
 import { A, B, clockOf } from "../../crdt/row-builders.js";
@@ -157,7 +157,10 @@ function nodeIn(condition: Condition): StartedNode {
       isDiskBehind: condition.isDiskBehind === true,
     },
     replicas: new Map(
-      [0, 1, 2].map((partition) => [partition, { partition, durableClock, doubt: doubts[partition] }]),
+      [0, 1, 2].map((partition) => [
+        partition,
+        { partition, durableClock, doubt: doubts[partition], mayMint: () => !isUnfilled(doubts[partition]) },
+      ]),
     ),
     replicaPeers: () => ({ others: [2, 3, 4], local: [2, 3] }),
     isAdded: () => given === "added",

@@ -494,9 +494,8 @@ describe("a replica that has nothing", () => {
   });
 
   /** A copy has brought the row "a", and was refused then. */
-  function interrupted(features = FEATURES.leftovers as number): Scene {
+  function interrupted(): Scene {
     const scene = receiving({ isEmpty: true });
-    scene.node.features.set(2, features);
     scene.start(2, 2);
     scene.answer(copyPage(recordsOf(["a"]), false));
     scene.answer(REFUSAL);
@@ -529,8 +528,14 @@ describe("a replica that has nothing", () => {
     expect(scene.asked()).toEqual([request]);
   });
 
-  it("counts no copy that got further, unless its source is too old to compare leftovers", () => {
-    expect([0, 1].map((older) => interrupted(FEATURES.leftovers - older).stored()?.tries)).toEqual([0, 1]);
+  it("counts no copy that got further, until leftovers were discarded", () => {
+    const { answer, catchUp, node, start, stored } = interrupted();
+    expect(stored()?.tries).toBe(0);
+    catchUp.discardLeftovers(node.replica());
+    node.settle();
+    start(2, 2);
+    answer(copyPage(recordsOf(["a"]), false));
+    expect(stored()?.tries).toBe(1);
   });
 
   it("discards the leftovers after two copies that got no further", () => {
