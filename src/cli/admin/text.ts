@@ -79,8 +79,9 @@ function catchUpFields(catchUp: NodeStatus["catchUp"]): (readonly [string, strin
   if (partitions === 0) return [];
   const whole = fullSyncs === 0 ? "" : `, ${fullSyncs} of them by all rows`;
   const rows = counted(rowsReceived, "row");
-  // How many writes are lacking is known once a source has answered; who fetches all rows may lack none.
-  const writes = dotsTotal === 0 ? [] : [`${wholeNumber(dotsDone)} of ${wholeNumber(dotsTotal)} writes`];
+  // How many writes are lacking is known once a source has answered. A fetch of all rows counts no writes before its last row.
+  const countsWrites = dotsTotal > 0 && (dotsDone > 0 || fullSyncs < partitions);
+  const writes = countsWrites ? [`${wholeNumber(dotsDone)} of ${wholeNumber(dotsTotal)} writes`] : [];
   const arrived =
     dotsTotal === 0 && rowsReceived === 0 ? "nothing has arrived yet" : [...writes, rows].join(", ");
   return [["fetching", `${counted(partitions, "partition")}${whole}: ${arrived}`]];

@@ -69,6 +69,7 @@ export interface CatchUpProgress {
   /** Writes that were lacking when it began, and how many of them were read out of its peers' logs. */
   readonly dotsTotal: number;
   readonly dotsDone: number;
+  /** Rows of an interrupted copy count again once the next source has confirmed them. */
   readonly rowsReceived: number;
 }
 

@@ -191,6 +191,7 @@ export class CatchUpSession {
     try {
       const { brought, kept } = replica.copy.take(page);
       this.#noteRows(brought);
+      progress.rowsReceived += kept;
       this.#environment.counters.add("catch_up_rows_kept", kept);
       if (brought > 0 && compared === undefined) this.#owner.copiedFurther(this);
     } catch (error) {

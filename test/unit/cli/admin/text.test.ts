@@ -60,7 +60,7 @@ describe("the status of a node", () => {
       linesAbout("fetching", { catchUp: { ...STATUS.catchUp, partitions: 32, ...catchUp } });
     expect(linesAbout("fetching", {})).toEqual([]);
     expect(fetching({})).toEqual(["fetching 32 partitions: nothing has arrived yet"]);
-    expect(fetching({ fullSyncs: 32, rowsReceived: 1_200 })).toEqual([
+    expect(fetching({ fullSyncs: 32, dotsTotal: 5_000, rowsReceived: 1_200 })).toEqual([
       "fetching 32 partitions, 32 of them by all rows: 1,200 rows",
     ]);
     expect(fetching({ dotsTotal: 500 })).toEqual(["fetching 32 partitions: 0 of 500 writes, 0 rows"]);

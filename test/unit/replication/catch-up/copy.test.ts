@@ -330,6 +330,8 @@ describe("a copy of a partition", () => {
       lab.execute(2, put("k0", "later"), ONE);
       lab.runFor(100);
       tellClock(lab, 2);
+      lab.world.time.runUntil(() => countsOf(lab)[2] === 3, 2_000);
+      expect(lab.node(3).replicator.catchUp.report().rowsReceived).toBe(4);
       lab.runFor(2_000);
     });
     expect(countsOf(lab)).toEqual([2, 8, 3]);
