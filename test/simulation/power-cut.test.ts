@@ -1,7 +1,8 @@
-/** What an operator changes for the whole cluster survives a power cut of all nodes, also where writes of clients are not flushed. */
+/** Power cuts where writes of clients are not flushed. What an operator changes for the whole cluster survives them, and no add counts twice. */
 import { expect, it } from "vitest";
 import type { LayoutRequest } from "../../src/node/index.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
+import { shown, shownAlone, write } from "./lasting.js";
 import { change, isMoved, move } from "./moving.js";
 
 const PLAN: LayoutRequest = { kind: "stage", edit: { capacities: new Map([["eu-3", 7]]) } };
@@ -77,5 +78,25 @@ it("a partition that has moved keeps its old data, although the former replica h
   cluster.kill(cluster.node("eu-2"), true);
   start(cluster, cluster.nodes);
   expect(cluster.values("eu-2", "k")).toEqual(["old"]);
+  cluster.stopAll();
+});
+
+it("each add counts once if a node adds again before it has got back the add that it lost", () => {
+  const settings = { fsync: "interval" } as const;
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1, settings });
+  const node = cluster.node("eu-1");
+  const add = (level: "ALL" | "ONE"): void =>
+    expect(cluster.execute(node, write("counter", ""), { consistency: { level } }).kind).toBe("written");
+  add("ALL");
+  cluster.runFor(10_000);
+  add("ALL");
+  cluster.kill(node, true);
+  cluster.isolate("eu-1");
+  start(cluster, [node]);
+  add("ONE");
+  expect(shownAlone(cluster, "counter")).toEqual(["2", "2", "2"]);
+  cluster.healAll();
+  cluster.converge();
+  expect(shown(cluster, "eu-1", "counter")).toBe("3");
   cluster.stopAll();
 });
