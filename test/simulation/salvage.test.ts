@@ -46,6 +46,48 @@ describe("a repaired store", () => {
     cluster.stopAll();
   });
 
+  it.each(["is repaired", "is emptied"])(
+    "serves its rows again if its only source %s before it has caught up",
+    (how) => {
+      const settings = { catchUpBytesPerSecond: 100_000 };
+      const cluster = SimulatedCluster.ready({
+        regions: ["eu"],
+        nodesPerRegion: 3,
+        replicas: 2,
+        partitions: 1,
+        settings,
+      });
+      const [first = "", second = ""] = cluster.replicasOf("k");
+      const third =
+        cluster.nodes.find(({ member }) => ![first, second].includes(member.nodeId))?.member.nodeId ?? "";
+      const restart = (nodeId: string, damage: "findDamage" | "wipe"): void => {
+        const node = cluster.node(nodeId);
+        cluster.kill(node);
+        node.host.disk[damage]();
+        cluster.start(node);
+      };
+      for (let i = 0; i < ROWS; i++) cluster.put(first, `k${i}`, "v".repeat(20_000), ALL);
+      restart(first, "findDamage");
+      cluster.waitUntil("it catches up", () => cluster.counter(first, "catch_up_rows") > 0);
+      // The first write of a node needs no earlier one, so it gets into the clock.
+      expect(cluster.put(second, "live", "v", { ...ALL, type: "multi" }).kind).toBe("written");
+      // While a member is away, the two do not take each other for empty. By its return, both have that write.
+      cluster.isolate(third);
+      restart(second, how === "is repaired" ? "findDamage" : "wipe");
+      cluster.runFor(30_000);
+      cluster.healAll();
+      cluster.waitUntil("all are ready", () =>
+        cluster.nodes.every(({ api }) => api.status().state === "READY"),
+      );
+      cluster.converge();
+      expect([cluster.held(second, `k${ROWS - 1}`).length, cluster.held(second, "live", "multi")]).toEqual([
+        1,
+        ["v"],
+      ]);
+      cluster.stopAll();
+    },
+  );
+
   it("gives the others what only it had, though its clock was damaged", () => {
     const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1 });
     const node = cluster.node("eu-1");

@@ -303,6 +303,19 @@ export class AntiEntropy {
         this.#markEmpty(replica, member);
   }
 
+  /**
+   * A replica that was emptied or repaired waits for a peer without doubt. If all have fared alike, and one had taken a live write by
+   * then, there will never be such a peer. So a replica that has all their dots takes them for empty.
+   */
+  #markIfNobodyHasMore(replica: PartitionReplica): void {
+    const { clock, partition } = replica;
+    const { others } = this.#environment.replicaPeers(partition);
+    const hasNoMore = (member: number): boolean =>
+      this.isInDoubt(partition, member) && clock.includes(this.#peerClocks.get(partition, member));
+    if (clock.size > 0 && others.every(hasNoMore))
+      for (const member of others) this.#markEmpty(replica, member);
+  }
+
   /** Whether a replica of the peer is in no doubt: it is of a cluster that serves. */
   #isEstablished(peer: number): boolean {
     return [...(this.#sources.get(peer)?.values() ?? [])].some(({ isInDoubt }) => !isInDoubt);
@@ -436,6 +449,7 @@ export class AntiEntropy {
       return;
     }
     if (!this.#isLayoutConfirmed) this.#markEmptyPeers(partition);
+    if (isUnfilled(replica.doubt)) this.#markIfNobodyHasMore(replica);
     if (replica.doubt !== undefined || this.#behind.has(partition)) this.fetch(partition);
     this.#behind.add(partition);
   }

@@ -210,6 +210,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "all-wait-for-a-source",
+    rule: "13",
+    why: "among replicas that were all emptied or repaired, one will hear that the others hold nothing",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "if (clock.size > 0 && others.every(hasNoMore))",
+        replace: "if (clock.size < 0 && others.every(hasNoMore))",
+      },
+    ],
+  },
+  {
     name: "doubt-ends-with-one",
     rule: "13",
     why: "one catch-up settles every doubt",

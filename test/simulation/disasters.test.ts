@@ -1,0 +1,19 @@
+/** `DISASTER_SEEDS=1..5000` runs other seeds than the usual ones. */
+import { expect, it } from "vitest";
+import { runDisaster } from "./disaster.js";
+
+const SEEDS_A_TEST = 20;
+const [FIRST = 1, LAST = FIRST] = (process.env.DISASTER_SEEDS ?? "1..60").split("..").map(Number);
+const RANGES = Array.from({ length: Math.ceil((LAST - FIRST + 1) / SEEDS_A_TEST) }, (_, at) => {
+  const first = FIRST + at * SEEDS_A_TEST;
+  return [first, Math.min(LAST, first + SEEDS_A_TEST - 1)] as const;
+});
+
+it.each(RANGES)(
+  "a cluster that has lost too much recovers, and loses no more (seeds %i to %i)",
+  (first, last) => {
+    let boundKeys = 0;
+    for (let seed = first; seed <= last; seed++) boundKeys += runDisaster(seed);
+    expect(boundKeys).toBeGreaterThan(0);
+  },
+);
