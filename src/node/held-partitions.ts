@@ -80,6 +80,7 @@ export class HeldPartitions {
     log: StoredLog | undefined,
   ): void {
     const replica = this.#build(partition, record, cells, log);
+    replica.mintedBefore = this.#minted.get(partition);
     this.#wanted.add(partition);
     this.replicas.set(partition, replica);
     // A node without peers has nobody to catch up from.
@@ -145,7 +146,6 @@ export class HeldPartitions {
     this.#open(partition, newRecord(), isKept ? undefined : "empty", isKept ? withoutTail(log) : undefined);
     const replica = this.replicas.get(partition);
     if (replica === undefined) return;
-    replica.mintedBefore = this.#minted.get(partition);
     // By now, the journal may be without the entries that a kept partition has there.
     for (const { actor, counter, entry } of (isKept && log?.tail) || [])
       replica.log.add(actor, counter, entry);

@@ -538,6 +538,7 @@ export class StartedNode {
         this.#dirty.add(replica);
         partitions.noteDoubt(replica);
         this.#commit.touch();
+        if (replica.doubt === undefined && replica.lacksOwnDots) this.#endIncarnationFor(replica);
       },
       reportDamage: damage.report.bind(damage),
     };
@@ -623,6 +624,13 @@ export class StartedNode {
       message: `the store failed (${error.code}): ${error.message}`,
       isDiskFull: error.code === "DISK_FULL",
     });
+  }
+
+  /** A partition has come back, and no replica has the last dots that this incarnation minted there. It must not give them again (rule 2). */
+  #endIncarnationFor({ partition }: PartitionReplica): void {
+    const message = `all copies of some writes of this node to partition ${partition} are lost; it starts again by itself, with a new incarnation`;
+    const end = { kind: "incarnation-behind", message, knownIncarnation: this.incarnation } as const;
+    this.#commit.whenDurable(() => this.#endWith(end));
   }
 
   #endWith(end: NodeEnd): void {

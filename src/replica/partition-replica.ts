@@ -192,7 +192,13 @@ export class PartitionReplica {
    * part of a copy. Its writes would be discarded with that.
    */
   mayMint(peers: ReplicaPeers): boolean {
-    return !this.rows.isCopying && mayCoordinate(this.#doubt, peers);
+    return !this.rows.isCopying && mayCoordinate(this.#doubt, peers) && !this.lacksOwnDots;
+  }
+
+  /** See `mintedBefore`. */
+  get lacksOwnDots(): boolean {
+    const own = this.mintedBefore;
+    return own !== undefined && !this.#clock.covers(own.actor, own.counter);
   }
 
   /** False once the node has given up the replica. Work that has waited for the disk or a peer checks this before it goes on. */

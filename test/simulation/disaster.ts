@@ -17,7 +17,7 @@ import {
   type Typed,
 } from "../../src/simulator/index.js";
 import { type LayoutEdit, type LayoutView, viewOf } from "../../src/topology/index.js";
-import { tombstones } from "./inspected.js";
+import { rowsOf } from "./inspected.js";
 import { change } from "./moving.js";
 
 const SHAPES = [
@@ -104,7 +104,7 @@ class Disaster {
     this.#waitUntilReady();
     // A rotten row heals only once it is found, and the read that finds it may fail.
     this.#cluster.digests();
-    this.#cluster.runFor(SPREAD_MS);
+    this.#runFor(SPREAD_MS);
     const boundKeys = this.#keys.filter((key) => this.#check(key)).length;
     this.#checkWorking();
     return boundKeys;
@@ -320,7 +320,10 @@ class Disaster {
       for (const outcome of outcomes)
         if (outcome.kind === "failed") throw new Error(`${nodeId} refuses: ${outcome.message}`);
     }
-    for (const endMs = this.#nowMs + READY_WITHIN_MS; tombstones(cluster) > 0; cluster.runFor(5_000))
+    // Where all replicas have lost the last dots of a node that holds the partition no longer, rows stay ahead until that node restarts.
+    const hasTombstones = (node: RunningNode): boolean =>
+      rowsOf(cluster, node).some(({ tombstones, tombstonesAhead }) => tombstones > tombstonesAhead);
+    for (const endMs = this.#nowMs + READY_WITHIN_MS; this.#living.some(hasTombstones); cluster.runFor(5_000))
       if (this.#nowMs > endMs) throw new Error("tombstones are never purged");
   }
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import type { Move } from "../../src/topology/index.js";
-import { apply, change, move } from "./moving.js";
+import { apply, change, isMoved, move } from "./moving.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
 const QUORUM = { consistency: { level: "LOCAL_QUORUM" } } as const;
@@ -179,5 +179,36 @@ it("a replica that was away while another member was replaced votes as soon as i
   cluster.runFor(10_000);
   expect(cluster.values("eu-3", "k", QUORUM)).toEqual(["v"]);
   cluster.node("eu-4").ends.length = 0;
+  cluster.stopAll();
+});
+
+it("a node gives no dot twice if a partition comes back to it whose only copy was lost", () => {
+  const cluster = SimulatedCluster.ready({
+    regions: ["eu"],
+    nodesPerRegion: 2,
+    replicas: 1,
+    partitions: 1,
+    waiting: ["eu-2"],
+  });
+  const node = cluster.node("eu-1");
+  const multi = { type: "multi" } as const;
+  const lost = cluster.put("eu-1", "k", "lost", multi);
+  if (lost.kind !== "written") throw new Error(JSON.stringify(lost));
+  move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+  cluster.waitUntil("it has moved", () => isMoved(cluster));
+  move(cluster, "eu-1", { "eu-1": 1, "eu-2": 100 });
+  cluster.kill(cluster.node("eu-2"));
+  cluster.runFor(10_000);
+  const answers: string[] = [];
+  node.api.removeMember("eu-2", ({ kind }) => answers.push(kind));
+  cluster.waitUntil("it takes a write", () => {
+    if (node.ends.length > 0) cluster.replace(node);
+    return answers.length > 0 && cluster.put("eu-1", "k", "unseen", multi).kind === "written";
+  });
+  cluster.put("eu-1", "k", "after the lost one", { ...multi, context: lost.context });
+  expect([answers, cluster.values("eu-1", "k", multi)]).toEqual([
+    ["removed"],
+    ["after the lost one", "unseen"],
+  ]);
   cluster.stopAll();
 });

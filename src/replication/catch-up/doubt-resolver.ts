@@ -70,10 +70,8 @@ export class DoubtResolver {
     if (doubt === undefined || replica.rows.isFrozen) return;
     if (how === "is-in-doubt") this.#rememberInDoubt(partition, member);
     else {
-      const { clock, mintedBefore: own } = replica;
-      const isWhole = own === undefined || clock.covers(own.actor, own.counter);
       // Before the replica has its own dots again, a catch-up must not let it mint.
-      const next = afterHearing(doubt, member, isWhole ? how : "holds-nothing");
+      const next = afterHearing(doubt, member, replica.lacksOwnDots ? "holds-nothing" : how);
       const isNew = next.settled.length !== doubt.settled.length || next.hasCaughtUp !== doubt.hasCaughtUp;
       if (isNew) replica.setDoubt(next);
     }

@@ -214,6 +214,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "copies-without-end": { file: "test/simulation/interrupted-copies.test.ts" },
   "increment-continues-past-incarnation": { file: "test/simulation/power-cut.test.ts" },
   "all-wait-for-a-source": { file: "test/simulation/salvage.test.ts" },
+  "lost-dots-given-again": { file: "test/simulation/removal-during-moves.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

@@ -222,6 +222,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "lost-dots-given-again",
+    rule: "2",
+    why: "a replica that has heard all others has all dots that it ever minted",
+    edits: [
+      {
+        file: "src/replica/partition-replica.ts",
+        find: "return own !== undefined && !this.#clock",
+        replace: "return own !== undefined && this.#doubt !== undefined && !this.#clock",
+      },
+    ],
+  },
+  {
     name: "doubt-ends-with-one",
     rule: "13",
     why: "one catch-up settles every doubt",
