@@ -9,8 +9,8 @@ import { unaryCalls } from "../../../../src/client/connection/unary-calls.js";
 it("a large request counts as sent only once the connection has taken it", async () => {
   const bytes = 900_000;
   let arrivedBytes = 0;
-  // The window of this server has 64 KiB, so the client cannot be much further ahead than that.
-  const server = createServer().on("stream", (stream) => {
+  // The client cannot be further ahead than the window of the server.
+  const server = createServer({ settings: { initialWindowSize: 65_535 } }).on("stream", (stream) => {
     stream.on("data", (chunk: Buffer) => {
       arrivedBytes += chunk.length;
     });
@@ -23,7 +23,7 @@ it("a large request counts as sent only once the connection has taken it", async
   );
   onTestFinished(async () => {
     stub.close();
-    await once(server.close(), "close");
+    await new Promise((closed) => server.close(closed));
   });
   const arrivedWhenSent: number[] = [];
   const options = {
