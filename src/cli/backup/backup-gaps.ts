@@ -38,7 +38,9 @@ export function lacksSince(
     const lacks: NonNullable<Part["lacks"]> = [];
     for (const lack of before?.lacks ?? []) {
       const held = heldOf(part, lack.position);
-      if (held === "all") continue;
+      // Positions do not show a lack of writes that were closed already, so they do not show its end either.
+      const wasShown = before !== undefined && heldOf(before, lack.position) !== "all";
+      if (held === "all" && wasShown) continue;
       const doubt = held === "unknown" ? { isUnsure: true } : {};
       lacks.push({ ...lack, folder: posix.join(folder, lack.folder), ...doubt });
     }

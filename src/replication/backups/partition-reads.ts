@@ -129,7 +129,7 @@ export class PartitionReads {
           return opening.fail(PARTIAL);
         }
         const selection = new RowSelection(plan.bucket, plan.prefix);
-        const holdsSince = plan.since && snapshot.hasApplied(openDots(plan.since).dots);
+        const holdsSince = plan.since && holdsPosition(snapshot, plan.since);
         const since = holdsSince === true ? plan.since : undefined;
         restOf(snapshot, since, selection, (rest) => {
           if (!this.#open.has(opening)) return snapshot.close();
@@ -164,6 +164,11 @@ function restOf(
     (rowKey) => selection.has(rowKey),
     (rowKeys) => done(rowKeys === undefined ? all : { kind: "changed", rowKeys }),
   );
+}
+
+/** Undefined if the replica cannot tell. Closed dots are missing only if all copies were lost, so they count as held unless it knows better. */
+function holdsPosition(snapshot: PartitionSnapshot, position: VersionVector): boolean | undefined {
+  return snapshot.hasApplied(position.dots) !== false && snapshot.hasApplied(openDots(position).dots);
 }
 
 /** What is closed in a position, all replicas hold the same of, whether they have closed it or not. */

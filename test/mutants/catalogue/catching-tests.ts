@@ -216,6 +216,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "all-wait-for-a-source": { file: "test/simulation/salvage.test.ts" },
   "lost-dots-given-again": { file: "test/simulation/removal-during-moves.test.ts" },
   "leftover-outlives-its-row": { file: "test/unit/replica/leftover-rows.test.ts" },
+  "backup-trusts-a-closed-position": { file: "test/unit/replication/backups/partition-reads.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

@@ -232,13 +232,25 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "backup-trusts-a-closed-position",
+    rule: "backups",
+    why: "what a position has closed, all replicas had, and so they still have it",
+    edits: [
+      {
+        file: "src/replication/backups/partition-reads.ts",
+        find: "snapshot.hasApplied(position.dots) !== false && ",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "backup-trusts-a-closed-actor",
     rule: "backups",
     why: "a clock that has closed an actor covers all its dots, so the replica has what an earlier backup has of it",
     edits: [
       {
         file: "src/replication/backups/partition-reads.ts",
-        find: "snapshot.hasApplied(openDots(plan.since).dots)",
+        find: "holdsPosition(snapshot, plan.since)",
         replace: "record.clock.includes(openDots(plan.since))",
       },
     ],

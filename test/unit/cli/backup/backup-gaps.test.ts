@@ -84,6 +84,15 @@ test("a backup names the earlier one if the writer of the lost writes was closed
   expect(forgottenParts(behind)).toBe(0);
 });
 
+test("backups go on to name the earlier one if the writer of the lost writes was closed before that", async () => {
+  const series = new Series();
+  Object.assign(series.cluster, { isWriterClosed: true, hasClosedCounter: true });
+  await series.next();
+  series.cluster.lose();
+  const named = [expect.stringMatching(/b1 .* has writes that/)];
+  expect([linesOf(await series.next()), linesOf(await series.next())]).toEqual([named, named]);
+});
+
 test.each([
   [["us"], false, [expect.stringMatching(/b1 .* may have writes that/)]],
   [["us"], true, []],

@@ -44,6 +44,8 @@ export class FakeBackupCluster implements Client {
   hasForgotten = false;
   /** Its clocks have closed the writer, and no longer say how many writes that made. */
   isWriterClosed = false;
+  /** Positions still have the counter of the closed writer. */
+  hasClosedCounter = false;
   /** Its nodes can tell whether they have all writes of an earlier position. */
   tellsWhatItHolds = true;
   /** Its replicas cannot ask these regions. */
@@ -159,8 +161,9 @@ export class FakeBackupCluster implements Client {
 
   #positionOf(partition: number): Buffer {
     const position = new VersionVector();
+    if (!this.isWriterClosed || this.hasClosedCounter)
+      position.raise(WRITER, this.#writes[partition]?.length ?? 0);
     if (this.isWriterClosed) position.closeAll([WRITER]);
-    else position.raise(WRITER, this.#writes[partition]?.length ?? 0);
     const token = encodeWatch(new Map([[partition, { position, seen: new VersionVector() }]]));
     return Buffer.concat([token, CLUSTER_MARK]);
   }

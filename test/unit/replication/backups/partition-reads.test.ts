@@ -477,11 +477,17 @@ describe("a read since a position whose writer has been closed", () => {
   const WRITER = actorOf(9, 1);
 
   /** The earlier read has `seen` writes of the writer, and the replica has `held` of them. */
-  function readSince(seen: number, held: number, state: "closed" | "forgotten" | "unknown") {
+  function readSince(
+    seen: number,
+    held: number,
+    state: "closed" | "forgotten" | "unknown",
+    wasClosed = false,
+  ) {
     const lab = new Lab({ eu: 1 });
     put(lab, 1, "a", "1");
     const since = open(lab, 1).position.copy();
     since.raise(WRITER, seen);
+    if (wasClosed) since.close(9, 1);
     const { replica } = lab.node(1);
     replica.adopt(VersionVector.from([[WRITER, held]]), undefined);
     replica.closeActors(9, 1);
@@ -504,6 +510,19 @@ describe("a read since a position whose writer has been closed", () => {
     "has only changes if none is lost, and the writer is %s",
     (state) => {
       expect(readSince(3, 3, state)).toEqual({ isComplete: false, holdsSince: true });
+    },
+  );
+
+  it.each([
+    [0, "closed", false],
+    [2, "forgotten", false],
+    [3, "closed", true],
+    [3, "forgotten", true],
+    [0, "unknown", true],
+  ] as const)(
+    "tells whether %i of 3 writes are all, if the writer is %s, and was closed before the earlier read",
+    (held, state, holdsSince) => {
+      expect(readSince(3, held, state, true)).toEqual({ isComplete: !holdsSince, holdsSince });
     },
   );
 
