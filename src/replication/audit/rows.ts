@@ -3,7 +3,7 @@
  * and repaired by what the peer has. Reads bypass the cache, which may still hold what the disk has lost.
  */
 
-import { Context, type VersionVector } from "../../causality/index.js";
+import { actorIncarnation, actorMember, Context, type VersionVector } from "../../causality/index.js";
 import { clocksDigest, type RowKey, type RowSnapshot } from "../../codec/index.js";
 import { mayHaveTouched, type PartitionReplica, rowBytes } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
@@ -105,12 +105,26 @@ export class AuditRows {
     const theirContext = new Context(clock).joined(row.ahead);
     const ourContext = new Context(replica.durableClock).joined(ours.ahead);
     if (!ourContext.includesDotsOf(row.ahead)) {
+      if (this.#isOnItsWay(replica, row.ahead, ourContext)) return done(false);
       replica.join(rowKey, { live: row.live, context: theirContext });
       this.#environment.counters.add("rows_repaired");
       return done(true);
     }
     if (!theirContext.includesDotsOf(ours.ahead)) return done(false);
     this.#votes.hold({ replica, rowKey, peer, theirs: row.live, done });
+  }
+
+  /**
+   * Whether we lack a dot whose author is a replica that we reach. Its log will bring the dot together with the rest of its write. The audit
+   * goes row by row, and would show a part of an atomic batch.
+   */
+  #isOnItsWay({ partition }: PartitionReplica, ahead: Context, ours: Context): boolean {
+    const { liveness, view } = this.#environment;
+    return [...ahead.vector.dots, ...ahead.dots].some(({ actor, counter }) => {
+      const member = actorMember(actor);
+      if (ours.covers(actor, counter) || !view.isReplica(partition, member)) return false;
+      return liveness.isAlive(member) && liveness.incarnationOf(member) === actorIncarnation(actor);
+    });
   }
 
   /** Stands for our durable clocks of these partitions. */

@@ -64,6 +64,18 @@ export const AUDITING: readonly Mutant[] = [
     ],
   },
   {
+    name: "audit-overtakes-the-log",
+    rule: "14",
+    why: "a row that a peer has ahead of its clock may as well come by the audit",
+    edits: [
+      {
+        file: "src/replication/audit/rows.ts",
+        find: "if (this.#isOnItsWay(replica, row.ahead, ourContext)) return done(false);",
+        replace: "this.#isOnItsWay(replica, row.ahead, ourContext);",
+      },
+    ],
+  },
+  {
     name: "audit-does-not-heal",
     rule: "14",
     why: "the audit counts and reports what differs, and an operator repairs it",

@@ -217,6 +217,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "lost-dots-given-again": { file: "test/simulation/removal-during-moves.test.ts" },
   "leftover-outlives-its-row": { file: "test/unit/replica/leftover-rows.test.ts" },
   "backup-trusts-a-closed-position": { file: "test/unit/replication/backups/partition-reads.test.ts" },
+  "audit-overtakes-the-log": fixture("part-of-a-batch-spread-by-the-audit"),
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },
