@@ -56,7 +56,7 @@ export interface NodeSettings extends ReplicationSettings {
 export type NodeEnd =
   /** The disk failed or is full: reopen the store; the new incarnation goes on. */
   | { readonly kind: "storage-failed"; readonly message: string; readonly isDiskFull: boolean }
-  /** A peer knows a newer incarnation, or this one cannot count on in a partition: start again above it. */
+  /** A peer knows a newer incarnation, or this one would reuse dots: start again above it. */
   | { readonly kind: "incarnation-behind"; readonly message: string; readonly knownIncarnation: number }
   /** Another live process uses this node's id, or the peers belong to another cluster: an operator must act. */
   | { readonly kind: "identity-refused"; readonly message: string }

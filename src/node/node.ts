@@ -626,7 +626,7 @@ export class StartedNode {
     });
   }
 
-  /** A partition has come back, and no replica has the last dots that this incarnation minted there. It must not give them again (rule 2). */
+  /** A partition has come back, and no replica has the last dots that this incarnation minted there. It must not reuse them (rule 2). */
   #endIncarnationFor({ partition }: PartitionReplica): void {
     const message = `all copies of some writes of this node to partition ${partition} are lost; it starts again by itself, with a new incarnation`;
     const end = { kind: "incarnation-behind", message, knownIncarnation: this.incarnation } as const;

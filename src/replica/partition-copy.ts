@@ -52,7 +52,7 @@ export class PartitionCopy {
     return this.#leftovers?.areSettled === false ? this.#leftovers : undefined;
   }
 
-  /** Begins a copy if there is no row yet but leftovers, and calls back with whether it did. */
+  /** Begins a copy if the partition has no rows, or only leftovers, and calls back with whether it did. */
   begin(done: (hasBegun: boolean) => void): void {
     if (this.leftovers !== undefined) return done(true);
     // A live write that comes while the store looks for rows would be one that the copy does not know of.

@@ -2,7 +2,8 @@
  * A small cluster that loses more than it is built for: any number of disks and members, in the middle of copies and moves. The seeds of
  * `atoll sim` never do that, because most of their promises would not hold. These still must:
  *
- * - Once the dead are removed, all other nodes become ready, and all show the same. Each takes writes and changes of the layout, and tombstones go.
+ * - Once the dead are removed, all other nodes become ready, and all show the same. Each takes writes and changes of the layout, and purges the
+ *   tombstones that are not ahead of its clock.
  * - A put or delete that began after the last loss and was acknowledged stays.
  * - So do the writes from before all losses, where one replica of their partition has lasted unharmed.
  */

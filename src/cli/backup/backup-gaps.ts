@@ -38,7 +38,7 @@ export function lacksSince(
     const lacks: NonNullable<Part["lacks"]> = [];
     for (const lack of before?.lacks ?? []) {
       const held = heldOf(part, lack.position);
-      // Positions do not show a lack of writes that were closed already, so they do not show its end either.
+      // `heldOf` ignores writers that were closed already. A loss that it never saw stays listed.
       const wasShown = before !== undefined && heldOf(before, lack.position) !== "all";
       if (held === "all" && wasShown) continue;
       const doubt = held === "unknown" ? { isUnsure: true } : {};

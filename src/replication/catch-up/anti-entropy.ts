@@ -304,7 +304,7 @@ export class AntiEntropy {
   }
 
   /**
-   * A replica that was emptied or repaired waits for a peer without doubt. If all have fared alike, and one had taken a live write by
+   * A replica that was emptied or repaired waits for a peer without doubt. If all peers were emptied or repaired, too, and one had taken a live write by
    * then, there will never be such a peer. So a replica that has all their dots takes them for empty.
    */
   #markIfNobodyHasMore(replica: PartitionReplica): void {

@@ -201,7 +201,7 @@ export class CatchUp {
     return this.#copies.isWaiting(partition);
   }
 
-  /** No session can begin before that is done. */
+  /** No session of the replica can begin until the leftovers are gone. */
   discardLeftovers(replica: PartitionReplica, done?: () => void): void {
     this.#copies.discardLeftovers(replica, done);
   }

@@ -322,7 +322,7 @@ export const settingsSchema = z.strictObject({
   catch_up_mb_per_second: whole(1, HIGHEST_CATCH_UP_MB_PER_SECOND)
     .optional()
     .describe(
-      "Most that this node fetches from its peers in a second while it catches up or is filled. While clients write, it uses a quarter of that, and more only if it comes no nearer.",
+      "Most that this node fetches from its peers in a second while it catches up or is filled. While clients write, it uses a quarter of that, and more only if its backlog does not shrink.",
     ),
   copies_give_way: z
     .boolean()
