@@ -39,7 +39,6 @@ export class HeldPartitions {
   /** Partitions that this node holds, and did not hold when it started. */
   readonly #added = new Set<number>();
   readonly #actor: Actor;
-  /** By partition that was given up, the last dot that this node minted there. */
   readonly #minted = new Map<number, Dot>();
   /** Partitions of which the store has rows, though no layout has given them to this node yet. */
   readonly #kept: Set<number>;
@@ -86,6 +85,11 @@ export class HeldPartitions {
     // A node without peers has nobody to catch up from.
     if (!this.#hasPeers(partition)) replica.setDoubt(undefined);
     this.noteDoubt(replica);
+  }
+
+  /** By partition that was given up, the last dot that this incarnation minted there. */
+  get minted(): ReadonlyMap<number, Dot> {
+    return this.#minted;
   }
 
   /** The partitions whose replica is in doubt, ascending. */

@@ -20,6 +20,7 @@ import {
   type FailureReason,
   type Fill,
   failure,
+  HandedDots,
   LayoutFence,
   LiveLoad,
   type Operation,
@@ -98,6 +99,7 @@ export class StartedNode {
   readonly #configured: Layout;
   #peerAddresses: NodeSettings["peerAddressOverrides"];
   readonly #partitions: HeldPartitions;
+  readonly #handedDots: HandedDots;
   /** Of whatever waits for peers: none outlives the node's part in the cluster. */
   readonly #timers: ScopedTimers;
   readonly #commit: GroupCommit;
@@ -189,6 +191,9 @@ export class StartedNode {
     this.#partitions = this.#openPartitions(opened);
     this.#shared = this.#environment(settings);
     this.replicator = new Replicator(this.#shared, settings, opened, this.#count);
+    this.#handedDots = new HandedDots(this.#shared, this.#partitions.minted, (partition) =>
+      this.#endIncarnationFor(partition),
+    );
     this.reports = new MemberReports(this.#shared, settings.describeSelf ?? (() => Buffer.alloc(0)));
     this.contents = new ClusterContents(this.#shared, this.reports, this.replicas);
     this.layoutChange = new LayoutChange({
@@ -415,7 +420,9 @@ export class StartedNode {
   /** A later layout is durable, and takes the place of the present one. */
   #adopted(layout: Layout): void {
     if (this.#isOver || !this.history.mayAdopt()) return;
+    const { members } = this.#view.layout;
     this.#view = viewOf(layout);
+    if (members.some(({ number }) => this.#view.wasRemoved(number))) this.#handedDots.checkAll();
     this.#shared.view = this.#view;
     this.membership.layoutChanged(this.#view);
     this.#neighbourhoods.clear();
@@ -521,6 +528,7 @@ export class StartedNode {
     this.history.note(peer, incarnation);
     this.#commit.put(incarnationKey(peer), sealIncarnation(peer, incarnation));
     this.#commit.whenDurable(() => this.replicator.learned(peer, incarnation));
+    this.#handedDots.checkAll();
   }
 
   #openPartitions(opened: OpenedStore): HeldPartitions {
@@ -538,7 +546,7 @@ export class StartedNode {
         this.#dirty.add(replica);
         partitions.noteDoubt(replica);
         this.#commit.touch();
-        if (replica.doubt === undefined && replica.lacksOwnDots) this.#endIncarnationFor(replica);
+        if (replica.doubt === undefined && replica.lacksOwnDots) this.#endIncarnationFor(replica.partition);
       },
       reportDamage: damage.report.bind(damage),
     };
@@ -626,8 +634,8 @@ export class StartedNode {
     });
   }
 
-  /** A partition has come back, and no replica has the last dots that this incarnation minted there. It must not reuse them (rule 2). */
-  #endIncarnationFor({ partition }: PartitionReplica): void {
+  /** No replica has the last dots that this incarnation minted in a partition. It must not reuse them, and nobody may wait for them (rule 2). */
+  #endIncarnationFor(partition: number): void {
     const message = `all copies of some writes of this node to partition ${partition} are lost; it starts again by itself, with a new incarnation`;
     const end = { kind: "incarnation-behind", message, knownIncarnation: this.incarnation } as const;
     this.#commit.whenDurable(() => this.#endWith(end));

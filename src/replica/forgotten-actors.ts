@@ -103,6 +103,13 @@ export class ForgottenActors {
     return this.#lastCounters.get(actor) ?? (this.#unknown.isClosed(actor) ? undefined : 0);
   }
 
+  /** For each member, the last dot of the actor that was forgotten last. */
+  latestDots(): Dot[] {
+    const byMember = new Map<number, Dot>();
+    for (const [actor, counter] of this.#lastCounters) byMember.set(actorMember(actor), { actor, counter });
+    return [...byMember.values()];
+  }
+
   /** Whether a position covers everything that was forgotten. */
   isCoveredBy(position: VersionVector): boolean {
     if (!position.includesClosed(this.#unknown)) return false;

@@ -122,6 +122,14 @@ export class PartitionSnapshot {
     );
   }
 
+  /** The clock, with the last dots of some actors that it has forgotten. By these, a later read finds out that all copies were lost. */
+  position(clock: VersionVector): VersionVector {
+    const position = clock.copy();
+    for (const { actor, counter } of this.#forgotten.latestDots())
+      if (position.isClosed(actor)) position.raise(actor, counter);
+    return position;
+  }
+
   /**
    * Whether the replica has applied all these dots. Undefined if it no longer knows. The clock covers every dot of a closed actor,
    * also those that were lost, so the last counter of the actor decides.

@@ -80,6 +80,7 @@ export { RowLog } from "./repair/row-log.js";
 export { RowRepair } from "./repair/row-repair.js";
 export type { ReplicationSettings } from "./replication-settings.js";
 export { Replicator, type StoredEntries } from "./replicator.js";
+export { HandedDots } from "./stability/handed-dots.js";
 export {
   openUnheard,
   openWitness,

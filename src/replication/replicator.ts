@@ -201,7 +201,7 @@ export class Replicator {
       featureLevel: this.featureLevel,
     });
     const fetch = (partition: number): void => this.#antiEntropy.fetch(partition);
-    this.sessions = new Sessions(environment, this.peerClocks, fetch);
+    this.sessions = new Sessions(environment, this.peerClocks, this.stability, fetch);
     this.coordinator = new Coordinator(environment, {
       reads: this.#reads,
       writes: this.#writes,

@@ -4,15 +4,11 @@
  * acknowledged is among what they hold.
  */
 import { VersionVector } from "../../causality/index.js";
-import type { ChangesBody, RowKey } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
-
-const ANSWER_MS = 2_000;
-/** The question is for the clock alone. */
-const NO_ROWS = { from: "" as RowKey, to: "" as RowKey, isReverse: false };
+import { surveyClocks } from "../stability/clock-survey.js";
 
 const BEHIND = failure(
   "NOT_READY",
@@ -34,17 +30,8 @@ export function acknowledgedWrites(
   { partition }: PartitionReplica,
   done: (acknowledged: Acknowledged | Failure) => void,
 ): void {
-  const { calls, liveness, timers } = environment;
-  const { others } = environment.replicaPeers(partition);
-  const dots = new VersionVector();
-  const heard = new Set<number>();
-  const whole = new Set<number>();
-  const asked = new Map<number, number>();
-  const waiting = new Set(others.filter((member) => liveness.isAlive(member)));
-  const settle = (): void => {
-    timer.cancel();
-    for (const id of asked.values()) calls.cancel(id);
-    const { fence, self, view } = environment;
+  surveyClocks(environment, partition, environment.replicaPeers(partition).others, (heard) => {
+    const { fence, liveness, self, view } = environment;
     // In the later layout, writes may be acknowledged by replicas that were not asked (rule 25).
     if (fence.isBehind) return done(BEHIND);
     const unheard = new Set<string>();
@@ -56,40 +43,13 @@ export function acknowledgedWrites(
         if (region === self.region) return done(tooFew(needed, known, liveness.isDiscovering));
         unheard.add(region);
       }
-    const hasWholeNeighbour = view.replicasIn(partition, self.region).some((member) => whole.has(member));
+    const dots = new VersionVector();
+    for (const { clock } of heard.values())
+      for (const [actor, counter] of clock.entries()) if (!clock.isClosed(actor)) dots.raise(actor, counter);
+    const isWhole = (member: number): boolean => heard.get(member)?.isPartial === false;
+    const hasWholeNeighbour = view.replicasIn(partition, self.region).some(isWhole);
     done({ dots, unheardRegions: [...unheard].sort(), hasWholeNeighbour });
-  };
-  const timer = timers.after(ANSWER_MS, settle);
-  const answered = (member: number, body: ChangesBody | undefined): void => {
-    if (body?.kind === "changes") {
-      heard.add(member);
-      if (!body.isMore) whole.add(member);
-      for (const [actor, counter] of body.clock.entries())
-        if (!body.clock.isClosed(actor)) dots.raise(actor, counter);
-    }
-    asked.delete(member);
-    waiting.delete(member);
-    if (waiting.size === 0) settle();
-  };
-  if (waiting.size === 0) return settle();
-  for (const member of [...waiting]) {
-    const id = calls.call(
-      member,
-      "changes-reply",
-      (call) => ({
-        type: "changes-request",
-        id: call,
-        partition,
-        range: NO_ROWS,
-        since: undefined,
-        seen: new VersionVector(),
-        hasRows: false,
-        waitMs: 0,
-      }),
-      (reply) => answered(member, reply?.body),
-    );
-    if (waiting.has(member)) asked.set(member, id);
-  }
+  });
 }
 
 function tooFew(needed: number, known: number, isDiscovering: boolean): Failure {

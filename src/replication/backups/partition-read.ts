@@ -48,7 +48,9 @@ interface ReadParts {
 }
 
 export class PartitionRead {
-  /** The dots that the read covers: a later one can go on from them. */
+  /** The dots that the read covers. */
+  readonly clock: VersionVector;
+  /** A later read can go on from here. */
   readonly position: VersionVector;
   /** All rows are read, and not only those that have changed. */
   readonly isComplete: boolean;
@@ -63,8 +65,9 @@ export class PartitionRead {
   #waiting: ((page: PartitionPage | Failure) => void) | undefined;
   #ended: Failure | undefined;
 
-  constructor(position: VersionVector, rest: Rest, parts: ReadParts) {
-    this.position = position;
+  constructor(clock: VersionVector, rest: Rest, parts: ReadParts) {
+    this.clock = clock;
+    this.position = parts.snapshot.position(clock);
     this.isComplete = rest.kind === "all";
     this.takenAtMs = parts.takenAtMs;
     this.unheardRegions = parts.unheardRegions;
@@ -144,7 +147,7 @@ export class PartitionRead {
 /** What its reader sees of a read. */
 export type PartitionReadHandle = Pick<
   PartitionRead,
-  "position" | "isComplete" | "takenAtMs" | "unheardRegions" | "holdsSince" | "next" | "close"
+  "clock" | "position" | "isComplete" | "takenAtMs" | "unheardRegions" | "holdsSince" | "next" | "close"
 >;
 
 const CLOSED = failure("INTERNAL", "the read of the partition was closed by its reader");

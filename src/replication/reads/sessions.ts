@@ -14,6 +14,7 @@ import type { PeerClocks } from "../deltas/acks.js";
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
+import type { Stability } from "../stability/stability.js";
 
 /** How often a waiting session checks the replica's clock. */
 const LOOK_MS = 5;
@@ -25,12 +26,19 @@ const WAIT_MS = 1_000;
 export class Sessions {
   readonly #environment: Environment;
   readonly #peerClocks: PeerClocks;
+  readonly #stability: Stability;
   readonly #fetch: (partition: number) => void;
 
   /** @param fetch starts to fetch soon what a partition lacks */
-  constructor(environment: Environment, peerClocks: PeerClocks, fetch: (partition: number) => void) {
+  constructor(
+    environment: Environment,
+    peerClocks: PeerClocks,
+    stability: Stability,
+    fetch: (partition: number) => void,
+  ) {
     this.#environment = environment;
     this.#peerClocks = peerClocks;
+    this.#stability = stability;
     this.#fetch = fetch;
   }
 
@@ -104,9 +112,11 @@ export class Sessions {
   }
 
   #judge(replica: PartitionReplica, dots: VersionVector): "covered" | "behind" | Failure {
-    const { doubt, durableClock } = replica;
+    const { clock, doubt, durableClock } = replica;
     if (lostDots(replica, dots).length > 0) return LOST;
-    return doubt === undefined && durableClock.includes(dots) ? "covered" : "behind";
+    if (doubt === undefined && durableClock.includes(dots)) return "covered";
+    const missing = dots.dots.filter(({ actor, counter }) => !clock.covers(actor, counter));
+    return missing.some(({ actor }) => this.#stability.hasAllOf(replica, actor)) ? LOST : "behind";
   }
 }
 

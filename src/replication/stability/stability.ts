@@ -95,6 +95,18 @@ export class Stability {
     return this.#examination(partition)?.report.orphans;
   }
 
+  /**
+   * Whether the replica has all dots of an actor that are left anywhere. That also holds for a past actor that is never closed, because
+   * no replica has heard of it.
+   */
+  hasAllOf(replica: PartitionReplica, actor: Actor): boolean {
+    const { view } = this.#environment;
+    const member = actorMember(actor);
+    // An unknown member may be one of a later layout.
+    const isKnown = view.memberByNumber(member) !== undefined || view.wasRemoved(member);
+    return isKnown && this.#views.isPast(actor) && this.#settled(replica) !== undefined;
+  }
+
   /** Called once a round. Records which members keep tombstones from being purged. */
   noteBlockers(replicas: Iterable<PartitionReplica>): void {
     const withTombstones = [...replicas].filter(({ tombstones }) => tombstones.mayExist);

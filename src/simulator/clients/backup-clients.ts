@@ -63,13 +63,13 @@ export class BackupClients {
       }
       const begunAtMs = this.#cluster.world.time.nowMs;
       const { number } = node.member;
-      checkBackupDurable(this.#clocks, number, partition, read.position);
+      checkBackupDurable(this.#clocks, number, partition, read.clock);
       const isUp = (): boolean => node.isUp && node.api === api;
       this.#takeAll(planned, isUp, read, (rows) => {
         if (!Array.isArray(rows)) return goOn();
         end(() => {
-          const { isComplete, position, takenAtMs } = read;
-          const taken = { node: number, partition, position, isComplete, takenAtMs };
+          const { clock, isComplete, position, takenAtMs } = read;
+          const taken = { node: number, partition, clock, position, isComplete, takenAtMs };
           const whole: BackupRead = { ...taken, startedAtMs, begunAtMs, base, rows };
           this.#history.backups.push(whole);
           this.#after(planned.pauseMs, () =>

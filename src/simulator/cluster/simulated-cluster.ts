@@ -122,13 +122,18 @@ export class SimulatedCluster extends ClusterProcesses {
     return this.#reports().map((report) => report.all);
   }
 
+  /** Names the first partition of which two running replicas hold different data. */
+  difference(): string | undefined {
+    return difference(this.#reports());
+  }
+
   /** Waits until all replicas of each partition hold the same data. Faults must have ended. */
   converge(withinMs = 60_000): void {
     const deadlineMs = this.world.time.nowMs + withinMs;
     for (;;) {
       const leftMs = Math.max(0, deadlineMs - this.world.time.nowMs);
       this.waitUntil("no dots missing", () => this.nodes.every((node) => isQuiet(node.api)), leftMs);
-      const found = difference(this.#reports());
+      const found = this.difference();
       if (found === undefined) return;
       // If no node knows of missing dots yet, the next exchange of clocks will show them.
       if (leftMs === 0) throw new Error(found);

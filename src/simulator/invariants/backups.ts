@@ -39,7 +39,7 @@ export function checkBackups(
         const isOfRegion = regionOf(actorMember(actor)) === regionOf(backup.node);
         const isQuiet = backup.begunAtMs < quietUntilMs;
         const isDue = isQuiet || level === "ALL" || (level === "LOCAL_QUORUM" && isOfRegion);
-        if (isDue && partition === backup.partition && !backup.position.covers(actor, counter))
+        if (isDue && partition === backup.partition && !backup.clock.covers(actor, counter))
           throw new Violation(
             "z",
             `${inWords(backup)} lacks ${text}, which ${level} had acknowledged before`,
@@ -52,7 +52,7 @@ export function checkBackups(
 function checkRows(backup: BackupRead, held: HeldRows): void {
   const { shown, vague } = restored(backup, held);
   let difference: string | undefined;
-  for (const rows of held.under(backup.node, backup.partition, backup.position)) {
+  for (const rows of held.under(backup.node, backup.partition, backup.clock)) {
     const found = differenceOf(backup, shown, rows, vague);
     if (found === undefined) return;
     difference ??= found;
@@ -79,9 +79,9 @@ function restored(last: BackupRead, held: HeldRows): Restored {
       else shown.set(rowKey, textOf(reading));
     }
     if (last.isComplete) continue;
-    for (const rows of held.under(backup.node, backup.partition, backup.position))
+    for (const rows of held.under(backup.node, backup.partition, backup.clock))
       for (const [rowKey, row] of rows)
-        if (!stripped(row, backup.position).ahead.isEmpty || hasEnd(row)) vague.add(rowKey);
+        if (!stripped(row, backup.clock).ahead.isEmpty || hasEnd(row)) vague.add(rowKey);
   }
   return { shown, vague };
 }

@@ -169,6 +169,7 @@ export interface BackupRead {
   readonly startedAtMs: number;
   /** When the node had taken its snapshot. */
   readonly begunAtMs: number;
+  readonly clock: VersionVector;
   readonly position: VersionVector;
   readonly isComplete: boolean;
   /** By the clock of the node. */

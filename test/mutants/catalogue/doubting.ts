@@ -234,6 +234,30 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "handed-dots-never-checked",
+    rule: "2",
+    why: "a node that has handed a partition over has nothing more to do with it",
+    edits: [
+      {
+        file: "src/node/node.ts",
+        find: "incarnation));\n    this.#handedDots.checkAll();",
+        replace: "incarnation));",
+      },
+    ],
+  },
+  {
+    name: "silent-replica-has-lost-all",
+    rule: "2",
+    why: "dots are lost if no replica says that it has them",
+    edits: [
+      {
+        file: "src/replication/stability/handed-dots.ts",
+        find: "isCurrent && answers.size === members.length",
+        replace: "isCurrent",
+      },
+    ],
+  },
+  {
     name: "doubt-ends-with-one",
     rule: "13",
     why: "one catch-up settles every doubt",

@@ -232,6 +232,18 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "backup-forgets-with-its-replica",
+    rule: "8",
+    why: "the clock is all that the next backup needs to know",
+    edits: [
+      {
+        file: "src/replication/backups/partition-read.ts",
+        find: "parts.snapshot.position(clock)",
+        replace: "clock",
+      },
+    ],
+  },
+  {
     name: "backup-trusts-a-closed-position",
     rule: "backups",
     why: "what a position has closed, all replicas had, and so they still have it",
@@ -316,6 +328,30 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "session-waits-for-a-removed-member",
+    rule: "19",
+    why: "every past actor is closed sooner or later",
+    edits: [
+      {
+        file: "src/replication/reads/sessions.ts",
+        find: '? LOST : "behind"',
+        replace: '? "behind" : "behind"',
+      },
+    ],
+  },
+  {
+    name: "session-lost-with-a-restart",
+    rule: "19",
+    why: "the dots of a past actor that a replica lacks are lost",
+    edits: [
+      {
+        file: "src/replication/stability/stability.ts",
+        find: " && this.#settled(replica) !== undefined;",
+        replace: " && replica.doubt === undefined;",
+      },
+    ],
+  },
+  {
     name: "session-trusts-a-closed-actor",
     rule: "19",
     why: "a clock that covers the dots of a session has seen them",
@@ -346,8 +382,8 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/backups/acknowledged-writes.ts",
-        find: "if (!body.isMore) whole.add(member);",
-        replace: "whole.add(member);",
+        find: "heard.get(member)?.isPartial === false",
+        replace: "heard.has(member)",
       },
     ],
   },

@@ -169,8 +169,8 @@ export const TYPING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/reads/sessions.ts",
-        find: `return doubt === undefined && durableClock.includes(dots) ? "covered" : "behind";`,
-        replace: `return replica.doubt === undefined ? "covered" : "behind";`,
+        find: "doubt === undefined && durableClock.includes(dots)",
+        replace: "doubt === undefined",
       },
     ],
   },

@@ -132,6 +132,7 @@ export class FakeNode implements NodeApi {
   /** There is nothing in it. */
   readPartition(...[, done]: Parameters<NodeApi["readPartition"]>): void {
     const empty = {
+      clock: new VersionVector(),
       position: new VersionVector(),
       isComplete: true,
       takenAtMs: this.#wallMs,

@@ -198,7 +198,12 @@ describe("the admission of a session", () => {
     const [fetch, done] = [vi.fn(), vi.fn()];
     const dots = new VersionVector();
     if (writes > 0) dots.raise(lab.node(2).environment.actor, writes);
-    new Sessions(environment, replicator.peerClocks, fetch).admit(replica, dots, 400, done);
+    new Sessions(environment, replicator.peerClocks, replicator.stability, fetch).admit(
+      replica,
+      dots,
+      400,
+      done,
+    );
     return { lab, fetch, done };
   }
 

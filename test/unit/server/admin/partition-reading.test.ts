@@ -57,6 +57,7 @@ class Reading {
 
   constructor(next: PartitionReadHandle["next"] = (done) => done({ kind: "page", rows: [], isLast: true })) {
     const read: PartitionReadHandle = {
+      clock: new VersionVector(),
       position: new VersionVector(),
       isComplete: true,
       takenAtMs: 1,

@@ -42,6 +42,7 @@ class Story {
     const backup: BackupRead = {
       node: 2,
       partition: 0,
+      clock: clockAt(counter),
       position: clockAt(counter),
       isComplete: base === undefined,
       rows,

@@ -1,0 +1,135 @@
+/** All copies of a write are lost. Whoever has seen it is told so, and nothing waits for it for ever. */
+import { describe, expect, it, onTestFinished } from "vitest";
+import { VersionVector } from "../../src/causality/index.js";
+import type { Failure, Outcome, PartitionReadHandle } from "../../src/replication/index.js";
+import type { ClusterOptions } from "../../src/simulator/cluster/cluster-processes.js";
+import { SimulatedCluster } from "../../src/simulator/index.js";
+import { tombstones } from "./inspected.js";
+import { isMoved, move } from "./moving.js";
+
+function clusterOf(options: ClusterOptions): SimulatedCluster {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1, ...options });
+  onTestFinished(() => cluster.stopAll());
+  return cluster;
+}
+
+function seenBy(outcome: Outcome): VersionVector {
+  if (outcome.kind === "failed" || !outcome.seen?.size) throw new Error("the session has seen nothing");
+  return outcome.seen;
+}
+
+function remove(cluster: SimulatedCluster, nodeId: string): void {
+  cluster.kill(cluster.node(nodeId));
+  cluster.runFor(10_000);
+  let answer: string | undefined;
+  cluster.node("eu-1").api.removeMember(nodeId, ({ kind }) => {
+    answer = kind;
+  });
+  cluster.waitUntil("it is removed", () => answer === "removed");
+}
+
+describe("a session whose write no other replica has heard of", () => {
+  function withLoneWrite() {
+    const cluster = clusterOf({});
+    cluster.put("eu-1", "other", "v");
+    cluster.isolate("eu-3");
+    const options = { consistency: { level: "ONE" }, session: new VersionVector() } as const;
+    const session = seenBy(cluster.put("eu-3", "k", "v", options));
+    return { cluster, read: () => cluster.values("eu-1", "k", { session }) };
+  }
+
+  it("waits while its node is away, and is lost once that node is removed", () => {
+    const { cluster, read } = withLoneWrite();
+    cluster.runFor(10_000);
+    expect(read()).toEqual(["! SESSION_BEHIND"]);
+    remove(cluster, "eu-3");
+    cluster.runFor(5_000);
+    expect(read()).toEqual(["! SESSION_LOST"]);
+  });
+
+  it("is not lost while its node comes back from a restart", () => {
+    const { cluster, read } = withLoneWrite();
+    const node = cluster.node("eu-3");
+    cluster.kill(node);
+    cluster.runFor(10_000);
+    cluster.node("eu-1").host.disk.slowFactor = 50;
+    cluster.healAll();
+    cluster.start(node);
+    const answers = new Set(Array.from({ length: 10 }, () => read().join()));
+    answers.delete("! SESSION_BEHIND");
+    expect([...answers]).toEqual(["v"]);
+  });
+});
+
+describe("a node that has handed its writes over", () => {
+  function handedOver() {
+    const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
+    cluster.put("eu-1", "k", "v");
+    move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+    cluster.waitUntil("it has moved", () => isMoved(cluster));
+    return { cluster, author: cluster.node("eu-1"), owner: cluster.node("eu-2") };
+  }
+
+  it("goes on if their owner is away for a while", () => {
+    const { author, cluster, owner } = handedOver();
+    cluster.kill(owner);
+    cluster.kill(cluster.node("eu-3"));
+    cluster.start(cluster.node("eu-3"));
+    cluster.runFor(20_000);
+    cluster.start(owner);
+    cluster.runFor(20_000);
+    expect(author.ends).toEqual([]);
+  });
+
+  it("starts again if no clock has them any more, so that sessions go on and tombstones are purged", () => {
+    const { author, cluster, owner } = handedOver();
+    cluster.kill(owner);
+    owner.host.disk.findDamage();
+    cluster.start(owner);
+    cluster.runFor(10_000);
+    expect(author.ends).toMatchObject([{ kind: "incarnation-behind" }]);
+    cluster.replace(author);
+    cluster.runFor(20_000);
+    const read = cluster.get("eu-2", "k", { session: new VersionVector() });
+    expect(read).toMatchObject({ values: [{ data: Buffer.from("v") }] });
+    const session = read.kind === "failed" ? undefined : read.seen;
+    expect(cluster.delete("eu-2", "k", { session }).kind).toBe("written");
+    cluster.waitUntil("the tombstone is purged", () => tombstones(cluster) === 0);
+  });
+
+  it("starts again if their only owner is removed", () => {
+    const { author, cluster } = handedOver();
+    move(cluster, "eu-1", { "eu-2": 100, "eu-3": 1 });
+    cluster.waitUntil("all have the layout", () => isMoved(cluster));
+    remove(cluster, "eu-2");
+    cluster.runFor(10_000);
+    expect(author.ends).toMatchObject([{ kind: "incarnation-behind" }]);
+  });
+});
+
+it.each([
+  ["a restart", false],
+  ["the loss of the only disk", true],
+])("a backup of changes tells whether %s has taken writes of a forgotten writer", (_, isLost) => {
+  const cluster = clusterOf({ nodesPerRegion: 1, settings: { requestIdWindowMs: 5_000 } });
+  const node = cluster.node("eu-1");
+  const backUpAfterRestart = (since: VersionVector | undefined): PartitionReadHandle => {
+    cluster.start(node);
+    cluster.runFor(60_000);
+    const reads: (PartitionReadHandle | Failure)[] = [];
+    node.api.readPartition({ partition: 0, since, bucket: undefined, prefix: Buffer.alloc(0) }, (read) =>
+      reads.push(read),
+    );
+    cluster.waitUntil("the read begins", () => reads.length > 0);
+    const [read] = reads;
+    if (read === undefined || "kind" in read) throw new Error(read?.message);
+    return read;
+  };
+  cluster.put("eu-1", "k", "v");
+  cluster.kill(node);
+  const first = backUpAfterRestart(undefined);
+  expect(first.clock.dots).toEqual([]);
+  if (isLost) cluster.wipe(node);
+  else cluster.kill(node);
+  expect(backUpAfterRestart(first.position)).toMatchObject({ holdsSince: !isLost, isComplete: isLost });
+});
