@@ -189,9 +189,9 @@ export interface VoteReply {
   readonly isGranted: boolean;
   /** Of the layout that the sender goes by. */
   readonly version: number;
-  /** The ballot of the layout that the sender has voted for last. If nothing was granted, the one that it has promised. */
+  /** The ballot of the layout that the sender has voted for last. A refusal has the one that it has promised, unless it may have forgotten votes. */
   readonly ballot: number;
-  /** The layout that the sender has voted for last. Empty if there is none. */
+  /** The layout that the sender has voted for last. Empty if there is none, and in a refusal that tells a promise. */
   readonly layout: Buffer;
 }
 

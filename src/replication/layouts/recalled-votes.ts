@@ -25,6 +25,13 @@ export function knowsNothing(
   return !reply.isGranted && reply.version === version && reply.ballot === 0;
 }
 
+/** Such a member may also have a vote left. Only then does a refusal come with a layout. */
+function hasForgotten(reply: VoteReply, version: number): boolean {
+  return (
+    knowsNothing(reply, version) || (!reply.isGranted && reply.version === version && reply.layout.length > 0)
+  );
+}
+
 /** @param slowness how many times as long as usual the answers may take, because of their length */
 export function recallVotes(
   environment: Environment,
@@ -59,8 +66,8 @@ export function recallVotes(
     }
     replies.push(reply);
     const granted = replies.filter(({ isGranted }) => isGranted).length;
-    const blank = replies.filter((each) => knowsNothing(each, version)).length;
-    if (2 * granted > members.length || granted + blank === others.length) end(true);
+    const forgetful = replies.filter((each) => hasForgotten(each, version)).length;
+    if (2 * granted > members.length || granted + forgetful === others.length) end(true);
     // Proposers that wait for this member keep raising the ballot, so a later attempt would be outbid as well.
     else if (replies.length === others.length && replies.some((each) => each.ballot > ballot)) end(false);
   };

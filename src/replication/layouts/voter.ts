@@ -164,9 +164,9 @@ export class Voter {
     // Whoever has voted to give members up takes part in no change that these could have made.
     const mustAbstain = isNear ? this.hasGivenUp || this.#hasForgotten : this.#awaitsNext;
     if (!this.isNext(version) || mustAbstain || ballot < known.promised) {
-      // To others that have forgotten theirs, a promise without a vote must not look like one.
-      const told = isNear && this.#hasForgotten ? known.ballot : known.promised;
-      return done({ isGranted: false, version: present, ballot: told, layout: NOTHING });
+      // Others that have forgotten theirs need what is left of its vote. To them, a promise without a vote must not look like one.
+      const told = isNear && this.#hasForgotten ? known : { ballot: known.promised, layout: NOTHING };
+      return done({ isGranted: false, version: present, ballot: told.ballot, layout: told.layout });
     }
     this.noteBallot(ballot);
     const isVote = layout.length > 0;
@@ -259,13 +259,18 @@ export class Voter {
   recalled({ ballot, version }: Pick<VoteRequest, "ballot" | "version">, replies: readonly Answer[]): void {
     const { commit, view } = this.#environment;
     if (!this.#hasForgotten || view.layout.version + 1 !== version) return;
-    // What is left of its own votes counts, too.
+    // What is left of forgotten votes counts, too: of its own, and of those of others.
     const known: Pick<Answer, "ballot" | "layout"> = this.#vote.version === version ? this.#vote : NO_VOTE;
     const last = replies
-      .filter(({ isGranted }) => isGranted)
+      .filter(({ layout }) => layout.length > 0)
       .reduce((latest, reply) => (reply.ballot > latest.ballot ? reply : latest), known);
     this.#hasForgotten = false;
-    this.#vote = { version, promised: ballot, ballot: last.ballot, layout: last.layout };
+    this.#vote = {
+      version,
+      promised: Math.max(ballot, last.ballot),
+      ballot: last.ballot,
+      layout: last.layout,
+    };
     commit.putFlushed(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], this.#vote));
   }
 

@@ -474,6 +474,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "forgetful-voters-wait-for-each-other",
+    rule: "25",
+    why: "a member that has forgotten its votes has none left",
+    edits: [
+      {
+        file: "src/replication/layouts/recalled-votes.ts",
+        find: "(each) => hasForgotten(each, version)",
+        replace: "(each) => knowsNothing(each, version)",
+      },
+    ],
+  },
+  {
     name: "given-up-beside-a-vote",
     rule: "layouts",
     why: "the layout that gives members up has a version of its own, so its ballot need not care about that of the next version",

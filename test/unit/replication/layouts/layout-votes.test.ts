@@ -384,6 +384,36 @@ describe("a layout that takes 1.5 seconds to cross", () => {
   });
 });
 
+it("votes again after two members that still have a vote have heard that their stores went back", () => {
+  const lab = new Lab({ eu: 3 });
+  const layout = encodeLayout(stageChange(lab.view.layout, { capacities: new Map([["eu-3", 7]]) }));
+  const ask = (member: number, ballot: number, proposed: Buffer): VoteReply | undefined => {
+    let answer: VoteReply | undefined;
+    lab.node(3).environment.calls.call(
+      member,
+      "vote-reply",
+      (id) => ({ type: "vote-request", id, version: 2, ballot, layout: proposed }),
+      (reply) => {
+        answer = reply;
+      },
+    );
+    lab.runFor(100);
+    return answer;
+  };
+  expect([ask(1, 3, layout), ask(2, 2 ** 16 + 3, layout)]).toMatchObject([
+    { isGranted: true },
+    { isGranted: true },
+  ]);
+  for (const member of [1, 2]) lab.node(member).replicator.votes.forget();
+  lab.runFor(5_000);
+  for (const member of [1, 2])
+    expect(ask(member, 2 ** 30 + 3, Buffer.alloc(0))).toMatchObject({
+      isGranted: true,
+      ballot: 2 ** 16 + 3,
+      layout,
+    });
+});
+
 it("votes again after two members have forgotten their votes twice", () => {
   const lab = new Lab({ eu: 3 });
   const adopted: Layout[] = [];
