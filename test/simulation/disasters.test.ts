@@ -1,8 +1,9 @@
 /** `DISASTER_SEEDS=1..5000` runs other seeds than the usual ones. */
 import { expect, it } from "vitest";
-import { runDisaster } from "./disaster.js";
+import { runDisaster } from "./disaster/disaster.js";
 
 const SEEDS_A_TEST = 20;
+const KINDS_OF_CLIENTS = 7;
 const [FIRST = 1, LAST = FIRST] = (process.env.DISASTER_SEEDS ?? "1..60").split("..").map(Number);
 const RANGES = Array.from({ length: Math.ceil((LAST - FIRST + 1) / SEEDS_A_TEST) }, (_, at) => {
   const first = FIRST + at * SEEDS_A_TEST;
@@ -12,8 +13,8 @@ const RANGES = Array.from({ length: Math.ceil((LAST - FIRST + 1) / SEEDS_A_TEST)
 it.each(RANGES)(
   "a cluster that has lost too much recovers, and loses no more (seeds %i to %i)",
   (first, last) => {
-    let boundKeys = 0;
-    for (let seed = first; seed <= last; seed++) boundKeys += runDisaster(seed);
-    expect(boundKeys).toBeGreaterThan(0);
+    const seeds = Array.from({ length: last - first + 1 }, (_, at) => first + at);
+    const bound = new Set(seeds.flatMap((seed) => runDisaster(seed)));
+    if (seeds.length === SEEDS_A_TEST) expect(bound.size).toBe(KINDS_OF_CLIENTS);
   },
 );

@@ -47,6 +47,12 @@ export class WatchReader {
 
   /** Begins at a node, or goes on there from a token. */
   watch(nodeId: string, token?: Buffer): void {
+    const refusal = this.tryToWatch(nodeId, token);
+    if (refusal !== undefined) throw new Error(refusal.message);
+  }
+
+  /** Does what `watch` does, and returns the node's refusal, if there is one. */
+  tryToWatch(nodeId: string, token?: Buffer): Failure | undefined {
     this.#handle?.close();
     this.failure = undefined;
     this.hasBegun = false;
@@ -71,9 +77,10 @@ export class WatchReader {
         },
       },
     );
-    if ("kind" in handle) throw new Error(handle.message);
+    if ("kind" in handle) return handle;
     this.#handle = handle;
     this.read();
+    return undefined;
   }
 
   /** Asks for a page, unless one was asked for. */

@@ -1,0 +1,195 @@
+/**
+ * A small cluster that loses more than it is built for: any number of disks and members, in the middle of copies and moves. The seeds of
+ * `atoll sim` never do that, because most of their promises would not hold.
+ *
+ * Once the dead are removed, all other nodes must become ready and show the same. Each takes writes and changes of the layout, and purges its
+ * tombstones. Each client checks promises of its own.
+ */
+import { withKnobs } from "../../../src/runtime/index.js";
+import { SeededRandom } from "../../../src/runtime/simulated/index.js";
+import { type RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
+import { drawKnobs } from "../../../src/simulator/plan/draw-knobs.js";
+import { rowsOf } from "../inspected.js";
+import { change } from "../moving.js";
+import { Counters, Overwrites, SetMembers } from "./busy-keys.js";
+import { Backups, Sessions, Watcher } from "./followers.js";
+import { type DiskCopy, FAMILIES, type Stage } from "./happenings.js";
+import { NewKeys } from "./new-keys.js";
+import { Operator } from "./operator.js";
+import { type Client, pick, Scene } from "./scene.js";
+
+const SHAPES = [
+  ...[2, 3, 3, 4, 5].map((nodesPerRegion) => ({ regions: ["eu"], nodesPerRegion })),
+  { regions: ["eu", "us"], nodesPerRegion: 2 },
+  { regions: ["eu", "us", "ap"], nodesPerRegion: 1 },
+];
+/** With these, a partition takes some seconds to copy. */
+const SMALL_PAGES = { "copy-page-entries": 3, "catch-up-page-rows": 3, "catch-up-page-pointers": 4 };
+const SHORT_LOGS = { requestIdWindowMs: 5_000, maxHintWindowMs: 10_000 };
+const PAUSES_MS = [50, 300, 700, 1_500, 4_000, 9_000];
+const WRITE_EVERY_MS = 200;
+const REMOVED_WITHIN_MS = 60_000;
+const READY_WITHIN_MS = 200_000;
+/** Rows that only a repaired store has reach the others in this time. */
+const SPREAD_MS = 30_000;
+
+/** Returns the kinds of clients that had a result which a promise binds. Throws if a promise breaks, with the events of the run. */
+export function runDisaster(seed: number): string[] {
+  // With these two limits small, a call may fail at rest, and a repaired store takes many minutes to settle.
+  const {
+    announcements,
+    "link-queue-bytes": queueBytes,
+    ...knobs
+  } = drawKnobs(new SeededRandom(seed).split("knobs"));
+  return withKnobs({ ...SMALL_PAGES, ...knobs }, () => {
+    const disaster = new Disaster(seed);
+    try {
+      return disaster.run();
+    } catch (cause) {
+      throw new Error(`seed ${seed}: ${String(cause)}\n${disaster.operator.events.join("; ")}`, { cause });
+    }
+  });
+}
+
+class Disaster implements Stage {
+  readonly scene: Scene;
+  readonly operator: Operator;
+  readonly copies = new Map<RunningNode, DiskCopy[]>();
+  readonly #random: SeededRandom;
+  readonly #cluster: SimulatedCluster;
+  readonly #newKeys: NewKeys;
+  readonly #clients: Client[];
+
+  constructor(seed: number) {
+    this.#random = new SeededRandom(seed).split("disaster");
+    const shape = this.#pick(SHAPES);
+    const options = {
+      ...shape,
+      replicas: this.#pick([1, 2, 2, 3, 3]),
+      partitions: this.#pick([1, 2, 4]),
+      waiting: shape.nodesPerRegion > 2 ? this.#pick([[], ["eu-3"]]) : [],
+      settings: { catchUpBytesPerSecond: this.#pick([40_000, 200_000]), ...this.#pick([{}, SHORT_LOGS]) },
+    };
+    this.#cluster = SimulatedCluster.ready({ seed, ...options });
+    const scene = new Scene(this.#cluster, this.#random);
+    this.scene = scene;
+    this.operator = new Operator(scene);
+    this.operator.events.push(JSON.stringify(options));
+    this.#newKeys = new NewKeys(scene);
+    // Reads repair rows, and so they hide some faults. Each kind of client is therefore left out of half of the runs.
+    const others = [Backups, Watcher, Sessions, Counters, Overwrites, SetMembers].filter(() =>
+      this.#random.chance(0.5),
+    );
+    this.#clients = [this.#newKeys, ...others.map((Kind) => new Kind(scene, this.#newKeys))];
+  }
+
+  run(): string[] {
+    this.#writeEarlyRows();
+    // A few kinds of events that follow each other closely reach states that an even mix seldom does.
+    const families = [...FAMILIES, ...FAMILIES].slice(0, this.#pick([2, 3, 4, 8]));
+    const kinds = families.map((family) => this.#pick(family));
+    const pausesMs = PAUSES_MS.slice(0, this.#pick([3, PAUSES_MS.length]));
+    for (let left = 2 + this.#random.below(9); left > 0 && this.scene.living.length > 0; left--) {
+      const [name, happen] = this.#pick(kinds);
+      const node = this.#pick(this.scene.living);
+      this.operator.note(node, name);
+      this.#copyDisks();
+      happen(node, this);
+      this.writeFor(this.#pick(pausesMs));
+    }
+    if (!this.#removeAllDead()) return [];
+    this.writeFor(8_000);
+    this.#waitUntilReady();
+    // A rotten row heals only once it is found, and the read that finds it may fail.
+    this.#cluster.digests();
+    for (let left = SPREAD_MS; left > 0; left -= 1_000) this.operator.runFor(1_000);
+    const difference = this.#cluster.difference();
+    if (difference !== undefined) throw new Error(difference);
+    const bound = this.#clients.filter((client) => client.check() > 0);
+    this.#checkWorking();
+    return bound.map((client) => client.constructor.name);
+  }
+
+  #pick<Item>(items: readonly Item[]): Item {
+    return pick(this.#random, items);
+  }
+
+  #copyDisks(): void {
+    for (const node of this.scene.living)
+      this.copies.set(node, [...(this.copies.get(node) ?? []), node.host.disk.snapshot()]);
+  }
+
+  /** Returns false if the cluster has refused that, and some partition has no living replica. Then it needs a backup. */
+  #removeAllDead(): boolean {
+    for (const endMs = this.scene.nowMs + REMOVED_WITHIN_MS; this.scene.nowMs < endMs; this.writeFor(1_000)) {
+      if (this.scene.living.length === 0) return false;
+      if (this.operator.deadMembers.length === 0) return true;
+      this.operator.removeDead(this.#pick(this.scene.living));
+    }
+    const isLiving = (number: number): boolean =>
+      this.scene.living.some(({ member }) => member.number === number);
+    if (this.scene.view.layout.replicaSets.some((set) => !set.some(isLiving))) return false;
+    throw new Error(`${this.operator.deadMembers} cannot be removed`);
+  }
+
+  /** The first copies of the disks are from before the deletes. */
+  #writeEarlyRows(): void {
+    this.#newKeys.putEarlyRows();
+    this.writeFor(1_000);
+    this.#copyDisks();
+    this.#newKeys.deleteSomeEarlyRows();
+    // With short logs, the writers of these rows are then forgotten.
+    for (const node of this.#random.chance(0.3) ? this.#cluster.nodes : []) {
+      this.#cluster.stop(node);
+      this.#cluster.start(node);
+    }
+    this.#cluster.runFor(this.#pick([2_000, 20_000]));
+    this.#waitUntilReady();
+    for (const client of this.#clients) client.prepare?.();
+  }
+
+  readonly writeFor = (ms: number): void => {
+    for (
+      const endMs = this.scene.nowMs + ms;
+      this.scene.nowMs < endMs;
+      this.operator.runFor(Math.min(WRITE_EVERY_MS, ms))
+    ) {
+      const running = this.scene.living.filter(({ isUp }) => isUp);
+      if (running.length > 0) for (const client of this.#clients) client.step(this.#pick(running));
+    }
+  };
+
+  #waitUntilReady(): void {
+    const problems = (): string[] =>
+      this.scene.living.flatMap(({ api, member }) => {
+        const { layoutVersion, reason, state } = api.status();
+        const { moves, version } = this.scene.view.layout;
+        if (state === "READY" && layoutVersion === version && moves === undefined) return [];
+        return `${member.nodeId} is ${state} in layout ${layoutVersion} with ${moves?.length ?? 0} moves: ${reason}`;
+      });
+    for (const endMs = this.scene.nowMs + READY_WITHIN_MS; problems().length > 0; this.operator.runFor(1_000))
+      if (this.scene.nowMs > endMs) throw new Error(problems().join("; "));
+  }
+
+  #checkWorking(): void {
+    const cluster = this.#cluster;
+    for (const { member } of this.scene.living) {
+      const { nodeId } = member;
+      const outcomes = [
+        cluster.put(nodeId, nodeId, "v", { consistency: { level: "ALL" } }),
+        cluster.delete(nodeId, nodeId),
+        change(cluster, nodeId, { kind: "stage", edit: { replicasPerRegion: 2 } }),
+      ];
+      for (const outcome of outcomes)
+        if (outcome.kind === "failed") throw new Error(`${nodeId} refuses: ${outcome.message}`);
+    }
+    const hasTombstones = (node: RunningNode): boolean =>
+      rowsOf(cluster, node).some(({ tombstones }) => tombstones > 0);
+    for (
+      const endMs = this.scene.nowMs + READY_WITHIN_MS;
+      this.scene.living.some(hasTombstones);
+      cluster.runFor(5_000)
+    )
+      if (this.scene.nowMs > endMs) throw new Error("tombstones are never purged");
+  }
+}

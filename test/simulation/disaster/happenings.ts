@@ -1,0 +1,95 @@
+/** What may happen to a living node in a disaster. */
+import type { RunningNode } from "../../../src/simulator/index.js";
+import type { LayoutEdit } from "../../../src/topology/index.js";
+import type { Operator } from "./operator.js";
+import type { Scene } from "./scene.js";
+
+export type DiskCopy = ReturnType<RunningNode["host"]["disk"]["snapshot"]>;
+
+export interface Stage {
+  readonly scene: Scene;
+  readonly operator: Operator;
+  /** Earlier states of each disk. */
+  readonly copies: Map<RunningNode, DiskCopy[]>;
+  writeFor(ms: number): void;
+}
+
+type Happenings = Readonly<Record<string, (node: RunningNode, stage: Stage) => void>>;
+
+/** A fault that ends by itself lasts this long. */
+const LASTS_MS = 5_000;
+
+const LOSSES: Happenings = {
+  "loses its disk": (node, { operator }) => operator.harm(node, () => node.host.disk.wipe()),
+  "loses a table": (node, { operator }) => operator.harm(node, () => node.host.disk.loseTableNoticed()),
+  "is repaired": (node, { operator }) => operator.harm(node, () => node.host.disk.findDamage()),
+  "has a damaged log": (node, { operator }) => {
+    node.host.disk.flipLogBit();
+    operator.harm(node, () => undefined);
+  },
+  "has rotten records": (node, { operator, scene }) =>
+    operator.harm(node, () => {
+      scene.hasRot = true;
+      for (let left = 8; left > 0; left--)
+        node.host.disk.flipBit((key) => /^[kpr]/.test(key.toString("latin1")));
+    }),
+  "gets an old store": (node, { copies, operator, scene }) => {
+    const { disk } = node.host;
+    const stores = (copies.get(node) ?? []).filter((store) => disk.hasMarkSince(store));
+    if (stores.length > 0) operator.harm(node, () => disk.rollback(scene.pick(stores), "store"));
+  },
+  dies: (node, { operator, scene }) => {
+    if (scene.living.length === 1) return;
+    scene.noteLoss(node);
+    operator.bury(node);
+  },
+};
+
+const TROUBLES: Happenings = {
+  restarts: (node, { scene, writeFor }) => {
+    scene.cluster.kill(node, true);
+    writeFor(scene.pick([1, 4_000]));
+    scene.cluster.start(node);
+  },
+  "loses its power with all others": (_node, { scene }) => {
+    for (const node of scene.living) scene.cluster.kill(node, true);
+    for (const node of scene.living) scene.cluster.start(node);
+  },
+  "is cut off": (node, { scene: { cluster } }) => {
+    cluster.isolate(node.member.nodeId);
+    cluster.world.time.schedule(LASTS_MS, () => cluster.healAll());
+  },
+  "loses messages": ({ member }, { scene: { cluster } }) => {
+    for (const other of cluster.nodes)
+      cluster.messageFaults.disturb(member.number, other.member.number, { drop: 0.2, delay: 0.2 }, LASTS_MS);
+  },
+  "has a slow disk": ({ host: { disk } }, { scene }) => {
+    disk.slowFactor = 100;
+    scene.cluster.world.time.schedule(LASTS_MS, () => Object.assign(disk, { slowFactor: 1 }));
+  },
+  "has a nearly full disk": (node, { scene }) => {
+    const { api } = node;
+    api.setDiskLow(true);
+    scene.cluster.world.time.schedule(LASTS_MS, () => {
+      if (node.isUp && node.api === api) api.setDiskLow(false);
+    });
+  },
+};
+
+const CHANGES: Happenings = {
+  "removes the dead": (node, { operator }) => operator.removeDead(node),
+  "aborts a move": (node, { operator }) => operator.change(node, { kind: "abort" }),
+  "takes a node in": (node, { operator, scene }) => operator.takeIn(node, scene.pick(["eu", "eu", "us"])),
+  "begins a move": (node, { operator, scene }) => {
+    const { nodeId } = scene.pick(scene.living).member;
+    const edit = scene.pick<LayoutEdit>([
+      { capacities: new Map([[nodeId, scene.pick([0, 3])]]) },
+      { leaving: [nodeId] },
+      { replicasPerRegion: scene.pick([1, 2, 3]) },
+    ]);
+    operator.apply(node, edit);
+  },
+};
+
+/** A run draws its kinds of events from these, one family after the other. */
+export const FAMILIES = [LOSSES, CHANGES, TROUBLES, LOSSES].map((family) => Object.entries(family));

@@ -1,0 +1,89 @@
+/**
+ * Puts each key once, and deletes some. A put or delete stays if it began after the last loss and was acknowledged. So do the writes from before
+ * all losses, where one replica of their partition has lasted unharmed.
+ */
+import { deleteOf, putOf, type RunningNode, type Typed } from "../../../src/simulator/index.js";
+import type { Client, Scene } from "./scene.js";
+
+const EARLY_ROWS = 40;
+const EARLY_VALUE = "x".repeat(1_000);
+const consistency = { level: "ALL" } as const;
+
+interface Key {
+  readonly name: string;
+  readonly type: Typed;
+  /** Undefined for a key that all replicas had before the first event. */
+  readonly putAtMs: number | undefined;
+  /** Undefined while the last write is not acknowledged. */
+  isThere: boolean | undefined;
+  context?: Buffer;
+}
+
+export class NewKeys implements Client {
+  readonly keys: Key[] = [];
+  readonly #scene: Scene;
+
+  constructor(scene: Scene) {
+    this.#scene = scene;
+  }
+
+  putEarlyRows(): void {
+    for (let row = 0; row < EARLY_ROWS; row++) {
+      const key = this.#newKey(undefined);
+      const { kind } = this.#scene.cluster.put("eu-1", key.name, EARLY_VALUE, {
+        type: key.type,
+        consistency,
+      });
+      if (kind !== "failed") key.isThere = true;
+    }
+  }
+
+  deleteSomeEarlyRows(): void {
+    for (const key of this.keys.slice(0, EARLY_ROWS / 4)) {
+      const { kind } = this.#scene.cluster.delete("eu-1", key.name, { type: key.type, consistency });
+      key.isThere = kind === "failed" ? undefined : false;
+    }
+  }
+
+  step(node: RunningNode): void {
+    const scene = this.#scene;
+    const recent = this.keys.filter(({ isThere, putAtMs = 0 }) => isThere && scene.isAfterAllLosses(putAtMs));
+    const isDelete = recent.length > 0 && scene.random.chance(0.2);
+    const key = isDelete ? scene.pick(recent) : this.#newKey(scene.nowMs);
+    const operation = isDelete ? deleteOf(key.name, key.type, key.context) : putOf(key.name, "v", key.type);
+    key.isThere = undefined;
+    scene.submit(node, operation, {}, (outcome) => {
+      if (outcome.kind === "written") Object.assign(key, { isThere: !isDelete, context: outcome.context });
+    });
+  }
+
+  check(): number {
+    return this.keys.filter((key) => this.#check(key)).length;
+  }
+
+  #newKey(putAtMs: number | undefined): Key {
+    const type = this.#scene.pick<Typed>(["register", "multi"]);
+    const key = { name: `k${this.keys.length}`, type, putAtMs, isThere: undefined };
+    this.keys.push(key);
+    return key;
+  }
+
+  /** Returns whether the key was bound to a state. */
+  #check({ isThere, name, putAtMs, type }: Key): boolean {
+    const scene = this.#scene;
+    const partition = scene.cluster.partitionOf(name);
+    const isSafe =
+      putAtMs === undefined ? scene.hasUnharmedReplica(partition) : scene.isAfterAllLosses(putAtMs);
+    const isBound = isSafe && isThere !== undefined;
+    const shown = scene
+      .replicasOf(partition)
+      .map(({ member }) => scene.cluster.held(member.nodeId, name, type).join());
+    const isRight = (value: string): boolean =>
+      value === shown[0] && !value.startsWith("!") && (!isBound || isThere === (value !== ""));
+    if (shown.length > 0 && shown.every(isRight)) return isBound;
+    const values = JSON.stringify(shown.map((value) => value.slice(0, 20)));
+    throw new Error(
+      `the replicas of partition ${partition} show ${values} for the ${type} ${name}, put at ${putAtMs ?? 0}`,
+    );
+  }
+}

@@ -1,0 +1,107 @@
+/** What the events and the clients of a disaster share: the cluster, the random numbers, and what was lost when. */
+import type { Operation, OperationOptions, Outcome } from "../../../src/replication/index.js";
+import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
+import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
+import { type LayoutView, viewOf } from "../../../src/topology/index.js";
+
+export interface Client {
+  /** Called before the first event, when all replicas hold the same. */
+  prepare?(): void;
+  /** Begins a call at a node that runs, and does not wait for it. */
+  step(node: RunningNode): void;
+  /** Called once the cluster is at rest. Throws if a promise is broken, and returns how many results were bound by one. */
+  check(): number;
+}
+
+export class Scene {
+  readonly cluster: SimulatedCluster;
+  readonly random: SeededRandom;
+  readonly dead = new Set<RunningNode>();
+  /** A row that rots in all its copies is lost, and no clock tells of it. */
+  hasRot = false;
+  /** By partition, the members that have held it all along and have lost nothing. */
+  readonly #unharmed: Set<number>[];
+  #lastLossMs = 0;
+
+  constructor(cluster: SimulatedCluster, random: SeededRandom) {
+    this.cluster = cluster;
+    this.random = random;
+    this.#unharmed = cluster.layout.replicaSets.map((set) => new Set(set));
+  }
+
+  get living(): RunningNode[] {
+    return this.cluster.nodes.filter((node) => !this.dead.has(node));
+  }
+
+  /** The latest layout of the living. A later one may be lost with all disks that had it. */
+  get view(): LayoutView {
+    const layouts = this.living.map(({ api }) => api.layout).sort((a, b) => b.version - a.version);
+    return viewOf(layouts[0] ?? this.cluster.layout);
+  }
+
+  get nowMs(): number {
+    return this.cluster.world.time.nowMs;
+  }
+
+  get partitions(): number[] {
+    return [...this.#unharmed.keys()];
+  }
+
+  replicasOf(partition: number): RunningNode[] {
+    const { view } = this;
+    return this.living.filter(({ member }) => view.isReplica(partition, member.number));
+  }
+
+  isAfterAllLosses(atMs: number): boolean {
+    return atMs > this.#lastLossMs;
+  }
+
+  hasUnharmedReplica(partition: number): boolean {
+    return this.#unharmed[partition]?.size !== 0;
+  }
+
+  noteLoss({ member }: RunningNode): void {
+    this.#lastLossMs = this.nowMs;
+    for (const members of this.#unharmed) members.delete(member.number);
+  }
+
+  noteLayout(): void {
+    const { view } = this;
+    for (const [partition, members] of this.#unharmed.entries())
+      for (const member of members) if (!view.isVoter(partition, member)) members.delete(member);
+  }
+
+  pick<Item>(items: readonly Item[]): Item {
+    return pick(this.random, items);
+  }
+
+  /** Begins an operation at any level. It never ends if the node is killed first. */
+  submit(
+    node: RunningNode,
+    operation: Operation,
+    options: Partial<OperationOptions>,
+    done: (outcome: Outcome) => void,
+  ): void {
+    const level = this.pick(["ONE", "LOCAL_QUORUM", "QUORUM"] as const);
+    this.cluster.submit(
+      node,
+      operation,
+      { consistency: { level }, isSloppy: this.random.chance(0.1), ...options },
+      done,
+    );
+  }
+
+  /** Runs an operation at `ALL` through any node, and throws unless its outcome is of this kind. */
+  demand<Kind extends Outcome["kind"]>(kind: Kind, operation: Operation): Extract<Outcome, { kind: Kind }> {
+    const node = this.pick(this.living);
+    const outcome = this.cluster.execute(node, operation, { consistency: { level: "ALL" } });
+    if (outcome.kind === kind) return outcome as Extract<Outcome, { kind: Kind }>;
+    throw new Error(
+      `${node.member.nodeId} refuses a ${operation.kind}: ${outcome.kind === "failed" ? outcome.message : outcome.kind}`,
+    );
+  }
+}
+
+export function pick<Item>(random: SeededRandom, items: readonly Item[]): Item {
+  return items[random.below(items.length)] as Item;
+}
