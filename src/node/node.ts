@@ -52,6 +52,7 @@ import type {
   NodeSettings,
 } from "./node-api.js";
 import { OperationsInFlight } from "./operations-in-flight.js";
+import { peerNamingLog } from "./peer-naming-log.js";
 import { ClusterContents } from "./reports/cluster-contents.js";
 import { conflictPage } from "./reports/conflicts.js";
 import { digestOf } from "./reports/digest.js";
@@ -132,7 +133,8 @@ export class StartedNode {
   #isClosing = false;
   #commitBeganAtMs = 0;
 
-  constructor(runtime: Runtime, settings: NodeSettings, opened: OpenedStore, end: (end: NodeEnd) => void) {
+  constructor(given: Runtime, settings: NodeSettings, opened: OpenedStore, end: (end: NodeEnd) => void) {
+    const runtime = { ...given, log: peerNamingLog(given.log, () => this.#view) };
     this.#runtime = runtime;
     this.log = runtime.log;
     this.#configured = settings.layout;
