@@ -6,7 +6,7 @@ import type { ConflictLogSettings } from "../replica/index.js";
 import {
   type AccessOutcome,
   type CatchUpReport,
-  COUNTER_NAMES,
+  COUNTER_HELP,
   type Failure,
   type Fill,
   type FinalizeOutcome,
@@ -480,5 +480,5 @@ export const NO_CATCH_UP: CatchUpReport = {
   rowsReceived: 0,
 };
 
-/** Of a node that has done nothing yet. */
-export const NO_COUNTS: NodeCounters = Object.fromEntries(COUNTER_NAMES.map((name) => [name, 0]));
+/** Of a node that has done nothing yet. Metrics show each from the start, because a rate begins with the second value of a counter. */
+export const NO_COUNTS: NodeCounters = Object.fromEntries(Object.keys(COUNTER_HELP).map((name) => [name, 0]));

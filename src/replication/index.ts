@@ -25,7 +25,7 @@ export type { PartitionReadPlan } from "./backups/partition-reads.js";
 export { type Fill, Semaphore } from "./bounds.js";
 export type { CatchUpReport } from "./catch-up/progress.js";
 export { type CatchUpRecord, catchUpKey, openCatchUp, sealCopy } from "./catch-up/record.js";
-export { COUNTER_NAMES, Counters } from "./counters.js";
+export { COUNTER_HELP, Counters } from "./counters.js";
 export { LAG_BOUNDS_MS } from "./deltas/lag-tracker.js";
 export type { Environment } from "./environment.js";
 export { ACCESS_KEY, type AccessOutcome, openAccess } from "./gossip/access-gossip.js";

@@ -5,7 +5,7 @@
 import type { IntervalHistogram } from "node:perf_hooks";
 import { AggregatorRegistry, Counter, Gauge, Registry } from "prom-client";
 import { NO_COUNTS, type NodeStatus } from "../../node/index.js";
-import { LAG_BOUNDS_MS } from "../../replication/index.js";
+import { COUNTER_HELP, LAG_BOUNDS_MS } from "../../replication/index.js";
 import { hostIdOf, viewOf } from "../../topology/index.js";
 import type { Certificates } from "../config/certificates.js";
 import type { DiskWatch } from "../host/disk-watch.js";
@@ -32,6 +32,13 @@ interface RequestCounts {
   readonly region: string;
   readonly disk: Pick<DiskWatch, "usage">;
 }
+
+const HELP: Readonly<Record<string, string>> = {
+  ...COUNTER_HELP,
+  scan_rows: "Rows that scans have returned to clients.",
+  batch_get_items: "Items of the batches of gets that clients have sent.",
+  batch_write_items: "Items of the batches of writes that clients have sent.",
+};
 
 export class MetricsRegistry {
   readonly #registry = new Registry();
@@ -190,7 +197,7 @@ export class MetricsRegistry {
   #counterOf(name: string): Counter {
     let counter = this.#counters.get(name);
     if (counter === undefined) {
-      const help = `${name.replaceAll("_", " ")}, since the process started.`;
+      const help = HELP[name] ?? name;
       counter = new Counter({ name: `atoll_${name}_total`, help, registers: [this.#registry] });
       this.#counters.set(name, counter);
     }

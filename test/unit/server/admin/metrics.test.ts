@@ -15,6 +15,7 @@ it("shows counters from the start, and labels under names that no scrape overwri
   onTestFinished(() => metrics.close());
   const lines = (await metrics.text()).split("\n");
   for (const line of [
+    "# HELP atoll_rows_damaged_total Rows that failed their checksum.",
     "atoll_rows_damaged_total 0",
     "atoll_hints_expired_total 0",
     "atoll_fallback_copies 3",
