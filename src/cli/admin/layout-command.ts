@@ -9,7 +9,6 @@ import { requireTerminal } from "../confirm-removal.js";
 import { CommandFailure, EXIT, failed, printDocument, usageError } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
-import { duration } from "../table.js";
 import { type RemovalOptions, removeDead } from "./dead-removal.js";
 import { type AskedNode, askedNode, isMember, layoutElsewhere } from "./layout-departure.js";
 import { adding, checkNames, nodesNamed, replacing } from "./layout-edits.js";
@@ -195,7 +194,8 @@ export function layoutCommand(): Command {
       change(
         options,
         (admin) => abort(admin, options),
-        "the change is ended; `atoll admin layout` shows the capacities now, what is still handed over, and what is still planned",
+        "the change is ended",
+        "What has moved stays where it is. `atoll admin layout` shows who holds the data now, and what is still planned.",
       ),
   );
 
@@ -320,10 +320,12 @@ async function change(
   options: EndpointOptions,
   act: (admin: AdminClient) => Promise<{ readonly layoutVersion: number }>,
   said: string,
+  advice?: string,
 ): Promise<void> {
   const { layoutVersion } = await withAnyAdmin(options, act);
   if (options.json === true) printDocument({ layoutVersion });
-  else process.stdout.write(`${said}, by layout ${layoutVersion}\n`);
+  else
+    process.stdout.write(`${said}, by layout ${layoutVersion}${advice === undefined ? "" : `. ${advice}`}\n`);
 }
 
 function apply(options: ApplyOptions): Promise<void> {
@@ -423,7 +425,8 @@ async function moved(
       }
       if (process.stderr.isTTY !== true && performance.now() - lineAtMs >= PROGRESS_LINE_MS) {
         lineAtMs = performance.now();
-        process.stderr.write(`after ${duration(lineAtMs - begunAtMs)}: ${underWayText(last)}\n`);
+        const seconds = Math.round((lineAtMs - begunAtMs) / 1_000);
+        process.stderr.write(`after ${seconds} s: ${underWayText(last)}\n`);
       }
       failures = 0;
     } catch (error) {

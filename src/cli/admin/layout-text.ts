@@ -189,8 +189,9 @@ function fewerText(layout: LayoutReport): string {
 }
 
 /** What a change that is under way still has to do. */
-export function underWayText({ members, moving }: LayoutReport): string {
-  if (isMoving(moving)) return `moving ${movingText(moving)}`;
+export function underWayText({ members, moving, progress }: LayoutReport): string {
+  const left = progress?.leftMs === undefined ? "" : `; ${leftText(progress.leftMs)} left`;
+  if (isMoving(moving)) return `moving ${movingText(moving)}${left}`;
   const leaving = members.filter(({ isLeaving }) => isLeaving).map(({ nodeId }) => nodeId);
   return `all has moved; still to leave: ${leaving.join(", ")}`;
 }
@@ -215,8 +216,12 @@ function progressFields(progress: MoveProgress): [name: string, value: string][]
   return [
     ["done", done],
     ["rate", rateText(progress)],
-    ["time left", leftMs === undefined ? "unknown" : `about ${duration(Math.max(1_000, leftMs))}`],
+    ["time left", leftMs === undefined ? "unknown" : leftText(leftMs)],
   ];
+}
+
+function leftText(leftMs: number): string {
+  return `about ${duration(Math.max(1_000, leftMs))}`;
 }
 
 function rateText({ partitionsPerSecond: rate, sinceStepMs }: MoveProgress): string {
