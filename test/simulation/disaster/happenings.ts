@@ -38,6 +38,20 @@ const LOSSES: Happenings = {
     const stores = (copies.get(node) ?? []).filter((store) => disk.hasMarkSince(store));
     if (stores.length > 0) operator.harm(node, () => disk.rollback(scene.pick(stores), "store"));
   },
+  "seems dead for a while": (node, { operator, scene, writeFor }) => {
+    if (scene.living.length === 1) return;
+    scene.noteLoss(node);
+    operator.bury(node);
+    writeFor(4_000);
+    if (scene.living.length > 0) operator.removeDead(scene.pick(scene.living));
+    writeFor(scene.pick([1, 4_000]));
+    scene.dead.delete(node);
+    scene.cluster.start(node);
+    // It has to hear of its removal first. Otherwise the operator could give up the other side, too.
+    writeFor(1_000);
+    for (let left = 15; left > 0 && node.isUp && scene.view.wasRemoved(node.member.number); left--)
+      writeFor(1_000);
+  },
   dies: (node, { operator, scene }) => {
     if (scene.living.length === 1) return;
     scene.noteLoss(node);
