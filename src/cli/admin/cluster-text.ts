@@ -28,7 +28,7 @@ export function clusterText(
     ...(isCutOff ? [CUT_OFF] : []),
     ...cluster.risks.map((risk) => riskText(risk, cluster, node)),
   ];
-  const holding = regions.filter(({ partitions }) => partitions > 0);
+  const holding = regions.filter((region) => isCounted(region, regions));
   const alive = holding.reduce((sum, { nodesAlive }) => sum + nodesAlive, 0);
   const verdict = isSafe
     ? `SAFE: ${alive} nodes in ${holding.length} ${holding.length === 1 ? "region" : "regions"}`
@@ -50,12 +50,17 @@ export function clusterText(
 function emptyLines({ members, regions }: ClusterStatus): string[] {
   const moving = members.filter(({ partitionsHeld, state }) => partitionsHeld > 0 || state === "draining");
   return regions
-    .filter(({ partitions }) => partitions === 0)
+    .filter((region) => !isCounted(region, regions))
     .map(({ region }) =>
       moving.some((member) => member.region === region)
         ? `      ${region} is not counted while it is added or removed: "atoll admin layout" shows how far that is`
         : `      ${region} holds no data; to give it some, run "atoll admin layout add-region ${region}", then "atoll admin layout apply"`,
     );
+}
+
+/** A region that has only some of the partitions cannot stand in for the others. */
+function isCounted({ partitions }: RegionStatus, regions: readonly RegionStatus[]): boolean {
+  return partitions > 0 && regions.every((other) => other.partitions <= partitions);
 }
 
 /** With all nodes there, nothing else says that a region cannot do without one. */

@@ -100,13 +100,22 @@ export function layoutText(layout: LayoutReport, isAll = false): string {
 }
 
 /** Without whom the moves do not go on, and why. Empty if they do. */
-export function awaitedText({ members, waitsFor }: LayoutReport): string {
+export function awaitedText({ members, moves, waitsFor }: LayoutReport): string {
   const away = waitsFor.filter((awaited) =>
     members.some(({ isAlive, nodeId }) => nodeId === awaited && !isAlive),
   );
   const full = waitsFor.filter((awaited) => !away.includes(awaited));
+  const isOnlyCopying = (nodeId: string): boolean => {
+    const own = moves.filter(({ from, to }) => from.includes(nodeId) || to.includes(nodeId));
+    return own.length > 0 && own.every(({ step, to }) => step === "copy" && to.includes(nodeId));
+  };
+  const hasMajority = 2 * members.filter(({ isAlive }) => isAlive).length > members.length;
+  const abort =
+    hasMajority && away.every(isOnlyCopying)
+      ? "; to end the change without it: atoll admin layout abort"
+      : "";
   return [
-    ...(away.length === 0 ? [] : [`${away.join(", ")}: away (${ifDead(members, away)})`]),
+    ...(away.length === 0 ? [] : [`${away.join(", ")}: away (${ifDead(members, away)}${abort})`]),
     ...(full.length === 0 ? [] : [`${full.join(", ")}: the disk is nearly full`]),
   ].join("; ");
 }
@@ -286,6 +295,9 @@ function timeText({ estimatedMs, members }: LayoutPlan): string {
 function ifDead(members: LayoutReport["members"], away: readonly string[]): string {
   const alive = new Set(members.filter(({ isAlive }) => isAlive).map(({ region }) => region));
   const lost = members.find(({ nodeId, region }) => away.includes(nodeId) && !alive.has(region));
+  const unheard = members.filter(({ isAlive }) => !isAlive).map(({ nodeId }) => nodeId);
+  if (lost === undefined && 2 * unheard.length > members.length)
+    return `this node hears no majority, so ask another one, or start them again; if all are gone for good: atoll admin remove-member ${unheard.join(" ")} --lost`;
   const node = away.length === 1 ? away[0] : "NODE";
   const command = lost === undefined ? `remove-member ${node}` : `layout remove-region ${lost.region} --lost`;
   return `start it again, or read its log, which may tell of a full disk; if it is gone for good: atoll admin ${command}`;

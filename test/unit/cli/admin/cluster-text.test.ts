@@ -132,3 +132,10 @@ it("names the member that deletes wait for, where the node knows it", () => {
   );
   expect(clusterText(status, { nodeId: "eu-2", purgeBlockers })).toContain("name eu-1 with --endpoint");
 });
+
+it("does not count a region that has got only some of the partitions so far", () => {
+  const growing = cluster([], region("eu", 3), { ...region("us", 3), partitions: 6 });
+  expect(clusterText({ ...growing, members: [member("us-1", { region: "us" })] })).toMatch(
+    /^SAFE: 3 nodes in 1 region\n +us is not counted while it is added or removed/,
+  );
+});

@@ -1,6 +1,6 @@
 /** What `admin layout` prints. */
 import { expect, it } from "vitest";
-import { layoutText } from "../../../../src/cli/admin/layout-text.js";
+import { layoutText, underWayText } from "../../../../src/cli/admin/layout-text.js";
 
 const MEMBER = { region: "eu", zone: "a", isAlive: true, isLeaving: false };
 const LAYOUT: Parameters<typeof layoutText>[0] = {
@@ -144,6 +144,37 @@ it("says for whom a move waits, and why", () => {
   );
   expect(lineFor(["eu-2", "eu-3"])).toMatch(
     /^waits for eu-3: away \(.* remove-member eu-3\); eu-2: the disk is nearly full$/,
+  );
+});
+
+it.each([
+  ["an abort if a node is away that only copies", 3, "copy", /remove-member eu-4; .* layout abort\)$/],
+  ["no abort if that node serves already", 3, "both", /remove-member eu-4\)$/],
+  [
+    "to give up all that are away if they are a majority",
+    1,
+    "copy",
+    /remove-member eu-2 eu-3 eu-4 --lost\)$/,
+  ],
+] as const)("offers %s", (_, alive, step, advice) => {
+  const members = [1, 2, 3, 4].map((number) => ({
+    ...{ ...MEMBER, isAlive: number <= alive },
+    ...{ nodeId: `eu-${number}`, host: `h${number}`, capacity: 1, partitions: 256, dataBytes: 0 },
+  }));
+  const moves = [{ partition: 0, step, from: ["eu-1"], to: ["eu-4"] }];
+  expect(linesOf({ members, moves, waitsFor: ["eu-4"] })).toContainEqual(expect.stringMatching(advice));
+});
+
+it("has the time left in the line for a log", () => {
+  const progress = {
+    partitions: 8,
+    partitionsDone: 5,
+    partitionsPerSecond: 0.1,
+    leftMs: 120_000,
+    sinceStepMs: 0,
+  };
+  expect(underWayText({ ...LAYOUT, moving: { copy: 3, both: 0, leave: 0 }, progress })).toBe(
+    "moving 3 partitions: 3 copy their data; about 2 min left",
   );
 });
 
