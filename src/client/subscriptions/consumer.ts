@@ -352,6 +352,6 @@ function deleted(name: string): AtollError {
   return new AtollError({
     code: "NOT_FOUND",
     reason: undefined,
-    message: `subscription "${name}" was deleted`,
+    message: `subscription "${name}" was deleted, or the cluster has lost all its copies. A new one misses the changes of the meantime, unless it begins with withExisting: true`,
   });
 }

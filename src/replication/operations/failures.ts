@@ -67,7 +67,9 @@ export function quorumUnavailable(required: number, alive: number, isMeeting: bo
     );
   return failure(
     "QUORUM_UNAVAILABLE",
-    `${required} replicas are needed and ${alive} can answer; nothing was done, so try again, at a lower consistency, or in another region`,
+    required === 1
+      ? "no replica that counts for this level can answer; nothing was done, so try again once its node is back"
+      : `${required} replicas are needed and ${alive} can answer; nothing was done, so try again, at a lower consistency, or in another region`,
     { required: String(required), alive: String(alive) },
   );
 }
