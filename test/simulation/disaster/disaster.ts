@@ -99,6 +99,8 @@ class Disaster implements Stage {
     }
     if (!this.#removeAllDead()) return [];
     this.writeFor(8_000);
+    // Votes that were left behind may have made a member of a newcomer that has given up.
+    if (!this.#removeAllDead()) return [];
     this.#waitUntilReady();
     // A rotten row heals only once it is found, and the read that finds it may fail.
     this.#cluster.digests();
