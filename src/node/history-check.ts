@@ -25,6 +25,8 @@ interface HistoryCheckParts {
   readonly distrust: (partition: number) => void;
   /** The member has had another folder, whose votes are lost. Called once. */
   readonly forgetVotes: () => void;
+  /** The member has had another folder, and the node now has the layout that tells which partitions were in it. Called once. */
+  readonly wasEmptied: () => void;
   /** The folder has writes of a second history. Called once. */
   readonly end: (message: string) => void;
 }
@@ -42,7 +44,8 @@ export class HistoryCheck {
   /** The partitions that took requests, and had no write, when the proof came. Undefined unless the node waits for the later layout. */
   #founded: ReadonlySet<number> | undefined;
   #isSecond = false;
-  #hasForgottenVotes = false;
+  #hasHadAnotherFolder = false;
+  #isEmptyingTold = false;
   #isSaved = true;
 
   /** @param known incarnations of other members. Its own counts only once a peer has accepted it, because its clock may be wrong */
@@ -122,9 +125,16 @@ export class HistoryCheck {
 
   /** Draws the conclusion, if there is a proof. Call it after each change of the layout, too. */
   judge(): void {
-    if (this.#isSecond || !this.#isPredated) return;
-    if (!this.#hasForgottenVotes) this.#parts.forgetVotes();
-    this.#hasForgottenVotes = true;
+    if (!this.#isSecond && this.#isPredated) this.#conclude();
+    const hasLayout = this.#environment.view.layout.version >= this.#heardVersion;
+    if (this.#isSecond || !this.#hasHadAnotherFolder || this.#isEmptyingTold || !hasLayout) return;
+    this.#isEmptyingTold = true;
+    this.#parts.wasEmptied();
+  }
+
+  #conclude(): void {
+    if (!this.#hasHadAnotherFolder) this.#parts.forgetVotes();
+    this.#hasHadAnotherFolder = true;
     const { replicaPeers, self, view } = this.#environment;
     // Under the first layout, all replicas of a partition are those that this node has asked.
     if (this.#layoutVersion > 1) {

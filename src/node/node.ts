@@ -519,6 +519,7 @@ export class StartedNode {
         replicas: () => this.replicas.values(),
         distrust: (partition) => this.replicator.distrust(partition),
         forgetVotes: () => this.replicator.votes.forget(),
+        wasEmptied: () => this.#countSoleCopies(),
         end: (message) => this.#endWith({ kind: "second-history", message }),
       },
       origins,
@@ -624,7 +625,12 @@ export class StartedNode {
           .replicaSet(partition)
           .every((member) => member === this.self.number || !view.isVoter(partition, member)),
       );
-    if (alone.length > 0) this.counters.add("sole_copies_damaged", alone.length);
+    if (alone.length === 0 || this.counters.get("sole_copies_damaged") > 0) return;
+    this.counters.add("sole_copies_damaged", alone.length);
+    this.log.error(
+      { partitionCount: alone.length },
+      "the store was damaged or emptied, and some of its partitions had no other copy; compare with a backup, and put back what differs",
+    );
   }
 
   #storageFailed(error: StoreError): void {
@@ -638,7 +644,7 @@ export class StartedNode {
 
   /** No replica has the last dots that this incarnation minted in a partition. It must not reuse them, and nobody may wait for them (rule 2). */
   #endIncarnationFor(partition: number): void {
-    const message = `all copies of some writes of this node to partition ${partition} are lost; it starts again by itself, with a new incarnation`;
+    const message = `all copies of some writes of this node to partition ${partition} are lost, and other partitions may have lost writes, too: compare with a backup. The node starts again by itself, with a new incarnation`;
     const end = { kind: "incarnation-behind", message, knownIncarnation: this.incarnation } as const;
     this.#commit.whenDurable(() => this.#endWith(end));
   }

@@ -133,3 +133,35 @@ it.each([
   else cluster.kill(node);
   expect(backUpAfterRestart(first.position)).toMatchObject({ holdsSince: !isLost, isComplete: isLost });
 });
+
+describe("a node that comes back with an empty folder", () => {
+  function countAfterEmptying(cluster: SimulatedCluster, nodeId: string): number {
+    cluster.waitUntil("nothing moves", () => isMoved(cluster));
+    cluster.runFor(2_000);
+    cluster.wipe(cluster.node(nodeId));
+    cluster.start(cluster.node(nodeId));
+    cluster.runFor(10_000);
+    return cluster.total("sole_copies_damaged");
+  }
+
+  it("counts the partitions of which it had the only copy, until it is restarted", () => {
+    const cluster = clusterOf({ partitions: 8, replicas: 1 });
+    expect(countAfterEmptying(cluster, "eu-1")).toBe(cluster.view.partitionsOf(1).length);
+    cluster.stop(cluster.node("eu-1"));
+    cluster.start(cluster.node("eu-1"));
+    cluster.runFor(10_000);
+    expect(cluster.total("sole_copies_damaged")).toBe(0);
+  });
+
+  it("counts a partition that a later layout had given to it", () => {
+    const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
+    move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+    expect(countAfterEmptying(cluster, "eu-2")).toBe(1);
+  });
+
+  it("counts no partition that has got more copies since the first layout", () => {
+    const cluster = clusterOf({ waiting: ["eu-2", "eu-3"] });
+    move(cluster, "eu-1", { "eu-2": 1, "eu-3": 1 });
+    expect(countAfterEmptying(cluster, "eu-1")).toBe(0);
+  });
+});

@@ -224,6 +224,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "session-lost-with-a-restart": { file: "test/simulation/lost-copies.test.ts" },
   "backup-forgets-with-its-replica": { file: "test/simulation/lost-copies.test.ts" },
   "forgetful-voters-wait-for-each-other": { file: "test/unit/replication/layouts/layout-votes.test.ts" },
+  "emptied-by-the-first-layout": { file: "test/simulation/lost-copies.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

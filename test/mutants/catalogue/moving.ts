@@ -462,6 +462,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "emptied-by-the-first-layout",
+    rule: "26",
+    why: "an emptied node knows which partitions it had",
+    edits: [
+      {
+        file: "src/node/history-check.ts",
+        find: "this.#isEmptyingTold || !hasLayout",
+        replace: "this.#isEmptyingTold",
+      },
+    ],
+  },
+  {
     name: "proof-not-passed-on",
     rule: "26",
     why: "an emptied node hears of its former folder from whoever knew it, so nobody has to pass that on",
@@ -540,7 +552,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/history-check.ts",
-        find: "if (!this.#hasForgottenVotes) this.#parts.forgetVotes();",
+        find: "if (!this.#hasHadAnotherFolder) this.#parts.forgetVotes();",
         replace: "",
       },
     ],

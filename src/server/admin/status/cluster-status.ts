@@ -145,7 +145,7 @@ function lossRisks({ nodeId, region }: Member, { reports }: ClusterParts): Risk[
   if (rowsLost + soleCopiesDamaged === 0) return [];
   const what =
     soleCopiesDamaged > 0
-      ? `its store was damaged, and ${soleCopiesDamaged} partitions had no other copy, so keys may be lost or have older values`
+      ? `its store was damaged or emptied, and ${soleCopiesDamaged} partitions had no other copy, so keys may be lost or have older values`
       : `${rowsLost} damaged rows held writes that no other replica had, and its log names them`;
   const message = `${nodeId}: ${what}: compare with a backup, and put back what differs. This is said until the node is restarted`;
   return [{ kind: "RISK_KIND_DATA_LOST", region, nodeId, message }];
