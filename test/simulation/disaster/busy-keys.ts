@@ -59,7 +59,7 @@ export class Counters implements Client {
           `add ${number} to ${address.key}, begun at ${beganAtMs} with ${attempts} attempts, counts ${times} times`,
         );
     }
-    return this.#adds.length;
+    return this.#adds.filter((add) => isSafe(scene, add)).length;
   }
 }
 

@@ -108,6 +108,7 @@ class Disaster implements Stage {
     const difference = this.#cluster.difference();
     if (difference !== undefined) throw new Error(difference);
     const bound = this.#clients.filter((client) => client.check() > 0);
+    this.#checkAlarms();
     this.#checkWorking();
     return bound.map((client) => client.constructor.name);
   }
@@ -171,6 +172,14 @@ class Disaster implements Stage {
       });
     for (const endMs = this.scene.nowMs + READY_WITHIN_MS; problems().length > 0; this.operator.runFor(1_000))
       if (this.scene.nowMs > endMs) throw new Error(problems().join("; "));
+  }
+
+  #checkAlarms(): void {
+    const { scene } = this;
+    const isAllKept = scene.partitions.every((partition) => scene.hasUnharmedReplica(partition));
+    for (const node of scene.living)
+      if ((node.api.counters().sole_copies_damaged ?? 0) > 0 && (isAllKept || !scene.harmed.has(node)))
+        throw new Error(`${node.member.nodeId} reports sole copies that it has not lost`);
   }
 
   #checkWorking(): void {

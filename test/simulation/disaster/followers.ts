@@ -4,7 +4,7 @@ import type { RowKey } from "../../../src/codec/index.js";
 import type { Failure, PartitionPage, PartitionRow } from "../../../src/replication/index.js";
 import { getOf, putOf, type RunningNode } from "../../../src/simulator/index.js";
 import { WatchReader } from "../watch-reader.js";
-import type { NewKeys } from "./new-keys.js";
+import { EARLY_VALUE, type NewKeys } from "./new-keys.js";
 import type { Client, Scene } from "./scene.js";
 
 /**
@@ -44,10 +44,10 @@ export class Sessions implements Client {
       const shown = scene.cluster.values(nodeId, key, { session: seen }).join();
       const isSafe = scene.isAfterAllLosses(beganAtMs);
       if (isSafe && isMissed) throw new Error(`${key}, begun at ${beganAtMs}, has missed its own put`);
-      if (!["v", "! SESSION_LOST", ...(isSafe ? [] : [""])].includes(shown))
+      if (!["v", ...(isSafe ? [] : ["", "! SESSION_LOST"])].includes(shown))
         throw new Error(`${key}, begun at ${beganAtMs}, reads "${shown}" at ${nodeId}`);
     }
-    return sessions.length;
+    return sessions.filter(({ beganAtMs }) => scene.isAfterAllLosses(beganAtMs)).length;
   }
 }
 
@@ -100,6 +100,9 @@ export class Watcher implements Client {
   }
 }
 
+/** Values are compared by their beginning. */
+const TEXT_BYTES = 8;
+
 interface Backup {
   readonly position: VersionVector;
   readonly beganAtMs: number;
@@ -109,7 +112,7 @@ interface Backup {
   readonly warnedOfMs: readonly number[];
 }
 
-/** A chain of backups of changes for each partition. At rest it has all that a whole backup has. It warns of no loss that has not happened. */
+/** A chain of backups of changes for each partition. At rest it has all that a whole backup has. It warns of lost rows, and only then. */
 export class Backups implements Client {
   readonly #scene: Scene;
   readonly #chains = new Map<number, Backup>();
@@ -149,6 +152,10 @@ export class Backups implements Client {
       throw new Error(`${what} warns of a loss after ${warnedOfMs}`);
     if (scene.hasRot && !isUnharmed) return;
     const whole = this.#takeAtRest(partition, undefined).rows;
+    const isLost = ([rowKey, text]: [RowKey, string]): boolean =>
+      text === EARLY_VALUE.slice(0, TEXT_BYTES) && !whole.has(rowKey);
+    if (base === this.#first.get(partition) && warnedOfMs.length === 0 && [...base.rows].some(isLost))
+      throw new Error(`${what} does not warn, although early rows are lost`);
     for (const rowKey of new Set([...whole.keys(), ...rows.keys()]))
       if (rows.get(rowKey) !== whole.get(rowKey))
         throw new Error(
@@ -198,6 +205,7 @@ export class Backups implements Client {
 }
 
 function textOf({ reading }: PartitionRow): string {
-  if (reading.kind === "values") return reading.values.map(({ data }) => data.toString("utf8", 0, 8)).join();
+  if (reading.kind === "values")
+    return reading.values.map(({ data }) => data.toString("utf8", 0, TEXT_BYTES)).join();
   return String(reading.kind === "counter" ? reading.value : reading.isEnabled);
 }

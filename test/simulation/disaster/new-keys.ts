@@ -6,7 +6,8 @@ import { deleteOf, putOf, type RunningNode, type Typed } from "../../../src/simu
 import type { Client, Scene } from "./scene.js";
 
 const EARLY_ROWS = 40;
-const EARLY_VALUE = "x".repeat(1_000);
+/** No key with this value is deleted after the first event. */
+export const EARLY_VALUE = "x".repeat(1_000);
 const consistency = { level: "ALL" } as const;
 
 interface Key {

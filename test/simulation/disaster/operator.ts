@@ -90,6 +90,7 @@ export class Operator {
       const [end] = node.ends;
       if (end === undefined) continue;
       this.note(node, `ends (${end.kind})`);
+      if (end.kind === "incarnation-behind") this.#checkRestart(node, end.message);
       if (end.kind === "incarnation-behind" || end.kind === "storage-failed") cluster.replace(node);
       else if (end.kind === "second-history") this.harm(node, () => node.host.disk.wipe());
       else if (end.kind === "removed") {
@@ -99,5 +100,14 @@ export class Operator {
       } else throw new Error(end.message);
       node.ends.length = 0;
     }
+  }
+
+  /** A node that has lost nothing starts again only for writes that the replicas of a partition have lost. */
+  #checkRestart(node: RunningNode, message: string): void {
+    const scene = this.#scene;
+    const mayLackWrites =
+      scene.harmed.size > 0 && scene.partitions.some((partition) => !scene.hasUnharmedReplica(partition));
+    if (!scene.harmed.has(node) && !mayLackWrites)
+      throw new Error(`${node.member.nodeId} ends without a loss: ${message}`);
   }
 }

@@ -17,6 +17,8 @@ export class Scene {
   readonly cluster: SimulatedCluster;
   readonly random: SeededRandom;
   readonly dead = new Set<RunningNode>();
+  /** The nodes that have lost something. */
+  readonly harmed = new Set<RunningNode>();
   /** A row that rots in all its copies is lost, and no clock tells of it. */
   hasRot = false;
   /** By partition, the members that have held it all along and have lost nothing. */
@@ -60,9 +62,10 @@ export class Scene {
     return this.#unharmed[partition]?.size !== 0;
   }
 
-  noteLoss({ member }: RunningNode): void {
+  noteLoss(node: RunningNode): void {
+    this.harmed.add(node);
     this.#lastLossMs = this.nowMs;
-    for (const members of this.#unharmed) members.delete(member.number);
+    for (const members of this.#unharmed) members.delete(node.member.number);
   }
 
   noteLayout(): void {
