@@ -296,9 +296,11 @@ function ifDead(members: LayoutReport["members"], away: readonly string[]): stri
   const alive = new Set(members.filter(({ isAlive }) => isAlive).map(({ region }) => region));
   const lost = members.find(({ nodeId, region }) => away.includes(nodeId) && !alive.has(region));
   const unheard = members.filter(({ isAlive }) => !isAlive).map(({ nodeId }) => nodeId);
-  if (lost === undefined && 2 * unheard.length > members.length)
-    return `this node hears no majority, so ask another one, or start them again; if all are gone for good: atoll admin remove-member ${unheard.join(" ")} --lost`;
-  const node = away.length === 1 ? away[0] : "NODE";
-  const command = lost === undefined ? `remove-member ${node}` : `layout remove-region ${lost.region} --lost`;
-  return `start it again, or read its log, which may tell of a full disk; if it is gone for good: atoll admin ${command}`;
+  const isMinority = 2 * unheard.length > members.length;
+  const nodes = isMinority ? `${unheard.join(" ")} --lost` : away.length === 1 ? away[0] : "NODE";
+  const command =
+    lost === undefined ? `remove-member ${nodes}` : `layout remove-region ${lost.region} --lost`;
+  return isMinority
+    ? `this node hears no majority, so ask another one, or start them again; if all are gone for good: atoll admin ${command}`
+    : `start it again, or read its log, which may tell of a full disk; if it is gone for good: atoll admin ${command}`;
 }

@@ -251,6 +251,15 @@ it("says how to give a region up if none of its nodes is there", () => {
   expect(line).toContain("atoll admin layout remove-region us --lost");
 });
 
+it("warns before it names a region to give up, if this node may be the one that is cut off", () => {
+  const { members = [], ...rest } = oneOfThreeLeaves(false);
+  const apart = members.map((member, at) =>
+    at === 0 ? member : { ...member, region: "us", isAlive: false },
+  );
+  const line = linesOf({ ...rest, members: apart }).find((each) => each.startsWith("cannot leave"));
+  expect(line).toMatch(/hears no majority.*remove-region us --lost/);
+});
+
 /** Three nodes in `eu` and `others` nodes in `us`, with three copies, and a plan that leaves data on the nodes that are named. */
 function shrunk(others: number, staying: readonly string[], replicasPerRegion = 3): typeof LAYOUT {
   const names = ["eu-1", "eu-2", "eu-3", "us-1", "us-2", "us-3"].slice(0, 3 + others);
