@@ -25,8 +25,9 @@ interface HistoryCheckParts {
   readonly distrust: (partition: number) => void;
   /** The member has had another folder, whose votes are lost. Called once. */
   readonly forgetVotes: () => void;
-  /** The member has had another folder, and the node now has the layout that tells which partitions were in it. Called once. */
-  readonly wasEmptied: () => void;
+  readonly isFolderNew: boolean;
+  /** The member has had another folder. Called with the latest version that a peer has shown, after each Hello and each change of the layout. */
+  readonly wasEmptied: (heardVersion: number) => void;
   /** The folder has writes of a second history. Called once. */
   readonly end: (message: string) => void;
 }
@@ -45,7 +46,6 @@ export class HistoryCheck {
   #founded: ReadonlySet<number> | undefined;
   #isSecond = false;
   #hasHadAnotherFolder = false;
-  #isEmptyingTold = false;
   #isSaved = true;
 
   /** @param known incarnations of other members. Its own counts only once a peer has accepted it, because its clock may be wrong */
@@ -126,10 +126,11 @@ export class HistoryCheck {
   /** Draws the conclusion, if there is a proof. Call it after each change of the layout, too. */
   judge(): void {
     if (!this.#isSecond && this.#isPredated) this.#conclude();
-    const hasLayout = this.#environment.view.layout.version >= this.#heardVersion;
-    if (this.#isSecond || !this.#hasHadAnotherFolder || this.#isEmptyingTold || !hasLayout) return;
-    this.#isEmptyingTold = true;
-    this.#parts.wasEmptied();
+    if (this.#isSecond) return;
+    // The folder of a node that has joined begins no history, so it is never predated.
+    const incarnation = actorIncarnation(this.#environment.actor);
+    const hasRejoined = this.#parts.isFolderNew && this.#hasRunBefore(incarnation);
+    if (this.#hasHadAnotherFolder || hasRejoined) this.#parts.wasEmptied(this.#heardVersion);
   }
 
   #conclude(): void {
@@ -162,7 +163,11 @@ export class HistoryCheck {
 
   /** The member has run before this folder began. */
   get #isPredated(): boolean {
-    return (this.#earliest.get(this.#environment.self.number) ?? this.#begunIn) < this.#begunIn;
+    return this.#hasRunBefore(this.#begunIn);
+  }
+
+  #hasRunBefore(incarnation: number): boolean {
+    return (this.#earliest.get(this.#environment.self.number) ?? incarnation) < incarnation;
   }
 
   get #layoutVersion(): number {

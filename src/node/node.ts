@@ -60,6 +60,7 @@ import { MemberReports } from "./reports/member-reports.js";
 import { readCopies } from "./reports/replica-copies.js";
 import { SharedRead } from "./reports/shared-read.js";
 import { ScopedTimers } from "./scoped-timers.js";
+import { SoleCopies } from "./sole-copies.js";
 
 /** Beside the store's own flushes: at most one more in so many milliseconds. */
 const MARK_SYNC_MS = 2_000;
@@ -148,7 +149,6 @@ export class StartedNode {
     this.#count = new BatchCount(runtime.disk.mark, opened);
     const isRepaired = opened.salvagedIn === opened.incarnation;
     if (isRepaired) this.counters.add("stores_repaired");
-    if (isRepaired || opened.hasLostBatches) this.#countSoleCopies();
     const { catchUps, left, logAges, peers } = opened;
     this.#stored = { catchUps, left, logAges, peers };
     this.operations = new OperationsInFlight(settings.maxOperationsInFlight);
@@ -214,7 +214,9 @@ export class StartedNode {
       removedBy: (layout) => this.membership.removedBy(layout),
       adopted: (layout) => this.#adopted(layout),
     });
-    this.history = this.#buildHistoryCheck(opened);
+    const soleCopies = new SoleCopies(this.#shared);
+    if (isRepaired || opened.hasLostBatches) soleCopies.noteDamage();
+    this.history = this.#buildHistoryCheck(opened, soleCopies);
     this.links.listen({
       message: (from, message) => this.#guard(() => this.#receive(from, message)),
       beforeFlush: () => this.replicator.beforeFlush(),
@@ -422,9 +424,8 @@ export class StartedNode {
   /** A later layout is durable, and takes the place of the present one. */
   #adopted(layout: Layout): void {
     if (this.#isOver || !this.history.mayAdopt()) return;
-    const { members } = this.#view.layout;
+    const hasRemoval = layout.removed?.some(({ layoutVersion }) => layoutVersion > this.#view.layout.version);
     this.#view = viewOf(layout);
-    if (members.some(({ number }) => this.#view.wasRemoved(number))) this.#handedDots.checkAll();
     this.#shared.view = this.#view;
     this.membership.layoutChanged(this.#view);
     this.#neighbourhoods.clear();
@@ -432,6 +433,8 @@ export class StartedNode {
     const changes = this.#partitions.hold(this.#view.partitionsOf(this.self.number));
     this.#dialPeers();
     this.replicator.layoutChanged(changes);
+    if (hasRemoval) this.#handedDots.checkAll();
+    else this.#handedDots.check(changes.left);
     this.history.judge();
   }
 
@@ -512,14 +515,15 @@ export class StartedNode {
     );
   }
 
-  #buildHistoryCheck({ incarnations, origins }: OpenedStore): HistoryCheck {
+  #buildHistoryCheck({ incarnations, isNew, origins }: OpenedStore, soleCopies: SoleCopies): HistoryCheck {
     return new HistoryCheck(
       this.#shared,
       {
         replicas: () => this.replicas.values(),
         distrust: (partition) => this.replicator.distrust(partition),
         forgetVotes: () => this.replicator.votes.forget(),
-        wasEmptied: () => this.#countSoleCopies(),
+        isFolderNew: isNew,
+        wasEmptied: (heardVersion) => soleCopies.noteEmptying(heardVersion),
         end: (message) => this.#endWith({ kind: "second-history", message }),
       },
       origins,
@@ -615,24 +619,6 @@ export class StartedNode {
     this.#guard(() => this.#count.writeMark(false));
   }
 
-  /** The store has lost data. Only partitions with another replica get it back. */
-  #countSoleCopies(): void {
-    const view = this.#view;
-    const alone = view
-      .partitionsOf(this.self.number)
-      .filter((partition) =>
-        view
-          .replicaSet(partition)
-          .every((member) => member === this.self.number || !view.isVoter(partition, member)),
-      );
-    if (alone.length === 0 || this.counters.get("sole_copies_damaged") > 0) return;
-    this.counters.add("sole_copies_damaged", alone.length);
-    this.log.error(
-      { partitionCount: alone.length },
-      "the store was damaged or emptied, and some of its partitions had no other copy; compare with a backup, and put back what differs",
-    );
-  }
-
   #storageFailed(error: StoreError): void {
     this.#hasFailed = true;
     this.#endWith({
@@ -644,7 +630,7 @@ export class StartedNode {
 
   /** No replica has the last dots that this incarnation minted in a partition. It must not reuse them, and nobody may wait for them (rule 2). */
   #endIncarnationFor(partition: number): void {
-    const message = `all copies of some writes of this node to partition ${partition} are lost, and other partitions may have lost writes, too: compare with a backup. The node starts again by itself, with a new incarnation`;
+    const message = `no replica knows of the last writes of this node to partition ${partition}, so they may be lost, as may writes to other partitions: compare with a backup. The node starts again by itself, with a new incarnation`;
     const end = { kind: "incarnation-behind", message, knownIncarnation: this.incarnation } as const;
     this.#commit.whenDurable(() => this.#endWith(end));
   }

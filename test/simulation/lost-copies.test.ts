@@ -3,9 +3,11 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { VersionVector } from "../../src/causality/index.js";
 import type { Failure, Outcome, PartitionReadHandle } from "../../src/replication/index.js";
 import type { ClusterOptions } from "../../src/simulator/cluster/cluster-processes.js";
-import { SimulatedCluster } from "../../src/simulator/index.js";
+import { addressesOn } from "../../src/simulator/faults/operator.js";
+import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
+import type { Layout, Member } from "../../src/topology/index.js";
 import { tombstones } from "./inspected.js";
-import { isMoved, move } from "./moving.js";
+import { change, isMoved, move } from "./moving.js";
 
 function clusterOf(options: ClusterOptions): SimulatedCluster {
   const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1, ...options });
@@ -18,11 +20,32 @@ function seenBy(outcome: Outcome): VersionVector {
   return outcome.seen;
 }
 
-function remove(cluster: SimulatedCluster, nodeId: string): void {
+/** Returns the layout that a node with an empty folder is given. */
+function join(cluster: SimulatedCluster, nodeId: string): Layout {
+  const newcomer = { nodeId, region: "eu", zone: "a", host: nodeId, ...addressesOn(nodeId) };
+  const outcome = change(cluster, "eu-2", { kind: "join", newcomer, number: undefined });
+  if (outcome.kind === "failed") throw new Error(outcome.message);
+  return outcome.layout;
+}
+
+function takeIn(cluster: SimulatedCluster, nodeId: string): RunningNode {
+  const layout = join(cluster, nodeId);
+  return cluster.addNode(layout.members.at(-1) as Member, layout);
+}
+
+/** Other members may be away. */
+function moveWholly(cluster: SimulatedCluster, at: string, capacities: Record<string, number>): void {
+  cluster.runFor(5_000);
+  move(cluster, at, capacities);
+  cluster.waitUntil("it has moved", () => cluster.node(at).api.layout.moves === undefined, 120_000);
+  cluster.runFor(2_000);
+}
+
+function remove(cluster: SimulatedCluster, nodeId: string, at = "eu-1"): void {
   cluster.kill(cluster.node(nodeId));
   cluster.runFor(10_000);
   let answer: string | undefined;
-  cluster.node("eu-1").api.removeMember(nodeId, ({ kind }) => {
+  cluster.node(at).api.removeMember(nodeId, ({ kind }) => {
     answer = kind;
   });
   cluster.waitUntil("it is removed", () => answer === "removed");
@@ -62,8 +85,8 @@ describe("a session whose write no other replica has heard of", () => {
 });
 
 describe("a node that has handed its writes over", () => {
-  function handedOver() {
-    const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
+  function handedOver(waiting = ["eu-2", "eu-3"]) {
+    const cluster = clusterOf({ nodesPerRegion: 1 + waiting.length, replicas: 1, waiting });
     cluster.put("eu-1", "k", "v");
     move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
     cluster.waitUntil("it has moved", () => isMoved(cluster));
@@ -103,6 +126,50 @@ describe("a node that has handed its writes over", () => {
     cluster.waitUntil("all have the layout", () => isMoved(cluster));
     remove(cluster, "eu-2");
     cluster.runFor(10_000);
+    expect(author.ends).toMatchObject([{ kind: "incarnation-behind" }]);
+  });
+
+  it("starts again if their only owner has joined and was removed while it was cut off", () => {
+    const { author, cluster } = handedOver(["eu-2", "eu-3", "eu-4", "eu-5"]);
+    cluster.runFor(10_000);
+    cluster.isolate("eu-1");
+    const owner = takeIn(cluster, "new");
+    cluster.isolate("eu-1");
+    cluster.start(owner);
+    moveWholly(cluster, "eu-2", { "eu-2": 0, new: 100 });
+    moveWholly(cluster, "eu-2", { "eu-3": 1 });
+    expect(cluster.replicasOf("k")).toEqual(["new"]);
+    remove(cluster, "new", "eu-2");
+    cluster.healAll();
+    cluster.runFor(30_000);
+    expect(author.ends).toMatchObject([{ kind: "incarnation-behind" }]);
+  });
+
+  it("starts again if it hears of the owner's restart before the end of the move", () => {
+    let beforeVote = (_version: number): void => undefined;
+    const cluster = clusterOf({
+      replicas: 1,
+      waiting: ["eu-1", "eu-2"],
+      onMessage: (_from, _to, message) => {
+        if (message.type === "vote-request") beforeVote(message.version);
+      },
+    });
+    const [owner, author] = [cluster.node("eu-2"), cluster.node("eu-3")];
+    cluster.put("eu-3", "k", "v");
+    beforeVote = (version) => {
+      const { layout } = cluster.node("eu-1").api;
+      if (layout.moves?.[0]?.step === "leave" && version > layout.version)
+        cluster.world.time.schedule(0, () => cluster.isolate("eu-3"));
+    };
+    moveWholly(cluster, "eu-1", { "eu-2": 1, "eu-3": 0 });
+    expect(author.api.layout.moves).toBeDefined();
+    cluster.kill(owner);
+    owner.host.disk.findDamage();
+    cluster.start(owner);
+    cluster.runFor(10_000);
+    cluster.healAll();
+    cluster.cut("eu-1", "eu-3");
+    cluster.runFor(30_000);
     expect(author.ends).toMatchObject([{ kind: "incarnation-behind" }]);
   });
 });
@@ -157,6 +224,41 @@ describe("a node that comes back with an empty folder", () => {
     const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
     move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
     expect(countAfterEmptying(cluster, "eu-2")).toBe(1);
+  });
+
+  it("counts if it comes back by a join, and not when it joins for the first time", () => {
+    const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
+    const node = takeIn(cluster, "new");
+    cluster.start(node);
+    moveWholly(cluster, "eu-1", { "eu-1": 0, new: 1 });
+    cluster.runFor(10_000);
+    expect(cluster.total("sole_copies_damaged")).toBe(0);
+    cluster.wipe(node);
+    cluster.runFor(10_000);
+    cluster.start(node, join(cluster, "new"));
+    cluster.runFor(10_000);
+    expect(cluster.total("sole_copies_damaged")).toBe(1);
+  });
+
+  it("counts no partition that it had only begun to copy", () => {
+    const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
+    cluster.wipe(cluster.node("eu-2"));
+    move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+    cluster.start(cluster.node("eu-2"));
+    cluster.runFor(10_000);
+    expect(cluster.replicasOf("k")).toEqual(["eu-2"]);
+    expect(cluster.total("sole_copies_damaged")).toBe(0);
+  });
+
+  it.each([1, 2, 3, 4, 5, 6])("does not go by the old layout of a peer that was away (seed %i)", (seed) => {
+    const cluster = clusterOf({ seed, nodesPerRegion: 4, waiting: ["eu-2", "eu-3", "eu-4"] });
+    cluster.stop(cluster.node("eu-4"));
+    moveWholly(cluster, "eu-1", { "eu-2": 1, "eu-3": 1 });
+    cluster.wipe(cluster.node("eu-1"));
+    cluster.runFor(5_000);
+    for (const nodeId of ["eu-4", "eu-1"]) cluster.start(cluster.node(nodeId));
+    cluster.runFor(20_000);
+    expect(cluster.total("sole_copies_damaged")).toBe(0);
   });
 
   it("counts no partition that has got more copies since the first layout", () => {

@@ -83,6 +83,8 @@ export interface OpenedStore extends StoredEntries, StoredWitness {
   readonly salvagedIn: number;
   /** The store lacks batches that it had, although none of its files was found damaged. */
   readonly hasLostBatches: boolean;
+  /** No node has used the store before. */
+  readonly isNew: boolean;
   readonly hlc: Hlc;
   readonly access: AccessList;
   /** What this member has promised about the next layout. */
@@ -276,6 +278,7 @@ function prepare(runtime: Runtime, plan: FormedPlan, store: Store, hasHoles: boo
     batches: progress.batches,
     salvagedIn: hasHoles ? incarnation : (mark?.salvagedIn ?? 0),
     hasLostBatches: hasRegressed && mark !== undefined,
+    isNew: found === undefined,
     hlc: progress.hlc,
     access: readAccess(runtime, store),
     featureLevel,

@@ -178,7 +178,7 @@ export class CatchUpSession {
   }
 
   #refused(reason: string): void {
-    this.#environment.log.debug({ partition: this.replica.partition, from: this.source }, reason);
+    this.#environment.log.debug({ partition: this.replica.partition, peer: this.source }, reason);
     this.#owner.refused(this);
   }
 

@@ -237,7 +237,7 @@ export class Fallback {
   #drop(key: StoreKey, why: string): void {
     const { counters, log } = this.#environment;
     const { home, partition } = copyAddressOf(key);
-    log.error({ home, partition }, why);
+    log.error({ peer: home, partition }, why);
     counters.add("fallback_dropped");
     this.#copies.remove(key);
   }

@@ -24,7 +24,7 @@ import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import { LateAnswers } from "./late-answers.js";
 import { Meeting, provesUnchosen, removesMembers } from "./leftover-removals.js";
-import { knowsNothing } from "./recalled-votes.js";
+import { hasForgotten } from "./recalled-votes.js";
 import { ANSWER_MS, type Answer, NOTHING, type VoteRecord, Voter } from "./voter.js";
 
 /** The next layout, and the members of whom a majority has to vote for it. */
@@ -324,7 +324,8 @@ export class LayoutVotes {
   }
 
   /**
-   * Calls back with the answers of those who granted the ballot, or with undefined if they are too few.
+   * Calls back with the answers of those who granted the ballot, or with undefined if they are too few. Beside an emptied member, the answers
+   * include what is left of forgotten votes.
    *
    * @param isEnough whether the answers of a majority will do. Otherwise the others are waited for, as long as there is time.
    */
@@ -345,13 +346,14 @@ export class LayoutVotes {
     const open = new Set(voters.filter((member) => member !== emptied));
     // Beside an emptied member, a ballot is also won if every other voter grants it or has forgotten its votes.
     let mayBeUnanimous = emptied !== undefined;
+    const leftVotes: Answer[] = [];
     let isOver = false;
     const end = (isWon: boolean): void => {
       if (isOver) return;
       isOver = true;
       timer.cancel();
       for (const id of asked) calls.cancel(id);
-      done(isWon ? granted : undefined);
+      done(isWon ? [...granted, ...leftVotes] : undefined);
     };
     const timer = timers.after(ANSWER_MS * this.#patience, () => {
       for (const member of open) this.#notAgreed.add(member);
@@ -372,11 +374,16 @@ export class LayoutVotes {
         reply.version === view.layout.version
       )
         this.#hasAbstention = true;
-      mayBeUnanimous &&=
-        reply !== undefined && (reply.isGranted || knowsNothing(reply, question.version - 1));
+      if (
+        reply !== undefined &&
+        hasForgotten(reply, question.version - 1) &&
+        reply.ballot <= question.ballot
+      ) {
+        if (mayBeUnanimous && reply.layout.length > 0) leftVotes.push(reply);
+      } else if (reply?.isGranted !== true) mayBeUnanimous = false;
       const isAllHeard = mayBeUnanimous && open.size === 0;
-      // Nobody knows anything, so this member can vote in the next ballot.
-      if (isAllHeard && granted.length === 0) this.#voter.recalled(question, []);
+      // Nobody knows more than this, so this member can vote in the next ballot.
+      if (isAllHeard && granted.length === 0) this.#voter.recalled(question, leftVotes);
       if (isQuorum(agreed)) {
         if (open.size === 0 || isEnough(granted)) end(true);
       } else if (isAllHeard) end(granted.length > 0);

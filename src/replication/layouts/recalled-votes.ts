@@ -17,19 +17,15 @@ interface Recalled {
   readonly replies: readonly VoteReply[];
 }
 
-/** Whether the answer is that of a member which goes by the layout of this version, and has forgotten its votes. */
-export function knowsNothing(
-  reply: Pick<VoteReply, "ballot" | "isGranted" | "version">,
+/**
+ * Whether the answer is that of a member which goes by the layout of this version, and has forgotten its votes. It may have one vote left, and
+ * only then does a refusal come with a layout.
+ */
+export function hasForgotten(
+  reply: Pick<VoteReply, "ballot" | "isGranted" | "layout" | "version">,
   version: number,
 ): boolean {
-  return !reply.isGranted && reply.version === version && reply.ballot === 0;
-}
-
-/** Such a member may also have a vote left. Only then does a refusal come with a layout. */
-function hasForgotten(reply: VoteReply, version: number): boolean {
-  return (
-    knowsNothing(reply, version) || (!reply.isGranted && reply.version === version && reply.layout.length > 0)
-  );
+  return !reply.isGranted && reply.version === version && (reply.ballot === 0 || reply.layout.length > 0);
 }
 
 /** @param slowness how many times as long as usual the answers may take, because of their length */

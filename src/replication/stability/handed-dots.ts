@@ -2,7 +2,8 @@
  * Checks that the dots which this incarnation has handed over with a partition still exist. If all their copies are lost, no clock reaches them
  * again. Sessions, contexts and rows that name them would then wait until the actor is closed, so the incarnation has to end (rule 2).
  *
- * A replica loses dots only with a restart or its removal. So the node asks only after one of these.
+ * A replica loses dots only with a restart or its removal. So the node asks after each of these. It also asks when it has given a partition up,
+ * because it may have heard of the restart before that.
  */
 import type { Dot } from "../../causality/index.js";
 import type { Timer } from "../../runtime/index.js";
@@ -33,7 +34,11 @@ export class HandedDots {
 
   /** Call it when a member has restarted or was removed. */
   checkAll(): void {
-    for (const partition of this.#lastDots.keys()) this.#checkLater(partition);
+    this.check(this.#lastDots.keys());
+  }
+
+  check(partitions: Iterable<number>): void {
+    for (const partition of partitions) if (this.#lastDots.has(partition)) this.#checkLater(partition);
   }
 
   #checkLater(partition: number): void {
@@ -44,14 +49,14 @@ export class HandedDots {
   #runRound(): void {
     for (const partition of [...this.#unconfirmed].slice(0, PARTITIONS_A_ROUND)) {
       this.#unconfirmed.delete(partition);
-      this.#check(partition);
+      this.#ask(partition);
     }
     if (this.#unconfirmed.size > 0) return;
     this.#timer?.cancel();
     this.#timer = undefined;
   }
 
-  #check(partition: number): void {
+  #ask(partition: number): void {
     const environment = this.#environment;
     const { self, view } = environment;
     const dot = this.#lastDots.get(partition);

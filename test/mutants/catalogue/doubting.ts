@@ -234,6 +234,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "left-partition-not-checked",
+    rule: "2",
+    why: "the new owners had all dots when the move ended",
+    edits: [
+      {
+        file: "src/node/node.ts",
+        find: "else this.#handedDots.check(changes.left);",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "handed-dots-never-checked",
     rule: "2",
     why: "a node that has handed a partition over has nothing more to do with it",

@@ -444,8 +444,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/history-check.ts",
-        find: "?? this.#begunIn) < this.#begunIn;",
-        replace: "?? this.#begunIn) < 0;",
+        find: "return this.#hasRunBefore(this.#begunIn);",
+        replace: "return false;",
       },
     ],
   },
@@ -462,14 +462,26 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
-    name: "emptied-by-the-first-layout",
+    name: "rejoined-node-has-lost-nothing",
     rule: "26",
-    why: "an emptied node knows which partitions it had",
+    why: "a node that joins is new",
     edits: [
       {
         file: "src/node/history-check.ts",
-        find: "this.#isEmptyingTold || !hasLayout",
-        replace: "this.#isEmptyingTold",
+        find: " || hasRejoined)",
+        replace: ")",
+      },
+    ],
+  },
+  {
+    name: "emptied-by-the-first-layout",
+    rule: "26",
+    why: "the first peer that an emptied node meets has the latest layout",
+    edits: [
+      {
+        file: "src/node/sole-copies.ts",
+        find: "if (this.#hasMetPeers && ",
+        replace: "if (",
       },
     ],
   },
@@ -486,14 +498,26 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "left-vote-passed-over",
+    rule: "25",
+    why: "only a promise tells of a vote",
+    edits: [
+      {
+        file: "src/replication/layouts/layout-votes.ts",
+        find: "[...granted, ...leftVotes]",
+        replace: "granted",
+      },
+    ],
+  },
+  {
     name: "forgetful-voters-wait-for-each-other",
     rule: "25",
     why: "a member that has forgotten its votes has none left",
     edits: [
       {
         file: "src/replication/layouts/recalled-votes.ts",
-        find: "(each) => hasForgotten(each, version)",
-        replace: "(each) => knowsNothing(each, version)",
+        find: "(reply.ballot === 0 || reply.layout.length > 0)",
+        replace: "reply.ballot === 0",
       },
     ],
   },

@@ -414,6 +414,31 @@ it("votes again after two members that still have a vote have heard that their s
     });
 });
 
+it("finishes the vote that a forgetful member has left, when an emptied member asks to come back", () => {
+  const lab = new Lab({ eu: 3 });
+  const withCapacity = (capacity: number): Layout =>
+    stageChange(lab.view.layout, { capacities: new Map([["eu-3", capacity]]) });
+  const layout = encodeLayout(withCapacity(7));
+  const { environment } = lab.node(1);
+  environment.calls.call(
+    2,
+    "vote-reply",
+    (id) => ({ type: "vote-request", id, version: 2, ballot: 3, layout }),
+    () => undefined,
+  );
+  lab.runFor(100);
+  lab.node(3).replicator.votes.serve = () => undefined;
+  lab.node(2).replicator.votes.forget();
+  const adopted: Layout[] = [];
+  const votes = new LayoutVotes({ ...environment, adoptLayout: (next) => adopted.push(next) }, []);
+  votes.change(
+    () => ({ kind: "next", layout: withCapacity(8), voters: [1, 2], emptied: 3 }),
+    () => undefined,
+  );
+  lab.runFor(2_000);
+  expect(adopted.map(encodeLayout)).toEqual([layout]);
+});
+
 it("votes again after two members have forgotten their votes twice", () => {
   const lab = new Lab({ eu: 3 });
   const adopted: Layout[] = [];
