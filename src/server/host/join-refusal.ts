@@ -97,12 +97,14 @@ export async function adminPortRefusal(
  */
 export function withoutMajority(address: string, details: string): string | undefined {
   if (!NO_MAJORITY.test(details)) return undefined;
-  return (
-    `the member at ${address} has answered, but too few members are up to take a node in (${details}). Start those that are away. If they ` +
-    'are lost, give them up together, and this node with them if it was a member: "atoll admin remove-member NODE… --lost". Then join ' +
-    "anew. Only the first node or host needs no --join: start it as at first, on an empty folder, and give " +
-    '--rejoin the id of the cluster, which "atoll admin status" shows'
-  );
+  // The rest is advice for an operator who changes the layout.
+  const [cause] = details.split(". Nothing was changed");
+  return [
+    `the member at ${address} has answered, but too few members are up to take a node in (${cause}).`,
+    "If the others are only away, start them, and try again.",
+    'If this was the first node or host of the cluster, start it as at first, on an empty folder, without --join. Give --rejoin the id of the cluster, which "atoll admin status" shows.',
+    'If the others are lost, give them up together, and this node with them if it was a member: "atoll admin remove-member NODE… --lost". Then join anew',
+  ].join(" ");
 }
 
 /** Whether the member has answered that it needs the layout of this node first. */

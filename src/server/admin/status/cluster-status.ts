@@ -175,7 +175,9 @@ function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
   const advice =
     here.size === members.length
       ? "wait until the nodes that are being filled have their data"
-      : "bring back or replace nodes that are away, and let new ones be filled";
+      : 2 * here.size < members.length
+        ? "bring back nodes that are away; this node hears too few members to replace one"
+        : "bring back or replace nodes that are away, and let new ones be filled";
   const risks: Risk[] = [];
   if (none > 0)
     risks.push({

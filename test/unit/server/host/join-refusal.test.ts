@@ -30,8 +30,10 @@ it("greets an address that hangs up only once", async () => {
 });
 
 it("says that a member has answered where too few have voted, and how a first host comes back", () => {
-  const details = "no majority of the members has agreed to the next layout in time";
-  expect(withoutMajority("a:1", details)).toMatch(/^the member at a:1 has answered, .* --rejoin/);
+  const details = "no majority of the members has agreed to the next layout in time. Nothing was changed";
+  expect(withoutMajority("a:1", details)).toMatch(
+    /^the member at a:1 has answered, .* in time\).* --rejoin .* --lost/,
+  );
   expect(withoutMajority("a:1", "Deadline exceeded")).toBeUndefined();
 });
 

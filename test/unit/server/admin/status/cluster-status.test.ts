@@ -323,6 +323,12 @@ describe("the state of a cluster", () => {
       expect(statusOf(left).risks).toEqual(statusOf(layoutOf({ eu: 1 })).risks);
     });
 
+    it("advises no replacement that too few members are there to agree to", () => {
+      expect(statusOf(layoutOf({ eu: 3 }), ["eu-2", "eu-3"]).risks[0]?.message).toContain(
+        "too few members to replace one",
+      );
+    });
+
     it("has one copy left while the only other host is away", () => {
       const two = coresOf(["h1", "h2"], 2);
       const layout = { ...two, replicasPerRegion: 3, replicaSets: two.replicaSets.map(() => [1, 2, 3]) };
