@@ -20,7 +20,7 @@ export function tombstones(cluster: SimulatedCluster): number {
 }
 
 /** Copies for replicas that are away, on the disks of all nodes. */
-export function copiesHeld(cluster: SimulatedCluster): number {
+export function copiesHeld(cluster: Pick<SimulatedCluster, "nodes">): number {
   return cluster.nodes.reduce(
     (sum, { host }) => sum + host.disk.snapshot().bytes.range("h", "i", 1e9, false).length,
     0,

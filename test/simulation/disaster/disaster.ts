@@ -2,21 +2,22 @@
  * A small cluster that loses more than it is built for: any number of disks and members, in the middle of copies and moves. The seeds of
  * `atoll sim` never do that, because most of their promises would not hold.
  *
- * Once the dead are removed, all other nodes must become ready and show the same. Each takes writes and changes of the layout, and purges its
- * tombstones. Each client checks promises of its own.
+ * Once the dead are removed, all other nodes must become ready and show the same. Each takes writes and changes of the layout, and clears away
+ * what the disaster has left. Each client checks promises of its own.
  */
 import { withKnobs } from "../../../src/runtime/index.js";
 import { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import { type RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
 import { drawKnobs } from "../../../src/simulator/plan/draw-knobs.js";
-import { rowsOf } from "../inspected.js";
 import { change } from "../moving.js";
 import { Counters, Overwrites, SetMembers } from "./busy-keys.js";
 import { Backups, Sessions, Watcher } from "./followers.js";
 import { type DiskCopy, FAMILIES, type Stage } from "./happenings.js";
-import { NewKeys } from "./new-keys.js";
+import { checkLeftovers } from "./leftovers.js";
+import { ExpiringKeys, NewKeys } from "./new-keys.js";
 import { Operator } from "./operator.js";
 import { type Client, pick, Scene } from "./scene.js";
+import { Users } from "./users.js";
 
 const SHAPES = [
   ...[2, 3, 3, 4, 5].map((nodesPerRegion) => ({ regions: ["eu"], nodesPerRegion })),
@@ -77,8 +78,8 @@ class Disaster implements Stage {
     this.operator.events.push(JSON.stringify(options));
     this.#newKeys = new NewKeys(scene);
     // Reads repair rows, and so they hide some faults. Each kind of client is therefore left out of half of the runs.
-    const others = [Backups, Watcher, Sessions, Counters, Overwrites, SetMembers].filter(() =>
-      this.#random.chance(0.5),
+    const others = [Backups, Watcher, Sessions, Counters, Overwrites, SetMembers, ExpiringKeys, Users].filter(
+      () => this.#random.chance(0.5),
     );
     this.#clients = [this.#newKeys, ...others.map((Kind) => new Kind(scene, this.#newKeys))];
   }
@@ -110,6 +111,7 @@ class Disaster implements Stage {
     const bound = this.#clients.filter((client) => client.check() > 0);
     this.#checkAlarms();
     this.#checkWorking();
+    checkLeftovers(this.scene);
     return bound.map((client) => client.constructor.name);
   }
 
@@ -194,13 +196,5 @@ class Disaster implements Stage {
       for (const outcome of outcomes)
         if (outcome.kind === "failed") throw new Error(`${nodeId} refuses: ${outcome.message}`);
     }
-    const hasTombstones = (node: RunningNode): boolean =>
-      rowsOf(cluster, node).some(({ tombstones }) => tombstones > 0);
-    for (
-      const endMs = this.scene.nowMs + READY_WITHIN_MS;
-      this.scene.living.some(hasTombstones);
-      cluster.runFor(5_000)
-    )
-      if (this.scene.nowMs > endMs) throw new Error("tombstones are never purged");
   }
 }

@@ -21,6 +21,14 @@ const LASTS_MS = 5_000;
 
 const LOSSES: Happenings = {
   "loses its disk": (node, { operator }) => operator.harm(node, () => node.host.disk.wipe()),
+  "loses its disk, and joins again": (node, { operator, scene, writeFor }) => {
+    if (scene.living.length === 1) return;
+    scene.noteLoss(node);
+    operator.bury(node);
+    node.host.disk.wipe();
+    writeFor(4_000);
+    if (scene.living.length > 0) operator.takeBack(scene.pick(scene.living), node);
+  },
   "loses a table": (node, { operator }) => operator.harm(node, () => node.host.disk.loseTableNoticed()),
   "is repaired": (node, { operator }) => operator.harm(node, () => node.host.disk.findDamage()),
   "has a damaged log": (node, { operator }) => {

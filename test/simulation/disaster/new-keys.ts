@@ -2,7 +2,7 @@
  * Puts each key once, and deletes some. A put or delete stays if it began after the last loss and was acknowledged. So do the writes from before
  * all losses, where one replica of their partition has lasted unharmed.
  */
-import { deleteOf, putOf, type RunningNode, type Typed } from "../../../src/simulator/index.js";
+import { deleteOf, getOf, putOf, type RunningNode, type Typed } from "../../../src/simulator/index.js";
 import type { Client, Scene } from "./scene.js";
 
 const EARLY_ROWS = 40;
@@ -86,5 +86,31 @@ export class NewKeys implements Client {
     throw new Error(
       `the replicas of partition ${partition} show ${values} for the ${type} ${name}, put at ${putAtMs ?? 0}`,
     );
+  }
+}
+
+/** Puts keys that expire within the run. None is left at rest, whatever has become of its writer. */
+export class ExpiringKeys implements Client {
+  readonly #scene: Scene;
+  readonly #keys: Pick<Key, "name" | "type">[] = [];
+
+  constructor(scene: Scene) {
+    this.#scene = scene;
+  }
+
+  step(node: RunningNode): void {
+    const scene = this.#scene;
+    if (!scene.random.chance(0.3)) return;
+    const key = { name: `expiring-${this.#keys.length}`, type: scene.pick<Typed>(["register", "multi"]) };
+    this.#keys.push(key);
+    const put = { ...putOf(key.name, "v", key.type), ttlMs: scene.pick([1_000, 10_000]) };
+    scene.submit(node, put, {}, () => undefined);
+  }
+
+  check(): number {
+    for (const { name, type } of this.#keys)
+      if (this.#scene.demand("read", getOf(name, type)).values.length > 0)
+        throw new Error(`the ${type} ${name} has not expired`);
+    return this.#keys.length;
   }
 }

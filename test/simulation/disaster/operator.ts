@@ -71,6 +71,18 @@ export class Operator {
     });
   }
 
+  /** The node stays dead unless the members take it back under its number. */
+  takeBack(node: RunningNode, emptied: RunningNode): void {
+    const { cluster, dead } = this.#scene;
+    const { capacity, number, ...newcomer } = emptied.member;
+    this.change(node, { kind: "join", newcomer, number: undefined }, (layout) => {
+      if (layout.members.every((member) => member.number !== number)) return;
+      emptied.configured = layout;
+      dead.delete(emptied);
+      cluster.start(emptied);
+    });
+  }
+
   removeDead(node: RunningNode): void {
     const nodeIds = this.deadMembers;
     if (nodeIds.length === 0) return;

@@ -1,0 +1,34 @@
+/** A disaster leaves nothing that costs room or work for ever. No client would notice that, so this looks into the nodes. */
+import type { RunningNode } from "../../../src/simulator/index.js";
+import { copiesHeld, rowsOf } from "../inspected.js";
+import type { Scene } from "./scene.js";
+
+const CLEARED_WITHIN_MS = 200_000;
+const QUIET_MS = 10_000;
+const IN_ROWS = ["tombstones", "rowsAhead", "rowsDamaged", "rowsExpiring", "expirations"] as const;
+const WORK = ["audit_mismatches", "catch_up_sessions", "deltas_sent", "rows_announced", "rows_repaired"];
+
+export function checkLeftovers(scene: Scene): void {
+  const { cluster, living } = scene;
+  for (const endMs = scene.nowMs + CLEARED_WITHIN_MS; ; ) {
+    const before = WORK.map((name) => cluster.total(name));
+    cluster.runFor(QUIET_MS);
+    const left = [
+      ...WORK.filter((name, at) => cluster.total(name) !== before[at]),
+      ...living.flatMap((node) => leftAt(scene, node).map((what) => `${what} at ${node.member.nodeId}`)),
+    ];
+    if (left.length === 0) return;
+    if (scene.nowMs > endMs) throw new Error(`there is no end to ${left.join(", ")}`);
+  }
+}
+
+function leftAt({ cluster, hasRot }: Scene, node: RunningNode): string[] {
+  const partitions = rowsOf(cluster, node);
+  const left: string[] = IN_ROWS.filter((count) => partitions.some((rows) => rows[count] > 0));
+  // A copy takes over the gaps of a rotten log. They do no harm, because whoever needs them gets a full sync.
+  if (!hasRot && partitions.some(({ logEntries, logEntriesDue }) => logEntries < logEntriesDue))
+    left.push("gaps in the log");
+  if (copiesHeld({ nodes: [node] }) > 0) left.push("copies of sloppy writes");
+  if (node.api.status().partitionsInDoubt?.length) left.push("doubt");
+  return left;
+}
