@@ -181,7 +181,9 @@ export class Replicator {
       awaitsRoom: (replica) => this.#antiEntropy.awaitsRoom(replica),
       landed: (delta) => this.#landed(delta),
     });
-    this.#rowRepair = new RowRepair(environment, this.#views);
+    this.#rowRepair = new RowRepair(environment, this.#views, (partition, peer) =>
+      this.#antiEntropy.isInDoubt(partition, peer),
+    );
     this.#votes = new DamageVotes(environment);
     this.#ranges = new ReplicaRanges(environment.timers);
     this.#levels = new Levels(

@@ -1,6 +1,7 @@
 /** What only befalls a cluster with an even number of members, or with a single copy of each partition. */
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { LayoutRequest } from "../../src/node/index.js";
+import { withKnobs } from "../../src/runtime/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import { change } from "./moving.js";
 
@@ -107,6 +108,45 @@ it.each([
   cluster.healAll();
   cluster.runFor(30_000);
   expect([cluster.values(third, "k", QUORUM), node.api.layout.moves ?? []]).toEqual([["new"], []]);
+});
+
+it("a damaged row of the last copy does not wait for its writer, who gets the partition back by a removal", () => {
+  const settings = { rowCacheBytes: 0 };
+  const options = {
+    regions: ["eu"],
+    nodesPerRegion: 3,
+    replicas: 2,
+    partitions: 1,
+    waiting: ["eu-3"],
+    settings,
+  };
+  const cluster = SimulatedCluster.ready(options);
+  onTestFinished(() => cluster.stopAll());
+  cluster.put("eu-1", "k", "v");
+  apply(cluster, {
+    capacities: new Map([
+      ["eu-1", 0],
+      ["eu-3", 1],
+    ]),
+  });
+  apply(cluster, {
+    capacities: new Map([
+      ["eu-1", 1],
+      ["eu-2", 100],
+      ["eu-3", 100],
+    ]),
+  });
+  expect(cluster.replicasOf("k")).not.toContain("eu-1");
+  cluster.kill(cluster.node("eu-3"));
+  cluster.runFor(10_000);
+  cluster.node("eu-2").host.disk.flipBit((key) => key[0] === "r".charCodeAt(0));
+  // A replica whose copies have failed catches up row by row.
+  withKnobs({ "copy-tries": 0 }, () => {
+    cluster.node("eu-2").api.removeMember("eu-3", () => undefined);
+    cluster.runFor(30_000);
+  });
+  expect(cluster.node("eu-1").api.status().state).toBe("READY");
+  expect([cluster.put("eu-1", "k", "w", QUORUM).kind, cluster.total("rows_lost")]).toEqual(["written", 1]);
 });
 
 describe("a damaged row of the only copy, whose writer has handed the partition over", () => {

@@ -9,8 +9,8 @@
  * Only a few rows are asked for at a time, because their answers share the links with live writes.
  *
  * Writes that only the damaged record held are lost. The node accepts that only when all other replicas have answered
- * and the missing dots cannot be on their way any more, because all of them belong to past actors. If dots of this
- * node's present actor are missing, its incarnation ends first.
+ * and the missing dots cannot be on their way any more, because all of them belong to past actors, or to members that
+ * have not kept them. If dots of this node's present actor are missing, its incarnation ends first.
  */
 import { type Actor, actorMember, Context } from "../../causality/index.js";
 import type { AuditRowsReply, AuditRowsRequest, RowKey } from "../../codec/index.js";
@@ -25,8 +25,8 @@ import { RowLog } from "./row-log.js";
 const ROUND_MS = 2_000;
 /** Rows that are tried again by themselves; others when they are next come across. */
 const ROWS_MAX = 1_000;
-/** Rounds in which all were heard and dots of our present actor were still missing. */
-const ROUNDS_OWN_MISSING = 3;
+/** After so many rounds in which all were heard, missing dots of a present actor are not on their way to a disk any more. */
+const ROUNDS_IN_VAIN = 3;
 /** So many rows are asked for at a time, or fewer if the latest answers show that they would come to more bytes from one peer. */
 const ASKED_MAX = 32;
 const ASKED_BYTES = 1024 * 1024;
@@ -40,7 +40,7 @@ interface Patient {
   readonly rowKey: RowKey;
   /** Others that gave their state in this round. */
   heard: number;
-  /** Rounds in which all did, and only dots of ours were missing. */
+  /** Rounds in which all did, and dots of present actors were missing. */
   inVain: number;
   patienceMs: number;
 }
@@ -55,6 +55,7 @@ interface Asking {
 export class RowRepair {
   readonly #environment: Environment;
   readonly #views: Views;
+  readonly #isInDoubt: (partition: number, peer: number) => boolean;
   readonly #patients = new Map<string, Patient>();
   /** The rows that are to be asked for in this round, in the order in which they have come to wait. */
   readonly #waiting = new Set<Patient>();
@@ -64,7 +65,12 @@ export class RowRepair {
   readonly #lost: RowLog;
   #timer: Timer | undefined;
 
-  constructor(environment: Environment, views: Views) {
+  /** @param isInDoubt what a peer last told of its replica */
+  constructor(
+    environment: Environment,
+    views: Views,
+    isInDoubt: (partition: number, peer: number) => boolean,
+  ) {
     this.#environment = environment;
     this.#lost = new RowLog(
       environment,
@@ -72,6 +78,7 @@ export class RowRepair {
       "a damaged row held writes that no other replica has; they are lost, and it is served without them",
     );
     this.#views = views;
+    this.#isInDoubt = isInDoubt;
   }
 
   start(): void {
@@ -171,15 +178,19 @@ export class RowRepair {
     const { replica, rowKey } = patient;
     const missing = replica.rows.missingOf(rowKey);
     if (missing === undefined || !this.#views.isAgreedOn(replica.partition)) return;
-    // A member that has handed the partition over has kept none of its writes, although its incarnation goes on.
+    const hasWaited = ++patient.inVain >= ROUNDS_IN_VAIN;
+    // A member that has handed the partition over has kept none of its writes, although its incarnation goes on. If it gets the
+    // partition back, it stays in doubt until this row is whole.
+    const hasKeptNone = (member: number): boolean =>
+      !view.isVoter(replica.partition, member) || (hasWaited && this.#isInDoubt(replica.partition, member));
     const isGone = (other: Actor): boolean =>
-      this.#views.isPast(other) || (other !== actor && !view.isVoter(replica.partition, actorMember(other)));
+      this.#views.isPast(other) || (other !== actor && hasKeptNone(actorMember(other)));
     if (missing.every(isGone)) {
       counters.add("rows_lost");
       this.#lost.add(replica.partition, rowKey);
       return replica.acceptLoss(rowKey);
     }
-    if (!missing.includes(actor) || ++patient.inVain < ROUNDS_OWN_MISSING) return;
+    if (!missing.includes(actor) || !hasWaited) return;
     failStorage("a damaged row held writes of this node that no other replica has");
   }
 }

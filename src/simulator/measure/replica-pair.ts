@@ -160,7 +160,7 @@ export class ReplicaPair {
     const environment = this.#environment(self, runtime, store, replicas);
     const scrubber = new Scrubber(environment, NEVER_MS);
     const healers = {
-      rowRepair: new RowRepair(environment, NO_VIEWS),
+      rowRepair: new RowRepair(environment, NO_VIEWS, () => false),
       votes: new DamageVotes(environment),
     };
     const audit = new Audit(environment, healers, scrubber, NEVER_MS);

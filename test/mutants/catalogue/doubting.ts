@@ -498,6 +498,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "damage-awaits-a-returned-replica",
+    rule: "12",
+    why: "a replica has all that it has written",
+    edits: [
+      {
+        file: "src/replication/repair/row-repair.ts",
+        find: "hasWaited && this.#isInDoubt(replica.partition, member)",
+        replace: "false",
+      },
+    ],
+  },
+  {
     name: "damage-awaits-a-former-replica",
     rule: "12",
     why: "a member whose incarnation goes on still has its writes",

@@ -214,7 +214,7 @@ describe("the repair of a damaged row", () => {
   const HOLDING: AuditPart = { partition: 0, clock: clockAt(1), rows: [shownRow("k", 1)] };
 
   /** Node 1 has found the row damaged, which held one write. The test answers for members 2 and 3. */
-  function healing({ isPast = false, isAgreed = true, isOwn = false } = {}) {
+  function healing({ isPast = false, isAgreed = true, isOwn = false, isInDoubt = false } = {}) {
     const node = new ScriptedNode([[1, 2, 3]]);
     const replica = node.replica();
     const actor: Actor = isOwn ? node.environment.actor : WRITER;
@@ -222,7 +222,7 @@ describe("the repair of a damaged row", () => {
     node.rot("k");
     replica.rows.readStored(rowOf("k"));
     const views: Pick<Views, "isAgreedOn" | "isPast"> = { isAgreedOn: () => isAgreed, isPast: () => isPast };
-    const repair = new RowRepair(node.environment, views as Views);
+    const repair = new RowRepair(node.environment, views as Views, () => isInDoubt);
     repair.start();
     repair.repair(replica, rowOf("k"));
     node.settle();
@@ -245,6 +245,15 @@ describe("the repair of a damaged row", () => {
       isDamaged: (): boolean => replica.rows.readPending(rowOf("k")).damagedAt !== undefined,
     };
   }
+
+  it("gives a writer in doubt some rounds to show its write", () => {
+    const { answer, isDamaged } = healing({ isInDoubt: true });
+    const afterRound = (): boolean => {
+      answer([LACKING]);
+      return isDamaged();
+    };
+    expect([afterRound(), afterRound(), afterRound()]).toEqual([true, true, false]);
+  });
 
   it("ends with the first answer that has all its writes", () => {
     const { answer, isDamaged, node, repair } = healing();
