@@ -69,7 +69,11 @@ class Disaster implements Stage {
       replicas: this.#pick([1, 2, 2, 3, 3]),
       partitions: this.#pick([1, 2, 4]),
       waiting: shape.nodesPerRegion > 2 ? this.#pick([[], ["eu-3"]]) : [],
-      settings: { catchUpBytesPerSecond: this.#pick([40_000, 200_000]), ...this.#pick([{}, SHORT_LOGS]) },
+      settings: {
+        catchUpBytesPerSecond: this.#pick([40_000, 200_000]),
+        ...this.#pick([{}, SHORT_LOGS]),
+        ...this.#pick([{}, { rowCacheBytes: 0 }]),
+      },
     };
     this.#cluster = SimulatedCluster.ready({ seed, ...options });
     const scene = new Scene(this.#cluster, this.#random);
@@ -86,11 +90,13 @@ class Disaster implements Stage {
 
   run(): string[] {
     this.#writeEarlyRows();
+    if (this.#random.chance(0.3)) this.#handOver();
     // A few kinds of events that follow each other closely reach states that an even mix seldom does.
     const families = [...FAMILIES, ...FAMILIES].slice(0, this.#pick([2, 3, 4, 8]));
     const kinds = families.map((family) => this.#pick(family));
     const pausesMs = PAUSES_MS.slice(0, this.#pick([3, PAUSES_MS.length]));
-    for (let left = 2 + this.#random.below(9); left > 0 && this.scene.living.length > 0; left--) {
+    const events = 2 + this.#random.below(this.#pick([9, 9, 24]));
+    for (let left = events; left > 0 && this.scene.living.length > 0; left--) {
       const [name, happen] = this.#pick(kinds);
       const node = this.#pick(this.scene.living);
       this.operator.note(node, name);
@@ -105,6 +111,7 @@ class Disaster implements Stage {
     this.#waitUntilReady();
     // A rotten row heals only once it is found, and the read that finds it may fail.
     this.#cluster.digests();
+    if (this.scene.hasRot) for (const { api } of this.scene.living) api.repair(true, () => undefined);
     for (let left = SPREAD_MS; left > 0; left -= 1_000) this.operator.runFor(1_000);
     const difference = this.#cluster.difference();
     if (difference !== undefined) throw new Error(difference);
@@ -151,6 +158,18 @@ class Disaster implements Stage {
     this.#cluster.runFor(this.#pick([2_000, 20_000]));
     this.#waitUntilReady();
     for (const client of this.#clients) client.prepare?.();
+  }
+
+  /** One node becomes a former owner, whose incarnation goes on. Removals may give it its partitions back. */
+  #handOver(): void {
+    const node = this.#pick(this.scene.living);
+    this.operator.note(node, "hands its partitions over");
+    for (const capacity of [0, 1]) {
+      const capacities = new Map(this.scene.living.map(({ member }) => [member.nodeId, 100]));
+      this.operator.apply(node, { capacities: capacities.set(node.member.nodeId, capacity) });
+      this.writeFor(1_000);
+      this.#waitUntilReady();
+    }
   }
 
   readonly writeFor = (ms: number): void => {

@@ -188,7 +188,9 @@ export class Backups implements Client {
         if ("kind" in read) return done(read);
         const rows = new Map(read.isComplete ? [] : base?.rows);
         const warnedOfMs = [...(base?.warnedOfMs ?? [])];
-        if (base !== undefined && read.holdsSince === false) warnedOfMs.push(base.beganAtMs);
+        // The writes may be in a region that has not answered. That warning ends when they arrive.
+        if (base !== undefined && read.holdsSince === false && read.unheardRegions.length === 0)
+          warnedOfMs.push(base.beganAtMs);
         const takePage = (page: PartitionPage | Failure): void => {
           if (page.kind === "failed") return done(page);
           for (const row of page.rows)

@@ -41,10 +41,20 @@ const LOSSES: Happenings = {
       for (let left = 8; left > 0; left--)
         node.host.disk.flipBit((key) => /^[kpr]/.test(key.toString("latin1")));
     }),
+  "has rows that rot while it runs": (node, { scene }) => {
+    scene.noteLoss(node);
+    scene.hasRot = true;
+    for (let left = scene.pick([4, 40]); left > 0; left--)
+      node.host.disk.flipBit((key) => key.toString("latin1").startsWith("r"));
+  },
   "gets an old store": (node, { copies, operator, scene }) => {
     const { disk } = node.host;
     const stores = (copies.get(node) ?? []).filter((store) => disk.hasMarkSince(store));
-    if (stores.length > 0) operator.harm(node, () => disk.rollback(scene.pick(stores), "store"));
+    if (stores.length === 0) return;
+    const store = scene.pick(stores);
+    // Later copies have writes that the cluster now gives up. The manual says that these would show again.
+    copies.set(node, stores.slice(0, stores.indexOf(store) + 1));
+    operator.harm(node, () => disk.rollback(store, "store"));
   },
   "seems dead for a while": (node, { operator, scene, writeFor }) => {
     if (scene.living.length === 1) return;
@@ -59,6 +69,11 @@ const LOSSES: Happenings = {
     writeFor(1_000);
     for (let left = 15; left > 0 && node.isUp && scene.view.wasRemoved(node.member.number); left--)
       writeFor(1_000);
+    // With an empty disk, it may know no member that is left.
+    if (scene.view.wasRemoved(node.member.number)) {
+      scene.noteLoss(node);
+      operator.bury(node);
+    }
   },
   dies: (node, { operator, scene }) => {
     if (scene.living.length === 1) return;
@@ -79,6 +94,20 @@ const TROUBLES: Happenings = {
   },
   "is cut off": (node, { scene: { cluster } }) => {
     cluster.isolate(node.member.nodeId);
+    cluster.world.time.schedule(LASTS_MS, () => cluster.healAll());
+  },
+  "fails to write": ({ api, host: { disk } }, { scene, writeFor }) => {
+    // The operator of these runs does not repeat a start that has failed.
+    if (api.status().state !== "READY") return;
+    if (scene.random.chance(0.5)) disk.failNextWrite("IO");
+    else disk.failNextSync("IO");
+    writeFor(200);
+    disk.failNothing();
+  },
+  "loses one link": ({ member }, { scene }) => {
+    const { cluster } = scene;
+    const { nodeId } = scene.pick(scene.living).member;
+    if (nodeId !== member.nodeId) cluster.cut(member.nodeId, nodeId);
     cluster.world.time.schedule(LASTS_MS, () => cluster.healAll());
   },
   "loses messages": ({ member }, { scene: { cluster } }) => {

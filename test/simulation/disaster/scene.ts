@@ -23,6 +23,8 @@ export class Scene {
   hasRot = false;
   /** By partition, the members that have held it all along and have lost nothing. */
   readonly #unharmed: Set<number>[];
+  /** By node, the latest version of the layout that it has had. */
+  readonly #versions = new Map<RunningNode, number>();
   #lastLossMs = 0;
 
   constructor(cluster: SimulatedCluster, random: SeededRandom) {
@@ -72,6 +74,15 @@ export class Scene {
     const { view } = this;
     for (const [partition, members] of this.#unharmed.entries())
       for (const member of members) if (!view.isVoter(partition, member)) members.delete(member);
+    for (const node of this.living) {
+      const { layout } = node.api;
+      const before = Math.min(this.#versions.get(node) ?? 0, view.layout.version);
+      const isAlone = (set: readonly number[]): boolean =>
+        set.every((member) => member === node.member.number);
+      // A node whose store has gone back to a layout with sole copies may lose new writes, too, as the manual says.
+      if (layout.version >= before) this.#versions.set(node, layout.version);
+      else if (this.harmed.has(node) && layout.replicaSets.some(isAlone)) this.#lastLossMs = this.nowMs;
+    }
   }
 
   pick<Item>(items: readonly Item[]): Item {
