@@ -6,13 +6,13 @@ import { type Environment, RowLog } from "../replication/index.js";
 export class DamageReports {
   readonly #counters: Environment["counters"];
   readonly #log: RowLog;
-  readonly #heal: (partition: number, rowKey: RowKey) => void;
+  readonly #heal: (partition: number, rowKey: RowKey, isNew: boolean) => void;
   readonly #distrust: (partition: number) => void;
 
   /** @param distrust puts a replica in doubt, in the batch that stores the damage */
   constructor(
     tools: Pick<Environment, "counters" | "log" | "timers">,
-    heal: (partition: number, rowKey: RowKey) => void,
+    heal: (partition: number, rowKey: RowKey, isNew: boolean) => void,
     distrust: (partition: number) => void,
   ) {
     this.#counters = tools.counters;
@@ -29,10 +29,11 @@ export class DamageReports {
     if (news === "whole") return this.#counters.add("rows_healed");
     // One replica is enough to heal the row up to the clock, and that replica may lack a later write which a quorum read has shown.
     if (news === "found-ahead") this.#distrust(partition);
-    if (news !== "met") {
+    const isNew = news !== "met";
+    if (isNew) {
       this.#counters.add("rows_damaged");
       this.#log.add(partition, rowKey);
     }
-    this.#heal(partition, rowKey);
+    this.#heal(partition, rowKey, isNew);
   }
 }

@@ -541,7 +541,7 @@ export class StartedNode {
   #openPartitions(opened: OpenedStore): HeldPartitions {
     const damage = new DamageReports(
       { counters: this.counters, log: this.#runtime.log, timers: this.#timers },
-      (partition, rowKey) => this.replicator.rowDamaged(partition, rowKey),
+      (partition, rowKey, isNew) => this.replicator.rowDamaged(partition, rowKey, isNew),
       (partition) => this.replicator.distrust(partition),
     );
     const environment = {

@@ -160,7 +160,10 @@ export class RowStore {
    */
   readStored(rowKey: RowKey): Row {
     const key = rowStoreKey(this.#partition, rowKey);
-    return stripped(this.#open(rowKey, key, this.#commit.readStored(key)), this.#clocks.clock);
+    const row = this.#open(rowKey, key, this.#commit.readStored(key));
+    // The node forgets with a restart which rows it was healing.
+    if (row.damagedAt !== undefined && !this.isFrozen) this.#reportDamage(rowKey, "met");
+    return stripped(row, this.#clocks.clock);
   }
 
   /**

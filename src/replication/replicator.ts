@@ -328,11 +328,12 @@ export class Replicator {
   }
 
   /** A record of ours was found damaged. Called from inside reads: the row is left alone until the turn ends. */
-  rowDamaged(partition: number, rowKey: RowKey): void {
+  rowDamaged(partition: number, rowKey: RowKey, isNew: boolean): void {
     this.#environment.timers.endOfTurn(() => {
       const replica = this.#environment.replica(partition);
-      if (replica !== undefined) this.#rowRepair.repair(replica, rowKey);
-      this.#scrubber.request(partition);
+      const isBegun = replica !== undefined && this.#rowRepair.repair(replica, rowKey);
+      // The scrub itself meets the rows that still wait for their repair.
+      if (isNew || isBegun) this.#scrubber.request(partition);
     });
   }
 

@@ -1,7 +1,8 @@
 /** Bits that rot on one disk: never served, never spread, and made good from the other replicas. */
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { keyHash } from "../../src/codec/index.js";
 import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { rowsOf } from "./inspected.js";
 
 const isRow = (key: Buffer): boolean => key[0] === "r".charCodeAt(0);
 
@@ -169,5 +170,40 @@ describe("a damaged row", () => {
     cluster.converge();
     expect(cluster.counter("eu-1", "rows_lost")).toBe(1);
     cluster.stopAll();
+  });
+});
+
+describe("rows that were stored as damaged before a restart, and that no client reads", () => {
+  function rotten(nodesPerRegion: number, rows: number) {
+    const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion, partitions: 1 });
+    onTestFinished(() => cluster.stopAll());
+    for (let row = 0; row < rows; row++)
+      cluster.put("eu-1", `<${row}>`, "v", { consistency: { level: "ALL" } });
+    const node = cluster.node("eu-1");
+    for (let row = 0; row < rows; row++)
+      node.host.disk.flipBit((key) => isRow(key) && key.includes(`<${row}>`));
+    cluster.isolate("eu-1");
+    cluster.runFor(100_000);
+    expect(cluster.total("rows_damaged")).toBe(rows);
+    return { cluster, node };
+  }
+
+  it("are given up by their only replica, so that its backups go on", () => {
+    const { cluster, node } = rotten(1, 3);
+    cluster.replace(node);
+    cluster.runFor(5_000);
+    expect(cluster.total("rows_lost")).toBe(3);
+    expect(rowsOf(cluster, node)).toMatchObject([{ rowsDamaged: 0 }]);
+  });
+
+  it("heal once a peer is back, though more wait than the node remembers, and cause no endless scrubs", () => {
+    const { cluster, node } = rotten(2, 1_100);
+    cluster.kill(node);
+    cluster.start(node);
+    cluster.runFor(20_000);
+    expect(cluster.counter("eu-1", "partitions_scrubbed")).toBeLessThan(5);
+    cluster.healAll();
+    cluster.runFor(100_000);
+    expect(cluster.total("rows_healed")).toBe(1_100);
   });
 });

@@ -93,14 +93,15 @@ export class RowRepair {
     return { size: this.#patients.size, max: ROWS_MAX };
   }
 
-  /** Repairs a row now, and tries again every few seconds until it is whole. */
-  repair(replica: PartitionReplica, rowKey: RowKey): void {
+  /** Repairs a row now, and tries again every few seconds until it is whole. Returns false if this row, or too many others, wait already. */
+  repair(replica: PartitionReplica, rowKey: RowKey): boolean {
     const name = `${replica.partition}/${rowKey}`;
-    if (this.#patients.has(name) || this.#patients.size >= ROWS_MAX) return;
+    if (this.#patients.has(name) || this.#patients.size >= ROWS_MAX) return false;
     const patient = { replica, rowKey, heard: 0, inVain: 0, patienceMs: ROUND_MS };
     this.#patients.set(name, patient);
     this.#waiting.add(patient);
     this.#askNext();
+    return true;
   }
 
   #runRound(): void {

@@ -229,6 +229,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "left-partition-not-checked": { file: "test/simulation/lost-copies.test.ts" },
   "left-vote-passed-over": { file: "test/unit/replication/layouts/layout-votes.test.ts" },
   "damage-awaits-a-returned-replica": { file: "test/simulation/small-clusters.test.ts" },
+  "stored-damage-passed-over": { file: "test/simulation/damage.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

@@ -510,6 +510,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "stored-damage-passed-over",
+    rule: "12",
+    why: "a row that is stored as damaged is being healed",
+    edits: [
+      {
+        file: "src/replica/row-store.ts",
+        find: "row.damagedAt !== undefined && !this.isFrozen",
+        replace: "false",
+      },
+    ],
+  },
+  {
     name: "damage-awaits-a-former-replica",
     rule: "12",
     why: "a member whose incarnation goes on still has its writes",

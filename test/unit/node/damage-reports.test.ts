@@ -14,7 +14,7 @@ const LINE = {
 };
 
 it.each([
-  ["found is counted, logged and repaired", "found", { rows_damaged: 1 }, [LINE], [[3, ROW]]],
+  ["found is counted, logged and repaired", "found", { rows_damaged: 1 }, [LINE], [[3, ROW, true]]],
   [
     "found ahead of the clock also puts the replica in doubt",
     "found-ahead",
@@ -22,10 +22,10 @@ it.each([
     [LINE],
     [
       ["doubt", 3],
-      [3, ROW],
+      [3, ROW, true],
     ],
   ],
-  ["met again is only repaired", "met", {}, [], [[3, ROW]]],
+  ["met again is only repaired", "met", {}, [], [[3, ROW, false]]],
   ["over is only counted", "whole", { rows_healed: 1 }, [], []],
 ] as const)("damage that is %s", (_what, news, counts, lines, repairs) => {
   const [logged, healed]: [unknown[], unknown[]] = [[], []];

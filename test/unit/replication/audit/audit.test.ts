@@ -12,7 +12,7 @@ import { AuditedPair, INTERVAL_MS, NOTHING_FOUND } from "./audited-pair.js";
 
 function auditOf(lab: Lab, number: number): Audit {
   const { environment } = lab.node(number);
-  const healers = { rowRepair: { repair: () => undefined }, votes: new DamageVotes(environment) };
+  const healers = { rowRepair: { repair: () => false }, votes: new DamageVotes(environment) };
   const scrubber = { request: () => undefined };
   return new Audit(
     environment,

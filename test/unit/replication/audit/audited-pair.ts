@@ -53,7 +53,7 @@ export class AuditedPair {
   #auditAt(node: ScriptedNode, peer: ScriptedNode): Audit {
     const { environment } = node;
     const rowRepair: Pick<RowRepair, "repair"> = {
-      repair: (_replica, rowKey) => void this.healed.push(rowKey),
+      repair: (_replica, rowKey) => this.healed.push(rowKey) > 0,
     };
     const scrubber: Pick<Scrubber, "request"> = {
       request: (partition) => void this.scrubbed.push(partition),

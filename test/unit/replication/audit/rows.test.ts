@@ -14,7 +14,7 @@ import { alike, clockAt, rowOf, ScriptedNode, shownRow } from "../scripted-node.
 const ROW = encodeRowKey(DataType.multi, "b", Buffer.from("k"));
 const ALL = { consistency: { level: "ALL" } } as const;
 /** No row here fails its checksum. */
-const NO_HEALING = { repair: () => undefined };
+const NO_HEALING = { repair: () => false };
 
 function filled(): Lab {
   const lab = new Lab({ eu: 3 });
@@ -121,11 +121,7 @@ describe("the rows of an audit", () => {
     node.write(1, ["d", "e"]);
     const healed: RowKey[] = [];
     const votes = new DamageVotes(environment);
-    const rows = new AuditRows(
-      environment,
-      { repair: (_replica, rowKey) => void healed.push(rowKey) },
-      votes,
-    );
+    const rows = new AuditRows(environment, { repair: (_replica, rowKey) => healed.push(rowKey) > 0 }, votes);
     const find = (keys: readonly string[]) => {
       const hashes = new Set(keys.map((key) => node.replica().sketch.items.keyHash(rowOf(key))));
       const found: [number, RowKey][][] = [];

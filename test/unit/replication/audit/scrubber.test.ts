@@ -20,7 +20,7 @@ it("where one row is damaged, all others of its partition are looked at right aw
     expect(
       host.disk.flipBit((key) => key.toString("latin1").endsWith(rowKey) && key[0] === 0x72),
     ).toBeDefined();
-  replicator.rowDamaged(0, found);
+  replicator.rowDamaged(0, found, true);
   lab.runFor(1_000);
   expect(environment.counters.get("rows_damaged")).toBe(others.length);
 });

@@ -32,7 +32,7 @@ function serving() {
   const healed: RowKey[] = [];
   const rows = new AuditRows(
     environment,
-    { repair: (_replica, rowKey) => void healed.push(rowKey) },
+    { repair: (_replica, rowKey) => healed.push(rowKey) > 0 },
     new DamageVotes(environment),
   );
   const service = new AuditService(environment, rows);

@@ -27,7 +27,7 @@ function audit(lab: Lab, number: number): { readonly pages: number; readonly rep
   let result: AuditResult | undefined;
   new AuditSession({
     environment,
-    rows: new AuditRows(environment, { repair: () => undefined }, new DamageVotes(environment)),
+    rows: new AuditRows(environment, { repair: () => false }, new DamageVotes(environment)),
     ask: new AuditClient(environment, peer),
     peer,
     settled: [],

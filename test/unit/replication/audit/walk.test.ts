@@ -26,7 +26,7 @@ function labWithRowsOf(number: number): Lab {
 /** Node 1 walks, and returns the rows that it found to differ. */
 function walk(lab: Lab): RowKey[] {
   const { environment, replica } = lab.node(1);
-  const rows = new AuditRows(environment, { repair: () => undefined }, new DamageVotes(environment));
+  const rows = new AuditRows(environment, { repair: () => false }, new DamageVotes(environment));
   const differing: RowKey[] = [];
   let isComplete: boolean | undefined;
   new AuditWalk(replica, rows, new AuditClient(environment, 2), {
@@ -76,7 +76,7 @@ describe("a walk", () => {
     const { environment } = node;
     node.write(0, keys);
     const replica = node.replica();
-    const rows = new AuditRows(environment, { repair: () => undefined }, new DamageVotes(environment));
+    const rows = new AuditRows(environment, { repair: () => false }, new DamageVotes(environment));
     const [pages, ends]: [RowKey[][], boolean[]] = [[], []];
     new AuditWalk(replica, rows, new AuditClient(environment, 2), {
       differing: (found, done) => {

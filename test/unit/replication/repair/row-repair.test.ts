@@ -25,7 +25,7 @@ it("a damaged row harms nothing else while no peer takes messages", () => {
   const { environment, replicator } = lab.node(1);
   // A link whose queue is full refuses a message in the same way, and its peer still counts as alive.
   for (const peer of [2, 3]) environment.links.down(peer);
-  replicator.rowDamaged(0, ROW);
+  replicator.rowDamaged(0, ROW, true);
   const copies: string[] = [];
   readCopies(environment, { type: DataType.register, bucket: "b", key: Buffer.from("k") }, 100, (all) =>
     copies.push(...all.copies.map(({ state }) => state)),
@@ -45,7 +45,7 @@ it("is whole again when all that it showed has come, though only we know yet tha
   lab.runFor(100);
   damagedAt(lab, 1);
   // Nobody has told a view of the members here, so nothing may be given up.
-  replicator.rowDamaged(0, ROW);
+  replicator.rowDamaged(0, ROW, true);
   lab.runFor(100);
   expect(replica.rows.readPending(ROW)).toMatchObject({ damagedAt: undefined, live: [{ counter: 1 }] });
   expect(environment.counters.get("rows_lost")).toBe(0);
@@ -72,7 +72,7 @@ it("a replaced value does not come back from a replica that has missed the write
   expect(shownAt(3)).toEqual(["first", "third"]);
   damagedAt(lab, 1, rowKey);
   lab.loses = (_message, from) => from === 2;
-  lab.node(1).replicator.rowDamaged(0, rowKey);
+  lab.node(1).replicator.rowDamaged(0, rowKey, true);
   lab.runFor(50);
   lab.loses = () => false;
   lab.execute(1, getOf("k", "multi"), { consistency: { level: "QUORUM" } });
@@ -86,7 +86,7 @@ it("a damaged row is fetched from a replica that the partition moves to, too", (
   lab.execute(1, putOf("k", "v"), ALL);
   vi.spyOn(lab.view, "isNewcomer").mockImplementation((_partition, member) => member === 2);
   damagedAt(lab, 1);
-  lab.node(1).replicator.rowDamaged(0, ROW);
+  lab.node(1).replicator.rowDamaged(0, ROW, true);
   lab.runFor(100);
   expect(lab.node(1).replica.rows.readPending(ROW).live).toHaveLength(1);
 });
@@ -165,7 +165,7 @@ it("a damaged row is asked for once, however often it is met", () => {
   lab.execute(1, putOf("k", "v"), ALL);
   damagedAt(lab, 1);
   lab.holds = () => true;
-  for (let met = 0; met < 10; met++) lab.node(1).replicator.rowDamaged(0, ROW);
+  for (let met = 0; met < 10; met++) lab.node(1).replicator.rowDamaged(0, ROW, true);
   lab.runFor(100);
   const asked = lab.node(1).sent.filter(({ message }) => message.type === "audit-rows-request");
   expect(asked.map(({ to }) => to).sort()).toEqual([2, 3]);
@@ -187,7 +187,7 @@ describe("a damaged row with a write of this node that no other replica has", ()
     lab.execute(1, putOf("k", "v"), { consistency: { level: "ONE" } });
     lab.runFor(100);
     damagedAt(lab, 1);
-    lab.node(1).replicator.rowDamaged(0, ROW);
+    lab.node(1).replicator.rowDamaged(0, ROW, true);
     lab.runFor(1_000);
     return lab;
   }
