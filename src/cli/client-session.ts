@@ -219,7 +219,8 @@ const ADVICE: Partial<Record<ErrorReason, string>> = {
   DRAINING: "Name another node with --endpoint.",
   OVERLOADED: "Try again with less load.",
   STORAGE_FAILED: "The node's log tells what its disk said.",
-  ROW_DAMAGED: "It heals from the other replicas: try again, or ask for a higher --consistency.",
+  ROW_DAMAGED:
+    "It heals from the other replicas, or is given up if none has it: try again, or ask for a higher --consistency.",
   TOO_MANY_SIBLINGS: "Read it with `get --type multi --json`, and put one value with that --context.",
   CONDITION_FAILED: "Read it with `get --json`; `put --if-context` with that context replaces what it saw.",
   SESSION_BEHIND: "Try again, or begin a new session with --session new.",

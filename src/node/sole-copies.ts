@@ -1,18 +1,25 @@
 /** Tells the operator when a store that has lost data held the only copy of some partitions. No replica brings those back. */
+import { isUnfilled } from "../replica/index.js";
 import type { Environment } from "../replication/index.js";
-import type { LayoutView } from "../topology/index.js";
+import type { LayoutView, Member } from "../topology/index.js";
 
 /** The first peer that an emptied node meets may go by an old layout itself. The others have this long to tell of a later one. */
 const MEETING_MS = 5_000;
+const LOOK_MS = 250;
 
-type Surroundings = Pick<Environment, "counters" | "log" | "self" | "timers" | "view">;
+type Surroundings = Pick<
+  Environment,
+  "counters" | "liveness" | "log" | "replica" | "self" | "timers" | "view"
+>;
 
 export class SoleCopies {
   readonly #environment: Surroundings;
   /** The latest version of the layout that the Hello of a peer has shown. Undefined unless the node was emptied. */
   #heardVersion: number | undefined;
-  /** The layout of the time when the node came back. Moves that end afterwards do not count. */
+  /** The first layout that was as recent as that. */
   #viewThen: LayoutView;
+  /** The partitions that other replicas have filled since. A move may make them sole copies while the node still meets its peers. */
+  readonly #filled = new Set<number>();
   #hasMetPeers = false;
   #isCounted = false;
 
@@ -28,15 +35,34 @@ export class SoleCopies {
 
   /** The member has had another folder. Call it again after each Hello and each change of the layout. */
   noteEmptying(heardVersion: number): void {
-    const { timers, view } = this.#environment;
-    if (this.#heardVersion === undefined)
-      timers.after(MEETING_MS, () => {
-        this.#hasMetPeers = true;
-        this.#countIfKnown();
-      });
+    if (this.#isCounted) return;
+    const { replica, self, view } = this.#environment;
+    if (this.#heardVersion === undefined) this.#awaitPeers(MEETING_MS);
     this.#heardVersion = heardVersion;
     if (this.#viewThen.layout.version < heardVersion) this.#viewThen = view;
+    for (const partition of view.partitionsOf(self.number)) {
+      const held = replica(partition);
+      if (held !== undefined && !isUnfilled(held.doubt) && !this.#isAlone(view, partition))
+        this.#filled.add(partition);
+    }
     this.#countIfKnown();
+  }
+
+  #awaitPeers(leftMs: number): void {
+    this.#environment.timers.after(LOOK_MS, () => {
+      const { liveness, self, view } = this.#environment;
+      const isMet = ({ number }: Member): boolean => number === self.number || liveness.isAlive(number);
+      if (leftMs > LOOK_MS && !view.layout.members.every(isMet)) return this.#awaitPeers(leftMs - LOOK_MS);
+      this.#hasMetPeers = true;
+      this.#countIfKnown();
+    });
+  }
+
+  #isAlone(view: LayoutView, partition: number): boolean {
+    const { self } = this.#environment;
+    return view
+      .replicaSet(partition)
+      .every((member) => member === self.number || !view.isVoter(partition, member));
   }
 
   #countIfKnown(): void {
@@ -48,11 +74,9 @@ export class SoleCopies {
     this.#isCounted = true;
     const { counters, log, self } = this.#environment;
     const view = this.#viewThen;
-    const isAlone = (partition: number): boolean =>
-      view
-        .replicaSet(partition)
-        .every((member) => member === self.number || !view.isVoter(partition, member));
-    const partitionCount = view.partitionsOf(self.number).filter(isAlone).length;
+    const isLost = (partition: number): boolean =>
+      this.#isAlone(view, partition) && !this.#filled.has(partition);
+    const partitionCount = view.partitionsOf(self.number).filter(isLost).length;
     if (partitionCount === 0) return;
     counters.add("sole_copies_damaged", partitionCount);
     log.error(

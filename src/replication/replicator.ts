@@ -127,6 +127,7 @@ export class Replicator {
     this.#acks = new AckSender(environment);
     this.catchUp = new CatchUp(environment, settings, {
       isInDoubt: (partition, peer) => this.#antiEntropy.isInDoubt(partition, peer),
+      isHealing: (partition) => this.#rowRepair.isHealing(partition),
       adopted: (replica, source, isAllOfSource) => this.#adopted(replica, source, isAllOfSource),
       refused: (replica, source) => this.#antiEntropy.refused(replica, source),
       ended: () => this.#antiEntropy.startWaiting(),
@@ -181,9 +182,10 @@ export class Replicator {
       awaitsRoom: (replica) => this.#antiEntropy.awaitsRoom(replica),
       landed: (delta) => this.#landed(delta),
     });
-    this.#rowRepair = new RowRepair(environment, this.#views, (partition, peer) =>
-      this.#antiEntropy.isInDoubt(partition, peer),
-    );
+    this.#rowRepair = new RowRepair(environment, this.#views, {
+      isInDoubt: (partition, peer) => this.#antiEntropy.isInDoubt(partition, peer),
+      scrub: (partition) => this.#scrubber.request(partition),
+    });
     this.#votes = new DamageVotes(environment);
     this.#ranges = new ReplicaRanges(environment.timers);
     this.#levels = new Levels(

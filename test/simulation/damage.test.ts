@@ -1,6 +1,7 @@
 /** Bits that rot on one disk: never served, never spread, and made good from the other replicas. */
 import { describe, expect, it, onTestFinished } from "vitest";
 import { keyHash } from "../../src/codec/index.js";
+import type { RepairStep } from "../../src/replication/index.js";
 import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
 import { rowsOf } from "./inspected.js";
 
@@ -206,4 +207,68 @@ describe("rows that were stored as damaged before a restart, and that no client 
     cluster.runFor(100_000);
     expect(cluster.total("rows_healed")).toBe(1_100);
   });
+});
+
+describe("more damaged rows than a node remembers", () => {
+  const ROWS = 1_500;
+  function rotten(waiting: readonly string[]) {
+    const options = {
+      regions: ["eu"],
+      nodesPerRegion: 1 + waiting.length,
+      partitions: 8,
+      waiting,
+      settings: NO_AUDIT,
+    };
+    const cluster = SimulatedCluster.ready(options);
+    onTestFinished(() => cluster.stopAll());
+    for (let row = 0; row < ROWS; row++) cluster.put("eu-1", `<${row}>`, "v");
+    for (const node of cluster.nodes) cluster.stop(node);
+    const node = cluster.node("eu-1");
+    for (let row = 0; row < ROWS; row++)
+      node.host.disk.flipBit((key) => isRow(key) && key.includes(`<${row}>`));
+    cluster.start(node);
+    cluster.runFor(1_000);
+    const steps: RepairStep[] = [];
+    node.api.repair(true, (step) => steps.push(step));
+    cluster.runFor(40_000);
+    return { cluster, outcome: steps.at(-1) };
+  }
+
+  it("are all given up by one repair of the only copy, which says so", () => {
+    expect(rotten([]).outcome).toMatchObject({ kind: "done", progress: { rowsLost: ROWS } });
+  });
+
+  it("wait for a member that the log names, and are all given up once it is back", () => {
+    const { cluster } = rotten(["eu-2"]);
+    expect(cluster.total("rows_lost")).toBe(0);
+    expect(cluster.log.filter((line) => /damaged rows wait for .*eu-2/.test(line))).toHaveLength(1);
+    cluster.start(cluster.node("eu-2"));
+    cluster.runFor(20_000);
+    expect(cluster.total("rows_lost")).toBe(ROWS);
+  });
+});
+
+it("a replica is not sent the same rows again and again while a row of its only source is damaged", () => {
+  const settings = { rowCacheBytes: 0, catchUpPageBytes: 5_000, requestIdWindowMs: 5_000 };
+  const cluster = SimulatedCluster.ready({
+    regions: ["eu"],
+    nodesPerRegion: 3,
+    partitions: 1,
+    waiting: ["eu-3"],
+    settings,
+  });
+  onTestFinished(() => cluster.stopAll());
+  for (let row = 0; row < 20; row++) cluster.put("eu-1", `k${row}`, "x".repeat(3_000));
+  cluster.put("eu-1", "last", "v");
+  cluster.runFor(30_000);
+  const [source, emptied, bystander] = [cluster.node("eu-1"), cluster.node("eu-2"), cluster.node("eu-3")];
+  cluster.stop(source);
+  cluster.stop(bystander);
+  cluster.wipe(emptied);
+  source.host.disk.flipBit((key) => isRow(key) && key.includes("last"));
+  for (const node of [source, emptied]) cluster.start(node);
+  cluster.runFor(60_000);
+  expect(cluster.total("catch_up_rows")).toBeLessThan(4 * 20);
+  cluster.start(bystander);
+  cluster.waitUntil("it is filled", () => emptied.api.status().state === "READY");
 });

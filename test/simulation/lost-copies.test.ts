@@ -207,7 +207,7 @@ describe("a node that comes back with an empty folder", () => {
     cluster.runFor(2_000);
     cluster.wipe(cluster.node(nodeId));
     cluster.start(cluster.node(nodeId));
-    cluster.runFor(10_000);
+    cluster.runFor(2_000);
     return cluster.total("sole_copies_damaged");
   }
 
@@ -240,13 +240,16 @@ describe("a node that comes back with an empty folder", () => {
     expect(cluster.total("sole_copies_damaged")).toBe(1);
   });
 
-  it("counts no partition that it had only begun to copy", () => {
+  it("counts no partition that it had only begun to copy, though a peer connects after the move", () => {
     const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
+    cluster.put("eu-1", "k", "v");
     cluster.wipe(cluster.node("eu-2"));
     move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+    cluster.cut("eu-2", "eu-3");
     cluster.start(cluster.node("eu-2"));
+    cluster.waitUntil("it has moved", () => isMoved(cluster), 3_000);
+    cluster.healAll();
     cluster.runFor(10_000);
-    expect(cluster.replicasOf("k")).toEqual(["eu-2"]);
     expect(cluster.total("sole_copies_damaged")).toBe(0);
   });
 

@@ -200,16 +200,19 @@ export interface RepairOutcome {
   readonly partitionsDiffering: number;
   readonly rowsRepaired: number;
   readonly rowsHealed: number;
+  readonly rowsLost?: number | undefined;
   readonly nodesMissed: readonly string[];
 }
 
 export function repairText(outcome: RepairOutcome): string {
-  const { nodesMissed } = outcome;
+  const { nodesMissed, rowsLost = 0 } = outcome;
+  const lost =
+    rowsLost === 0 ? "" : `, of which ${wholeNumber(rowsLost)} may have lost writes: compare with a backup`;
   return fieldLines([
     ["compared", wholeNumber(outcome.partitionsCompared)],
     ["differed", wholeNumber(outcome.partitionsDiffering)],
     ["rows repaired", wholeNumber(outcome.rowsRepaired)],
-    ["rows healed", wholeNumber(outcome.rowsHealed)],
+    ["rows healed", wholeNumber(outcome.rowsHealed) + lost],
     ...(nodesMissed.length === 0 ? [] : [["incomplete with", nodesMissed.join(", ")] as [string, string]]),
   ]).join("\n");
 }

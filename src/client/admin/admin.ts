@@ -325,7 +325,9 @@ function blockerOf(blocker: admin.Blocker__Output): Blocker {
 }
 
 function progressOf(step: admin.RepairResponse__Output): RepairProgress {
-  return { ...step, rowsRepaired: Number(step.rowsRepaired), rowsHealed: Number(step.rowsHealed) };
+  const { rowsHealed, rowsLost, rowsRepaired, ...rest } = step;
+  const lost = Number(rowsLost) > 0 ? { rowsLost: Number(rowsLost) } : {};
+  return { ...rest, rowsRepaired: Number(rowsRepaired), rowsHealed: Number(rowsHealed), ...lost };
 }
 
 /**

@@ -173,8 +173,10 @@ export interface RepairProgress {
   readonly partitionsTotal: number;
   /** Rows of the node asked; its peers repair their own. */
   readonly rowsRepaired: number;
-  /** Rows of the node asked that had failed their checksum, and are whole again. */
+  /** Rows of the node asked that had failed their checksum, and are served again. */
   readonly rowsHealed: number;
+  /** Those of them that were given up, because no other replica had all their writes. Left out if there are none. */
+  readonly rowsLost?: number;
   /** Partitions that differed from a peer's. */
   readonly partitionsDiffering: number;
   /** Peers that were not there, did not answer to the end, or share a partition that could not be compared. */

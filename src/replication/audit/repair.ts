@@ -20,8 +20,10 @@ interface RepairProgress {
   readonly partitionsTotal: number;
   /** Rows of this node that were repaired since the repair began. */
   readonly rowsRepaired: number;
-  /** Rows of this node that had failed their checksum and are whole again, since the repair began. */
+  /** Rows of this node that had failed their checksum and are served again, since the repair began. */
   readonly rowsHealed: number;
+  /** Those of them whose writes no other replica had. */
+  readonly rowsLost: number;
   readonly partitionsDiffering: number;
   /** Ids of peers that were not there, did not answer to the end, or share a partition that could not be compared. */
   readonly nodesMissed: readonly string[];
@@ -40,6 +42,7 @@ export class Repair {
   readonly #differing = new Set<number>();
   readonly #repairedBefore: number;
   readonly #healedBefore: number;
+  readonly #lostBefore: number;
   readonly #total: number;
   #done = 0;
   #isOver = false;
@@ -58,6 +61,7 @@ export class Repair {
     this.#peers = audit.peers;
     this.#repairedBefore = environment.counters.get("rows_repaired");
     this.#healedBefore = environment.counters.get("rows_healed");
+    this.#lostBefore = environment.counters.get("rows_lost");
     const held = environment.view.partitionsOf(environment.self.number).length;
     this.#total = this.#peers.reduce((sum, peer) => sum + audit.sharedWith(peer).length, isFull ? held : 0);
     if (isFull) this.#read(held);
@@ -87,7 +91,8 @@ export class Repair {
       left--;
       this.#done++;
       this.#report();
-      if (left === 0) this.#compareFrom(0);
+      // The damaged rows of the last page have to be counted, too, even if there is no peer to compare with.
+      if (left === 0) this.#environment.timers.after(RETRY_MS, () => this.#compareFrom(0));
     });
   }
 
@@ -141,6 +146,7 @@ export class Repair {
       partitionsTotal: this.#total,
       rowsRepaired: counters.get("rows_repaired") - this.#repairedBefore,
       rowsHealed: counters.get("rows_healed") - this.#healedBefore,
+      rowsLost: counters.get("rows_lost") - this.#lostBefore,
       partitionsDiffering: this.#differing.size,
       nodesMissed: [...this.#missed].flatMap((member) => view.memberByNumber(member)?.nodeId ?? []),
     };

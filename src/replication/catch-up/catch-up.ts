@@ -17,7 +17,7 @@ import { CopyAttempts } from "./copy-attempts.js";
 import { CatchUpIntake } from "./intake.js";
 import { type CatchUpReport, notBrought, type Progress, progressFrom, reportOf } from "./progress.js";
 import { type CatchUpRecord, catchUpKey } from "./record.js";
-import { CatchUpSender } from "./sender.js";
+import { CatchUpSender, type SenderHooks } from "./sender.js";
 import { CatchUpSession, type SessionOwner } from "./session.js";
 
 const SESSIONS_MAX = 32;
@@ -34,9 +34,7 @@ const BUSY_FOR_MS = 1_000;
 /** A replica counts as being filled for so long after a page. It is longer than a round of anti-entropy, which asks. */
 const FILLING_FOR_MS = 3_000;
 
-interface CatchUpHooks {
-  /** Whether the peer last said that its replica is in doubt. */
-  isInDoubt(partition: number, peer: number): boolean;
+interface CatchUpHooks extends SenderHooks {
   /** The replica now holds everything that the source's clock covered. Called in the turn that writes it. */
   adopted(replica: PartitionReplica, source: number, isAllOfSource: boolean): void;
   /** The source cannot serve this partition. */
@@ -77,8 +75,7 @@ export class CatchUp {
     this.#environment = environment;
     this.#hooks = hooks;
     this.#copies = new CopyAttempts(environment, hooks);
-    const isInDoubt = (partition: number, peer: number): boolean => hooks.isInDoubt(partition, peer);
-    this.#sender = new CatchUpSender(environment, isInDoubt, settings.catchUpPageBytes);
+    this.#sender = new CatchUpSender(environment, hooks, settings.catchUpPageBytes);
     this.#intake = new CatchUpIntake(environment, settings.catchUpBytesPerSecond, (from, page) =>
       this.#takeArrived(from, page),
     );

@@ -29,9 +29,16 @@ interface Asked {
   readonly atMs: number;
 }
 
+export interface SenderHooks {
+  /** Whether the peer last said that its replica is in doubt. */
+  isInDoubt(partition: number, peer: number): boolean;
+  /** Whether a row of the partition is known to be damaged here. */
+  isHealing(partition: number): boolean;
+}
+
 export class CatchUpSender {
   readonly #environment: Environment;
-  readonly #isInDoubt: (partition: number, peer: number) => boolean;
+  readonly #hooks: SenderHooks;
   readonly #pageBytes: number;
   #asked: Asked[] = [];
   /** Requests whose pages were dropped. The peer does not repeat them while it gets pages of other partitions. */
@@ -45,14 +52,9 @@ export class CatchUpSender {
   #pageMs = 0;
   #isDue = false;
 
-  /** @param isInDoubt what a peer last told of its replica */
-  constructor(
-    environment: Environment,
-    isInDoubt: (partition: number, peer: number) => boolean,
-    pageBytes: number,
-  ) {
+  constructor(environment: Environment, hooks: SenderHooks, pageBytes: number) {
     this.#environment = environment;
-    this.#isInDoubt = isInDoubt;
+    this.#hooks = hooks;
     this.#pageBytes = pageBytes;
     this.#copies = new ServedCopies(environment, pageBytes);
   }
@@ -160,6 +162,9 @@ export class CatchUpSender {
     if (!view.isReplica(partition, from))
       return void answer({ kind: "refused", reason: "the source does not know of this replica yet" });
     if (request.copy !== undefined) return this.#copies.serve(from, request, replica, answer);
-    buildPage(replica, request, answer, this.#isInDoubt(partition, from), this.#pageBytes);
+    // The full sync would end at the damaged row, and bring all rows before it again with each attempt.
+    if (request.rows !== undefined && request.rows.after === undefined && this.#hooks.isHealing(partition))
+      return void answer({ kind: "refused", reason: "a row of the source is damaged" });
+    buildPage(replica, request, answer, this.#hooks.isInDoubt(partition, from), this.#pageBytes);
   }
 }

@@ -23,7 +23,7 @@ import type { Views } from "../stability/views.js";
 import { RowLog } from "./row-log.js";
 
 const ROUND_MS = 2_000;
-/** Rows that are tried again by themselves; others when they are next come across. */
+/** So many rows wait at most. A scrub finds the others again once half of the room is free. */
 const ROWS_MAX = 1_000;
 /** After so many rounds in which all were heard, missing dots of a present actor are not on their way to a disk any more. */
 const ROUNDS_IN_VAIN = 3;
@@ -34,6 +34,14 @@ const ASKED_BYTES = 1024 * 1024;
 const ANSWER_BYTES_GUESS = 256 * 1024;
 /** Each time that answers are overdue, the row waits twice as long for the next ones, because the line may be slow. */
 const PATIENCE_MS_MAX = 64_000;
+/** How often the log names the members that rows wait for. */
+const WARN_MS = 30_000;
+
+interface RowRepairHooks {
+  /** Whether the peer last said that its replica is in doubt. */
+  isInDoubt(partition: number, peer: number): boolean;
+  scrub(partition: number): void;
+}
 
 interface Patient {
   readonly replica: PartitionReplica;
@@ -55,22 +63,20 @@ interface Asking {
 export class RowRepair {
   readonly #environment: Environment;
   readonly #views: Views;
-  readonly #isInDoubt: (partition: number, peer: number) => boolean;
+  readonly #hooks: RowRepairHooks;
   readonly #patients = new Map<string, Patient>();
   /** The rows that are to be asked for in this round, in the order in which they have come to wait. */
   readonly #waiting = new Set<Patient>();
   readonly #asked = new Map<Patient, Asking>();
+  /** The partitions with damaged rows for which there was no room. */
+  readonly #overflowed = new Set<number>();
+  #roundsWaited = 0;
   #answerBytes = ANSWER_BYTES_GUESS;
   #isAsking = false;
   readonly #lost: RowLog;
   #timer: Timer | undefined;
 
-  /** @param isInDoubt what a peer last told of its replica */
-  constructor(
-    environment: Environment,
-    views: Views,
-    isInDoubt: (partition: number, peer: number) => boolean,
-  ) {
+  constructor(environment: Environment, views: Views, hooks: RowRepairHooks) {
     this.#environment = environment;
     this.#lost = new RowLog(
       environment,
@@ -78,7 +84,7 @@ export class RowRepair {
       "a damaged row held writes that no other replica has; they are lost, and it is served without them",
     );
     this.#views = views;
-    this.#isInDoubt = isInDoubt;
+    this.#hooks = hooks;
   }
 
   start(): void {
@@ -95,13 +101,24 @@ export class RowRepair {
 
   /** Repairs a row now, and tries again every few seconds until it is whole. Returns false if this row, or too many others, wait already. */
   repair(replica: PartitionReplica, rowKey: RowKey): boolean {
-    const name = `${replica.partition}/${rowKey}`;
-    if (this.#patients.has(name) || this.#patients.size >= ROWS_MAX) return false;
+    const name = nameOf({ replica, rowKey });
+    if (this.#patients.has(name)) return false;
+    if (this.#patients.size >= ROWS_MAX) {
+      this.#overflowed.add(replica.partition);
+      return false;
+    }
     const patient = { replica, rowKey, heard: 0, inVain: 0, patienceMs: ROUND_MS };
     this.#patients.set(name, patient);
     this.#waiting.add(patient);
     this.#askNext();
     return true;
+  }
+
+  /** Whether the partition is known to have a damaged row. */
+  isHealing(partition: number): boolean {
+    return [...this.#patients.values()].some(
+      (patient) => patient.replica.partition === partition && this.#needsRepair(patient),
+    );
   }
 
   #runRound(): void {
@@ -117,6 +134,27 @@ export class RowRepair {
       if (!this.#needsRepair(patient)) this.#patients.delete(name);
       else if (!this.#asked.has(patient)) this.#waiting.add(patient);
     this.#askNext();
+    this.#warnIfWaiting();
+    if (2 * this.#patients.size > ROWS_MAX) return;
+    for (const partition of this.#overflowed) this.#hooks.scrub(partition);
+    this.#overflowed.clear();
+  }
+
+  /** A member that is no replica is waited for, too, because it may keep copies of sloppy writes. */
+  #warnIfWaiting(): void {
+    const { liveness, log, self, view } = this.#environment;
+    const rows = this.#patients.size;
+    this.#roundsWaited = rows === 0 ? 0 : this.#roundsWaited + 1;
+    if (this.#roundsWaited * ROUND_MS < WARN_MS) return;
+    this.#roundsWaited = 0;
+    const away = view.layout.members.filter(
+      ({ number }) => number !== self.number && !liveness.isAlive(number),
+    );
+    if (away.length === 0) return;
+    log.warn(
+      { rows, notHeard: away.map(({ nodeId }) => nodeId) },
+      "damaged rows wait for members that are away, and so do replicas that catch up from here; start these members, or remove them",
+    );
   }
 
   #needsRepair({ replica, rowKey }: Patient): boolean {
@@ -170,8 +208,9 @@ export class RowRepair {
     if (replica.rows.refusesRepair(rowKey, state)) return;
     replica.join(rowKey, state);
     patient.heard++;
-    if (isCovered(replica, rowKey)) return replica.acceptLoss(rowKey);
-    if (patient.heard === others.length) this.#allHeard(patient);
+    if (isCovered(replica, rowKey)) replica.acceptLoss(rowKey);
+    else if (patient.heard === others.length) this.#allHeard(patient);
+    if (!this.#needsRepair(patient)) this.#patients.delete(nameOf(patient));
   }
 
   #allHeard(patient: Patient): void {
@@ -183,17 +222,23 @@ export class RowRepair {
     // A member that has handed the partition over has kept none of its writes, although its incarnation goes on. If it gets the
     // partition back, it stays in doubt until this row is whole.
     const hasKeptNone = (member: number): boolean =>
-      !view.isVoter(replica.partition, member) || (hasWaited && this.#isInDoubt(replica.partition, member));
+      !view.isVoter(replica.partition, member) ||
+      (hasWaited && this.#hooks.isInDoubt(replica.partition, member));
     const isGone = (other: Actor): boolean =>
       this.#views.isPast(other) || (other !== actor && hasKeptNone(actorMember(other)));
     if (missing.every(isGone)) {
       counters.add("rows_lost");
       this.#lost.add(replica.partition, rowKey);
+      this.#patients.delete(nameOf(patient));
       return replica.acceptLoss(rowKey);
     }
     if (!missing.includes(actor) || !hasWaited) return;
     failStorage("a damaged row held writes of this node that no other replica has");
   }
+}
+
+function nameOf({ replica, rowKey }: Pick<Patient, "replica" | "rowKey">): string {
+  return `${replica.partition}/${rowKey}`;
 }
 
 /** The request of an audit, because a replica in doubt refuses reads. Without our clock, the row comes in any case. */

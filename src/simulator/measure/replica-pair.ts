@@ -160,7 +160,10 @@ export class ReplicaPair {
     const environment = this.#environment(self, runtime, store, replicas);
     const scrubber = new Scrubber(environment, NEVER_MS);
     const healers = {
-      rowRepair: new RowRepair(environment, NO_VIEWS, () => false),
+      rowRepair: new RowRepair(environment, NO_VIEWS, {
+        isInDoubt: () => false,
+        scrub: (partition) => scrubber.request(partition),
+      }),
       votes: new DamageVotes(environment),
     };
     const audit = new Audit(environment, healers, scrubber, NEVER_MS);

@@ -714,6 +714,10 @@ export const descriptor = `{
           "rowsHealed": {
            "type": "uint64",
            "id": 6
+          },
+          "rowsLost": {
+           "type": "uint64",
+           "id": 7
           }
          }
         },

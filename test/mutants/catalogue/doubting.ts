@@ -504,7 +504,7 @@ export const DOUBTING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/repair/row-repair.ts",
-        find: "hasWaited && this.#isInDoubt(replica.partition, member)",
+        find: "hasWaited && this.#hooks.isInDoubt(replica.partition, member)",
         replace: "false",
       },
     ],
@@ -517,6 +517,30 @@ export const DOUBTING: readonly Mutant[] = [
       {
         file: "src/replica/row-store.ts",
         find: "row.damagedAt !== undefined && !this.isFrozen",
+        replace: "false",
+      },
+    ],
+  },
+  {
+    name: "damage-beyond-the-bound-forgotten",
+    rule: "12",
+    why: "somebody comes across the other damaged rows",
+    edits: [
+      {
+        file: "src/replication/repair/row-repair.ts",
+        find: "this.#overflowed.add(replica.partition);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "sync-runs-into-known-damage",
+    rule: "12",
+    why: "a full sync finds the damaged row by itself",
+    edits: [
+      {
+        file: "src/replication/catch-up/sender.ts",
+        find: "this.#hooks.isHealing(partition)",
         replace: "false",
       },
     ],

@@ -474,6 +474,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "moved-partition-counts-as-lost",
+    rule: "26",
+    why: "an emptied node has had all that it holds alone",
+    edits: [
+      {
+        file: "src/node/sole-copies.ts",
+        find: " && !this.#filled.has(partition)",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "emptied-by-the-first-layout",
     rule: "26",
     why: "the first peer that an emptied node meets has the latest layout",

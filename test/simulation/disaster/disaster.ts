@@ -197,6 +197,8 @@ class Disaster implements Stage {
 
   #checkAlarms(): void {
     const { scene } = this;
+    if (!scene.hasRot && this.#cluster.total("rows_lost") > 0)
+      throw new Error("rows are lost, and none has rotted");
     const isAllKept = scene.partitions.every((partition) => scene.hasUnharmedReplica(partition));
     for (const node of scene.living)
       if ((node.api.counters().sole_copies_damaged ?? 0) > 0 && (isAllKept || !scene.harmed.has(node)))

@@ -5,7 +5,7 @@ import type { Scene } from "./scene.js";
 
 const CLEARED_WITHIN_MS = 200_000;
 const QUIET_MS = 10_000;
-const IN_ROWS = ["tombstones", "rowsAhead", "rowsDamaged", "rowsExpiring", "expirations"] as const;
+const IN_ROWS = ["tombstones", "rowsAhead", "rowsExpiring", "expirations"] as const;
 const WORK = ["audit_mismatches", "catch_up_sessions", "deltas_sent", "rows_announced", "rows_repaired"];
 
 export function checkLeftovers(scene: Scene): void {
@@ -24,6 +24,9 @@ export function checkLeftovers(scene: Scene): void {
 
 function leftAt({ cluster, hasRot }: Scene, node: RunningNode): string[] {
   const partitions = rowsOf(cluster, node);
+  // The inspection itself begins the repair of a row that the node has forgotten, so a second look would prove nothing.
+  if (partitions.some(({ rowsDamaged }) => rowsDamaged > 0))
+    throw new Error(`${node.member.nodeId} has damaged rows`);
   const left: string[] = IN_ROWS.filter((count) => partitions.some((rows) => rows[count] > 0));
   // A copy takes over the gaps of a rotten log. They do no harm, because whoever needs them gets a full sync.
   if (!hasRot && partitions.some(({ logEntries, logEntriesDue }) => logEntries < logEntriesDue))

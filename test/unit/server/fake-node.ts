@@ -324,6 +324,7 @@ export class FakeNode implements NodeApi {
             partitionsTotal: 2,
             rowsRepaired: isFull ? 9 : 0,
             rowsHealed: 0,
+            rowsLost: 0,
             partitionsDiffering: 1,
             nodesMissed: ["us-east-1"],
           },

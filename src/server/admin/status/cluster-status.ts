@@ -146,7 +146,7 @@ function lossRisks({ nodeId, region }: Member, { reports }: ClusterParts): Risk[
   const what =
     soleCopiesDamaged > 0
       ? `its store was damaged or emptied, and ${soleCopiesDamaged} partitions had no other copy, so keys may be lost or have older values`
-      : `${rowsLost} damaged rows held writes that no other replica had, and its log names them`;
+      : `${rowsLost} damaged rows held writes that no other replica had, and its log names the first of them`;
   const message = `${nodeId}: ${what}: compare with a backup, and put back what differs. This is said until the node is restarted`;
   return [{ kind: "RISK_KIND_DATA_LOST", region, nodeId, message }];
 }

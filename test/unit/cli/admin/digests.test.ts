@@ -193,13 +193,14 @@ describe("what people read", () => {
       partitionsDiffering: 1,
       rowsRepaired: 1_234,
       rowsHealed: 5,
+      rowsLost: 2,
       nodesMissed: [],
     };
     expect(repairText(outcome).split("\n")).toEqual([
       "compared       2,048",
       "differed       1",
       "rows repaired  1,234",
-      "rows healed    5",
+      "rows healed    5, of which 2 may have lost writes: compare with a backup",
     ]);
     expect(repairText({ ...outcome, nodesMissed: ["a", "b"] })).toMatch(/\nincomplete with +a, b$/);
   });

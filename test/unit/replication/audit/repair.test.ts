@@ -117,6 +117,7 @@ describe("a repair", () => {
         partitionsTotal: 4,
         rowsRepaired: 5,
         rowsHealed: 0,
+        rowsLost: 0,
         partitionsDiffering: 2,
         nodesMissed: [],
       },

@@ -98,6 +98,7 @@ function receiving({ partitions = 1, catchUpBytesPerSecond = 2 ** 30, isEmpty = 
     node.environment,
     { catchUpBytesPerSecond, catchUpPageBytes: 2 ** 18 },
     {
+      isHealing: () => false,
       isInDoubt: (_partition, peer) => inDoubt.has(peer),
       adopted: (_replica, source, isAll) => events.push(`adopted ${isAll ? "all" : "a part"} of ${source}`),
       refused: (_replica, source) => events.push(`refused by ${source}`),

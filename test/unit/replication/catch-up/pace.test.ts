@@ -67,7 +67,13 @@ class Receiver {
     this.#catchUp = new CatchUp(
       { ...environment, links, clock, replica: (partition) => this.#replicas[partition] },
       { catchUpBytesPerSecond: Number.MAX_SAFE_INTEGER, catchUpPageBytes: 2 ** 18 },
-      { isInDoubt: () => false, adopted: () => {}, refused: () => {}, ended: () => {} },
+      {
+        isHealing: () => false,
+        isInDoubt: () => false,
+        adopted: () => {},
+        refused: () => {},
+        ended: () => {},
+      },
     );
   }
 

@@ -4,6 +4,8 @@ import { CatchUpSender } from "../../../../src/replication/catch-up/sender.js";
 import { Lab } from "../lab.js";
 import { alike, clockAt, keysUpTo, ScriptedNode } from "../scripted-node.js";
 
+const ALL_WELL = { isHealing: () => false, isInDoubt: () => false };
+
 const ASKED_MAX = 4_096;
 
 /** A node whose turns end when the test says so. It holds one partition, 0: all others are refused, which is an answer. */
@@ -20,7 +22,7 @@ class Source {
       every: environment.timers.every.bind(environment.timers),
       endOfTurn: (task: () => void) => this.#ends.push(task),
     };
-    this.#serving = new CatchUpSender({ ...environment, timers }, () => false, 1_000);
+    this.#serving = new CatchUpSender({ ...environment, timers }, ALL_WELL, 1_000);
     this.#seen = this.#lab.node(1).sent.length;
   }
 
@@ -146,7 +148,7 @@ describe("a source", () => {
       [1, 2, 3],
       [2, 3],
     ]);
-    const sender = new CatchUpSender(node.environment, () => false, 1_000);
+    const sender = new CatchUpSender(node.environment, ALL_WELL, 1_000);
     node.write(0, ["a"]);
     const ask = (from: number, partition: number, copy?: { readonly after: undefined }): void => {
       const rest = { target: undefined, position: clockAt(0), rows: undefined, copy };
@@ -199,7 +201,7 @@ describe("a source of copies", () => {
     node.host.disk.slowFactor = 20;
     vi.spyOn(node.environment.live, "isPresent", "get").mockReturnValue(rest !== undefined);
     vi.spyOn(node.environment.live, "restAfterPage").mockReturnValue(rest ?? 1_000);
-    const sender = new CatchUpSender(node.environment, () => false, 1_000_000);
+    const sender = new CatchUpSender(node.environment, ALL_WELL, 1_000_000);
     const ask = (partition: number, copy?: { readonly after: Buffer | undefined }): void => {
       const from = { target: undefined, position: clockAt(0), rows: undefined, copy };
       sender.serve(2, { type: "catch-up-request", partition, session: 1, ...from });

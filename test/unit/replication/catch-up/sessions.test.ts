@@ -48,6 +48,7 @@ function filling() {
   };
   const settings = { catchUpBytesPerSecond: 2 ** 26, catchUpPageBytes: 2 ** 18 };
   const catchUp = new CatchUp(own, settings, {
+    isHealing: () => false,
     isInDoubt: () => false,
     adopted: () => undefined,
     refused: () => undefined,

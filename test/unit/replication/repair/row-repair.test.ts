@@ -222,7 +222,10 @@ describe("the repair of a damaged row", () => {
     node.rot("k");
     replica.rows.readStored(rowOf("k"));
     const views: Pick<Views, "isAgreedOn" | "isPast"> = { isAgreedOn: () => isAgreed, isPast: () => isPast };
-    const repair = new RowRepair(node.environment, views as Views, () => isInDoubt);
+    const repair = new RowRepair(node.environment, views as Views, {
+      isInDoubt: () => isInDoubt,
+      scrub: () => undefined,
+    });
     repair.start();
     repair.repair(replica, rowOf("k"));
     node.settle();

@@ -18,6 +18,7 @@ const PROGRESS = {
   partitionsTotal: 4,
   rowsRepaired: 2,
   rowsHealed: 3,
+  rowsLost: 1,
   partitionsDiffering: 1,
   nodesMissed: ["n2"],
 };

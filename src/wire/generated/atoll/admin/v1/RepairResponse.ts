@@ -24,9 +24,13 @@ export interface RepairResponse {
    */
   'nodesMissed'?: (string)[];
   /**
-   * Rows of the node asked that had failed their checksum, and are whole again.
+   * Rows of the node asked that had failed their checksum, and are served again.
    */
   'rowsHealed'?: (number | string | Long);
+  /**
+   * Those of them that were given up, because no other replica had all their writes.
+   */
+  'rowsLost'?: (number | string | Long);
 }
 
 /**
@@ -51,7 +55,11 @@ export interface RepairResponse__Output {
    */
   'nodesMissed': (string)[];
   /**
-   * Rows of the node asked that had failed their checksum, and are whole again.
+   * Rows of the node asked that had failed their checksum, and are served again.
    */
   'rowsHealed': (string);
+  /**
+   * Those of them that were given up, because no other replica had all their writes.
+   */
+  'rowsLost': (string);
 }
