@@ -4,6 +4,7 @@ import { keyHash } from "../../src/codec/index.js";
 import type { RepairStep } from "../../src/replication/index.js";
 import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
 import { rowsOf } from "./inspected.js";
+import { move } from "./moving.js";
 
 const isRow = (key: Buffer): boolean => key[0] === "r".charCodeAt(0);
 
@@ -271,4 +272,36 @@ it("a replica is not sent the same rows again and again while a row of its only 
   expect(cluster.total("catch_up_rows")).toBeLessThan(4 * 20);
   cluster.start(bystander);
   cluster.waitUntil("it is filled", () => emptied.api.status().state === "READY");
+});
+
+it("rows of a former partition that a damaged log brings back without their clock are removed again", () => {
+  const cluster = SimulatedCluster.ready({
+    regions: ["eu"],
+    nodesPerRegion: 2,
+    partitions: 1,
+    waiting: ["eu-2"],
+  });
+  onTestFinished(() => cluster.stopAll());
+  const node = cluster.node("eu-1");
+  const { disk } = node.host;
+  const storedRows = () => disk.snapshot().bytes.range("r", "s", 10, false);
+  cluster.put("eu-1", "k", "v");
+  const rows = storedRows().map((key) => [key, disk.peek(key)] as const);
+  move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+  cluster.runFor(10_000);
+  cluster.stop(node);
+  const damaged = disk.snapshot();
+  for (const [key, record] of rows) damaged.bytes.set(key, record);
+  disk.rollback(damaged, "disk");
+  disk.findDamage();
+  cluster.start(node);
+  cluster.runFor(5_000);
+  expect(storedRows()).toHaveLength(1);
+  // Only a later layout shows that the partition is not this node's.
+  move(cluster, "eu-2", { "eu-2": 2 });
+  cluster.runFor(5_000);
+  cluster.stop(node);
+  cluster.start(node);
+  cluster.runFor(5_000);
+  expect(storedRows()).toEqual([]);
 });

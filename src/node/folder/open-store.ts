@@ -49,7 +49,7 @@ import {
 import { NodeStartError } from "./node-start-error.js";
 import { ORIGINS_KEY, type Origins, readOrigins, sealOrigins } from "./origins.js";
 import { type NodePlacement, partitionsIn, placementOf } from "./placement.js";
-import { salvage } from "./salvage.js";
+import { salvage, withRows } from "./salvage.js";
 import { readStoredLogs, type StoredLogs } from "./stored-logs.js";
 import { isClockDamaged } from "./stored-partition.js";
 import {
@@ -159,13 +159,17 @@ function openOnce(runtime: Runtime, plan: OpenPlan, done: Opened): void {
       return fail(cause instanceof Error ? cause : new NodeStartError(String(cause)));
     }
     const format = formatFor(standing);
-    // The version before this one, which may open a folder of the former format, knows no chunks.
-    salvage(store, lost, hasHoles && format === FORMAT_VERSION, (cause) => {
+    const salvaged = (cause: Error | undefined): void => {
       if (cause !== undefined) return fail(cause);
       convert(runtime, store, standing.found, format, (failure) => {
         if (failure === undefined) openIntact(runtime, { ...plan, format }, store, done, hasHoles);
         else fail(failure);
       });
+    };
+    withRows(store, hasHoles ? mayHaveLeft(standing.place.layout, lost) : [], (cause, stray) => {
+      if (cause !== undefined) return fail(cause);
+      // The version before this one, which may open a folder of the former format, knows no chunks.
+      salvage(store, [...lost, ...stray], hasHoles && format === FORMAT_VERSION, salvaged);
     });
   });
 }
@@ -200,6 +204,11 @@ function convert(
 function hasLostSalvage({ disk }: Runtime, store: Store): boolean {
   const mark = decodeMark(disk.mark.read());
   return mark !== undefined && readOwn(() => readProgress(store)).incarnation < mark.salvagedIn;
+}
+
+/** A repaired store may have lost the removal of the rows of such a partition, and kept that of its record. */
+function mayHaveLeft({ replicaSets, version }: Layout, recorded: readonly number[]): number[] {
+  return version === 1 ? [] : [...replicaSets.keys()].filter((partition) => !recorded.includes(partition));
 }
 
 /** The partitions whose rows are here, and nothing that says for certain as of when. */

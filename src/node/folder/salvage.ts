@@ -49,6 +49,26 @@ export function salvage(
   next();
 }
 
+/** Calls back with those of the partitions of which the store has a row. */
+export function withRows(
+  store: Store,
+  partitions: readonly number[],
+  done: (error: Error | undefined, found: readonly number[]) => void,
+): void {
+  const found: number[] = [];
+  const lookFrom = (at: number): void => {
+    const partition = partitions[at];
+    if (partition === undefined) return done(undefined, found);
+    const { from, to } = rowRange(partition);
+    store.scan({ from: bytesOf(from), to: bytesOf(to) }, 1, (error, entries) => {
+      if (error !== undefined) return done(error, found);
+      if (entries.length > 0) found.push(partition);
+      lookFrom(at + 1);
+    });
+  };
+  lookFrom(0);
+}
+
 function salvageRows(
   store: Store,
   partition: number,

@@ -546,6 +546,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "stray-rows-not-salvaged",
+    rule: "13",
+    why: "a partition without a record has no rows",
+    edits: [
+      {
+        file: "src/node/folder/open-store.ts",
+        find: "[...lost, ...stray]",
+        replace: "lost",
+      },
+    ],
+  },
+  {
     name: "damage-awaits-a-former-replica",
     rule: "12",
     why: "a member whose incarnation goes on still has its writes",

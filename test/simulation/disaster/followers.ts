@@ -102,6 +102,7 @@ export class Watcher implements Client {
 
 /** Values are compared by their beginning. */
 const TEXT_BYTES = 8;
+const REPLICA_WAITS_MS = 5_000;
 
 interface Backup {
   readonly position: VersionVector;
@@ -131,8 +132,12 @@ export class Backups implements Client {
     const scene = this.#scene;
     if (!scene.random.chance(0.2)) return;
     const partition = scene.pick(scene.partitions);
-    this.#take(node, partition, this.#chains.get(partition), (backup) => {
-      if (!("kind" in backup)) this.#chains.set(partition, backup);
+    const base = this.#chains.get(partition);
+    this.#take(node, partition, base, (backup) => {
+      if ("kind" in backup) return;
+      // A replica that has waited in vain warns of writes that may only be late. That warning ends when they arrive.
+      const hasWaited = scene.nowMs - backup.beganAtMs >= REPLICA_WAITS_MS;
+      this.#chains.set(partition, hasWaited ? { ...backup, warnedOfMs: base?.warnedOfMs ?? [] } : backup);
     });
   }
 
@@ -188,9 +193,7 @@ export class Backups implements Client {
         if ("kind" in read) return done(read);
         const rows = new Map(read.isComplete ? [] : base?.rows);
         const warnedOfMs = [...(base?.warnedOfMs ?? [])];
-        // The writes may be in a region that has not answered. That warning ends when they arrive.
-        if (base !== undefined && read.holdsSince === false && read.unheardRegions.length === 0)
-          warnedOfMs.push(base.beganAtMs);
+        if (base !== undefined && read.holdsSince === false) warnedOfMs.push(base.beganAtMs);
         const takePage = (page: PartitionPage | Failure): void => {
           if (page.kind === "failed") return done(page);
           for (const row of page.rows)

@@ -257,7 +257,7 @@ describe("a catch-up from the log", () => {
     const { answer, catchUp, events, node, stored } = halfway();
     answer(REFUSAL);
     expect([events, catchUp.report(), stored()]).toEqual([["refused by 2", "ended"], NO_REPORT, undefined]);
-    expect(node.logged).toEqual([{ level: "debug", fields: { partition: 0, from: 2 }, message: "not now" }]);
+    expect(node.logged).toEqual([{ level: "debug", fields: { partition: 0, peer: 2 }, message: "not now" }]);
   });
 
   it("leaves nothing behind when the partition leaves the node, and makes room for another one", () => {
