@@ -129,7 +129,7 @@ function standingIn(keys: readonly string[], regions = ["eu", "eu", "eu", "eu"])
 }
 
 function droppedAs(why: string) {
-  return [{ level: "error", fields: { home: HOME, partition: 0 }, message: expect.stringContaining(why) }];
+  return [{ level: "error", fields: { peer: HOME, partition: 0 }, message: expect.stringContaining(why) }];
 }
 
 describe("a copy that a fallback takes", () => {
