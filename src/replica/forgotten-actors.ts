@@ -2,7 +2,7 @@
  * The last counter in this replica's log of each actor that was closed and forgotten. A watch position from before then
  * names no closed member, and it lacks nothing if it covers these counters. Without them, a watch that was disconnected
  * for a moment would have to begin anew whenever a node restarts, and a session that saw one of these dots would take it
- * for lost. They have a record of their own, which earlier versions pass over, and a copy of the partition takes them along.
+ * for lost. They have a record of their own, which earlier versions pass over, and a copy or a full sync takes them along.
  */
 import { type Actor, actorIncarnation, actorMember, type Dot, VersionVector } from "../causality/index.js";
 import { openRecord, readDots, readVector, sealRecord, writeDots, writeVector } from "../codec/index.js";
@@ -73,7 +73,7 @@ export class ForgottenActors {
     return vector;
   }
 
-  /** Takes over what `toVector` gave at the source of a copy. A vector does not say in which order the actors were forgotten, so they are sorted by their start. */
+  /** Takes over what `toVector` gave at the source of a catch-up. A vector does not say in which order the actors were forgotten, so they are sorted by their start. */
   takeOver(vector: VersionVector): void {
     this.markUnknown(vector);
     const byAge = vector.entries().toSorted(([a], [b]) => actorIncarnation(a) - actorIncarnation(b));

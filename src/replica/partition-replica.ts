@@ -355,7 +355,7 @@ export class PartitionReplica {
    * Raises the clock to the target of a completed catch-up, after its rows and log entries were stored. `floor` is the
    * source's floor if its log was trimmed.
    *
-   * @param forgotten what the source of a copy knows of the actors that its floor has closed
+   * @param forgotten what the source knows of the actors that its floor has closed
    */
   adopt(target: VersionVector, floor: VersionVector | undefined, forgotten?: VersionVector): void {
     for (const [actor, counter] of floor?.entries() ?? [])

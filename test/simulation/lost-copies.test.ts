@@ -270,3 +270,19 @@ describe("a node that comes back with an empty folder", () => {
     expect(countAfterEmptying(cluster, "eu-1")).toBe(0);
   });
 });
+
+it("a session that has seen a forgotten writer goes on at a replica that a full sync has filled", () => {
+  const cluster = clusterOf({ settings: { requestIdWindowMs: 5_000 } });
+  const options = { consistency: { level: "ONE" }, session: new VersionVector() } as const;
+  const session = seenBy(cluster.put("eu-1", "k", "v", options));
+  for (const node of [cluster.node("eu-1"), cluster.node("eu-2")]) {
+    cluster.stop(node);
+    if (node.member.nodeId === "eu-2") node.host.disk.findDamage();
+    cluster.start(node);
+    cluster.runFor(60_000);
+  }
+  expect(cluster.counter("eu-2", "full_syncs")).toBe(1);
+  expect(cluster.values("eu-2", "k", { session })).toEqual(["v"]);
+  const beyond = VersionVector.from(session.entries().map(([actor, counter]) => [actor, counter + 1]));
+  expect(cluster.values("eu-2", "k", { session: beyond })).toEqual(["! SESSION_LOST"]);
+});

@@ -128,7 +128,7 @@ export class CatchUpSession {
       case "log":
         return this.#takeLog(page.body);
       case "rows":
-        return this.#takeRows(page.body);
+        return this.#takeRows(page.body, page.logNotes?.forgotten);
       case "copy":
         return this.#takeCopy(page.body, page.logNotes?.forgotten);
     }
@@ -212,7 +212,7 @@ export class CatchUpSession {
       progress.position = page.position;
       noteLeftOut(progress, page);
       this.#noteRows(page.rows.length);
-      if (page.isLast) return this.#adopt(target);
+      if (page.isLast) return this.#adopt(target, progress.forgotten);
       this.#save();
       this.#continue();
     });
@@ -229,13 +229,15 @@ export class CatchUpSession {
     this.#request();
   }
 
-  #takeRows(page: CatchUpRowPage): void {
+  #takeRows(page: CatchUpRowPage, forgotten: VersionVector | undefined): void {
     const { progress, replica } = this;
     const after = progress.rows?.after;
     progress.target ??= page.target;
     // The floor of another source, or one that was cut since, may be higher. Ours has to be above all that was skipped, whoever skipped it.
-    if (after === undefined || progress.floor === undefined)
+    if (after === undefined || progress.floor === undefined) {
+      progress.forgotten = progress.floor === undefined ? forgotten : undefined;
       progress.floor = aboveFloor(progress.floor ?? new VersionVector(), page.floor);
+    }
     noteShown(progress, page.clock);
     const logStart = aboveFloor(progress.position, progress.floor);
     replica.rows.sync = new FullSync(progress.target, logStart, page.upTo);
@@ -288,7 +290,7 @@ export class CatchUpSession {
     });
   }
 
-  #adopt(target: VersionVector, forgotten?: VersionVector): void {
+  #adopt(target: VersionVector, forgotten: VersionVector | undefined): void {
     this.replica.adopt(target, this.progress.floor, forgotten);
     this.#owner.adopted(this);
   }

@@ -246,6 +246,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "full-sync-forgets-last-counters",
+    rule: "8",
+    why: "only a copy can take over what its source has forgotten",
+    edits: [
+      {
+        file: "src/replication/catch-up/session.ts",
+        find: "this.#adopt(target, progress.forgotten)",
+        replace: "this.#adopt(target, undefined)",
+      },
+    ],
+  },
+  {
     name: "handed-dots-never-checked",
     rule: "2",
     why: "a node that has handed a partition over has nothing more to do with it",

@@ -279,8 +279,8 @@ export const SENDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/session.ts",
-        find: "page.logNotes?.forgotten",
-        replace: "undefined",
+        find: "takeCopy(page.body, page.logNotes?.forgotten",
+        replace: "takeCopy(page.body, undefined",
       },
     ],
   },
