@@ -90,6 +90,8 @@ describe("a node that has handed its writes over", () => {
     cluster.put("eu-1", "k", "v");
     move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
     cluster.waitUntil("it has moved", () => isMoved(cluster));
+    // The check at the end of the move is over by then.
+    cluster.runFor(10_000);
     return { cluster, author: cluster.node("eu-1"), owner: cluster.node("eu-2") };
   }
 
@@ -131,7 +133,6 @@ describe("a node that has handed its writes over", () => {
 
   it("starts again if their only owner has joined and was removed while it was cut off", () => {
     const { author, cluster } = handedOver(["eu-2", "eu-3", "eu-4", "eu-5"]);
-    cluster.runFor(10_000);
     cluster.isolate("eu-1");
     const owner = takeIn(cluster, "new");
     cluster.isolate("eu-1");
