@@ -75,10 +75,15 @@ describe("a session whose write no other replica has heard of", () => {
     const node = cluster.node("eu-3");
     cluster.kill(node);
     cluster.runFor(10_000);
-    cluster.node("eu-1").host.disk.slowFactor = 50;
     cluster.healAll();
+    // The reader's node hears of the restart from the third one, some time before it gets the write.
+    cluster.cut("eu-1", "eu-3");
     cluster.start(node);
-    const answers = new Set(Array.from({ length: 10 }, () => read().join()));
+    const answers = new Set<string>();
+    for (let left = 100; left > 0; left--) {
+      answers.add(read().join());
+      cluster.runFor(50);
+    }
     answers.delete("! SESSION_BEHIND");
     expect([...answers]).toEqual(["v"]);
   });
