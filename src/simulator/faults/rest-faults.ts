@@ -38,12 +38,16 @@ function rotAtRest(stage: FaultStage, fault: PlannedFault): void {
   });
 }
 
-/** Removes or damages some rows that a node holds and that show something: others may go at any time. Returns their store keys. */
+/**
+ * Removes or damages some rows that a node holds and that show something: others may go at any time. Returns their store keys. Changes of the
+ * layout may have left a partition with a single copy, which nobody could repair.
+ */
 function rot({ api, host, member }: RunningNode, count: number, isLost: boolean): string[] {
   const { replicaSets } = api.layout;
+  const isShared = (set: readonly number[] = []): boolean => set.length > 1 && set.includes(member.number);
   const isHeldRow = (key: Buffer): boolean =>
     key[0] === ROW_LETTER &&
-    replicaSets[key.readUInt16BE(1)]?.includes(member.number) === true &&
+    isShared(replicaSets[key.readUInt16BE(1)]) &&
     rowAt(host, key.toString("latin1"))?.live.length !== 0;
   const keys = Array.from({ length: count }, () =>
     isLost ? host.disk.loseRecord(isHeldRow) : host.disk.flipBit(isHeldRow)?.toString("latin1"),
