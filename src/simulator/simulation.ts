@@ -425,6 +425,7 @@ export class Simulation {
           this.#cutHints.frameDelivered(from, to, atMs);
           this.#noteFetched(from, to, frame);
         },
+        batchUnconfirmed: (node, batch, atMs) => this.#clocks.batchUnconfirmed(node, batch, atMs),
         batchWritten: (node, written, _isSynced, atMs) => {
           for (const { value } of written) if (value !== undefined) trace.bytes(node, node, value, atMs);
           this.#noteStart(node);

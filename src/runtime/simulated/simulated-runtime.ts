@@ -31,6 +31,8 @@ export interface WorldObserver {
   frameDelivered(from: number, to: number, frame: Buffer, atMs: number): void;
   /** A batch of `node` is written, and flushed when `isSynced`. Its keys are latin1 text, a byte a character. */
   batchWritten(node: number, batch: Batch, isSynced: boolean, atMs: number): void;
+  /** See `StoreWatcher`. */
+  batchUnconfirmed?(node: number, batch: Batch, atMs: number): void;
   /** The store of `node` looked for so many records, or found them in a scan. */
   recordsRead?(node: number, count: number): void;
 }
@@ -111,6 +113,7 @@ export class SimulatedHost {
     const { observer, time } = world;
     const watcher: StoreWatcher | undefined = observer && {
       batchWritten: (batch, isSynced) => observer.batchWritten(number, batch, isSynced, time.nowMs),
+      batchUnconfirmed: (batch) => observer.batchUnconfirmed?.(number, batch, time.nowMs),
       recordsRead: (count) => observer.recordsRead?.(number, count),
     };
     this.disk = new SimulatedDisk(time, this.#random.split("disk"), watcher);

@@ -31,6 +31,8 @@ interface WriteInFlight {
 export interface StoreWatcher {
   /** Each batch, once it is written. */
   batchWritten(batch: Batch, isSynced: boolean): void;
+  /** A batch that has reached the disk, although its write has failed or its process has crashed. It may still get lost. */
+  batchUnconfirmed?(batch: Batch): void;
   /** So many records were looked for, be they there or not, or found by a scan. */
   recordsRead(count: number): void;
 }
@@ -199,6 +201,7 @@ export class SimulatedStore implements Store {
     if (!hasHappened && write.isApplied) {
       this.#contents.undoLast();
     }
+    if (hasHappened) this.#hooks.watcher?.batchUnconfirmed?.(write.batch);
     if (hasHappened && write.sync && random.chance(0.5)) {
       this.#contents.flush();
     }
@@ -220,6 +223,8 @@ export class SimulatedStore implements Store {
       }
       this.#hooks.watcher?.batchWritten(write.batch, write.sync);
     }
+    if (syncFailure !== undefined || (failure !== undefined && write.isApplied))
+      this.#hooks.watcher?.batchUnconfirmed?.(write.batch);
     return this.#failure;
   }
 

@@ -114,7 +114,7 @@ export class DiskClocks {
     // If the batch also changed the row, that change removed the tombstone, and nobody purged it.
     for (const [key, tombstone] of purged)
       if (!changed.has(key) && !this.#copying.has(`${node}/${partitionOf(key)}`)) {
-        this.#purged.set(key, [...(this.#purged.get(key) ?? []), { hlc: tombstone.hlc, atMs }]);
+        this.#notePurged(key, tombstone, atMs);
         this.#checkPurged(node, key, tombstone);
       }
     for (const { key, value } of batch) {
@@ -124,6 +124,18 @@ export class DiskClocks {
           openUnlessDamaged(key, value, (reader) => reader.incarnation()) ?? 0,
         );
     }
+  }
+
+  /** The next start may find the purges of such a batch done, and then no other batch tells of them. */
+  batchUnconfirmed(node: number, batch: Batch, atMs: number): void {
+    for (const { key, value } of batch) {
+      const tombstone = value === undefined ? this.#tombstones.get(`${node}/${key}`) : undefined;
+      if (tombstone !== undefined) this.#notePurged(key, tombstone, atMs);
+    }
+  }
+
+  #notePurged(key: string, { hlc }: StampedDot, atMs: number): void {
+    this.#purged.set(key, [...(this.#purged.get(key) ?? []), { hlc, atMs }]);
   }
 
   /** A copy of a partition that did not end is discarded with its tombstones. Nobody has purged those. */
