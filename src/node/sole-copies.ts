@@ -16,8 +16,8 @@ export class SoleCopies {
   readonly #environment: Surroundings;
   /** The latest version of the layout that the Hello of a peer has shown. Undefined unless the node was emptied. */
   #heardVersion: number | undefined;
-  /** The first layout that was as recent as that. */
-  #viewThen: LayoutView;
+  /** The layout by which the copies are counted. It follows the layout of the node until it reaches `#heardVersion`. */
+  #viewAtReturn: LayoutView;
   /** The partitions that other replicas have filled since. A move may make them sole copies while the node still meets its peers. */
   readonly #filled = new Set<number>();
   #hasMetPeers = false;
@@ -25,7 +25,7 @@ export class SoleCopies {
 
   constructor(environment: Surroundings) {
     this.#environment = environment;
-    this.#viewThen = environment.view;
+    this.#viewAtReturn = environment.view;
   }
 
   /** The store was repaired, or has gone back. */
@@ -39,7 +39,7 @@ export class SoleCopies {
     const { replica, self, view } = this.#environment;
     if (this.#heardVersion === undefined) this.#awaitPeers(MEETING_MS);
     this.#heardVersion = heardVersion;
-    if (this.#viewThen.layout.version < heardVersion) this.#viewThen = view;
+    if (this.#viewAtReturn.layout.version < heardVersion) this.#viewAtReturn = view;
     for (const partition of view.partitionsOf(self.number)) {
       const held = replica(partition);
       if (held !== undefined && !isUnfilled(held.doubt) && !this.#isAlone(view, partition))
@@ -66,14 +66,14 @@ export class SoleCopies {
   }
 
   #countIfKnown(): void {
-    if (this.#hasMetPeers && this.#viewThen.layout.version >= (this.#heardVersion ?? 0)) this.#count();
+    if (this.#hasMetPeers && this.#viewAtReturn.layout.version >= (this.#heardVersion ?? 0)) this.#count();
   }
 
   #count(): void {
     if (this.#isCounted) return;
     this.#isCounted = true;
     const { counters, log, self } = this.#environment;
-    const view = this.#viewThen;
+    const view = this.#viewAtReturn;
     const isLost = (partition: number): boolean =>
       this.#isAlone(view, partition) && !this.#filled.has(partition);
     const partitionCount = view.partitionsOf(self.number).filter(isLost).length;

@@ -161,7 +161,7 @@ export class RowStore {
   readStored(rowKey: RowKey): Row {
     const key = rowStoreKey(this.#partition, rowKey);
     const row = this.#open(rowKey, key, this.#commit.readStored(key));
-    // The node forgets with a restart which rows it was healing.
+    // The repair of a row that is stored as damaged has to begin again after a restart.
     if (row.damagedAt !== undefined && !this.isFrozen) this.#reportDamage(rowKey, "met");
     return stripped(row, this.#clocks.clock);
   }

@@ -49,7 +49,7 @@ import {
 import { NodeStartError } from "./node-start-error.js";
 import { ORIGINS_KEY, type Origins, readOrigins, sealOrigins } from "./origins.js";
 import { type NodePlacement, partitionsIn, placementOf } from "./placement.js";
-import { salvage, withRows } from "./salvage.js";
+import { partitionsWithRows, salvage } from "./salvage.js";
 import { readStoredLogs, type StoredLogs } from "./stored-logs.js";
 import { isClockDamaged } from "./stored-partition.js";
 import {
@@ -166,11 +166,15 @@ function openOnce(runtime: Runtime, plan: OpenPlan, done: Opened): void {
         else fail(failure);
       });
     };
-    withRows(store, hasHoles ? mayHaveLeft(standing.place.layout, lost) : [], (cause, stray) => {
-      if (cause !== undefined) return fail(cause);
-      // The version before this one, which may open a folder of the former format, knows no chunks.
-      salvage(store, [...lost, ...stray], hasHoles && format === FORMAT_VERSION, salvaged);
-    });
+    partitionsWithRows(
+      store,
+      hasHoles ? unrecordedPartitions(standing.place.layout, lost) : [],
+      (cause, stray) => {
+        if (cause !== undefined) return fail(cause);
+        // The version before this one, which may open a folder of the former format, knows no chunks.
+        salvage(store, [...lost, ...stray], hasHoles && format === FORMAT_VERSION, salvaged);
+      },
+    );
   });
 }
 
@@ -206,8 +210,11 @@ function hasLostSalvage({ disk }: Runtime, store: Store): boolean {
   return mark !== undefined && readOwn(() => readProgress(store)).incarnation < mark.salvagedIn;
 }
 
-/** A repaired store may have lost the removal of the rows of such a partition, and kept that of its record. */
-function mayHaveLeft({ replicaSets, version }: Layout, recorded: readonly number[]): number[] {
+/**
+ * The partitions that may have rows here without a record. A node removes the rows of a former partition before its last record, and a damaged
+ * log can undo the first step alone. Under the first layout, the node has no former partitions.
+ */
+function unrecordedPartitions({ replicaSets, version }: Layout, recorded: readonly number[]): number[] {
   return version === 1 ? [] : [...replicaSets.keys()].filter((partition) => !recorded.includes(partition));
 }
 

@@ -50,7 +50,7 @@ export function salvage(
 }
 
 /** Calls back with those of the partitions of which the store has a row. */
-export function withRows(
+export function partitionsWithRows(
   store: Store,
   partitions: readonly number[],
   done: (error: Error | undefined, found: readonly number[]) => void,

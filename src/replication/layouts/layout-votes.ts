@@ -346,14 +346,14 @@ export class LayoutVotes {
     const open = new Set(voters.filter((member) => member !== emptied));
     // Beside an emptied member, a ballot is also won if every other voter grants it or has forgotten its votes.
     let mayBeUnanimous = emptied !== undefined;
-    const leftVotes: Answer[] = [];
+    const leftoverVotes: Answer[] = [];
     let isOver = false;
     const end = (isWon: boolean): void => {
       if (isOver) return;
       isOver = true;
       timer.cancel();
       for (const id of asked) calls.cancel(id);
-      done(isWon ? [...granted, ...leftVotes] : undefined);
+      done(isWon ? [...granted, ...leftoverVotes] : undefined);
     };
     const timer = timers.after(ANSWER_MS * this.#patience, () => {
       for (const member of open) this.#notAgreed.add(member);
@@ -379,11 +379,11 @@ export class LayoutVotes {
         hasForgotten(reply, question.version - 1) &&
         reply.ballot <= question.ballot
       ) {
-        if (mayBeUnanimous && reply.layout.length > 0) leftVotes.push(reply);
+        if (mayBeUnanimous && reply.layout.length > 0) leftoverVotes.push(reply);
       } else if (reply?.isGranted !== true) mayBeUnanimous = false;
       const isAllHeard = mayBeUnanimous && open.size === 0;
-      // Nobody knows more than this, so this member can vote in the next ballot.
-      if (isAllHeard && granted.length === 0) this.#voter.recalled(question, leftVotes);
+      // All voters have forgotten their votes and have told what is left, so this member can vote in the next ballot.
+      if (isAllHeard && granted.length === 0) this.#voter.recalled(question, leftoverVotes);
       if (isQuorum(agreed)) {
         if (open.size === 0 || isEnough(granted)) end(true);
       } else if (isAllHeard) end(granted.length > 0);

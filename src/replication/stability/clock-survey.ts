@@ -4,7 +4,7 @@ import type { ChangesBody, RowKey } from "../../codec/index.js";
 import type { Environment } from "../environment.js";
 
 const ANSWER_MS = 2_000;
-/** The question is that of a watch which begins, for no rows. */
+/** A request for the changes of an empty range is answered with the clock alone. */
 const NO_ROWS = { from: "" as RowKey, to: "" as RowKey, isReverse: false };
 
 interface ToldClock {

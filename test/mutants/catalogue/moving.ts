@@ -516,7 +516,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/layouts/layout-votes.ts",
-        find: "[...granted, ...leftVotes]",
+        find: "[...granted, ...leftoverVotes]",
         replace: "granted",
       },
     ],

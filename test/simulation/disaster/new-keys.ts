@@ -1,7 +1,4 @@
-/**
- * Puts each key once, and deletes some. A put or delete stays if it began after the last loss and was acknowledged. So do the writes from before
- * all losses, where one replica of their partition has lasted unharmed.
- */
+/** Clients that put a new key with each write. */
 import { deleteOf, getOf, putOf, type RunningNode, type Typed } from "../../../src/simulator/index.js";
 import type { Client, Scene } from "./scene.js";
 
@@ -20,6 +17,10 @@ interface Key {
   context?: Buffer;
 }
 
+/**
+ * Puts each key once, and deletes some. A put or delete stays if it began after the last loss and was acknowledged. So do the writes from before
+ * all losses, where one replica of their partition has lasted unharmed.
+ */
 export class NewKeys implements Client {
   readonly keys: Key[] = [];
   readonly #scene: Scene;
