@@ -20,6 +20,7 @@ export {
   applyChange,
   applyNext,
   changeState,
+  coveringState,
   damagedRow,
   isAbsent,
   isTombstone,

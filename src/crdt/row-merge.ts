@@ -72,6 +72,11 @@ export function rowState(row: Pick<Row, "live" | "ahead">, clock: VersionVector)
   return { live: row.live, context: row.ahead.isEmpty ? context : context.joined(row.ahead) };
 }
 
+/** Like `rowState`, for a replica that may be in doubt. While it is being filled, its clock does not cover yet what it shows. */
+export function coveringState({ ahead, live }: Pick<Row, "live" | "ahead">, clock: VersionVector): RowState {
+  return rowState({ live, ahead: ahead.joined(Context.ofDots(live)) }, clock);
+}
+
 /**
  * The writes that a state is sure to have applied: those in the vector of its context, and those that it shows. It may know another
  * single dot only from a later write that replaced it. It then still shows the values that this dot had removed.

@@ -12,9 +12,9 @@
  * and the missing dots cannot be on their way any more, because all of them belong to past actors, or to members that
  * have not kept them. If dots of this node's present actor are missing, its incarnation ends first.
  */
-import { type Actor, actorMember, Context } from "../../causality/index.js";
+import { type Actor, actorMember } from "../../causality/index.js";
 import type { AuditRowsReply, AuditRowsRequest, RowKey } from "../../codec/index.js";
-import { ABSENT_ROW, type RowState, rowState } from "../../crdt/index.js";
+import { ABSENT_ROW, coveringState, type RowState } from "../../crdt/index.js";
 import { type PartitionReplica, rowBytes } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
@@ -252,8 +252,7 @@ function requestOf(partition: number, rowKey: RowKey): Omit<AuditRowsRequest, "h
 function stateIn({ parts: [part] }: AuditRowsReply): RowState | undefined {
   const row = part?.rows[0];
   if (row === undefined || part?.clock === undefined) return undefined;
-  // The clock of a replica that is being filled does not cover yet what it shows.
-  return rowState({ live: row.live, ahead: row.ahead.joined(Context.ofDots(row.live)) }, part.clock);
+  return coveringState(row, part.clock);
 }
 
 /**

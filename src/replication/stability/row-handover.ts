@@ -4,11 +4,11 @@
  * spread, and a fallback or a read repair brought it here. Whoever catches up by clocks does not get it, so a later quorum could show
  * less than an earlier one did.
  *
- * The others join these rows like read repairs, and announce them in time (rule 8).
+ * The others join these rows like read repairs, and announce them in time (rule 8). A replica in doubt sends its clock with them, too (rule 5).
+ * That clock may be old, but it fits the rows, because a store that has lost single rows has forgotten its clocks.
  */
-import { Context } from "../../causality/index.js";
 import type { RowKey } from "../../codec/index.js";
-import { type Row, type RowState, rowState } from "../../crdt/index.js";
+import { coveringState } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
 
@@ -193,7 +193,7 @@ class ReplicaHandover {
   /** Sends rows to those who do not have them yet. Calls back once each has answered, or will not. */
   #give(rowKeys: readonly RowKey[], done: () => void): void {
     const { calls, hlc, liveness, self } = this.#environment;
-    const { partition, rows } = this.#replica;
+    const { durableClock, partition, rows } = this.#replica;
     let waiting = 1;
     const answered = (): void => {
       if (--waiting === 0) done();
@@ -207,7 +207,7 @@ class ReplicaHandover {
         if (isNoNews) holders.add(member);
         if (holders.has(member) || !liveness.isAlive(member)) continue;
         waiting++;
-        const state = this.#stateOf(row);
+        const state = coveringState(row, durableClock);
         const end = (): void => {
           if (this.#unanswered.delete(way)) answered();
         };
@@ -226,15 +226,5 @@ class ReplicaHandover {
       }
     }
     answered();
-  }
-
-  /**
-   * The clock of a replica in doubt may cover what its rows have lost, and others would take that for removals. So it tells of what is in the
-   * row alone.
-   */
-  #stateOf(row: Row): RowState {
-    const { doubt, durableClock } = this.#replica;
-    if (doubt === undefined) return rowState(row, durableClock);
-    return { live: row.live, context: Context.ofDots(row.live).joined(row.ahead) };
   }
 }

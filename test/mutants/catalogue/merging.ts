@@ -39,6 +39,19 @@ export const MERGING: readonly Mutant[] = [
     ],
   },
   {
+    name: "handover-without-clock",
+    rule: "5",
+    why: "a replica in doubt hands rows over without its clock, so a delete lacks its dot or what it has removed",
+    edits: [
+      {
+        file: "src/replication/stability/row-handover.ts",
+        find: "coveringState(row, durableClock)",
+        replace:
+          "this.#replica.doubt === undefined ? coveringState(row, durableClock) : { live: row.live, context: row.ahead }",
+      },
+    ],
+  },
+  {
     name: "ahead-dropped-wholesale",
     rule: "5",
     why: "once the clock covers a dot of a row's ahead, it is taken to cover all of it",

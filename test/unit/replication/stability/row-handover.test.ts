@@ -1,12 +1,13 @@
 /** Rows with writes that no clock tells of go with a partition wherever it moves (rule 25). */
 import { describe, expect, it, vi } from "vitest";
 import { actorOf, Context } from "../../../../src/causality/index.js";
+import { changeState, DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { RowHandover } from "../../../../src/replication/stability/row-handover.js";
 import { live } from "../../crdt/row-builders.js";
 import { rowKeyOf } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
-import { write, writeAhead } from "../next-delta.js";
+import { nextDelta, write, writeAhead } from "../next-delta.js";
 import { ScriptedNode } from "../scripted-node.js";
 
 it.each([
@@ -28,6 +29,32 @@ it.each([
   };
   expect(holdersAfter(2, 2)).toEqual([2]);
   expect(holdersAfter(later, 3)).toEqual([2, 3]);
+  handover.clear();
+});
+
+it("hands over a delete that is ahead of the clock of a replica in doubt", () => {
+  const lab = new Lab({ eu: 2 });
+  const [giver, receiver] = [lab.node(1), lab.node(2)];
+  const [rowKey, writer] = [rowKeyOf("k", DataType.multi), actorOf(8, 1)];
+  for (const { replica } of [giver, receiver]) replica.apply({ ...nextDelta(replica, writer, "k"), rowKey });
+  const removal = {
+    actor: actorOf(9, 1),
+    counter: 5,
+    payload: undefined,
+    replaced: [{ actor: writer, counter: 1 }],
+  };
+  giver.replica.join(rowKey, changeState(removal));
+  giver.replica.setDoubt(newDoubt("regressed"));
+  const handover = new RowHandover(giver.environment);
+  const receivers = {
+    since: 2,
+    members: [2],
+    isEnough: (holders: ReadonlySet<number>) => holders.has(2),
+    withLater: false,
+  };
+  expect(receiver.replica.rows.readPending(rowKey).live).toHaveLength(1);
+  for (let round = 0; round < 10 && !handover.isDone(giver.replica, receivers); round++) lab.runFor(200);
+  expect(receiver.replica.rows.readPending(rowKey).live).toEqual([]);
   handover.clear();
 });
 
@@ -149,13 +176,13 @@ describe("rows that are ahead", () => {
     expect(isDone()).toBe(true);
   });
 
-  it.each([true, false])("go with the clock of the replica, unless that is in doubt: %s", (isInDoubt) => {
+  it.each([true, false])("go with the clock of the replica, also if that is in doubt: %s", (isInDoubt) => {
     const { goOnFor, replica } = handoverOf(1);
     const writer = actorOf(2, 7);
     write(replica, writer, "other");
     if (isInDoubt) replica.setDoubt(newDoubt("regressed"));
     const context = goOnFor(200)[0]?.state.context;
-    expect([context?.covers(GONE, 5), context?.covers(writer, 1)]).toEqual([true, !isInDoubt]);
+    expect([context?.covers(GONE, 5), context?.covers(writer, 1)]).toEqual([true, true]);
   });
 });
 
