@@ -142,6 +142,8 @@ export interface NodeStatus {
   readonly startProblem?: string;
   /** The disk stands still, or takes less than is to be written. */
   readonly isDiskBehind?: boolean;
+  /** Damaged rows that have waited for longer than a repair takes. There may be more, which wait for their turn. */
+  readonly rowsUnhealed?: number;
   readonly incarnation: number;
   readonly layoutVersion: number;
   readonly partitionsHeld: number;

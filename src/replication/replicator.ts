@@ -259,6 +259,11 @@ export class Replicator {
     return missed.isLate ? missed.countPartitions() : 0;
   }
 
+  /** See `RowRepair`. */
+  countRowsUnhealed(): number {
+    return this.#rowRepair.countOverdue();
+  }
+
   /** See `Audit`. */
   get auditAgeMs(): number | undefined {
     return this.#audit.ageMs;

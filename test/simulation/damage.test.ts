@@ -243,8 +243,10 @@ describe("more damaged rows than a node remembers", () => {
     const { cluster } = rotten(["eu-2"]);
     expect(cluster.total("rows_lost")).toBe(0);
     expect(cluster.log.filter((line) => /damaged rows wait for .*eu-2/.test(line))).toHaveLength(1);
+    expect(cluster.node("eu-1").api.status().rowsUnhealed).toBe(1_000);
     cluster.start(cluster.node("eu-2"));
     cluster.runFor(20_000);
+    expect(cluster.node("eu-1").api.status().rowsUnhealed).toBe(0);
     expect(cluster.total("rows_lost")).toBe(ROWS);
   });
 });

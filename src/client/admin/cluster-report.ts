@@ -20,6 +20,7 @@ export type RiskKind =
   | "partial-region"
   | "data-lost"
   | "no-report"
+  | "rows-damaged"
   | "unknown";
 
 /** Something that could cost data, or stop requests. */
@@ -122,6 +123,7 @@ const KINDS: Readonly<Record<admin.RiskKind__Output, RiskKind>> = {
   RISK_KIND_PARTIAL_REGION: "partial-region",
   RISK_KIND_DATA_LOST: "data-lost",
   RISK_KIND_NO_REPORT: "no-report",
+  RISK_KIND_ROWS_DAMAGED: "rows-damaged",
 };
 
 /** @internal */

@@ -73,6 +73,7 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
     writeProblem,
     ...(startProblem === undefined ? {} : { startProblem }),
     isDiskBehind: node.isDiskBehind,
+    rowsUnhealed: node.replicator.countRowsUnhealed(),
     incarnation: node.incarnation,
     layoutVersion: node.view.layout.version,
     partitionsHeld: replicas.length,

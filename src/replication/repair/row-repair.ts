@@ -36,6 +36,8 @@ const ANSWER_BYTES_GUESS = 256 * 1024;
 const PATIENCE_MS_MAX = 64_000;
 /** How often the log names the members that rows wait for. */
 const WARN_MS = 30_000;
+/** With all members in reach, a row is healed or given up in less time. */
+const OVERDUE_MS = 15_000;
 
 interface RowRepairHooks {
   /** Whether the peer last said that its replica is in doubt. */
@@ -46,6 +48,8 @@ interface RowRepairHooks {
 interface Patient {
   readonly replica: PartitionReplica;
   readonly rowKey: RowKey;
+  /** On the monotonic clock. */
+  readonly foundAtMs: number;
   /** Others that gave their state in this round. */
   heard: number;
   /** Rounds in which all did, and dots of present actors were missing. */
@@ -99,6 +103,12 @@ export class RowRepair {
     return { size: this.#patients.size, max: ROWS_MAX };
   }
 
+  /** Counts the rows that have waited for longer than a repair takes. */
+  countOverdue(): number {
+    const dueMs = this.#environment.clock.monotonicMs() - OVERDUE_MS;
+    return [...this.#patients.values()].filter(({ foundAtMs }) => foundAtMs <= dueMs).length;
+  }
+
   /** Repairs a row now, and tries again every few seconds until it is whole. Returns false if this row, or too many others, wait already. */
   repair(replica: PartitionReplica, rowKey: RowKey): boolean {
     const name = nameOf({ replica, rowKey });
@@ -107,7 +117,8 @@ export class RowRepair {
       this.#overflowed.add(replica.partition);
       return false;
     }
-    const patient = { replica, rowKey, heard: 0, inVain: 0, patienceMs: ROUND_MS };
+    const foundAtMs = this.#environment.clock.monotonicMs();
+    const patient = { replica, rowKey, foundAtMs, heard: 0, inVain: 0, patienceMs: ROUND_MS };
     this.#patients.set(name, patient);
     this.#waiting.add(patient);
     this.#askNext();

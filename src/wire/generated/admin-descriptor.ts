@@ -349,7 +349,8 @@ export const descriptor = `{
           "RISK_KIND_SIGN_IN": 13,
           "RISK_KIND_PARTIAL_REGION": 14,
           "RISK_KIND_DATA_LOST": 15,
-          "RISK_KIND_NO_REPORT": 16
+          "RISK_KIND_NO_REPORT": 16,
+          "RISK_KIND_ROWS_DAMAGED": 17
          }
         },
         "Risk": {

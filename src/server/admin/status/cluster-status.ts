@@ -6,6 +6,7 @@
 import { hasTakenOver, type Layout, type LayoutView, type Member, viewOf } from "../../../topology/index.js";
 import { authorityWarning } from "../../config/certificate-faults.js";
 import { awaitedIds } from "./awaited-members.js";
+import { healingRisks, lossRisks } from "./damage-risks.js";
 import { linkRisks, silenceRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
 import type { ClusterParts, Risk } from "./risk.js";
@@ -53,6 +54,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...layout.members.flatMap((member) => lossRisks(member, parts)),
       ...copyRisks(view, parts),
       ...copies.flatMap((each) => quorumRisks(each, layout, parts)),
+      ...layout.members.flatMap((member) => healingRisks(member, parts)),
       ...copies.flatMap((each) => removalRisks(each, view)),
       ...signInRisks(parts),
       ...layout.members.flatMap((member) => memberRisks(member, view, parts)),
@@ -137,18 +139,6 @@ function essentialHostsIn(view: LayoutView, region: string): string[] {
 
 function withoutVote(report: MemberReport | undefined): readonly number[] {
   return report === undefined ? [] : [...report.partitionsEmpty, ...report.partitionsInDoubt];
-}
-
-/** Nothing else shows such a loss: the copies that are made afterwards are equal, and complete. */
-function lossRisks({ nodeId, region }: Member, { reports }: ClusterParts): Risk[] {
-  const { rowsLost = 0, soleCopiesDamaged = 0 } = reports.get(nodeId) ?? {};
-  if (rowsLost + soleCopiesDamaged === 0) return [];
-  const what =
-    soleCopiesDamaged > 0
-      ? `its store was damaged or emptied, and ${soleCopiesDamaged} partitions had no other copy, so keys may be lost or have older values`
-      : `${rowsLost} damaged rows held writes that no other replica had, and its log names the first of them`;
-  const message = `${nodeId}: ${what}: compare with a backup, and put back what differs. This is said until the node is restarted`;
-  return [{ kind: "RISK_KIND_DATA_LOST", region, nodeId, message }];
 }
 
 /**

@@ -30,6 +30,8 @@ const REPORT = z.object({
   /** Since its process started: damaged rows with writes that nobody else had, and partitions whose only copy was in a damaged store. */
   rowsLost: amount,
   soleCopiesDamaged: amount,
+  /** See `NodeStatus`. */
+  rowsUnhealed: amount,
   dataBytes: amount,
   hintsPending: amount,
   oldestHintMs: amount,
@@ -121,6 +123,7 @@ export function describeSelf({
     isDiskBehind: status.isDiskBehind ?? false,
     rowsLost,
     soleCopiesDamaged,
+    rowsUnhealed: status.rowsUnhealed ?? 0,
     dataBytes: disk.storeBytes,
     hintsPending: hints.reduce((sum, { pending }) => sum + pending, 0),
     oldestHintMs: Math.max(0, ...hints.map(({ oldestAgeMs }) => oldestAgeMs)),

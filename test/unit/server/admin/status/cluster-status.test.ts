@@ -489,3 +489,12 @@ describe("the report of a member", () => {
     for (const bytes of ["", "no", "[1]"]) expect(decodeReport(Buffer.from(bytes))).toBeUndefined();
   });
 });
+
+it.each([
+  [["eu-2"], "the node waits for eu-3: bring back or remove"],
+  [["eu-2", "eu-3"], "the node hears all members"],
+])("names damaged rows that have not healed at a node which hears %j", (hears, advice) => {
+  const { risks } = statusOf(layoutOf({ eu: 3 }), [], { "eu-1": { rowsUnhealed: 4, hears } });
+  expect(risks[0]).toMatchObject({ kind: "RISK_KIND_ROWS_DAMAGED", nodeId: "eu-1" });
+  expect(risks[0]?.message).toContain(`(at least 4), and may hold up other replicas; ${advice}`);
+});

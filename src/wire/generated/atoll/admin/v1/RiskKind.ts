@@ -66,6 +66,10 @@ export const RiskKind = {
    * A member that counts as alive has not told in time how it is.
    */
   RISK_KIND_NO_REPORT: 'RISK_KIND_NO_REPORT',
+  /**
+   * Damaged rows of a node have waited for longer than a repair takes.
+   */
+  RISK_KIND_ROWS_DAMAGED: 'RISK_KIND_ROWS_DAMAGED',
 } as const;
 
 export type RiskKind =
@@ -151,5 +155,10 @@ export type RiskKind =
    */
   | 'RISK_KIND_NO_REPORT'
   | 16
+  /**
+   * Damaged rows of a node have waited for longer than a repair takes.
+   */
+  | 'RISK_KIND_ROWS_DAMAGED'
+  | 17
 
 export type RiskKind__Output = typeof RiskKind[keyof typeof RiskKind]
