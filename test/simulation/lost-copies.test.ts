@@ -20,6 +20,21 @@ function seenBy(outcome: Outcome): VersionVector {
   return outcome.seen;
 }
 
+function backUp(
+  cluster: SimulatedCluster,
+  node: RunningNode,
+  since: VersionVector | undefined,
+): PartitionReadHandle {
+  const reads: (PartitionReadHandle | Failure)[] = [];
+  node.api.readPartition({ partition: 0, since, bucket: undefined, prefix: Buffer.alloc(0) }, (read) =>
+    reads.push(read),
+  );
+  cluster.waitUntil("the read begins", () => reads.length > 0);
+  const [read] = reads;
+  if (read === undefined || "kind" in read) throw new Error(read?.message);
+  return read;
+}
+
 /** Returns the layout that a node with an empty folder is given. */
 function join(cluster: SimulatedCluster, nodeId: string): Layout {
   const newcomer = { nodeId, region: "eu", zone: "a", host: nodeId, ...addressesOn(nodeId) };
@@ -189,14 +204,7 @@ it.each([
   const backUpAfterRestart = (since: VersionVector | undefined): PartitionReadHandle => {
     cluster.start(node);
     cluster.runFor(60_000);
-    const reads: (PartitionReadHandle | Failure)[] = [];
-    node.api.readPartition({ partition: 0, since, bucket: undefined, prefix: Buffer.alloc(0) }, (read) =>
-      reads.push(read),
-    );
-    cluster.waitUntil("the read begins", () => reads.length > 0);
-    const [read] = reads;
-    if (read === undefined || "kind" in read) throw new Error(read?.message);
-    return read;
+    return backUp(cluster, node, since);
   };
   cluster.put("eu-1", "k", "v");
   cluster.kill(node);
@@ -206,6 +214,29 @@ it.each([
   else cluster.kill(node);
   expect(backUpAfterRestart(first.position)).toMatchObject({ holdsSince: !isLost, isComplete: isLost });
 });
+
+it.each([
+  ["a restart", false],
+  ["the loss of the disk", true],
+])(
+  "a backup from just after the repair of the only copy lets the next one tell whether %s has taken its rows",
+  (_, isLost) => {
+    const cluster = clusterOf({ nodesPerRegion: 1 });
+    const node = cluster.node("eu-1");
+    const backUpOnceReady = (since: VersionVector | undefined): PartitionReadHandle => {
+      cluster.start(node);
+      cluster.waitUntil("it is ready", () => node.api.status().state === "READY");
+      return backUp(cluster, node, since);
+    };
+    cluster.put("eu-1", "k", "v");
+    cluster.kill(node);
+    node.host.disk.findDamage();
+    const first = backUpOnceReady(undefined);
+    if (isLost) cluster.wipe(node);
+    else cluster.kill(node);
+    expect(backUpOnceReady(first.position)).toMatchObject({ holdsSince: !isLost, isComplete: isLost });
+  },
+);
 
 describe("a node that comes back with an empty folder", () => {
   function countAfterEmptying(cluster: SimulatedCluster, nodeId: string): number {

@@ -67,6 +67,7 @@ export class PartitionReads {
     };
     this.#open.add(opening);
     const { fetchedUnder } = replica;
+    const hasPosition = positionCheck(replica);
     acknowledgedWrites(this.#environment, replica, (acknowledged) => {
       if ("kind" in acknowledged) return opening.fail(acknowledged);
       const wanted = acknowledged.dots.copy();
@@ -76,6 +77,7 @@ export class PartitionReads {
       const isReady = (): boolean =>
         !this.#environment.liveness.isComparingClocks &&
         holdsAll(replica, wanted) &&
+        hasPosition() &&
         (isStuck || !replica.isPartial);
       this.#whenReady(replica, isReady, opening, () => {
         // What only an earlier backup has seen may be lost for good. All rows are read then.
@@ -148,6 +150,19 @@ export class PartitionReads {
       }),
     );
   }
+}
+
+/**
+ * After all copies were repaired, the clock is empty until the first row is announced (rule 8). A later read could not tell by such a position that
+ * the rows are lost. The returned function says whether the clock has a dot, or needs none.
+ */
+function positionCheck({ aheadRows, durableClock, rows }: PartitionReplica): () => boolean {
+  let mayHaveRows = durableClock.size === 0 && rows.mayBeAhead;
+  if (mayHaveRows)
+    aheadRows.list(undefined, (rowKeys = []) => {
+      mayHaveRows = rowKeys.length > 0;
+    });
+  return () => !mayHaveRows || durableClock.size > 0;
 }
 
 function restOf(

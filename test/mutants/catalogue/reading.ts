@@ -256,6 +256,18 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "backup-with-an-empty-position",
+    rule: "8",
+    why: "a backup is read from a repaired store before any row is announced, so the next one overlooks a loss",
+    edits: [
+      {
+        file: "src/replication/backups/partition-reads.ts",
+        find: "return () => !mayHaveRows || durableClock.size > 0;",
+        replace: "return () => true;",
+      },
+    ],
+  },
+  {
     name: "backup-trusts-a-closed-actor",
     rule: "backups",
     why: "a clock that has closed an actor covers all its dots, so the replica has what an earlier backup has of it",
