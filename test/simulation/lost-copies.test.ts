@@ -323,3 +323,26 @@ it("a session that has seen a forgotten writer goes on at a replica that a full 
   const beyond = VersionVector.from(session.entries().map(([actor, counter]) => [actor, counter + 1]));
   expect(cluster.values("eu-2", "k", { session: beyond })).toEqual(["! SESSION_LOST"]);
 });
+
+it("such a session also goes on if the replica has restarted in the middle of its full sync", () => {
+  const cluster = clusterOf({
+    settings: { requestIdWindowMs: 5_000, catchUpPageBytes: 2_000, catchUpBytesPerSecond: 10_000 },
+  });
+  const session = seenBy(
+    cluster.put("eu-1", "k", "v", { consistency: { level: "ONE" }, session: new VersionVector() }),
+  );
+  for (let row = 0; row < 60; row++) cluster.put("eu-1", `k${row}`, "x".repeat(1_000));
+  const [writer, filled] = [cluster.node("eu-1"), cluster.node("eu-2")];
+  cluster.stop(writer);
+  cluster.start(writer);
+  cluster.runFor(60_000);
+  cluster.stop(filled);
+  filled.host.disk.findDamage();
+  cluster.start(filled);
+  cluster.waitUntil("some rows have come", () => cluster.counter("eu-2", "catch_up_rows") > 10);
+  cluster.stop(filled);
+  cluster.start(filled);
+  cluster.runFor(60_000);
+  expect(cluster.counter("eu-2", "catch_up_rows")).toBeGreaterThan(10);
+  expect(cluster.values("eu-2", "k", { session })).toEqual(["v"]);
+});

@@ -23,7 +23,7 @@ export interface Progress {
   copy: { readonly after: Buffer | undefined } | undefined;
   /** Where the source's log began, once a full sync was needed. */
   floor: VersionVector | undefined;
-  /** The last counters of the actors that `floor` has closed. They are unknown after a restart, and if the full sync has begun twice. */
+  /** The last counters of the actors that `floor` has closed. They come with pages of rows, and are not stored before the end. */
   forgotten?: VersionVector | undefined;
   /** Rows that pointers came without, since they come with a later dot; undefined: nobody knows which. */
   leftOut: ReadonlySet<RowKey> | undefined;

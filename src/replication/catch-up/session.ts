@@ -235,9 +235,12 @@ export class CatchUpSession {
     progress.target ??= page.target;
     // The floor of another source, or one that was cut since, may be higher. Ours has to be above all that was skipped, whoever skipped it.
     if (after === undefined || progress.floor === undefined) {
-      progress.forgotten = progress.floor === undefined ? forgotten : undefined;
+      progress.forgotten = undefined;
       progress.floor = aboveFloor(progress.floor ?? new VersionVector(), page.floor);
     }
+    // All replicas hold the same of a closed actor, so any source that has forgotten the same actors knows their last counters.
+    if (page.floor.includesClosed(progress.floor) && progress.floor.includesClosed(page.floor))
+      progress.forgotten ??= forgotten;
     noteShown(progress, page.clock);
     const logStart = aboveFloor(progress.position, progress.floor);
     replica.rows.sync = new FullSync(progress.target, logStart, page.upTo);

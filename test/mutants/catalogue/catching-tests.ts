@@ -237,6 +237,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "full-sync-forgets-last-counters": { file: "test/simulation/lost-copies.test.ts" },
   "handover-without-clock": { file: "test/unit/replication/stability/row-handover.test.ts" },
   "backup-with-an-empty-position": { file: "test/simulation/lost-copies.test.ts" },
+  "resumed-sync-forgets-last-counters": { file: "test/simulation/lost-copies.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

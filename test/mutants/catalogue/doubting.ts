@@ -246,6 +246,18 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "resumed-sync-forgets-last-counters",
+    rule: "8",
+    why: "only the first page of a full sync can tell what its source has forgotten",
+    edits: [
+      {
+        file: "src/replication/catch-up/session.ts",
+        find: "progress.forgotten ??= forgotten;",
+        replace: "progress.forgotten ??= after === undefined ? forgotten : undefined;",
+      },
+    ],
+  },
+  {
     name: "full-sync-forgets-last-counters",
     rule: "8",
     why: "only a copy can take over what its source has forgotten",
