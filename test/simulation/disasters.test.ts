@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { runDisaster } from "./disaster/disaster.js";
 
 const SEEDS_A_TEST = 20;
-const KINDS_OF_CLIENTS = 9;
+const KINDS_OF_CLIENTS = 10;
 const [FIRST = 1, LAST = FIRST] = (process.env.DISASTER_SEEDS ?? "1..40").split("..").map(Number);
 const RANGES = Array.from({ length: Math.ceil((LAST - FIRST + 1) / SEEDS_A_TEST) }, (_, at) => {
   const first = FIRST + at * SEEDS_A_TEST;

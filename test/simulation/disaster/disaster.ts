@@ -7,22 +7,26 @@
  */
 import { withKnobs } from "../../../src/runtime/index.js";
 import { SeededRandom } from "../../../src/runtime/simulated/index.js";
+import type { NodeOwner } from "../../../src/simulator/cluster/cluster-processes.js";
 import { type RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
 import { drawKnobs } from "../../../src/simulator/plan/draw-knobs.js";
 import { change } from "../moving.js";
 import { Counters, Overwrites, SetMembers } from "./busy-keys.js";
 import { Backups, Sessions, Watcher } from "./followers.js";
-import { type DiskCopy, FAMILIES, type Stage } from "./happenings.js";
+import { type DiskCopy, FAMILIES, isLoss, type Stage } from "./happenings.js";
 import { checkLeftovers } from "./leftovers.js";
 import { ExpiringKeys, NewKeys } from "./new-keys.js";
 import { Operator } from "./operator.js";
+import { QuorumKeys } from "./quorum-keys.js";
 import { type Client, pick, Scene } from "./scene.js";
 import { Users } from "./users.js";
 
-const SHAPES = [
+const SHAPES: readonly { regions: string[]; nodesPerRegion: number; cores?: number }[] = [
   ...[2, 3, 3, 4, 5].map((nodesPerRegion) => ({ regions: ["eu"], nodesPerRegion })),
   { regions: ["eu", "us"], nodesPerRegion: 2 },
   { regions: ["eu", "us", "ap"], nodesPerRegion: 1 },
+  { regions: ["eu", "us"], nodesPerRegion: 3 },
+  ...[3, 4].map((nodesPerRegion) => ({ regions: ["eu"], nodesPerRegion, cores: 2 })),
 ];
 /** With these, a partition takes some seconds to copy. */
 const SMALL_PAGES = { "copy-page-entries": 3, "catch-up-page-rows": 3, "catch-up-page-pointers": 4 };
@@ -30,6 +34,7 @@ const SHORT_LOGS = { requestIdWindowMs: 5_000, maxHintWindowMs: 10_000 };
 const PAUSES_MS = [50, 300, 700, 1_500, 4_000, 9_000];
 const WRITE_EVERY_MS = 200;
 const REMOVED_WITHIN_MS = 60_000;
+const RECOVERY_MS = 20_000;
 const READY_WITHIN_MS = 200_000;
 /** Rows that only a repaired store has reach the others in this time. */
 const SPREAD_MS = 30_000;
@@ -71,12 +76,17 @@ class Disaster implements Stage {
       waiting: shape.nodesPerRegion > 2 ? this.#pick([[], ["eu-3"]]) : [],
       settings: {
         catchUpBytesPerSecond: this.#pick([40_000, 200_000]),
+        fsync: this.#pick(["always", "always", "always", "interval"] as const),
         ...this.#pick([{}, SHORT_LOGS]),
         ...this.#pick([{}, { rowCacheBytes: 0 }]),
       },
     };
-    this.#cluster = SimulatedCluster.ready({ seed, ...options });
-    const scene = new Scene(this.#cluster, this.#random);
+    const owner: NodeOwner = {
+      ended: () => undefined,
+      startFailed: (node, error) => this.operator.failedStarts.set(node, error),
+    };
+    this.#cluster = SimulatedCluster.ready({ seed, owner, ...options });
+    const scene = new Scene(this.#cluster, this.#random, options.settings.fsync === "always");
     this.scene = scene;
     this.operator = new Operator(scene);
     this.operator.events.push(JSON.stringify(options));
@@ -85,25 +95,17 @@ class Disaster implements Stage {
     const others = [Backups, Watcher, Sessions, Counters, Overwrites, SetMembers, ExpiringKeys, Users].filter(
       () => this.#random.chance(0.5),
     );
-    this.#clients = [this.#newKeys, ...others.map((Kind) => new Kind(scene, this.#newKeys))];
+    this.#clients = [
+      this.#newKeys,
+      new QuorumKeys(scene),
+      ...others.map((Kind) => new Kind(scene, this.#newKeys)),
+    ];
   }
 
   run(): string[] {
     this.#writeEarlyRows();
     if (this.#random.chance(0.3)) this.#handOver();
-    // A few kinds of events that follow each other closely reach states that an even mix seldom does.
-    const families = [...FAMILIES, ...FAMILIES].slice(0, this.#pick([2, 3, 4, 8]));
-    const kinds = families.map((family) => this.#pick(family));
-    const pausesMs = PAUSES_MS.slice(0, this.#pick([3, PAUSES_MS.length]));
-    const events = 2 + this.#random.below(this.#pick([9, 9, 24]));
-    for (let left = events; left > 0 && this.scene.living.length > 0; left--) {
-      const [name, happen] = this.#pick(kinds);
-      const node = this.#pick(this.scene.living);
-      this.operator.note(node, name);
-      this.#copyDisks();
-      happen(node, this);
-      this.writeFor(this.#pick(pausesMs));
-    }
+    this.#strike();
     if (!this.#removeAllDead()) return [];
     this.writeFor(8_000);
     // Votes that were left behind may have made a member of a newcomer that has given up.
@@ -120,6 +122,32 @@ class Disaster implements Stage {
     this.#checkWorking();
     checkLeftovers(this.scene);
     return bound.map((client) => client.constructor.name);
+  }
+
+  #strike(): void {
+    // A few kinds of events that follow each other closely reach states that an even mix seldom does.
+    const families = [...FAMILIES, ...FAMILIES].slice(0, this.#pick([2, 3, 4, 8]));
+    const kinds = families.map((family) => this.#pick(family));
+    const pausesMs = PAUSES_MS.slice(0, this.#pick([3, PAUSES_MS.length]));
+    const events = 2 + this.#random.below(this.#pick([9, 9, 24]));
+    const isOneAtATime = this.#random.chance(0.3);
+    for (let left = events; left > 0 && this.scene.living.length > 0; left--) {
+      const [name, happen] = this.#pick(kinds);
+      if (isOneAtATime && isLoss(name) && !this.#recover()) return;
+      const node = this.#pick(this.scene.living);
+      this.operator.note(node, name);
+      this.#copyDisks();
+      happen(node, this);
+      this.writeFor(this.#pick(pausesMs));
+    }
+  }
+
+  /** Waits until the first moment at which all members are ready, if that comes soon. Returns false if the cluster needs a backup. */
+  #recover(): boolean {
+    if (!this.#removeAllDead()) return false;
+    for (const endMs = this.scene.nowMs + RECOVERY_MS; !this.scene.isAllReady && this.scene.nowMs < endMs; )
+      this.writeFor(WRITE_EVERY_MS);
+    return this.scene.living.length > 0;
   }
 
   #pick<Item>(items: readonly Item[]): Item {

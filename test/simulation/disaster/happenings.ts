@@ -29,6 +29,25 @@ const LOSSES: Happenings = {
     writeFor(4_000);
     if (scene.living.length > 0) operator.takeBack(scene.pick(scene.living), node);
   },
+  "loses the disk of its host": ({ member }, { operator, scene }) => {
+    for (const core of scene.living)
+      if (core.member.host === member.host) operator.harm(core, () => core.host.disk.wipe());
+  },
+  "loses its disk and the time": (node, { operator, scene, writeFor }) => {
+    const behindMs = scene.pick([3_000, 3_600_000]);
+    const cores = scene.living.filter(({ member }) => member.host === node.member.host);
+    for (const { host } of cores) host.clock.step(-behindMs);
+    operator.harm(node, () => node.host.disk.wipe());
+    writeFor(2_000);
+    for (const { host } of cores) host.clock.step(behindMs);
+  },
+  "dies with its region": ({ member }, { operator, scene }) => {
+    const lost = scene.living.filter((node) => node.member.region === member.region);
+    for (const node of lost.length < scene.living.length ? lost : []) {
+      scene.noteLoss(node);
+      operator.bury(node);
+    }
+  },
   "loses a table": (node, { operator }) => operator.harm(node, () => node.host.disk.loseTableNoticed()),
   "is repaired": (node, { operator }) => operator.harm(node, () => node.host.disk.findDamage()),
   "has a damaged log": (node, { operator }) => {
@@ -84,25 +103,41 @@ const LOSSES: Happenings = {
 
 const TROUBLES: Happenings = {
   restarts: (node, { scene, writeFor }) => {
-    scene.cluster.kill(node, true);
+    scene.cutPower(node);
     writeFor(scene.pick([1, 4_000]));
     scene.cluster.start(node);
   },
   "loses its power with all others": (_node, { scene }) => {
-    for (const node of scene.living) scene.cluster.kill(node, true);
+    for (const node of scene.living) scene.cutPower(node);
     for (const node of scene.living) scene.cluster.start(node);
   },
   "is cut off": (node, { scene: { cluster } }) => {
     cluster.isolate(node.member.nodeId);
     cluster.world.time.schedule(LASTS_MS, () => cluster.healAll());
   },
-  "fails to write": ({ api, host: { disk } }, { scene, writeFor }) => {
+  "fails to write": (node, { scene, writeFor }) => {
+    const {
+      api,
+      host: { disk },
+    } = node;
     // The operator of these runs does not repeat a start that has failed.
     if (api.status().state !== "READY") return;
     if (scene.random.chance(0.5)) disk.failNextWrite("IO");
     else disk.failNextSync("IO");
+    scene.noteUnflushedLoss(node);
     writeFor(200);
+    scene.noteUnflushedLoss(node);
     disk.failNothing();
+  },
+  "is cut off with its region": ({ member }, { scene: { cluster } }) => {
+    for (const region of new Set(cluster.nodes.map((node) => node.member.region)))
+      if (region !== member.region) cluster.cutRegions(member.region, region);
+    cluster.world.time.schedule(LASTS_MS, () => cluster.healAll());
+  },
+  "is stopped for a long time": (node, { scene, writeFor }) => {
+    scene.cluster.stop(node);
+    writeFor(14_000);
+    if (!scene.dead.has(node) && !node.isUp) scene.cluster.start(node);
   },
   "loses one link": ({ member }, { scene }) => {
     const { cluster } = scene;
@@ -132,15 +167,20 @@ const CHANGES: Happenings = {
   "aborts a move": (node, { operator }) => operator.change(node, { kind: "abort" }),
   "takes a node in": (node, { operator, scene }) => operator.takeIn(node, scene.pick(["eu", "eu", "us"])),
   "begins a move": (node, { operator, scene }) => {
-    const { nodeId } = scene.pick(scene.living).member;
+    const { nodeId, region } = scene.pick(scene.living).member;
     const edit = scene.pick<LayoutEdit>([
       { capacities: new Map([[nodeId, scene.pick([0, 3])]]) },
       { leaving: [nodeId] },
+      { leaving: scene.view.membersIn(region).map((member) => member.nodeId) },
       { replicasPerRegion: scene.pick([1, 2, 3]) },
     ]);
     operator.apply(node, edit);
   },
 };
+
+export function isLoss(name: string): boolean {
+  return name in LOSSES;
+}
 
 /** A run draws its kinds of events from these, one family after the other. */
 export const FAMILIES = [LOSSES, CHANGES, TROUBLES, LOSSES].map((family) => Object.entries(family));

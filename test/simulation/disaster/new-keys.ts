@@ -24,15 +24,17 @@ interface Key {
 export class NewKeys implements Client {
   readonly keys: Key[] = [];
   readonly #scene: Scene;
+  readonly #earlyWriter: string;
 
   constructor(scene: Scene) {
     this.#scene = scene;
+    this.#earlyWriter = scene.pick(scene.living).member.nodeId;
   }
 
   putEarlyRows(): void {
     for (let row = 0; row < EARLY_ROWS; row++) {
       const key = this.#newKey(undefined);
-      const { kind } = this.#scene.cluster.put("eu-1", key.name, EARLY_VALUE, {
+      const { kind } = this.#scene.cluster.put(this.#earlyWriter, key.name, EARLY_VALUE, {
         type: key.type,
         consistency,
       });
@@ -42,7 +44,10 @@ export class NewKeys implements Client {
 
   deleteSomeEarlyRows(): void {
     for (const key of this.keys.slice(0, EARLY_ROWS / 4)) {
-      const { kind } = this.#scene.cluster.delete("eu-1", key.name, { type: key.type, consistency });
+      const { kind } = this.#scene.cluster.delete(this.#earlyWriter, key.name, {
+        type: key.type,
+        consistency,
+      });
       key.isThere = kind === "failed" ? undefined : false;
     }
   }

@@ -7,6 +7,7 @@ import type { Scene } from "./scene.js";
 
 export class Operator {
   readonly events: string[] = [];
+  readonly failedStarts = new Map<RunningNode, Error>();
   readonly #scene: Scene;
   #newcomers = 0;
 
@@ -98,6 +99,8 @@ export class Operator {
     const { cluster } = this.#scene;
     cluster.runFor(ms);
     this.#scene.noteLayout();
+    for (const [node, error] of this.failedStarts) this.#followAdvice(node, error);
+    this.failedStarts.clear();
     for (const node of this.#scene.living) {
       const [end] = node.ends;
       if (end === undefined) continue;
@@ -112,6 +115,12 @@ export class Operator {
       } else throw new Error(end.message);
       node.ends.length = 0;
     }
+  }
+
+  #followAdvice(node: RunningNode, error: Error): void {
+    if (!error.message.includes("start with an empty folder")) throw error;
+    this.note(node, "does not start, and is emptied");
+    this.harm(node, () => node.host.disk.wipe());
   }
 
   /** A node that has lost nothing starts again only for writes that the replicas of a partition have lost. */

@@ -25,9 +25,12 @@ export class Scene {
   readonly #unharmed: Set<number>[];
   /** By node, the latest version of the layout that it has had. */
   readonly #versions = new Map<RunningNode, number>();
+  readonly #flushesAlways: boolean;
   #lastLossMs = 0;
+  #lastDisasterMs = 0;
 
-  constructor(cluster: SimulatedCluster, random: SeededRandom) {
+  constructor(cluster: SimulatedCluster, random: SeededRandom, flushesAlways: boolean) {
+    this.#flushesAlways = flushesAlways;
     this.cluster = cluster;
     this.random = random;
     this.#unharmed = cluster.layout.replicaSets.map((set) => new Set(set));
@@ -60,14 +63,49 @@ export class Scene {
     return atMs > this.#lastLossMs;
   }
 
+  /** Whether each loss since then has met a cluster that was safe. */
+  isAfterAllDisasters(atMs: number): boolean {
+    return atMs > this.#lastDisasterMs;
+  }
+
+  /** Whether an operator may go on with the next node, as the manual says. */
+  get isAllReady(): boolean {
+    const { members, version } = this.view.layout;
+    const ready = this.living.filter(
+      ({ api, isUp }) => isUp && api.layout.version === version && api.status().state === "READY",
+    );
+    return members.every(({ number }) => ready.some(({ member }) => member.number === number));
+  }
+
+  /** Whether each quorum has two disks, and all disks are sound. */
+  get #isSafe(): boolean {
+    const { view } = this;
+    const isSpread = (members: readonly number[]): boolean =>
+      members.length > 1 && new Set(members.map((member) => view.machineOf(member))).size === members.length;
+    const sets = this.partitions.flatMap((partition) => view.levelSets(partition));
+    return !this.hasRot && this.isAllReady && sets.every((set) => isSpread([...set.values()].flat()));
+  }
+
   hasUnharmedReplica(partition: number): boolean {
     return this.#unharmed[partition]?.size !== 0;
   }
 
   noteLoss(node: RunningNode): void {
+    if (!this.#isSafe || this.view.memberByNumber(node.member.number) === undefined)
+      this.#lastDisasterMs = this.nowMs;
     this.harmed.add(node);
     this.#lastLossMs = this.nowMs;
     for (const members of this.#unharmed) members.delete(node.member.number);
+  }
+
+  /** The node loses what it has not flushed. That can be an acknowledged write, depending on its setting. */
+  noteUnflushedLoss(node: RunningNode): void {
+    if (!this.#flushesAlways) this.noteLoss(node);
+  }
+
+  cutPower(node: RunningNode): void {
+    this.noteUnflushedLoss(node);
+    this.cluster.kill(node, true);
   }
 
   noteLayout(): void {
@@ -81,7 +119,10 @@ export class Scene {
         set.every((member) => member === node.member.number);
       // A node whose store has gone back to a layout with sole copies may lose new writes, too, as the manual says.
       if (layout.version >= before) this.#versions.set(node, layout.version);
-      else if (this.harmed.has(node) && layout.replicaSets.some(isAlone)) this.#lastLossMs = this.nowMs;
+      else if (this.harmed.has(node) && layout.replicaSets.some(isAlone)) {
+        this.#lastLossMs = this.nowMs;
+        this.#lastDisasterMs = this.nowMs;
+      }
     }
   }
 
