@@ -150,6 +150,8 @@ export interface NodeStatus {
   readonly partitionsCatchingUp: number;
   /** Partitions that wait for their first catch-up. What the node has of them is no copy yet. */
   readonly partitionsEmpty?: readonly number[];
+  /** So many partitions may lack writes that a removed member had acknowledged. */
+  readonly partitionsUnconfirmed?: number;
   /** Partitions that have had their first catch-up, and have not heard enough other replicas to vote. */
   readonly partitionsInDoubt?: readonly number[];
   /** What it is fetching of what it lacks, in doubt or merely behind. */

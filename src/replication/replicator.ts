@@ -49,6 +49,7 @@ import { closesSelf } from "./stability/self-closed.js";
 import { Stability } from "./stability/stability.js";
 import { Statements } from "./stability/statements.js";
 import { type BatchNumbers, type StoredWitness, StoreWitness } from "./stability/store-witness.js";
+import { SurvivingWrites } from "./stability/surviving-writes.js";
 import { Views } from "./stability/views.js";
 import { Watches } from "./watches/watches.js";
 import { RequestFences, type StoredFence } from "./writes/request-fences.js";
@@ -103,6 +104,7 @@ export class Replicator {
   readonly #writes: WriteCoordinator;
   readonly #service: ReplicaService;
   readonly #fences: RequestFences;
+  readonly #surviving: SurvivingWrites;
   readonly #rowRepair: RowRepair;
   readonly #votes: DamageVotes;
   readonly #ranges: ReplicaRanges;
@@ -151,6 +153,7 @@ export class Replicator {
     this.featureLevel = new FeatureLevel(environment, stored.featureLevel, settings.isRejoining);
     this.access = new AccessGossip(environment, stored.access, this.featureLevel, settings.isRejoining);
     this.stability = new Stability(environment, this.#views, this.#statements, deltaSender);
+    this.#surviving = new SurvivingWrites(environment, this.#statements, this.#views);
     this.#clockGossip = new ClockGossip(
       environment,
       this.#views,
@@ -257,6 +260,11 @@ export class Replicator {
   countPartitionsBehindLate(): number {
     const { missed } = this.#antiEntropy;
     return missed.isLate ? missed.countPartitions() : 0;
+  }
+
+  /** See `SurvivingWrites`. */
+  countPartitionsUnconfirmed(): number {
+    return this.#surviving.countPartitions();
   }
 
   /** See `RowRepair`. */
@@ -447,7 +455,7 @@ export class Replicator {
     this.#views.layoutChanged(nameOf(layout), members);
     // At once: every frame names the version from now on, and a peer that hears of it answers nothing before it has the layout.
     this.layouts.tellAll();
-    this.#antiEntropy.layoutChanged(opened);
+    this.#antiEntropy.layoutChanged(opened, this.#surviving.layoutChanged());
     for (const partition of opened) this.#hearEarlyClocks(partition);
     this.stability.layoutChanged();
     this.#writes.layoutChanged();
@@ -541,6 +549,7 @@ export class Replicator {
         for (const [actor, counter] of message.clock.entries())
           this.#writes.acknowledge(from, message.partition, actor, counter);
         this.#statements.set(from, message.partition, message);
+        this.#surviving.compare(message.partition);
         this.#owedRows.receive(from, message);
         return this.#antiEntropy.receive(from, message);
       case "view":

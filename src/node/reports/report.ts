@@ -80,6 +80,7 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
     partitionsCatchingUp: doubtful.length,
     partitionsEmpty: empty,
     partitionsInDoubt: filled,
+    partitionsUnconfirmed: node.replicator.countPartitionsUnconfirmed(),
     catchUp: node.replicator.catchUp.report(),
     ...(node.replicator.auditAgeMs === undefined ? {} : { auditAgeMs: node.replicator.auditAgeMs }),
     purgeBlockers: named(node, node.replicator.stability.purgeBlockers),

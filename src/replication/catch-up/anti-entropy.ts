@@ -131,8 +131,9 @@ export class AntiEntropy {
    * The replicas of this node and of its peers may be others from now on.
    *
    * @param opened the partitions that are new to this node
+   * @param reduced the partitions that have lost a replica by a removal
    */
-  layoutChanged(opened: readonly number[]): void {
+  layoutChanged(opened: readonly number[], reduced: readonly number[] = []): void {
     for (const partition of opened) {
       this.#doubts.opened(partition);
       this.turns.reset(partition);
@@ -142,10 +143,12 @@ export class AntiEntropy {
     this.start();
     this.#clockGossip.viewChanged();
     const moving = (this.#environment.view.layout.moves ?? []).map(({ partition }) => partition);
-    this.#tell(moving.filter((partition) => this.#environment.replica(partition) !== undefined));
+    this.#tell(
+      [...moving, ...reduced].filter((partition) => this.#environment.replica(partition) !== undefined),
+    );
   }
 
-  /** The next step of a move waits for these clocks. Others follow in the next round. */
+  /** The next step of a move waits for these clocks, and so does the status after a removal. Others follow in the next round. */
   #tell(partitions: readonly number[]): void {
     this.#telling?.cancel();
     if (partitions.length === 0) return;

@@ -486,6 +486,42 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "safe-while-a-survivor-lags",
+    rule: "13",
+    why: "the data is safe as soon as the dead member is removed",
+    edits: [
+      {
+        file: "src/replication/stability/surviving-writes.ts",
+        find: "for (const partition of reduced) this.#begin(partition, view.layout.version);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "lag-forgotten-by-a-restart",
+    rule: "13",
+    why: "a survivor that starts again has all that the removed member had acknowledged",
+    edits: [
+      {
+        file: "src/replication/stability/surviving-writes.ts",
+        find: "if (view.layout.removed !== undefined)",
+        replace: "if (view.layout.version < 0)",
+      },
+    ],
+  },
+  {
+    name: "survivor-awaits-lost-writes",
+    rule: "13",
+    why: "a peer always keeps what it had when the member was removed",
+    edits: [
+      {
+        file: "src/replication/stability/surviving-writes.ts",
+        find: " || latest?.clock.includes(earlier.clock) === false",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "emptied-by-the-first-layout",
     rule: "26",
     why: "the first peer that an emptied node meets has the latest layout",

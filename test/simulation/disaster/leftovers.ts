@@ -33,5 +33,6 @@ function leftAt({ cluster, hasRot }: Scene, node: RunningNode): string[] {
     left.push("gaps in the log");
   if (copiesHeld({ nodes: [node] }) > 0) left.push("copies of sloppy writes");
   if (node.api.status().partitionsInDoubt?.length) left.push("doubt");
+  if (node.api.status().partitionsUnconfirmed !== 0) left.push("unconfirmed partitions");
   return left;
 }

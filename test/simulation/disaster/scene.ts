@@ -1,4 +1,5 @@
 /** What the events and the clients of a disaster share: the cluster, the random numbers, and what was lost when. */
+import type { NodeStatus } from "../../../src/node/index.js";
 import type { Operation, OperationOptions, Outcome } from "../../../src/replication/index.js";
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
@@ -72,7 +73,7 @@ export class Scene {
   get isAllReady(): boolean {
     const { members, version } = this.view.layout;
     const ready = this.living.filter(
-      ({ api, isUp }) => isUp && api.layout.version === version && api.status().state === "READY",
+      ({ api, isUp }) => isUp && api.layout.version === version && isCaughtUp(api.status()),
     );
     return members.every(({ number }) => ready.some(({ member }) => member.number === number));
   }
@@ -155,6 +156,10 @@ export class Scene {
       `${node.member.nodeId} refuses a ${operation.kind}: ${outcome.kind === "failed" ? outcome.message : outcome.kind}`,
     );
   }
+}
+
+function isCaughtUp({ partitionsUnconfirmed, state }: NodeStatus): boolean {
+  return state === "READY" && partitionsUnconfirmed === 0;
 }
 
 export function pick<Item>(random: SeededRandom, items: readonly Item[]): Item {

@@ -23,6 +23,10 @@ const REPORT = z.object({
   partitionsEmpty: z.array(z.number()).max(65_536).catch([]),
   /** Those of which it has a copy that does not vote yet. */
   partitionsInDoubt: z.array(z.number()).max(65_536).catch([]),
+  /** See `NodeStatus`. */
+  partitionsUnconfirmed: amount,
+  /** The numbers of the members that hold data by its layout, and are not being emptied to leave. */
+  holders: z.array(z.number()).max(1_000).catch([]),
   diskTotalBytes: amount,
   diskFreeBytes: amount,
   diskState: z.enum(["well", "filling", "low"]).catch("well"),
@@ -117,6 +121,8 @@ export function describeSelf({
     partitionsCatchingUp: status.partitionsCatchingUp,
     partitionsEmpty: [...(status.partitionsEmpty ?? [])],
     partitionsInDoubt: [...(status.partitionsInDoubt ?? [])],
+    partitionsUnconfirmed: status.partitionsUnconfirmed ?? 0,
+    holders: holdersIn(node.layout),
     diskTotalBytes: disk.totalBytes,
     diskFreeBytes: disk.freeBytes,
     diskState: disk.state,
@@ -145,6 +151,10 @@ export function describeSelf({
     hears: status.peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : [])),
     delays: delaysOf(node, region),
   };
+}
+
+function holdersIn({ leaving = [], replicaSets }: Layout): number[] {
+  return [...new Set(replicaSets.flat())].filter((member) => !leaving.includes(member));
 }
 
 /** One for each other machine that is heard, as the node's own check of its clock takes them. */

@@ -1,0 +1,91 @@
+/** After the removal of a dead member, the status says SAFE only once the next disk may be lost. */
+import { expect, it, onTestFinished } from "vitest";
+import type { ClusterOptions } from "../../src/simulator/cluster/cluster-processes.js";
+import { SimulatedCluster } from "../../src/simulator/index.js";
+import { apply, change } from "./moving.js";
+import { risksAt } from "./risks.js";
+
+const KEYS = Array.from({ length: 40 }, (_, at) => `k${at}`);
+const THREE_REGIONS = { regions: ["ap", "eu", "us"], nodesPerRegion: 1 };
+
+/** Two replicas have acknowledged writes, and one of them has died. The third one fetches these writes slowly. */
+function afterDeath(options: ClusterOptions) {
+  const settings = { catchUpPageBytes: 2_000, catchUpBytesPerSecond: 2_000 };
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], partitions: 1, settings, ...options });
+  onTestFinished(() => cluster.stopAll());
+  const [dead = "", holder = "", lagging = ""] = cluster.replicasOf("k");
+  cluster.runFor(15_000);
+  cluster.isolate(lagging);
+  cluster.runFor(5_000);
+  for (const key of KEYS) cluster.put(dead, key, "x".repeat(1_000), { consistency: { level: "QUORUM" } });
+  cluster.kill(cluster.node(dead));
+  cluster.healAll();
+  cluster.runFor(6_000);
+  return { cluster, dead, holder, lagging };
+}
+
+function remove(cluster: SimulatedCluster, at: string, nodeId: string): void {
+  const answers: string[] = [];
+  cluster.node(at).api.removeMember(nodeId, ({ kind }) => answers.push(kind));
+  cluster.waitUntil("it is removed", () => answers.includes("removed"));
+}
+
+/** Replaces the disk as soon as the status says SAFE. Returns the keys that are missing afterwards. */
+function lostWithDiskOf(cluster: SimulatedCluster, nodeId: string): string[] {
+  cluster.waitUntil("SAFE", () => risksAt(cluster, nodeId).length === 0);
+  cluster.wipe(cluster.node(nodeId));
+  cluster.start(cluster.node(nodeId));
+  cluster.runFor(60_000);
+  return KEYS.filter((key) => cluster.values(nodeId, key, { consistency: { level: "ALL" } })[0]?.[0] !== "x");
+}
+
+it.each(["runs on", "restarts"])("a region is given up while a survivor lags, which then %s", (what) => {
+  const { cluster, dead, holder, lagging } = afterDeath(THREE_REGIONS);
+  change(cluster, holder, { kind: "give-up", nodeIds: [dead] });
+  cluster.runFor(1_000);
+  if (what === "restarts") {
+    cluster.stop(cluster.node(lagging));
+    cluster.start(cluster.node(lagging));
+    cluster.runFor(3_000);
+  }
+  expect(risksAt(cluster, holder)).toEqual([
+    expect.stringContaining(`${lagging}: 1 partitions may still lack writes`),
+  ]);
+  expect(lostWithDiskOf(cluster, holder)).toEqual([]);
+});
+
+it("a cluster of three goes on with two copies", () => {
+  const { cluster, dead, holder } = afterDeath({ nodesPerRegion: 3 });
+  remove(cluster, holder, dead);
+  apply(cluster, holder, { replicasPerRegion: 2 });
+  expect(lostWithDiskOf(cluster, holder)).toEqual([]);
+});
+
+it("a node that is to take over has not stored the removal yet", () => {
+  const { cluster, dead, holder, lagging } = afterDeath({ nodesPerRegion: 5 });
+  const others = cluster.nodes.filter(({ member }) => ![dead, holder, lagging].includes(member.nodeId));
+  for (const { host } of others.slice(-1)) host.disk.slowFactor = 200;
+  remove(cluster, holder, dead);
+  cluster.runFor(100);
+  expect(risksAt(cluster, holder)).toContainEqual(expect.stringContaining("has not taken in the removal"));
+});
+
+it("survivors that lack nothing are safe within a second, also while clients write", () => {
+  const { cluster, dead, holder } = afterDeath({ ...THREE_REGIONS, settings: {} });
+  change(cluster, holder, { kind: "give-up", nodeIds: [dead] });
+  for (let left = 50; left > 0; left--) {
+    cluster.put(holder, "busy", "v");
+    cluster.runFor(10);
+  }
+  expect(risksAt(cluster, holder)).toEqual([]);
+});
+
+it("a survivor does not wait for writes whose last copy is lost meanwhile", () => {
+  const { cluster, dead, holder } = afterDeath(THREE_REGIONS);
+  change(cluster, holder, { kind: "give-up", nodeIds: [dead] });
+  cluster.runFor(1_000);
+  cluster.wipe(cluster.node(holder));
+  cluster.start(cluster.node(holder));
+  cluster.runFor(90_000);
+  expect(risksAt(cluster, holder)).toEqual([]);
+});
