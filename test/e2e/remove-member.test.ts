@@ -76,3 +76,13 @@ it("removes a dead member, refuses it when it is back, and saves what only it ha
   const again = await atoll(["admin", "quarantine", "list", "--json", ...data]);
   expect(again.stdout).toBe(list.stdout);
 });
+
+it("warns of a removal that loses keys before anybody has confirmed it", async () => {
+  const cluster = await TestCluster.start({ regions: ["eu-west"], nodesPerRegion: 2, replicas: 1 });
+  await cluster.local.kill("eu-west-2");
+  const endpoint = cluster.local.node("eu-west-1").client;
+  await expect
+    .poll(() => atoll(["admin", "remove-member", "eu-west-2", "--endpoint", endpoint]), { timeout: 30_000 })
+    .toMatchObject({ code: 2, stderr: expect.stringMatching(/keys will be missing.*confirm with --yes/s) });
+  expect((await cluster.status("eu-west-1")).layoutVersion).toBe(1);
+});

@@ -8,7 +8,7 @@ import {
 } from "../../client/index.js";
 import { groupBy, withBytesLacking } from "../../topology/index.js";
 import type { EndpointOptions } from "../client-options.js";
-import { confirmRemoval } from "../confirm-removal.js";
+import { confirmRemoval, requireTerminal } from "../confirm-removal.js";
 import { nodesNamed } from "./layout-edits.js";
 import { differencesFrom, isUnderWay } from "./layout-outcome.js";
 import { type Receiver, roomText } from "./layout-text.js";
@@ -54,6 +54,15 @@ export async function removeDead<Result>(
       `The removal has ended the change that was under way: ${cancelled.join(", ")}. Plan again what is left of it.\n`,
     );
   return result;
+}
+
+/**
+ * A removal that nobody can confirm still asks the cluster, so that the operator sees its warnings before adding `--yes`. Whatever else
+ * fails then, the missing confirmation is the error.
+ */
+export function failUnconfirmedFirst({ yes }: RemovalOptions, error: unknown): never {
+  if (yes !== true) requireTerminal();
+  throw error;
 }
 
 /** The result is undefined if the nodes that are left have every partition, or if the node is of a version that cannot tell. */

@@ -5,11 +5,10 @@ import { type AdminClient, AtollError, type LayoutEdit, type LayoutReport } from
 import { MAX_CAPACITY, MAX_MBPS, MAX_REPLICAS_PER_REGION } from "../../topology/index.js";
 import { ANY_NODE, addEndpointOptions, type EndpointOptions, LAYOUT_TIMEOUT_MS } from "../client-options.js";
 import { failureOf, withAnyAdmin } from "../client-session.js";
-import { requireTerminal } from "../confirm-removal.js";
 import { CommandFailure, EXIT, failed, printDocument, usageError } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
-import { type RemovalOptions, removeDead } from "./dead-removal.js";
+import { failUnconfirmedFirst, type RemovalOptions, removeDead } from "./dead-removal.js";
 import { type AskedNode, askedNode, isMember, layoutElsewhere } from "./layout-departure.js";
 import { adding, checkNames, nodesNamed, replacing } from "./layout-edits.js";
 import {
@@ -273,7 +272,6 @@ async function dropEmptyPlan(admin: AdminClient, version: number, options: Endpo
 /** Removes all nodes of regions that are lost, in one step: none of them counts among those that have to agree. */
 async function giveUp(regions: readonly string[], options: RemovalOptions): Promise<void> {
   const names = regions.join(" ");
-  if (options.yes !== true) requireTerminal();
   await change(
     options,
     async (admin) => {
@@ -284,7 +282,7 @@ async function giveUp(regions: readonly string[], options: RemovalOptions): Prom
       );
     },
     `given up: ${names}`,
-  );
+  ).catch((error) => failUnconfirmedFirst(options, error));
 }
 
 /** Former replicas hand their data over after an abort, too. If one of them is away, the next change has to wait for it. */

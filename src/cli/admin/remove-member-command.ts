@@ -8,9 +8,8 @@ import {
 } from "../../client/index.js";
 import { addEndpointOptions, LAYOUT_TIMEOUT_MS, ONE_NODE, singleEndpointOf } from "../client-options.js";
 import { withAdmin } from "../client-session.js";
-import { requireTerminal } from "../confirm-removal.js";
 import { printDocument, usageError } from "../failure.js";
-import { type RemovalOptions, removeDead } from "./dead-removal.js";
+import { failUnconfirmedFirst, type RemovalOptions, removeDead } from "./dead-removal.js";
 import { nodesNamed } from "./layout-edits.js";
 
 const REMOVE_HELP = `
@@ -40,7 +39,6 @@ export function removeMemberCommand(): Command {
       if (more.length > 0 && options.lost !== true)
         throw usageError("remove one member after the other, or say with --lost that all of them are lost");
       const names = nodeIds.join(" ");
-      if (options.yes !== true) requireTerminal();
       const limits = { timeoutMs: options.timeout };
       const { layoutVersion } = await withAdmin(endpoint, options, (admin) =>
         removeDead(admin, names, options, (layout) => {
@@ -49,7 +47,7 @@ export function removeMemberCommand(): Command {
           if (layout !== undefined && named.length > 1) checkHost(layout, names, named);
           return removeInTurn(admin, named, limits);
         }),
-      );
+      ).catch((error) => failUnconfirmedFirst(options, error));
       if (options.json === true) return printDocument({ layoutVersion });
       process.stdout.write(
         `${names} ${more.length === 0 ? "is" : "are"} removed, by layout ${layoutVersion}; the other members learn of it within seconds, or when they are back\n` +
