@@ -236,7 +236,9 @@ export class Membership {
       this.#events.learned(hello.number, hello.incarnation);
     }
     this.#instances.set(hello.number, hello.instance);
-    this.#refusals.delete(hello.number);
+    // The refusal was a warning, so its end is one, too.
+    if (this.#refusals.delete(hello.number))
+      this.#runtime.log.warn({ peer: hello.nodeId }, "a peer that had refused this node accepts it now");
     this.#shunnedSinceMs = undefined;
     this.#detector.linkUp(hello.number, this.#nowMs());
     this.#links.up(hello.number);

@@ -249,6 +249,16 @@ describe("a Hello of another process under the id of a peer", () => {
   );
 });
 
+it("logs once that a peer accepts the node after a refusal", () => {
+  const f = new MembershipFixture();
+  f.membership.refused(2, "IDENTITY member 1 is not in layout 1");
+  f.membership.linkUp(helloOf(2));
+  f.membership.linkDown(2);
+  f.membership.linkUp(helloOf(2));
+  const warnings = f.logged.filter(([level]) => level === "warn").map(([, message]) => message);
+  expect(warnings).toEqual(["a peer refuses this node", "a peer that had refused this node accepts it now"]);
+});
+
 describe("a dispute about the members", () => {
   it("names whom this node refuses, and who refuses this node, until they agree", () => {
     const f = new MembershipFixture();
