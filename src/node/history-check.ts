@@ -26,8 +26,10 @@ interface HistoryCheckParts {
   /** The member has had another folder, whose votes are lost. Called once. */
   readonly forgetVotes: () => void;
   readonly isFolderNew: boolean;
-  /** The member has had another folder. Called with the latest version that a peer has shown, after each Hello and each change of the layout. */
-  readonly wasEmptied: (heardVersion: number) => void;
+  /** Called with the latest version of the layout that a peer has shown, after each Hello and each change of the layout. */
+  readonly heard: (version: number) => void;
+  /** The member has had another folder. May be called again. */
+  readonly wasEmptied: () => void;
   /** The folder has writes of a second history. Called once. */
   readonly end: (message: string) => void;
 }
@@ -130,7 +132,8 @@ export class HistoryCheck {
     // The folder of a node that has joined begins no history, so it is never predated.
     const incarnation = actorIncarnation(this.#environment.actor);
     const hasRejoined = this.#parts.isFolderNew && this.#hasRunBefore(incarnation);
-    if (this.#hasHadAnotherFolder || hasRejoined) this.#parts.wasEmptied(this.#heardVersion);
+    this.#parts.heard(this.#heardVersion);
+    if (this.#hasHadAnotherFolder || hasRejoined) this.#parts.wasEmptied();
   }
 
   #conclude(): void {

@@ -192,7 +192,10 @@ export class StartedNode {
     this.membership = this.#buildMembership(settings, opened);
     this.#partitions = this.#openPartitions(opened);
     this.#shared = this.#environment(settings);
-    this.replicator = new Replicator(this.#shared, settings, opened, this.#count);
+    const soleCopies = new SoleCopies(this.#shared);
+    this.replicator = new Replicator(this.#shared, settings, opened, this.#count, () =>
+      soleCopies.noteLoss(),
+    );
     this.#handedDots = new HandedDots(this.#shared, this.#partitions.minted, (partition) =>
       this.#endIncarnationFor(partition),
     );
@@ -214,7 +217,6 @@ export class StartedNode {
       removedBy: (layout) => this.membership.removedBy(layout),
       adopted: (layout) => this.#adopted(layout),
     });
-    const soleCopies = new SoleCopies(this.#shared);
     if (isRepaired || opened.hasLostBatches) soleCopies.noteDamage();
     this.history = this.#buildHistoryCheck(opened, soleCopies);
     this.links.listen({
@@ -523,7 +525,8 @@ export class StartedNode {
         distrust: (partition) => this.replicator.distrust(partition),
         forgetVotes: () => this.replicator.votes.forget(),
         isFolderNew: isNew,
-        wasEmptied: (heardVersion) => soleCopies.noteEmptying(heardVersion),
+        heard: (version) => soleCopies.noteLayouts(version),
+        wasEmptied: () => soleCopies.noteLoss(),
         end: (message) => this.#endWith({ kind: "second-history", message }),
       },
       origins,

@@ -1,9 +1,8 @@
 /** Tells the operator when a store that has lost data held the only copy of some partitions. No replica brings those back. */
-import { isUnfilled } from "../replica/index.js";
 import type { Environment } from "../replication/index.js";
 import type { LayoutView, Member } from "../topology/index.js";
 
-/** The first peer that an emptied node meets may go by an old layout itself. The others have this long to tell of a later one. */
+/** The first peer that such a node meets may go by an old layout itself. The others have this long to tell of a later one. */
 const MEETING_MS = 5_000;
 const LOOK_MS = 250;
 
@@ -14,35 +13,43 @@ type Surroundings = Pick<
 
 export class SoleCopies {
   readonly #environment: Surroundings;
-  /** The latest version of the layout that the Hello of a peer has shown. Undefined unless the node was emptied. */
-  #heardVersion: number | undefined;
+  /** The latest version of the layout that the Hello of a peer has shown. */
+  #heardVersion = 0;
   /** The layout by which the copies are counted. It follows the layout of the node until it reaches `#heardVersion`. */
   #viewAtReturn: LayoutView;
   /** The partitions that other replicas have filled since. A move may make them sole copies while the node still meets its peers. */
   readonly #filled = new Set<number>();
-  #hasMetPeers = false;
-  #isCounted = false;
+  readonly #counted = new Set<number>();
+  #state: "whole" | "meeting" | "met" | "counted" = "whole";
 
   constructor(environment: Surroundings) {
     this.#environment = environment;
     this.#viewAtReturn = environment.view;
   }
 
-  /** The store was repaired, or has gone back. */
+  /** The store was repaired, or is behind its mark. Its own layout counts at once, and peers may tell of a later one. */
   noteDamage(): void {
     this.#count();
+    this.noteLoss();
   }
 
-  /** The member has had another folder. Call it again after each Hello and each change of the layout. */
-  noteEmptying(heardVersion: number): void {
-    if (this.#isCounted) return;
-    const { replica, self, view } = this.#environment;
-    if (this.#heardVersion === undefined) this.#awaitPeers(MEETING_MS);
+  /** A peer has shown that the member has had another folder, or a later state of this one. */
+  noteLoss(): void {
+    if (this.#state !== "whole") return;
+    this.#state = "meeting";
+    this.#awaitPeers(MEETING_MS);
+    this.noteLayouts(this.#heardVersion);
+  }
+
+  /** Call it after each Hello and each change of the layout. */
+  noteLayouts(heardVersion: number): void {
     this.#heardVersion = heardVersion;
+    if (this.#state === "whole" || this.#state === "counted") return;
+    const { replica, self, view } = this.#environment;
     if (this.#viewAtReturn.layout.version < heardVersion) this.#viewAtReturn = view;
     for (const partition of view.partitionsOf(self.number)) {
       const held = replica(partition);
-      if (held !== undefined && !isUnfilled(held.doubt) && !this.#isAlone(view, partition))
+      if (held !== undefined && held.doubt?.hasCaughtUp !== false && !this.#isAlone(view, partition))
         this.#filled.add(partition);
     }
     this.#countIfKnown();
@@ -53,7 +60,7 @@ export class SoleCopies {
       const { liveness, self, view } = this.#environment;
       const isMet = ({ number }: Member): boolean => number === self.number || liveness.isAlive(number);
       if (leftMs > LOOK_MS && !view.layout.members.every(isMet)) return this.#awaitPeers(leftMs - LOOK_MS);
-      this.#hasMetPeers = true;
+      this.#state = "met";
       this.#countIfKnown();
     });
   }
@@ -66,17 +73,19 @@ export class SoleCopies {
   }
 
   #countIfKnown(): void {
-    if (this.#hasMetPeers && this.#viewAtReturn.layout.version >= (this.#heardVersion ?? 0)) this.#count();
+    if (this.#state !== "met" || this.#viewAtReturn.layout.version < this.#heardVersion) return;
+    this.#state = "counted";
+    this.#count();
   }
 
   #count(): void {
-    if (this.#isCounted) return;
-    this.#isCounted = true;
     const { counters, log, self } = this.#environment;
     const view = this.#viewAtReturn;
     const isLost = (partition: number): boolean =>
-      this.#isAlone(view, partition) && !this.#filled.has(partition);
-    const partitionCount = view.partitionsOf(self.number).filter(isLost).length;
+      this.#isAlone(view, partition) && !this.#filled.has(partition) && !this.#counted.has(partition);
+    const lost = view.partitionsOf(self.number).filter(isLost);
+    for (const partition of lost) this.#counted.add(partition);
+    const partitionCount = lost.length;
     if (partitionCount === 0) return;
     counters.add("sole_copies_damaged", partitionCount);
     log.error(

@@ -122,6 +122,7 @@ export class Replicator {
     settings: ReplicationSettings,
     stored: StoredState,
     batches: BatchNumbers,
+    onStoreWentBack?: () => void,
   ) {
     this.#environment = environment;
     const deltaSender = new DeltaSender(environment);
@@ -178,6 +179,7 @@ export class Replicator {
     this.witness = new StoreWitness(environment, batches, stored, () => {
       this.#antiEntropy.storeWentBack();
       this.votes.forget();
+      onStoreWentBack?.();
     });
     this.#receiver = new DeltaReceiver(environment, this.#acks, deltaSender, {
       gap: (delta) => this.#antiEntropy.gap(delta),
@@ -363,7 +365,7 @@ export class Replicator {
       step(failure("OVERLOADED", "a repair is under way on this node; nothing was done, wait for its end"));
       return () => undefined;
     }
-    const repair = new Repair(this.#environment, this.#audit, this.#scrubber, isFull, step);
+    const repair = new Repair(this.#environment, this.#audit, this.#scrubber, this.#rowRepair, isFull, step);
     this.#repair = repair;
     return () => repair.cancel();
   }

@@ -229,7 +229,14 @@ describe("a repair that is asked for", () => {
     });
     cluster.runFor(60_000);
     expect(new Set(cluster.digests()).size).toBe(2);
-    const nothing = { rowsRepaired: 0, rowsHealed: 0, rowsLost: 0, partitionsDiffering: 0, nodesMissed: [] };
+    const nothing = {
+      rowsRepaired: 0,
+      rowsHealed: 0,
+      rowsLost: 0,
+      rowsWaiting: 0,
+      partitionsDiffering: 0,
+      nodesMissed: [],
+    };
     const quick = { partitionsDone: 8, partitionsTotal: 8, ...nothing };
     expect(repair(cluster, "eu-1", false)).toEqual({ kind: "done", progress: quick });
     expect(repair(cluster, "eu-1", true)).toMatchObject({

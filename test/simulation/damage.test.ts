@@ -240,7 +240,8 @@ describe("more damaged rows than a node remembers", () => {
   });
 
   it("wait for a member that the log names, and are all given up once it is back", () => {
-    const { cluster } = rotten(["eu-2"]);
+    const { cluster, outcome } = rotten(["eu-2"]);
+    expect(outcome).toMatchObject({ kind: "done", progress: { rowsHealed: 0, rowsWaiting: 1_000 } });
     expect(cluster.total("rows_lost")).toBe(0);
     expect(cluster.log.filter((line) => /damaged rows wait for .*eu-2/.test(line))).toHaveLength(1);
     expect(cluster.node("eu-1").api.status().rowsUnhealed).toBe(1_000);
@@ -306,4 +307,25 @@ it("rows of a former partition that a damaged log brings back without their cloc
   cluster.start(node);
   cluster.runFor(5_000);
   expect(storedRows()).toEqual([]);
+});
+
+it("a row heals from its peer while more rows than there is room for wait for a member", () => {
+  const options = { regions: ["eu"], nodesPerRegion: 3, partitions: 1, waiting: ["eu-3"] };
+  const cluster = SimulatedCluster.ready({ ...options, settings: { rowCacheBytes: 0 } });
+  onTestFinished(() => cluster.stopAll());
+  const keys = Array.from({ length: 1_010 }, (_, row) => `<${row}>`);
+  for (const key of [...keys, "good"]) cluster.put("eu-1", key, "v");
+  for (const node of cluster.nodes) cluster.stop(node);
+  for (const node of cluster.nodes.slice(0, 2)) {
+    for (const name of keys) node.host.disk.flipBit((key) => isRow(key) && key.includes(name));
+    cluster.start(node);
+  }
+  cluster.runFor(1_000);
+  const node = cluster.node("eu-1");
+  node.api.repair(true, () => undefined);
+  cluster.runFor(20_000);
+  node.host.disk.flipBit((key) => isRow(key) && key.includes("good"));
+  cluster.put("eu-1", "good", "w");
+  cluster.runFor(3_000);
+  expect(cluster.counter("eu-1", "rows_healed")).toBe(1);
 });

@@ -346,3 +346,49 @@ it("such a session also goes on if the replica has restarted in the middle of it
   expect(cluster.counter("eu-2", "catch_up_rows")).toBeGreaterThan(10);
   expect(cluster.values("eu-2", "k", { session })).toEqual(["v"]);
 });
+
+describe("the only copy of a partition that has moved to a node", () => {
+  function moved() {
+    const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
+    const node = cluster.node("eu-2");
+    cluster.runFor(2_000);
+    const before = node.host.disk.snapshot();
+    move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+    cluster.runFor(10_000);
+    const after = node.host.disk.snapshot();
+    cluster.put("eu-2", "k", "v");
+    cluster.runFor(2_000);
+    cluster.kill(node);
+    return { cluster, node, copies: { before, after } };
+  }
+
+  it.each([
+    ["store", "before"],
+    ["store", "after"],
+    ["disk", "before"],
+    ["disk", "after"],
+  ] as const)("is reported once if the %s goes back to just %s the move", (what, when) => {
+    const { cluster, copies, node } = moved();
+    node.host.disk.rollback(copies[when], what);
+    cluster.start(node);
+    cluster.runFor(20_000);
+    expect([cluster.values("eu-1", "k"), cluster.total("sole_copies_damaged")]).toEqual([[], 1]);
+  });
+
+  it("keeps its rows through the next move if one table has taken its clock and the layout", () => {
+    const { cluster, node } = moved();
+    const copy = node.host.disk.snapshot();
+    for (const key of copy.bytes.range("m", "q", 1_000, false)) copy.bytes.set(key, undefined);
+    node.host.disk.rollback(copy, "disk");
+    node.host.disk.findDamage();
+    cluster.start(node);
+    cluster.runFor(5_000);
+    expect(cluster.log.join()).toContain("has lost the layout of the cluster");
+    cluster.kill(node);
+    cluster.start(node, cluster.view.layout);
+    cluster.runFor(30_000);
+    move(cluster, "eu-1", { "eu-2": 0, "eu-3": 1 });
+    cluster.runFor(30_000);
+    expect(cluster.values("eu-3", "k")).toEqual(["v"]);
+  });
+});

@@ -135,7 +135,8 @@ const REPAIR_HELP = `
 Nodes compare and repair their replicas all the time; this command does it at once. It counts the rows of the node that was
 asked, since its peers repair their own: repaired rows differed from a peer's, healed rows had failed their checksum.
 Exits with 4 when a peer could not be reached, or a partition could not be compared with it. With --json: {partitionsCompared,
-partitionsDiffering, rowsRepaired, rowsHealed, nodesMissed}, and rowsLost if no other replica had the writes of some healed rows.`;
+partitionsDiffering, rowsRepaired, rowsHealed, nodesMissed}, with rowsLost if no other replica had the writes of some healed rows, and
+rowsWaiting if some are still damaged.`;
 
 const DIGEST_HELP = `
 With several endpoints, the nodes are compared by the partitions that they share. A node that is named twice counts once.
@@ -191,21 +192,29 @@ async function askEach<Report extends object>(
 async function repair(endpoint: string, options: RepairOptions): Promise<RepairOutcome> {
   const bar = ProgressBar.onStderr("partitions");
   try {
-    const { partitionsDone, partitionsDiffering, rowsRepaired, rowsHealed, rowsLost, nodesMissed } =
-      await withAdmin(endpoint, options, (admin) =>
-        admin.repair({
-          timeoutMs: options.timeout,
-          full: options.full ?? false,
-          onProgress: ({ partitionsDone: done, partitionsTotal: total }) =>
-            bar.update(done, total === 0 ? undefined : done / total),
-        }),
-      );
+    const {
+      partitionsDone,
+      partitionsDiffering,
+      rowsRepaired,
+      rowsHealed,
+      rowsLost,
+      rowsWaiting,
+      nodesMissed,
+    } = await withAdmin(endpoint, options, (admin) =>
+      admin.repair({
+        timeoutMs: options.timeout,
+        full: options.full ?? false,
+        onProgress: ({ partitionsDone: done, partitionsTotal: total }) =>
+          bar.update(done, total === 0 ? undefined : done / total),
+      }),
+    );
     return {
       partitionsCompared: partitionsDone,
       partitionsDiffering,
       rowsRepaired,
       rowsHealed,
       rowsLost,
+      rowsWaiting,
       nodesMissed,
     };
   } finally {

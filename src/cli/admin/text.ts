@@ -201,11 +201,13 @@ export interface RepairOutcome {
   readonly rowsRepaired: number;
   readonly rowsHealed: number;
   readonly rowsLost?: number | undefined;
+  readonly rowsWaiting?: number | undefined;
   readonly nodesMissed: readonly string[];
 }
 
 export function repairText(outcome: RepairOutcome): string {
-  const { nodesMissed, rowsLost = 0 } = outcome;
+  const { nodesMissed, rowsLost = 0, rowsWaiting = 0 } = outcome;
+  const waiting = `at least ${wholeNumber(rowsWaiting)}: if they do not heal, "atoll admin status" soon says what they wait for`;
   const lost =
     rowsLost === 0 ? "" : `, of which ${wholeNumber(rowsLost)} may have lost writes: compare with a backup`;
   return fieldLines([
@@ -213,6 +215,7 @@ export function repairText(outcome: RepairOutcome): string {
     ["differed", wholeNumber(outcome.partitionsDiffering)],
     ["rows repaired", wholeNumber(outcome.rowsRepaired)],
     ["rows healed", wholeNumber(outcome.rowsHealed) + lost],
+    ...(rowsWaiting === 0 ? [] : [["still damaged", waiting] as [string, string]]),
     ...(nodesMissed.length === 0 ? [] : [["incomplete with", nodesMissed.join(", ")] as [string, string]]),
   ]).join("\n");
 }

@@ -325,9 +325,10 @@ function blockerOf(blocker: admin.Blocker__Output): Blocker {
 }
 
 function progressOf(step: admin.RepairResponse__Output): RepairProgress {
-  const { rowsHealed, rowsLost, rowsRepaired, ...rest } = step;
+  const { rowsHealed, rowsLost, rowsRepaired, rowsWaiting, ...rest } = step;
   const lost = Number(rowsLost) > 0 ? { rowsLost: Number(rowsLost) } : {};
-  return { ...rest, rowsRepaired: Number(rowsRepaired), rowsHealed: Number(rowsHealed), ...lost };
+  const waiting = rowsWaiting > 0 ? { rowsWaiting } : {};
+  return { ...rest, rowsRepaired: Number(rowsRepaired), rowsHealed: Number(rowsHealed), ...lost, ...waiting };
 }
 
 /**

@@ -177,6 +177,8 @@ export interface RepairProgress {
   readonly rowsHealed: number;
   /** Those of them that were given up, because no other replica had all their writes. Left out if there are none. */
   readonly rowsLost?: number;
+  /** At least so many rows of the node asked are still damaged at the end. Left out if there are none. */
+  readonly rowsWaiting?: number;
   /** Partitions that differed from a peer's. */
   readonly partitionsDiffering: number;
   /** Peers that were not there, did not answer to the end, or share a partition that could not be compared. */

@@ -212,10 +212,10 @@ function hasLostSalvage({ disk }: Runtime, store: Store): boolean {
 
 /**
  * The partitions that may have rows here without a record. A node removes the rows of a former partition before its last record, and a damaged
- * log can undo the first step alone. Under the first layout, the node has no former partitions.
+ * log can undo the first step alone. A lost table can take the record together with the layout.
  */
-function unrecordedPartitions({ replicaSets, version }: Layout, recorded: readonly number[]): number[] {
-  return version === 1 ? [] : [...replicaSets.keys()].filter((partition) => !recorded.includes(partition));
+function unrecordedPartitions({ replicaSets }: Layout, recorded: readonly number[]): number[] {
+  return [...replicaSets.keys()].filter((partition) => !recorded.includes(partition));
 }
 
 /** The partitions whose rows are here, and nothing that says for certain as of when. */

@@ -77,7 +77,7 @@ export function placementOf(
 function layoutLost(nodeId: string): NodeStartError {
   return new NodeStartError(
     "the data folder was damaged and has lost the layout of the cluster, and by its configuration this node would hold none of the " +
-      "partitions that are here. So it does not start, and nothing was changed. Delete the file joined-layout in the folder, if there " +
+      "partitions that are here. So it does not start, and keeps their rows. Delete the file joined-layout in the folder, if there " +
       `is one, and start with --join and --node ${nodeId}: then the node asks the cluster for the layout. ` +
       "Otherwise start with an empty folder, and the node catches up from the others",
   );

@@ -6,6 +6,7 @@
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
+import type { RowRepair } from "../repair/row-repair.js";
 import type { Audit } from "./audit.js";
 import type { Scrubber } from "./scrubber.js";
 import { isAuditable } from "./service.js";
@@ -24,6 +25,8 @@ interface RepairProgress {
   readonly rowsHealed: number;
   /** Those of them whose writes no other replica had. */
   readonly rowsLost: number;
+  /** At least so many rows of this node are still damaged. Only the outcome has this. */
+  readonly rowsWaiting?: number;
   readonly partitionsDiffering: number;
   /** Ids of peers that were not there, did not answer to the end, or share a partition that could not be compared. */
   readonly nodesMissed: readonly string[];
@@ -36,6 +39,7 @@ export class Repair {
   readonly #environment: Environment;
   readonly #audit: Audit;
   readonly #scrubber: Scrubber;
+  readonly #rowRepair: Pick<RowRepair, "countWaiting">;
   readonly #step: (step: RepairStep) => void;
   readonly #peers: readonly number[];
   readonly #missed = new Set<number>();
@@ -51,12 +55,14 @@ export class Repair {
     environment: Environment,
     audit: Audit,
     scrubber: Scrubber,
+    rowRepair: Pick<RowRepair, "countWaiting">,
     isFull: boolean,
     step: (step: RepairStep) => void,
   ) {
     this.#environment = environment;
     this.#audit = audit;
     this.#scrubber = scrubber;
+    this.#rowRepair = rowRepair;
     this.#step = step;
     this.#peers = audit.peers;
     this.#repairedBefore = environment.counters.get("rows_repaired");
@@ -132,7 +138,10 @@ export class Repair {
 
   #end(): void {
     this.#isOver = true;
-    this.#step({ kind: "done", progress: this.#progress });
+    this.#step({
+      kind: "done",
+      progress: { ...this.#progress, rowsWaiting: this.#rowRepair.countWaiting() },
+    });
   }
 
   #report(): void {

@@ -38,6 +38,8 @@ const PATIENCE_MS_MAX = 64_000;
 const WARN_MS = 30_000;
 /** With all members in reach, a row is healed or given up in less time. */
 const OVERDUE_MS = 15_000;
+/** So many overdue rows never make room for others, so that the status goes on telling of them. */
+const OLDEST_KEPT = 100;
 
 interface RowRepairHooks {
   /** Whether the peer last said that its replica is in doubt. */
@@ -103,17 +105,21 @@ export class RowRepair {
     return { size: this.#patients.size, max: ROWS_MAX };
   }
 
+  /** Counts the rows that are still damaged, without those for which there was no room. */
+  countWaiting(): number {
+    return [...this.#patients.values()].filter((patient) => this.#needsRepair(patient)).length;
+  }
+
   /** Counts the rows that have waited for longer than a repair takes. */
   countOverdue(): number {
-    const dueMs = this.#environment.clock.monotonicMs() - OVERDUE_MS;
-    return [...this.#patients.values()].filter(({ foundAtMs }) => foundAtMs <= dueMs).length;
+    return [...this.#patients.values()].filter((patient) => this.#isOverdue(patient)).length;
   }
 
   /** Repairs a row now, and tries again every few seconds until it is whole. Returns false if this row, or too many others, wait already. */
   repair(replica: PartitionReplica, rowKey: RowKey): boolean {
     const name = nameOf({ replica, rowKey });
     if (this.#patients.has(name)) return false;
-    if (this.#patients.size >= ROWS_MAX) {
+    if (this.#patients.size >= ROWS_MAX && !this.#evictOverdue()) {
       this.#overflowed.add(replica.partition);
       return false;
     }
@@ -130,6 +136,24 @@ export class RowRepair {
     return [...this.#patients.values()].some(
       (patient) => patient.replica.partition === partition && this.#needsRepair(patient),
     );
+  }
+
+  #isOverdue({ foundAtMs }: Patient): boolean {
+    return this.#environment.clock.monotonicMs() - foundAtMs >= OVERDUE_MS;
+  }
+
+  /** Rows that wait for a member must not keep out one that a peer could heal at once. Returns whether there is room now. */
+  #evictOverdue(): boolean {
+    let passed = 0;
+    for (const [name, patient] of this.#patients) {
+      if (!this.#isOverdue(patient)) return false;
+      if (++passed <= OLDEST_KEPT || this.#asked.has(patient)) continue;
+      this.#patients.delete(name);
+      this.#waiting.delete(patient);
+      this.#overflowed.add(patient.replica.partition);
+      return true;
+    }
+    return false;
   }
 
   #runRound(): void {
@@ -164,7 +188,7 @@ export class RowRepair {
     if (away.length === 0) return;
     log.warn(
       { rows, notHeard: away.map(({ nodeId }) => nodeId) },
-      "damaged rows wait for members that are away, and so do replicas that catch up from here; start these members, or remove them",
+      "damaged rows wait for members that are away, and so do replicas that catch up from here; start these members, and remove one only if it is lost for good",
     );
   }
 

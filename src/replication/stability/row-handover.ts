@@ -5,7 +5,7 @@
  * less than an earlier one did.
  *
  * The others join these rows like read repairs, and announce them in time (rule 8). A replica in doubt sends its clock with them, too (rule 5).
- * That clock may be old, but it fits the rows, because a store that has lost single rows has forgotten its clocks.
+ * That clock may be old, but it fits the rows as well as that of any other replica, because a repaired store has forgotten its clocks.
  */
 import type { RowKey } from "../../codec/index.js";
 import { coveringState } from "../../crdt/index.js";

@@ -719,6 +719,10 @@ export const descriptor = `{
           "rowsLost": {
            "type": "uint64",
            "id": 7
+          },
+          "rowsWaiting": {
+           "type": "uint32",
+           "id": 8
           }
          }
         },

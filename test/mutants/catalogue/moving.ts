@@ -522,13 +522,49 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "no-strays-under-the-first-layout",
+    rule: "12",
+    why: "a store that goes by the first layout has no rows of other partitions",
+    edits: [
+      {
+        file: "src/node/folder/open-store.ts",
+        find: "hasHoles ? unrecordedPartitions(",
+        replace: "hasHoles && standing.place.layout.version > 1 ? unrecordedPartitions(",
+      },
+    ],
+  },
+  {
+    name: "sole-copy-goes-back-unreported",
+    rule: "13",
+    why: "only the mark can show that a store with sole copies has gone back",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "onStoreWentBack?.();",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "waiting-rows-keep-others-out",
+    rule: "12",
+    why: "a damaged row keeps its place until it is whole",
+    edits: [
+      {
+        file: "src/replication/repair/row-repair.ts",
+        find: " && !this.#evictOverdue()",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "emptied-by-the-first-layout",
     rule: "26",
     why: "the first peer that an emptied node meets has the latest layout",
     edits: [
       {
         file: "src/node/sole-copies.ts",
-        find: "if (this.#hasMetPeers && ",
+        find: 'if (this.#state !== "met" || ',
         replace: "if (",
       },
     ],

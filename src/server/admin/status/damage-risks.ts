@@ -9,7 +9,7 @@ export function lossRisks({ nodeId, region }: Member, { reports }: ClusterParts)
   const what =
     soleCopiesDamaged > 0
       ? `its store was damaged or emptied, and ${soleCopiesDamaged} partitions had no other copy, so keys may be lost or have older values`
-      : `${rowsLost} damaged rows held writes that no other replica had, and its log names the first of them`;
+      : `${rowsLost} damaged rows held writes that no other replica had, and its log names up to 20 of them a minute`;
   const message = `${nodeId}: ${what}: compare with a backup, and put back what differs. This is said until the node is restarted`;
   return [{ kind: "RISK_KIND_DATA_LOST", region, nodeId, message }];
 }
@@ -23,7 +23,7 @@ export function healingRisks({ nodeId, region }: Member, { layout, reports }: Cl
     .filter((other) => other !== nodeId && !report.hears.includes(other));
   const advice =
     unheard.length > 0
-      ? `the node waits for ${unheard.join(", ")}: bring back or remove the members that it does not hear`
+      ? `the node waits for ${unheard.join(", ")}: bring back the members that it does not hear, and remove one only if it is lost for good`
       : "the node hears all members: if this lasts, see its log";
   const message = `${nodeId}: damaged rows have not healed (at least ${report.rowsUnhealed}), and may hold up other replicas; ${advice}`;
   return [{ kind: "RISK_KIND_ROWS_DAMAGED", region, nodeId, message }];

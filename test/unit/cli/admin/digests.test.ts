@@ -202,6 +202,7 @@ describe("what people read", () => {
       "rows repaired  1,234",
       "rows healed    5, of which 2 may have lost writes: compare with a backup",
     ]);
+    expect(repairText({ ...outcome, rowsWaiting: 6 })).toMatch(/\nstill damaged +at least 6: /);
     expect(repairText({ ...outcome, nodesMissed: ["a", "b"] })).toMatch(/\nincomplete with +a, b$/);
   });
 

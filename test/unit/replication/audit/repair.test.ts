@@ -32,6 +32,7 @@ function repair({ down = [], result = EQUAL }: { down?: readonly number[]; resul
     { ...environment, links } as unknown as typeof environment,
     audit as Audit,
     undefined as unknown as Scrubber,
+    { countWaiting: () => 0 },
     false,
     (step) => {
       last = step;
@@ -93,8 +94,13 @@ describe("a repair", () => {
     counters.add("rows_repaired", 100);
     counters.add("rows_healed", 200);
     const steps: RepairStep[] = [];
-    const running = new Repair(node.environment, audit as Audit, scrubber as Scrubber, isFull, (step) =>
-      steps.push(step),
+    const running = new Repair(
+      node.environment,
+      audit as Audit,
+      scrubber as Scrubber,
+      { countWaiting: () => 0 },
+      isFull,
+      (step) => steps.push(step),
     );
     return { compared, node, running, steps };
   }
@@ -118,6 +124,7 @@ describe("a repair", () => {
         rowsRepaired: 5,
         rowsHealed: 0,
         rowsLost: 0,
+        rowsWaiting: 0,
         partitionsDiffering: 2,
         nodesMissed: [],
       },

@@ -491,7 +491,7 @@ describe("the report of a member", () => {
 });
 
 it.each([
-  [["eu-2"], "the node waits for eu-3: bring back or remove"],
+  [["eu-2"], "the node waits for eu-3: bring back"],
   [["eu-2", "eu-3"], "the node hears all members"],
 ])("names damaged rows that have not healed at a node which hears %j", (hears, advice) => {
   const { risks } = statusOf(layoutOf({ eu: 3 }), [], { "eu-1": { rowsUnhealed: 4, hears } });

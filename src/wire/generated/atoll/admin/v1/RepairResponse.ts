@@ -31,6 +31,10 @@ export interface RepairResponse {
    * Those of them that were given up, because no other replica had all their writes.
    */
   'rowsLost'?: (number | string | Long);
+  /**
+   * In the last message: at least so many rows of the node asked are still damaged.
+   */
+  'rowsWaiting'?: (number);
 }
 
 /**
@@ -62,4 +66,8 @@ export interface RepairResponse__Output {
    * Those of them that were given up, because no other replica had all their writes.
    */
   'rowsLost': (string);
+  /**
+   * In the last message: at least so many rows of the node asked are still damaged.
+   */
+  'rowsWaiting': (number);
 }
