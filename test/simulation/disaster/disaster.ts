@@ -117,6 +117,7 @@ class Disaster implements Stage {
     for (let left = SPREAD_MS; left > 0; left -= 1_000) this.operator.runFor(1_000);
     const difference = this.#cluster.difference();
     if (difference !== undefined) throw new Error(difference);
+    if (this.scene.hasLostTime && this.scene.living.every((node) => this.scene.harmed.has(node))) return [];
     const bound = this.#clients.filter((client) => client.check() > 0);
     this.#checkAlarms();
     this.#checkWorking();

@@ -155,7 +155,10 @@ export class Backups implements Client {
     const isSafe = isUnharmed && base === this.#first.get(partition);
     if (warnedOfMs.some((atMs) => isSafe || scene.isAfterAllLosses(atMs)))
       throw new Error(`${what} warns of a loss after ${warnedOfMs}`);
-    if (scene.hasRot && !isUnharmed) return;
+    // A write may also rot before it has reached the unharmed replica.
+    const hasLostWrites =
+      !isSafe && scene.cluster.log.some((line) => line.includes("it is served without them"));
+    if (scene.hasRot && (!isUnharmed || hasLostWrites)) return;
     const whole = this.#takeAtRest(partition, undefined).rows;
     const isLost = ([rowKey, text]: [RowKey, string]): boolean =>
       text === EARLY_VALUE.slice(0, TEXT_BYTES) && !whole.has(rowKey);

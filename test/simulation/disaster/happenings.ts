@@ -34,6 +34,7 @@ const LOSSES: Happenings = {
       if (core.member.host === member.host) operator.harm(core, () => core.host.disk.wipe());
   },
   "loses its disk and the time": (node, { operator, scene, writeFor }) => {
+    scene.hasLostTime = true;
     const behindMs = scene.pick([3_000, 3_600_000]);
     const cores = scene.living.filter(({ member }) => member.host === node.member.host);
     for (const { host } of cores) host.clock.step(-behindMs);
@@ -94,6 +95,21 @@ const LOSSES: Happenings = {
       operator.bury(node);
     }
   },
+  "dies while another one lags": (node, { operator, scene, writeFor }) => {
+    const others = scene.living.filter((other) => other !== node);
+    if (others.length === 0) return;
+    scene.cluster.isolate(scene.pick(others).member.nodeId);
+    writeFor(12_000);
+    scene.noteLoss(node);
+    operator.bury(node);
+    scene.cluster.healAll();
+  },
+  "loses its disk while another one lags": (node, { operator, scene, writeFor }) => {
+    scene.cluster.isolate(scene.pick(scene.living).member.nodeId);
+    writeFor(6_000);
+    operator.harm(node, () => node.host.disk.wipe());
+    scene.cluster.healAll();
+  },
   dies: (node, { operator, scene }) => {
     if (scene.living.length === 1) return;
     scene.noteLoss(node);
@@ -135,6 +151,7 @@ const TROUBLES: Happenings = {
     cluster.world.time.schedule(LASTS_MS, () => cluster.healAll());
   },
   "is stopped for a long time": (node, { scene, writeFor }) => {
+    if (node.api.status().state !== "READY") return;
     scene.cluster.stop(node);
     writeFor(14_000);
     if (!scene.dead.has(node) && !node.isUp) scene.cluster.start(node);

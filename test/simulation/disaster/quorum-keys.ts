@@ -24,10 +24,13 @@ export class QuorumKeys implements Client {
   readonly #keys: Key[] = [];
   /** A read repairs what it finds, so some runs have none before the end. */
   readonly #readChance: number;
+  /** With large values, a replica that has lagged takes some seconds to catch up. */
+  readonly #value: string;
 
   constructor(scene: Scene) {
     this.#scene = scene;
     this.#readChance = scene.pick([0, 0.5]);
+    this.#value = "q".repeat(scene.pick([1, 4_000]));
   }
 
   step(node: RunningNode): void {
@@ -38,7 +41,9 @@ export class QuorumKeys implements Client {
     const present = recent.filter(({ isThere }) => isThere);
     const isDelete = present.length > 0 && scene.random.chance(0.3);
     const key = isDelete ? scene.pick(present) : this.#newKey();
-    const operation = isDelete ? deleteOf(key.name, key.type, key.context) : putOf(key.name, "v", key.type);
+    const operation = isDelete
+      ? deleteOf(key.name, key.type, key.context)
+      : putOf(key.name, this.#value, key.type);
     key.isThere = undefined;
     scene.submit(node, operation, STRICT, (outcome) => {
       if (outcome.kind === "written") Object.assign(key, { isThere: !isDelete, context: outcome.context });

@@ -22,6 +22,8 @@ export class Scene {
   readonly harmed = new Set<RunningNode>();
   /** A row that rots in all its copies is lost, and no clock tells of it. */
   hasRot = false;
+  /** A node has begun on an empty disk with its clock behind. Only its peers know then how high its incarnations were. */
+  hasLostTime = false;
   /** By partition, the members that have held it all along and have lost nothing. */
   readonly #unharmed: Set<number>[];
   /** By node, the latest version of the layout that it has had. */
