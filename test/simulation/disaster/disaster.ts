@@ -13,7 +13,7 @@ import { drawKnobs } from "../../../src/simulator/plan/draw-knobs.js";
 import { change } from "../moving.js";
 import { Counters, Overwrites, SetMembers } from "./busy-keys.js";
 import { Backups, Sessions, Watcher } from "./followers.js";
-import { type DiskCopy, FAMILIES, isLoss, type Stage } from "./happenings.js";
+import { type DiskCopy, FAMILIES, FAMILIES_IN_TURN, isLoss, type Stage } from "./happenings.js";
 import { checkLeftovers } from "./leftovers.js";
 import { ExpiringKeys, NewKeys } from "./new-keys.js";
 import { Operator } from "./operator.js";
@@ -34,8 +34,9 @@ const SHORT_LOGS = { requestIdWindowMs: 5_000, maxHintWindowMs: 10_000 };
 const PAUSES_MS = [50, 300, 700, 1_500, 4_000, 9_000];
 const WRITE_EVERY_MS = 200;
 const REMOVED_WITHIN_MS = 60_000;
-const RECOVERY_MS = 20_000;
-const READY_WITHIN_MS = 200_000;
+const RECOVERY_MS = 40_000;
+/** With small pages, a copy from another region takes minutes after a long run. */
+const READY_WITHIN_MS = 600_000;
 /** Rows that only a repaired store has reach the others in this time. */
 const SPREAD_MS = 30_000;
 
@@ -63,15 +64,18 @@ class Disaster implements Stage {
   readonly copies = new Map<RunningNode, DiskCopy[]>();
   readonly #random: SeededRandom;
   readonly #cluster: SimulatedCluster;
+  /** Each loss waits until the cluster has recovered from the one before. */
+  readonly #isOneAtATime: boolean;
   readonly #newKeys: NewKeys;
   readonly #clients: Client[];
 
   constructor(seed: number) {
     this.#random = new SeededRandom(seed).split("disaster");
+    this.#isOneAtATime = this.#random.chance(0.3);
     const shape = this.#pick(SHAPES);
     const options = {
       ...shape,
-      replicas: this.#pick([1, 2, 2, 3, 3]),
+      replicas: this.#pick(this.#isOneAtATime ? [2, 3, 3, 3] : [1, 2, 2, 3, 3]),
       partitions: this.#pick([1, 2, 4]),
       waiting: shape.nodesPerRegion > 2 ? this.#pick([[], ["eu-3"]]) : [],
       settings: {
@@ -117,7 +121,7 @@ class Disaster implements Stage {
     for (let left = SPREAD_MS; left > 0; left -= 1_000) this.operator.runFor(1_000);
     const difference = this.#cluster.difference();
     if (difference !== undefined) throw new Error(difference);
-    if (this.scene.hasLostTime && this.scene.living.every((node) => this.scene.harmed.has(node))) return [];
+    if (this.scene.mayHaveLostIncarnations) return [];
     const bound = this.#clients.filter((client) => client.check() > 0);
     this.#checkAlarms();
     this.#checkWorking();
@@ -127,14 +131,16 @@ class Disaster implements Stage {
 
   #strike(): void {
     // A few kinds of events that follow each other closely reach states that an even mix seldom does.
-    const families = [...FAMILIES, ...FAMILIES].slice(0, this.#pick([2, 3, 4, 8]));
+    const families = [...(this.#isOneAtATime ? FAMILIES_IN_TURN : FAMILIES), ...FAMILIES].slice(
+      0,
+      this.#pick([2, 3, 4, 8]),
+    );
     const kinds = families.map((family) => this.#pick(family));
     const pausesMs = PAUSES_MS.slice(0, this.#pick([3, PAUSES_MS.length]));
-    const events = 2 + this.#random.below(this.#pick([9, 9, 24]));
-    const isOneAtATime = this.#random.chance(0.3);
+    const events = 2 + this.#random.below(this.#pick(this.#isOneAtATime ? [3, 9] : [9, 9, 24]));
     for (let left = events; left > 0 && this.scene.living.length > 0; left--) {
       const [name, happen] = this.#pick(kinds);
-      if (isOneAtATime && isLoss(name) && !this.#recover()) return;
+      if (this.#isOneAtATime && isLoss(name) && !this.#recover()) return;
       const node = this.#pick(this.scene.living);
       this.operator.note(node, name);
       this.#copyDisks();

@@ -19,7 +19,36 @@ type Happenings = Readonly<Record<string, (node: RunningNode, stage: Stage) => v
 /** A fault that ends by itself lasts this long. */
 const LASTS_MS = 5_000;
 
+/** After these, some acknowledged writes may be left on one disk. */
+const LOSSES_AMID_LAG: Happenings = {
+  "dies while another one lags": (node, stage) => {
+    const { operator, scene } = stage;
+    letAnotherLag(node, stage);
+    if (scene.living.length === 1) return;
+    scene.noteLoss(node);
+    operator.bury(node);
+  },
+  "loses its disk while another one lags": (node, stage) => {
+    const { operator, scene } = stage;
+    const { cluster } = scene;
+    letAnotherLag(node, stage);
+    operator.harm(node, () => node.host.disk.wipe());
+    // If this cuts off the last copy, the emptied node meets the lagging one first.
+    cluster.isolate(scene.pick(cluster.nodes).member.nodeId);
+    cluster.world.time.schedule(2 * LASTS_MS, () => cluster.healAll());
+  },
+};
+
+function letAnotherLag(node: RunningNode, { scene, writeFor }: Stage): void {
+  const others = scene.living.filter((other) => other !== node);
+  if (others.length === 0) return;
+  scene.cluster.isolate(scene.pick(others).member.nodeId);
+  writeFor(scene.pick([6_000, 20_000]));
+  scene.cluster.healAll();
+}
+
 const LOSSES: Happenings = {
+  ...LOSSES_AMID_LAG,
   "loses its disk": (node, { operator }) => operator.harm(node, () => node.host.disk.wipe()),
   "loses its disk, and joins again": (node, { operator, scene, writeFor }) => {
     if (scene.living.length === 1) return;
@@ -94,21 +123,6 @@ const LOSSES: Happenings = {
       scene.noteLoss(node);
       operator.bury(node);
     }
-  },
-  "dies while another one lags": (node, { operator, scene, writeFor }) => {
-    const others = scene.living.filter((other) => other !== node);
-    if (others.length === 0) return;
-    scene.cluster.isolate(scene.pick(others).member.nodeId);
-    writeFor(12_000);
-    scene.noteLoss(node);
-    operator.bury(node);
-    scene.cluster.healAll();
-  },
-  "loses its disk while another one lags": (node, { operator, scene, writeFor }) => {
-    scene.cluster.isolate(scene.pick(scene.living).member.nodeId);
-    writeFor(6_000);
-    operator.harm(node, () => node.host.disk.wipe());
-    scene.cluster.healAll();
   },
   dies: (node, { operator, scene }) => {
     if (scene.living.length === 1) return;
@@ -201,3 +215,6 @@ export function isLoss(name: string): boolean {
 
 /** A run draws its kinds of events from these, one family after the other. */
 export const FAMILIES = [LOSSES, CHANGES, TROUBLES, LOSSES].map((family) => Object.entries(family));
+
+/** The same for a run whose losses come one at a time. */
+export const FAMILIES_IN_TURN = [Object.entries(LOSSES_AMID_LAG), ...FAMILIES];

@@ -89,6 +89,12 @@ export class Scene {
     return !this.hasRot && this.isAllReady && sets.every((set) => isSpread([...set.values()].flat()));
   }
 
+  /** See `hasLostTime`. Nodes that have joined may never have met the earlier incarnations. */
+  get mayHaveLostIncarnations(): boolean {
+    const first = this.cluster.nodes.slice(0, this.cluster.layout.members.length);
+    return this.hasLostTime && first.every((node) => this.harmed.has(node) || this.dead.has(node));
+  }
+
   hasUnharmedReplica(partition: number): boolean {
     return this.#unharmed[partition]?.size !== 0;
   }
