@@ -44,15 +44,22 @@ export class SoleCopies {
   /** Call it after each Hello and each change of the layout. */
   noteLayouts(heardVersion: number): void {
     this.#heardVersion = heardVersion;
-    if (this.#state === "whole" || this.#state === "counted") return;
+    if (this.#state === "counted") return;
+    this.#noteFilled();
+    if (this.#state === "whole") return;
+    if (this.#viewAtReturn.layout.version < heardVersion) this.#viewAtReturn = this.#environment.view;
+    this.#countIfKnown();
+  }
+
+  #noteFilled(): void {
     const { replica, self, view } = this.#environment;
-    if (this.#viewAtReturn.layout.version < heardVersion) this.#viewAtReturn = view;
     for (const partition of view.partitionsOf(self.number)) {
+      // Before the node knows of a loss, only a new replica has had a doubt whose end proves anything.
+      if (this.#state === "whole" && this.#viewAtReturn.isReplica(partition, self.number)) continue;
       const held = replica(partition);
       if (held !== undefined && held.doubt?.hasCaughtUp !== false && !this.#isAlone(view, partition))
         this.#filled.add(partition);
     }
-    this.#countIfKnown();
   }
 
   #awaitPeers(leftMs: number): void {

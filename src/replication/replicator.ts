@@ -348,7 +348,7 @@ export class Replicator {
   rowDamaged(partition: number, rowKey: RowKey, isNew: boolean): void {
     this.#environment.timers.endOfTurn(() => {
       const replica = this.#environment.replica(partition);
-      const isBegun = replica !== undefined && this.#rowRepair.repair(replica, rowKey);
+      const isBegun = replica !== undefined && this.#rowRepair.repair(replica, rowKey, isNew);
       // The scrub itself meets the rows that still wait for their repair.
       if (isNew || isBegun) this.#scrubber.request(partition);
     });

@@ -324,6 +324,10 @@ it("a row heals from its peer while more rows than there is room for wait for a 
   const node = cluster.node("eu-1");
   node.api.repair(true, () => undefined);
   cluster.runFor(20_000);
+  // A scrub takes in no row that it has met before. Otherwise each scrub would ask for the next one.
+  node.api.repair(true, () => undefined);
+  cluster.runFor(5_000);
+  expect(node.api.status().rowsUnhealed).toBe(1_000);
   node.host.disk.flipBit((key) => isRow(key) && key.includes("good"));
   cluster.put("eu-1", "good", "w");
   cluster.runFor(3_000);

@@ -392,3 +392,26 @@ describe("the only copy of a partition that has moved to a node", () => {
     expect(cluster.values("eu-3", "k")).toEqual(["v"]);
   });
 });
+
+it("a node that hears late that its disk has gone back reports no partition which it has got since", () => {
+  const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
+  const [node, witness] = [cluster.node("eu-2"), cluster.node("eu-3")];
+  cluster.cut("eu-1", "eu-2");
+  cluster.runFor(6_000);
+  const copy = node.host.disk.snapshot();
+  // The node stores the new incarnation, and only the witness hears of that batch.
+  cluster.stop(witness);
+  cluster.start(witness);
+  cluster.runFor(5_000);
+  cluster.kill(node);
+  node.host.disk.rollback(copy, "disk");
+  cluster.healAll();
+  cluster.cut("eu-2", "eu-3");
+  cluster.start(node);
+  cluster.runFor(10_000);
+  move(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+  cluster.runFor(30_000);
+  cluster.healAll();
+  cluster.runFor(20_000);
+  expect([cluster.total("stores_regressed"), cluster.total("sole_copies_damaged")]).toEqual([1, 0]);
+});

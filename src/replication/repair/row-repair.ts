@@ -115,11 +115,15 @@ export class RowRepair {
     return [...this.#patients.values()].filter((patient) => this.#isOverdue(patient)).length;
   }
 
-  /** Repairs a row now, and tries again every few seconds until it is whole. Returns false if this row, or too many others, wait already. */
-  repair(replica: PartitionReplica, rowKey: RowKey): boolean {
+  /**
+   * Repairs a row now, and tries again every few seconds until it is whole. Returns false if this row, or too many others, wait already.
+   *
+   * @param isUrgent whether an overdue row has to make room for it. If a scrub did that with all rows that it meets again, it would never end
+   */
+  repair(replica: PartitionReplica, rowKey: RowKey, isUrgent = false): boolean {
     const name = nameOf({ replica, rowKey });
     if (this.#patients.has(name)) return false;
-    if (this.#patients.size >= ROWS_MAX && !this.#evictOverdue()) {
+    if (this.#patients.size >= ROWS_MAX && !(isUrgent && this.#evictOverdue())) {
       this.#overflowed.add(replica.partition);
       return false;
     }

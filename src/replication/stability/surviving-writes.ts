@@ -10,7 +10,7 @@ import { holdsAll, type Statement, type Statements } from "./statements.js";
 import type { Views } from "./views.js";
 
 interface Unconfirmed {
-  /** Statements under an earlier version of the layout do not count. */
+  /** Statements under an earlier version of the layout do not count. It is 0 after a start. */
   readonly since: number;
   /** By peer, its first statement. While anybody writes, the replica may never hold all of the latest one. */
   readonly awaited: Map<number, Statement | undefined>;
@@ -30,7 +30,7 @@ export class SurvivingWrites {
     this.#views = views;
     this.#view = view;
     if (view.layout.removed !== undefined)
-      for (const partition of view.partitionsOf(self.number)) this.#begin(partition, 0);
+      for (const partition of view.partitionsOf(self.number)) this.#begin(partition, view, 0);
   }
 
   /** Returns the partitions of this node that have lost a replica which counted for quorums. */
@@ -46,7 +46,7 @@ export class SurvivingWrites {
           .levelSets(partition)
           .some((set) => [...set.values()].flat().some((member) => view.wasRemoved(member))),
       );
-    for (const partition of reduced) this.#begin(partition, view.layout.version);
+    for (const partition of reduced) this.#begin(partition, before, view.layout.version);
     return reduced;
   }
 
@@ -55,12 +55,9 @@ export class SurvivingWrites {
     const unconfirmed = this.#unconfirmed.get(partition);
     if (unconfirmed === undefined) return;
     const replica = this.#environment.replica(partition);
-    const { awaited, since } = unconfirmed;
-    for (const [peer, earlier] of awaited) {
-      const latest = this.#statementOf(peer, partition, since);
-      // A peer that has lost data cannot give what it had before.
-      const first =
-        earlier === undefined || latest?.clock.includes(earlier.clock) === false ? latest : earlier;
+    const { awaited } = unconfirmed;
+    for (const peer of awaited.keys()) {
+      const first = this.#targetAt(peer, partition, unconfirmed);
       const isShared = replica !== undefined && this.#environment.view.isReplica(partition, peer);
       if (!isShared || (first !== undefined && holdsAll(replica, first))) awaited.delete(peer);
       else awaited.set(peer, first);
@@ -68,28 +65,40 @@ export class SurvivingWrites {
     if (awaited.size === 0) this.#unconfirmed.delete(partition);
   }
 
-  /** Counts the partitions that may lack such writes of a peer. Replicas that are away or in doubt are a risk of their own. */
+  /** Counts the partitions that may lack such writes of a peer. A peer that is away, or a doubt here, is a risk of its own. */
   countPartitions(): number {
     const { liveness, replica } = this.#environment;
     for (const partition of this.#unconfirmed.keys()) this.compare(partition);
-    return [...this.#unconfirmed].filter(([partition, { awaited }]) => {
-      const isSource = (peer: number): boolean =>
-        liveness.isAlive(peer) && this.#statements.get(peer, partition)?.isInDoubt !== true;
-      return replica(partition)?.doubt === undefined && [...awaited.keys()].some(isSource);
-    }).length;
+    return [...this.#unconfirmed].filter(
+      ([partition, { awaited }]) =>
+        replica(partition)?.doubt === undefined && [...awaited.keys()].some((peer) => liveness.isAlive(peer)),
+    ).length;
   }
 
-  #begin(partition: number, since: number): void {
+  /** A replica that is new since `before` has only what the others have given it. */
+  #begin(partition: number, before: LayoutView, since: number): void {
     const { replicaPeers, view } = this.#environment;
-    const voters = replicaPeers(partition).others.filter((peer) => view.isVoter(partition, peer));
-    this.#unconfirmed.set(partition, { since, awaited: new Map(voters.map((peer) => [peer, undefined])) });
+    const survivors = replicaPeers(partition).others.filter(
+      (peer) => view.isVoter(partition, peer) && before.isReplica(partition, peer),
+    );
+    const awaited = new Map(survivors.map((peer) => [peer, undefined]));
+    this.#unconfirmed.set(partition, { since, awaited });
     this.compare(partition);
   }
 
-  #statementOf(peer: number, partition: number, since: number): Statement | undefined {
-    const statement = this.#statements.get(peer, partition);
-    const counts =
-      statement?.isInDoubt === false && this.#views.layoutVersionUnder(peer, statement.view) >= since;
-    return counts ? statement : undefined;
+  /** The statement of a peer that the replica has to hold. Undefined if it is still to come. */
+  #targetAt(peer: number, partition: number, { awaited, since }: Unconfirmed): Statement | undefined {
+    const [earlier, latest] = [awaited.get(peer), this.#statements.get(peer, partition)];
+    if (latest === undefined || this.#views.layoutVersionUnder(peer, latest.view) < since) return earlier;
+    if (latest.isInDoubt || (since > 0 && this.#mayAnnounce(latest))) return undefined;
+    // A peer that has lost data cannot give what it had before.
+    return earlier !== undefined && latest.clock.includes(earlier.clock) ? earlier : latest;
+  }
+
+  /** A repaired store has rows that its clock tells of only once they are announced (rule 8). That needs all members, so it is not awaited without them. */
+  #mayAnnounce({ orphans, owesRows }: Statement): boolean {
+    const { liveness, self, view } = this.#environment;
+    if (owesRows !== true || orphans?.size === 0) return false;
+    return view.layout.members.every(({ number }) => number === self.number || liveness.isAlive(number));
   }
 }

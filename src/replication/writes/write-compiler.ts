@@ -161,7 +161,7 @@ export class WriteCompiler {
   #read(replica: PartitionReplica, rowKey: RowKey): Row | Failure {
     const row = replica.rows.readPending(rowKey);
     if (row.damagedAt === undefined) return row;
-    this.#rowRepair.repair(replica, rowKey);
+    this.#rowRepair.repair(replica, rowKey, true);
     return failure(
       "ROW_DAMAGED",
       "this node's record of the row is damaged and is being repaired from other replicas; nothing was written: try again, or use another node",

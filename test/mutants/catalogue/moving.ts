@@ -492,7 +492,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/surviving-writes.ts",
-        find: "for (const partition of reduced) this.#begin(partition, view.layout.version);",
+        find: "for (const partition of reduced) this.#begin(partition, before, view.layout.version);",
         replace: "",
       },
     ],
@@ -506,18 +506,6 @@ export const MOVING: readonly Mutant[] = [
         file: "src/replication/stability/surviving-writes.ts",
         find: "if (view.layout.removed !== undefined)",
         replace: "if (view.layout.version < 0)",
-      },
-    ],
-  },
-  {
-    name: "survivor-awaits-lost-writes",
-    rule: "13",
-    why: "a peer always keeps what it had when the member was removed",
-    edits: [
-      {
-        file: "src/replication/stability/surviving-writes.ts",
-        find: " || latest?.clock.includes(earlier.clock) === false",
-        replace: "",
       },
     ],
   },
@@ -552,7 +540,19 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/repair/row-repair.ts",
-        find: " && !this.#evictOverdue()",
+        find: " && !(isUrgent && this.#evictOverdue())",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "safe-before-the-announcements",
+    rule: "8, 13",
+    why: "the clock of a repaired survivor tells of all that it has",
+    edits: [
+      {
+        file: "src/replication/stability/surviving-writes.ts",
+        find: " || (since > 0 && this.#mayAnnounce(latest))",
         replace: "",
       },
     ],

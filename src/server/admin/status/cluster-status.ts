@@ -304,7 +304,7 @@ function survivorRisks({ nodeId, region }: Member, view: LayoutView, { reports }
   if (partitionsUnconfirmed === 0 && !holders.some((member) => view.wasRemoved(member))) return [];
   const what =
     partitionsUnconfirmed > 0
-      ? `${partitionsUnconfirmed} partitions may still lack writes that a removed member had acknowledged`
+      ? `${partitionsUnconfirmed} partitions may still lack writes of other replicas, which can be their last copy once a member was removed`
       : "it has not taken in the removal of a member yet";
   const message = `${nodeId}: ${what}: wait before you stop or replace another node`;
   return [{ kind: "RISK_KIND_LAG", region, nodeId, message }];
