@@ -51,9 +51,11 @@ export class Counters implements Client {
       if (amountOf(number) === 1)
         total = Number(scene.demand("counter", { kind: "get", address, element: [] }).value);
       const times = Math.floor(total / amountOf(number)) % BASE;
+      // A node that has forwarded the add repeats it, too, and all replicas may have lost its request id.
+      const repeats = scene.hasUnharmedReplica(scene.cluster.partitionOf(address.key.toString())) ? 0 : 1;
       const [least, most] = scene.isAfterAllLosses(beganAtMs)
         ? [acknowledgedAtMs === undefined ? 0 : 1, 1]
-        : [0, attempts];
+        : [0, attempts + repeats];
       if (times < least || times > most)
         throw new Error(
           `add ${number} to ${address.key}, begun at ${beganAtMs} with ${attempts} attempts, counts ${times} times`,

@@ -37,7 +37,7 @@ const REMOVED_WITHIN_MS = 60_000;
 const RECOVERY_MS = 40_000;
 /** With small pages, a copy from another region takes minutes after a long run. */
 const READY_WITHIN_MS = 600_000;
-/** Rows that only a repaired store has reach the others in this time. */
+/** Rows that only a repaired store has reach the others within this time after the last announcement. */
 const SPREAD_MS = 30_000;
 
 /** Returns the kinds of clients that had a result which a promise binds. Throws if a promise breaks, with the events of the run. */
@@ -114,11 +114,12 @@ class Disaster implements Stage {
     this.writeFor(8_000);
     // Votes that were left behind may have made a member of a newcomer that has given up.
     if (!this.#removeAllDead()) return [];
+    this.operator.buryStranded();
     this.#waitUntilReady();
     // A rotten row heals only once it is found, and the read that finds it may fail.
     this.#cluster.digests();
     if (this.scene.hasRot) for (const { api } of this.scene.living) api.repair(true, () => undefined);
-    for (let left = SPREAD_MS; left > 0; left -= 1_000) this.operator.runFor(1_000);
+    this.#letRowsSpread();
     const difference = this.#cluster.difference();
     if (difference !== undefined) throw new Error(difference);
     if (this.scene.mayHaveLostIncarnations) return [];
@@ -228,6 +229,15 @@ class Disaster implements Stage {
       });
     for (const endMs = this.scene.nowMs + READY_WITHIN_MS; problems().length > 0; this.operator.runFor(1_000))
       if (this.scene.nowMs > endMs) throw new Error(problems().join("; "));
+  }
+
+  #letRowsSpread(): void {
+    const latestMs = this.scene.nowMs + READY_WITHIN_MS;
+    for (let endMs = this.scene.nowMs + SPREAD_MS; this.scene.nowMs < Math.min(endMs, latestMs); ) {
+      const announced = this.#cluster.total("rows_announced");
+      this.operator.runFor(1_000);
+      if (this.#cluster.total("rows_announced") > announced) endMs = this.scene.nowMs + SPREAD_MS;
+    }
   }
 
   #checkAlarms(): void {

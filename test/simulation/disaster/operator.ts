@@ -41,6 +41,14 @@ export class Operator {
     this.#scene.dead.add(node);
   }
 
+  /** Nobody tells a node of its removal if it has lost its layout, and knows none of the members that are left. */
+  buryStranded(): void {
+    const { harmed, living, view } = this.#scene;
+    for (const node of living)
+      if (harmed.has(node) && node.api.layout.members.every(({ number }) => view.wasRemoved(number)))
+        this.bury(node);
+  }
+
   change(node: RunningNode, request: LayoutRequest, then?: (layout: Layout) => void): void {
     node.api.changeLayout(request, (outcome) => {
       if (outcome.kind === "failed") return;
