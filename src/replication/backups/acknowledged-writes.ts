@@ -10,6 +10,9 @@ import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import { surveyClocks } from "../stability/clock-survey.js";
 
+/** A member that was cut off when the survey began has been silent for longer than this at its end, and may still count as alive. */
+const SILENT_MS = 1_500;
+
 const BEHIND = failure(
   "NOT_READY",
   "this node is about to get a later layout; nothing was read: try again, or at another node",
@@ -39,6 +42,8 @@ export function acknowledgedWrites(
       for (const [region, members] of set) {
         const needed = members.length - Math.floor(members.length / 2);
         const known = members.filter((member) => member === self.number || heard.has(member)).length;
+        // Each half of an even set has all acknowledged writes, so a move can go on with the other half alone.
+        if (2 * known === members.length && mayLackLayout(environment)) unheard.add(region);
         if (known >= needed) continue;
         if (region === self.region) return done(tooFew(needed, known, liveness.isDiscovering));
         unheard.add(region);
@@ -50,6 +55,15 @@ export function acknowledgedWrites(
     const hasWholeNeighbour = view.replicasIn(partition, self.region).some(isWhole);
     done({ dots, unheardRegions: [...unheard].sort(), hasWholeNeighbour });
   });
+}
+
+/** Whether the members that are not heard could make a layout by themselves: more than half, or the half with the first member. */
+function mayLackLayout({ liveness, self, view }: Environment): boolean {
+  const isHeard = (member: number): boolean =>
+    liveness.isAlive(member) && liveness.silentMs(member) < SILENT_MS;
+  const isUnheard = view.layout.members.map(({ number }) => number !== self.number && !isHeard(number));
+  const surplus = 2 * isUnheard.filter(Boolean).length - isUnheard.length;
+  return surplus > 0 || (surplus === 0 && isUnheard[0] === true);
 }
 
 function tooFew(needed: number, known: number, isDiscovering: boolean): Failure {

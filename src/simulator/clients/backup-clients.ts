@@ -68,8 +68,8 @@ export class BackupClients {
       this.#takeAll(planned, isUp, read, (rows) => {
         if (!Array.isArray(rows)) return goOn();
         end(() => {
-          const { clock, isComplete, position, takenAtMs } = read;
-          const taken = { node: number, partition, clock, position, isComplete, takenAtMs };
+          const { clock, isComplete, position, takenAtMs, unheardRegions } = read;
+          const taken = { node: number, partition, clock, position, isComplete, takenAtMs, unheardRegions };
           const whole: BackupRead = { ...taken, startedAtMs, begunAtMs, base, rows };
           this.#history.backups.push(whole);
           this.#after(planned.pauseMs, () =>

@@ -1,7 +1,7 @@
 /**
  * (z) A backup of a partition is what its rows showed under its clock. All rows are just those that were durable under that clock;
  * what has changed since an earlier one, put over that one, gives the same. And the clock covers what a quorum of the region
- * acknowledged before; until the first fault of a run, what anybody did.
+ * acknowledged before, unless the node warns of its own region; until the first fault of a run, what anybody did.
  */
 import { actorMember } from "../../causality/index.js";
 import { decodeRowKey, type RowKey, readTypeOfRow } from "../../codec/index.js";
@@ -33,12 +33,13 @@ export function checkBackups(
     if (budget.hasLostPart && (budget.isVictim(backup.node) || !backup.isComplete)) continue;
     checkRows(backup, held);
     if (budget.hasDestroyed) continue;
+    const isWarned = backup.unheardRegions?.includes(regionOf(backup.node) ?? "") === true;
     for (const { endedAtMs, fallbackAcks, fate, level, requestId, text } of listedWrites) {
       if (fate !== "acknowledged" || endedAtMs >= backup.startedAtMs || fallbackAcks > 0) continue;
       for (const { actor, counter, partition } of mintedBy(requestId)) {
         const isOfRegion = regionOf(actorMember(actor)) === regionOf(backup.node);
         const isQuiet = backup.begunAtMs < quietUntilMs;
-        const isDue = isQuiet || level === "ALL" || (level === "LOCAL_QUORUM" && isOfRegion);
+        const isDue = isQuiet || (!isWarned && (level === "ALL" || (level === "LOCAL_QUORUM" && isOfRegion)));
         if (isDue && partition === backup.partition && !backup.clock.covers(actor, counter))
           throw new Violation(
             "z",

@@ -169,6 +169,8 @@ export interface BackupRead {
   readonly startedAtMs: number;
   /** When the node had taken its snapshot. */
   readonly begunAtMs: number;
+  /** The node has warned that it may lack writes of these regions. */
+  readonly unheardRegions?: readonly string[];
   readonly clock: VersionVector;
   readonly position: VersionVector;
   readonly isComplete: boolean;

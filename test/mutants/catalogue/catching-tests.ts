@@ -244,6 +244,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "sole-copy-goes-back-unreported": { file: "test/simulation/lost-copies.test.ts" },
   "waiting-rows-keep-others-out": { file: "test/simulation/damage.test.ts" },
   "safe-before-the-announcements": { file: "test/simulation/safe-after-removal.test.ts" },
+  "backup-by-half-a-set": fixture("backup-at-a-replica-that-was-passed-over"),
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

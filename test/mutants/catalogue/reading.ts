@@ -268,6 +268,18 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "backup-by-half-a-set",
+    rule: "25",
+    why: "one of two replicas has all acknowledged writes, whatever the others have done meanwhile",
+    edits: [
+      {
+        file: "src/replication/backups/acknowledged-writes.ts",
+        find: "2 * known === members.length && mayLackLayout(environment)",
+        replace: "false",
+      },
+    ],
+  },
+  {
     name: "backup-trusts-a-closed-actor",
     rule: "backups",
     why: "a clock that has closed an actor covers all its dots, so the replica has what an earlier backup has of it",

@@ -473,6 +473,20 @@ it("a read names the regions in which too few replicas answered to know of all a
   expect(open(lab, 1).unheardRegions).toEqual(["ap", "us"]);
 });
 
+it.each([
+  [2, [1], ["eu"]],
+  [1, [2], []],
+  [2, [], []],
+])(
+  "replica %i of two, without %j, names %j: the first member could have moved the partition alone",
+  (reader, dead, named) => {
+    const lab = new Lab({ eu: 2 });
+    put(lab, 1, "a", "1");
+    for (const member of dead) lab.dead.add(member);
+    expect(open(lab, reader).unheardRegions).toEqual(named);
+  },
+);
+
 describe("a read since a position whose writer has been closed", () => {
   const WRITER = actorOf(9, 1);
 
