@@ -10,8 +10,11 @@ import type { Environment } from "../environment.js";
 import type { LateAnswers } from "./late-answers.js";
 import { recallVotes } from "./recalled-votes.js";
 
-/** The vote for the next version, and the one for the version by which members are given up. */
-export const VOTE_KEYS = [metaKey("vote"), metaKey("vote/given-up")] as const;
+/**
+ * The vote for the next version, the one for the version by which members are given up, and an abstention while votes for later versions may
+ * be forgotten. Earlier builds pass over the third.
+ */
+export const VOTE_KEYS = [metaKey("vote"), metaKey("vote/given-up"), metaKey("vote/later")] as const;
 
 /** What this member has promised, and voted for. */
 export interface VoteRecord {
@@ -82,6 +85,11 @@ export class Voter {
   #givingUp = NO_VOTE;
   /** This member votes for no next layout before it knows what it may have voted for. */
   #hasForgotten = false;
+  /**
+   * The recall has found a vote for the next version. That one may have been chosen long ago, and this member may have voted for later ones, too,
+   * beside members that it does not know yet. So it recalls its votes again under each later layout, until it finds none.
+   */
+  #mayHaveVotedLater = false;
   #votedAtMs = 0;
   /** When this member last voted for a next version. A vote from before its start counts as cast then. */
   #votedForNextAtMs: number;
@@ -134,6 +142,7 @@ export class Voter {
   /** This node goes by a later layout. */
   layoutChanged(): void {
     this.#longestBytes = 0;
+    if (this.#mayHaveVotedLater) this.forget();
   }
 
   noteBallot(ballot: number): void {
@@ -272,6 +281,11 @@ export class Voter {
       layout: last.layout,
     };
     commit.putFlushed(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], this.#vote));
+    this.#mayHaveVotedLater = last.layout.length > 0;
+    commit.put(
+      VOTE_KEYS[2],
+      this.#mayHaveVotedLater ? sealVote(VOTE_KEYS[2], abstention(version)) : undefined,
+    );
   }
 
   /** Members that go by this node's layout may vote on the version. */

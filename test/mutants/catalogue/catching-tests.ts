@@ -245,6 +245,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "waiting-rows-keep-others-out": { file: "test/simulation/damage.test.ts" },
   "safe-before-the-announcements": { file: "test/simulation/safe-after-removal.test.ts" },
   "backup-by-half-a-set": fixture("backup-at-a-replica-that-was-passed-over"),
+  "later-votes-not-recalled": fixture("votes-recalled-for-one-version-only"),
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

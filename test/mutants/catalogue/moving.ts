@@ -558,6 +558,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "later-votes-not-recalled",
+    rule: "26",
+    why: "a member that has recalled its vote for the next version has cast none for a later one",
+    edits: [
+      {
+        file: "src/replication/layouts/voter.ts",
+        find: "if (this.#mayHaveVotedLater) this.forget();",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "emptied-by-the-first-layout",
     rule: "26",
     why: "the first peer that an emptied node meets has the latest layout",

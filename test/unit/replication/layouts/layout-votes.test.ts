@@ -585,7 +585,7 @@ describe("a member that is asked", () => {
       { isGranted: true, ballot: 0, layout: NO_LAYOUT },
       { isGranted: true, ballot: 20, layout: bytes },
     ]);
-    expect(onDisk()).toEqual([{ version: 2, promised: 30, ballot: 20, layout: bytes }, undefined]);
+    expect(onDisk()).toEqual([{ version: 2, promised: 30, ballot: 20, layout: bytes }, undefined, undefined]);
     expect(asked(2, 30, layout)).toMatchObject({ isGranted: true, ballot: 20, layout: bytes });
   });
 
@@ -606,7 +606,7 @@ describe("a member that is asked", () => {
     const { asked, first, goBy, onDisk } = voter();
     const layout = giveUpMembers(first, ["eu-3"]);
     asked(FAR_VERSION, 10, layout);
-    expect(onDisk()).toEqual([undefined, voteOn(layout)]);
+    expect(onDisk()).toEqual([undefined, voteOn(layout), undefined]);
     expect([asked(2, 20), asked(FAR_VERSION, 20)]).toMatchObject([{ isGranted: false }, { isGranted: true }]);
     goBy(layout);
     expect(asked(FAR_VERSION + 1, 30)).toMatchObject({ isGranted: true });
@@ -923,7 +923,7 @@ describe("a member that has forgotten its votes", () => {
     const { member, onDisk, votes } = voter();
     votes.forget();
     member.runFor(100);
-    expect(onDisk()).toEqual([abstention(2), undefined]);
+    expect(onDisk()).toEqual([abstention(2), undefined, undefined]);
     votes.close();
     member.runFor(2_000);
     expect(member.host.armedTimers).toBe(0);
@@ -943,7 +943,7 @@ describe("a member that has forgotten its votes", () => {
     votes.start();
     const promised = member.take("vote-request")[0]?.ballot;
     member.runFor(900);
-    expect(onDisk()).toEqual([{ ...voteOn(staged(first, 3), 40), promised }, undefined]);
+    expect(onDisk()).toEqual([{ ...voteOn(staged(first, 3), 40), promised }, undefined, abstention(2)]);
     expect(member.takeAll()).toEqual([]);
   });
 
