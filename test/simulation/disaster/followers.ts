@@ -107,6 +107,8 @@ const REPLICA_WAITS_MS = 5_000;
 interface Backup {
   readonly position: VersionVector;
   readonly beganAtMs: number;
+  /** A replica that hands the partition over may still have what its successor has lost. */
+  readonly isOfFormerReplica: boolean;
   /** What a restore of the chain would show. */
   readonly rows: ReadonlyMap<RowKey, string>;
   /** When the backups of the chain began of which a later one has said that writes are lost. */
@@ -184,19 +186,20 @@ export class Backups implements Client {
   }
 
   #take(
-    { api }: RunningNode,
+    { api, member }: RunningNode,
     partition: number,
     base: Backup | undefined,
     done: (backup: Backup | Failure) => void,
   ): void {
     const beganAtMs = this.#scene.nowMs;
+    const isOfFormerReplica = !this.#scene.view.isVoter(partition, member.number);
     api.readPartition(
       { partition, since: base?.position, bucket: undefined, prefix: Buffer.alloc(0) },
       (read) => {
         if ("kind" in read) return done(read);
         const rows = new Map(read.isComplete ? [] : base?.rows);
         const warnedOfMs = [...(base?.warnedOfMs ?? [])];
-        if (base !== undefined && read.holdsSince === false) warnedOfMs.push(base.beganAtMs);
+        if (base?.isOfFormerReplica === false && read.holdsSince === false) warnedOfMs.push(base.beganAtMs);
         const takePage = (page: PartitionPage | Failure): void => {
           if (page.kind === "failed") return done(page);
           for (const row of page.rows)
@@ -204,7 +207,7 @@ export class Backups implements Client {
             else rows.set(row.rowKey, textOf(row));
           if (!page.isLast) return read.next(takePage);
           read.close();
-          done({ position: read.position, beganAtMs, rows, warnedOfMs });
+          done({ position: read.position, beganAtMs, isOfFormerReplica, rows, warnedOfMs });
         };
         read.next(takePage);
       },
