@@ -242,9 +242,9 @@ export class ClientPool {
     const dot = minted.length === 1 ? minted[0] : tokenOf(write.key, outcome.context).live[0];
     write.hlc = outcome.hlc;
     write.minter = dot === undefined ? undefined : actorMember(dot.actor);
-    write.soleHolder =
+    write.holders =
       dot &&
-      this.#disks.dots.soleHolderOf({
+      this.#disks.dots.holdersOf({
         actor: dot.actor,
         counter: dot.counter,
         partition: this.#partitionOf(write.key.name),

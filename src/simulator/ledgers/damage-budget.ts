@@ -38,7 +38,7 @@ type Acknowledgement = Pick<
   | "acksReceived"
   | "fallbackAcks"
   | "minter"
-  | "soleHolder"
+  | "holders"
 >;
 
 interface Handover {
@@ -200,6 +200,7 @@ export class DamageBudget {
           gone.add(member);
     if (write.acksReceived + write.fallbackAcks > gone.size) return false;
     const isGone = (member: number | undefined): boolean => gone.has(member) || this.hasLostDiskOf(member);
-    return write.minter === undefined || isGone(write.minter) || isGone(write.soleHolder);
+    const { holders = [], minter } = write;
+    return minter === undefined || isGone(minter) || (holders.length > 0 && holders.every(isGone));
   }
 }

@@ -102,9 +102,14 @@ export class DotLedger {
     }
   }
 
+  /** The nodes on whose disks the dot of a request has been so far. */
+  holdersOf(dot: Pick<LoggedDot, "partition" | "actor" | "counter">): number[] {
+    return [...(this.#holders.get(nameOfDot(dot.partition, dot)) ?? [])];
+  }
+
   /** The node on whose disk the dot of a request was, if it was on no other. */
   soleHolderOf(dot: Pick<LoggedDot, "partition" | "actor" | "counter">): number | undefined {
-    const [first, second] = this.#holders.get(nameOfDot(dot.partition, dot)) ?? [];
+    const [first, second] = this.holdersOf(dot);
     return second === undefined ? first : undefined;
   }
 

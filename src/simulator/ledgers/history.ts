@@ -72,8 +72,8 @@ export interface Write extends Told {
   minter: number | undefined;
   /** Set if another member answered for it, as to a retry. Its minter may have failed before the write was on its disk. */
   answeredBy?: number | undefined;
-  /** Set if the dot was on one disk alone when the write was acknowledged. That need not be the disk of its minter. */
-  soleHolder?: number | undefined;
+  /** The members that had the dot on their disks when the write was acknowledged. Its minter need not be among them. */
+  holders?: readonly number[] | undefined;
 }
 
 /** Returns a value that the read shows although the write had replaced it. */
