@@ -47,6 +47,11 @@ export function removeWhileAway(stage: FaultStage, fault: PlannedFault, isGivenU
       if (gone.isRemoved || stage.time.nowMs > endMs) return;
       const asked = others[(fault.peer + attempt) % others.length];
       if (asked?.isUp !== true) return ask(attempt + 1);
+      // Two operators who each empty a node may have left the only copy of a partition to the victim.
+      const isLastCopy = asked.api.layout.replicaSets.some((set) =>
+        set.every((member) => member === gone.member.number),
+      );
+      if (isLastCopy) return ask(attempt + 1);
       const done = ({ kind }: { readonly kind: string }): void => {
         if (kind === "failed") ask(attempt + 1);
       };
