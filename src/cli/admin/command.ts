@@ -192,15 +192,7 @@ async function askEach<Report extends object>(
 async function repair(endpoint: string, options: RepairOptions): Promise<RepairOutcome> {
   const bar = ProgressBar.onStderr("partitions");
   try {
-    const {
-      partitionsDone,
-      partitionsDiffering,
-      rowsRepaired,
-      rowsHealed,
-      rowsLost,
-      rowsWaiting,
-      nodesMissed,
-    } = await withAdmin(endpoint, options, (admin) =>
+    const outcome = await withAdmin(endpoint, options, (admin) =>
       admin.repair({
         timeoutMs: options.timeout,
         full: options.full ?? false,
@@ -209,13 +201,13 @@ async function repair(endpoint: string, options: RepairOptions): Promise<RepairO
       }),
     );
     return {
-      partitionsCompared: partitionsDone,
-      partitionsDiffering,
-      rowsRepaired,
-      rowsHealed,
-      rowsLost,
-      rowsWaiting,
-      nodesMissed,
+      partitionsCompared: outcome.partitionsDone,
+      partitionsDiffering: outcome.partitionsDiffering,
+      rowsRepaired: outcome.rowsRepaired,
+      rowsHealed: outcome.rowsHealed,
+      rowsLost: outcome.rowsLost,
+      rowsWaiting: outcome.rowsWaiting,
+      nodesMissed: outcome.nodesMissed,
     };
   } finally {
     bar.clear();

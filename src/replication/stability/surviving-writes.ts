@@ -65,7 +65,7 @@ export class SurvivingWrites {
     if (awaited.size === 0) this.#unconfirmed.delete(partition);
   }
 
-  /** Counts the partitions that may lack such writes of a peer. A peer that is away, or a doubt here, is a risk of its own. */
+  /** Counts the partitions that may lack such writes of a peer. It leaves out peers that are away and own replicas in doubt, which the status names anyway. */
   countPartitions(): number {
     const { liveness, replica } = this.#environment;
     for (const partition of this.#unconfirmed.keys()) this.compare(partition);

@@ -14,7 +14,7 @@ export function lossRisks({ nodeId, region }: Member, { reports }: ClusterParts)
   return [{ kind: "RISK_KIND_DATA_LOST", region, nodeId, message }];
 }
 
-/** A damaged row whose writes no replica in reach has waits for all members, even for those that hold nothing (rule 12). */
+/** If no replica in reach can heal a row, it waits for all members, even for those that hold nothing (rule 12). */
 export function healingRisks({ nodeId, region }: Member, { layout, reports }: ClusterParts): Risk[] {
   const report = reports.get(nodeId);
   if (report === undefined || report.rowsUnhealed === 0) return [];
