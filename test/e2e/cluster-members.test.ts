@@ -35,10 +35,7 @@ it("adds a node and a region, cuts them off like others, and removes them", asyn
 
   const status = await run("partition", "us-east");
   expect(status.cut).toHaveLength(8);
-  await until("the new region is missed", async () => {
-    const { peers } = await cluster.status("eu-west-1");
-    return peers.some(({ isAlive, nodeId }) => nodeId === "us-east-1" && isAlive) ? "it is alive" : undefined;
-  });
+  await cluster.untilUnheard("eu-west-1", "us-east-1");
   await run("heal");
   const refused = await atoll(["cluster", "add-node", "ap-south", "--data", cluster.local.dataDir]);
   expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining("add-region makes a new one")]);

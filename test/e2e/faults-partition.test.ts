@@ -10,21 +10,6 @@ import { report } from "./support/report.js";
 import { TestCluster } from "./support/test-cluster.js";
 
 const REGIONS = ["us-east", "eu-west", "ap-northeast"];
-/** The failure timeout and a heartbeat: until then, a node may count on who is gone. */
-const NOTICED_MS = 15_000;
-
-/** Until `observer` counts on no node of `region`. */
-async function untilUnheard(cluster: TestCluster, observer: string, region: string): Promise<void> {
-  await until(
-    `${observer} to notice that ${region} is cut off`,
-    async () => {
-      const { peers } = await cluster.status(observer);
-      const alive = peers.filter((peer) => peer.region === region && peer.isAlive);
-      return alive.length === 0 ? undefined : `${alive.map(({ nodeId }) => nodeId)} counts as alive`;
-    },
-    NOTICED_MS,
-  );
-}
 
 const Side = z.strictObject({
   region: z.string(),
@@ -58,8 +43,8 @@ it("serves on both sides of a one-way cut, and converges after it", async () => 
   const load = Load.start(clients, history);
   await cluster.local.partition("us-east", "eu-west", { oneWay: true });
   // Also the side that still hears the other must stop counting on it.
-  await untilUnheard(cluster, "us-east-1", "eu-west");
-  await untilUnheard(cluster, "eu-west-1", "us-east");
+  await cluster.untilUnheard("us-east-1", "eu-west");
+  await cluster.untilUnheard("eu-west-1", "us-east");
   const written = history.writes.length;
   await load.goesOn("during the cut");
   await load.stop();
@@ -102,8 +87,8 @@ it("converges after both sides of a split wrote the same keys: one winner, or al
   }
 
   await cluster.local.partition(cut);
-  await untilUnheard(cluster, "us-east-1", rest);
-  await untilUnheard(cluster, "eu-west-1", cut);
+  await cluster.untilUnheard("us-east-1", rest);
+  await cluster.untilUnheard("eu-west-1", cut);
   await Promise.all(
     clients.map(async (db) => {
       await writeAll(db, "during");

@@ -2,7 +2,6 @@
 import { expect, it } from "vitest";
 import { History } from "./support/history.js";
 import { Load } from "./support/load.js";
-import { until } from "./support/polling.js";
 import { report } from "./support/report.js";
 import { TestCluster } from "./support/test-cluster.js";
 
@@ -34,10 +33,7 @@ it("keeps serving beside a paused node, which catches up afterwards", async () =
   const written = history.writes.length;
   await cluster.local.pause(PAUSED);
   for (const { id } of cluster.local.nodes.filter((node) => node.id !== PAUSED))
-    await until(`${id} notices`, async () => {
-      const { peers } = await cluster.status(id);
-      return peers.some(({ nodeId, isAlive }) => nodeId === PAUSED && isAlive) ? "not yet" : undefined;
-    });
+    await cluster.untilUnheard(id, PAUSED);
   const noticedAtMs = performance.now();
   // Also of those that wait for the paused node when it stops: their calls end while it still says nothing.
   await load.goesOn("beside the paused node");

@@ -50,6 +50,7 @@ it("is followed in both regions during a cut, and misses nothing of either", asy
         [...written].filter(([key]) => key.startsWith(region)),
       ),
     );
+  await cluster.untilUnheard("eu-west-1", "us-east");
   // Nobody can tell whether the other region has made it already.
   const [eu] = clients;
   await expect(eu?.subscribe("other", eu.register("rows")).next()).rejects.toMatchObject({

@@ -22,10 +22,7 @@ it("removes a dead member, refuses it when it is back, and saves what only it ha
   expect([alive.code, alive.stderr]).toEqual([1, expect.stringContaining("is alive; stop it for good")]);
 
   await cluster.local.partition(GONE);
-  await until("it is missed", async () => {
-    const { peers } = await cluster.status("eu-west-1");
-    return peers.some(({ nodeId, isAlive }) => nodeId === GONE && isAlive) ? "it is alive" : undefined;
-  });
+  await cluster.untilUnheard("eu-west-1", GONE);
   // The command would go to the other node of the region, which the cluster can reach.
   const weights = Object.fromEntries([GONE, ...STAYING].map((id) => [id, id === GONE ? 1 : 0]));
   const client = await cluster.client("us-east", { balancing: { policy: "weighted", weights } });

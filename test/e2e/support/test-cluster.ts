@@ -12,6 +12,10 @@ import {
 } from "../../../src/client/index.js";
 import { convergence, nodeDigest } from "./convergence.js";
 import { STARTS_WITHIN_MS } from "./node-process.js";
+import { until } from "./polling.js";
+
+/** Several times the failure timeout, for which a node may count on a peer that is gone. */
+const NOTICED_MS = 15_000;
 
 export class TestCluster {
   readonly local: LocalCluster;
@@ -56,6 +60,24 @@ export class TestCluster {
   async status(nodeId: string): Promise<NodeStatus> {
     await using admin = connectAdmin(this.local.node(nodeId).client);
     return await admin.status();
+  }
+
+  /**
+   * Waits until `observer` counts on a node no more, or on no node of a region. Before that, a request that needs them
+   * runs into its deadline instead of being refused.
+   */
+  async untilUnheard(observer: string, nodeOrRegion: string): Promise<void> {
+    await until(
+      `${observer} to notice that ${nodeOrRegion} is gone`,
+      async () => {
+        const { peers } = await this.status(observer);
+        const alive = peers.find(
+          ({ isAlive, nodeId, region }) => isAlive && [nodeId, region].includes(nodeOrRegion),
+        );
+        return alive && `${alive.nodeId} counts as alive`;
+      },
+      NOTICED_MS,
+    );
   }
 
   /** The pid of a node that has to run. */
