@@ -253,14 +253,14 @@ export class Simulation {
     for (const node of nodes) {
       const { api, isUp, member } = node;
       const inspection = isUp ? api.inspect() : undefined;
-      if (inspection !== undefined) checkFills(member.nodeId, inspection);
-      if (!isUp) continue;
+      // A node that is still opening its store has no peers yet, and the time that it has to notice them has not begun.
+      if (inspection === undefined) continue;
+      checkFills(member.nodeId, inspection);
       checkHintsAddUp(member.nodeId, api.hints());
       if (this.#areClocksRight) checkNoClockBlamed(member.nodeId, api.status().peers);
       const gone = this.#cutHints.check(node, (nodeId) => this.#nodeNamed(nodeId) ?? JOINING, this.nowMs);
       // A process that stands still cannot notice that a peer has gone.
-      if (inspection !== undefined && !this.#budget.hasDestroyed && !node.host.isPaused)
-        this.#checkHintsFor(gone, node, inspection);
+      if (!this.#budget.hasDestroyed && !node.host.isPaused) this.#checkHintsFor(gone, node, inspection);
       const counters = api.counters();
       checkNothingRepaired(member, counters, this.#budget, hasMoved);
       checkFullSyncs(member.nodeId, counters, this.#plan, this.#budget);

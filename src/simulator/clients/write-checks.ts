@@ -52,7 +52,7 @@ export class WriteChecks {
   written(
     requestId: string,
     { isSloppy, level }: Pick<PlannedCall, "isSloppy" | "level">,
-    { acksReceived, fallbackAcks, hlc }: Outcome & { kind: "written" },
+    { acksReceived, context, fallbackAcks, hlc }: Outcome & { kind: "written" },
     only: FirstAttempt | undefined,
     view: LayoutView,
   ): void {
@@ -60,6 +60,10 @@ export class WriteChecks {
     const [dot, other] = dots.mintedBy(requestId);
     // Either nothing had to be done, or a disk was lost and it is not known which dot the client was told, if any.
     if (dot === undefined || other !== undefined || clocks.isLost(dot.partition, dot)) return;
+    const author = actorMember(dot.actor);
+    // A retry cannot ask a removed member for the first attempt. If it finds nothing to do, its answer is not about that dot.
+    const isOfRetryAlone = only === undefined && context.length === 0 && hlc !== dot.hlc;
+    if (isOfRetryAlone && layouts.latest?.members.every(({ number }) => number !== author)) return;
     checkDurable(clocks, dot.partition, dot, acksReceived);
     checkCopied(copies, dot.partition, dot, { isSloppy, fallbackAcks });
     if (!isSloppy && only?.layout === view.layout.version) {
@@ -73,7 +77,6 @@ export class WriteChecks {
       );
     }
     // If the author of a forwarded write ends before it has answered, another replica answers, perhaps by the quorum of another region.
-    const author = actorMember(dot.actor);
     const isTakenOver =
       only?.member !== author && !(clocks.hasHeld(author, dot.partition, dot) && this.#isRunning(dot.actor));
     if (!isSloppy && only !== undefined && !isTakenOver && layouts.latest !== undefined)
