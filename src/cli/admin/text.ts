@@ -23,7 +23,10 @@ export function statusText(status: Omit<NodeStatus, "rows">): string {
   const catchingUp = partitionsCatchingUp === 0 ? "" : `, ${partitionsCatchingUp} catching up`;
   const fields = fieldLines([
     ["node", `${status.nodeId} in ${status.region}`],
-    ["cluster", `${status.clusterId}, layout ${status.layoutVersion}`],
+    [
+      "cluster",
+      status.clusterId === "" ? "not known yet" : `${status.clusterId}, layout ${status.layoutVersion}`,
+    ],
     ...status.layoutDisputes.map(
       ({ difference, nodeId }) => ["other layout", `${nodeId}: ${difference}`] as const,
     ),

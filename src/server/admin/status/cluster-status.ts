@@ -211,7 +211,7 @@ function moreCopies(
     ...(newcomer === undefined ? [] : [`add ${newcomer.nodeId}`]),
     ...(hosts > replicasPerRegion ? [`replicas ${Math.min(hosts, COPIES_ADVISED)}`] : []),
   ];
-  if (steps.length === 0) return "Add nodes, or keep backups";
+  if (steps.length === 0) return "Add nodes on other hosts, or keep backups";
   return `Run ${[...steps, "apply"].map((step) => `"atoll admin layout ${step}"`).join(", then ")}`;
 }
 

@@ -35,6 +35,11 @@ describe("the status of a node", () => {
     expect([...linesAbout("deletes", {}), ...linesAbout("expired", {})]).toEqual([]);
   });
 
+  it("names its cluster once it has a layout", () => {
+    expect(linesAbout("cluster", {})).toEqual(["cluster shop, layout 1"]);
+    expect(linesAbout("cluster", { clusterId: "", layoutVersion: 0 })).toEqual(["cluster not known yet"]);
+  });
+
   it("names nodes that have another layout", () => {
     expect(linesAbout("other layout", {})).toEqual([]);
     const layoutDisputes = [{ nodeId: "eu-2", difference: "eu-3 missing" }];

@@ -352,7 +352,7 @@ describe("the state of a cluster", () => {
   });
 
   it.each([
-    ["one host", {}, "Add nodes, or keep backups"],
+    ["one host", {}, "Add nodes on other hosts, or keep backups"],
     ["two hosts", { host: "other" }, 'Run "atoll admin layout replicas 2", then "atoll admin layout apply"'],
     [
       "a second host that waits",
