@@ -194,7 +194,7 @@ export class StartedNode {
     this.#shared = this.#environment(settings);
     const soleCopies = new SoleCopies(this.#shared);
     this.replicator = new Replicator(this.#shared, settings, opened, this.#count, () =>
-      soleCopies.noteLoss(),
+      opened.isNew ? soleCopies.noteLoss() : soleCopies.noteRegression(),
     );
     this.#handedDots = new HandedDots(this.#shared, this.#partitions.minted, (partition) =>
       this.#endIncarnationFor(partition),

@@ -33,6 +33,12 @@ export class SoleCopies {
     this.noteLoss();
   }
 
+  /** A peer has shown a later state of a folder that is not new. If the layout has changed since the start, its copies may have moved on. */
+  noteRegression(): void {
+    if (this.#state === "whole" && this.#viewAtReturn !== this.#environment.view) this.#count();
+    this.noteLoss();
+  }
+
   /** A peer has shown that the member has had another folder, or a later state of this one. */
   noteLoss(): void {
     if (this.#state !== "whole") return;

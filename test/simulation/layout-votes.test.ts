@@ -249,3 +249,59 @@ it("a host with most of the members makes no first change alone, but for the rem
   cluster.waitUntil("it is removed", () => api.layout.members.length === 4, 10_000);
   cluster.stopAll();
 });
+
+it("an emptied member that has recalled its votes from members which were given up does not vote twice", () => {
+  const cluster = SimulatedCluster.ready({ ...SHAPE, nodesPerRegion: 7, partitions: 1 });
+  const kept = ["eu-1", "eu-2", "eu-3"];
+  const lost = ["eu-4", "eu-5", "eu-6", "eu-7"];
+  const split = (ones: readonly string[], others: readonly string[]): void => {
+    cluster.healAll();
+    for (const one of ones) for (const other of others) cluster.cut(one, other);
+  };
+  cluster.runFor(15_000);
+  split(kept, lost);
+  cluster.runFor(10_000);
+  expect(change(cluster, "eu-1", { kind: "give-up", nodeIds: lost }).kind).toBe("changed");
+  cluster.runFor(10_000);
+  cluster.isolate("eu-3");
+  expect(change(cluster, "eu-1", planning("eu-1", 2)).kind).toBe("changed");
+  cluster.runFor(10_000);
+  cluster.wipe(cluster.node("eu-2"));
+  split(["eu-3"], ["eu-2", ...lost]);
+  cluster.isolate("eu-1");
+  cluster.start(cluster.node("eu-2"));
+  cluster.runFor(10_000);
+  split(kept, lost);
+  cluster.isolate("eu-1");
+  cluster.runFor(15_000);
+  expect(change(cluster, "eu-3", planning("eu-1", 3)).kind).toBe("failed");
+  split(kept, lost);
+  cluster.runFor(15_000);
+  expect(change(cluster, "eu-3", planning("eu-1", 3)).kind).toBe("changed");
+  cluster.stopAll();
+});
+
+it("two members of three go on without the third after one of them has recalled a vote from all", () => {
+  let isAsked = false;
+  const cluster: SimulatedCluster = SimulatedCluster.ready({
+    ...SHAPE,
+    nodesPerRegion: 3,
+    onMessage: (_from, _to, message) => {
+      if (isAsked || message.type !== "vote-request" || message.layout.length === 0) return;
+      isAsked = true;
+      for (const voter of ["eu-2", "eu-3"]) cluster.cut(voter, "eu-1", "a-to-b");
+    },
+  });
+  cluster.runFor(15_000);
+  ask(cluster, "eu-1", planning("eu-1", 2));
+  cluster.runFor(100);
+  cluster.wipe(cluster.node("eu-1"));
+  cluster.healAll();
+  cluster.start(cluster.node("eu-1"));
+  cluster.runFor(2_000);
+  expect(cluster.view.layout.version).toBe(1);
+  cluster.kill(cluster.node("eu-3"));
+  cluster.waitUntil("the ballot is finished", () => cluster.node("eu-1").api.layout.version === 2);
+  expect(change(cluster, "eu-2", planning("eu-1", 3)).kind).toBe("changed");
+  cluster.stopAll();
+});

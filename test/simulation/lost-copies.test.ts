@@ -7,7 +7,7 @@ import { addressesOn } from "../../src/simulator/faults/operator.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import type { Layout, Member } from "../../src/topology/index.js";
 import { tombstones } from "./inspected.js";
-import { change, isMoved, move } from "./moving.js";
+import { change, isMoved, move, moveAndWait } from "./moving.js";
 
 function clusterOf(options: ClusterOptions): SimulatedCluster {
   const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1, ...options });
@@ -414,4 +414,62 @@ it("a node that hears late that its disk has gone back reports no partition whic
   cluster.healAll();
   cluster.runFor(20_000);
   expect([cluster.total("stores_regressed"), cluster.total("sole_copies_damaged")]).toEqual([1, 0]);
+});
+
+it("a node that hears late that its disk has gone back reports an only copy which has moved on since", () => {
+  const cluster = clusterOf({ replicas: 1, waiting: ["eu-1", "eu-3"] });
+  const node = cluster.node("eu-2");
+  cluster.runFor(15_000);
+  cluster.cut("eu-1", "eu-2");
+  cluster.runFor(6_000);
+  const earlier = node.host.disk.snapshot();
+  expect(cluster.put("eu-2", "k", "v").kind).toBe("written");
+  cluster.runFor(5_000);
+  cluster.kill(node);
+  node.host.disk.rollback(earlier, "disk");
+  cluster.healAll();
+  cluster.cut("eu-2", "eu-3");
+  cluster.start(node);
+  cluster.runFor(10_000);
+  moveAndWait(cluster, "eu-1", { "eu-1": 1, "eu-2": 0 });
+  cluster.healAll();
+  cluster.runFor(20_000);
+  expect(cluster.values("eu-1", "k")).toEqual([]);
+  expect(cluster.total("sole_copies_damaged")).toBe(1);
+});
+
+describe("a backup at one of two replicas warns of a write that was made after a move without it", () => {
+  function expectWarning(cluster: SimulatedCluster, writer: string, reader: string): void {
+    expect(cluster.put(writer, "k", "v", { consistency: { level: "QUORUM" } }).kind).toBe("written");
+    const { clock, unheardRegions } = backUp(cluster, cluster.node(reader), undefined);
+    expect([clock.dots, unheardRegions]).toEqual([[], ["eu"]]);
+  }
+
+  it("while it still counts the others as alive", () => {
+    const cluster = clusterOf({ replicas: 2, waiting: ["eu-3"] });
+    cluster.runFor(15_000);
+    cluster.isolate("eu-2");
+    moveAndWait(cluster, "eu-1", { "eu-2": 0, "eu-3": 1 });
+    expectWarning(cluster, "eu-1", "eu-2");
+  });
+
+  it("if it has voted for a join, and has missed the layout with the newcomer", () => {
+    let replies = 0;
+    const cluster = clusterOf({
+      nodesPerRegion: 2,
+      replicas: 2,
+      onMessage: (_from, _to, { type }) => {
+        // The first reply is the promise, and the second one is the vote.
+        if (type === "vote-reply" && ++replies === 2) cluster.cut("eu-2", "eu-1", "a-to-b");
+      },
+    });
+    cluster.runFor(15_000);
+    const newcomer = takeIn(cluster, "new");
+    cluster.isolate("eu-1");
+    cluster.start(newcomer);
+    cluster.runFor(10_000);
+    moveAndWait(cluster, "eu-2", { "eu-1": 0, new: 1 });
+    expect(cluster.node("eu-1").api.layout.version).toBe(1);
+    expectWarning(cluster, "eu-2", "eu-1");
+  });
 });

@@ -23,6 +23,19 @@ export function move(
   apply(cluster, at, { capacities: new Map(Object.entries(capacities)) });
 }
 
+/** Moves data, and waits until only the new replicas count. Former ones may be away. */
+export function moveAndWait(
+  cluster: SimulatedCluster,
+  at: string,
+  capacities: Readonly<Record<string, number>>,
+): void {
+  move(cluster, at, capacities);
+  const { api } = cluster.node(at);
+  cluster.waitUntil("the new replicas serve", () =>
+    (api.layout.moves ?? []).every(({ step }) => step === "leave"),
+  );
+}
+
 /** Plans a change, and begins it. */
 export function apply(cluster: SimulatedCluster, at: string, edit: LayoutEdit): void {
   expect(change(cluster, at, { kind: "stage", edit })).toMatchObject({ kind: "changed" });

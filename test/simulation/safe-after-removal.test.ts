@@ -2,23 +2,32 @@
 import { expect, it, onTestFinished } from "vitest";
 import type { ClusterOptions } from "../../src/simulator/cluster/cluster-processes.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
-import { apply, change } from "./moving.js";
+import { apply, change, moveAndWait } from "./moving.js";
 import { risksAt } from "./risks.js";
 
 const KEYS = Array.from({ length: 40 }, (_, at) => `k${at}`);
 const THREE_REGIONS = { regions: ["ap", "eu", "us"], nodesPerRegion: 1 };
 
-/** Two replicas have acknowledged writes, and one of them has died. The third one fetches these writes slowly. */
-function afterDeath(options: ClusterOptions) {
+function slowCluster(options: ClusterOptions): SimulatedCluster {
   const settings = { catchUpPageBytes: 2_000, catchUpBytesPerSecond: 2_000 };
   const cluster = SimulatedCluster.ready({ regions: ["eu"], partitions: 1, settings, ...options });
   onTestFinished(() => cluster.stopAll());
+  return cluster;
+}
+
+function writeAndDie(cluster: SimulatedCluster, nodeId: string): void {
+  for (const key of KEYS) cluster.put(nodeId, key, "x".repeat(1_000), { consistency: { level: "QUORUM" } });
+  cluster.kill(cluster.node(nodeId));
+}
+
+/** Two replicas have acknowledged writes, and one of them has died. The third one fetches these writes slowly. */
+function afterDeath(options: ClusterOptions) {
+  const cluster = slowCluster(options);
   const [dead = "", holder = "", lagging = ""] = cluster.replicasOf("k");
   cluster.runFor(15_000);
   cluster.isolate(lagging);
   cluster.runFor(5_000);
-  for (const key of KEYS) cluster.put(dead, key, "x".repeat(1_000), { consistency: { level: "QUORUM" } });
-  cluster.kill(cluster.node(dead));
+  writeAndDie(cluster, dead);
   cluster.healAll();
   cluster.runFor(6_000);
   return { cluster, dead, holder, lagging };
@@ -98,5 +107,38 @@ it("the store with the last copy is repaired, so that no clock tells of its writ
   node.host.disk.findDamage();
   cluster.start(node);
   cluster.runFor(500);
+  expect(lostWithDiskOf(cluster, holder)).toEqual([]);
+});
+
+it("the store with the last copy is repaired while the survivor that lags restarts", () => {
+  const { cluster, dead, holder, lagging } = afterDeath({ nodesPerRegion: 4, waiting: ["eu-4"] });
+  remove(cluster, holder, dead);
+  apply(cluster, holder, { replicasPerRegion: 2 });
+  const node = cluster.node(holder);
+  cluster.kill(node);
+  node.host.disk.findDamage();
+  cluster.stop(cluster.node(lagging));
+  cluster.start(node);
+  cluster.runFor(8_000);
+  cluster.start(cluster.node(lagging));
+  cluster.runFor(500);
+  expect(lostWithDiskOf(cluster, holder)).toEqual([]);
+});
+
+it.each([
+  ["the removed member", "eu-4", "eu-1"],
+  ["the other survivor", "eu-1", "eu-4"],
+])("a survivor has missed the layouts in which %s got the partition", (_, dead, holder) => {
+  const cluster = slowCluster({ nodesPerRegion: 5, waiting: ["eu-4", "eu-5"] });
+  cluster.runFor(15_000);
+  cluster.isolate("eu-2");
+  cluster.runFor(5_000);
+  moveAndWait(cluster, "eu-1", { "eu-3": 0, "eu-4": 1 });
+  cluster.runFor(10_000);
+  writeAndDie(cluster, dead);
+  cluster.runFor(10_000);
+  remove(cluster, holder, dead);
+  apply(cluster, holder, { replicasPerRegion: 2 });
+  cluster.healAll();
   expect(lostWithDiskOf(cluster, holder)).toEqual([]);
 });

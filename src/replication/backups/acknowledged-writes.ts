@@ -57,13 +57,15 @@ export function acknowledgedWrites(
   });
 }
 
-/** Whether the members that are not heard could make a layout by themselves: more than half, or the half with the first member. */
+/**
+ * Whether the members that are not heard could have made a layout by themselves. Any half could, because this node may have voted
+ * for a join, and missed the layout with the newcomer.
+ */
 function mayLackLayout({ liveness, self, view }: Environment): boolean {
+  const { members } = view.layout;
   const isHeard = (member: number): boolean =>
-    liveness.isAlive(member) && liveness.silentMs(member) < SILENT_MS;
-  const isUnheard = view.layout.members.map(({ number }) => number !== self.number && !isHeard(number));
-  const surplus = 2 * isUnheard.filter(Boolean).length - isUnheard.length;
-  return surplus > 0 || (surplus === 0 && isUnheard[0] === true);
+    member === self.number || (liveness.isAlive(member) && liveness.health(member).silentMs < SILENT_MS);
+  return 2 * members.filter(({ number }) => isHeard(number)).length <= members.length;
 }
 
 function tooFew(needed: number, known: number, isDiscovering: boolean): Failure {

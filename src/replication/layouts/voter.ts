@@ -5,7 +5,7 @@
 import { openRecord, sealRecord, type VoteReply, type VoteRequest } from "../../codec/index.js";
 import type { Timer } from "../../runtime/index.js";
 import { metaKey, type StoreKey } from "../../storage/index.js";
-import { EPOCH_NUMBERS, EPOCH_VERSIONS, encodeLayout } from "../../topology/index.js";
+import { decodeLayout, EPOCH_NUMBERS, EPOCH_VERSIONS, encodeLayout } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
 import type { LateAnswers } from "./late-answers.js";
 import { recallVotes } from "./recalled-votes.js";
@@ -74,6 +74,10 @@ export function isAbstention({ promised }: VoteRecord): boolean {
   return promised === ABSTAINS;
 }
 
+function epochOf(version: number): number {
+  return Math.floor(version / EPOCH_VERSIONS);
+}
+
 export class Voter {
   readonly #environment: Environment;
   readonly #lateAnswers: LateAnswers;
@@ -90,6 +94,8 @@ export class Voter {
    * beside members that it does not know yet. So it recalls its votes again under each later layout, until it finds none.
    */
   #mayHaveVotedLater = false;
+  /** The epoch of the layout that this node goes by. */
+  #epoch: number;
   #votedAtMs = 0;
   /** When this member last voted for a next version. A vote from before its start counts as cast then. */
   #votedForNextAtMs: number;
@@ -105,6 +111,7 @@ export class Voter {
   constructor(environment: Environment, stored: readonly VoteRecord[], lateAnswers: LateAnswers) {
     this.#environment = environment;
     this.#lateAnswers = lateAnswers;
+    this.#epoch = epochOf(environment.view.layout.version);
     this.#votedForNextAtMs = environment.clock.monotonicMs();
     for (const vote of stored) {
       if (isAbstention(vote)) {
@@ -142,7 +149,11 @@ export class Voter {
   /** This node goes by a later layout. */
   layoutChanged(): void {
     this.#longestBytes = 0;
-    if (this.#mayHaveVotedLater) this.forget();
+    const epoch = epochOf(this.#environment.view.layout.version);
+    // A member that knows nothing of the ballot on a new epoch may have lost its votes, and recalled them from those who were given up.
+    const hasMissedEpoch = epoch > Math.max(this.#epoch, epochOf(this.#givingUp.version));
+    this.#epoch = epoch;
+    if (this.#mayHaveVotedLater || hasMissedEpoch) this.forget();
   }
 
   noteBallot(ballot: number): void {
@@ -281,10 +292,19 @@ export class Voter {
       layout: last.layout,
     };
     commit.putFlushed(VOTE_KEYS[0], sealVote(VOTE_KEYS[0], this.#vote));
-    this.#mayHaveVotedLater = last.layout.length > 0;
+    this.#mayHaveVotedLater = last.layout.length > 0 && !this.#isUnknownToAll(last.layout, replies);
     commit.put(
       VOTE_KEYS[2],
       this.#mayHaveVotedLater ? sealVote(VOTE_KEYS[2], abstention(version)) : undefined,
+    );
+  }
+
+  /** Whether all other members of a next layout have answered under the present one. Then none of them has voted on a later version. */
+  #isUnknownToAll(next: Buffer, replies: readonly Answer[]): boolean {
+    const { view } = this.#environment;
+    return (
+      replies.filter(({ isGranted }) => isGranted).length === view.layout.members.length - 1 &&
+      decodeLayout(next).members.every(({ number }) => view.memberByNumber(number) !== undefined)
     );
   }
 

@@ -4,7 +4,7 @@
  *
  * Nothing of this is stored. After a start, the node confirms all its partitions if the cluster has ever removed a member.
  */
-import type { LayoutView } from "../../topology/index.js";
+import { EPOCH_VERSIONS, type LayoutView } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
 import { holdsAll, type Statement, type Statements } from "./statements.js";
 import type { Views } from "./views.js";
@@ -24,20 +24,20 @@ export class SurvivingWrites {
   #view: LayoutView;
 
   constructor(environment: Environment, statements: Statements, views: Views) {
-    const { self, view } = environment;
+    const { view } = environment;
     this.#environment = environment;
     this.#statements = statements;
     this.#views = views;
     this.#view = view;
-    if (view.layout.removed !== undefined)
-      for (const partition of view.partitionsOf(self.number)) this.#begin(partition, view, 0);
+    if (view.layout.removed !== undefined) this.#beginAll(0);
   }
 
-  /** Returns the partitions of this node that have lost a replica which counted for quorums. */
-  layoutChanged(): number[] {
+  /** Returns the partitions of this node that may have lost a replica which counted for quorums. */
+  layoutChanged(): readonly number[] {
     const { self, view } = this.#environment;
     const before = this.#view;
     this.#view = view;
+    if (hasSkippedToRemoval(before, view)) return this.#beginAll(view.layout.version);
     if (!before.layout.members.some(({ number }) => view.wasRemoved(number))) return [];
     const reduced = view
       .partitionsOf(self.number)
@@ -75,6 +75,14 @@ export class SurvivingWrites {
     ).length;
   }
 
+  /** For a node that does not know who held its partitions at the removal. Returns all of them. */
+  #beginAll(since: number): readonly number[] {
+    const { self, view } = this.#environment;
+    const partitions = view.partitionsOf(self.number);
+    for (const partition of partitions) this.#begin(partition, view, since);
+    return partitions;
+  }
+
   /** A replica that is new since `before` has only what the others have given it. */
   #begin(partition: number, before: LayoutView, since: number): void {
     const { replicaPeers, view } = this.#environment;
@@ -90,7 +98,7 @@ export class SurvivingWrites {
   #targetAt(peer: number, partition: number, { awaited, since }: Unconfirmed): Statement | undefined {
     const [earlier, latest] = [awaited.get(peer), this.#statements.get(peer, partition)];
     if (latest === undefined || this.#views.layoutVersionUnder(peer, latest.view) < since) return earlier;
-    if (latest.isInDoubt || (since > 0 && this.#mayAnnounce(latest))) return undefined;
+    if (latest.isInDoubt || this.#mayAnnounce(latest)) return undefined;
     // A peer that has lost data cannot give what it had before.
     return earlier !== undefined && latest.clock.includes(earlier.clock) ? earlier : latest;
   }
@@ -101,4 +109,10 @@ export class SurvivingWrites {
     if (owesRows !== true || orphans?.size === 0) return false;
     return view.layout.members.every(({ number }) => number === self.number || liveness.isAlive(number));
   }
+}
+
+/** Whether a member was removed out of a layout that lies between these two, in which partitions may have had other replicas. */
+function hasSkippedToRemoval(before: LayoutView, after: LayoutView): boolean {
+  const steps = (after.layout.removed?.at(-1)?.layoutVersion ?? 0) - before.layout.version;
+  return steps > 1 && steps !== EPOCH_VERSIONS;
 }

@@ -227,6 +227,7 @@ export class ReplicaPair {
       calls: new Calls(links),
       liveness: {
         isAlive: () => true,
+        health: () => ({ silentMs: 0 }),
         silentMs: () => 0,
         isDiscovering: false,
         hasStoodStill: false,

@@ -552,8 +552,68 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/surviving-writes.ts",
-        find: " || (since > 0 && this.#mayAnnounce(latest))",
+        find: " || this.#mayAnnounce(latest)",
         replace: "",
+      },
+    ],
+  },
+  {
+    name: "safe-after-skipped-layouts",
+    rule: "13",
+    why: "the layout that a survivor had last shows who held its partitions at a removal",
+    edits: [
+      {
+        file: "src/replication/stability/surviving-writes.ts",
+        find: "if (hasSkippedToRemoval(before, view))",
+        replace: "if (false)",
+      },
+    ],
+  },
+  {
+    name: "restart-forgets-announcements",
+    rule: "8, 13",
+    why: "a survivor that has restarted need not wait for the rows of a repaired peer",
+    edits: [
+      {
+        file: "src/replication/stability/surviving-writes.ts",
+        find: "this.#mayAnnounce(latest)",
+        replace: "(since > 0 && this.#mayAnnounce(latest))",
+      },
+    ],
+  },
+  {
+    name: "votes-recalled-from-the-lost",
+    rule: "26",
+    why: "members that were given up know of all votes of an emptied member",
+    edits: [
+      {
+        file: "src/replication/layouts/voter.ts",
+        find: " || hasMissedEpoch",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "votes-recalled-twice",
+    rule: "layouts",
+    why: "it costs nothing to recall the votes again after all members have answered",
+    edits: [
+      {
+        file: "src/replication/layouts/voter.ts",
+        find: " && !this.#isUnknownToAll(last.layout, replies)",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "lost-copy-moves-on-unreported",
+    rule: "12",
+    why: "a node that hears of its loss still has the partitions with which it started",
+    edits: [
+      {
+        file: "src/node/node.ts",
+        find: "soleCopies.noteRegression()",
+        replace: "soleCopies.noteLoss()",
       },
     ],
   },
@@ -564,7 +624,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/layouts/voter.ts",
-        find: "if (this.#mayHaveVotedLater) this.forget();",
+        find: "this.#mayHaveVotedLater || ",
         replace: "",
       },
     ],

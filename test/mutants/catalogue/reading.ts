@@ -268,6 +268,30 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "backup-trusts-silent-members",
+    rule: "25",
+    why: "no move ends within the failure timeout",
+    edits: [
+      {
+        file: "src/replication/backups/acknowledged-writes.ts",
+        find: "liveness.health(member).silentMs",
+        replace: "liveness.silentMs(member)",
+      },
+    ],
+  },
+  {
+    name: "backup-trusts-half-the-members",
+    rule: "25",
+    why: "half of the members cannot move a partition",
+    edits: [
+      {
+        file: "src/replication/backups/acknowledged-writes.ts",
+        find: ".length <= members.length",
+        replace: ".length < members.length",
+      },
+    ],
+  },
+  {
     name: "backup-by-half-a-set",
     rule: "25",
     why: "one of two replicas has all acknowledged writes, whatever the others have done meanwhile",

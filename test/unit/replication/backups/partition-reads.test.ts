@@ -475,10 +475,10 @@ it("a read names the regions in which too few replicas answered to know of all a
 
 it.each([
   [2, [1], ["eu"]],
-  [1, [2], []],
+  [1, [2], ["eu"]],
   [2, [], []],
 ])(
-  "replica %i of two, without %j, names %j: the first member could have moved the partition alone",
+  "replica %i of two, without %j, names %j: the other member could have moved the partition",
   (reader, dead, named) => {
     const lab = new Lab({ eu: 2 });
     put(lab, 1, "a", "1");
