@@ -11,6 +11,7 @@ import {
   type NodeStatus,
 } from "../../../src/client/index.js";
 import { convergence, nodeDigest } from "./convergence.js";
+import { allLinked } from "./linking.js";
 import { STARTS_WITHIN_MS } from "./node-process.js";
 import { until } from "./polling.js";
 
@@ -25,7 +26,7 @@ export class TestCluster {
   }
 
   /**
-   * Ready to use; its processes and its folder are gone when the test has ended.
+   * Ready to use, with all nodes linked; its processes and its folder are gone when the test has ended.
    * @param settings for the configuration of its nodes, beside what a local cluster gives them
    */
   static async start(options: StartOptions, settings?: object): Promise<TestCluster> {
@@ -38,7 +39,9 @@ export class TestCluster {
     });
     // Nobody needs its data any more, so its nodes need not stop in order.
     onTestFinished(() => local.down({ graceMs: 0 }));
-    return new TestCluster(local);
+    const cluster = new TestCluster(local);
+    await allLinked(cluster);
+    return cluster;
   }
 
   /** The ids of a region's nodes. */
