@@ -87,10 +87,11 @@ it("links nodes that show their own certificates, and says why another one is no
   await expect
     .poll(why, { timeout: 20_000 })
     .toContain("it refuses this node: the certificate that says it is node eu-3");
-  const problem = first?.status().peers.find(({ nodeId }) => nodeId === "eu-3")?.problem;
-  expect(problem).toContain(
-    "the certificate that says it is node eu-3 names IP Address:127.0.0.1, and none of",
-  );
+  // The refusal above may be that of the second node.
+  const problem = () => first?.status().peers.find(({ nodeId }) => nodeId === "eu-3")?.problem;
+  await expect
+    .poll(problem, { timeout: 20_000 })
+    .toContain("the certificate that says it is node eu-3 names IP Address:127.0.0.1, and none of");
 });
 
 it("lets who has a certificate be the user that it names", async () => {
