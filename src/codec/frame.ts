@@ -42,7 +42,8 @@ export const PROTOCOL_VERSION = 5;
  * the logs on its disk in a journal. Level 10 takes over chunks of a copied log as they are. Level 11 shows no
  * receipt as a change. Level 12 hears from the source of a copy or a full sync what its log has lost and forgotten, and reads layouts that
  * name the former replicas which a removal has brought back. Level 13 tells other members which buckets it has. Level 14 keeps
- * the context of a row with the copy of a sloppy write. Level 15 compares the leftovers of an interrupted copy with its rows.
+ * the context of a row with the copy of a sloppy write. Level 15 compares the leftovers of an interrupted copy with its rows. Level 16
+ * forwards nothing to a peer that is about to stop.
  */
 export const FEATURES = {
   stamps: 1,
@@ -62,6 +63,7 @@ export const FEATURES = {
   contents: 13,
   copyContexts: 14,
   leftovers: 15,
+  drains: 16,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 
@@ -118,6 +120,8 @@ const TYPE = {
   "compare-reply": 45,
   batches: 46,
   "contents-request": 47,
+  "drain-request": 48,
+  "drain-reply": 49,
 } as const satisfies Record<Message["type"], number>;
 
 /** By number. */
@@ -315,6 +319,8 @@ function writeBody(writer: ByteWriter, message: Message): void {
       return;
     case "report-request":
     case "contents-request":
+    case "drain-request":
+    case "drain-reply":
       return writer.varint(message.id);
     case "report-reply":
       writer.varint(message.id);
@@ -451,6 +457,8 @@ function readBody(type: Message["type"], reader: ByteReader): Message {
       return { type };
     case "report-request":
     case "contents-request":
+    case "drain-request":
+    case "drain-reply":
       return { type, id: reader.varint() };
     case "report-reply":
       return { type, id: reader.varint(), bytes: Buffer.from(reader.bytes()) };

@@ -529,6 +529,18 @@ interface ReportRequest {
   readonly id: number;
 }
 
+/** The sender is about to stop. */
+interface DrainRequest {
+  readonly type: "drain-request";
+  readonly id: number;
+}
+
+/** The sender has the answers to the operations that it has forwarded, and forwards no more over this link. */
+interface DrainReply {
+  readonly type: "drain-reply";
+  readonly id: number;
+}
+
 /** A search for buckets ends with this many, each type counted by itself. Nodes and the CLI know by this length that a list was cut off. */
 export const BUCKETS_MAX = 10_000;
 
@@ -589,6 +601,8 @@ export type Message =
   | LookupReply
   | ForwardRequest
   | ForwardReply
+  | DrainRequest
+  | DrainReply
   | HoldRequest
   | HoldReply
   | StampRequest

@@ -125,6 +125,7 @@ class Node extends NodeFront implements NodeApi {
     this.#state = "stopping";
     if (isNew) this.#stopped();
     if (isOpening || isNew) return;
+    if (this.#started?.isOver === false) this.#started.replicator.drainNotices.tellPeers();
     const giveUpAtMs = this.#runtime.clock.monotonicMs() + DRAIN_MS_MAX;
     this.#finishWhenIdle(giveUpAtMs);
   }
@@ -155,7 +156,8 @@ class Node extends NodeFront implements NodeApi {
   #finishWhenIdle(giveUpAtMs: number): void {
     const started = this.#started;
     if (started === undefined) return this.#stopped();
-    const isIdle = started.operations.size === 0 && !started.replicator.deltaSender.isGathering;
+    const { deltaSender, drainNotices } = started.replicator;
+    const isIdle = !started.isAnswering && !drainNotices.isAwaitingReplies && !deltaSender.isGathering;
     // A node that has ended by itself sends nothing any more, so there is nothing to wait for.
     if (isIdle || started.isOver || this.#runtime.clock.monotonicMs() >= giveUpAtMs) {
       if (!started.isOver) this.#warnOfUnconfirmed(started);

@@ -193,9 +193,10 @@ export class StartedNode {
     this.#partitions = this.#openPartitions(opened);
     this.#shared = this.#environment(settings);
     const soleCopies = new SoleCopies(this.#shared);
-    this.replicator = new Replicator(this.#shared, settings, opened, this.#count, () =>
-      opened.isNew ? soleCopies.noteLoss() : soleCopies.noteRegression(),
-    );
+    this.replicator = new Replicator(this.#shared, settings, opened, this.#count, {
+      storeWentBack: () => (opened.isNew ? soleCopies.noteLoss() : soleCopies.noteRegression()),
+      isAnswering: () => this.isAnswering,
+    });
     this.#handedDots = new HandedDots(this.#shared, this.#partitions.minted, (partition) =>
       this.#endIncarnationFor(partition),
     );
@@ -310,6 +311,11 @@ export class StartedNode {
       this.#runtime.log.error({ error }, "an operation failed with an unexpected error");
       answer(failure("INTERNAL", "the node failed with an unexpected error; see its log"));
     }
+  }
+
+  /** Whether a client waits for an answer of this node, directly or through a peer. */
+  get isAnswering(): boolean {
+    return this.operations.size > 0 || this.replicator.hasForwardedOperations;
   }
 
   watch(plan: WatchPlan, listener: WatchListener): WatchHandle | Failure {

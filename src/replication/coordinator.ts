@@ -9,6 +9,7 @@ import type { PartitionReplica } from "../replica/index.js";
 import type { Environment } from "./environment.js";
 import type { AccessGossip } from "./gossip/access-gossip.js";
 import type { DiskRoom } from "./gossip/disk-room.js";
+import type { DrainNotices } from "./gossip/drain-notices.js";
 import {
   afterHalfClear,
   CLEAR_INTERRUPTED,
@@ -60,6 +61,7 @@ interface CoordinatorParts {
   readonly sessions: Sessions;
   readonly levels: Levels;
   readonly room: DiskRoom;
+  readonly drainNotices: DrainNotices;
   readonly access: Pick<AccessGossip, "hasOldSettings">;
 }
 
@@ -70,16 +72,21 @@ export class Coordinator {
   readonly #sessions: Sessions;
   readonly #levels: Levels;
   readonly #room: DiskRoom;
+  readonly #drainNotices: DrainNotices;
   readonly #access: CoordinatorParts["access"];
   readonly #startWait: StartWait;
   /** On the monotonic clock. All operations that have begun are over by then. */
   endsByMs = 0;
 
-  constructor(environment: Environment, { access, levels, reads, room, sessions, writes }: CoordinatorParts) {
+  constructor(
+    environment: Environment,
+    { access, drainNotices, levels, reads, room, sessions, writes }: CoordinatorParts,
+  ) {
     this.#environment = environment;
     this.#levels = levels;
     this.#reads = reads;
     this.#room = room;
+    this.#drainNotices = drainNotices;
     this.#access = access;
     this.#startWait = new StartWait(environment, () => access.hasOldSettings);
     this.#sessions = sessions;
@@ -300,15 +307,20 @@ export class Coordinator {
     refusal: Failure | undefined,
     done: (outcome: Outcome) => void,
   ): void {
-    const { clock, timers, calls, counters, liveness } = this.#environment;
+    const { clock, timers, calls, counters, fence, liveness, view } = this.#environment;
     let candidates = this.#forwardCandidates(partition, options.session);
     const deadlineMs = clock.monotonicMs() + options.timeoutMs;
     let wasSent = false;
     let lastRefusal = refusal;
     const tryNext = (): void => {
+      candidates = candidates.filter((other) => !this.#drainNotices.isDraining(other));
       const member = candidates.shift();
       const leftMs = deadlineMs - clock.monotonicMs();
       const leastMs = lastRefusal === undefined ? 0 : options.timeoutMs * REFUSED_PART_LEAST;
+      // All replicas have refused, and the partition may have others by now.
+      const isOutdated = fence.isBehind || this.#environment.view.layout.version !== view.layout.version;
+      if (member === undefined && leftMs > leastMs && !wasSent && lastRefusal !== refusal && isOutdated)
+        return this.#againIfChanged(operation, { ...options, timeoutMs: leftMs }, true, done)(LAYOUT_CHANGED);
       if (member === undefined || leftMs <= leastMs)
         return done(
           wasSent

@@ -136,6 +136,11 @@ export class ReplicaService {
     });
   }
 
+  /** Whether an operation that another node has forwarded is in flight here. */
+  get hasForwardedOperations(): boolean {
+    return this.#forwardedBytes > 0;
+  }
+
   forward(from: number, id: number, body: Buffer): void {
     const { links } = this.#environment;
     const generation = links.generationOf(from);

@@ -21,6 +21,7 @@ import { DeltaSender } from "./deltas/sender.js";
 import type { Environment } from "./environment.js";
 import { AccessGossip } from "./gossip/access-gossip.js";
 import { DiskRoom } from "./gossip/disk-room.js";
+import { DrainNotices } from "./gossip/drain-notices.js";
 import { FeatureLevel } from "./gossip/feature-level.js";
 import { DownPeers, type PeerHints } from "./hints/down-peers.js";
 import { Fallback } from "./hints/fallback.js";
@@ -74,8 +75,16 @@ interface StoredState extends StoredEntries, StoredWitness {
   readonly featureLevel: number;
 }
 
+interface NodeHooks {
+  /** A peer has shown that the store was further than it is now. */
+  storeWentBack(): void;
+  /** Whether the node has an operation to answer, of a client or of a peer. */
+  isAnswering(): boolean;
+}
+
 export class Replicator {
   readonly coordinator: Coordinator;
+  readonly drainNotices: DrainNotices;
   readonly deltaSender: DeltaSender;
   readonly sessions: Sessions;
   readonly lag = new LagTracker();
@@ -122,7 +131,7 @@ export class Replicator {
     settings: ReplicationSettings,
     stored: StoredState,
     batches: BatchNumbers,
-    onStoreWentBack?: () => void,
+    hooks?: NodeHooks,
   ) {
     this.#environment = environment;
     const deltaSender = new DeltaSender(environment);
@@ -149,6 +158,7 @@ export class Replicator {
       statements: this.#statements,
       views: this.#views,
       votes: this.votes,
+      isAnswering: () => hooks?.isAnswering() === true,
       exchangeClocks: (partitions) => this.#antiEntropy.exchangeClocks(partitions),
     });
     this.featureLevel = new FeatureLevel(environment, stored.featureLevel, settings.isRejoining);
@@ -179,7 +189,7 @@ export class Replicator {
     this.witness = new StoreWitness(environment, batches, stored, () => {
       this.#antiEntropy.storeWentBack();
       this.votes.forget();
-      onStoreWentBack?.();
+      hooks?.storeWentBack();
     });
     this.#receiver = new DeltaReceiver(environment, this.#acks, deltaSender, {
       gap: (delta) => this.#antiEntropy.gap(delta),
@@ -211,7 +221,9 @@ export class Replicator {
     });
     const fetch = (partition: number): void => this.#antiEntropy.fetch(partition);
     this.sessions = new Sessions(environment, this.peerClocks, this.stability, fetch);
+    this.drainNotices = new DrainNotices(environment);
     this.coordinator = new Coordinator(environment, {
+      drainNotices: this.drainNotices,
       reads: this.#reads,
       writes: this.#writes,
       sessions: this.sessions,
@@ -295,6 +307,10 @@ export class Replicator {
         "the disk of this node is too full to keep the moment of the read; read the partition from another node, or try again",
       ),
     );
+  }
+
+  get hasForwardedOperations(): boolean {
+    return this.#service.hasForwardedOperations;
   }
 
   hints(): PeerHints[] {
@@ -494,6 +510,7 @@ export class Replicator {
     this.#views.peerDown(peer);
     this.layouts.peerDown(peer);
     this.moves.peerDown(peer);
+    this.drainNotices.peerDown(peer);
     this.#owedRows.peerDown(peer);
     this.access.peerDown(peer);
     this.featureLevel.peerDown(peer);
@@ -598,6 +615,8 @@ export class Replicator {
         return this.#service.lookUp(from, message);
       case "forward-request":
         return this.#service.forward(from, message.id, message.body);
+      case "drain-request":
+        return this.drainNotices.receive(from, message.id);
       case "stamp-request":
         return this.#service.stamp(from, message.id);
       case "hold-request":
@@ -613,6 +632,7 @@ export class Replicator {
       case "repair-reply":
       case "lookup-reply":
       case "forward-reply":
+      case "drain-reply":
       case "hold-reply":
       case "stamp-reply":
       case "report-reply":

@@ -154,6 +154,8 @@ function samples(): Samples {
     "feature-level": [{ level: FEATURE_LEVEL, isAnswerWanted: true }],
     batches: [{ own: 1, known: 0 }],
     "disk-low": [{}],
+    "drain-request": [{ id }],
+    "drain-reply": [{ id }],
     filling: [{}],
     "report-request": [{ id }],
     "contents-request": [{ id }],

@@ -140,6 +140,7 @@ describe("a replica restored from an old backup", () => {
     cluster.converge();
     betray(cluster, "eu-1", (disk) => disk.rollback(backup, "disk"));
     expectHealed(cluster);
+    cluster.waitUntil("its doubt is over", () => node.api.status().state === "READY", 5_000);
     expect(cluster.held("eu-1", "register4")).toEqual(["later"]);
     cluster.runFor(10_000);
     expect(cluster.total("rows_repaired")).toBe(0);

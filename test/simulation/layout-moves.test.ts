@@ -1,9 +1,9 @@
 /** Partitions move to other nodes while clients read and write. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { VersionVector } from "../../src/causality/index.js";
 import type { Outcome } from "../../src/replication/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
-import { apply, change, isMoved, move } from "./moving.js";
+import { apply, change, isMoved, move, moveAndWait } from "./moving.js";
 
 const QUORUM = { consistency: { level: "LOCAL_QUORUM" } } as const;
 
@@ -312,6 +312,59 @@ it("a node sends its clients away before it leaves, so that none of their writes
   expect(failuresAt(cluster, "us-1", isThere)).toEqual(new Set(["DRAINING"]));
   expect([...states]).toEqual(["READY", "DRAINING"]);
   expect(ends).toMatchObject([{ kind: "removed", wasEmptied: true }]);
+  cluster.stopAll();
+});
+
+describe("a member that leaves while it waits for the answer to a forwarded write", () => {
+  /** The answer takes as long as the disk of the only replica. The move of the other partition does not need that replica. */
+  function outcomeAtLeaver(hasData: boolean, slowFactor: number): Outcome | undefined {
+    const waiting = ["eu-1", "eu-2", "eu-3", ...(hasData ? [] : ["eu-5"])];
+    const cluster = SimulatedCluster.ready({
+      regions: ["eu"],
+      nodesPerRegion: 5,
+      partitions: 2,
+      replicas: 1,
+      waiting,
+    });
+    cluster.runFor(2_000);
+    const key = [..."abcdefgh"].find((name) => cluster.replicasOf(name).includes("eu-4")) ?? "";
+    const slow = cluster.node("eu-4");
+    slow.host.disk.slowFactor = slowFactor;
+    const write = cluster.begin("eu-5", putOf(key, "v"), { timeoutMs: 600_000 });
+    cluster.runFor(50);
+    slow.host.disk.slowFactor = 1;
+    apply(cluster, "eu-1", { leaving: ["eu-5"], capacities: new Map(hasData ? [["eu-1", 1]] : []) });
+    cluster.waitUntil("it has left", () => cluster.node("eu-5").ends.length > 0, 40_000);
+    cluster.kill(slow);
+    cluster.stopAll();
+    return write.outcome;
+  }
+
+  it.each([true, false])("stays until it has that answer (it has data: %s)", (hasData) => {
+    expect(outcomeAtLeaver(hasData, 4_000)).toMatchObject({ kind: "written" });
+  });
+
+  it("does not stay for minutes", () => {
+    expect(outcomeAtLeaver(false, 400_000)).toMatchObject({ reason: "MAYBE_APPLIED" });
+  });
+});
+
+it("a node that is slow to store layouts forwards a write again if the partition has left the replicas that it knew", () => {
+  const waiting = ["eu-2", "eu-3"];
+  const cluster = SimulatedCluster.ready({
+    regions: ["eu"],
+    nodesPerRegion: 3,
+    partitions: 1,
+    replicas: 1,
+    waiting,
+  });
+  cluster.runFor(2_000);
+  const { api, host } = cluster.node("eu-3");
+  host.disk.slowFactor = 2_000;
+  moveAndWait(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+  host.disk.slowFactor = 1;
+  expect(api.layout.version).toBe(1);
+  expect(cluster.put("eu-3", "k", "v", { timeoutMs: 30_000 })).toMatchObject({ kind: "written" });
   cluster.stopAll();
 });
 

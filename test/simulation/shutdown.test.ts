@@ -68,6 +68,32 @@ describe("stop", () => {
     cluster.stopAll();
   });
 
+  it("leaves no write in doubt that another region forwards, and gets such writes again after its restart", () => {
+    const waiting = ["us-1", "us-2", "us-3"];
+    const cluster = SimulatedCluster.ready({
+      regions: ["eu", "us"],
+      nodesPerRegion: 3,
+      partitions: 1,
+      waiting,
+    });
+    cluster.runFor(2_000);
+    for (const { host } of cluster.inRegion("eu")) host.disk.slowFactor = 20;
+    for (const node of cluster.inRegion("eu")) {
+      const answers = new Set<string>();
+      const put = (): void =>
+        cluster.submit(cluster.node("us-1"), putOf("k", "v"), {}, (outcome) =>
+          answers.add(outcome.kind === "failed" ? outcome.message : outcome.kind),
+        );
+      for (let atMs = 0; atMs < 600; atMs += 5) cluster.world.time.schedule(atMs, put);
+      cluster.runFor(100);
+      cluster.stop(node);
+      cluster.start(node);
+      cluster.runFor(5_000);
+      expect([...answers]).toEqual(["written"]);
+    }
+    cluster.stopAll();
+  });
+
   it("ends a catch-up in the middle, which a restart takes up again", () => {
     const cluster = SimulatedCluster.ready({ partitions: 1 });
     const node = cluster.node("eu-1");

@@ -14,7 +14,8 @@
  *   majority of the next ones has the rows of which no clock tells.
  * - In `leave`, a former replica is finished when a majority of the new ones has all that it had, and those rows.
  *
- * Members that leave the cluster go when nothing moves any more, and they keep no copies of writes for others.
+ * Members that leave the cluster go when nothing moves any more, they keep no copies of writes for others, and they have answered their
+ * last operations.
  */
 import type { VersionVector } from "../../causality/index.js";
 import { FEATURES, type MovesMessage } from "../../codec/index.js";
@@ -57,6 +58,10 @@ const REPEAT_ROUNDS = 10;
 const HURRIED_ROUNDS = 10;
 /** The clocks of more partitions in one turn would hold up requests. */
 const HURRIED_PARTITIONS_MAX = 256;
+/** A member that is about to leave waits for its last operations for so long at most. */
+const LAST_ANSWERS_MS = 30_000;
+/** Where nothing moves, such a member names this partition as unfinished while it waits. */
+const ANY_PARTITION = 0;
 
 interface Report {
   readonly version: number;
@@ -78,6 +83,8 @@ interface Parts {
   readonly statements: Statements;
   readonly views: Views;
   readonly votes: LayoutVotes;
+  /** Whether this node has operations in flight. */
+  readonly isAnswering: () => boolean;
   /** Fetches what these replicas lack and tells their clocks, ahead of the next round of anti-entropy. */
   readonly exchangeClocks: (partitions: readonly number[]) => void;
 }
@@ -99,6 +106,8 @@ export class PartitionMoves {
   #readyAtMs: number | undefined;
   /** The version of the layout then. */
   #readyVersion = 0;
+  /** When this node was last seen to take operations, on the monotonic clock. It takes none once it is about to leave. */
+  #servedAtMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
 
   constructor(environment: Environment, parts: Parts) {
@@ -126,7 +135,18 @@ export class PartitionMoves {
 
   /** The partitions whose present step this node has not finished. */
   get unfinished(): readonly number[] {
-    return this.#moves.filter((move) => !this.#isFinished(move)).map(({ partition }) => partition);
+    const owesAnswers = this.#owesLastAnswers();
+    if (owesAnswers && this.#moves.length === 0) return [ANY_PARTITION];
+    return this.#moves
+      .filter((move) => !this.#isFinished(move) || (owesAnswers && move.step === "leave"))
+      .map(({ partition }) => partition);
+  }
+
+  /** The layout without this node would end its links, and leave the writes in doubt that it has not answered. */
+  #owesLastAnswers(): boolean {
+    const { clock, self, view } = this.#environment;
+    const isInTime = clock.monotonicMs() - this.#servedAtMs < LAST_ANSWERS_MS;
+    return view.isAboutToLeave(self.number) && isInTime && this.#parts.isAnswering();
   }
 
   get #moves(): readonly Move[] {
@@ -134,7 +154,9 @@ export class PartitionMoves {
   }
 
   #round(): void {
-    const { layout } = this.#environment.view;
+    const { clock, self, view } = this.#environment;
+    const { layout } = view;
+    if (!view.isAboutToLeave(self.number)) this.#servedAtMs = clock.monotonicMs();
     if (layout.moves === undefined && layout.leaving === undefined) {
       this.#progress.clear();
       this.#reports.clear();
@@ -142,9 +164,9 @@ export class PartitionMoves {
       this.#begunAtMs = undefined;
       return;
     }
-    this.#begunAtMs ??= this.#environment.clock.monotonicMs();
+    this.#begunAtMs ??= clock.monotonicMs();
     const { unfinished } = this;
-    this.#reports.set(this.#environment.self.number, {
+    this.#reports.set(self.number, {
       version: layout.version,
       unfinished: new Set(unfinished),
     });
@@ -187,12 +209,12 @@ export class PartitionMoves {
 
   #advance(layout: Layout, isLeader: boolean): void {
     const next = (present: Layout): Layout | undefined =>
-      present.moves === undefined && this.#mayLeave(present)
+      present.moves === undefined && this.#mayLetGo(present)
         ? letGo(present)
         : advanceMoves(present, (move) => this.#isReady(move));
     const { moves = [] } = layout;
     const ready = moves.filter((move) => this.#isReady(move)).length;
-    if (moves.length === 0 ? !this.#mayLeave(layout) : ready === 0) return;
+    if (moves.length === 0 ? !this.#mayLetGo(layout) : ready === 0) return;
     const nowMs = this.#environment.clock.monotonicMs();
     if (!isLeader && this.#readyVersion !== layout.version) this.#readyAtMs = undefined;
     this.#readyVersion = layout.version;
@@ -220,8 +242,16 @@ export class PartitionMoves {
    * What a member keeps for others may be all that is left of some writes. Of one that is away nothing is known, so the others wait
    * for it until an administrator removes it as dead.
    */
-  #mayLeave({ leaving = [] }: Layout): boolean {
-    return leaving.every((member) => this.#parts.views.keepsNothing(member));
+  #mayLeave({ leaving = [] }: Layout, isFinished: (member: number) => boolean): boolean {
+    return leaving.every((member) => this.#parts.views.keepsNothing(member)) && leaving.every(isFinished);
+  }
+
+  /** The same for a layout in which nothing moves. */
+  #mayLetGo(layout: Layout): boolean {
+    return this.#mayLeave(layout, (member) => {
+      const report = this.#reports.get(member);
+      return report?.version === layout.version && report.unfinished.size === 0;
+    });
   }
 
   /**
@@ -238,7 +268,7 @@ export class PartitionMoves {
     };
     if (step === "leave")
       return (
-        this.#mayLeave(view.layout) &&
+        this.#mayLeave(view.layout, isFinished) &&
         replicas.every(
           (member) =>
             present.includes(member) || view.memberByNumber(member) === undefined || isFinished(member),

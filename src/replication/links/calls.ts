@@ -14,6 +14,7 @@ type Done<T extends CallReply["type"]> = (reply: ReplyOf<T> | undefined, id: num
 /** A call that waits. */
 interface Waiting {
   readonly peer: number;
+  readonly replyType: CallReply["type"];
   isAnsweredBy(reply: CallReply): boolean;
   /** Undefined: no reply will come. */
   end(reply: CallReply | undefined): void;
@@ -21,19 +22,19 @@ interface Waiting {
 
 class Call<T extends CallReply["type"]> implements Waiting {
   readonly peer: number;
+  readonly replyType: T;
   readonly #id: number;
-  readonly #type: T;
   readonly #done: Done<T>;
 
   constructor(peer: number, id: number, type: T, done: Done<T>) {
     this.peer = peer;
     this.#id = id;
-    this.#type = type;
+    this.replyType = type;
     this.#done = done;
   }
 
   isAnsweredBy(reply: CallReply): reply is ReplyOf<T> {
-    return reply.type === this.#type;
+    return reply.type === this.replyType;
   }
 
   end(reply: CallReply | undefined): void {
@@ -68,6 +69,11 @@ export class Calls {
     this.#calls.set(id, new Call(peer, id, replyType, done));
     if (!this.#links.send(peer, request(id))) this.#end(id, undefined);
     return id;
+  }
+
+  /** Whether a call waits for such a reply of the peer. It looks at all calls. */
+  awaits(peer: number, replyType: CallReply["type"]): boolean {
+    return this.#calls.entries().some(({ item }) => item.peer === peer && item.replyType === replyType);
   }
 
   /** Cancels a call, so that its reply is ignored. */

@@ -22,6 +22,7 @@ export type Reply =
           | "repair-reply"
           | "lookup-reply"
           | "forward-reply"
+          | "drain-reply"
           | "hold-reply"
           | "stamp-reply"
           | "vote-reply"

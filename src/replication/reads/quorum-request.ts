@@ -47,6 +47,8 @@ interface Refused {
 
 /** Another replica is asked after this part of the time at the latest, so that it can still answer. */
 export const HEDGE_PART_OF_TIME_LEFT = 1 / 4;
+/** A repair that was refused is offered again after this time, and then after twice as long each time. */
+const OFFER_AGAIN_MS = 100;
 
 /** What one member has answered. */
 export interface Given<Answer> {
@@ -93,6 +95,8 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
   #deadline: Timer | undefined;
   /** During a repair. */
   #nextOffer: Timer | undefined;
+  /** During a repair, the members that have refused it and are to get it again. */
+  #repeatedOffers: Map<number, Timer> | undefined;
   /** During a repair, the members whose answer to an offer is open, and since when on the monotonic clock. */
   #offeredAtMs: Map<number, number> | undefined;
   /** Then another replica is asked. */
@@ -123,6 +127,7 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
     this.#plan.hedges.delete(this);
     this.#deadline?.cancel();
     this.#nextOffer?.cancel();
+    if (this.#repeatedOffers !== undefined) for (const timer of this.#repeatedOffers.values()) timer.cancel();
     this.#cancelCalls();
   }
 
@@ -137,7 +142,7 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
 
   /**
    * Offers the joined state to the stale replicas, until as many as the level needs hold it. If one of them does not
-   * take it, another replica gets it instead.
+   * take it, another replica gets it instead. There may be no other one, so the first is also asked again.
    *
    * @param offer calls back with whether the member holds the state now
    */
@@ -156,13 +161,18 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
     };
     const involved = new Set(this.#given().map(({ member }) => member));
     const holders = [...involved].filter((member) => !stale.includes(member));
-    const offerTo = (member: number): void => {
+    const offerTo = (member: number, againMs = OFFER_AGAIN_MS): void => {
       this.#offeredAtMs ??= new Map();
       this.#offeredAtMs.set(member, this.#environment.clock.monotonicMs());
+      let hasRefused = false;
       offer(member, (isTaken) => {
+        // A member refuses each row of a page by itself.
+        if (hasRefused) return;
         this.#noteOffer(member, isTaken);
-        if (isTaken) hold(member);
-        else offerAnother();
+        if (isTaken) return hold(member);
+        hasRefused = true;
+        offerAnother();
+        this.#offerAgain(member, againMs, () => offerTo(member, 2 * againMs));
       });
     };
     const offerAnother = (): void => {
@@ -181,6 +191,14 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
     offerLater(stale);
     for (const member of stale) if (this.#state !== "over") offerTo(member);
     for (const member of holders) hold(member);
+  }
+
+  /** A member refuses while its disk stands still, for example. If it has given up the partition, the read begins anew. */
+  #offerAgain(member: number, afterMs: number, offer: () => void): void {
+    if (this.#state === "over") return;
+    const again = (): void => (this.#isOutdated ? this.#fail(LAYOUT_CHANGED) : offer());
+    this.#repeatedOffers ??= new Map();
+    this.#repeatedOffers.set(member, this.#environment.timers.after(afterMs, again));
   }
 
   /** Repairs one row at one replica (rule 16). */
@@ -374,6 +392,7 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
 
   #tooFew(): Failure {
     const reasons = this.#asked.map(({ refusal }) => refusal);
+    if (reasons.includes("not-held") && this.#isOutdated) return LAYOUT_CHANGED;
     if (reasons.includes("damaged") && !reasons.includes("unreachable"))
       return failure(
         "ROW_DAMAGED",
@@ -402,7 +421,6 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
     for (const member of this.#offeredAtMs?.keys() ?? []) this.#noteOffer(member, false);
   }
 
-  /** Notes one wait for each member, although it may refuse each row of a page by itself. */
   #noteOffer(member: number, isTaken: boolean): void {
     const atMs = this.#offeredAtMs?.get(member);
     if (atMs === undefined) return;

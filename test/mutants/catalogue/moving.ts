@@ -528,7 +528,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/replicator.ts",
-        find: "onStoreWentBack?.();",
+        find: "hooks?.storeWentBack();",
         replace: "",
       },
     ],
@@ -614,6 +614,102 @@ export const MOVING: readonly Mutant[] = [
         file: "src/node/node.ts",
         find: "soleCopies.noteRegression()",
         replace: "soleCopies.noteLoss()",
+      },
+    ],
+  },
+  {
+    name: "leaves-before-its-answers",
+    rule: "25",
+    why: "a member that takes no more operations has none in flight",
+    edits: [
+      {
+        file: "src/replication/layouts/partition-moves.ts",
+        find: ' || (owesAnswers && move.step === "leave")',
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "empty-member-leaves-at-once",
+    rule: "25",
+    why: "nobody needs to wait for a member without data",
+    edits: [
+      {
+        file: "src/replication/layouts/partition-moves.ts",
+        find: " && leaving.every(isFinished)",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "forwarded-by-an-old-layout",
+    rule: "25",
+    why: "a node that forwards has the latest layout",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "lastRefusal !== refusal && isOutdated",
+        replace: "false",
+      },
+    ],
+  },
+  {
+    name: "moved-replica-fails-the-read",
+    rule: "25",
+    why: "a replica that does not hold the partition is missing",
+    edits: [
+      {
+        file: "src/replication/reads/quorum-request.ts",
+        find: 'reasons.includes("not-held") && this.#isOutdated',
+        replace: "false",
+      },
+    ],
+  },
+  {
+    name: "read-repair-offered-once",
+    rule: "16",
+    why: "another replica takes a repair that one has put off",
+    edits: [
+      {
+        file: "src/replication/reads/quorum-request.ts",
+        find: "this.#offerAgain(member, againMs, () => offerTo(member, 2 * againMs));",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "stop-without-notice",
+    rule: "stops",
+    why: "no write is on its way to a node that is idle",
+    edits: [
+      {
+        file: "src/replication/gossip/drain-notices.ts",
+        find: "this.#draining.add(from);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "stop-abandons-forwarded-writes",
+    rule: "stops",
+    why: "an answer that was sent before the end of a link arrives",
+    edits: [
+      {
+        file: "src/replication/gossip/drain-notices.ts",
+        find: 'calls.awaits(from, "forward-reply")',
+        replace: "false",
+      },
+    ],
+  },
+  {
+    name: "notice-outlives-the-link",
+    rule: "stops",
+    why: "a node that has stopped does not come back",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "this.drainNotices.peerDown(peer);",
+        replace: "",
       },
     ],
   },

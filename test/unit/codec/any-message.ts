@@ -217,6 +217,8 @@ export const MESSAGES: { readonly [T in Message["type"]]: fc.Arbitrary<Extract<M
   "disk-low": fc.constant({ type: "disk-low" as const }),
   filling: fc.constant({ type: "filling" as const }),
   "contents-request": fc.record({ type: fc.constant("contents-request"), id: anyVarint }),
+  "drain-request": fc.record({ type: fc.constant("drain-request"), id: anyVarint }),
+  "drain-reply": fc.record({ type: fc.constant("drain-reply"), id: anyVarint }),
   "report-request": fc.record({ type: fc.constant("report-request"), id: anyVarint }),
   "report-reply": fc.record({ type: fc.constant("report-reply"), id: anyVarint, bytes: anyBytes }),
   moves: fc.record({ type: fc.constant("moves"), version: anyVarint, unfinished: fc.array(anyVarint) }),

@@ -27,7 +27,7 @@ import { Lab } from "../lab.js";
 import { write, writeAhead } from "../next-delta.js";
 import { ScriptedNode } from "../scripted-node.js";
 
-const OTHER_PARTS = { room: { isLow: false }, exchangeClocks: (): void => {} };
+const OTHER_PARTS = { room: { isLow: false }, isAnswering: () => false, exchangeClocks: (): void => {} };
 
 interface NextReplica {
   readonly moves: PartitionMoves;
@@ -154,6 +154,7 @@ it("lets no member go that is away, because it may keep writes for others", () =
   lab.dead.clear();
   const nothing = { incarnations: new Map(), kept: [], releases: new Map() };
   views.receive(4, { type: "view", version: 1, layoutVersion: 2, layoutHash: "", ...nothing });
+  moves.receive(4, { type: "moves", version: 2, unfinished: [] });
   lab.runFor(500);
   expect(changes).toBe(1);
   moves.close();

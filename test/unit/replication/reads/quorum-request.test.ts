@@ -91,6 +91,31 @@ describe("the repair of a read", () => {
     expect(waits.all.at(-1)).toMatchObject({ on: "disk", member: undefined, isAnswered: true });
   });
 
+  it.each([
+    ["a row", GET, 1],
+    ["a page", listOf(DataType.set), 2],
+  ])(
+    "of %s is offered again, less and less often, to a replica whose disk stands still",
+    (_, operation, rows) => {
+      const lab = ahead(2);
+      const isBehind = vi.spyOn(lab.node(2).environment.commit, "isBehind", "get").mockReturnValue(true);
+      const read = lab.begin(1, operation, TWO);
+      lab.runFor(600);
+      expect(sentBy(lab, 1, "repair-request")).toHaveLength(3 * rows);
+      isBehind.mockRestore();
+      lab.runFor(200);
+      expect(read.outcome?.kind).toMatch(/read|page/);
+      expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+    },
+  );
+
+  it("leaves no timer behind for a replica that has refused, once another one has taken it", () => {
+    const lab = ahead(3);
+    vi.spyOn(lab.node(2).environment.commit, "isBehind", "get").mockReturnValue(true);
+    expect(verdictOf(lab.execute(1, GET, TWO))).toBe("read");
+    expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+  });
+
   it("of a page does not count a replica that puts its rows off", () => {
     const lab = ahead(2);
     vi.spyOn(lab.node(2).environment.commit, "isBehind", "get").mockReturnValue(true);
@@ -150,6 +175,18 @@ it("fails at once when too few replicas are left that can answer, and says how m
     metadata: { required: "3", alive: "2" },
   });
   expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
+});
+
+it("waits for the later layout by which a replica has given up the partition", () => {
+  const lab = new Lab({ eu: 2 });
+  lab.holds = ({ type }) => type === "read-request";
+  const read = lab.begin(1, GET, AT_ALL);
+  lab.runFor(20);
+  hearOfLaterLayout(lab, 1, 2);
+  vi.spyOn(lab.node(2).environment, "replica").mockReturnValue(undefined);
+  lab.release();
+  lab.runFor(1_100);
+  expect(read.outcome).toEqual(LAYOUT_CHANGED);
 });
 
 it("leaves no timer and no call behind when no repair is needed", () => {

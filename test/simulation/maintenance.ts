@@ -1,0 +1,226 @@
+/**
+ * A run without faults, in which an operator adds members, moves data, lets members go and restarts nodes, one thing at a time. Some disks and links
+ * are slow, so that requests are under way at each step. None of them may fail. A node that drains may send its clients away.
+ */
+import { VersionVector } from "../../src/causality/index.js";
+import { DataType } from "../../src/crdt/index.js";
+import type { Action, Failure, Operation } from "../../src/replication/index.js";
+import { SeededRandom } from "../../src/runtime/simulated/seeded-random.js";
+import { addressesOn } from "../../src/simulator/faults/operator.js";
+import { deleteOf, getOf, putOf, type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
+import { BUCKET } from "../../src/simulator/plan/operations.js";
+import type { LayoutEdit, Member } from "../../src/topology/index.js";
+import { change } from "./moving.js";
+
+const STEPS = 4;
+const KEYS = 16;
+const REQUEST_EVERY_MS = 25;
+const TIMEOUT_MS = 20_000;
+const STEP_MS_MAX = 180_000;
+const LEVELS = ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM"] as const;
+
+export class Maintenance {
+  readonly cluster: SimulatedCluster;
+  readonly failures: string[] = [];
+  succeeded = 0;
+  readonly #random: SeededRandom;
+  readonly #hasRestarts: boolean;
+  /** The nodes to which clients send their requests. */
+  readonly #serving: Set<RunningNode>;
+  /** By key. */
+  readonly #sessions = new Map<string, VersionVector>();
+  #step = "";
+  #sent = 0;
+  #open = 0;
+
+  constructor(seed: number) {
+    const random = new SeededRandom(seed);
+    this.#random = random;
+    this.#hasRestarts = random.chance(0.5);
+    const regions = random.chance(0.5) ? ["eu"] : ["eu", "us"];
+    const nodesPerRegion = 2 + random.below(regions.length === 1 ? 4 : 3);
+    const waiting = random.chance(0.5) ? ["eu-2"] : [];
+    const partitions = 2 ** random.below(4);
+    this.cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions, waiting });
+    this.cluster.runFor(3_000);
+    this.#serving = new Set(this.cluster.nodes);
+  }
+
+  run(): void {
+    // A stop waits for requests for two seconds only.
+    this.#slowDown(this.#hasRestarts ? 30 : 200);
+    this.#keepAsking();
+    for (let left = STEPS; left > 0; left--) {
+      this.cluster.runFor(this.#random.between(100, 1_000));
+      if (this.#hasRestarts && this.#hasSpareCopy() && this.#random.chance(0.7))
+        this.#restart(this.#anyNode());
+      else if (this.#random.chance(0.25)) this.#join(`new-${left}`);
+      else this.#change(this.#drawEdit());
+    }
+    this.#serving.clear();
+    this.cluster.waitUntil("all are answered", () => this.#open === 0);
+    this.cluster.stopAll();
+  }
+
+  #slowDown(diskFactorMax: number): void {
+    const random = this.#random;
+    for (const { host, member } of this.cluster.nodes) {
+      if (random.chance(0.3)) host.disk.slowFactor = random.between(2, diskFactorMax);
+      const peer = this.#anyNode().member;
+      const latency = { baseMs: random.between(1, 200), jitterMs: 10 };
+      if (peer !== member && random.chance(0.4))
+        this.cluster.world.network.setLatency(member.number, peer.number, latency);
+    }
+  }
+
+  #keepAsking(): void {
+    if (this.#serving.size === 0) return;
+    this.#ask(this.#anyNode(), `k${this.#random.below(KEYS)}`);
+    this.cluster.world.time.schedule(REQUEST_EVERY_MS, () => this.#keepAsking());
+  }
+
+  #ask(node: RunningNode, key: string): void {
+    const { time } = this.cluster.world;
+    const operation = this.#drawOperation(key);
+    const level = this.#oneOf(this.#hasRestarts ? LEVELS : [...LEVELS, "ALL" as const]);
+    const options = {
+      consistency: { level },
+      requestId: (++this.#sent).toString(16).padStart(32, "0"),
+      timeoutMs: TIMEOUT_MS,
+      session: this.#random.chance(0.2) ? (this.#sessions.get(key) ?? new VersionVector()) : undefined,
+      isSloppy: operation.kind === "put" && level === "LOCAL_QUORUM" && this.#random.chance(0.5),
+    };
+    const request = `${operation.kind} ${level} at ${node.member.nodeId} from ${Math.round(time.nowMs)}`;
+    this.#open++;
+    this.cluster.submit(node, operation, options, (outcome) => {
+      this.#open--;
+      if (outcome.kind !== "failed") {
+        this.succeeded++;
+        if (outcome.seen !== undefined) this.#sessions.set(key, outcome.seen);
+      } else if (!this.#isSentAway(node, outcome))
+        this.failures.push(
+          `${this.#step}: ${request} to ${Math.round(time.nowMs)} ms: ${outcome.reason} ${outcome.message}`,
+        );
+    });
+  }
+
+  /** The node has done nothing, and the SDK goes on at another one. The slowest disks take longer than a write or a session waits for them. */
+  #isSentAway({ ends }: RunningNode, { message, reason }: Failure): boolean {
+    if (reason === "DRAINING" || (reason === "NOT_READY" && ends[0]?.kind === "removed")) return true;
+    return !this.#hasRestarts && (reason === "SESSION_BEHIND" || message.includes("does not keep up"));
+  }
+
+  #drawOperation(key: string): Operation {
+    const at = (type: DataType) => ({ type, bucket: BUCKET, key: Buffer.from(key) });
+    const update = (type: DataType, action: Action): Operation => ({
+      kind: "update",
+      address: at(type),
+      changes: [{ path: [], action }],
+    });
+    const members = [Buffer.from(`m${this.#random.below(4)}`)];
+    return this.#oneOf<Operation>([
+      putOf(key, "v"),
+      putOf(key, "w", "multi"),
+      getOf(key),
+      deleteOf(key),
+      update(DataType.counter, { kind: "increment", amount: 1 }),
+      update(DataType.set, { kind: "add-members", members }),
+      update(DataType.set, { kind: "remove-members", members }),
+      update(DataType.set, { kind: "clear" }),
+      { kind: "list", address: at(DataType.set), path: [], after: undefined, limit: 10 },
+    ]);
+  }
+
+  #drawEdit(): LayoutEdit {
+    const { nodeId, region } = this.#anyNode().member;
+    const neighbours = [...this.#serving].filter(({ member }) => member.region === region);
+    return this.#oneOf<LayoutEdit>([
+      { leaving: [nodeId] },
+      { leaving: neighbours.map(({ member }) => member.nodeId) },
+      { capacities: new Map([[nodeId, this.#random.below(3)]]) },
+      { replicasPerRegion: 1 + this.#random.below(3) },
+    ]);
+  }
+
+  /** The cluster refuses an edit that changes nothing, or that leaves no member with data. */
+  #change(edit: LayoutEdit): void {
+    const { cluster } = this;
+    const { api, member } = this.#anyNode();
+    if (edit.leaving?.includes(member.nodeId) === true) return;
+    this.#step = JSON.stringify({ ...edit, capacities: edit.capacities && [...edit.capacities] });
+    if (change(cluster, member.nodeId, { kind: "stage", edit }).kind === "failed") return;
+    if (change(cluster, member.nodeId, { kind: "apply", version: undefined }).kind === "failed")
+      return void change(cluster, member.nodeId, { kind: "unstage" });
+    if (this.#random.chance(0.25)) {
+      cluster.runFor(this.#random.between(0, 2_000));
+      this.#step += ", aborted";
+      change(cluster, member.nodeId, { kind: "abort" });
+    }
+    const isOver = (): boolean => {
+      for (const node of this.#serving) if (node.ends[0]?.kind === "removed") this.#serving.delete(node);
+      const { leaving, moves, version } = api.layout;
+      return (
+        moves === undefined &&
+        leaving === undefined &&
+        [...this.#serving].every((node) => node.api.layout.version === version)
+      );
+    };
+    cluster.waitUntil(`the end of ${this.#step}`, isOver, STEP_MS_MAX);
+  }
+
+  /** Whether each region has a quorum without any one of its nodes. */
+  #hasSpareCopy(): boolean {
+    const { members, replicaSets, replicasPerRegion } = this.#anyNode().api.layout;
+    return (
+      replicasPerRegion === 3 &&
+      replicaSets[0]?.length === 3 * new Set(members.map(({ region }) => region)).size
+    );
+  }
+
+  #restart(node: RunningNode): void {
+    const { cluster } = this;
+    this.#step = `restart of ${node.member.nodeId}`;
+    this.#serving.delete(node);
+    cluster.stop(node);
+    cluster.runFor(this.#random.between(0, 2_000));
+    this.#start(node);
+  }
+
+  #join(nodeId: string): void {
+    this.#step = `join of ${nodeId}`;
+    const newcomer = {
+      nodeId,
+      region: this.#oneOf(["eu", "us"]),
+      zone: "a",
+      host: nodeId,
+      ...addressesOn(nodeId),
+    };
+    const outcome = change(this.cluster, this.#anyNode().member.nodeId, {
+      kind: "join",
+      newcomer,
+      number: undefined,
+    });
+    if (outcome.kind === "failed") throw new Error(outcome.message);
+    this.#start(this.cluster.addNode(outcome.layout.members.at(-1) as Member, outcome.layout));
+    this.#change({ capacities: new Map([[nodeId, 1]]) });
+  }
+
+  #start(node: RunningNode): void {
+    const { cluster } = this;
+    cluster.start(node);
+    const isWhole = ({ api }: RunningNode): boolean => {
+      const { peers, state } = api.status();
+      return state === "READY" && peers.every(({ isAlive }) => isAlive);
+    };
+    cluster.waitUntil("all are linked", () => [node, ...this.#serving].every(isWhole));
+    this.#serving.add(node);
+  }
+
+  #anyNode(): RunningNode {
+    return this.#oneOf([...this.#serving]);
+  }
+
+  #oneOf<Item>(items: readonly Item[]): Item {
+    return items[this.#random.below(items.length)] as Item;
+  }
+}

@@ -1,0 +1,20 @@
+/** Whom a node tells of its stop, and for whom it waits. */
+import { expect, it, vi } from "vitest";
+import { FEATURES } from "../../../../src/codec/index.js";
+import { Lab } from "../lab.js";
+import { sentBy } from "../lab-steps.js";
+
+it("tells the peers that are alive and know the message, and waits for their replies", () => {
+  const lab = new Lab({ eu: 4 });
+  const { environment, replicator } = lab.node(1);
+  lab.dead.add(3);
+  vi.spyOn(environment.liveness, "featuresOf").mockImplementation(
+    (peer) => FEATURES.drains - (peer === 4 ? 1 : 0),
+  );
+  replicator.drainNotices.tellPeers();
+  expect(replicator.drainNotices.isAwaitingReplies).toBe(true);
+  lab.runFor(20);
+  expect(sentBy(lab, 1, "drain-request").map(({ to }) => to)).toEqual([2]);
+  expect(replicator.drainNotices.isAwaitingReplies).toBe(false);
+  expect(lab.node(2).replicator.drainNotices.isDraining(1)).toBe(true);
+});
