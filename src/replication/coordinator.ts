@@ -313,13 +313,16 @@ export class Coordinator {
     let wasSent = false;
     let lastRefusal = refusal;
     const tryNext = (): void => {
-      candidates = candidates.filter((other) => !this.#drainNotices.isDraining(other));
+      candidates = candidates.filter(
+        (other) => liveness.isAlive(other) && !this.#drainNotices.isDraining(other),
+      );
       const member = candidates.shift();
       const leftMs = deadlineMs - clock.monotonicMs();
       const leastMs = lastRefusal === undefined ? 0 : options.timeoutMs * REFUSED_PART_LEAST;
-      // All replicas have refused, and the partition may have others by now.
+      // The partition may have other replicas by now. One that is leaving would end its link before it has answered a write.
       const isOutdated = fence.isBehind || this.#environment.view.layout.version !== view.layout.version;
-      if (member === undefined && leftMs > leastMs && !wasSent && lastRefusal !== refusal && isOutdated)
+      const mayBeginAnew = isWrite(operation) ? !wasSent : member === undefined;
+      if (isOutdated && mayBeginAnew && leftMs > leastMs)
         return this.#againIfChanged(operation, { ...options, timeoutMs: leftMs }, true, done)(LAYOUT_CHANGED);
       if (member === undefined || leftMs <= leastMs)
         return done(

@@ -441,6 +441,7 @@ export class Replicator {
   /** A later layout is in the batch of this turn. What has to be remembered with it is in the same one. */
   layoutStored(next: Layout): void {
     const { self, view } = this.#environment;
+    this.votes.layoutStored(next);
     for (const partition of takenOverEarly(view.layout, next, self.number))
       this.#antiEntropy.distrust(partition);
     for (const partition of sharedUnawares(view.layout, next, self.number))

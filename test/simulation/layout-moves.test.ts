@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { VersionVector } from "../../src/causality/index.js";
 import type { Outcome } from "../../src/replication/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
-import { apply, change, isMoved, move, moveAndWait } from "./moving.js";
+import { apply, change, isMoved, move } from "./moving.js";
 
 const QUORUM = { consistency: { level: "LOCAL_QUORUM" } } as const;
 
@@ -349,7 +349,7 @@ describe("a member that leaves while it waits for the answer to a forwarded writ
   });
 });
 
-it("a node that is slow to store layouts forwards a write again if the partition has left the replicas that it knew", () => {
+it("a node that is slow to store layouts forwards nothing in vain while the replica that it knows leaves", () => {
   const waiting = ["eu-2", "eu-3"];
   const cluster = SimulatedCluster.ready({
     regions: ["eu"],
@@ -361,10 +361,19 @@ it("a node that is slow to store layouts forwards a write again if the partition
   cluster.runFor(2_000);
   const { api, host } = cluster.node("eu-3");
   host.disk.slowFactor = 2_000;
-  moveAndWait(cluster, "eu-1", { "eu-1": 0, "eu-2": 1 });
+  cluster.world.network.setLatency(1, 3, { baseMs: 40, jitterMs: 0 });
+  apply(cluster, "eu-2", { leaving: ["eu-1"], capacities: new Map([["eu-2", 1]]) });
+  const ask = () =>
+    [putOf("k", "v"), getOf("k")].map((each) => cluster.begin("eu-3", each, { timeoutMs: 30_000 }));
+  const asked = ask();
+  for (let left = 200; left > 0; left--) {
+    asked.push(...ask());
+    cluster.runFor(10);
+  }
+  expect([api.layout.version, cluster.node("eu-1").ends.length]).toEqual([1, 1]);
   host.disk.slowFactor = 1;
-  expect(api.layout.version).toBe(1);
-  expect(cluster.put("eu-3", "k", "v", { timeoutMs: 30_000 })).toMatchObject({ kind: "written" });
+  const outcomes = asked.map((pending) => cluster.waitFor(pending, 30_000));
+  expect(outcomes.filter(({ kind }) => kind === "failed")).toEqual([]);
   cluster.stopAll();
 });
 

@@ -250,36 +250,45 @@ it("a host with most of the members makes no first change alone, but for the rem
   cluster.stopAll();
 });
 
-it("an emptied member that has recalled its votes from members which were given up does not vote twice", () => {
-  const cluster = SimulatedCluster.ready({ ...SHAPE, nodesPerRegion: 7, partitions: 1 });
-  const kept = ["eu-1", "eu-2", "eu-3"];
-  const lost = ["eu-4", "eu-5", "eu-6", "eu-7"];
-  const split = (ones: readonly string[], others: readonly string[]): void => {
-    cluster.healAll();
-    for (const one of ones) for (const other of others) cluster.cut(one, other);
-  };
-  cluster.runFor(15_000);
-  split(kept, lost);
-  cluster.runFor(10_000);
-  expect(change(cluster, "eu-1", { kind: "give-up", nodeIds: lost }).kind).toBe("changed");
-  cluster.runFor(10_000);
-  cluster.isolate("eu-3");
-  expect(change(cluster, "eu-1", planning("eu-1", 2)).kind).toBe("changed");
-  cluster.runFor(10_000);
-  cluster.wipe(cluster.node("eu-2"));
-  split(["eu-3"], ["eu-2", ...lost]);
-  cluster.isolate("eu-1");
-  cluster.start(cluster.node("eu-2"));
-  cluster.runFor(10_000);
-  split(kept, lost);
-  cluster.isolate("eu-1");
-  cluster.runFor(15_000);
-  expect(change(cluster, "eu-3", planning("eu-1", 3)).kind).toBe("failed");
-  split(kept, lost);
-  cluster.runFor(15_000);
-  expect(change(cluster, "eu-3", planning("eu-1", 3)).kind).toBe("changed");
-  cluster.stopAll();
-});
+it.each(["runs on", "crashes"])(
+  "a member that has recalled its votes from those who were given up, and %s, votes once",
+  (what) => {
+    const cluster = SimulatedCluster.ready({ ...SHAPE, nodesPerRegion: 7, partitions: 1 });
+    const kept = ["eu-1", "eu-2", "eu-3"];
+    const lost = ["eu-4", "eu-5", "eu-6", "eu-7"];
+    const split = (ones: readonly string[], others: readonly string[]): void => {
+      cluster.healAll();
+      for (const one of ones) for (const other of others) cluster.cut(one, other);
+    };
+    cluster.runFor(15_000);
+    split(kept, lost);
+    cluster.runFor(10_000);
+    expect(change(cluster, "eu-1", { kind: "give-up", nodeIds: lost }).kind).toBe("changed");
+    cluster.runFor(10_000);
+    cluster.isolate("eu-3");
+    expect(change(cluster, "eu-1", planning("eu-1", 2)).kind).toBe("changed");
+    cluster.runFor(10_000);
+    cluster.wipe(cluster.node("eu-2"));
+    split(["eu-3"], ["eu-2", ...lost]);
+    cluster.isolate("eu-1");
+    cluster.start(cluster.node("eu-2"));
+    cluster.runFor(10_000);
+    split(kept, lost);
+    cluster.isolate("eu-1");
+    const emptied = cluster.node("eu-2");
+    cluster.world.time.runUntil(() => emptied.api.layout.version > 1, 15_000);
+    if (what === "crashes") {
+      cluster.kill(emptied);
+      cluster.start(emptied);
+    }
+    cluster.runFor(15_000);
+    expect(change(cluster, "eu-3", planning("eu-1", 3)).kind).toBe("failed");
+    split(kept, lost);
+    cluster.runFor(15_000);
+    expect(change(cluster, "eu-3", planning("eu-1", 3)).kind).toBe("changed");
+    cluster.stopAll();
+  },
+);
 
 it("two members of three go on without the third after one of them has recalled a vote from all", () => {
   let isAsked = false;

@@ -1,5 +1,6 @@
 /** Stopping a node: whatever it is doing, it answers for it, and nothing of it is left. */
 import { describe, expect, it } from "vitest";
+import { VersionVector } from "../../src/causality/index.js";
 import { getOf, putOf, type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 
 const REQUEST_ID = "0123456789abcdef0123456789abcdef";
@@ -91,6 +92,28 @@ describe("stop", () => {
       cluster.runFor(5_000);
       expect([...answers]).toEqual(["written"]);
     }
+    cluster.stopAll();
+  });
+
+  it("leaves no write in doubt that was to be forwarded here after a slow replica", () => {
+    const cluster = SimulatedCluster.ready({
+      regions: ["eu"],
+      nodesPerRegion: 4,
+      partitions: 1,
+      waiting: ["eu-4"],
+    });
+    // The forwarder asks the replicas in the order of their numbers.
+    for (const member of [2, 3])
+      cluster.world.network.setLatency(4, member, { baseMs: 3 * member, jitterMs: 0 });
+    cluster.runFor(20_000);
+    const { disk } = cluster.node("eu-1").host;
+    disk.slowFactor = 2_000;
+    const first = cluster.put("eu-3", "k", "v", { session: new VersionVector() });
+    if (first.kind === "failed") throw new Error(first.message);
+    const write = cluster.begin("eu-4", putOf("k", "w"), { session: first.seen, timeoutMs: 20_000 });
+    disk.slowFactor = 1;
+    cluster.stop(cluster.node("eu-2"));
+    expect(cluster.waitFor(write, 30_000)).toMatchObject({ kind: "written" });
     cluster.stopAll();
   });
 

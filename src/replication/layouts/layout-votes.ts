@@ -138,6 +138,10 @@ export class LayoutVotes {
     this.#voter.forget();
   }
 
+  layoutStored({ version }: Layout): void {
+    this.#voter.layoutStored(version);
+  }
+
   /** This node goes by a later layout. */
   layoutChanged(): void {
     this.#voter.layoutChanged();

@@ -94,8 +94,8 @@ export class Voter {
    * beside members that it does not know yet. So it recalls its votes again under each later layout, until it finds none.
    */
   #mayHaveVotedLater = false;
-  /** The epoch of the layout that this node goes by. */
-  #epoch: number;
+  /** The layout that is being stored begins an epoch of whose ballot this member has no record. */
+  #hasMissedEpoch = false;
   #votedAtMs = 0;
   /** When this member last voted for a next version. A vote from before its start counts as cast then. */
   #votedForNextAtMs: number;
@@ -111,7 +111,6 @@ export class Voter {
   constructor(environment: Environment, stored: readonly VoteRecord[], lateAnswers: LateAnswers) {
     this.#environment = environment;
     this.#lateAnswers = lateAnswers;
-    this.#epoch = epochOf(environment.view.layout.version);
     this.#votedForNextAtMs = environment.clock.monotonicMs();
     for (const vote of stored) {
       if (isAbstention(vote)) {
@@ -146,14 +145,22 @@ export class Voter {
     this.recallSoon();
   }
 
+  /**
+   * A later layout is in the batch of this turn. A member that has missed the ballot on a new epoch may have lost its votes, and recalled them
+   * from those who were given up. So it abstains, also after a crash that follows this batch.
+   */
+  layoutStored(version: number): void {
+    if (epochOf(version) <= epochOf(Math.max(this.#environment.view.layout.version, this.#givingUp.version)))
+      return;
+    this.#hasMissedEpoch = true;
+    this.#environment.commit.putFlushed(VOTE_KEYS[2], sealVote(VOTE_KEYS[2], abstention(version + 1)));
+  }
+
   /** This node goes by a later layout. */
   layoutChanged(): void {
     this.#longestBytes = 0;
-    const epoch = epochOf(this.#environment.view.layout.version);
-    // A member that knows nothing of the ballot on a new epoch may have lost its votes, and recalled them from those who were given up.
-    const hasMissedEpoch = epoch > Math.max(this.#epoch, epochOf(this.#givingUp.version));
-    this.#epoch = epoch;
-    if (this.#mayHaveVotedLater || hasMissedEpoch) this.forget();
+    if (this.#mayHaveVotedLater || this.#hasMissedEpoch) this.forget();
+    this.#hasMissedEpoch = false;
   }
 
   noteBallot(ballot: number): void {
@@ -278,7 +285,7 @@ export class Voter {
   /** Enough members have answered a question for their votes. This member votes again. */
   recalled({ ballot, version }: Pick<VoteRequest, "ballot" | "version">, replies: readonly Answer[]): void {
     const { commit, view } = this.#environment;
-    if (!this.#hasForgotten || view.layout.version + 1 !== version) return;
+    if (!this.#hasForgotten || this.#hasMissedEpoch || view.layout.version + 1 !== version) return;
     // What is left of forgotten votes counts, too: of its own, and of those of others.
     const known: Pick<Answer, "ballot" | "layout"> = this.#vote.version === version ? this.#vote : NO_VOTE;
     const last = replies

@@ -261,6 +261,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "stop-without-notice": { file: "test/simulation/shutdown.test.ts" },
   "stop-abandons-forwarded-writes": { file: "test/simulation/shutdown.test.ts" },
   "notice-outlives-the-link": { file: "test/simulation/shutdown.test.ts" },
+  "forwarded-to-a-stopped-node": { file: "test/simulation/shutdown.test.ts" },
+  "abstention-after-the-layout": { file: "test/simulation/layout-votes.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

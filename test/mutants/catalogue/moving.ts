@@ -588,7 +588,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/layouts/voter.ts",
-        find: " || hasMissedEpoch",
+        find: "this.#hasMissedEpoch = true;",
         replace: "",
       },
     ],
@@ -648,7 +648,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/coordinator.ts",
-        find: "lastRefusal !== refusal && isOutdated",
+        find: "isOutdated && mayBeginAnew",
         replace: "false",
       },
     ],
@@ -709,6 +709,30 @@ export const MOVING: readonly Mutant[] = [
       {
         file: "src/replication/replicator.ts",
         find: "this.drainNotices.peerDown(peer);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "forwarded-to-a-stopped-node",
+    rule: "stops",
+    why: "a replica that was alive when an operation began can still be asked",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "liveness.isAlive(other) && ",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "abstention-after-the-layout",
+    rule: "26",
+    why: "no node crashes between a layout and the next batch",
+    edits: [
+      {
+        file: "src/replication/layouts/voter.ts",
+        find: "this.#environment.commit.putFlushed(VOTE_KEYS[2], sealVote(VOTE_KEYS[2], abstention(version + 1)));",
         replace: "",
       },
     ],
