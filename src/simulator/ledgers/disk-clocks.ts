@@ -74,6 +74,8 @@ export class DiskClocks {
   readonly #learned = new Map<string, number>();
   /** Of the newest layout that any node has stored. Undefined until the first one has changed. */
   #view: LayoutView | undefined;
+  /** By node, the rows of its failed batches, until its next start shows whether they are on the disk. */
+  readonly #unconfirmedRows = new Map<number, Batch>();
   /** The purged tombstones, by the store key of their row. */
   readonly #purged = new Map<string, { readonly hlc: Hlc; readonly atMs: number }[]>();
   readonly #early: string[] = [];
@@ -126,12 +128,14 @@ export class DiskClocks {
     }
   }
 
-  /** The next start may find the purges of such a batch done, and then no other batch tells of them. */
+  /** The next start may find the tombstones and the purges of such a batch, and then no other batch tells of them. */
   batchUnconfirmed(node: number, batch: Batch, atMs: number): void {
     for (const { key, value } of batch) {
       const tombstone = value === undefined ? this.#tombstones.get(`${node}/${key}`) : undefined;
       if (tombstone !== undefined) this.#notePurged(key, tombstone, atMs);
     }
+    const rows = batch.filter(({ key, value }) => key.startsWith("r") && value !== undefined);
+    this.#unconfirmedRows.set(node, [...(this.#unconfirmedRows.get(node) ?? []), ...rows]);
   }
 
   #notePurged(key: string, { hlc }: StampedDot, atMs: number): void {
@@ -167,6 +171,10 @@ export class DiskClocks {
       if (record !== undefined) this.#addRecord(node, partition, record);
       this.doubts.found(node, partition, this.#disk(node, partition)?.last);
     }
+    for (const { key, value } of this.#unconfirmedRows.get(node) ?? [])
+      if (value !== undefined && read(key as StoreKey)?.equals(value) === true)
+        this.#addRow(node, key, value);
+    this.#unconfirmedRows.delete(node);
   }
 
   /** The first node has stored a later layout. */
