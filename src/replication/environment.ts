@@ -17,7 +17,7 @@ interface Liveness {
   isAlive(member: number): boolean;
   /** For how long nothing was heard of a member that is not alive, since the start at most. Otherwise 0. */
   silentMs(member: number): number;
-  /** Has the time since a member was last heard, also while it counts as alive. */
+  /** Tells how long ago a member was last heard. Unlike `silentMs`, it does so for a member that is alive, too. */
   health(member: number): { readonly silentMs: number };
   /** This node has just started and may still be connecting to its peers. */
   readonly isDiscovering: boolean;
