@@ -18,6 +18,7 @@ import {
   LAYOUT_CHANGED,
   maybeApplied,
   quorumUnavailable,
+  REPEAT_INTERRUPTED,
 } from "./operations/failures.js";
 import type { Levels } from "./operations/levels.js";
 import {
@@ -272,7 +273,7 @@ export class Coordinator {
     );
   }
 
-  /** Executes the operation again, by the new layout, if the layout changed before anything was done, or between the steps of a clear. */
+  /** Executes the operation again, by the new layout, if the layout changed before this attempt did anything, or between the steps of a clear. */
   #againIfChanged(
     operation: Operation,
     options: OperationOptions,
@@ -282,15 +283,22 @@ export class Coordinator {
     const { clock, fence, timers } = this.#environment;
     const endMs = clock.monotonicMs() + options.timeoutMs;
     return (outcome) => {
-      if (outcome !== LAYOUT_CHANGED && outcome !== CLEAR_INTERRUPTED) return done(outcome);
-      const end = outcome === LAYOUT_CHANGED ? done : (next: Outcome): void => done(afterHalfClear(next));
+      if (outcome !== LAYOUT_CHANGED && outcome !== CLEAR_INTERRUPTED && outcome !== REPEAT_INTERRUPTED)
+        return done(outcome);
+      const end = outcome === CLEAR_INTERRUPTED ? (next: Outcome): void => done(afterHalfClear(next)) : done;
+      const isRetry = options.isRetry || outcome === REPEAT_INTERRUPTED;
       const timer = timers.after(Math.max(0, endMs - clock.monotonicMs()), () => {
         forget();
         done(outcome);
       });
       const forget = fence.whenCurrent(() => {
         timer.cancel();
-        this.#execute(operation, { ...options, timeoutMs: endMs - clock.monotonicMs() }, mayForward, end);
+        this.#execute(
+          operation,
+          { ...options, isRetry, timeoutMs: endMs - clock.monotonicMs() },
+          mayForward,
+          end,
+        );
       });
     };
   }

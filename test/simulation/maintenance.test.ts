@@ -9,5 +9,5 @@ it.each(SEEDS)("no request fails while members come, go and restart (seed %i)", 
   const maintenance = new Maintenance(seed);
   maintenance.run();
   expect(maintenance.failures).toEqual([]);
-  expect(maintenance.succeeded).toBeGreaterThan(0);
+  expect(maintenance.clients.succeeded).toBeGreaterThan(0);
 });

@@ -2,36 +2,25 @@
  * A run without faults, in which an operator adds members, moves data, lets members go and restarts nodes, one thing at a time. Some disks and links
  * are slow, so that requests are under way at each step. None of them may fail. A node that drains may send its clients away.
  */
-import { VersionVector } from "../../src/causality/index.js";
-import { DataType } from "../../src/crdt/index.js";
-import type { Action, Failure, Operation } from "../../src/replication/index.js";
 import { SeededRandom } from "../../src/runtime/simulated/seeded-random.js";
 import { addressesOn } from "../../src/simulator/faults/operator.js";
-import { deleteOf, getOf, putOf, type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
-import { BUCKET } from "../../src/simulator/plan/operations.js";
+import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import type { LayoutEdit, Member } from "../../src/topology/index.js";
+import { MaintenanceClients, oneOf } from "./maintenance-clients.js";
 import { change } from "./moving.js";
 
 const STEPS = 4;
-const KEYS = 16;
-const REQUEST_EVERY_MS = 25;
-const TIMEOUT_MS = 20_000;
 const STEP_MS_MAX = 180_000;
-const LEVELS = ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM"] as const;
 
 export class Maintenance {
   readonly cluster: SimulatedCluster;
   readonly failures: string[] = [];
-  succeeded = 0;
+  readonly clients: MaintenanceClients;
   readonly #random: SeededRandom;
   readonly #hasRestarts: boolean;
   /** The nodes to which clients send their requests. */
   readonly #serving: Set<RunningNode>;
-  /** By key. */
-  readonly #sessions = new Map<string, VersionVector>();
   #step = "";
-  #sent = 0;
-  #open = 0;
 
   constructor(seed: number) {
     const random = new SeededRandom(seed);
@@ -44,12 +33,19 @@ export class Maintenance {
     this.cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions, waiting });
     this.cluster.runFor(3_000);
     this.#serving = new Set(this.cluster.nodes);
+    this.clients = new MaintenanceClients({
+      cluster: this.cluster,
+      random,
+      serving: this.#serving,
+      hasRestarts: this.#hasRestarts,
+      fail: (what) => this.failures.push(`${this.#step}: ${what}`),
+    });
   }
 
   run(): void {
     // A stop waits for requests for two seconds only.
     this.#slowDown(this.#hasRestarts ? 30 : 200);
-    this.#keepAsking();
+    this.clients.begin();
     for (let left = STEPS; left > 0; left--) {
       this.cluster.runFor(this.#random.between(100, 1_000));
       if (this.#hasRestarts && this.#hasSpareCopy() && this.#random.chance(0.7))
@@ -57,8 +53,7 @@ export class Maintenance {
       else if (this.#random.chance(0.25)) this.#join(`new-${left}`);
       else this.#change(this.#drawEdit());
     }
-    this.#serving.clear();
-    this.cluster.waitUntil("all are answered", () => this.#open === 0);
+    this.clients.end();
     this.cluster.stopAll();
   }
 
@@ -73,68 +68,10 @@ export class Maintenance {
     }
   }
 
-  #keepAsking(): void {
-    if (this.#serving.size === 0) return;
-    this.#ask(this.#anyNode(), `k${this.#random.below(KEYS)}`);
-    this.cluster.world.time.schedule(REQUEST_EVERY_MS, () => this.#keepAsking());
-  }
-
-  #ask(node: RunningNode, key: string): void {
-    const { time } = this.cluster.world;
-    const operation = this.#drawOperation(key);
-    const level = this.#oneOf(this.#hasRestarts ? LEVELS : [...LEVELS, "ALL" as const]);
-    const options = {
-      consistency: { level },
-      requestId: (++this.#sent).toString(16).padStart(32, "0"),
-      timeoutMs: TIMEOUT_MS,
-      session: this.#random.chance(0.2) ? (this.#sessions.get(key) ?? new VersionVector()) : undefined,
-      isSloppy: operation.kind === "put" && level === "LOCAL_QUORUM" && this.#random.chance(0.5),
-    };
-    const request = `${operation.kind} ${level} at ${node.member.nodeId} from ${Math.round(time.nowMs)}`;
-    this.#open++;
-    this.cluster.submit(node, operation, options, (outcome) => {
-      this.#open--;
-      if (outcome.kind !== "failed") {
-        this.succeeded++;
-        if (outcome.seen !== undefined) this.#sessions.set(key, outcome.seen);
-      } else if (!this.#isSentAway(node, outcome))
-        this.failures.push(
-          `${this.#step}: ${request} to ${Math.round(time.nowMs)} ms: ${outcome.reason} ${outcome.message}`,
-        );
-    });
-  }
-
-  /** The node has done nothing, and the SDK goes on at another one. The slowest disks take longer than a write or a session waits for them. */
-  #isSentAway({ ends }: RunningNode, { message, reason }: Failure): boolean {
-    if (reason === "DRAINING" || (reason === "NOT_READY" && ends[0]?.kind === "removed")) return true;
-    return !this.#hasRestarts && (reason === "SESSION_BEHIND" || message.includes("does not keep up"));
-  }
-
-  #drawOperation(key: string): Operation {
-    const at = (type: DataType) => ({ type, bucket: BUCKET, key: Buffer.from(key) });
-    const update = (type: DataType, action: Action): Operation => ({
-      kind: "update",
-      address: at(type),
-      changes: [{ path: [], action }],
-    });
-    const members = [Buffer.from(`m${this.#random.below(4)}`)];
-    return this.#oneOf<Operation>([
-      putOf(key, "v"),
-      putOf(key, "w", "multi"),
-      getOf(key),
-      deleteOf(key),
-      update(DataType.counter, { kind: "increment", amount: 1 }),
-      update(DataType.set, { kind: "add-members", members }),
-      update(DataType.set, { kind: "remove-members", members }),
-      update(DataType.set, { kind: "clear" }),
-      { kind: "list", address: at(DataType.set), path: [], after: undefined, limit: 10 },
-    ]);
-  }
-
   #drawEdit(): LayoutEdit {
     const { nodeId, region } = this.#anyNode().member;
     const neighbours = [...this.#serving].filter(({ member }) => member.region === region);
-    return this.#oneOf<LayoutEdit>([
+    return oneOf<LayoutEdit>(this.#random, [
       { leaving: [nodeId] },
       { leaving: neighbours.map(({ member }) => member.nodeId) },
       { capacities: new Map([[nodeId, this.#random.below(3)]]) },
@@ -190,7 +127,7 @@ export class Maintenance {
     this.#step = `join of ${nodeId}`;
     const newcomer = {
       nodeId,
-      region: this.#oneOf(["eu", "us"]),
+      region: oneOf(this.#random, ["eu", "us"]),
       zone: "a",
       host: nodeId,
       ...addressesOn(nodeId),
@@ -217,10 +154,6 @@ export class Maintenance {
   }
 
   #anyNode(): RunningNode {
-    return this.#oneOf([...this.#serving]);
-  }
-
-  #oneOf<Item>(items: readonly Item[]): Item {
-    return items[this.#random.below(items.length)] as Item;
+    return oneOf(this.#random, [...this.#serving]);
   }
 }

@@ -19,6 +19,12 @@ const HALF_CLEARED =
 /** The layout changed after the first step of a clear that takes several. */
 export const CLEAR_INTERRUPTED = failure("MAYBE_APPLIED", `${HALF_CLEARED}the key's partition was moving`);
 
+/** The layout changed while a repeated write read what its session has to see. The coordinator executes it again, as a retry. */
+export const REPEAT_INTERRUPTED = failure(
+  "MAYBE_APPLIED",
+  "an earlier attempt has applied the write, but the key's partition was moving, and the session could not be brought up to date in time; try again with the same request id",
+);
+
 /** See `StartWait`. */
 export const CLOCK_UNCHECKED = failure(
   "NOT_READY",
@@ -83,9 +89,13 @@ export function readTimeout(required: number, received: number): Failure {
 }
 
 export function writeTimeout(required: number, received: number): Failure {
+  const why =
+    received < required
+      ? ""
+      : ", but this node could not confirm the write in time, for example because its partition was moving";
   return failure(
     "QUORUM_TIMEOUT",
-    `${received} of ${required} replicas acknowledged within the deadline; the replicas that acknowledged the write keep it, and the others may still get it`,
+    `${received} of ${required} replicas acknowledged within the deadline${why}; the replicas that acknowledged the write keep it, and the others may still get it`,
     { required: String(required), received: String(received) },
   );
 }

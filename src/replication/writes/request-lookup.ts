@@ -1,17 +1,23 @@
 /**
- * Looks up a request id at every replica of its partition, this one included, and waits until as many replicas hold its
- * dot as the level needs. The partition may move meanwhile. So each time the replicas are asked, those of the present
- * layout are asked and count, and no answer is given by a layout that is outdated (rule 25). See `WriteCoordinator`.
+ * Looks up a request id at every replica of its partition, this one included (rule 17). If one of them has the request, the lookup waits until as
+ * many hold its dot as the level needs. Otherwise it needs the answers of all.
+ *
+ * The partition may move meanwhile. The replicas of the present layout count, and the lookup does not end while a peer goes by a later one (rule 25).
+ * See `WriteCoordinator`.
  */
 import type { Actor, Hlc } from "../../causality/index.js";
 import type { LookupReply } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
+import type { Timer } from "../../runtime/index.js";
+import type { LayoutView } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
 import { type QuorumPart, QuorumTracker } from "../operations/quorum.js";
 import type { Waits } from "../operations/waits.js";
 
-/** Replicas that do not have the dot are asked again after this time. */
-const AGAIN_MS = 100;
+/** The lookup looks at the layout this often. Once the dot is found, replicas that did not have it are asked again as often. */
+const TICK_MS = 100;
+/** A replica is silent while it has the id without its row. It is asked again after this time, and then each time that its silence has doubled. */
+const SILENCE_MS = 1_000;
 
 type LookupResult =
   | {
@@ -37,120 +43,176 @@ interface Goal {
 
 type Found = Exclude<LookupReply["found"], "nothing-to-do" | undefined>;
 
+/** A question that a peer has not answered yet. The times are on the monotonic clock. */
+interface Question {
+  readonly askedAtMs: number;
+  againAtMs: number;
+  /** An answer to any of the repetitions counts. */
+  readonly callIds: number[];
+}
+
 export class RequestLookup {
   readonly #environment: Environment;
   readonly #replica: PartitionReplica;
   readonly #requestId: string;
   readonly #goal: Goal;
+  /** By peer. */
+  readonly #open = new Map<number, Question>();
+  /** The replicas that do not know the request. */
+  readonly #unaware = new Set<number>();
+  /** The latest layout for which their answers are known to hold. */
+  #view: LayoutView;
+  /** The replicas that hold the dot. */
   #tracker: QuorumTracker;
-  /** The version of the layout by which the replicas were last asked. */
-  #layoutVersion = 0;
   #found: Found | undefined;
-  #isTraceDamaged = false;
-  /** The replica that has found nothing to do. */
-  #foundNothing: number | undefined;
+  /** Whether the answer of this node waits for its disk. */
+  #isFlushing = false;
+  #timer: Timer | undefined;
+  /** Undefined once the lookup is over. */
+  #done: ((result: LookupResult) => void) | undefined;
 
   constructor(environment: Environment, replica: PartitionReplica, requestId: string, goal: Goal) {
     this.#environment = environment;
     this.#replica = replica;
     this.#requestId = requestId;
     this.#goal = goal;
+    this.#view = environment.view;
     this.#tracker = new QuorumTracker(goal.parts());
   }
 
   run(done: (result: LookupResult) => void): void {
-    this.#tracker = this.#tracker.under(this.#goal.parts());
-    this.#layoutVersion = this.#environment.view.layout.version;
+    this.#done = done;
+    this.#tickLater();
+    this.#askAll();
+  }
+
+  get #peers(): readonly number[] {
+    return this.#environment.replicaPeers(this.#replica.partition).others;
+  }
+
+  /** Asks each replica that does not hold the dot, and has no open question. */
+  #askAll(): void {
+    const { clock, commit, self } = this.#environment;
+    const askedAtMs = clock.monotonicMs();
     const trace = this.#replica.findRequest(this.#requestId);
     if (trace !== undefined && trace.kind !== "damaged") this.#found = trace.dot;
-    const { clock, commit } = this.#environment;
-    const begunAtMs = clock.monotonicMs();
+    this.#isFlushing = true;
+    for (const peer of this.#peers)
+      if (!this.#tracker.hasSucceeded(peer) && !this.#open.has(peer))
+        this.#ask(peer, { askedAtMs, againAtMs: askedAtMs + SILENCE_MS, callIds: [] });
     commit.whenDurable(() => {
-      this.#goal.waits?.add("disk", undefined, begunAtMs, clock.monotonicMs());
-      if (trace?.kind === "applied") this.#tracker.succeed(this.#environment.self.number);
-      this.#isTraceDamaged =
-        trace?.kind === "damaged" || (trace === undefined && this.#replica.log.hasLostRequests);
-      this.#askOthers(done);
+      this.#isFlushing = false;
+      this.#goal.waits?.add("disk", undefined, askedAtMs, clock.monotonicMs());
+      if (trace?.kind === "applied") this.#tracker.succeed(self.number);
+      if (trace === undefined && !this.#replica.log.hasLostRequests) this.#unaware.add(self.number);
+      this.#conclude();
     });
   }
 
-  #askOthers(done: (result: LookupResult) => void): void {
-    const { calls, replicaPeers, timers, clock } = this.#environment;
-    const others = replicaPeers(this.#replica.partition).others;
-    const toAsk = others.filter((member) => !this.#tracker.hasSucceeded(member));
-    let answered = 0;
-    let left = toAsk.length + 1;
-    const callIds: number[] = [];
-    const askedAtMs = clock.monotonicMs();
-    const silent = new Set(toAsk);
-    const noteWait = (member: number, isAnswered: boolean): void => {
-      silent.delete(member);
-      this.#goal.waits?.add("replica", member, askedAtMs, clock.monotonicMs(), isAnswered);
-    };
-    const settle = (): void => {
-      if (left === 0) return;
-      left = 0;
-      timer.cancel();
-      for (const id of callIds) calls.cancel(id);
-      this.#conclude(answered === toAsk.length && !this.#isTraceDamaged, done);
-    };
-    const one = (): void => {
-      if (left === 1 || this.#isMet()) settle();
-      else left--;
-    };
-    const timer = timers.after(Math.max(0, this.#goal.deadlineMs - askedAtMs), () => {
-      for (const member of silent) noteWait(member, false);
-      settle();
-    });
-    for (const member of toAsk) {
-      const id = calls.call(
-        member,
-        "lookup-reply",
-        (callId) => this.#request(callId),
-        (reply) => {
-          noteWait(member, reply !== undefined);
-          if (reply !== undefined) answered++;
-          const found = reply?.found;
-          if (found === "nothing-to-do") {
-            this.#foundNothing = member;
-            return settle();
-          }
-          if (found !== undefined) {
-            this.#found ??= found;
-            this.#tracker.succeed(member);
-          }
-          one();
-        },
-      );
-      callIds.push(id);
+  #ask(peer: number, question: Question): void {
+    const { partition } = this.#replica;
+    this.#open.set(peer, question);
+    const callId = this.#environment.calls.call(
+      peer,
+      "lookup-reply",
+      (id) => ({ type: "lookup-request", id, partition, requestId: this.#requestId }),
+      (reply) => {
+        this.#noteWait(peer, question, reply !== undefined);
+        this.#withdraw(peer, question);
+        if (reply !== undefined) this.#take(peer, reply.found);
+        this.#conclude();
+      },
+    );
+    question.callIds.push(callId);
+  }
+
+  #take(peer: number, found: LookupReply["found"]): void {
+    if (found === "nothing-to-do") this.#end({ kind: "nothing-to-do", member: peer });
+    else if (found === undefined) this.#unaware.add(peer);
+    else {
+      this.#found ??= found;
+      this.#tracker.succeed(peer);
     }
-    one();
   }
 
-  #request(id: number): { type: "lookup-request"; id: number; partition: number; requestId: string } {
-    return { type: "lookup-request", id, partition: this.#replica.partition, requestId: this.#requestId };
+  #tickLater(): void {
+    const { clock, timers } = this.#environment;
+    const leftMs = Math.max(0, this.#goal.deadlineMs - clock.monotonicMs());
+    this.#timer = timers.after(Math.min(TICK_MS, leftMs), () => {
+      this.#conclude();
+      if (this.#done === undefined) return;
+      if (leftMs <= TICK_MS) return this.#giveUp();
+      this.#tickLater();
+      this.#askAgain();
+    });
   }
 
-  /** Other replicas may count, or may have to be asked, than those that were. */
-  get #isOutdated(): boolean {
-    const { fence, view } = this.#environment;
-    return fence.isBehind || view.layout.version !== this.#layoutVersion;
+  #askAgain(): void {
+    if (this.#found !== undefined && !this.#isFlushing) this.#askAll();
+    const nowMs = this.#environment.clock.monotonicMs();
+    for (const [peer, question] of this.#open) {
+      if (nowMs < question.againAtMs) continue;
+      question.againAtMs = nowMs + (nowMs - question.askedAtMs);
+      this.#ask(peer, question);
+    }
   }
 
-  #isMet(): boolean {
-    return this.#found !== undefined && this.#tracker.isSatisfied;
+  /** Ends the lookup if the answers so far are enough. */
+  #conclude(): void {
+    if (this.#done === undefined || this.#isFlushing) return;
+    const { fence, self } = this.#environment;
+    if (this.#found === undefined && !this.#followLayout()) return this.#beginAnew();
+    if (fence.isBehind) return;
+    if (this.#found !== undefined) {
+      this.#tracker = this.#tracker.under(this.#goal.parts());
+      if (this.#tracker.isSatisfied)
+        this.#end({ kind: "found", minted: this.#found, acksReceived: this.#tracker.answers });
+    } else if (this.#open.size === 0) {
+      const isUnknown = [self.number, ...this.#peers].every((member) => this.#unaware.has(member));
+      this.#end({ kind: isUnknown ? "nobody-knows" : "cannot-tell" });
+    }
   }
 
-  #conclude(isUnknownEverywhere: boolean, done: (result: LookupResult) => void): void {
-    const acksReceived = this.#tracker.received;
-    const remainingMs = this.#goal.deadlineMs - this.#environment.clock.monotonicMs();
-    if (this.#foundNothing !== undefined) return done({ kind: "nothing-to-do", member: this.#foundNothing });
-    if (this.#found === undefined && (!this.#isOutdated || remainingMs <= 0))
-      return done({ kind: isUnknownEverywhere && !this.#isOutdated ? "nobody-knows" : "cannot-tell" });
-    if (this.#found !== undefined && this.#tracker.isSatisfied && !this.#isOutdated)
-      return done({ kind: "found", minted: this.#found, acksReceived: this.#tracker.answers });
-    if (remainingMs <= 0)
-      return done({ kind: "found-short", required: this.#tracker.required, acksReceived });
-    this.#environment.timers.after(Math.min(AGAIN_MS, remainingMs), () => this.run(done));
+  /**
+   * Returns whether the answers so far hold under the present layout. They do if the same members have held the partition all the time. A member that
+   * has left may have applied the request, and handed it to a replica that had answered before. A layout that this lookup has not seen may hide that.
+   */
+  #followLayout(): boolean {
+    const [before, present] = [this.#view, this.#environment.view];
+    if (present === before) return true;
+    this.#view = present;
+    const holdersIn = (view: LayoutView): string =>
+      view.replicaSet(this.#replica.partition).toSorted().join();
+    return present.layout.version === before.layout.version + 1 && holdersIn(present) === holdersIn(before);
+  }
+
+  #beginAnew(): void {
+    for (const [peer, question] of this.#open) this.#withdraw(peer, question);
+    this.#unaware.clear();
+    this.#askAll();
+  }
+
+  #giveUp(): void {
+    for (const [peer, question] of this.#open) this.#noteWait(peer, question, false);
+    if (this.#found === undefined) return this.#end({ kind: "cannot-tell" });
+    const { received, required } = this.#tracker.under(this.#goal.parts());
+    this.#end({ kind: "found-short", required, acksReceived: received });
+  }
+
+  #end(result: LookupResult): void {
+    const done = this.#done;
+    this.#done = undefined;
+    this.#timer?.cancel();
+    for (const [peer, question] of this.#open) this.#withdraw(peer, question);
+    done?.(result);
+  }
+
+  #withdraw(peer: number, { callIds }: Question): void {
+    this.#open.delete(peer);
+    for (const id of callIds) this.#environment.calls.cancel(id);
+  }
+
+  #noteWait(peer: number, { askedAtMs }: Question, isAnswered: boolean): void {
+    this.#goal.waits?.add("replica", peer, askedAtMs, this.#environment.clock.monotonicMs(), isAnswered);
   }
 }

@@ -264,11 +264,11 @@ export class StampQuorum<Write extends OrderedWrite> {
   #release({ terms, tracker }: Round<Write>, writes: readonly Write[]): void {
     const { clock, fence, liveness, view } = this.#environment;
     const nowMs = clock.monotonicMs();
-    const changed =
-      fence.isBehind || view.layout.version !== terms.layoutVersion ? LAYOUT_CHANGED : undefined;
-    const refusal = tracker.isSatisfied
-      ? changed
+    const isOutdated = fence.isBehind || view.layout.version !== terms.layoutVersion;
+    const tooFew = tracker.isSatisfied
+      ? undefined
       : quorumUnavailable(tracker.required, tracker.received, liveness.isDiscovering);
+    const refusal = isOutdated ? LAYOUT_CHANGED : tooFew;
     for (const write of writes) {
       write.options.waits?.add("stamps", undefined, terms.begunAtMs, nowMs);
       this.#done(write, refusal);

@@ -208,7 +208,10 @@ export class WriteCoordinator {
         case "nothing-to-do":
           return this.#answers.endWithNothingAt(write, result.member);
         case "nobody-knows":
-          return this.#unlessOvertaken(write, () => this.#mint(write));
+          // The stamps must come from the replicas that count now (rule 24).
+          return this.#unlessOvertaken(write, () =>
+            this.#mint({ ...write, parts: this.#presentParts(write) }),
+          );
         case "cannot-tell":
           return write.done(
             failure(

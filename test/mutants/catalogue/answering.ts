@@ -93,14 +93,38 @@ export const ANSWERING: readonly Mutant[] = [
     ],
   },
   {
+    name: "lookup-waits-for-the-silent",
+    rule: "17",
+    why: "a retry does not ask a replica again while another one is silent",
+    edits: [
+      {
+        file: "src/replication/writes/request-lookup.ts",
+        find: "!== undefined && !this.#isFlushing)",
+        replace: "!== undefined && !this.#isFlushing && this.#open.size === 0)",
+      },
+    ],
+  },
+  {
+    name: "silent-replica-asked-once",
+    rule: "17",
+    why: "a retry never repeats a question that got no answer",
+    edits: [
+      {
+        file: "src/replication/writes/request-lookup.ts",
+        find: "if (nowMs < question.againAtMs) continue;",
+        replace: "if (nowMs >= 0) continue;",
+      },
+    ],
+  },
+  {
     name: "retry-minted-when-silent",
     rule: "17",
     why: "a replica that does not answer a lookup is taken not to know the request",
     edits: [
       {
         file: "src/replication/writes/request-lookup.ts",
-        find: "if (reply !== undefined) answered++;",
-        replace: "answered++;",
+        find: "if (reply !== undefined) this.#take(peer, reply.found);",
+        replace: "this.#take(peer, reply?.found);",
       },
     ],
   },

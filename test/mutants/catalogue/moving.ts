@@ -642,6 +642,78 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "lookup-anew-for-each-layout",
+    rule: "17",
+    why: "a retry drops its answers at each layout, and starves while layouts follow each other",
+    edits: [
+      {
+        file: "src/replication/writes/request-lookup.ts",
+        find: "return present.layout.version === before",
+        replace: "return false && present.layout.version === before",
+      },
+    ],
+  },
+  {
+    name: "lookup-outlasts-a-move",
+    rule: "17, 25",
+    why: "a retry keeps the answers of replicas although other members hold the partition",
+    edits: [
+      {
+        file: "src/replication/writes/request-lookup.ts",
+        find: " && holdersIn(present) === holdersIn(before)",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "lookup-skips-a-layout",
+    rule: "17, 25",
+    why: "a retry keeps the answers of replicas across a layout that it has not seen",
+    edits: [
+      {
+        file: "src/replication/writes/request-lookup.ts",
+        find: "present.layout.version === before.layout.version + 1 && ",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "retry-ordered-by-an-old-layout",
+    rule: "24, 25",
+    why: "a retry asks the replicas of the layout before its lookup for their clocks",
+    edits: [
+      {
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "this.#mint({ ...write, parts: this.#presentParts(write) })",
+        replace: "this.#mint(write)",
+      },
+    ],
+  },
+  {
+    name: "left-replica-fails-the-stamp",
+    rule: "25",
+    why: "a write is refused because a replica has left before it told its clock",
+    edits: [
+      {
+        file: "src/replication/writes/stamp-quorum.ts",
+        find: "isOutdated ? LAYOUT_CHANGED : tooFew",
+        replace: "tooFew ?? (isOutdated ? LAYOUT_CHANGED : undefined)",
+      },
+    ],
+  },
+  {
+    name: "layout-fails-the-repeat",
+    rule: "25",
+    why: "a repeated write of a session fails if the layout changes while it reads its rows",
+    edits: [
+      {
+        file: "src/replication/writes/write-answers.ts",
+        find: "if (result === LAYOUT_CHANGED)",
+        replace: "if (false)",
+      },
+    ],
+  },
+  {
     name: "forwarded-by-an-old-layout",
     rule: "25",
     why: "a node that forwards has the latest layout",

@@ -3,6 +3,7 @@ import { Waits } from "../../../../src/replication/index.js";
 import type { QuorumPart } from "../../../../src/replication/operations/quorum.js";
 import { RequestLookup } from "../../../../src/replication/writes/request-lookup.js";
 import { putOf } from "../../../../src/simulator/index.js";
+import { LayoutView } from "../../../../src/topology/index.js";
 import { Lab } from "../lab.js";
 import { leftAt } from "../lab-steps.js";
 
@@ -59,6 +60,57 @@ describe("the lookup of a request while its partition moves", () => {
     isBehind.mockReturnValue(false);
     lab.runFor(200);
     expect(result.kind).toBe("found");
+  });
+});
+
+describe("the answers of replicas that do not know a request", () => {
+  it.each([
+    ["are kept if the next layout has the same replicas", 2, [3, 2, 1], 1],
+    ["are dropped if it has others", 2, [1, 2], 2],
+    ["are dropped if the lookup has missed a layout", 3, [1, 2, 3], 2],
+  ])("%s", (_, version, replicas, questions) => {
+    const lab = new Lab({ eu: 3 });
+    const { environment, replica, sent } = lab.node(1);
+    lab.holds = ({ type }, from) => type === "lookup-reply" && from === 3;
+    const done = vi.fn();
+    const goal = { parts: () => FORMER, deadlineMs: environment.clock.monotonicMs() + 500 };
+    new RequestLookup(environment, replica, REQUEST_ID, goal).run(done);
+    lab.runFor(50);
+    Object.assign(environment, {
+      view: new LayoutView({ ...lab.view.layout, version, replicaSets: [replicas] }),
+    });
+    lab.release();
+    lab.runFor(1_000);
+    expect(done.mock.calls).toEqual([[{ kind: "nobody-knows" }]]);
+    expect(sent.filter(({ message, to }) => message.type === "lookup-request" && to === 2)).toHaveLength(
+      questions,
+    );
+  });
+});
+
+describe("a lookup with a silent replica", () => {
+  it("asks another one again that did not have the write yet", () => {
+    const lab = new Lab({ eu: 3 });
+    lab.loses = (_message, from) => from === 3;
+    const result = begin(lab, () => [{ count: 2, members: [1, 2, 3] }]);
+    lab.runFor(50);
+    lab.release();
+    lab.runFor(200);
+    expect(result.kind).toBe("found");
+  });
+
+  it("asks it again, less and less often", () => {
+    const lab = new Lab({ eu: 2 });
+    lab.loses = ({ type }) => type === "lookup-reply";
+    const retry = lab.begin(1, putOf("k", "v"), { requestId: REQUEST_ID, isRetry: true, timeoutMs: 30_000 });
+    lab.runFor(10_000);
+    expect(lab.node(1).sent.filter(({ message }) => message.type === "lookup-request").length).toBeLessThan(
+      8,
+    );
+    lab.loses = () => false;
+    lab.runFor(10_000);
+    expect(retry.outcome).toMatchObject({ kind: "written" });
+    expect(leftAt(lab, 1).calls).toBe(0);
   });
 });
 

@@ -1,0 +1,188 @@
+/**
+ * The clients of a `Maintenance` run. They send requests of all kinds to all nodes, and keep one watch open. No call may fail. At the end, the counters
+ * must hold each increment once, and the watch must have shown the last value of each key.
+ */
+import { VersionVector } from "../../src/causality/index.js";
+import { DataType } from "../../src/crdt/index.js";
+import type { Action, Failure, KeyAddress, KeyWrite, Operation } from "../../src/replication/index.js";
+import type { SeededRandom } from "../../src/runtime/simulated/seeded-random.js";
+import {
+  deleteOf,
+  getOf,
+  putOf,
+  type RunningNode,
+  type SimulatedCluster,
+} from "../../src/simulator/index.js";
+import { BUCKET } from "../../src/simulator/plan/operations.js";
+import { Failover } from "./failover.js";
+import { rangeOf, WatchReader } from "./watch-reader.js";
+
+const KEYS = Array.from({ length: 16 }, (_, at) => `k${at}`);
+const REQUEST_EVERY_MS = 25;
+const TIMEOUT_MS = 20_000;
+const LEVELS = ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM"] as const;
+const AT_ALL = { consistency: { level: "ALL" }, timeoutMs: TIMEOUT_MS } as const;
+
+interface Run {
+  readonly cluster: SimulatedCluster;
+  readonly random: SeededRandom;
+  /** The nodes to which clients send their requests. */
+  readonly serving: ReadonlySet<RunningNode>;
+  readonly hasRestarts: boolean;
+  fail(what: string): void;
+}
+
+export class MaintenanceClients {
+  succeeded = 0;
+  readonly #run: Run;
+  readonly #watch: WatchReader;
+  /** By key. */
+  readonly #sessions = new Map<string, VersionVector>();
+  #isAsking = true;
+  #sent = 0;
+  #open = 0;
+  #increments = 0;
+
+  constructor(run: Run) {
+    this.#run = run;
+    this.#watch = new WatchReader(run.cluster);
+  }
+
+  begin(): void {
+    this.#watch.begin(this.#anyNodeId());
+    this.#keepAsking();
+  }
+
+  end(): void {
+    const { cluster, fail } = this.#run;
+    this.#isAsking = false;
+    this.#keepWatching();
+    cluster.waitUntil("all are answered", () => this.#open === 0);
+    const counted = KEYS.reduce((sum, key) => sum + this.#counterOf(key), 0);
+    if (counted !== this.#increments) fail(`the counters hold ${counted} of ${this.#increments} increments`);
+    const last = KEYS.map((key) => [key, cluster.values(this.#anyNodeId(), key, AT_ALL)[0]]);
+    this.#watch.waitFor(Object.fromEntries(last));
+    this.#watch.close();
+  }
+
+  #keepAsking(): void {
+    if (!this.#isAsking) return;
+    this.#keepWatching();
+    this.#ask(oneOf(this.#run.random, KEYS));
+    this.#run.cluster.world.time.schedule(REQUEST_EVERY_MS, () => this.#keepAsking());
+  }
+
+  /** A node that stops or leaves ends its watches. They go on at another one. */
+  #keepWatching(): void {
+    const watch = this.#watch;
+    const reason = watch.failure?.reason;
+    if (reason === "DRAINING" || reason === "NOT_READY")
+      watch.failure = watch.tryToWatch(this.#anyNodeId(), watch.token) ?? watch.failure;
+  }
+
+  #ask(key: string): void {
+    const { cluster, fail, hasRestarts, random, serving } = this.#run;
+    const operation = this.#drawOperation(key);
+    const level = oneOf(random, hasRestarts ? LEVELS : [...LEVELS, "ALL" as const]);
+    const isPlainPut = operation.kind === "put" && operation.condition === undefined;
+    // A retry needs the answers of all replicas, so it cannot succeed while one of them restarts.
+    const isImpatient = !hasRestarts && random.chance(0.2);
+    const call = new Failover(cluster, {
+      operation,
+      options: {
+        consistency: { level },
+        requestId: (++this.#sent).toString(16).padStart(32, "0"),
+        timeoutMs: TIMEOUT_MS,
+        session: random.chance(0.2) ? (this.#sessions.get(key) ?? new VersionVector()) : undefined,
+        isSloppy: isPlainPut && level === "LOCAL_QUORUM" && random.chance(0.5),
+      },
+      patienceMs: isImpatient ? random.between(0, 300) : TIMEOUT_MS / 3,
+      pickExcept: (asked) => {
+        const others = [...serving].filter((node) => !asked.has(node));
+        return others.length === 0 ? undefined : oneOf(random, others);
+      },
+      isSentAway: (node, failure) => this.#isSentAway(node, failure),
+      done: (outcome) => {
+        this.#open--;
+        // All replicas of a key may have the slowest disks.
+        if (outcome.kind === "failed" && this.#isTooSlow(outcome)) return;
+        if (outcome.kind === "failed" && outcome.reason !== "CONDITION_FAILED")
+          return fail(`${operation.kind} at ${level}; ${call.history.join("; ")}`);
+        this.succeeded++;
+        this.#increments += incrementsIn(operation);
+        if (outcome.kind !== "failed" && outcome.seen !== undefined) this.#sessions.set(key, outcome.seen);
+      },
+    });
+    this.#open++;
+    call.begin();
+  }
+
+  /** The refusals that are no fault. */
+  #isSentAway({ ends }: RunningNode, failure: Failure): boolean {
+    const hasLeft = failure.reason === "NOT_READY" && ends[0]?.kind === "removed";
+    return hasLeft || failure.reason === "DRAINING" || this.#isTooSlow(failure);
+  }
+
+  /** The slowest disks take longer than a write or a session waits for them. */
+  #isTooSlow({ message, reason }: Failure): boolean {
+    return !this.#run.hasRestarts && (reason === "SESSION_BEHIND" || message.includes("does not keep up"));
+  }
+
+  #drawOperation(key: string): Operation {
+    const { cluster, random } = this.#run;
+    const update = (type: DataType, action: Action): KeyWrite => ({
+      kind: "update",
+      address: addressOf(type, key),
+      changes: [{ path: [], action }],
+    });
+    const put = putOf(key, `v${this.#sent}`) as Extract<KeyWrite, { kind: "put" }>;
+    const increment = update(DataType.counter, { kind: "increment", amount: 1 });
+    const clear = update(DataType.set, { kind: "clear" });
+    const members = [Buffer.from(`m${random.below(4)}`)];
+    return oneOf<Operation>(random, [
+      put,
+      { ...put, condition: "absent" },
+      putOf(key, "w", "multi"),
+      getOf(key),
+      deleteOf(key),
+      increment,
+      update(DataType.set, { kind: "add-members", members }),
+      update(DataType.set, { kind: "remove-members", members }),
+      clear,
+      { kind: "batch", writes: [put, increment, clear] },
+      { kind: "list", address: addressOf(DataType.set, key), path: [], after: undefined, limit: 10 },
+      {
+        kind: "range",
+        partition: cluster.partitionOf(key),
+        range: rangeOf("k"),
+        limit: 10,
+        isKeysOnly: false,
+      },
+    ]);
+  }
+
+  #counterOf(key: string): number {
+    const { cluster } = this.#run;
+    const get = { kind: "get", address: addressOf(DataType.counter, key), element: [] } as const;
+    const outcome = cluster.execute(cluster.node(this.#anyNodeId()), get, AT_ALL);
+    if (outcome.kind === "failed") throw new Error(outcome.message);
+    return outcome.kind === "counter" ? Number(outcome.value) : 0;
+  }
+
+  #anyNodeId(): string {
+    return oneOf(this.#run.random, [...this.#run.serving]).member.nodeId;
+  }
+}
+
+function addressOf(type: DataType, key: string): KeyAddress {
+  return { type, bucket: BUCKET, key: Buffer.from(key) };
+}
+
+function incrementsIn(operation: Operation): number {
+  const writes = operation.kind === "batch" ? operation.writes : [operation];
+  return writes.filter((write) => write.kind === "update" && write.address.type === DataType.counter).length;
+}
+
+export function oneOf<Item>(random: SeededRandom, items: readonly Item[]): Item {
+  return items[random.below(items.length)] as Item;
+}
