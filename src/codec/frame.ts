@@ -43,7 +43,7 @@ export const PROTOCOL_VERSION = 5;
  * receipt as a change. Level 12 hears from the source of a copy or a full sync what its log has lost and forgotten, and reads layouts that
  * name the former replicas which a removal has brought back. Level 13 tells other members which buckets it has. Level 14 keeps
  * the context of a row with the copy of a sloppy write. Level 15 compares the leftovers of an interrupted copy with its rows. Level 16
- * forwards nothing to a peer that is about to stop.
+ * forwards nothing to a peer that is about to stop. Level 17 looks for a request id without promising anything.
  */
 export const FEATURES = {
   stamps: 1,
@@ -64,6 +64,7 @@ export const FEATURES = {
   copyContexts: 14,
   leftovers: 15,
   drains: 16,
+  peeks: 17,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 
@@ -122,6 +123,7 @@ const TYPE = {
   "contents-request": 47,
   "drain-request": 48,
   "drain-reply": 49,
+  "peek-request": 50,
 } as const satisfies Record<Message["type"], number>;
 
 /** By number. */
@@ -305,6 +307,7 @@ function writeBody(writer: ByteWriter, message: Message): void {
       writer.varint(message.id);
       return writer.uint8(REPAIR_OUTCOMES.indexOf(message.outcome));
     case "lookup-request":
+    case "peek-request":
       writer.varint(message.id);
       writer.varint(message.partition);
       return writer.hex(message.requestId);
@@ -440,6 +443,7 @@ function readBody(type: Message["type"], reader: ByteReader): Message {
     case "repair-reply":
       return { type, id: reader.varint(), outcome: readRepairOutcome(reader) };
     case "lookup-request":
+    case "peek-request":
       return {
         type,
         id: reader.varint(),

@@ -100,6 +100,7 @@ export type {
   LookupRequest,
   Message,
   MovesMessage,
+  PeekRequest,
   RangeBody,
   RangeRequest,
   ReadBody,

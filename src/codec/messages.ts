@@ -455,6 +455,11 @@ export interface LookupRequest {
   readonly requestId: string;
 }
 
+/** Asks the same, and gets a `LookupReply`. The receiver promises nothing, and may still apply the request. */
+export interface PeekRequest extends Omit<LookupRequest, "type"> {
+  readonly type: "peek-request";
+}
+
 export interface LookupReply {
   readonly type: "lookup-reply";
   readonly id: number;
@@ -598,6 +603,7 @@ export type Message =
   | RepairRequest
   | RepairReply
   | LookupRequest
+  | PeekRequest
   | LookupReply
   | ForwardRequest
   | ForwardReply

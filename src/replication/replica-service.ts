@@ -6,6 +6,7 @@ import {
   CodecError,
   type CompareRequest,
   type LookupRequest,
+  type PeekRequest,
   type RangeBody,
   type RangeRequest,
   type ReadBody,
@@ -109,7 +110,7 @@ export class ReplicaService {
   }
 
   /** Answers a lookup. A node with a higher number waits while this node may apply the request itself. */
-  lookUp(from: number, request: LookupRequest): void {
+  lookUp(from: number, request: LookupRequest | PeekRequest): void {
     const { links, self } = this.#environment;
     const generation = links.generationOf(from);
     const answer = (): void => this.#answerLookUp(from, generation, request);
@@ -120,16 +121,16 @@ export class ReplicaService {
   /**
    * What is not known is fenced, and will not be applied from now on, unless all replicas are asked anew. The answer waits until
    * the dot or the fence is durable. Silence where neither can be said: the dot is known and its row is not here yet, or a part of the log is
-   * damaged.
+   * damaged. A peek fences nothing.
    */
-  #answerLookUp(from: number, generation: number, request: LookupRequest): void {
+  #answerLookUp(from: number, generation: number, request: LookupRequest | PeekRequest): void {
     const { commit, links } = this.#environment;
     const replica = this.#environment.replica(request.partition);
     const trace = replica?.findRequest(request.requestId);
     const isDone = this.#fences.of(request.requestId) === "done";
     if (trace === undefined && !isDone && replica?.log.hasLostRequests === true) return;
-    if (trace === undefined) this.#fences.promise(request.requestId);
-    else if (trace.kind !== "applied") return;
+    if (trace !== undefined && trace.kind !== "applied") return;
+    if (trace === undefined && request.type === "lookup-request") this.#fences.promise(request.requestId);
     const found = trace?.dot ?? (isDone ? "nothing-to-do" : undefined);
     commit.whenDurable(() => {
       links.answer(from, generation, { type: "lookup-reply", id: request.id, found });

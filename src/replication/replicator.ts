@@ -613,6 +613,7 @@ export class Replicator {
       case "repair-request":
         return this.#service.repair(from, message);
       case "lookup-request":
+      case "peek-request":
         return this.#service.lookUp(from, message);
       case "forward-request":
         return this.#service.forward(from, message.id, message.body);

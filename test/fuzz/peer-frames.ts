@@ -144,6 +144,7 @@ function samples(): Samples {
     "repair-request": [{ id, partition, rowKey: ROW, hlc, state: { live: [], context: new Context() } }],
     "repair-reply": [{ id, outcome: "done" }],
     "lookup-request": [{ id, partition, requestId }],
+    "peek-request": [{ id, partition, requestId }],
     "lookup-reply": [{ id, found: { ...dot, hlc } }],
     "forward-request": [{ id, body: data }],
     "forward-reply": [{ id, body: data }],

@@ -85,8 +85,8 @@ export class MaintenanceClients {
     const operation = this.#drawOperation(key);
     const level = oneOf(random, hasRestarts ? LEVELS : [...LEVELS, "ALL" as const]);
     const isPlainPut = operation.kind === "put" && operation.condition === undefined;
-    // A retry needs the answers of all replicas, so it cannot succeed while one of them restarts.
-    const isImpatient = !hasRestarts && random.chance(0.2);
+    // If a replica stops while a retry asks it, neither attempt may be applied.
+    const isImpatient = random.chance(0.2) && !hasRestarts;
     const call = new Failover(cluster, {
       operation,
       options: {

@@ -1,12 +1,13 @@
 /**
  * Looks up a request id at every replica of its partition, this one included (rule 17). If one of them has the request, the lookup waits until as
- * many hold its dot as the level needs. Otherwise it needs the answers of all.
+ * many hold its dot as the level needs. Otherwise it needs the answers of all, and their promises not to apply the request. While a replica cannot
+ * be asked, the lookup only peeks: promises would be of no use, and would stop a first attempt that is merely slow.
  *
  * The partition may move meanwhile. The replicas of the present layout count, and the lookup does not end while a peer goes by a later one (rule 25).
  * See `WriteCoordinator`.
  */
 import type { Actor, Hlc } from "../../causality/index.js";
-import type { LookupReply } from "../../codec/index.js";
+import { FEATURES, type LookupReply } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
 import type { LayoutView } from "../../topology/index.js";
@@ -45,6 +46,7 @@ type Found = Exclude<LookupReply["found"], "nothing-to-do" | undefined>;
 
 /** A question that a peer has not answered yet. The times are on the monotonic clock. */
 interface Question {
+  readonly isPeek: boolean;
   readonly askedAtMs: number;
   againAtMs: number;
   /** An answer to any of the repetitions counts. */
@@ -58,7 +60,7 @@ export class RequestLookup {
   readonly #goal: Goal;
   /** By peer. */
   readonly #open = new Map<number, Question>();
-  /** The replicas that do not know the request. */
+  /** The replicas that do not know the request. The peers among them have promised not to apply it. */
   readonly #unaware = new Set<number>();
   /** The latest layout for which their answers are known to hold. */
   #view: LayoutView;
@@ -92,14 +94,15 @@ export class RequestLookup {
 
   /** Asks each replica that does not hold the dot, and has no open question. */
   #askAll(): void {
-    const { clock, commit, self } = this.#environment;
+    const { clock, commit, links, self } = this.#environment;
     const askedAtMs = clock.monotonicMs();
     const trace = this.#replica.findRequest(this.#requestId);
     if (trace !== undefined && trace.kind !== "damaged") this.#found = trace.dot;
+    const isPeek = this.#peers.some((peer) => !links.isUp(peer));
     this.#isFlushing = true;
     for (const peer of this.#peers)
       if (!this.#tracker.hasSucceeded(peer) && !this.#open.has(peer))
-        this.#ask(peer, { askedAtMs, againAtMs: askedAtMs + SILENCE_MS, callIds: [] });
+        this.#ask(peer, { isPeek, askedAtMs, againAtMs: askedAtMs + SILENCE_MS, callIds: [] });
     commit.whenDurable(() => {
       this.#isFlushing = false;
       this.#goal.waits?.add("disk", undefined, askedAtMs, clock.monotonicMs());
@@ -110,29 +113,30 @@ export class RequestLookup {
   }
 
   #ask(peer: number, question: Question): void {
+    const { calls, liveness } = this.#environment;
     const { partition } = this.#replica;
+    const type =
+      question.isPeek && liveness.featuresOf(peer) >= FEATURES.peeks ? "peek-request" : "lookup-request";
     this.#open.set(peer, question);
-    const callId = this.#environment.calls.call(
+    const callId = calls.call(
       peer,
       "lookup-reply",
-      (id) => ({ type: "lookup-request", id, partition, requestId: this.#requestId }),
+      (id) => ({ type, id, partition, requestId: this.#requestId }),
       (reply) => {
         this.#noteWait(peer, question, reply !== undefined);
         this.#withdraw(peer, question);
-        if (reply !== undefined) this.#take(peer, reply.found);
+        if (reply?.found !== undefined) this.#take(peer, reply.found);
+        else if (reply !== undefined && !question.isPeek) this.#unaware.add(peer);
         this.#conclude();
       },
     );
     question.callIds.push(callId);
   }
 
-  #take(peer: number, found: LookupReply["found"]): void {
-    if (found === "nothing-to-do") this.#end({ kind: "nothing-to-do", member: peer });
-    else if (found === undefined) this.#unaware.add(peer);
-    else {
-      this.#found ??= found;
-      this.#tracker.succeed(peer);
-    }
+  #take(peer: number, found: Found | "nothing-to-do"): void {
+    if (found === "nothing-to-do") return this.#end({ kind: "nothing-to-do", member: peer });
+    this.#found ??= found;
+    this.#tracker.succeed(peer);
   }
 
   #tickLater(): void {

@@ -117,14 +117,26 @@ export const ANSWERING: readonly Mutant[] = [
     ],
   },
   {
+    name: "hopeless-retry-fences",
+    rule: "17",
+    why: "a retry that cannot ask all replicas stops the first attempt all the same",
+    edits: [
+      {
+        file: "src/replication/writes/request-lookup.ts",
+        find: "this.#peers.some((peer) => !links.isUp(peer))",
+        replace: "false",
+      },
+    ],
+  },
+  {
     name: "retry-minted-when-silent",
     rule: "17",
     why: "a replica that does not answer a lookup is taken not to know the request",
     edits: [
       {
         file: "src/replication/writes/request-lookup.ts",
-        find: "if (reply !== undefined) this.#take(peer, reply.found);",
-        replace: "this.#take(peer, reply?.found);",
+        find: "else if (reply !== undefined && !question.isPeek)",
+        replace: "else",
       },
     ],
   },
@@ -181,8 +193,8 @@ export const ANSWERING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/replica-service.ts",
-        find: "if (trace === undefined) this.#fences.promise(request.requestId);\n    else if (trace.kind",
-        replace: "if (trace !== undefined && trace.kind",
+        find: 'if (trace === undefined && request.type === "lookup-request")',
+        replace: "if (false)",
       },
     ],
   },

@@ -271,6 +271,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "layout-fails-the-repeat": { file: "test/unit/replication/writes/moving-writes.test.ts" },
   "lookup-waits-for-the-silent": { file: "test/unit/replication/writes/request-lookup.test.ts" },
   "silent-replica-asked-once": { file: "test/unit/replication/writes/request-lookup.test.ts" },
+  "hopeless-retry-fences": { file: "test/unit/replication/writes/request-lookup.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

@@ -355,6 +355,12 @@ export const MESSAGES: { readonly [T in Message["type"]]: fc.Arbitrary<Extract<M
     partition: anyVarint,
     requestId: anyRequestId,
   }),
+  "peek-request": fc.record({
+    type: fc.constant("peek-request"),
+    id: anyVarint,
+    partition: anyVarint,
+    requestId: anyRequestId,
+  }),
   "lookup-reply": fc.record({
     type: fc.constant("lookup-reply"),
     id: anyVarint,

@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from "vitest";
+import { FEATURES } from "../../../../src/codec/index.js";
 import { Waits } from "../../../../src/replication/index.js";
 import type { QuorumPart } from "../../../../src/replication/operations/quorum.js";
 import { RequestLookup } from "../../../../src/replication/writes/request-lookup.js";
@@ -111,6 +112,32 @@ describe("a lookup with a silent replica", () => {
     lab.runFor(10_000);
     expect(retry.outcome).toMatchObject({ kind: "written" });
     expect(leftAt(lab, 1).calls).toBe(0);
+  });
+});
+
+describe("a retry that cannot ask all replicas", () => {
+  function retryWithoutThird(lab: Lab): void {
+    lab.node(2).environment.links.down(3);
+    const retry = lab.execute(2, putOf("k", "v"), { requestId: REQUEST_ID, isRetry: true });
+    expect(retry).toMatchObject({ reason: "MAYBE_APPLIED" });
+  }
+
+  it("does not stop a slow first attempt", () => {
+    const lab = new Lab({ eu: 3 });
+    lab.holds = ({ type }) => type === "stamp-reply";
+    const first = lab.begin(1, putOf("k", "v"), { requestId: REQUEST_ID });
+    retryWithoutThird(lab);
+    lab.release();
+    lab.runFor(100);
+    expect(first.outcome).toMatchObject({ kind: "written" });
+  });
+
+  it("asks an older build in the way that it knows", () => {
+    const lab = new Lab({ eu: 3 });
+    const { environment, sent } = lab.node(2);
+    vi.spyOn(environment.liveness, "featuresOf").mockReturnValue(FEATURES.peeks - 1);
+    retryWithoutThird(lab);
+    expect(sent.map(({ message }) => message.type)).toEqual(["lookup-request"]);
   });
 });
 
