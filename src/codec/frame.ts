@@ -43,7 +43,7 @@ export const PROTOCOL_VERSION = 5;
  * receipt as a change. Level 12 hears from the source of a copy or a full sync what its log has lost and forgotten, and reads layouts that
  * name the former replicas which a removal has brought back. Level 13 tells other members which buckets it has. Level 14 keeps
  * the context of a row with the copy of a sloppy write. Level 15 compares the leftovers of an interrupted copy with its rows. Level 16
- * forwards nothing to a peer that is about to stop. Level 17 looks for a request id without promising anything.
+ * forwards nothing to a peer that is about to stop. Level 17 looks for a request id without promising anything, and takes reminders of writes.
  */
 export const FEATURES = {
   stamps: 1,
@@ -65,6 +65,7 @@ export const FEATURES = {
   leftovers: 15,
   drains: 16,
   peeks: 17,
+  reminders: 17,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 
@@ -124,6 +125,7 @@ const TYPE = {
   "drain-request": 48,
   "drain-reply": 49,
   "peek-request": 50,
+  reminder: 51,
 } as const satisfies Record<Message["type"], number>;
 
 /** By number. */
@@ -246,6 +248,10 @@ function writeBody(writer: ByteWriter, message: Message): void {
     case "ack":
       writer.hlc(message.hlc);
       return writeAcks(writer, message.entries);
+    case "reminder":
+      writer.varint(message.partition);
+      writer.actor(message.actor);
+      return writer.varint(message.counter);
     case "clock":
       return writeClock(writer, message);
     case "view":
@@ -376,6 +382,8 @@ function readBody(type: Message["type"], reader: ByteReader): Message {
       return { type, bytes: reader.varint() };
     case "ack":
       return { type, hlc: reader.hlc(), entries: readAcks(reader) };
+    case "reminder":
+      return { type, partition: reader.varint(), actor: reader.actor(), counter: reader.varint() };
     case "clock":
       return readClock(reader);
     case "view":

@@ -79,6 +79,11 @@ export interface AckEntry {
   readonly counter: number;
 }
 
+/** A write of the sender waits for the acknowledgement of this dot. */
+interface ReminderMessage extends AckEntry {
+  readonly type: "reminder";
+}
+
 /**
  * Sent for anti-entropy: the durable clock of one partition, and what else the other replicas must know before they
  * purge tombstones and close actors.
@@ -604,6 +609,7 @@ export type Message =
   | RepairReply
   | LookupRequest
   | PeekRequest
+  | ReminderMessage
   | LookupReply
   | ForwardRequest
   | ForwardReply

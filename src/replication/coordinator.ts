@@ -49,6 +49,8 @@ const FORWARD_MARGIN_MAX = 1 / 4;
  * is an answer, and would not even hear of the refusal.
  */
 const REFUSED_PART_LEAST = 1 / 8;
+/** A replica that has missed a heartbeat is asked after its neighbours. If it has failed, a write that was forwarded to it is in doubt. */
+const SILENT_MS = 750;
 
 /** The others end their links to a member with the layout that leaves it out. Writes that it has forwarded would then be in doubt. */
 const ABOUT_TO_LEAVE = failure(
@@ -316,7 +318,7 @@ export class Coordinator {
     done: (outcome: Outcome) => void,
   ): void {
     const { clock, timers, calls, counters, fence, liveness, view } = this.#environment;
-    let candidates = this.#forwardCandidates(partition, options.session);
+    let candidates = this.#forwardCandidates(operation, partition, options.session, refusal);
     const deadlineMs = clock.monotonicMs() + options.timeoutMs;
     let wasSent = false;
     let lastRefusal = refusal;
@@ -386,19 +388,31 @@ export class Coordinator {
     return among.filter((other) => view.memberByNumber(other)?.region === region);
   }
 
-  #forwardCandidates(partition: number, session: VersionVector | undefined): number[] {
+  #forwardCandidates(
+    operation: Operation,
+    partition: number,
+    session: VersionVector | undefined,
+    refusal: Failure | undefined,
+  ): number[] {
     const { liveness, self, view } = this.#environment;
+    const isSilent = (member: number): boolean => liveness.health(member).silentMs > SILENT_MS;
     const alive = (members: readonly number[]): number[] =>
       members
         .filter((member) => member !== self.number && liveness.isAlive(member))
         .filter((member) => view.isVoter(partition, member))
-        .sort((a, b) => liveness.roundTripMs(a) - liveness.roundTripMs(b));
+        .sort(
+          (a, b) =>
+            Number(isSilent(a)) - Number(isSilent(b)) || liveness.roundTripMs(a) - liveness.roundTripMs(b),
+        );
     const local = view.replicasIn(partition, self.region);
     const remote = view.replicaSet(partition).filter((member) => !local.includes(member));
     const candidates = [...alive(local), ...alive(remote)];
     if (session === undefined) return candidates;
-    const covers = (member: number): boolean => this.#sessions.isKnownToCover(partition, member, session);
-    return [...candidates.filter(covers), ...candidates.filter((member) => !covers(member))];
+    // If a relay has failed, each neighbour lacks the same and would wait in vain. A read needs a sign of that, because the line may only be
+    // full, and its answer would add to the load.
+    const prefersAuthors =
+      refusal?.reason === "SESSION_BEHIND" && (isWrite(operation) || local.some(isSilent));
+    return this.#sessions.likeliestFirst(partition, candidates, session, prefersAuthors);
   }
 }
 

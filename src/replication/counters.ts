@@ -35,6 +35,7 @@ export const COUNTER_HELP = {
   operations_forwarded: "Operations passed on to a replica on another node.",
   partitions_scrubbed: "Times that the rows of a partition were read from the disk to check them.",
   read_repairs: "Repairs that reads have begun, because replicas differed.",
+  write_reminders: "Times that a replica was reminded of a write that had waited for it for unusually long.",
   reads_hedged: "Times that a read asked a further replica, because one was slow.",
   rows_announced: "Rows written again because no clock covered them, as after a lost or repaired disk.",
   rows_damaged: "Rows that failed their checksum.",

@@ -192,7 +192,7 @@ export class Replicator {
       hooks?.storeWentBack();
     });
     this.#receiver = new DeltaReceiver(environment, this.#acks, deltaSender, {
-      gap: (delta) => this.#antiEntropy.gap(delta),
+      gap: (dot) => this.#antiEntropy.gap(dot),
       awaitsCopy: (replica) => this.#antiEntropy.awaitsCopy(replica),
       awaitsRoom: (replica) => this.#antiEntropy.awaitsRoom(replica),
       landed: (delta) => this.#landed(delta),
@@ -564,6 +564,8 @@ export class Replicator {
           this.#writes.acknowledge(from, entry.partition, entry.actor, entry.counter);
         }
         return;
+      case "reminder":
+        return this.#receiver.remind(message);
       case "clock":
         if (closesSelf(this.#environment, message)) return;
         for (const [actor, counter] of message.clock.entries())

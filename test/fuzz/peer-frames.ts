@@ -145,6 +145,7 @@ function samples(): Samples {
     "repair-reply": [{ id, outcome: "done" }],
     "lookup-request": [{ id, partition, requestId }],
     "peek-request": [{ id, partition, requestId }],
+    reminder: [{ partition, ...dot }],
     "lookup-reply": [{ id, found: { ...dot, hlc } }],
     "forward-request": [{ id, body: data }],
     "forward-reply": [{ id, body: data }],

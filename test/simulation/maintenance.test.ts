@@ -1,9 +1,9 @@
 /** `MAINTENANCE_SEEDS=1..2000` runs other seeds than the usual ones. */
 import { expect, it } from "vitest";
 import { Maintenance } from "./maintenance.js";
+import { seedsIn } from "./steady-clients.js";
 
-const [FIRST = 1, LAST = FIRST] = (process.env.MAINTENANCE_SEEDS ?? "1..20").split("..").map(Number);
-const SEEDS = Array.from({ length: LAST - FIRST + 1 }, (_, at) => FIRST + at);
+const SEEDS = seedsIn(process.env.MAINTENANCE_SEEDS ?? "1..20");
 
 it.each(SEEDS)("no request fails while members come, go and restart (seed %i)", (seed) => {
   const maintenance = new Maintenance(seed);

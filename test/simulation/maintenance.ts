@@ -2,20 +2,22 @@
  * A run without faults, in which an operator adds members, moves data, lets members go and restarts nodes, one thing at a time. Some disks and links
  * are slow, so that requests are under way at each step. None of them may fail. A node that drains may send its clients away.
  */
+import type { Failure } from "../../src/replication/index.js";
 import { SeededRandom } from "../../src/runtime/simulated/seeded-random.js";
 import { addressesOn } from "../../src/simulator/faults/operator.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import type { LayoutEdit, Member } from "../../src/topology/index.js";
-import { MaintenanceClients, oneOf } from "./maintenance-clients.js";
 import { change } from "./moving.js";
+import { oneOf, SteadyClients } from "./steady-clients.js";
 
 const STEPS = 4;
+const TIMEOUT_MS = 20_000;
 const STEP_MS_MAX = 180_000;
 
 export class Maintenance {
   readonly cluster: SimulatedCluster;
   readonly failures: string[] = [];
-  readonly clients: MaintenanceClients;
+  readonly clients: SteadyClients;
   readonly #random: SeededRandom;
   readonly #hasRestarts: boolean;
   /** The nodes to which clients send their requests. */
@@ -33,11 +35,14 @@ export class Maintenance {
     this.cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions, waiting });
     this.cluster.runFor(3_000);
     this.#serving = new Set(this.cluster.nodes);
-    this.clients = new MaintenanceClients({
+    this.clients = new SteadyClients({
       cluster: this.cluster,
       random,
-      serving: this.#serving,
-      hasRestarts: this.#hasRestarts,
+      timeoutMs: TIMEOUT_MS,
+      isWhole: !this.#hasRestarts,
+      nodesFor: () => [...this.#serving],
+      isSentAway: (node, failure) => this.#isSentAway(node, failure),
+      isExcused: (failure) => this.#isTooSlow(failure),
       fail: (what) => this.failures.push(`${this.#step}: ${what}`),
     });
   }
@@ -66,6 +71,16 @@ export class Maintenance {
       if (peer !== member && random.chance(0.4))
         this.cluster.world.network.setLatency(member.number, peer.number, latency);
     }
+  }
+
+  #isSentAway({ ends }: RunningNode, failure: Failure): boolean {
+    const hasLeft = failure.reason === "NOT_READY" && ends[0]?.kind === "removed";
+    return hasLeft || failure.reason === "DRAINING" || this.#isTooSlow(failure);
+  }
+
+  /** The slowest disks take longer than a write or a session waits for them. */
+  #isTooSlow({ message, reason }: Failure): boolean {
+    return !this.#hasRestarts && (reason === "SESSION_BEHIND" || message.includes("does not keep up"));
   }
 
   #drawEdit(): LayoutEdit {

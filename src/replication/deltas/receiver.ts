@@ -8,7 +8,13 @@
  */
 
 import { type Actor, actorIncarnation, actorMember, type VersionVector } from "../../causality/index.js";
-import { type Delta, type DeltaMessage, decodeRowKey, type RowKey } from "../../codec/index.js";
+import {
+  type AckEntry,
+  type Delta,
+  type DeltaMessage,
+  decodeRowKey,
+  type RowKey,
+} from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
@@ -25,8 +31,8 @@ const GAPPED_PART = 0.5;
 const DELTA_OVERHEAD_BYTES = 256;
 
 interface DeltaReceiverHooks {
-  /** Dots of its actor before it are missing; they may still arrive. */
-  gap(delta: Delta): void;
+  /** Dots of its actor up to this one are missing; they may still arrive. */
+  gap(dot: AckEntry): void;
   /** Whether the replica has nothing, and will copy the partition from a peer. */
   awaitsCopy(replica: PartitionReplica): boolean;
   /** Whether the partition moves here, and the disk has no room for it. */
@@ -93,6 +99,15 @@ export class DeltaReceiver {
     if (isPart) this.#wait(replica, delta);
     else this.#take(replica, delta, isAwaited);
     this.retryBuffered(replica);
+  }
+
+  /** A write waits for this replica. Either its delta or the acknowledgement may be lost. See `Reminders`. */
+  remind({ actor, counter, partition }: AckEntry): void {
+    const replica = this.#environment.replica(partition);
+    if (replica?.isHeld !== true || this.#isClosed(actor)) return;
+    const held = replica.durableClock.get(actor);
+    if (held >= counter) this.#acks.add({ partition, actor, counter: held }, true);
+    else this.#hooks.gap({ partition, actor, counter });
   }
 
   /** This node holds the partition no longer, so nobody will take what waits for it. */

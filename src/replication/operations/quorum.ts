@@ -154,6 +154,13 @@ export class QuorumTracker {
     return [...members].filter((member) => !this.#succeeded.includes(member));
   }
 
+  /** Those of them that are in a part which has too few answers. */
+  get needed(): readonly number[] {
+    const counts = (member: number): boolean => this.#counts(member);
+    const short = this.#parts.filter(({ count, members }) => members.filter(counts).length < count);
+    return this.silent.filter((member) => short.some(({ members }) => members.includes(member)));
+  }
+
   /** For how many replicas a fallback holds a copy. */
   get fallbackCopies(): number {
     return this.#stoodIn.length;

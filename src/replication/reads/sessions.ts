@@ -7,7 +7,7 @@
  *
  * A token leaves out the dots that all replicas of a partition are known to hold.
  */
-import { type Actor, type Context, VersionVector } from "../../causality/index.js";
+import { type Actor, actorMember, type Context, VersionVector } from "../../causality/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
 import type { PeerClocks } from "../deltas/acks.js";
@@ -66,9 +66,27 @@ export class Sessions {
     });
   }
 
-  /** Whether a member is known to hold these dots. */
-  isKnownToCover(partition: number, member: number, dots: VersionVector): boolean {
-    return this.#peerClocks.get(partition, member).includes(dots);
+  /**
+   * Orders the members to which a session may be passed on. Those that are known to hold its dots come first.
+   *
+   * @param prefersAuthors whether the authors of the dots that this replica lacks come next
+   */
+  likeliestFirst(
+    partition: number,
+    members: readonly number[],
+    dots: VersionVector,
+    prefersAuthors: boolean,
+  ): number[] {
+    const replica = prefersAuthors ? this.#environment.replica(partition) : undefined;
+    const missing =
+      replica === undefined || replica.doubt !== undefined
+        ? []
+        : dots.dots.filter(({ actor, counter }) => !replica.clock.covers(actor, counter));
+    const rank = (member: number): number => {
+      if (this.#peerClocks.get(partition, member).includes(dots)) return 0;
+      return missing.some(({ actor }) => actorMember(actor) === member) ? 1 : 2;
+    };
+    return members.toSorted((a, b) => rank(a) - rank(b));
   }
 
   /** The dots that a token has to name, because some replica may lack them. */

@@ -40,6 +40,7 @@ import type { RowRepair } from "../repair/row-repair.js";
 import { addressOf } from "./atomic-batch.js";
 import { type BatchParts, MintedBatch } from "./minted-batch.js";
 import { PendingWrites } from "./pending-writes.js";
+import { Reminders } from "./reminders.js";
 import type { RequestFences } from "./request-fences.js";
 import { RequestLookup } from "./request-lookup.js";
 import { clearedAtOnce, gatherRows } from "./row-gathering.js";
@@ -111,6 +112,7 @@ export class WriteCoordinator {
     this.#batchParts = {
       deltaSender,
       pending: this.#pending,
+      reminders: new Reminders(environment),
       deadlines: new SharedTimer(environment),
       done: ({ last, write }, end) =>
         write.done(end.kind === "failed" ? end : this.#answers.written(write, last, last.replaced, end)),

@@ -162,6 +162,66 @@ export const SENDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "no-reminders",
+    rule: "live streams",
+    why: "a write whose relay has failed waits for anti-entropy",
+    edits: [
+      {
+        file: "src/replication/deltas/receiver.ts",
+        find: "else this.#hooks.gap({ partition, actor, counter });",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "reminder-acked-from-memory",
+    rule: "1",
+    why: "a replica that is reminded acknowledges a write before it is durable",
+    edits: [
+      {
+        file: "src/replication/deltas/receiver.ts",
+        find: "replica.durableClock.get(actor)",
+        replace: "replica.clock.get(actor)",
+      },
+    ],
+  },
+  {
+    name: "reminders-on-a-full-line",
+    rule: "live streams",
+    why: "replicas fetch writes whose deltas are only late",
+    edits: [
+      {
+        file: "src/replication/writes/reminders.ts",
+        find: "if (this.#mayOvertake(partition, member, tracker)) continue;",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "session-asks-each-neighbour",
+    rule: "19",
+    why: "a session whose relay has failed waits at one neighbour after the other",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "session, prefersAuthors)",
+        replace: "session, false)",
+      },
+    ],
+  },
+  {
+    name: "forwarded-to-the-silent",
+    rule: "17",
+    why: "a write is forwarded to a replica that has missed its heartbeats, and ends in doubt",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "Number(isSilent(a)) - Number(isSilent(b))",
+        replace: "0",
+      },
+    ],
+  },
+  {
     name: "relays-what-is-awaited",
     rule: "live streams",
     why: "a relay passes on what a write waits for, and the others of its region fetch the rest when they hear of it",

@@ -251,6 +251,12 @@ export const MESSAGES: { readonly [T in Message["type"]]: fc.Arbitrary<Extract<M
     inDoubt: fc.array(anyVarint, { maxLength: 4 }),
   }),
   credit: fc.record({ type: fc.constant("credit"), bytes: anyVarint }),
+  reminder: fc.record({
+    type: fc.constant("reminder"),
+    partition: anyVarint,
+    actor: anyActor,
+    counter: anyCounter,
+  }),
   ack: fc.record({
     type: fc.constant("ack"),
     hlc: anyHlc,

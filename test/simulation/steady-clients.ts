@@ -1,5 +1,5 @@
 /**
- * The clients of a `Maintenance` run. They send requests of all kinds to all nodes, and keep one watch open. No call may fail. At the end, the counters
+ * The clients of runs in which no call may fail (`Maintenance`, `Outage`). They send requests of all kinds, and keep one watch open. At the end, the counters
  * must hold each increment once, and the watch must have shown the last value of each key.
  */
 import { VersionVector } from "../../src/causality/index.js";
@@ -19,21 +19,27 @@ import { rangeOf, WatchReader } from "./watch-reader.js";
 
 const KEYS = Array.from({ length: 16 }, (_, at) => `k${at}`);
 const REQUEST_EVERY_MS = 25;
-const TIMEOUT_MS = 20_000;
 const LEVELS = ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM"] as const;
-const AT_ALL = { consistency: { level: "ALL" }, timeoutMs: TIMEOUT_MS } as const;
+const AT_ALL = { consistency: { level: "ALL" }, timeoutMs: 20_000 } as const;
 
 interface Run {
   readonly cluster: SimulatedCluster;
   readonly random: SeededRandom;
-  /** The nodes to which clients send their requests. */
-  readonly serving: ReadonlySet<RunningNode>;
-  readonly hasRestarts: boolean;
+  readonly timeoutMs: number;
+  /** Whether no replica ever goes away. Only then may calls ask for `ALL`, or send their retries early. */
+  readonly isWhole: boolean;
+  /** The nodes to which clients send their requests: those for a key, or all. */
+  nodesFor(key?: string): readonly RunningNode[];
+  /** Whether this refusal is no fault, and the call goes on at another node. */
+  isSentAway(node: RunningNode, failure: Failure): boolean;
+  /** Whether a call may end with this refusal. */
+  isExcused?(failure: Failure): boolean;
   fail(what: string): void;
 }
 
-export class MaintenanceClients {
+export class SteadyClients {
   succeeded = 0;
+  slowest = { ms: 0, call: "" };
   readonly #run: Run;
   readonly #watch: WatchReader;
   /** By key. */
@@ -81,33 +87,35 @@ export class MaintenanceClients {
   }
 
   #ask(key: string): void {
-    const { cluster, fail, hasRestarts, random, serving } = this.#run;
+    const { cluster, fail, isExcused, isSentAway, isWhole, nodesFor, random, timeoutMs } = this.#run;
     const operation = this.#drawOperation(key);
-    const level = oneOf(random, hasRestarts ? LEVELS : [...LEVELS, "ALL" as const]);
+    const level = oneOf(random, isWhole ? [...LEVELS, "ALL" as const] : LEVELS);
     const isPlainPut = operation.kind === "put" && operation.condition === undefined;
     // If a replica stops while a retry asks it, neither attempt may be applied.
-    const isImpatient = random.chance(0.2) && !hasRestarts;
+    const isImpatient = random.chance(0.2) && isWhole;
+    const begunAtMs = cluster.world.time.nowMs;
     const call = new Failover(cluster, {
       operation,
       options: {
         consistency: { level },
         requestId: (++this.#sent).toString(16).padStart(32, "0"),
-        timeoutMs: TIMEOUT_MS,
+        timeoutMs,
         session: random.chance(0.2) ? (this.#sessions.get(key) ?? new VersionVector()) : undefined,
         isSloppy: isPlainPut && level === "LOCAL_QUORUM" && random.chance(0.5),
       },
-      patienceMs: isImpatient ? random.between(0, 300) : TIMEOUT_MS / 3,
+      patienceMs: isImpatient ? random.between(0, 300) : timeoutMs / 3,
       pickExcept: (asked) => {
-        const others = [...serving].filter((node) => !asked.has(node));
+        const others = nodesFor(key).filter((node) => !asked.has(node));
         return others.length === 0 ? undefined : oneOf(random, others);
       },
-      isSentAway: (node, failure) => this.#isSentAway(node, failure),
+      isSentAway,
       done: (outcome) => {
         this.#open--;
-        // All replicas of a key may have the slowest disks.
-        if (outcome.kind === "failed" && this.#isTooSlow(outcome)) return;
-        if (outcome.kind === "failed" && outcome.reason !== "CONDITION_FAILED")
-          return fail(`${operation.kind} at ${level}; ${call.history.join("; ")}`);
+        const told = `${operation.kind} of ${key} at ${level}; ${call.history.join("; ")}`;
+        const ms = cluster.world.time.nowMs - begunAtMs;
+        if (ms > this.slowest.ms) this.slowest = { ms, call: told };
+        if (outcome.kind === "failed" && isExcused?.(outcome) === true) return;
+        if (outcome.kind === "failed" && outcome.reason !== "CONDITION_FAILED") return fail(told);
         this.succeeded++;
         this.#increments += incrementsIn(operation);
         if (outcome.kind !== "failed" && outcome.seen !== undefined) this.#sessions.set(key, outcome.seen);
@@ -115,17 +123,6 @@ export class MaintenanceClients {
     });
     this.#open++;
     call.begin();
-  }
-
-  /** The refusals that are no fault. */
-  #isSentAway({ ends }: RunningNode, failure: Failure): boolean {
-    const hasLeft = failure.reason === "NOT_READY" && ends[0]?.kind === "removed";
-    return hasLeft || failure.reason === "DRAINING" || this.#isTooSlow(failure);
-  }
-
-  /** The slowest disks take longer than a write or a session waits for them. */
-  #isTooSlow({ message, reason }: Failure): boolean {
-    return !this.#run.hasRestarts && (reason === "SESSION_BEHIND" || message.includes("does not keep up"));
   }
 
   #drawOperation(key: string): Operation {
@@ -170,7 +167,7 @@ export class MaintenanceClients {
   }
 
   #anyNodeId(): string {
-    return oneOf(this.#run.random, [...this.#run.serving]).member.nodeId;
+    return oneOf(this.#run.random, this.#run.nodesFor()).member.nodeId;
   }
 }
 
@@ -185,4 +182,10 @@ function incrementsIn(operation: Operation): number {
 
 export function oneOf<Item>(random: SeededRandom, items: readonly Item[]): Item {
   return items[random.below(items.length)] as Item;
+}
+
+/** @param range such as `7` or `1..20` */
+export function seedsIn(range: string): number[] {
+  const [first = 1, last = first] = range.split("..").map(Number);
+  return Array.from({ length: last - first + 1 }, (_, at) => first + at);
 }

@@ -1,0 +1,27 @@
+/** `OUTAGE_SEEDS=1..2000` runs other seeds than the usual ones. */
+import { expect, it } from "vitest";
+import { SimulatedCluster } from "../../src/simulator/index.js";
+import { Outage } from "./outage.js";
+import { seedsIn } from "./steady-clients.js";
+
+const SEEDS = seedsIn(process.env.OUTAGE_SEEDS ?? "1..22");
+
+it.each(SEEDS)("no call fails while one node or one link fails (seed %i)", (seed) => {
+  const outage = new Outage(seed);
+  outage.run();
+  expect(outage.failures).toEqual([]);
+  expect(outage.clients.succeeded).toBeGreaterThan(0);
+});
+
+it.each([0, 1, 2])(
+  "a write is not forwarded to replica %i after it has stood still for a second",
+  (place) => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 4, partitions: 1 });
+    cluster.runFor(4_000);
+    const replicas = cluster.replicasOf("k");
+    const forwarder = cluster.nodes.find(({ member }) => !replicas.includes(member.nodeId))?.member.nodeId;
+    cluster.node(replicas[place] ?? "").host.pause();
+    cluster.runFor(1_000);
+    expect(cluster.put(forwarder ?? "", "k", "v", { timeoutMs: 500 })).toMatchObject({ kind: "written" });
+  },
+);
