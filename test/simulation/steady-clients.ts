@@ -39,7 +39,6 @@ interface Run {
 
 export class SteadyClients {
   succeeded = 0;
-  slowest = { ms: 0, call: "" };
   readonly #run: Run;
   readonly #watch: WatchReader;
   /** By key. */
@@ -93,7 +92,6 @@ export class SteadyClients {
     const isPlainPut = operation.kind === "put" && operation.condition === undefined;
     // If a replica stops while a retry asks it, neither attempt may be applied.
     const isImpatient = random.chance(0.2) && isWhole;
-    const begunAtMs = cluster.world.time.nowMs;
     const call = new Failover(cluster, {
       operation,
       options: {
@@ -111,11 +109,9 @@ export class SteadyClients {
       isSentAway,
       done: (outcome) => {
         this.#open--;
-        const told = `${operation.kind} of ${key} at ${level}; ${call.history.join("; ")}`;
-        const ms = cluster.world.time.nowMs - begunAtMs;
-        if (ms > this.slowest.ms) this.slowest = { ms, call: told };
         if (outcome.kind === "failed" && isExcused?.(outcome) === true) return;
-        if (outcome.kind === "failed" && outcome.reason !== "CONDITION_FAILED") return fail(told);
+        if (outcome.kind === "failed" && outcome.reason !== "CONDITION_FAILED")
+          return fail(`${operation.kind} of ${key} at ${level}; ${call.history.join("; ")}`);
         this.succeeded++;
         this.#increments += incrementsIn(operation);
         if (outcome.kind !== "failed" && outcome.seen !== undefined) this.#sessions.set(key, outcome.seen);

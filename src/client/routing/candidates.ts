@@ -36,7 +36,7 @@ export function usualCandidate({ home }: Route, policy: BalancingPolicy): NodeHa
 }
 
 /**
- * The nodes to try for one request, best first: replicas at home by the policy, those that are slow or catch up after the others, other
+ * The nodes to try for one request, best first: replicas at home by the policy, those that are slow, stalled or catch up after the others, other
  * nodes at home (they forward), replicas elsewhere from the fastest region on, other nodes elsewhere. Nodes and regions that failed of late, or are
  * silent, come after all others, as a last resort.
  */
@@ -64,7 +64,7 @@ export function* candidates(
 }
 
 /**
- * By the policy, then those that are slow, then those that catch up; but for the request that finds out whether the first one still
+ * By the policy, then those that are slow, then those that catch up, then those that have stalled; but for the request that finds out whether the first one still
  * catches up.
  */
 function currentFirst(policy: BalancingPolicy, replicas: readonly NodeHandle[]): readonly NodeHandle[] {
@@ -72,12 +72,12 @@ function currentFirst(policy: BalancingPolicy, replicas: readonly NodeHandle[]):
   const [first] = ordered;
   if (!ordered.some(isPassedOver) || (first?.isCatchingUp === true && first.claimTrial())) return ordered;
   const rank = (node: NodeHandle): number =>
-    policy.isSpare?.(node) === true ? 3 : node.isCatchingUp ? 2 : node.isSlow ? 1 : 0;
+    policy.isSpare?.(node) === true ? 4 : node.isStalled ? 3 : node.isCatchingUp ? 2 : node.isSlow ? 1 : 0;
   return ordered.toSorted((a, b) => rank(a) - rank(b));
 }
 
 function isPassedOver(node: NodeHandle): boolean {
-  return node.isCatchingUp || node.isSlow;
+  return node.isCatchingUp || node.isSlow || node.isStalled;
 }
 
 function* available(

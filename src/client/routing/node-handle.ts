@@ -11,6 +11,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import { AnswerTimes, type TimedRequest } from "./answer-times.js";
 import type { Candidate } from "./balancing.js";
 import { CircuitBreaker, type TripCause } from "./circuit-breaker.js";
+import { StallWatch } from "./stall-watch.js";
 
 /** A node that is catching up gets one request in this time, whose reply tells whether it still is. */
 const CATCHING_UP_TRIAL_MS = 1_000;
@@ -41,6 +42,7 @@ export class NodeHandle implements Candidate {
   readonly #terms: ChannelTerms;
   readonly #keeper: HandleKeeper;
   readonly #breaker = new CircuitBreaker();
+  readonly #stall = new StallWatch(this);
   readonly #times: AnswerTimes = new AnswerTimes(() =>
     this.#keeper.neighboursOf(this).map((node) => node.#times),
   );
@@ -98,6 +100,11 @@ export class NodeHandle implements Candidate {
   /** True while other replicas of its region are preferred, because they answer much sooner. */
   get isSlow(): boolean {
     return this.#times.isSlow;
+  }
+
+  /** True while other replicas of its region are preferred, because it has stopped answering. */
+  get isStalled(): boolean {
+    return this.#stall.isStalled;
   }
 
   /** From its last reply. Other nodes of its region are preferred: they answer sooner and have all writes. */
@@ -164,6 +171,7 @@ export class NodeHandle implements Candidate {
   /** A request was sent to the node. Paired with one `ended`. */
   began(): void {
     this.#inFlight += 1;
+    if (!this.#isClosed) this.#stall.asked();
   }
 
   /** The request that `began` was answered, failed or given up. */
@@ -173,6 +181,7 @@ export class NodeHandle implements Candidate {
 
   /** The node refused a request for a reason that is not its fault. How soon says nothing of how fast it serves. */
   refused(): void {
+    this.#stall.answered();
     this.#breaker.answered(performance.now());
   }
 
@@ -185,6 +194,7 @@ export class NodeHandle implements Candidate {
     const tookMs = nowMs - startedAtMs;
     this.#latencyMs =
       this.#latencyMs === undefined ? tookMs : this.#latencyMs + LATENCY_WEIGHT * (tookMs - this.#latencyMs);
+    this.#stall.answered();
     this.#breaker.answered(nowMs);
   }
 
@@ -198,6 +208,7 @@ export class NodeHandle implements Candidate {
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#probe);
+    this.#stall.stop();
     this.#pipelined?.close();
     this.#watches?.close();
     if (this.#stub !== undefined) closeStub(this.#stub);
