@@ -13,6 +13,7 @@ import { oneOf, SteadyClients } from "./steady-clients.js";
 const STEPS = 4;
 const TIMEOUT_MS = 20_000;
 const STEP_MS_MAX = 180_000;
+const LEVELS = ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM"] as const;
 
 export class Maintenance {
   readonly cluster: SimulatedCluster;
@@ -39,7 +40,8 @@ export class Maintenance {
       cluster: this.cluster,
       random,
       timeoutMs: TIMEOUT_MS,
-      isWhole: !this.#hasRestarts,
+      isImpatient: !this.#hasRestarts,
+      levels: this.#hasRestarts ? LEVELS : [...LEVELS, "ALL"],
       nodesFor: () => [...this.#serving],
       isSentAway: (node, failure) => this.#isSentAway(node, failure),
       isExcused: (failure) => this.#isTooSlow(failure),

@@ -4,9 +4,9 @@ import { SimulatedCluster } from "../../src/simulator/index.js";
 import { Outage } from "./outage.js";
 import { seedsIn } from "./steady-clients.js";
 
-const SEEDS = seedsIn(process.env.OUTAGE_SEEDS ?? "1..22");
+const SEEDS = seedsIn(process.env.OUTAGE_SEEDS ?? "1..26");
 
-it.each(SEEDS)("no call fails while one node or one link fails (seed %i)", (seed) => {
+it.each(SEEDS)("no call fails while one link, node or region fails (seed %i)", (seed) => {
   const outage = new Outage(seed);
   outage.run();
   expect(outage.failures).toEqual([]);

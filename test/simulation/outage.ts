@@ -1,6 +1,7 @@
 /**
- * A run in which one node or one link fails for a while, in a cluster with three copies in each region. Every quorum can do without it. So no call
- * at the other nodes may fail, not even one that is under way when the fault begins or ends.
+ * A run in which one link, one node or one region fails for a while, in a cluster with three copies in each region. The clients ask for levels that
+ * can do without it. So no call at the other nodes may fail, not even one that is under way when the fault begins or ends. What has failed
+ * gets calls until shortly before, and again as soon as the fault is over.
  */
 import { SeededRandom } from "../../src/runtime/simulated/seeded-random.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
@@ -8,6 +9,9 @@ import { oneOf, SteadyClients } from "./steady-clients.js";
 
 /** That of the SDK. */
 const TIMEOUT_MS = 5_000;
+const REGIONS = ["eu", "us", "ap"];
+const LEVELS = ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM"] as const;
+const REFUSALS = ["NOT_READY", "QUORUM_UNAVAILABLE", "SESSION_BEHIND"];
 
 interface Scene {
   readonly cluster: SimulatedCluster;
@@ -39,10 +43,12 @@ const FAULTS = {
     last();
     cluster.start(victim);
   },
-  "slow disk": ({ last, victim }) => {
+  "slow disk": ({ cluster, last, victim }) => {
     victim.host.disk.slowFactor = 500;
     last();
     victim.host.disk.slowFactor = 1;
+    // The flush that is under way stays slow.
+    cluster.runFor(12_000);
   },
   pause: ({ last, victim }) => {
     victim.host.pause();
@@ -73,6 +79,18 @@ const FAULTS = {
   "reset link": ({ cluster, peer, victim }) => {
     cluster.world.network.dropLink(victim.member.number, peer.member.number);
   },
+  "region cut off": ({ cluster, last, victim }) => {
+    const { region } = victim.member;
+    for (const other of REGIONS) if (other !== region) cluster.cutRegions(region, other);
+    last();
+    cluster.healAll();
+  },
+  "region without power": ({ cluster, last, victim }) => {
+    const nodes = cluster.inRegion(victim.member.region);
+    for (const node of nodes) cluster.kill(node, true);
+    last();
+    for (const node of nodes) cluster.start(node);
+  },
 } satisfies Record<string, (scene: Scene) => void>;
 
 type Fault = keyof typeof FAULTS;
@@ -83,18 +101,21 @@ export class Outage {
   readonly clients: SteadyClients;
   readonly fault: Fault;
   readonly #scene: Scene;
+  #isVictimAsked = true;
 
   /** Consecutive seeds take the faults in turn. */
   constructor(seed: number) {
     const random = new SeededRandom(seed);
     const faults = Object.keys(FAULTS) as Fault[];
     this.fault = faults[seed % faults.length] as Fault;
-    const regions = ["eu", "us", "ap"].slice(0, oneOf(random, [1, 2, 2, 3]));
+    const isRegional = this.fault.startsWith("region");
+    const regions = isRegional ? REGIONS : REGIONS.slice(0, oneOf(random, [1, 2, 2, 3]));
     const [nodesPerRegion, partitions] = [3 + random.below(2), 2 ** random.below(5)];
     const cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions });
     cluster.runFor(3_000 + random.below(2_000));
     const victim = oneOf(random, cluster.nodes);
-    const others = cluster.nodes.filter((node) => node !== victim);
+    const victims = isRegional ? cluster.inRegion(victim.member.region) : [victim];
+    const others = cluster.nodes.filter((node) => !victims.includes(node));
     const lastsMs = random.between(100, 10_000);
     this.cluster = cluster;
     this.#scene = { cluster, victim, peer: oneOf(random, others), last: () => cluster.runFor(lastsMs) };
@@ -102,11 +123,17 @@ export class Outage {
       cluster,
       random,
       timeoutMs: TIMEOUT_MS,
-      isWhole: false,
+      isImpatient: false,
+      levels: isRegional ? LEVELS : [...LEVELS, "EACH_QUORUM"],
       // The SDK asks replicas. A write that another node has forwarded to the victim would be in doubt.
       nodesFor: (key) =>
-        others.filter(({ member }) => key === undefined || cluster.replicasOf(key).includes(member.nodeId)),
-      isSentAway: () => false,
+        key === undefined
+          ? others
+          : cluster
+              .replicasOf(key)
+              .map((nodeId) => cluster.node(nodeId))
+              .filter((node) => this.#isVictimAsked || others.includes(node)),
+      isSentAway: (node, { reason }) => victims.includes(node) && REFUSALS.includes(reason),
       fail: (what) => this.failures.push(`${this.fault} of ${victim.member.nodeId}: ${what}`),
     });
   }
@@ -115,7 +142,10 @@ export class Outage {
     const { clients, cluster } = this;
     clients.begin();
     cluster.runFor(1_000);
+    this.#isVictimAsked = false;
+    cluster.runFor(1_000);
     FAULTS[this.fault](this.#scene);
+    this.#isVictimAsked = true;
     cluster.runFor(TIMEOUT_MS);
     clients.end();
     cluster.stopAll();

@@ -5,6 +5,7 @@
 import { VersionVector } from "../../src/causality/index.js";
 import { DataType } from "../../src/crdt/index.js";
 import type { Action, Failure, KeyAddress, KeyWrite, Operation } from "../../src/replication/index.js";
+import type { ConsistencyLevel } from "../../src/replication/operations/consistency.js";
 import type { SeededRandom } from "../../src/runtime/simulated/seeded-random.js";
 import {
   deleteOf,
@@ -19,15 +20,15 @@ import { rangeOf, WatchReader } from "./watch-reader.js";
 
 const KEYS = Array.from({ length: 16 }, (_, at) => `k${at}`);
 const REQUEST_EVERY_MS = 25;
-const LEVELS = ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM"] as const;
 const AT_ALL = { consistency: { level: "ALL" }, timeoutMs: 20_000 } as const;
 
 interface Run {
   readonly cluster: SimulatedCluster;
   readonly random: SeededRandom;
   readonly timeoutMs: number;
-  /** Whether no replica ever goes away. Only then may calls ask for `ALL`, or send their retries early. */
-  readonly isWhole: boolean;
+  /** Whether some calls send their retries early. If a replica goes away while a retry asks it, neither attempt may be applied. */
+  readonly isImpatient: boolean;
+  readonly levels: readonly ConsistencyLevel[];
   /** The nodes to which clients send their requests: those for a key, or all. */
   nodesFor(key?: string): readonly RunningNode[];
   /** Whether this refusal is no fault, and the call goes on at another node. */
@@ -86,12 +87,11 @@ export class SteadyClients {
   }
 
   #ask(key: string): void {
-    const { cluster, fail, isExcused, isSentAway, isWhole, nodesFor, random, timeoutMs } = this.#run;
+    const { cluster, fail, isExcused, isImpatient, isSentAway, levels, nodesFor, random, timeoutMs } =
+      this.#run;
     const operation = this.#drawOperation(key);
-    const level = oneOf(random, isWhole ? [...LEVELS, "ALL" as const] : LEVELS);
+    const level = oneOf(random, levels);
     const isPlainPut = operation.kind === "put" && operation.condition === undefined;
-    // If a replica stops while a retry asks it, neither attempt may be applied.
-    const isImpatient = random.chance(0.2) && isWhole;
     const call = new Failover(cluster, {
       operation,
       options: {
@@ -101,7 +101,7 @@ export class SteadyClients {
         session: random.chance(0.2) ? (this.#sessions.get(key) ?? new VersionVector()) : undefined,
         isSloppy: isPlainPut && level === "LOCAL_QUORUM" && random.chance(0.5),
       },
-      patienceMs: isImpatient ? random.between(0, 300) : timeoutMs / 3,
+      patienceMs: random.chance(0.2) && isImpatient ? random.between(0, 300) : timeoutMs / 3,
       pickExcept: (asked) => {
         const others = nodesFor(key).filter((node) => !asked.has(node));
         return others.length === 0 ? undefined : oneOf(random, others);
