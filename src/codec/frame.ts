@@ -43,7 +43,7 @@ export const PROTOCOL_VERSION = 5;
  * receipt as a change. Level 12 hears from the source of a copy or a full sync what its log has lost and forgotten, and reads layouts that
  * name the former replicas which a removal has brought back. Level 13 tells other members which buckets it has. Level 14 keeps
  * the context of a row with the copy of a sloppy write. Level 15 compares the leftovers of an interrupted copy with its rows. Level 16
- * forwards nothing to a peer that is about to stop. Level 17 looks for a request id without promising anything, and takes reminders of writes.
+ * forwards nothing to a peer that is about to stop. Level 17 looks for a request id without promising anything. Level 18 takes reminders of writes.
  */
 export const FEATURES = {
   stamps: 1,
@@ -65,7 +65,7 @@ export const FEATURES = {
   leftovers: 15,
   drains: 16,
   peeks: 17,
-  reminders: 17,
+  reminders: 18,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 

@@ -396,14 +396,12 @@ export class Coordinator {
   ): number[] {
     const { liveness, self, view } = this.#environment;
     const isSilent = (member: number): boolean => liveness.health(member).silentMs > SILENT_MS;
+    const silentLast = (a: number, b: number): number => Number(isSilent(a)) - Number(isSilent(b));
     const alive = (members: readonly number[]): number[] =>
       members
         .filter((member) => member !== self.number && liveness.isAlive(member))
         .filter((member) => view.isVoter(partition, member))
-        .sort(
-          (a, b) =>
-            Number(isSilent(a)) - Number(isSilent(b)) || liveness.roundTripMs(a) - liveness.roundTripMs(b),
-        );
+        .sort((a, b) => silentLast(a, b) || liveness.roundTripMs(a) - liveness.roundTripMs(b));
     const local = view.replicasIn(partition, self.region);
     const remote = view.replicaSet(partition).filter((member) => !local.includes(member));
     const candidates = [...alive(local), ...alive(remote)];
@@ -412,7 +410,7 @@ export class Coordinator {
     // full, and its answer would add to the load.
     const prefersAuthors =
       refusal?.reason === "SESSION_BEHIND" && (isWrite(operation) || local.some(isSilent));
-    return this.#sessions.likeliestFirst(partition, candidates, session, prefersAuthors);
+    return this.#sessions.likeliestFirst(partition, candidates, session, prefersAuthors).sort(silentLast);
   }
 }
 

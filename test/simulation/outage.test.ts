@@ -1,5 +1,6 @@
 /** `OUTAGE_SEEDS=1..2000` runs other seeds than the usual ones. */
 import { expect, it } from "vitest";
+import { VersionVector } from "../../src/causality/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import { Outage } from "./outage.js";
 import { seedsIn } from "./steady-clients.js";
@@ -25,3 +26,13 @@ it.each([0, 1, 2])(
     expect(cluster.put(forwarder ?? "", "k", "v", { timeoutMs: 500 })).toMatchObject({ kind: "written" });
   },
 );
+
+it("a write of a session is not forwarded to the author of its last write, if that has fallen silent", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 3, partitions: 1 });
+  cluster.runFor(4_200);
+  cluster.put("eu-1", "earlier", "v");
+  const put = cluster.put("eu-1", "k", "v", { session: new VersionVector() });
+  cluster.isolate("eu-1");
+  const session = put.kind === "written" ? put.seen : undefined;
+  expect(cluster.put("us-2", "k", "w", { session, timeoutMs: 5_000 })).toMatchObject({ kind: "written" });
+});

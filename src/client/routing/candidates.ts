@@ -70,7 +70,8 @@ export function* candidates(
 function currentFirst(policy: BalancingPolicy, replicas: readonly NodeHandle[]): readonly NodeHandle[] {
   const ordered = policy.order(replicas);
   const [first] = ordered;
-  if (!ordered.some(isPassedOver) || (first?.isCatchingUp === true && first.claimTrial())) return ordered;
+  if (!ordered.some(isPassedOver) || (first?.isCatchingUp === true && !first.isStalled && first.claimTrial()))
+    return ordered;
   const rank = (node: NodeHandle): number =>
     policy.isSpare?.(node) === true ? 4 : node.isStalled ? 3 : node.isCatchingUp ? 2 : node.isSlow ? 1 : 0;
   return ordered.toSorted((a, b) => rank(a) - rank(b));

@@ -154,11 +154,17 @@ export class QuorumTracker {
     return [...members].filter((member) => !this.#succeeded.includes(member));
   }
 
-  /** Those of them that are in a part which has too few answers. */
+  /** Those of them that are in a part which has too few answers. Many thousands of slow writes may ask this in one turn. */
   get needed(): readonly number[] {
-    const counts = (member: number): boolean => this.#counts(member);
-    const short = this.#parts.filter(({ count, members }) => members.filter(counts).length < count);
-    return this.silent.filter((member) => short.some(({ members }) => members.includes(member)));
+    const needed: number[] = [];
+    for (const { count, members } of this.#parts) {
+      let missing = count;
+      for (const member of members) if (this.#counts(member)) missing--;
+      if (missing <= 0) continue;
+      for (const member of members)
+        if (!this.hasSucceeded(member) && !needed.includes(member)) needed.push(member);
+    }
+    return needed;
   }
 
   /** For how many replicas a fallback holds a copy. */

@@ -277,6 +277,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "reminders-on-a-full-line": { file: "test/simulation/failed-relay.test.ts" },
   "session-asks-each-neighbour": { file: "test/simulation/failed-relay.test.ts" },
   "forwarded-to-the-silent": { file: "test/simulation/outage.test.ts" },
+  "session-goes-to-a-silent-author": { file: "test/simulation/outage.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

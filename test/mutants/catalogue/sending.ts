@@ -222,6 +222,18 @@ export const SENDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "session-goes-to-a-silent-author",
+    rule: "19",
+    why: "a write of a session is forwarded to an author that has missed its heartbeats",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: ".sort(silentLast);",
+        replace: ";",
+      },
+    ],
+  },
+  {
     name: "relays-what-is-awaited",
     rule: "live streams",
     why: "a relay passes on what a write waits for, and the others of its region fetch the rest when they hear of it",

@@ -51,7 +51,15 @@ it("does not take requests that were sent together, and are slow, for a stall", 
 });
 
 it.each([300, undefined])("waits longer for a node whose usual time is %s", (latencyMs) => {
-  expect(isAskedFirst(askInVain(nodeOf("a", latencyMs), 1_000))).toBe(true);
+  const node = nodeOf("a", latencyMs);
+  expect(isAskedFirst(askInVain(node, 700))).toBe(true);
+  expect(isAskedFirst(askInVain(node, 700))).toBe(false);
+});
+
+it("gives no trial request to a stalled node that was catching up", () => {
+  const node = nodeOf("a", 2);
+  node.isCatchingUp = true;
+  expect(isAskedFirst(askInVain(node, 1_200))).toBe(false);
 });
 
 it("forgets the stall and leaves no timer once all requests were given up", () => {
