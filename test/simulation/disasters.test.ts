@@ -4,7 +4,7 @@ import { runDisaster } from "./disaster/disaster.js";
 
 const SEEDS_A_TEST = 20;
 const KINDS_OF_CLIENTS = 10;
-const [FIRST = 1, LAST = FIRST] = (process.env.DISASTER_SEEDS ?? "1..40").split("..").map(Number);
+const [FIRST = 1, LAST = FIRST] = (process.env.DISASTER_SEEDS ?? "41..80").split("..").map(Number);
 const RANGES = Array.from({ length: Math.ceil((LAST - FIRST + 1) / SEEDS_A_TEST) }, (_, at) => {
   const first = FIRST + at * SEEDS_A_TEST;
   return [first, Math.min(LAST, first + SEEDS_A_TEST - 1)] as const;
