@@ -406,8 +406,8 @@ export class Coordinator {
     const remote = view.replicaSet(partition).filter((member) => !local.includes(member));
     const candidates = [...alive(local), ...alive(remote)];
     if (session === undefined) return candidates;
-    // If a relay has failed, each neighbour lacks the same and would wait in vain. A read needs a sign of that, because the line may only be
-    // full, and its answer would add to the load.
+    // If a relay has failed, all neighbours lack the same writes, so the session goes to their authors. A read does so only if a neighbour is
+    // silent: otherwise the line may just be full, and the answer would add to its load.
     const prefersAuthors =
       refusal?.reason === "SESSION_BEHIND" && (isWrite(operation) || local.some(isSilent));
     return this.#sessions.likeliestFirst(partition, candidates, session, prefersAuthors).sort(silentLast);

@@ -64,8 +64,8 @@ export function* candidates(
 }
 
 /**
- * By the policy, then those that are slow, then those that catch up, then those that have stalled; but for the request that finds out whether the first one still
- * catches up.
+ * Orders replicas by the policy. Slow ones come after the others, then those that catch up, then those that have stalled. Now and then, a
+ * replica that catches up keeps its first place, so that its reply tells whether it still does.
  */
 function currentFirst(policy: BalancingPolicy, replicas: readonly NodeHandle[]): readonly NodeHandle[] {
   const ordered = policy.order(replicas);

@@ -154,7 +154,7 @@ export class QuorumTracker {
     return [...members].filter((member) => !this.#succeeded.includes(member));
   }
 
-  /** Those of them that are in a part which has too few answers. Many thousands of slow writes may ask this in one turn. */
+  /** The silent replicas of the parts that have too few answers. Many thousands of slow writes may ask this in one turn. */
   get needed(): readonly number[] {
     const needed: number[] = [];
     for (const { count, members } of this.#parts) {
