@@ -116,6 +116,9 @@ it("a region that is cut off again reads a row that its replicas have fetched at
   }
   expect(cluster.held("eu-1", "a", "multi")).toHaveLength(2);
   expect(cluster.values("eu-1", "a", { type: "multi", ...LOCAL_QUORUM })).toHaveLength(3);
+  // A replica that refuses the repair serves the read, too, but only after it has given its sync up.
+  cluster.runFor(5_000);
+  expect(cluster.inRegion("eu").map(({ api }) => api.status().catchUp.partitions)).toEqual([1, 1]);
 });
 
 it("a lost member is closed although only the contexts of fetched rows name it", () => {
