@@ -187,7 +187,7 @@ export class StartedNode {
       runtime.clock,
       this.counters,
     );
-    this.links = new PeerLinks(runtime);
+    this.links = new PeerLinks(runtime, this.counters);
     this.#calls = new Calls(this.links);
     this.membership = this.#buildMembership(settings, opened);
     this.#partitions = this.#openPartitions(opened);

@@ -32,6 +32,7 @@ export const COUNTER_HELP = {
   hints_expired: "Hints given up because their peer was away for longer than max_hint_window_ms.",
   hints_unaccounted: "Absences of a peer whose hints did not add up. Any rise is a bug.",
   log_entries_trimmed: "Entries removed from the logs of partitions.",
+  messages_dropped: "Messages to peers that were dropped, because the queue of their link was full.",
   operations_forwarded: "Operations passed on to a replica on another node.",
   partitions_scrubbed: "Times that the rows of a partition were read from the disk to check them.",
   read_repairs: "Repairs that reads have begun, because replicas differed.",

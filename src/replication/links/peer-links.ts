@@ -7,6 +7,7 @@ import { latestCredibleHlc } from "../../causality/index.js";
 import { type AuditReplyMessage, CodecError, type Message, readFrame } from "../../codec/index.js";
 import type { Clock, Log, Runtime, Timers, Transport } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
+import type { Counters } from "../counters.js";
 import { PeerLink } from "./peer-link.js";
 
 /** Messages that answer a request. */
@@ -45,6 +46,7 @@ export class PeerLinks {
   readonly #timers: Timers;
   readonly #clock: Clock;
   readonly #log: Log;
+  readonly #counters: Counters;
   readonly #links = new Map<number, PeerLink>();
   readonly #sentBytes = new Map<number, number>();
   /** By peer, the bytes that had come over its link when its last frame was whole. */
@@ -52,11 +54,15 @@ export class PeerLinks {
   #events: LinkEvents | undefined;
   #isFlushScheduled = false;
 
-  constructor({ transport, timers, clock, log }: Pick<Runtime, "transport" | "timers" | "clock" | "log">) {
+  constructor(
+    { transport, timers, clock, log }: Pick<Runtime, "transport" | "timers" | "clock" | "log">,
+    counters: Counters,
+  ) {
     this.#transport = transport;
     this.#timers = timers;
     this.#clock = clock;
     this.#log = log;
+    this.#counters = counters;
   }
 
   listen(events: LinkEvents): void {
@@ -189,7 +195,10 @@ export class PeerLinks {
 
   #send(peer: number, message: Message, encoded?: Buffer): boolean {
     this.flushSoon();
-    return this.#link(peer).send(message, encoded);
+    const link = this.#link(peer);
+    const isTaken = link.send(message, encoded);
+    if (!isTaken && link.isUp) this.#counters.add("messages_dropped");
+    return isTaken;
   }
 
   #link(peer: number): PeerLink {

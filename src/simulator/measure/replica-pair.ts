@@ -210,7 +210,7 @@ export class ReplicaPair {
         ),
       );
     const counters = new Counters();
-    const links = new PeerLinks(runtime);
+    const links = new PeerLinks(runtime, counters);
     const other = 3 - self.number;
     return {
       self,

@@ -1,7 +1,9 @@
 /** The membership of node 1 on virtual time. A test plays its peers, and sees all that it sends, logs and tells. */
+
 import { HybridClock } from "../../../src/causality/index.js";
 import { type HeartbeatMessage, PROTOCOL_VERSION, readFrame } from "../../../src/codec/index.js";
 import { Membership } from "../../../src/membership/index.js";
+import { Counters } from "../../../src/replication/counters.js";
 import { PeerLinks } from "../../../src/replication/index.js";
 import type { PeerHello, Transport } from "../../../src/runtime/index.js";
 import { type SimulatedHost, SimulatedWorld } from "../../../src/runtime/simulated/index.js";
@@ -62,7 +64,7 @@ export class MembershipFixture {
     );
     const runtime = { ...this.host.runtime, transport: this.#transport() };
     this.hlc = new HybridClock(() => this.wallMs);
-    this.links = new PeerLinks(runtime);
+    this.links = new PeerLinks(runtime, new Counters());
     const note =
       (name: string) =>
       (...values: unknown[]) =>

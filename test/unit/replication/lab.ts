@@ -207,7 +207,7 @@ export class Lab {
       },
     });
     const counters = new Counters();
-    const links = new PeerLinks(runtime);
+    const links = new PeerLinks(runtime, counters);
     const record = { clock: new VersionVector(), floor: new VersionVector(), doubt: undefined };
     const replica = new PartitionReplica(
       PARTITION,

@@ -333,7 +333,7 @@ export class ScriptedNode {
         this.world.time.schedule(ROUND_TRIP_MS, () => this.environment.calls.reply(to, reply));
       return true;
     };
-    return Object.assign(new PeerLinks(this.host.runtime), {
+    return Object.assign(new PeerLinks(this.host.runtime, new Counters()), {
       send,
       answer: (to: number, _generation: number, reply: Message) => send(to, reply),
       isUp: (peer: number) => !this.unlinked.has(peer),

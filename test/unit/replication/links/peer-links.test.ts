@@ -1,6 +1,8 @@
 /** What lies between the messages of a node and the frames of its transport. */
+
 import { describe, expect, it } from "vitest";
 import { appendMessage, beginFrame, type Message, readFrame } from "../../../../src/codec/index.js";
+import { Counters } from "../../../../src/replication/counters.js";
 import { PeerLinks } from "../../../../src/replication/index.js";
 import { SimulatedWorld } from "../../../../src/runtime/simulated/index.js";
 import { HEARTBEAT } from "../../codec/heartbeat.js";
@@ -29,22 +31,26 @@ function linksOf(message: (from: number, message: Message) => void = () => undef
   const frames: Buffer[] = [];
   const resets: [peer: number, reason: string][] = [];
   const counts = { received: 0, queued: 0, flushes: 0 };
-  const links = new PeerLinks({
-    ...world.addNode(1, { region: "eu" }).runtime,
-    transport: {
-      start: () => undefined,
-      setPeers: () => undefined,
-      queuedBytes: () => counts.queued,
-      receivedBytes: () => counts.received,
-      problem: () => undefined,
-      reset: (peer, reason) => void resets.push([peer, reason]),
-      close: (done) => done(),
-      send: (_to, frame) => void frames.push(Buffer.from(frame)),
+  const counters = new Counters();
+  const links = new PeerLinks(
+    {
+      ...world.addNode(1, { region: "eu" }).runtime,
+      transport: {
+        start: () => undefined,
+        setPeers: () => undefined,
+        queuedBytes: () => counts.queued,
+        receivedBytes: () => counts.received,
+        problem: () => undefined,
+        reset: (peer, reason) => void resets.push([peer, reason]),
+        close: (done) => done(),
+        send: (_to, frame) => void frames.push(Buffer.from(frame)),
+      },
     },
-  });
+    counters,
+  );
   links.listen({ message, beforeFlush: () => counts.flushes++, header: () => HEADER });
   links.up(2);
-  return { counts, endTurn: () => world.time.runFor(1), frames, links, resets };
+  return { counters, counts, endTurn: () => world.time.runFor(1), frames, links, resets };
 }
 
 describe("the messages to a peer", () => {
@@ -89,6 +95,13 @@ describe("the messages to a peer", () => {
     links.receive(2, frameOf({ type: "credit", bytes: 2 ** 22 }));
     endTurn();
     expect(frames).toHaveLength(6);
+  });
+
+  it("count as dropped if the queue is full, but not if the link is down", () => {
+    const { counters, links } = linksOf();
+    const taken = Array.from({ length: 20 }, () => links.send(2, request(2 ** 20))).filter(Boolean);
+    expect(links.send(3, request())).toBe(false);
+    expect([taken.length, counters.get("messages_dropped")]).toEqual([16, 4]);
   });
 
   it("of a former link do not go over a new one", () => {
