@@ -11,7 +11,7 @@ import type { AccessGossip } from "./gossip/access-gossip.js";
 import type { DiskRoom } from "./gossip/disk-room.js";
 import type { DrainNotices } from "./gossip/drain-notices.js";
 import {
-  afterHalfClear,
+  afterInterruption,
   CLEAR_INTERRUPTED,
   CLOCK_UNCHECKED,
   failure,
@@ -287,7 +287,7 @@ export class Coordinator {
     return (outcome) => {
       if (outcome !== LAYOUT_CHANGED && outcome !== CLEAR_INTERRUPTED && outcome !== REPEAT_INTERRUPTED)
         return done(outcome);
-      const end = outcome === CLEAR_INTERRUPTED ? (next: Outcome): void => done(afterHalfClear(next)) : done;
+      const end = (next: Outcome): void => done(afterInterruption(outcome, next));
       const isRetry = options.isRetry || outcome === REPEAT_INTERRUPTED;
       const timer = timers.after(Math.max(0, endMs - clock.monotonicMs()), () => {
         forget();

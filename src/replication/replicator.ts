@@ -134,7 +134,8 @@ export class Replicator {
     hooks?: NodeHooks,
   ) {
     this.#environment = environment;
-    const deltaSender = new DeltaSender(environment);
+    this.drainNotices = new DrainNotices(environment);
+    const deltaSender = new DeltaSender(environment, (peer) => this.drainNotices.isDraining(peer));
     this.deltaSender = deltaSender;
     this.#acks = new AckSender(environment);
     this.catchUp = new CatchUp(environment, settings, {
@@ -221,7 +222,6 @@ export class Replicator {
     });
     const fetch = (partition: number): void => this.#antiEntropy.fetch(partition);
     this.sessions = new Sessions(environment, this.peerClocks, this.stability, fetch);
-    this.drainNotices = new DrainNotices(environment);
     this.coordinator = new Coordinator(environment, {
       drainNotices: this.drainNotices,
       reads: this.#reads,
@@ -504,6 +504,7 @@ export class Replicator {
     this.access.peerUp(peer);
     this.featureLevel.peerUp(peer);
     this.room.peerUp(peer);
+    this.drainNotices.peerUp(peer);
   }
 
   peerDown(peer: number): void {

@@ -1,4 +1,4 @@
-/** The replica that relays deltas within another region stands still. Nobody has noticed that yet. */
+/** The replica that relays deltas within another region stands still or stops. */
 import { expect, it } from "vitest";
 import { VersionVector } from "../../src/causality/index.js";
 import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
@@ -39,4 +39,17 @@ it("is not assumed where the line is full: each value crosses it once", () => {
   for (const put of puts) expect(cluster.waitFor(put)).toMatchObject({ kind: "written" });
   cluster.runFor(5_000);
   expect(line.carriedBytes).toBeLessThan(300_000);
+});
+
+it("holds up no write if it stops in order, although nobody waits for its region", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 3, partitions: 64 });
+  cluster.runFor(4_100);
+  const keys = Array.from({ length: 100 }, (_, at) => `k${at}`);
+  for (const [at, key] of keys.entries())
+    cluster.world.time.schedule(3 * at, () => cluster.begin("eu-1", putOf(key, "v")));
+  cluster.runFor(100);
+  cluster.stop(cluster.node("us-1"));
+  cluster.runFor(300);
+  for (const nodeId of ["us-2", "us-3"])
+    expect(keys.filter((key) => cluster.held(nodeId, key).length === 0)).toEqual([]);
 });

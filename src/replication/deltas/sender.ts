@@ -16,11 +16,13 @@ interface Due {
 
 export class DeltaSender {
   readonly #environment: Environment;
+  readonly #isDraining: (peer: number) => boolean;
   /** By region. */
   readonly #gatherings = new Map<string, DeltaGathering>();
   #due: Due | undefined;
 
-  constructor(environment: Environment) {
+  constructor(environment: Environment, isDraining: (peer: number) => boolean = () => false) {
+    this.#isDraining = isDraining;
     this.#environment = environment;
   }
 
@@ -91,14 +93,24 @@ export class DeltaSender {
       if (member !== self.number) this.#count(links.send(member, message, encoded));
   }
 
-  /** The first replica that is alive, in the order of the layout: the same for all, so deltas keep one path. */
+  /**
+   * The relay among the replicas of another region. It is the first live one in the order of the layout, so deltas keep one path. A replica that
+   * is about to stop comes last, because it would not pass on the deltas that are on their way when it ends.
+   */
+  relayAmong(members: readonly number[]): number | undefined {
+    const { liveness } = this.#environment;
+    for (const member of members) if (liveness.isAlive(member) && !this.#isDraining(member)) return member;
+    return members.find((member) => liveness.isAlive(member));
+  }
+
+  /** If the queue to the relay is full, the next replica takes its place. */
   #sendToRelay(delta: Delta, members: readonly number[], isAwaited: boolean): void {
-    const { links, liveness } = this.#environment;
-    for (const member of members) {
-      if (!liveness.isAlive(member)) continue;
-      if (links.send(member, { type: "delta", delta, isAwaited, isRelayed: true })) return this.#count(true);
-    }
-    this.#count(false);
+    const relay = this.relayAmong(members);
+    if (relay === undefined) return this.#count(false);
+    if (this.#environment.links.send(relay, { type: "delta", delta, isAwaited, isRelayed: true }))
+      return this.#count(true);
+    const others = members.filter((member) => member !== relay);
+    this.#sendToRelay(delta, others, isAwaited);
   }
 
   #count(isSent: boolean): void {

@@ -1,6 +1,7 @@
 /**
  * A node that is about to stop tells its peers, which then forward no more operations to it. Otherwise a write that is on its way when the
  * link ends would be in doubt. A peer replies once it has the answers to all that it has forwarded, because the end of a link may lose frames.
+ * Peers also choose another relay for their deltas.
  */
 import { FEATURES } from "../../codec/index.js";
 import type { Environment } from "../environment.js";
@@ -12,6 +13,7 @@ export class DrainNotices {
   /** The peers that have given notice on their present link. */
   readonly #draining = new Set<number>();
   #unanswered = 0;
+  #isStopping = false;
 
   constructor(environment: Environment) {
     this.#environment = environment;
@@ -27,22 +29,26 @@ export class DrainNotices {
   }
 
   tellPeers(): void {
-    const { calls, liveness, self, view } = this.#environment;
-    for (const { number } of view.layout.members) {
-      if (
-        number === self.number ||
-        !liveness.isAlive(number) ||
-        liveness.featuresOf(number) < FEATURES.drains
-      )
-        continue;
-      this.#unanswered++;
-      calls.call(
-        number,
-        "drain-reply",
-        (id) => ({ type: "drain-request", id }),
-        () => this.#unanswered--,
-      );
-    }
+    const { liveness, self, view } = this.#environment;
+    this.#isStopping = true;
+    for (const { number } of view.layout.members)
+      if (number !== self.number && liveness.isAlive(number)) this.#tell(number);
+  }
+
+  peerUp(peer: number): void {
+    if (this.#isStopping) this.#tell(peer);
+  }
+
+  #tell(peer: number): void {
+    const { calls, liveness } = this.#environment;
+    if (liveness.featuresOf(peer) < FEATURES.drains) return;
+    this.#unanswered++;
+    calls.call(
+      peer,
+      "drain-reply",
+      (id) => ({ type: "drain-request", id }),
+      () => this.#unanswered--,
+    );
   }
 
   /** A node gives notice once, so a second one on the same link is ignored. */

@@ -43,10 +43,19 @@ const UNDONE = new Set<FailureReason>([
   "SESSION_LOST",
 ]);
 
+function isUndone(outcome: Outcome): outcome is Failure {
+  return outcome.kind === "failed" && UNDONE.has(outcome.reason);
+}
+
 /** The outcome of a clear that has taken a step. It must not say that nothing was done. */
 export function afterHalfClear(outcome: Outcome): Outcome {
-  const isUndone = outcome.kind === "failed" && UNDONE.has(outcome.reason);
-  return isUndone ? failure("MAYBE_APPLIED", `${HALF_CLEARED}${outcome.message}`) : outcome;
+  return isUndone(outcome) ? failure("MAYBE_APPLIED", `${HALF_CLEARED}${outcome.message}`) : outcome;
+}
+
+/** The outcome of an operation that was executed again, because the layout had changed. It must not deny what was done before. */
+export function afterInterruption(interruption: Outcome, outcome: Outcome): Outcome {
+  if (interruption === CLEAR_INTERRUPTED) return afterHalfClear(outcome);
+  return interruption === REPEAT_INTERRUPTED && isUndone(outcome) ? interruption : outcome;
 }
 
 export function failure(

@@ -6,6 +6,7 @@
  * cannot on the link that the delta has taken. The replicas behind a relay are reminded only once that relay has the write, or has fallen silent.
  */
 import { type AckEntry, FEATURES } from "../../codec/index.js";
+import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
 import type { QuorumTracker } from "../operations/quorum.js";
 
@@ -16,11 +17,13 @@ const SILENT_MS = 600;
 
 export class Reminders {
   readonly #environment: Environment;
+  readonly #sender: DeltaSender;
   /** By partition and member, on the monotonic clock. One reminder serves all writes of a partition. */
   readonly #sentAtMs = new Map<number, Map<number, number>>();
 
-  constructor(environment: Environment) {
+  constructor(environment: Environment, sender: DeltaSender) {
     this.#environment = environment;
+    this.#sender = sender;
   }
 
   /** The write with this last dot has waited since `sinceMs`. */
@@ -46,7 +49,7 @@ export class Reminders {
     const { links, liveness, self, view } = this.#environment;
     const region = view.memberByNumber(member)?.region ?? self.region;
     if (region === self.region) return false;
-    const relay = view.replicasIn(partition, region).find((each) => liveness.isAlive(each)) ?? member;
+    const relay = this.#sender.relayAmong(view.replicasIn(partition, region)) ?? member;
     if (relay === member || tracker.hasSucceeded(relay)) return false;
     return (
       links.isReceiving(relay) ||

@@ -112,7 +112,7 @@ export class WriteCoordinator {
     this.#batchParts = {
       deltaSender,
       pending: this.#pending,
-      reminders: new Reminders(environment),
+      reminders: new Reminders(environment, deltaSender),
       deadlines: new SharedTimer(environment),
       done: ({ last, write }, end) =>
         write.done(end.kind === "failed" ? end : this.#answers.written(write, last, last.replaced, end)),

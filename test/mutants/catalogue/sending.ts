@@ -186,6 +186,42 @@ export const SENDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "relay-that-stops",
+    rule: "4",
+    why: "a node that has given notice is alive, and so can relay",
+    edits: [
+      {
+        file: "src/replication/deltas/sender.ts",
+        find: " && !this.#isDraining(member)",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "late-peer-gets-no-notice",
+    rule: "17",
+    why: "all links are up when a stop begins",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "    this.drainNotices.peerUp(peer);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "repeated-write-is-denied",
+    rule: "17",
+    why: "a refusal under the next layout holds for the whole request",
+    edits: [
+      {
+        file: "src/replication/operations/failures.ts",
+        find: "interruption === REPEAT_INTERRUPTED && isUndone(outcome) ? interruption : outcome",
+        replace: "outcome",
+      },
+    ],
+  },
+  {
     name: "reminders-on-a-full-line",
     rule: "live streams",
     why: "replicas fetch writes whose deltas are only late",

@@ -1,10 +1,11 @@
 /** Operations that a node without a replica forwards. */
 import { describe, expect, it, vi } from "vitest";
 import { VersionVector } from "../../../src/causality/index.js";
+import { DataType } from "../../../src/crdt/index.js";
 import type { Coordinator } from "../../../src/replication/coordinator.js";
 import type { Outcome } from "../../../src/replication/index.js";
 import { failure, type Operation, type OperationOptions, Waits } from "../../../src/replication/index.js";
-import { LAYOUT_CHANGED } from "../../../src/replication/operations/failures.js";
+import { LAYOUT_CHANGED, REPEAT_INTERRUPTED } from "../../../src/replication/operations/failures.js";
 import { decodeOperation, encodeOperation } from "../../../src/replication/operations/operation-codec.js";
 import { decodeOutcome, encodeOutcome } from "../../../src/replication/operations/outcome-codec.js";
 import type { ReplicaRanges } from "../../../src/replication/reads/replica-ranges.js";
@@ -12,7 +13,16 @@ import { ReplicaService } from "../../../src/replication/replica-service.js";
 import type { RequestFences } from "../../../src/replication/writes/request-fences.js";
 import { getOf, putOf } from "../../../src/simulator/index.js";
 import { Lab } from "./lab.js";
-import { AT_ALL, hearOfLaterLayout, leftAt, replaceLayout, sentBy, verdictOf } from "./lab-steps.js";
+import {
+  AT_ALL,
+  hearOfLaterLayout,
+  leftAt,
+  membersOf,
+  replaceLayout,
+  sentBy,
+  updateOf,
+  verdictOf,
+} from "./lab-steps.js";
 
 it("leaves a write in doubt that a lost replica may have applied, though the others have refused it", () => {
   const lab = new Lab({ eu: 4 }, 1, 3);
@@ -330,4 +340,23 @@ it("keeps in a session what it had seen before its write", () => {
       [earlier, 1],
     ]),
   );
+});
+
+it("does not say that nothing was done when a repeated write, which it has found applied, is refused under the next layout", () => {
+  const lab = new Lab({ eu: 3 });
+  const removal = updateOf(DataType.set, { kind: "remove-members", members: membersOf(1) });
+  const options = { ...REQUEST, ...AT_ALL, session: new VersionVector() };
+  lab.execute(1, updateOf(DataType.set, { kind: "add-members", members: membersOf(1) }), AT_ALL);
+  expect(verdictOf(lab.execute(1, removal, options))).toBe("written");
+  let catchUp = (): void => undefined;
+  lab.loses = ({ type }) => {
+    if (type === "read-request") catchUp = hearOfLaterLayout(lab, 1, 2);
+    return false;
+  };
+  const retry = lab.begin(1, removal, { ...options, isRetry: true });
+  lab.runFor(100);
+  expect(retry.outcome).toBeUndefined();
+  vi.spyOn(lab.node(1).environment.commit, "isBehind", "get").mockReturnValue(true);
+  catchUp();
+  expect(retry.outcome).toBe(REPEAT_INTERRUPTED);
 });

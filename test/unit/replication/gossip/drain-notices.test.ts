@@ -18,3 +18,16 @@ it("tells the peers that are alive and know the message, and waits for their rep
   expect(replicator.drainNotices.isAwaitingReplies).toBe(false);
   expect(lab.node(2).replicator.drainNotices.isDraining(1)).toBe(true);
 });
+
+it("tells a peer whose link comes up during the stop, and none before", () => {
+  const lab = new Lab({ eu: 2 });
+  const { replicator } = lab.node(1);
+  replicator.peerUp(2);
+  lab.dead.add(2);
+  replicator.drainNotices.tellPeers();
+  expect(replicator.drainNotices.isAwaitingReplies).toBe(false);
+  lab.dead.delete(2);
+  replicator.peerUp(2);
+  lab.runFor(20);
+  expect(lab.node(2).replicator.drainNotices.isDraining(1)).toBe(true);
+});
