@@ -107,7 +107,8 @@ export class PeerDialer {
     if (this.#isClosed) return;
     // A peer that is down fails alike every second or two: once is news. What this side ended is none.
     const failure = code === status.UNAVAILABLE ? "unavailable" : reason;
-    const level = code === status.ABORTED || failure === this.#lastFailure ? "debug" : "info";
+    const isExpected = code === status.ABORTED || reason === noAnswerTo(this.#peer.number);
+    const level = isExpected || failure === this.#lastFailure ? "debug" : "info";
     this.#lastFailure = failure;
     this.#backoffMs = nextBackoffMs(this.#backoffMs, Math.random());
     const { nodeId, address } = this.#peer;
@@ -116,4 +117,9 @@ export class PeerDialer {
     clearTimeout(this.#redialTimer);
     this.#redialTimer = setTimeout(() => this.dial(), this.#backoffMs);
   }
+}
+
+/** The leader's answer to a follower that dials to show that it is there. Followers of all builds compare these words. */
+export function noAnswerTo(leader: number): string {
+  return `this is no answer to the present dial of member ${leader}`;
 }

@@ -28,7 +28,7 @@ import { status } from "@grpc/grpc-js";
 import type { PeerAddress, PeerHello } from "../../transport.js";
 import { BACKOFF_MAX_MS } from "./grpc-backoff.js";
 import type { FrameCompression } from "./grpc-compression.js";
-import { type DialerOptions, PeerDialer } from "./grpc-dialer.js";
+import { type DialerOptions, noAnswerTo, PeerDialer } from "./grpc-dialer.js";
 import type { Ending } from "./grpc-ending.js";
 import type { IncomingEnding } from "./grpc-incoming-stream.js";
 import { DIAL_TIMEOUT_MS } from "./grpc-limits.js";
@@ -208,11 +208,6 @@ export class PairLink {
     this.#failure = undefined;
     this.#events.onUp(hello);
   }
-}
-
-/** What a follower hears that dials to show that it is there. */
-function noAnswerTo(leader: number): string {
-  return `this is no answer to the present dial of member ${leader}`;
 }
 
 /** The peer of a link that ended because we were refused was not refused itself. */
