@@ -431,7 +431,7 @@ function isRefusal(outcome: Outcome): outcome is Failure {
 }
 
 /** A level that the first replica could meet is a bad request at the next one if the partition has fewer replicas by then. */
-const UNASKED: ReadonlySet<string> = new Set(["BAD_REQUEST", "OVERLOADED", "SESSION_LOST"]);
+const UNASKED: ReadonlySet<string> = new Set(["BAD_REQUEST", "OVERLOADED", "ROW_DAMAGED", "SESSION_LOST"]);
 
 /** Whether a replica has refused a write before it looked whether an earlier attempt was applied. */
 function isUnasked(outcome: Outcome): boolean {

@@ -8,7 +8,7 @@ import {
   attemptFailure,
   concernsOneNode,
   isTooMuchAtOnce,
-  settlesFirstAttempt,
+  refutesEarlierCalls,
 } from "../errors/attempt-failure.js";
 import { withState } from "../errors/failure-messages.js";
 import type { ReplyWithHeader } from "../routing/dispatched-call.js";
@@ -132,9 +132,6 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
   let mayHaveArrived = false;
   let attempts = 0;
   let unanswered = 0;
-  let retries = 0;
-  /** Whether the answer came for the first and only retry. */
-  let isOnlyRetry = false;
   /** Whether an attempt other than the one that answered may have arrived. */
   let mayOwnHaveArrived = false;
   let results: readonly (Result | AtollError)[] = [];
@@ -152,7 +149,6 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
         unanswered += 1;
         if (attempts > 1) onFailover();
         mayHaveArrived = isRetry;
-        if (isRetry) retries += 1;
         const fail = (error: Error | null): void => {
           mayOwnHaveArrived ||= error === null || attemptFailure(AtollError.from(error)).mayHaveArrived;
           done(error);
@@ -160,7 +156,6 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
         return send(stub, isRetry, options, (error, answer) => {
           unanswered -= 1;
           if (answer === undefined) return fail(error);
-          isOnlyRetry = isRetry && retries === 1;
           results = method.results(answer);
           const refusal = undecided(results) ?? (unanswered > 0 ? refusalOfNode(results) : undefined);
           if (refusal !== undefined) return fail(refusal);
@@ -180,7 +175,8 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
       }
       return refused;
     }
-    for (const item of items) outcomes.set(item, error);
+    const doubtful = error.maybeApplied ? error : withState(error, true).asMaybeApplied();
+    for (const item of items) outcomes.set(item, isInDoubt(outcomes.get(item)) ? doubtful : error);
     return [];
   }
   return items.filter((item, index) => {
@@ -191,17 +187,17 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
       return false;
     }
     const failure = attemptFailure(result);
-    const earlier = outcomes.get(item);
-    const isInDoubt = earlier instanceof AtollError && earlier.maybeApplied;
-    // An invalid write was refused in an earlier call with the same id, too.
-    const isRefuted = !mayOwnHaveArrived && result.code === "INVALID_ARGUMENT";
-    const isSettled = !isInDoubt && (isRefuted || (isOnlyRetry && settlesFirstAttempt(result)));
+    const isSettled = !isInDoubt(outcomes.get(item)) && !mayOwnHaveArrived && refutesEarlierCalls(result);
     const mayBeApplied = method.isWrite && ((mayHaveArrived && !isSettled) || failure.mayHaveArrived);
     outcomes.set(item, mayBeApplied ? withState(result, true).asMaybeApplied() : result);
     if (failure.scope === "answer" || (mayBeApplied && !isRepeatable)) return false;
     dispatcher.refusedBy(reply.header, item.partition, terms, failure.scope);
     return true;
   });
+}
+
+function isInDoubt(outcome: unknown): boolean {
+  return outcome instanceof AtollError && outcome.maybeApplied;
 }
 
 /** @param items at least two */

@@ -1,11 +1,12 @@
 /** Deletes many keys, some at a time, and waits where the user may not do more in a second. */
+import { AtollError } from "../errors/atoll-error.js";
 import { LimitWaits } from "./limit-waits.js";
 
 const IN_FLIGHT_MAX = 64;
 
 /**
  * @param deleted is told how many keys are deleted so far
- * @throws the first failure, once nothing is under way any more
+ * @throws once nothing is under way any more: the first failure that leaves a delete in doubt, or else the first of all
  */
 export async function deleteKeys<Key>(
   keys: AsyncIterable<Key>,
@@ -35,6 +36,7 @@ export async function deleteKeys<Key>(
     failures.push(thrown);
   }
   await Promise.all(underWay);
-  if (failures.length > 0) throw failures[0];
+  if (failures.length > 0)
+    throw failures.find((each) => each instanceof AtollError && each.maybeApplied) ?? failures[0];
   return count;
 }

@@ -27,11 +27,15 @@ interface AttemptFailure {
 const AFTER_LOOKUP: ReadonlySet<string | undefined> = new Set(["CONDITION_FAILED", "TOO_MANY_SIBLINGS"]);
 
 /**
- * Whether a retried write that was refused so leaves no doubt about the attempt before it. The server looks at the row only
- * after all replicas have answered that they do not know the request id, and will not apply it from then on.
+ * Whether this refusal shows that no earlier call with the same request id has been applied so far. The server looks at the row only after all
+ * replicas have answered that they do not know the id. An invalid write was invalid before, too, unless its level needs replicas that have left since.
+ *
+ * The refusal says nothing of an attempt that is still under way. A node that forwards a first attempt may repeat it as a retry, which no promise stops.
  */
-export function settlesFirstAttempt({ reason }: AtollError): boolean {
-  return AFTER_LOOKUP.has(reason);
+export function refutesEarlierCalls({ code, metadata, reason }: AtollError): boolean {
+  return (
+    AFTER_LOOKUP.has(reason) || (code === "INVALID_ARGUMENT" && metadata.field !== "options.consistency")
+  );
 }
 
 const OF_ONE_NODE: ReadonlySet<string | undefined> = new Set(["OVERLOADED", "ROW_DAMAGED"]);

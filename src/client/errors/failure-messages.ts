@@ -65,6 +65,14 @@ export function withState(error: AtollError, mayBeApplied: boolean, isByOthers =
   );
 }
 
+/** The failure of a drop that has deleted some keys of its bucket. */
+export function afterDeletes(error: AtollError, count: number): AtollError {
+  return reworded(
+    error,
+    `but the drop had deleted ${count} of the keys by then: repeat it to delete the rest`,
+  ).asMaybeApplied();
+}
+
 function reworded({ cause, code, message, metadata, reason }: AtollError, more: string): AtollError {
   return new AtollError({ code, reason, message: `${message}; ${more}`, metadata, cause });
 }

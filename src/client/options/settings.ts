@@ -146,7 +146,7 @@ export interface WriteOptions extends UpdateOptions {
 
 /**
  * The options of a put, with its conditions. If a condition is not met, the put rejects with
- * `reason: "CONDITION_FAILED"`, and nothing was written. The condition is checked on what the replicas of the
+ * `reason: "CONDITION_FAILED"`, and nothing was written, unless the error has `maybeApplied`. The condition is checked on what the replicas of the
  * consistency level hold. It is no lock: two concurrent puts may both meet it, and are then merged as concurrent
  * writes.
  */

@@ -18,7 +18,7 @@ import {
   concernsOneNode,
   mayBeKnownElsewhere,
   mayBeOfStranger,
-  settlesFirstAttempt,
+  refutesEarlierCalls,
 } from "../errors/attempt-failure.js";
 import {
   budgetSpent,
@@ -145,8 +145,7 @@ class OwnAttempt implements Attempt {
  *
  * All attempts carry one request id, in `send`. They say `isRetry` while an earlier one may have arrived, and the
  * server then applies the write at most once or answers MAYBE_APPLIED, which ends the call unless an attempt is still
- * out that may know better. One that was silent, and then says that it did nothing, leaves no doubt. Neither does a
- * retry that was refused for what the row holds.
+ * out that may know better. One that was silent, and then says that it did nothing, leaves no doubt.
  *
  * A node that is full, or holds a damaged row, ends the call only if no other attempt is out, and the call asks for no stream
  * that lasts. One that is cut off and refuses the credentials makes way for the next, but is no reason for another round.
@@ -178,8 +177,6 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
   #mayHaveArrived: boolean;
   /** So may an attempt of this call that has ended. */
   #mayOwnHaveArrived = false;
-  /** So may a retry. What refutes a first attempt does not refute it. */
-  #mayRetryHaveArrived = false;
   /** Another attempt starts only if at least this time is left; undefined until the first attempt fails. */
   #leastMs: number | undefined;
   /** What to report when no attempt does better. */
@@ -334,13 +331,12 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
     }
   }
 
-  #failed({ isRetry, node, startedAtMs }: Attempt, thrown: AtollError): void {
+  #failed({ node, startedAtMs }: Attempt, thrown: AtollError): void {
     const error = node.explain(thrown);
     const { scope, mayHaveArrived } = attemptFailure(error);
     if (mayHaveArrived) {
       this.#mayHaveArrived = true;
       this.#mayOwnHaveArrived = true;
-      this.#mayRetryHaveArrived ||= isRetry;
     }
     this.#keepTime(startedAtMs);
     // A stranger answers OVERLOADED once several sign-ins have failed there.
@@ -360,7 +356,6 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
       else if (error.code === "DEADLINE_EXCEEDED") node.failed("silence", startedAtMs);
       if (error.reason === undefined && isOutOfTime(error)) this.#request.onRoundFailed?.();
       if (isOutOfTime(error)) this.#fail(outOfTime(this.#failure, error));
-      else if (isRetry && settlesFirstAttempt(error)) this.#fail(error, this.#isRetryInDoubt);
       else if (error.reason !== "MAYBE_APPLIED" || this.#out.length === 0) this.#fail(error);
       return;
     }
@@ -413,10 +408,6 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
     this.#leastMs ??= (this.#request.deadlineMs - startedAtMs) * PART_LEAST;
   }
 
-  get #isRetryInDoubt(): boolean {
-    return this.#mayRetryHaveArrived || this.#out.some((attempt) => attempt.isRetry);
-  }
-
   /** Whether one that is out may arrive although it is given up. What waits on this side never does. */
   get #isOneOnItsWay(): boolean {
     return this.#out.some(({ call }) => call?.hasLeft !== false);
@@ -451,14 +442,11 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
     this.#wakeAt(performance.now() + pauseMs, undefined);
   }
 
-  /** @param isInDoubt whether some attempt of a write may be applied */
-  #fail(error: AtollError, isInDoubt = this.#mayHaveArrived || this.#isOneOnItsWay): void {
+  #fail(error: AtollError): void {
     if (this.#isSettled) return;
     const { isWrite } = this.#request;
     const isByOthers = !this.#mayOwnHaveArrived && !this.#isOneOnItsWay;
-    // What makes no sense was refused then, too.
-    const isRefuted = isByOthers && error.code === "INVALID_ARGUMENT";
-    const mayBeApplied = isWrite && isInDoubt && !isRefuted;
+    const mayBeApplied = isWrite && (!isByOthers || (this.#mayHaveArrived && !refutesEarlierCalls(error)));
     this.#settle();
     const told = isWrite ? withState(error, mayBeApplied, isByOthers) : error;
     this.#caller.reject(mayBeApplied ? told.asMaybeApplied() : told);

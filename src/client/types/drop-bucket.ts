@@ -2,6 +2,8 @@
 import { deleteKeys } from "../calls/delete-keys.js";
 import type { WriteResult } from "../calls/results.js";
 import type { Scan } from "../calls/scan.js";
+import { AtollError } from "../errors/atoll-error.js";
+import { afterDeletes } from "../errors/failure-messages.js";
 import type { Buckets } from "./buckets.js";
 
 interface Handle {
@@ -16,8 +18,12 @@ export async function dropBucket(
   deleted: (count: number) => void,
 ): Promise<number> {
   let count = 0;
-  for (const { keys, remove } of handlesOf(buckets, name))
-    count += await deleteKeys(keys, remove, (more) => deleted(count + more));
+  try {
+    for (const { keys, remove } of handlesOf(buckets, name))
+      await deleteKeys(keys, remove, () => deleted(++count));
+  } catch (thrown) {
+    throw count > 0 && thrown instanceof AtollError ? afterDeletes(thrown, count) : thrown;
+  }
   return count;
 }
 

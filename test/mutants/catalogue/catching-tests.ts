@@ -281,6 +281,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "relay-that-stops": { file: "test/simulation/failed-relay.test.ts" },
   "late-peer-gets-no-notice": { file: "test/unit/replication/gossip/drain-notices.test.ts" },
   "repeated-write-is-denied": { file: "test/unit/replication/coordinator.test.ts" },
+  "refusal-settles-the-first-attempt": { file: "test/unit/client/routing/failover.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

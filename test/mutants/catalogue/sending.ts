@@ -222,6 +222,18 @@ export const SENDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "refusal-settles-the-first-attempt",
+    rule: "17",
+    why: "the promises of a retry stop the first attempt wherever it is",
+    edits: [
+      {
+        file: "src/client/routing/failover-call.ts",
+        find: "(!isByOthers || (this.#mayHaveArrived && !refutesEarlierCalls(error)))",
+        replace: "(!isByOthers || this.#mayHaveArrived) && !refutesEarlierCalls(error)",
+      },
+    ],
+  },
+  {
     name: "reminders-on-a-full-line",
     rule: "live streams",
     why: "replicas fetch writes whose deltas are only late",

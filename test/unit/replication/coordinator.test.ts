@@ -186,6 +186,7 @@ describe("a forwarded operation", () => {
     ["a read", "OVERLOADED", "OVERLOADED", getOf("k"), {}],
     ["a write", "OVERLOADED", "MAYBE_APPLIED", putOf("k", "v"), REQUEST],
     ["a write", "SESSION_LOST", "MAYBE_APPLIED", putOf("k", "v"), REQUEST],
+    ["a write", "ROW_DAMAGED", "MAYBE_APPLIED", putOf("k", "v"), REQUEST],
     ["a write", "BAD_REQUEST", "MAYBE_APPLIED", putOf("k", "v"), REQUEST],
     ["a write", "CONDITION_FAILED", "CONDITION_FAILED", putOf("k", "v"), REQUEST],
   ] as const)(

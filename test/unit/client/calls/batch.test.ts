@@ -68,6 +68,26 @@ describe("a batch of writes", () => {
     expect(await put()).toMatchObject(inDoubt);
   });
 
+  it("stays in doubt about an unanswered attempt, although the condition does not hold for its retry", async () => {
+    const cluster = await FakeCluster.start({ eu: 2 });
+    const db = await cluster.connect();
+    const key = cluster.keyAt("eu-1", "r");
+    cluster.node("eu-1").behaviour = { does: "break" };
+    cluster.node("eu-2").itemErrors.set(key, { code: 9, reason: "ERROR_REASON_CONDITION_FAILED" });
+    const results = await db.register("r").putMany([{ key, value: 1 }]);
+    expect(results).toMatchObject([{ error: { reason: "CONDITION_FAILED", maybeApplied: true } }]);
+  });
+
+  it("stays in doubt about a write if its next round is refused as a whole", async () => {
+    const cluster = await FakeCluster.start({ eu: 2 });
+    const db = await cluster.connect();
+    const key = cluster.keyAt("eu-1", "r");
+    cluster.node("eu-1").itemErrors.set(key, { code: 14, reason: "ERROR_REASON_STORAGE_FAILED" });
+    cluster.node("eu-2").behaviour = { does: "refuse", code: "INVALID_ARGUMENT", reason: "BAD_REQUEST" };
+    const results = await db.register("r").putMany([{ key, value: 1 }], { requestId: "job 1" });
+    expect(results).toMatchObject([{ error: { code: "INVALID_ARGUMENT", maybeApplied: true } }]);
+  });
+
   it("waits for the silent node when the next one cannot tell of any write whether it was applied", async () => {
     await onVirtualTime(async () => {
       const cluster = await FakeCluster.start({ eu: 2 });

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { deleteKeys } from "../../../../src/client/calls/delete-keys.js";
 import { FRUITLESS_MS_MAX } from "../../../../src/client/calls/limit-waits.js";
+import { AtollError } from "../../../../src/client/index.js";
 import { LimitedUser } from "../../cli/limited-user.js";
 
 async function* numbers(count: number): AsyncGenerator<number> {
@@ -48,4 +49,17 @@ it("does not wait for ever", async () => {
   );
   await expect(deleted).rejects.toThrow("more than it may");
   expect(user.nowMs).toBe(FRUITLESS_MS_MAX);
+});
+
+it("reports a delete that is in doubt before one that was refused", async () => {
+  const remove = async (number: number): Promise<void> => {
+    await new Promise((done) => setImmediate(done));
+    throw new AtollError({
+      code: "UNAVAILABLE",
+      reason: undefined,
+      message: "lost",
+      maybeApplied: number === 2,
+    });
+  };
+  await expect(deleteKeys(numbers(3), remove, () => {})).rejects.toMatchObject({ maybeApplied: true });
 });

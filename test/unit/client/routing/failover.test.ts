@@ -245,7 +245,7 @@ describe("a write that is tried again", () => {
   });
 
   it.each(["CONDITION_FAILED", "TOO_MANY_SIBLINGS"] as const)(
-    "was not applied if a retry is refused with %s, because all replicas were asked before",
+    "stays in doubt after %s if its first attempt got no answer, because a forwarder may repeat that attempt",
     async (reason) => {
       const cluster = await FakeCluster.start({ eu: 2 });
       const bucket = (await cluster.connect()).register("b");
@@ -253,7 +253,7 @@ describe("a write that is tried again", () => {
       cluster.node("eu-2").behaviour = { does: "refuse", code: "FAILED_PRECONDITION", reason };
       cluster.node("eu-1").behaviour = { does: "break" };
       const broken = await failureOf(bucket.put(key, 1, { ifAbsent: true }));
-      expect(broken).toMatchObject({ reason, maybeApplied: false, message: `refused: ${reason}` });
+      expect(broken).toMatchObject({ reason, maybeApplied: true });
 
       cluster.node("eu-1").behaviour = { does: "keep-silent" };
       await cluster.node("eu-1").start();
@@ -281,6 +281,20 @@ describe("a write that is tried again", () => {
     cluster.node("eu-3").behaviour = refusal;
     const failure = await failureOf(bucket.put(key, 1, { ifAbsent: true }));
     expect(failure).toMatchObject({ reason: "CONDITION_FAILED", maybeApplied: true });
+  });
+
+  it("may have been applied under its request id while the cluster had enough replicas for its level", async () => {
+    const cluster = await FakeCluster.start({ eu: 1 });
+    const bucket = (await cluster.connect()).register("b");
+    const metadata = { field: "options.consistency" };
+    cluster.node("eu-1").behaviour = {
+      does: "refuse",
+      code: "INVALID_ARGUMENT",
+      reason: "BAD_REQUEST",
+      metadata,
+    };
+    expect(await failureOf(bucket.put("k", 1))).toMatchObject({ maybeApplied: false });
+    expect(await failureOf(bucket.put("k", 1, { requestId: "job 1" }))).toMatchObject({ maybeApplied: true });
   });
 
   it("was never applied under its request id if it makes no sense, and may have been if it is refused for other reasons", async () => {

@@ -18,3 +18,18 @@ it("deletes the keys of a bucket of all types, and leaves other buckets alone", 
   expect(await db.register("other").get("r")).toMatchObject({ found: true });
   expect(await db.dropBucket("b")).toBe(0);
 });
+
+it("says how many keys it had deleted when it fails", async () => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  const db = await cluster.connect();
+  await db.register("b").put("r", 1);
+  await db.counter("b").add("c");
+  const refuse = (): void => {
+    cluster.node("eu-1").behaviour = { does: "refuse", code: "RESOURCE_EXHAUSTED", reason: "OVERLOADED" };
+  };
+  await expect(db.dropBucket("b", refuse)).rejects.toMatchObject({
+    maybeApplied: true,
+    message: expect.stringContaining("had deleted 1 of the keys"),
+  });
+  await expect(db.dropBucket("b")).rejects.toMatchObject({ maybeApplied: false });
+});
