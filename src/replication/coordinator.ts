@@ -16,6 +16,7 @@ import {
   CLOCK_UNCHECKED,
   failure,
   LAYOUT_CHANGED,
+  LINK_FULL,
   maybeApplied,
   quorumUnavailable,
   REPEAT_INTERRUPTED,
@@ -357,6 +358,8 @@ export class Coordinator {
         noteWait(false);
         done(forwardLost(operation, lastRefusal));
       });
+      // A request that its link does not take ends before the call returns.
+      let hasLeft = false;
       const id = calls.call(
         member,
         "forward-reply",
@@ -365,7 +368,8 @@ export class Coordinator {
           timer.cancel();
           noteWait(reply !== undefined);
           if (reply === undefined) {
-            wasSent = true;
+            if (hasLeft) wasSent = true;
+            else lastRefusal ??= LINK_FULL;
             return tryNext();
           }
           const outcome = outcomeOf(reply.body);
@@ -378,6 +382,7 @@ export class Coordinator {
           tryNext();
         },
       );
+      hasLeft = true;
     };
     tryNext();
   }

@@ -57,8 +57,6 @@ const FORGETS_WITHIN_MS = 120_000;
 const WATCHED_WITHIN_MS = 30_000;
 /** A watch waits up to a second for writes that only one replica has. */
 const SHOWN_WITHIN_MS = 3_000;
-/** A watch has asked again within this time if a full link has dropped the answer to it. */
-const ASKED_AGAIN_WITHIN_MS = 8_000;
 /** How long nothing may happen at the end. */
 const IDLE_MS = 10_000;
 const STEP_MS = 500;
@@ -214,8 +212,6 @@ export class Judgement {
     const { time } = this.#cluster.world;
     time.runUntil(() => followings.every(({ isServed }) => isServed), WATCHED_WITHIN_MS);
     this.#cluster.runFor(SHOWN_WITHIN_MS);
-    if (this.#members.some(({ api }) => api.counters().messages_dropped !== undefined))
-      this.#cluster.runFor(ASKED_AGAIN_WITHIN_MS);
     const read = (operation: Operation) => this.#ask(this.#anyMember, operation, "ALL");
     checkWatches(history, listedAtRest(this.#cluster.view, read), budget);
   }

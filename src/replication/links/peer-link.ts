@@ -1,13 +1,21 @@
 /**
  * The sending side of the link to one peer. All messages of one turn go out as one frame, within the credit that the
  * peer gave. The queue that waits for credit is bounded. Beyond the bound, deltas are dropped, because the clocks will
- * show that they are missing; requests fail at once, because their caller waits.
+ * show that they are missing; long requests fail at once, because their caller waits. Short messages have a reserve, so that a
+ * burst of large values does not fail the operations beside it.
  *
  * There are two lanes. Pages of a catch-up are bulk: they go out only when no live message waits. The bytes of bulk in
  * flight are limited, because every later write queues behind them on the wire. The limit is low while live messages
  * flow, and high when the link has nothing else to carry.
  */
-import { appendMessage, type ByteWriter, beginFrame, frameOfOne, type Message } from "../../codec/index.js";
+import {
+  appendMessage,
+  type ByteWriter,
+  beginFrame,
+  frameOfOne,
+  type Message,
+  messageBytes,
+} from "../../codec/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import { BULK_QUEUE_BYTES_MAX, BulkLane, InFlightBytes } from "./lanes.js";
@@ -21,6 +29,9 @@ const FRAME_BYTES_MAX = 64 * 1024;
 /** A longer frame takes the memory of its writer along, and is not copied. */
 const COPIED_BYTES_MAX = 32 * 1024;
 const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
+/** Beside a full queue, short messages may take this part of its bound. */
+const RESERVE = 1 / 16;
+const SHORT_BYTES_MAX = 4 * 1024;
 /** Bulk under way beside live messages, and without, of the window. Not less than a credit step, or it would never go on. */
 const BULK_BESIDE_LIVE = CREDIT_STEP;
 const BULK_ALONE = 1 / 2;
@@ -43,6 +54,8 @@ export class PeerLink {
   #spare: ByteWriter | undefined;
   #queue: Buffer[] = [];
   #queuedBytes = 0;
+  /** The bytes of the short messages that were taken since the queue last had room. */
+  #reserveBytes = 0;
   #credit = 0;
   #takenBytes = 0;
   readonly #bulk = new BulkLane();
@@ -70,14 +83,22 @@ export class PeerLink {
   }
 
   get queuedBytes(): number {
-    return this.#queuedBytes + (this.#frame?.length ?? 0) + this.#bulk.bytes;
+    return this.#liveBytes + this.#bulk.bytes;
+  }
+
+  get isHalfEmpty(): boolean {
+    return this.#liveBytes <= this.#queueBytesMax / 2;
+  }
+
+  get #liveBytes(): number {
+    return this.#queuedBytes + (this.#frame?.length ?? 0);
   }
 
   /** In bytes. */
   get fill(): Fill {
     return {
       size: this.queuedBytes,
-      max: this.#queueBytesMax + BULK_QUEUE_BYTES_MAX + 2 * MESSAGE_BYTES_MAX,
+      max: this.#queueBytesMax * (1 + RESERVE) + BULK_QUEUE_BYTES_MAX + 2 * MESSAGE_BYTES_MAX,
     };
   }
 
@@ -108,13 +129,31 @@ export class PeerLink {
   send(message: Message, encoded?: Buffer): boolean {
     if (!this.#isUp) return false;
     if (message.type === "catch-up-page") return this.#bulk.add(message);
-    if (this.#queuedBytes + (this.#frame?.length ?? 0) > this.#queueBytesMax) return false;
+    if (this.#liveBytes <= this.#queueBytesMax) this.#reserveBytes = 0;
+    else if (!this.#takeFromReserve(message)) return false;
     if (message.type !== "clock" && message.type !== "catch-up-request") this.#bulkSinceLive = 0;
     this.#frame ??= this.#beginFrame();
     if (encoded === undefined) appendMessage(this.#frame, message);
     else this.#frame.raw(encoded);
     if (this.#frame.length >= FRAME_BYTES_MAX) this.endFrame();
     return true;
+  }
+
+  /** Deltas would use the reserve up, and a reminder would make the peer fetch them over the same full link. */
+  #takeFromReserve(message: Message): boolean {
+    if (message.type === "delta" || message.type === "reminder") return false;
+    const length = messageBytes(message);
+    if (length > SHORT_BYTES_MAX || this.#reserveBytes + length > this.#queueBytesMax * RESERVE) return false;
+    this.#reserveBytes += length;
+    return true;
+  }
+
+  /** Sends an answer that has waited for room, as far as the credit goes. */
+  sendHeld(encoded: Buffer): void {
+    this.#bulkSinceLive = 0;
+    this.#frame ??= this.#beginFrame();
+    this.#frame.raw(encoded);
+    this.flush();
   }
 
   /** Heartbeats and credits do not wait behind data, nor for credit: else a full link would look dead, or stay full. */

@@ -4,10 +4,17 @@
  * happens.
  */
 import { latestCredibleHlc } from "../../causality/index.js";
-import { type AuditReplyMessage, CodecError, type Message, readFrame } from "../../codec/index.js";
+import {
+  type AuditReplyMessage,
+  CodecError,
+  encodeMessage,
+  type Message,
+  readFrame,
+} from "../../codec/index.js";
 import type { Clock, Log, Runtime, Timers, Transport } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Counters } from "../counters.js";
+import { HeldAnswers, mayBeHeld } from "./held-answers.js";
 import { PeerLink } from "./peer-link.js";
 
 /** Messages that answer a request. */
@@ -47,6 +54,7 @@ export class PeerLinks {
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #counters: Counters;
+  readonly #held: HeldAnswers;
   readonly #links = new Map<number, PeerLink>();
   readonly #sentBytes = new Map<number, number>();
   /** By peer, the bytes that had come over its link when its last frame was whole. */
@@ -63,6 +71,7 @@ export class PeerLinks {
     this.#clock = clock;
     this.#log = log;
     this.#counters = counters;
+    this.#held = new HeldAnswers(clock, counters);
   }
 
   listen(events: LinkEvents): void {
@@ -112,12 +121,19 @@ export class PeerLinks {
     return this.#link(peer).fill;
   }
 
+  /** The bytes of the answers that wait for room in a queue. */
+  get heldFill(): Fill {
+    return this.#held.fill;
+  }
+
   up(peer: number): void {
     this.#wholeBytes.set(peer, this.receivedBytes(peer));
+    this.#held.forget(this.#link(peer));
     this.#link(peer).up();
   }
 
   down(peer: number): void {
+    this.#held.forget(this.#link(peer));
     this.#link(peer).down();
   }
 
@@ -167,6 +183,7 @@ export class PeerLinks {
       this.#isFlushScheduled = false;
       this.#events?.beforeFlush();
       for (const link of this.#links.values()) link.flush();
+      this.#held.release();
     });
   }
 
@@ -196,9 +213,11 @@ export class PeerLinks {
   #send(peer: number, message: Message, encoded?: Buffer): boolean {
     this.flushSoon();
     const link = this.#link(peer);
-    const isTaken = link.send(message, encoded);
-    if (!isTaken && link.isUp) this.#counters.add("messages_dropped");
-    return isTaken;
+    if (link.send(message, encoded)) return true;
+    if (!link.isUp) return false;
+    if (mayBeHeld(message) && this.#held.hold(link, encodeMessage(message))) return true;
+    this.#counters.add("messages_dropped");
+    return false;
   }
 
   #link(peer: number): PeerLink {

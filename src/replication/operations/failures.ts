@@ -31,6 +31,11 @@ export const CLOCK_UNCHECKED = failure(
   "this node has just started, and waits up to three seconds for the clocks and settings of its peers; nothing was done, try again",
 );
 
+export const LINK_FULL = failure(
+  "NOT_READY",
+  "the links from this node to the replicas of the key are full; nothing was done: try again later, or ask a replica",
+);
+
 /** Why a write that takes one step has changed nothing. */
 const UNDONE = new Set<FailureReason>([
   "ROW_DAMAGED",

@@ -47,6 +47,13 @@ interface Terms {
   readonly begunAtMs: number;
 }
 
+/** A request to one peer, and the rounds that wait for it. */
+interface StampCall<Write> {
+  id: number;
+  readonly peer: number;
+  readonly rounds: Round<Write>[];
+}
+
 interface Round<Write> extends Waiting {
   readonly terms: Terms;
   readonly tracker: QuorumTracker;
@@ -54,6 +61,7 @@ interface Round<Write> extends Waiting {
   writes: Write[];
   /** The peers that were asked. */
   asked: readonly number[];
+  readonly calls: StampCall<Write>[];
   /** The number of peers that have not answered yet. */
   open: number;
   /** When the last of them was asked, and how long after that the others are. Undefined if there are no others. */
@@ -69,8 +77,8 @@ export class StampQuorum<Write extends OrderedWrite> {
   readonly #done: (write: Write, refusal: Failure | undefined) => void;
   /** The rounds of this turn, by the parts of their level. */
   #joinable = new Map<readonly QuorumPart[], Round<Write>>();
-  /** The requests of this turn and the rounds that wait for them, by peer. */
-  #asked = new Map<number, Round<Write>[]>();
+  /** The requests of this turn, by peer. */
+  #asked = new Map<number, StampCall<Write>>();
   /** By peer, until when it is asked last, on the monotonic clock. */
   readonly #avoided = new Map<number, number>();
 
@@ -129,6 +137,7 @@ export class StampQuorum<Write extends OrderedWrite> {
       tracker,
       writes,
       asked: NOBODY,
+      calls: [],
       open: 0,
       askedAtMs: terms.begunAtMs,
       slowMs: undefined,
@@ -206,21 +215,20 @@ export class StampQuorum<Write extends OrderedWrite> {
     if (liveness.featuresOf(peer) < FEATURES.stamps) return this.#answered(peer, round, NO_PARTITIONS);
     const asked = this.#asked;
     const known = asked.get(peer);
-    if (known !== undefined) {
-      known.push(round);
-      return;
-    }
-    const sharing = [round];
-    asked.set(peer, sharing);
-    calls.call(
+    const call = known ?? { id: 0, peer, rounds: [] };
+    call.rounds.push(round);
+    round.calls.push(call);
+    if (known !== undefined) return;
+    asked.set(peer, call);
+    call.id = calls.call(
       peer,
       "stamp-reply",
       (id) => ({ type: "stamp-request", id }),
       (reply) => {
         // A request that could not be sent fails at once. The next round then sends a new one.
-        if (asked.get(peer) === sharing) asked.delete(peer);
+        if (asked.get(peer) === call) asked.delete(peer);
         if (reply !== undefined) hlc.observe(reply.hlc);
-        for (const each of sharing) this.#answered(peer, each, reply?.inDoubt);
+        for (const each of call.rounds) this.#answered(peer, each, reply?.inDoubt);
       },
     );
   }
@@ -258,6 +266,14 @@ export class StampQuorum<Write extends OrderedWrite> {
   #close(round: Round<Write>): void {
     this.#deadlines.delete(round);
     if (this.#joinable.get(round.terms.parts) === round) this.#joinable.delete(round.terms.parts);
+    if (round.open > 0) for (const call of round.calls) this.#cancelIfUnawaited(call);
+  }
+
+  /** A full link may have dropped the reply. The call would then stay for as long as the link does. */
+  #cancelIfUnawaited(call: StampCall<Write>): void {
+    if (call.rounds.some(({ writes }) => writes.length > 0)) return;
+    if (this.#asked.get(call.peer) === call) this.#asked.delete(call.peer);
+    this.#environment.calls.cancel(call.id);
   }
 
   /** Lets writes go on, or refuses them, by what the round has heard. */

@@ -234,6 +234,54 @@ export const SENDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "answers-beyond-the-queue-are-dropped",
+    rule: "4",
+    why: "a queue is full only if its line is",
+    edits: [
+      {
+        file: "src/replication/links/peer-links.ts",
+        find: "if (mayBeHeld(message) && this.#held.hold(link, encodeMessage(message))) return true;",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "no-reserve-for-short-messages",
+    rule: "4",
+    why: "all messages of a link are alike",
+    edits: [
+      {
+        file: "src/replication/links/peer-link.ts",
+        find: "else if (!this.#takeFromReserve(message)) return false;",
+        replace: "else return false;",
+      },
+    ],
+  },
+  {
+    name: "unsent-write-is-in-doubt",
+    rule: "17",
+    why: "a call without a reply may have arrived",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "let hasLeft = false;",
+        replace: "let hasLeft = true;",
+      },
+    ],
+  },
+  {
+    name: "stamp-call-outlives-its-round",
+    rule: "24",
+    why: "each call ends with its reply or with its link",
+    edits: [
+      {
+        file: "src/replication/writes/stamp-quorum.ts",
+        find: "this.#environment.calls.cancel(call.id);",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "reminders-on-a-full-line",
     rule: "live streams",
     why: "replicas fetch writes whose deltas are only late",

@@ -361,3 +361,10 @@ it("does not say that nothing was done when a repeated write, which it has found
   catchUp();
   expect(retry.outcome).toBe(REPEAT_INTERRUPTED);
 });
+
+it("leaves no call behind for a stamp whose reply was lost", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.loses = ({ type }, from) => type === "stamp-reply" && from === 2;
+  expect(verdictOf(lab.execute(1, putOf("k", "v"), { consistency: { level: "QUORUM" } }))).toBe("written");
+  expect([sentBy(lab, 1, "stamp-request").length, leftAt(lab, 1).calls]).toEqual([2, 0]);
+});

@@ -44,8 +44,8 @@ it("sends a new layout to every peer at once: who knows only that there is one a
 it("closes the link when its queue has no room for the layout: the next one begins with it", () => {
   const lab = new Lab({ eu: 2 });
   const { environment, replicator } = lab.node(1);
-  const body = Buffer.alloc(1024 * 1024);
-  while (environment.links.send(2, { type: "forward-request", id: 1, body }));
+  for (const body of [Buffer.alloc(1024 * 1024), Buffer.alloc(16)])
+    while (environment.links.send(2, { type: "forward-request", id: 1, body }));
   expect(() => replicator.receive(2, OF_AN_OLDER_LAYOUT)).toThrow("its queue has no room for the layout");
 });
 

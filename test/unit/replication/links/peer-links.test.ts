@@ -1,6 +1,7 @@
 /** What lies between the messages of a node and the frames of its transport. */
 
 import { describe, expect, it } from "vitest";
+import { actorOf } from "../../../../src/causality/index.js";
 import { appendMessage, beginFrame, type Message, readFrame } from "../../../../src/codec/index.js";
 import { Counters } from "../../../../src/replication/counters.js";
 import { PeerLinks } from "../../../../src/replication/index.js";
@@ -50,7 +51,7 @@ function linksOf(message: (from: number, message: Message) => void = () => undef
   );
   links.listen({ message, beforeFlush: () => counts.flushes++, header: () => HEADER });
   links.up(2);
-  return { counters, counts, endTurn: () => world.time.runFor(1), frames, links, resets };
+  return { counters, counts, endTurn: () => world.time.runFor(1), frames, links, resets, time: world.time };
 }
 
 describe("the messages to a peer", () => {
@@ -147,4 +148,59 @@ it("a peer gets credit for its frames of data, and none for heartbeats and credi
   for (const frame of [frameOf(HEARTBEAT), frameOf({ type: "credit", bytes: 1 }), data])
     links.receive(2, frame);
   expect(frames).toEqual([frameOf({ type: "credit", bytes: data.length })]);
+});
+
+describe("a full queue", () => {
+  const answer = { type: "forward-reply", id: 1, body: Buffer.alloc(2 ** 20) } as const;
+
+  function full() {
+    const parts = linksOf();
+    const { endTurn, frames, links } = parts;
+    for (let count = 0; count < 16; count++) links.send(2, request(2 ** 20));
+    /** Gives credit until the queue is empty, and counts the answers that have left. */
+    const drain = (): number => {
+      do {
+        links.receive(2, frameOf({ type: "credit", bytes: 2 ** 22 }));
+        endTurn();
+      } while (links.queuedBytes(2) > 0);
+      return frames.flatMap(typesIn).filter((type) => type === answer.type).length;
+    };
+    return { ...parts, drain, sendAnswer: () => links.answer(2, links.generationOf(2), answer) };
+  }
+
+  it("takes short messages up to a bound, and again when it is full the next time", () => {
+    const { drain, links } = full();
+    const taken = (): number =>
+      Array.from({ length: 600 }, () => links.send(2, request(4_000))).filter(Boolean).length;
+    expect(links.send(2, request(5_000))).toBe(false);
+    expect(links.send(2, { type: "reminder", partition: 0, actor: actorOf(1, 1), counter: 1 })).toBe(false);
+    const first = taken();
+    expect((first * 4_000) / 2 ** 20).toBeCloseTo(1, 1);
+    drain();
+    for (let count = 0; count < 16; count++) links.send(2, request(2 ** 20));
+    expect(taken()).toBe(first);
+  });
+
+  it("lets answers wait up to a bound, and sends them without filling up again", () => {
+    const { counters, drain, endTurn, links, sendAnswer } = full();
+    const held = Array.from({ length: 130 }, sendAnswer).filter(Boolean).length;
+    expect([held, counters.get("messages_dropped")]).toEqual([127, 3]);
+    endTurn();
+    expect(links.send(2, request(2 ** 20))).toBe(true);
+    expect([drain(), links.heldFill.size]).toEqual([held, 0]);
+  });
+
+  it("drops an answer that has waited for long", () => {
+    const { counters, drain, links, sendAnswer, time } = full();
+    sendAnswer();
+    time.runFor(6_000);
+    expect([drain(), links.heldFill.size, counters.get("messages_dropped")]).toEqual([0, 0, 1]);
+  });
+
+  it.each(["up", "down"] as const)("forgets its answers when the link goes %s", (change) => {
+    const { drain, links, sendAnswer } = full();
+    sendAnswer();
+    links[change](2);
+    expect([links.heldFill.size, drain()]).toEqual([0, 0]);
+  });
 });

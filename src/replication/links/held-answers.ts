@@ -1,0 +1,83 @@
+/**
+ * Answers that found the queue of their link full, and wait for room. Many short requests of one turn may ask for more than a queue takes. Their
+ * sender would not hear of a dropped answer, and would wait until its deadline.
+ *
+ * The answers wait outside the queue, and enter it only while it is half empty. So on a line that stays full, they expire and delay nothing.
+ */
+import type { Message } from "../../codec/index.js";
+import type { Clock } from "../../runtime/index.js";
+import type { Fill } from "../bounds.js";
+import type { Counters } from "../counters.js";
+import type { PeerLink } from "./peer-link.js";
+
+/** This bounds the answers for all peers together. Each counts with some bytes beside its own. */
+const HELD_BYTES_MAX = 128 * 1024 * 1024;
+const OVERHEAD_BYTES = 1024;
+/** Most clients have given up by then. */
+const HELD_MS_MAX = 5_000;
+
+interface Held {
+  readonly encoded: Buffer;
+  /** On the monotonic clock. */
+  readonly untilMs: number;
+}
+
+/** Later messages overtake a held answer. That does no harm to these, because their receiver only passes them on to a client. */
+export function mayBeHeld({ type }: Message): boolean {
+  return type === "forward-reply" || type === "changes-reply";
+}
+
+export class HeldAnswers {
+  readonly #clock: Clock;
+  readonly #counters: Counters;
+  /** The oldest answer of each link comes first. */
+  readonly #held = new Map<PeerLink, Set<Held>>();
+  #bytes = 0;
+
+  constructor(clock: Clock, counters: Counters) {
+    this.#clock = clock;
+    this.#counters = counters;
+  }
+
+  /** In bytes. */
+  get fill(): Fill {
+    return { size: this.#bytes, max: HELD_BYTES_MAX };
+  }
+
+  /** Returns false if there is no room for the answer. */
+  hold(link: PeerLink, encoded: Buffer): boolean {
+    if (this.#bytes + encoded.length + OVERHEAD_BYTES > HELD_BYTES_MAX) return false;
+    this.#bytes += encoded.length + OVERHEAD_BYTES;
+    const untilMs = this.#clock.monotonicMs() + HELD_MS_MAX;
+    // The bytes are copied, because they may be a small part of their writer's memory.
+    const answer = { encoded: Buffer.from(encoded), untilMs };
+    this.#held.set(link, (this.#held.get(link) ?? new Set<Held>()).add(answer));
+    return true;
+  }
+
+  /** Sends the answers for which there is room, and drops those that have expired. */
+  release(): void {
+    if (this.#held.size === 0) return;
+    const nowMs = this.#clock.monotonicMs();
+    for (const [link, answers] of this.#held)
+      for (const answer of answers) {
+        const isExpired = nowMs >= answer.untilMs;
+        if (!isExpired && !link.isHalfEmpty) break;
+        this.#remove(link, answer);
+        if (isExpired) this.#counters.add("messages_dropped");
+        else link.sendHeld(answer.encoded);
+      }
+  }
+
+  /** An answer must not go over a later link than its request came over. */
+  forget(link: PeerLink): void {
+    for (const answer of this.#held.get(link) ?? []) this.#remove(link, answer);
+  }
+
+  #remove(link: PeerLink, answer: Held): void {
+    const answers = this.#held.get(link);
+    answers?.delete(answer);
+    if (answers?.size === 0) this.#held.delete(link);
+    this.#bytes -= answer.encoded.length + OVERHEAD_BYTES;
+  }
+}
