@@ -1,7 +1,8 @@
 /** All copies of a write are lost. Whoever has seen it is told so, and nothing waits for it for ever. */
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { VersionVector } from "../../src/causality/index.js";
 import type { Failure, Outcome, PartitionReadHandle } from "../../src/replication/index.js";
+import { StoreWitness } from "../../src/replication/stability/store-witness.js";
 import type { ClusterOptions } from "../../src/simulator/cluster/cluster-processes.js";
 import { addressesOn } from "../../src/simulator/faults/operator.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
@@ -263,19 +264,27 @@ describe("a node that comes back with an empty folder", () => {
     expect(countAfterEmptying(cluster, "eu-2")).toBe(1);
   });
 
-  it("counts if it comes back by a join, and not when it joins for the first time", () => {
-    const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
-    const node = takeIn(cluster, "new");
-    cluster.start(node);
-    moveWholly(cluster, "eu-1", { "eu-1": 0, new: 1 });
-    cluster.runFor(10_000);
-    expect(cluster.total("sole_copies_damaged")).toBe(0);
-    cluster.wipe(node);
-    cluster.runFor(10_000);
-    cluster.start(node, join(cluster, "new"));
-    cluster.runFor(10_000);
-    expect(cluster.total("sole_copies_damaged")).toBe(1);
-  });
+  it.each(["with", "without"])(
+    "counts if it comes back by a join, %s witnesses, and not at its first join",
+    (which) => {
+      if (which === "without") {
+        // Its peers have kept no count of its batches, so only their Hellos show that it has run before.
+        const unheard = vi.spyOn(StoreWitness.prototype, "receive").mockReturnValue();
+        onTestFinished(() => unheard.mockRestore());
+      }
+      const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
+      const node = takeIn(cluster, "new");
+      cluster.start(node);
+      moveWholly(cluster, "eu-1", { "eu-1": 0, new: 1 });
+      cluster.runFor(10_000);
+      expect(cluster.total("sole_copies_damaged")).toBe(0);
+      cluster.wipe(node);
+      cluster.runFor(10_000);
+      cluster.start(node, join(cluster, "new"));
+      cluster.runFor(10_000);
+      expect(cluster.total("sole_copies_damaged")).toBe(1);
+    },
+  );
 
   it("counts no partition that it had only begun to copy, though a peer connects after the move", () => {
     const cluster = clusterOf({ replicas: 1, waiting: ["eu-2", "eu-3"] });
