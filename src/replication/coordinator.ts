@@ -308,7 +308,7 @@ export class Coordinator {
 
   /**
    * To the nearest live replica. If that one will not coordinate, to the next; if it is lost before it answered, to the
-   * next as a retry. If it reaches too few replicas, only to the others of its region, because a level means the same there.
+   * next as a retry. If it reaches too few replicas, or its link is full, only to the others of its region, because a level means the same there.
    * `refusal` is why we do not coordinate it ourselves, though we hold the key.
    */
   #forward(
@@ -369,7 +369,10 @@ export class Coordinator {
           noteWait(reply !== undefined);
           if (reply === undefined) {
             if (hasLeft) wasSent = true;
-            else lastRefusal ??= LINK_FULL;
+            else {
+              candidates = this.#neighboursOf(member, candidates);
+              if (candidates.length === 0) lastRefusal ??= LINK_FULL;
+            }
             return tryNext();
           }
           const outcome = outcomeOf(reply.body);

@@ -143,12 +143,17 @@ export class ReplicaService {
   }
 
   forward(from: number, id: number, body: Buffer): void {
-    const { links } = this.#environment;
+    const { clock, links } = this.#environment;
     const generation = links.generationOf(from);
-    const reply = (outcome: Outcome): void => {
-      links.answer(from, generation, { type: "forward-reply", id, body: encodeOutcome(outcome) });
-    };
     const forwarded = decodeForwarded(body);
+    const deadlineMs = clock.monotonicMs() + (forwarded?.options.timeoutMs ?? 0);
+    const reply = (outcome: Outcome): void =>
+      links.answerOrHold(
+        from,
+        generation,
+        { type: "forward-reply", id, body: encodeOutcome(outcome) },
+        deadlineMs,
+      );
     if (forwarded === undefined) return reply(badRequest("body", "the forwarded operation is malformed"));
     const bytes = body.length + FORWARDED_OVERHEAD_BYTES;
     if (this.#forwardedBytes + bytes > FORWARDED_BYTES_MAX)

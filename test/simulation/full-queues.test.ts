@@ -4,16 +4,13 @@ import { getOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
 import { WatchReader } from "./watch-reader.js";
 
 const LARGE = "x".repeat(1_000_000);
+const AT_ONE = { consistency: { level: "ONE" }, timeoutMs: 1_000 } as const;
 const ALL = { consistency: { level: "ALL" } } as const;
 
-/** Three replicas, and eu-4, which holds nothing. */
-function healthy(): SimulatedCluster {
-  const cluster = SimulatedCluster.ready({
-    regions: ["eu"],
-    nodesPerRegion: 4,
-    partitions: 1,
-    waiting: ["eu-4"],
-  });
+/** Each region has three replicas, and a fourth node that holds nothing. */
+function healthy(regions = ["eu"]): SimulatedCluster {
+  const waiting = regions.map((region) => `${region}-4`);
+  const cluster = SimulatedCluster.ready({ regions, nodesPerRegion: 4, partitions: 1, waiting });
   onTestFinished(() => cluster.stopAll());
   cluster.runFor(10_000);
   return cluster;
@@ -48,8 +45,8 @@ it("serves a small read at a quorum beside large writes", () => {
   expect(cluster.counter("eu-1", "messages_dropped")).toBeGreaterThan(0);
 });
 
-it("leaves no write in doubt that it could not forward", () => {
-  const cluster = healthy();
+it("leaves no write in doubt that it could not forward, and sends none to another region", () => {
+  const cluster = healthy(["eu", "us"]);
   const puts = times(60, (at) => cluster.begin("eu-4", putOf(`k${at}`, LARGE)));
   const verdicts = puts.map((put, at) => {
     const outcome = cluster.waitFor(put);
@@ -58,4 +55,29 @@ it("leaves no write in doubt that it could not forward", () => {
       : outcome.kind;
   });
   expect(new Set(verdicts)).toEqual(new Set(["written", "NOT_READY, 0 values"]));
+});
+
+it("serves readers in turn whose answers together are larger than the queue", () => {
+  const cluster = healthy();
+  cluster.put("eu-1", "k", LARGE, ALL);
+  cluster.world.network.limitBandwidth("eu", "eu", 50_000_000);
+  const endMs = cluster.world.time.nowMs + 2_500;
+  const kinds = new Set<string>();
+  const read = (): void =>
+    cluster.submit(cluster.node("eu-4"), getOf("k"), { ...AT_ONE, timeoutMs: 2_000 }, ({ kind }) => {
+      kinds.add(kind);
+      if (cluster.world.time.nowMs < endMs) read();
+    });
+  times(30, read);
+  cluster.runFor(4_000);
+  expect([...kinds]).toEqual(["read"]);
+});
+
+it("does not fill the line with answers whose deadline has passed", () => {
+  const cluster = healthy();
+  cluster.put("eu-1", "k", LARGE, ALL);
+  const line = cluster.world.network.limitBandwidth("eu", "eu", 10_000_000);
+  times(100, () => cluster.begin("eu-4", getOf("k"), AT_ONE));
+  cluster.runFor(10_000);
+  expect(line.carriedBytes).toBeLessThan(30_000_000);
 });

@@ -2,9 +2,9 @@
  * Answers that found the queue of their link full, and wait for room. Many short requests of one turn may ask for more than a queue takes. Their
  * sender would not hear of a dropped answer, and would wait until its deadline.
  *
- * The answers wait outside the queue, and enter it only while it is half empty. So on a line that stays full, they expire and delay nothing.
+ * The answers wait outside the queue, and enter it only while it is half empty. They keep their order as long as they move. On a line that stays
+ * full, all would come too late in that order, so new answers then go first, and the old ones expire.
  */
-import type { Message } from "../../codec/index.js";
 import type { Clock } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Counters } from "../counters.js";
@@ -15,16 +15,14 @@ const HELD_BYTES_MAX = 128 * 1024 * 1024;
 const OVERHEAD_BYTES = 1024;
 /** Most clients have given up by then. */
 const HELD_MS_MAX = 5_000;
+/** New answers overtake one that has waited for this long. */
+const IN_ORDER_MS = 1_000;
 
 interface Held {
   readonly encoded: Buffer;
   /** On the monotonic clock. */
+  readonly sinceMs: number;
   readonly untilMs: number;
-}
-
-/** Later messages overtake a held answer. That does no harm to these, because their receiver only passes them on to a client. */
-export function mayBeHeld({ type }: Message): boolean {
-  return type === "forward-reply" || type === "changes-reply";
 }
 
 export class HeldAnswers {
@@ -44,13 +42,20 @@ export class HeldAnswers {
     return { size: this.#bytes, max: HELD_BYTES_MAX };
   }
 
+  /** Whether a new answer has to wait behind those that are held. */
+  comeFirst(link: PeerLink): boolean {
+    const [oldest] = this.#held.get(link) ?? [];
+    return oldest !== undefined && this.#clock.monotonicMs() - oldest.sinceMs < IN_ORDER_MS;
+  }
+
   /** Returns false if there is no room for the answer. */
-  hold(link: PeerLink, encoded: Buffer): boolean {
+  hold(link: PeerLink, encoded: Buffer, deadlineMs: number): boolean {
     if (this.#bytes + encoded.length + OVERHEAD_BYTES > HELD_BYTES_MAX) return false;
     this.#bytes += encoded.length + OVERHEAD_BYTES;
-    const untilMs = this.#clock.monotonicMs() + HELD_MS_MAX;
+    const sinceMs = this.#clock.monotonicMs();
+    const untilMs = Math.min(deadlineMs, sinceMs + HELD_MS_MAX);
     // The bytes are copied, because they may be a small part of their writer's memory.
-    const answer = { encoded: Buffer.from(encoded), untilMs };
+    const answer = { encoded: Buffer.from(encoded), sinceMs, untilMs };
     this.#held.set(link, (this.#held.get(link) ?? new Set<Held>()).add(answer));
     return true;
   }

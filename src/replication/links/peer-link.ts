@@ -31,7 +31,9 @@ const COPIED_BYTES_MAX = 32 * 1024;
 const QUEUE_BYTES_MAX = 16 * 1024 * 1024;
 /** Beside a full queue, short messages may take this part of its bound. */
 const RESERVE = 1 / 16;
-const SHORT_BYTES_MAX = 4 * 1024;
+export const SHORT_BYTES_MAX = 4 * 1024;
+/** Deltas would use the reserve up, and a reminder would fetch them over the same link. An operation is better forwarded to another replica. */
+const WITHOUT_RESERVE: ReadonlySet<Message["type"]> = new Set(["delta", "reminder", "forward-request"]);
 /** Bulk under way beside live messages, and without, of the window. Not less than a credit step, or it would never go on. */
 const BULK_BESIDE_LIVE = CREDIT_STEP;
 const BULK_ALONE = 1 / 2;
@@ -86,6 +88,10 @@ export class PeerLink {
     return this.#liveBytes + this.#bulk.bytes;
   }
 
+  get isFull(): boolean {
+    return this.#liveBytes > this.#queueBytesMax;
+  }
+
   get isHalfEmpty(): boolean {
     return this.#liveBytes <= this.#queueBytesMax / 2;
   }
@@ -129,7 +135,7 @@ export class PeerLink {
   send(message: Message, encoded?: Buffer): boolean {
     if (!this.#isUp) return false;
     if (message.type === "catch-up-page") return this.#bulk.add(message);
-    if (this.#liveBytes <= this.#queueBytesMax) this.#reserveBytes = 0;
+    if (!this.isFull) this.#reserveBytes = 0;
     else if (!this.#takeFromReserve(message)) return false;
     if (message.type !== "clock" && message.type !== "catch-up-request") this.#bulkSinceLive = 0;
     this.#frame ??= this.#beginFrame();
@@ -139,9 +145,8 @@ export class PeerLink {
     return true;
   }
 
-  /** Deltas would use the reserve up, and a reminder would make the peer fetch them over the same full link. */
   #takeFromReserve(message: Message): boolean {
-    if (message.type === "delta" || message.type === "reminder") return false;
+    if (WITHOUT_RESERVE.has(message.type)) return false;
     const length = messageBytes(message);
     if (length > SHORT_BYTES_MAX || this.#reserveBytes + length > this.#queueBytesMax * RESERVE) return false;
     this.#reserveBytes += length;

@@ -14,8 +14,8 @@ import {
 import type { Clock, Log, Runtime, Timers, Transport } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Counters } from "../counters.js";
-import { HeldAnswers, mayBeHeld } from "./held-answers.js";
-import { PeerLink } from "./peer-link.js";
+import { HeldAnswers } from "./held-answers.js";
+import { PeerLink, SHORT_BYTES_MAX } from "./peer-link.js";
 
 /** Messages that answer a request. */
 export type Reply =
@@ -167,6 +167,25 @@ export class PeerLinks {
     return !link.isUp || link.generation !== generation || this.#send(peer, reply);
   }
 
+  /**
+   * Like `answer`, but the reply waits for room if the queue is full. Later messages may then overtake it, so this is for replies that
+   * the peer only passes on to a client.
+   *
+   * @param deadlineMs when the peer stops waiting, on the monotonic clock
+   */
+  answerOrHold(peer: number, generation: number, reply: Reply, deadlineMs = Number.POSITIVE_INFINITY): void {
+    const link = this.#link(peer);
+    const hasToWait =
+      link.isUp && link.generation === generation && (link.isFull || this.#held.comeFirst(link));
+    if (hasToWait) {
+      const encoded = encodeMessage(reply);
+      this.flushSoon();
+      if (encoded.length <= SHORT_BYTES_MAX && link.send(reply, encoded)) return;
+      if (this.#held.hold(link, encoded, deadlineMs)) return;
+    }
+    this.answer(peer, generation, reply);
+  }
+
   sendUrgent(peer: number, message: Message): void {
     this.#link(peer).sendUrgent(message);
   }
@@ -214,9 +233,7 @@ export class PeerLinks {
     this.flushSoon();
     const link = this.#link(peer);
     if (link.send(message, encoded)) return true;
-    if (!link.isUp) return false;
-    if (mayBeHeld(message) && this.#held.hold(link, encodeMessage(message))) return true;
-    this.#counters.add("messages_dropped");
+    if (link.isUp) this.#counters.add("messages_dropped");
     return false;
   }
 

@@ -62,7 +62,7 @@ export class ChangeSource {
     const { links } = this.#environment;
     const generation = links.generationOf(from);
     const answer = (body: ChangesBody): void => {
-      links.answer(from, generation, { type: "changes-reply", id: request.id, body });
+      links.answerOrHold(from, generation, { type: "changes-reply", id: request.id, body });
     };
     const waitMs = this.#keptForPeers < knob("watch-questions", KEPT_MAX) ? request.waitMs : 0;
     this.#ask(from, request, waitMs, answer);

@@ -240,7 +240,7 @@ export const SENDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/links/peer-links.ts",
-        find: "if (mayBeHeld(message) && this.#held.hold(link, encodeMessage(message))) return true;",
+        find: "if (this.#held.hold(link, encoded, deadlineMs)) return;",
         replace: "",
       },
     ],
@@ -278,6 +278,42 @@ export const SENDING: readonly Mutant[] = [
         file: "src/replication/writes/stamp-quorum.ts",
         find: "this.#environment.calls.cancel(call.id);",
         replace: "",
+      },
+    ],
+  },
+  {
+    name: "held-answers-starve",
+    rule: "4",
+    why: "a new answer may take whatever room there is",
+    edits: [
+      {
+        file: "src/replication/links/peer-links.ts",
+        find: " || this.#held.comeFirst(link)",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "held-beyond-the-deadline",
+    rule: "4",
+    why: "all clients wait for five seconds",
+    edits: [
+      {
+        file: "src/replication/links/held-answers.ts",
+        find: "Math.min(deadlineMs, sinceMs + HELD_MS_MAX)",
+        replace: "sinceMs + HELD_MS_MAX",
+      },
+    ],
+  },
+  {
+    name: "full-link-leads-to-another-region",
+    rule: "4",
+    why: "a replica whose link is full is as good as away",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "candidates = this.#neighboursOf(member, candidates);\n              if (candidates.length",
+        replace: "if (candidates.length",
       },
     ],
   },

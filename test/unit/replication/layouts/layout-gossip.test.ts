@@ -45,7 +45,7 @@ it("closes the link when its queue has no room for the layout: the next one begi
   const lab = new Lab({ eu: 2 });
   const { environment, replicator } = lab.node(1);
   for (const body of [Buffer.alloc(1024 * 1024), Buffer.alloc(16)])
-    while (environment.links.send(2, { type: "forward-request", id: 1, body }));
+    while (environment.links.send(2, { type: "layout", bytes: body }));
   expect(() => replicator.receive(2, OF_AN_OLDER_LAYOUT)).toThrow("its queue has no room for the layout");
 });
 

@@ -165,14 +165,15 @@ describe("a full queue", () => {
       } while (links.queuedBytes(2) > 0);
       return frames.flatMap(typesIn).filter((type) => type === answer.type).length;
     };
-    return { ...parts, drain, sendAnswer: () => links.answer(2, links.generationOf(2), answer) };
+    return { ...parts, drain, sendAnswer: () => links.answerOrHold(2, links.generationOf(2), answer) };
   }
 
   it("takes short messages up to a bound, and again when it is full the next time", () => {
     const { drain, links } = full();
-    const taken = (): number =>
-      Array.from({ length: 600 }, () => links.send(2, request(4_000))).filter(Boolean).length;
-    expect(links.send(2, request(5_000))).toBe(false);
+    const send = (bytes: number): boolean =>
+      links.answer(2, links.generationOf(2), { ...answer, body: Buffer.alloc(bytes) });
+    const taken = (): number => Array.from({ length: 600 }, () => send(4_000)).filter(Boolean).length;
+    expect([send(5_000), links.send(2, request())]).toEqual([false, false]);
     expect(links.send(2, { type: "reminder", partition: 0, actor: actorOf(1, 1), counter: 1 })).toBe(false);
     const first = taken();
     expect((first * 4_000) / 2 ** 20).toBeCloseTo(1, 1);
@@ -183,11 +184,11 @@ describe("a full queue", () => {
 
   it("lets answers wait up to a bound, and sends them without filling up again", () => {
     const { counters, drain, endTurn, links, sendAnswer } = full();
-    const held = Array.from({ length: 130 }, sendAnswer).filter(Boolean).length;
-    expect([held, counters.get("messages_dropped")]).toEqual([127, 3]);
+    for (let count = 0; count < 130; count++) sendAnswer();
+    expect(counters.get("messages_dropped")).toBe(3);
     endTurn();
     expect(links.send(2, request(2 ** 20))).toBe(true);
-    expect([drain(), links.heldFill.size]).toEqual([held, 0]);
+    expect([drain(), links.heldFill.size]).toEqual([127, 0]);
   });
 
   it("drops an answer that has waited for long", () => {
