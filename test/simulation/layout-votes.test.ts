@@ -314,3 +314,49 @@ it("two members of three go on without the third after one of them has recalled 
   expect(change(cluster, "eu-2", planning("eu-1", 3)).kind).toBe("changed");
   cluster.stopAll();
 });
+
+it.each<LayoutRequest>([{ kind: "unstage" }, { kind: "apply", version: undefined }, planning("eu-3", 7)])(
+  "a change that others have finished is not made again on top of a later plan: $kind",
+  (request) => {
+    const askedIds = new Set<number>();
+    let isVoted = false;
+    const cluster = SimulatedCluster.ready({
+      ...SHAPE,
+      nodesPerRegion: 3,
+      onMessage: (from, _to, message) => {
+        if (message.type === "vote-request" && message.version === 3 && message.layout.length > 0)
+          askedIds.add(message.id);
+        isVoted ||= from !== "eu-1" && message.type === "vote-reply" && askedIds.has(message.id);
+      },
+    });
+    change(cluster, "eu-1", planning("eu-2", 2));
+    cluster.runFor(2_000);
+    const answer = ask(cluster, "eu-1", request);
+    for (let step = 0; step < 10_000 && !isVoted; step++) cluster.runFor(0.05);
+    for (const other of ["eu-2", "eu-3"]) cluster.cut("eu-1", other);
+    // The node of the second operator finishes the first change, as layout 3.
+    expect(change(cluster, "eu-2", planning("eu-3", 9))).toMatchObject({ layout: { version: 4 } });
+    expect(answer.outcome).toBeUndefined();
+    cluster.healAll();
+    cluster.waitUntil("it is answered", () => answer.outcome !== undefined);
+    const { staged, version } = cluster.node("eu-1").api.layout;
+    expect([version, staged?.capacities.at(-1)]).toEqual([4, [3, 9]]);
+    cluster.stopAll();
+  },
+);
+
+it("operators in two regions who overtake each other all get a definite answer", () => {
+  const kinds = new Set<string | undefined>();
+  for (let seed = 1; seed <= 16; seed++) {
+    const cluster = SimulatedCluster.ready({ seed, regions: ["eu", "us"], nodesPerRegion: 4, partitions: 8 });
+    const answers = ["eu-2", "us-1", "eu-3", "us-2"].map((nodeId) => {
+      const answer = ask(cluster, nodeId, planning(nodeId, 2));
+      cluster.runFor(10 * seed);
+      return answer;
+    });
+    cluster.waitUntil("all are answered", () => answers.every(({ outcome }) => outcome !== undefined));
+    for (const { outcome } of answers) kinds.add(outcome?.kind);
+    cluster.stopAll();
+  }
+  expect([...kinds]).toEqual(["changed"]);
+});

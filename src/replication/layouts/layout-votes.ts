@@ -76,6 +76,8 @@ interface Wanted {
    * is not made anew, and nobody is told that nothing was done.
    */
   voted: Proposal | undefined;
+  /** The layout that has this change, once this node has gone by it. Others may have finished the ballot. */
+  made?: Layout;
   readonly askedAtMs: number;
   readonly done: (outcome: Outcome) => void;
   readonly rank: Rank;
@@ -145,6 +147,8 @@ export class LayoutVotes {
   /** This node goes by a later layout. */
   layoutChanged(): void {
     this.#voter.layoutChanged();
+    const [wanted] = this.#queue;
+    if (wanted !== undefined) this.#noteFate(wanted);
     const adopting = this.#adopting;
     if (adopting === undefined) return;
     if (this.#environment.view.layout.version < adopting.layout.version) return this.#adopt();
@@ -200,15 +204,24 @@ export class LayoutVotes {
     this.#try(wanted, 1, end);
   }
 
+  /** Only the layout of its own version shows what became of a change that members were asked to vote for. */
+  #noteFate(wanted: Wanted): void {
+    const { layout } = this.#environment.view;
+    if (wanted.voted?.layout.version !== layout.version) return;
+    if (this.#isPresent(wanted.voted.layout)) wanted.made = layout;
+    // Another change has taken this version, so this one was not made. Other addresses alone do not tell that.
+    else if (layoutDifferences(layout, wanted.voted.layout).length > 0) wanted.voted = undefined;
+  }
+
   #try(wanted: Wanted, attempt: number, end: (outcome: Outcome) => void): void {
     const { clock, timers, view } = this.#environment;
-    if (wanted.voted?.layout.version === view.layout.version) {
-      // Whoever voted for it has finished the ballot.
-      if (this.#isPresent(wanted.voted.layout)) return end({ kind: "adopted", layout: view.layout });
-      // Another change has taken this version, so this one was not made. Other addresses alone do not tell that.
-      if (layoutDifferences(view.layout, wanted.voted.layout).length > 0) wanted.voted = undefined;
-    }
+    this.#noteFate(wanted);
+    if (wanted.made !== undefined) return end({ kind: "adopted", layout: wanted.made });
     const { voted } = wanted;
+    // This node has missed that version, which may have had the change. A second one would undo or apply what was planned since.
+    // Only a removal is safe to repeat.
+    if (voted !== undefined && voted.layout.version <= view.layout.version && !isRemoval(wanted))
+      return end(MAYBE_PASSED);
     const isOpen = voted !== undefined && this.#voter.isNext(voted.layout.version);
     const abstainedMs = clock.monotonicMs() - (wanted.abstainedSinceMs ?? Number.POSITIVE_INFINITY);
     const proposal = isOpen
@@ -521,6 +534,10 @@ const MAYBE_CHANGED = failure(
 const MAYBE_FINISHED = failure(
   "MAYBE_APPLIED",
   "some members were asked to vote for the change, and too few have answered in time; those who voted for it may still make it, even much later when they are back: look at the layout in some seconds. If it is the old one, try again, or make any other change of the layout, which finishes this one or takes its place",
+);
+const MAYBE_PASSED = failure(
+  "MAYBE_APPLIED",
+  "the layout has moved on while the members voted, and they may or may not have made this change: look at the layout before you try again",
 );
 const TOO_MANY = failure(
   "OVERLOADED",

@@ -289,6 +289,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "held-answers-starve": { file: "test/simulation/full-queues.test.ts" },
   "held-beyond-the-deadline": { file: "test/simulation/full-queues.test.ts" },
   "full-link-leads-to-another-region": { file: "test/simulation/full-queues.test.ts" },
+  "finished-change-is-made-again": { file: "test/simulation/layout-votes.test.ts" },
+  "fate-of-a-change-is-missed": { file: "test/simulation/layout-votes.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

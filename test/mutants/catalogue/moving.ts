@@ -1088,6 +1088,30 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "finished-change-is-made-again",
+    rule: "layouts",
+    why: "a change that is not the present layout was not made",
+    edits: [
+      {
+        file: "src/replication/layouts/layout-votes.ts",
+        find: "voted.layout.version <= view.layout.version && !isRemoval(wanted)",
+        replace: "false",
+      },
+    ],
+  },
+  {
+    name: "fate-of-a-change-is-missed",
+    rule: "layouts",
+    why: "the next attempt comes before the layout after the next one",
+    edits: [
+      {
+        file: "src/replication/layouts/layout-votes.ts",
+        find: "if (wanted !== undefined) this.#noteFate(wanted);",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "level-flushed-like-writes",
     rule: "layouts",
     why: "a node that has lost the feature level hears it again from its peers",
