@@ -155,6 +155,12 @@ export class FeatureLevel {
   /** Ends the way back. Refused if a member may still be of an earlier version. */
   finalize(done: (outcome: FinalizeOutcome) => void): void {
     const { liveness, view } = this.#environment;
+    // The level that an earlier call has raised may not be on the disk yet.
+    if (this.#spreading.isUnderWay)
+      return this.#spreading.add(
+        () => undefined,
+        (outcome) => done(outcome.kind === "failed" ? outcome : { ...outcome, isRepeated: true }),
+      );
     if (this.#level >= FEATURE_LEVEL)
       return done({ kind: "finalized", level: this.#level, isRepeated: true });
     const others = this.#others();

@@ -32,6 +32,10 @@ export class Spreading<Outcome> {
     this.#parts = parts;
   }
 
+  get isUnderWay(): boolean {
+    return this.#waiting.size > 0;
+  }
+
   /** The change is in the present batch. @param durable tells the others of it */
   add(durable: () => void, done: (outcome: Outcome | Failure) => void): void {
     const { commit, timers } = this.#environment;

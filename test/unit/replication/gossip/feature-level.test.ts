@@ -143,6 +143,14 @@ describe("finalizing", () => {
     expect(outcomes).toEqual([{ kind: "finalized", level: FEATURE_LEVEL, isRepeated: true }]);
   });
 
+  it("is not confirmed to a second caller before the level is on the disk", () => {
+    const { finalize, level, outcomes } = levelOf(2, LEVEL_OF_FIRST_RELEASE);
+    finalize();
+    finalize();
+    level.close();
+    expect(outcomes).toMatchObject([{ reason: "MAYBE_APPLIED" }, { reason: "MAYBE_APPLIED" }]);
+  });
+
   it("has an unknown outcome if the node ends before the level is on the disk", () => {
     const { finalize, level, outcomes } = levelOf(2, LEVEL_OF_FIRST_RELEASE);
     finalize();
