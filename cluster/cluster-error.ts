@@ -15,9 +15,12 @@ export type ClusterErrorCode =
 export class ClusterError extends Error {
   override readonly name = "ClusterError";
   readonly code: ClusterErrorCode;
-  constructor(code: ClusterErrorCode, message: string, cause?: unknown) {
+  /** Whether the layout was changed before the failure, or may have been. */
+  readonly maybeApplied: boolean;
+  constructor(code: ClusterErrorCode, message: string, cause?: unknown, { maybeApplied = false } = {}) {
     super(message, cause === undefined ? undefined : { cause });
     this.code = code;
+    this.maybeApplied = maybeApplied;
   }
 }
 

@@ -30,14 +30,26 @@ export async function moveData(
   signal: AbortSignal = new AbortController().signal,
 ): Promise<void> {
   const admin = connectAdmin(endpoint);
+  let isPlanned = false;
   try {
-    const { plan: earlier } = await admin.layout.describe({ signal });
-    await admin.layout.plan(edit, { signal });
+    const before = await admin.layout.describe({ signal });
+    const obstacle = obstacleIn(before, edit);
+    if (obstacle !== undefined)
+      throw new ClusterError(
+        "FAILED",
+        `${obstacle}, so this command has moved no data; see: atoll admin layout --endpoint ${endpoint}`,
+      );
+    const { layoutVersion: version } = await admin.layout.plan(edit, { signal });
+    isPlanned = true;
     try {
-      await admin.layout.apply({ signal });
+      await admin.layout.apply({ signal, version });
     } catch (error) {
-      // The next change would carry it out, too. A plan that somebody else had made stays, with this one in it.
-      if (earlier === undefined) await admin.layout.revert().catch(() => {});
+      // The next change would carry it out, too. A plan that somebody else may have added to stays, with this one in it.
+      if (before.plan === undefined)
+        isPlanned = await admin.layout.revert({ version }).then(
+          () => false,
+          () => true,
+        );
       throw error;
     }
     let left = Number.POSITIVE_INFINITY;
@@ -53,28 +65,55 @@ export async function moveData(
       if (steps !== left) changedAtMs = performance.now();
       left = steps;
       if (left === 0 && !hasCome(edit, layout))
-        throw new ClusterError(
-          "FAILED",
+        throw unfinished(
           `somebody ended the change before all data had moved; see: atoll admin layout --endpoint ${endpoint}`,
         );
       if (performance.now() - changedAtMs > ASK_NODES_AFTER_MS && (await haveFetched(nodes, fetched, signal)))
         changedAtMs = performance.now();
       if (performance.now() - changedAtMs > STILL_MS)
-        throw new ClusterError(
-          "FAILED",
+        throw unfinished(
           `${copy + both + leave} partitions do not move any more; see: atoll admin layout --endpoint ${endpoint}`,
         );
     }
   } catch (error) {
     if (!(error instanceof AtollError)) throw error;
+    const state = error.maybeApplied
+      ? "the change may have been planned or begun"
+      : `the cluster did not change who holds its data${isPlanned ? ", and the change may still be planned" : ""}`;
     throw new ClusterError(
       "FAILED",
-      `the cluster did not change who holds its data: ${error.message}`,
+      `${state}: ${error.message}; see: atoll admin layout --endpoint ${endpoint}`,
       error,
+      { maybeApplied: isPlanned || error.maybeApplied },
     );
   } finally {
     await admin.close();
   }
+}
+
+function unfinished(message: string, cause?: unknown): ClusterError {
+  return new ClusterError("FAILED", message, cause, { maybeApplied: true });
+}
+
+/** Says why the edit is not to be planned. During a move, versions follow each other too fast to take a refused plan back. */
+function obstacleIn(layout: LayoutReport, edit: LayoutEdit): string | undefined {
+  const { both, copy, leave } = layout.moving;
+  if (both + copy + leave > 0) return "partitions are still moving";
+  return plansMore(layout, edit) ? "another change is planned, and would be carried out, too" : undefined;
+}
+
+/** Whether the plan has something that the edit does not replace. */
+function plansMore(
+  { members, plan, replicasPerRegion }: LayoutReport,
+  { capacities = {}, leaving = [] }: LayoutEdit,
+): boolean {
+  if (plan === undefined) return false;
+  const present = new Map(members.map(({ capacity, nodeId }) => [nodeId, capacity]));
+  const others = plan.members.filter(({ nodeId }) => !(nodeId in capacities || leaving.includes(nodeId)));
+  return (
+    plan.replicasPerRegion !== replicasPerRegion ||
+    others.some(({ capacity, isLeaving, nodeId }) => isLeaving || capacity !== present.get(nodeId))
+  );
 }
 
 async function lookAtMove(admin: AdminClient, signal: AbortSignal): Promise<LayoutReport> {
@@ -84,8 +123,7 @@ async function lookAtMove(admin: AdminClient, signal: AbortSignal): Promise<Layo
     } catch (error) {
       if (!(error instanceof AtollError)) throw error;
       if (look === LOOKS_MAX || signal.aborted)
-        throw new ClusterError(
-          "FAILED",
+        throw unfinished(
           `the data has begun to move, and its end could not be waited for: ${error.message}; see: atoll admin layout`,
           error,
         );

@@ -40,6 +40,11 @@ export class CommandFailure extends Error {
     return new CommandFailure({ ...this.#init, advice: advice === undefined ? line : `${advice}\n${line}` });
   }
 
+  /** The same failure, of a command that has changed something before. */
+  afterChange(): CommandFailure {
+    return new CommandFailure({ ...this.#init, maybeApplied: true });
+  }
+
   /** For people. */
   get text(): string {
     const { reason, message, advice } = this.#init;

@@ -54,7 +54,10 @@ export function initCommand(): Command {
       const { nodesLacking } = await withAccess(options, async (access) => {
         const users = await access.users(callOf(options));
         if (users.some(({ name, rights }) => name !== user || rights.length > 0))
-          throw failed("the cluster has users already", "An administrator can add others.");
+          throw failed(
+            "the cluster has users already",
+            `An administrator can add others. If an earlier init ended before it printed the password, run "atoll admin user password ${user}".`,
+          );
         // An earlier try may have ended before it could say the password, or give the right.
         if (users.length > 0) await access.setPassword(user, password, callOf(options));
         else await access.addUser(user, password, callOf(options));

@@ -18,6 +18,7 @@ import {
   hearsEnough,
   isUnderWay,
   type LayoutGoal,
+  unmovedOf,
 } from "./layout-outcome.js";
 import { awaitedText, layoutText, roomText, underWayText, unknownRoomText } from "./layout-text.js";
 
@@ -69,6 +70,8 @@ interface LastLook {
 
 /** A change that a command is to follow. */
 interface Begun {
+  /** The layout whose plan this command has applied, if it has applied one. */
+  readonly applied?: LayoutReport;
   readonly planned: LayoutGoal | undefined;
   /** The layout of this version has the change. Versions only rise, also when members are given up. */
   readonly version: number;
@@ -169,7 +172,7 @@ export function layoutCommand(): Command {
     .action((count: number, options: EndpointOptions) => plan(options, () => ({ replicasPerRegion: count })));
 
   verb(command, "apply", "begin what is planned, and wait until it is done")
-    .option("--only <VERSION>", "only if the layout still has this version", wholeNumberIn(0, VERSION_MAX))
+    .option("--only <VERSION>", "only if the layout still has this version", wholeNumberIn(1, VERSION_MAX))
     .option(
       "--max-mbps <N>",
       "megabits that each node may take in during a second while the data moves (default: what its configuration allows)",
@@ -249,14 +252,31 @@ async function plan(options: EndpointOptions, editOf: (layout: LayoutReport) => 
     const edit = editOf(before);
     checkNames(before, edit);
     const { layoutVersion } = await admin.layout.plan(edit, { timeoutMs: options.timeout });
-    const after = await describe(admin, options);
-    // In a later layout, the plan may be somebody else's.
-    if (after.version !== layoutVersion || !hasEmptyPlan(after)) return after;
-    await dropEmptyPlan(admin, layoutVersion, options);
-    return await describe(admin, options);
+    try {
+      const after = await describe(admin, options);
+      // In a later layout, the plan may be somebody else's.
+      if (after.version !== layoutVersion || !hasEmptyPlan(after)) return after;
+      await dropEmptyPlan(admin, layoutVersion, options);
+      return await describe(admin, options);
+    } catch (error) {
+      throw failureAfter(`the plan is changed, by layout ${layoutVersion}`, error);
+    }
   });
   if (options.json === true) printDocument(layout);
   else process.stdout.write(`${layoutText(layout)}\n`);
+}
+
+/** A call that fails after the change knows nothing of it, and may say that nothing was done. */
+function failureAfter(done: string, thrown: unknown): CommandFailure {
+  if (thrown instanceof CommandFailure) return thrown.afterChange();
+  const { code, message, metadata, reason } = AtollError.from(thrown);
+  const error = new AtollError({
+    code,
+    reason,
+    metadata,
+    message: `${done}. As for the next call: ${message}`,
+  });
+  return failureOf(error, "`atoll admin layout` shows how things are.").afterChange();
 }
 
 /** Somebody may have added to the plan since it was empty. Then the cluster refuses, and the plan stays. */
@@ -345,7 +365,7 @@ function apply(options: ApplyOptions): Promise<void> {
       version: only ?? version,
       ...(maxMbps === undefined ? {} : { maxMbps }),
     });
-    return { planned, version: layoutVersion };
+    return { applied: layout, planned, version: layoutVersion };
   };
   return follow(options, begin);
 }
@@ -364,9 +384,15 @@ async function follow(
     const { farewell, layout } = await withAnyAdmin(options, async (admin): Promise<LastLook> => {
       const asked = await askedNode(admin, options);
       const begun = await begin(admin);
-      return options.wait === false
-        ? { layout: await describe(admin, options) }
-        : await moved(admin, options, bar, { asked, ...begun });
+      try {
+        return options.wait === false
+          ? { layout: await describe(admin, options) }
+          : await moved(admin, options, bar, { asked, ...begun });
+      } catch (error) {
+        throw begun.applied === undefined
+          ? error
+          : failureAfter(`the move has begun, by layout ${begun.version}`, error);
+      }
     });
     bar.clear();
     if (farewell !== undefined) process.stderr.write(`${farewell}\n`);
@@ -386,7 +412,7 @@ async function moved(
   admin: AdminClient,
   options: EndpointOptions,
   bar: ProgressBar,
-  { asked, planned, version }: Begun & { readonly asked: AskedNode },
+  { applied, asked, planned, version }: Begun & { readonly asked: AskedNode },
 ): Promise<LastLook> {
   // The other commands of an operator start sooner without the code of local clusters.
   const { movePollMs } = await import("../../../cluster/index.js");
@@ -419,6 +445,8 @@ async function moved(
       if (!isUnderWay(last)) {
         const differences = planned === undefined ? [] : differencesFrom(planned, last);
         if (differences.length > 0) throw notAsPlanned(differences);
+        const unmoved = applied === undefined ? [] : unmovedOf(applied, last);
+        if (unmoved.length > 0) throw notAsPlanned(unmoved);
         return { layout: last };
       }
       if (process.stderr.isTTY !== true && performance.now() - lineAtMs >= PROGRESS_LINE_MS) {

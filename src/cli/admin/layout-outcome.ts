@@ -21,6 +21,17 @@ export function differencesFrom(plan: LayoutGoal, { members, replicasPerRegion }
   return differences;
 }
 
+/** A plan may move partitions and change no setting, as after an abort. Then only the partitions show that it was ended. */
+export function unmovedOf(before: LayoutReport, { members }: LayoutReport): string[] {
+  const { plan } = before;
+  if (plan === undefined || differencesFrom(plan, before).length > 0) return [];
+  const planned = new Map(plan.members.map(({ nodeId, partitions }) => [nodeId, partitions]));
+  return members.flatMap(({ nodeId, partitions }) => {
+    const due = planned.get(nodeId) ?? partitions;
+    return due === partitions ? [] : [`${nodeId} has ${partitions} partitions, not ${due}`];
+  });
+}
+
 /** What will not be as planned, even once all that is under way is done. Members that are still to leave count as gone. */
 export function abandonedOf(plan: LayoutGoal, layout: LayoutReport): string[] {
   return differencesFrom(plan, { ...layout, members: layout.members.filter(({ isLeaving }) => !isLeaving) });

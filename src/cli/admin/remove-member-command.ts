@@ -99,14 +99,14 @@ async function removeInTurn(
       ({ layoutVersion } = await admin.removeMember(nodeId, limits));
     } catch (thrown) {
       if (at === 0) throw thrown;
-      const { code, reason, message, metadata, maybeApplied } = AtollError.from(thrown);
+      const { code, reason, message, metadata } = AtollError.from(thrown);
       const done = `${nodeIds.slice(0, at).join(", ")} ${at === 1 ? "is" : "are"} removed already, by layout ${layoutVersion}`;
       throw new AtollError({
         code,
         reason,
         message: `${done}. As for ${nodeId}: ${message}`,
         metadata,
-        maybeApplied,
+        maybeApplied: true,
         cause: thrown,
       });
     }

@@ -9,6 +9,6 @@ const EXIT_CODES: Readonly<Record<ClusterErrorCode, ExitCode>> = {
   UNAVAILABLE: EXIT.unavailable,
 };
 
-export function clusterFailure({ code, message }: ClusterError): CommandFailure {
-  return new CommandFailure({ exitCode: EXIT_CODES[code], code, message });
+export function clusterFailure({ code, maybeApplied, message }: ClusterError): CommandFailure {
+  return new CommandFailure({ exitCode: EXIT_CODES[code], code, message, maybeApplied });
 }

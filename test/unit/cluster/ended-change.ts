@@ -4,6 +4,8 @@ import { onTestFinished } from "vitest";
 import { describeLayout, layoutRequestOf } from "../../../src/server/admin/layout-calls.js";
 import type { MemberReport } from "../../../src/server/admin/status/member-report.js";
 import {
+  advanceMoves,
+  applyChange,
   type Layout,
   type LayoutEdit,
   LayoutError,
@@ -18,8 +20,13 @@ const member = (nodeId: string, capacity: number) => ({ nodeId, region: "eu", ca
  * Of a cluster that begins every change of its layout, and of which somebody ends each before anything has moved. n1 holds the data; to put
  * n2 in its place is planned.
  */
-export function nodeOfEndedChange(): Promise<string> {
-  return nodeWithLayout("n1", planned, undefined, () => 4);
+export function nodeOfEndedChange(isPlanned = true): Promise<string> {
+  return nodeWithLayout(
+    "n1",
+    () => (isPlanned ? planned() : { ...planned(), plan: null }),
+    undefined,
+    () => 4,
+  );
 }
 
 /**
@@ -105,6 +112,48 @@ export function nodeThatKeepsPlans(kept: { layout: Layout }, meanwhile?: LayoutE
   );
 }
 
+/** What happens beside the calls of a command. */
+interface Mishaps {
+  /** Another operator plans this just before an apply. */
+  readonly meanwhile?: LayoutEdit;
+  /** An apply is made, and its answer is lost. */
+  readonly losesAnswer?: boolean;
+  /** The node stops once it has answered a change. */
+  readonly stops?: boolean;
+}
+
+/** Of a cluster that plans, applies and reverts as a real one does. Its moves end at once. @param kept has its layout at any time */
+export function nodeThatApplies(kept: { layout: Layout }, mishaps: Mishaps = {}): Promise<string> {
+  const first = kept.layout;
+  return nodeWithLayout(
+    "n1",
+    () =>
+      mishaps.stops === true && kept.layout !== first
+        ? undefined
+        : describeLayout({ layout: kept.layout, status: () => ({ peers: [] }) as never }, "n1", new Map()),
+    (change) => {
+      const asked = layoutRequestOf(change);
+      try {
+        if (asked.kind === "apply" && mishaps.meanwhile !== undefined)
+          kept.layout = stageChange(kept.layout, mishaps.meanwhile);
+        if (![0, kept.layout.version].includes(Number(change.version)))
+          throw new LayoutError("the layout has another version by now");
+        if (asked.kind === "stage") kept.layout = stageChange(kept.layout, asked.edit);
+        if (asked.kind === "unstage") kept.layout = unstageChange(kept.layout);
+        if (asked.kind !== "apply") return null;
+        kept.layout = [1, 2, 3].reduce((at) => advanceMoves(at, () => true) ?? at, applyChange(kept.layout));
+        return mishaps.losesAnswer === true
+          ? { code: status.UNAVAILABLE, details: "Connection dropped" }
+          : null;
+      } catch (error) {
+        if (!(error instanceof LayoutError)) throw error;
+        return { code: status.FAILED_PRECONDITION, details: error.message };
+      }
+    },
+    () => kept.layout.version,
+  );
+}
+
 /**
  * Of a cluster with these members, which removes each one that it is asked to, except `refused`.
  * @param removed gets their ids
@@ -152,7 +201,8 @@ export function nodeThatCopies(
   let left = looks;
   return nodeWithLayout(fetching, () => {
     onLook();
-    const moving = --left > 0 ? [{ partition: 0, step: "MOVE_STEP_COPY" } as const] : [];
+    const isBeforePlan = left-- === looks;
+    const moving = !isBeforePlan && left > 0 ? [{ partition: 0, step: "MOVE_STEP_COPY" } as const] : [];
     return { ...planned(), plan: null, members: [member("n1", 1), member("n2", 1)], moving };
   });
 }

@@ -1,7 +1,11 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { moveData } from "../../../cluster/move-data.js";
+import { clusterFailure } from "../../../src/cli/cluster/cluster-failure.js";
+import { applyChange, createLayout, stageChange } from "../../../src/topology/index.js";
+import { members } from "../topology/clusters.js";
 import {
   nodeOfEndedChange,
+  nodeThatApplies,
   nodeThatAppliesNothing,
   nodeThatCopies,
   nodeThatFallsSilent,
@@ -10,8 +14,9 @@ import {
 it.each([{ capacities: { n2: 1 } }, { leaving: ["n1"] }])(
   "a change that somebody ends is not taken for done: %o",
   async (edit) => {
-    await expect(moveData(await nodeOfEndedChange(), [], edit)).rejects.toMatchObject({
+    await expect(moveData(await nodeOfEndedChange(false), [], edit)).rejects.toMatchObject({
       code: "FAILED",
+      maybeApplied: true,
       message: expect.stringContaining("somebody ended the change"),
     });
   },
@@ -59,4 +64,50 @@ describe("a move that finishes no step for minutes", () => {
     let rows = 0;
     await expect(move(() => ++rows, 0)).rejects.toMatchObject(GIVEN_UP);
   });
+});
+
+const FOUR = createLayout({
+  clusterId: "test",
+  partitionCount: 8,
+  replicasPerRegion: 3,
+  members: members(4),
+});
+
+it("a change whose answer is lost is not denied", async () => {
+  const kept = { layout: FOUR };
+  const node = await nodeThatApplies(kept, { losesAnswer: true });
+  const failure = await moveData(node, [], { leaving: ["n4"] }).catch(clusterFailure);
+  expect(kept.layout.members).toHaveLength(3);
+  expect(failure?.document).toMatchObject({
+    error: { maybeApplied: true, message: expect.not.stringContaining("did not change") },
+  });
+});
+
+const THEIRS = { replicasPerRegion: 1 };
+
+it.each([
+  ["before", stageChange(FOUR, THEIRS), {}],
+  ["meanwhile", FOUR, { meanwhile: THEIRS }],
+])(
+  "what another operator has planned %s is neither applied nor forgotten",
+  async (_when, layout, mishaps) => {
+    const kept = { layout };
+    await moveData(await nodeThatApplies(kept, mishaps), [], { leaving: ["n4"] }).catch(() => {});
+    expect([kept.layout.replicasPerRegion, kept.layout.staged?.replicasPerRegion]).toEqual([3, 1]);
+  },
+);
+
+it("goes on with the plan that the same command has left behind", async () => {
+  const kept = { layout: stageChange(FOUR, { leaving: ["n4"] }) };
+  await moveData(await nodeThatApplies(kept), [], { leaving: ["n4"] });
+  expect(kept.layout.members).toHaveLength(3);
+});
+
+it("plans nothing while partitions move", async () => {
+  const kept = { layout: applyChange(stageChange(FOUR, { leaving: ["n3"] })) };
+  const { version } = kept.layout;
+  await expect(moveData(await nodeThatApplies(kept), [], { leaving: ["n4"] })).rejects.toThrow(
+    "still moving",
+  );
+  expect(kept.layout.version).toBe(version);
 });

@@ -16,6 +16,7 @@ import {
 } from "../../../../src/topology/index.js";
 import {
   nodeOfEndedChange,
+  nodeThatApplies,
   nodeThatFallsSilent,
   nodeThatGoesThrough,
   nodeThatHasHeard,
@@ -335,4 +336,37 @@ it("a revert during a move names the command that ends the move", async () => {
   expect([layout.staged, stderr]).toEqual([undefined, abort]);
   await expect(run(FOUR, "revert")).rejects.toMatchObject({ text: expect.not.stringContaining("abort") });
   expect(await run(stageChange(FOUR, { replicasPerRegion: 2 }), "revert")).toMatchObject({ stderr: "" });
+});
+
+/** Resolves with what --json tells of the failure of a command, or with undefined. */
+async function failureAt(endpoint: string, line: string): Promise<unknown> {
+  for (const to of [process.stdout, process.stderr]) vi.spyOn(to, "write").mockReturnValue(true);
+  onTestFinished(() => void vi.restoreAllMocks());
+  return await layoutCommand()
+    .parseAsync([...line.split(" "), "--endpoint", endpoint], { from: "user" })
+    .then(
+      () => undefined,
+      ({ document }) => document.error,
+    );
+}
+
+it.each([
+  ["remove n3", "the plan is changed"],
+  ["apply --no-wait", "the move has begun"],
+  ["apply", "the move goes on"],
+])("layout %s does not deny its change if the node stops just after it", async (line, words) => {
+  const kept = { layout: stageChange(FOUR, { leaving: ["n4"] }) };
+  const failure = await failureAt(await nodeThatApplies(kept, { stops: true }), line);
+  expect(kept.layout.version).toBeGreaterThan(2);
+  expect(failure).toMatchObject({ maybeApplied: true, message: expect.stringContaining(words) });
+});
+
+it("an aborted change is no success, also if it was to change no capacity", async () => {
+  // An earlier abort has left n4 with data, and with capacity 0.
+  const left = FOUR.members.map((each) => (each.nodeId === "n4" ? { ...each, capacity: 0 } : each));
+  const staged = stageChange({ ...FOUR, members: left, version: 3 }, { capacities: new Map([["n4", 0]]) });
+  const endpoint = await nodeThatGoesThrough([staged, applyChange(staged), abortChange(applyChange(staged))]);
+  expect(await failureAt(endpoint, "apply")).toMatchObject({
+    message: expect.stringContaining("n4 has 6 partitions, not 0"),
+  });
 });

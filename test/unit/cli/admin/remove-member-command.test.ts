@@ -57,3 +57,10 @@ it("says which cores are removed already when a later one fails", async () => {
     },
   });
 });
+
+it("does not tell programs that nothing was done when a core is removed already", async () => {
+  expect(await removeHost([FIRST, SECOND, NEIGHBOUR], "web-core-2")).toMatchObject({
+    removed: ["web-core-1"],
+    error: { maybeApplied: true },
+  });
+});
