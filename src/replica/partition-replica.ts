@@ -150,7 +150,7 @@ export class PartitionReplica {
         : new DotLog(partition, commit, journal, this.#clock, stored);
     this.tombstones = new Tombstones(partition, environment.commit, this.rows);
     this.copy = new PartitionCopy(partition, environment.commit, this.rows, this.log);
-    if (this.log.hasLostRequests) this.#raiseFloorAboveGaps();
+    if (this.log.hasLostRequests) this.#raiseFloorAboveGaps(this.#floor);
   }
 
   /** The dots that were applied, durable or not. Read only. */
@@ -365,8 +365,11 @@ export class PartitionReplica {
     if (forgotten !== undefined) this.forgotten.takeOver(forgotten);
     else if (floor !== undefined) this.forgotten.markUnknown(this.#floor);
     if (floor !== undefined) this.#saveForgotten();
+    // The lost entries may be those that this catch-up had brought before a restart.
+    const checked = this.log.hasLostRequests ? this.#clock.copy() : undefined;
     this.#clock.join(target);
     this.#clock.forget(this.#floor);
+    if (checked !== undefined) this.#raiseFloorAboveGaps(checked);
     this.#saveSoon();
   }
 
@@ -487,10 +490,10 @@ export class PartitionReplica {
     this.#whenAdvanced?.();
   };
 
-  /** A part of the log was damaged, and is gone. Whoever needs it gets a full sync. */
-  #raiseFloorAboveGaps(): void {
+  /** A part of the log was damaged, and is gone. Whoever needs it gets a full sync. Only the dots beyond `checked` are looked at. */
+  #raiseFloorAboveGaps(checked: VersionVector): void {
     for (const [actor, end] of this.#clock.entries()) {
-      let next = this.#floor.get(actor) + 1;
+      let next = Math.max(this.#floor.get(actor), checked.get(actor)) + 1;
       let lost = 0;
       for (const counter of this.log.countersAfter(actor, next - 1)) {
         if (counter > end) break;

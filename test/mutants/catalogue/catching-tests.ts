@@ -291,6 +291,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "full-link-leads-to-another-region": { file: "test/simulation/full-queues.test.ts" },
   "finished-change-is-made-again": { file: "test/simulation/layout-votes.test.ts" },
   "fate-of-a-change-is-missed": { file: "test/simulation/layout-votes.test.ts" },
+  "gaps-only-below-the-clock": fixture("journal-damaged-amid-a-catch-up"),
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

@@ -402,6 +402,18 @@ export const DOUBTING: readonly Mutant[] = [
     edits: [{ file: "src/replica/catch-up-source.ts", find: " && !target.dots.some(isLost)", replace: "" }],
   },
   {
+    name: "gaps-only-below-the-clock",
+    rule: "7",
+    why: "a damaged journal holds only dots that the clock covers",
+    edits: [
+      {
+        file: "src/replica/partition-replica.ts",
+        find: "if (checked !== undefined) this.#raiseFloorAboveGaps(checked);",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "sync-refuses-what-the-row-knows",
     rule: "7",
     why: "every dot of the target may come back with a repair",
