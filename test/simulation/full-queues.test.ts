@@ -7,10 +7,10 @@ const LARGE = "x".repeat(1_000_000);
 const AT_ONE = { consistency: { level: "ONE" }, timeoutMs: 1_000 } as const;
 const ALL = { consistency: { level: "ALL" } } as const;
 
-/** Each region has three replicas, and a fourth node that holds nothing. */
-function healthy(regions = ["eu"]): SimulatedCluster {
+/** The fourth node of each region holds nothing. */
+function healthy(regions = ["eu"], replicas = 3): SimulatedCluster {
   const waiting = regions.map((region) => `${region}-4`);
-  const cluster = SimulatedCluster.ready({ regions, nodesPerRegion: 4, partitions: 1, waiting });
+  const cluster = SimulatedCluster.ready({ regions, nodesPerRegion: 4, partitions: 1, replicas, waiting });
   onTestFinished(() => cluster.stopAll());
   cluster.runFor(10_000);
   return cluster;
@@ -58,7 +58,7 @@ it("leaves no write in doubt that it could not forward, and sends none to anothe
 });
 
 it("serves readers in turn whose answers together are larger than the queue", () => {
-  const cluster = healthy();
+  const cluster = healthy(["eu"], 1);
   cluster.put("eu-1", "k", LARGE, ALL);
   cluster.world.network.limitBandwidth("eu", "eu", 50_000_000);
   const endMs = cluster.world.time.nowMs + 2_500;
