@@ -334,6 +334,8 @@ it.each<LayoutRequest>([{ kind: "unstage" }, { kind: "apply", version: undefined
     const answer = ask(cluster, "eu-1", request);
     for (let step = 0; step < 10_000 && !isVoted; step++) cluster.runFor(0.05);
     for (const other of ["eu-2", "eu-3"]) cluster.cut("eu-1", other);
+    // Without its links, it never gets layout 3.
+    for (const other of [2, 3]) cluster.world.network.dropLink(1, other);
     // The node of the second operator finishes the first change, as layout 3.
     expect(change(cluster, "eu-2", planning("eu-3", 9))).toMatchObject({ layout: { version: 4 } });
     expect(answer.outcome).toBeUndefined();
@@ -341,6 +343,7 @@ it.each<LayoutRequest>([{ kind: "unstage" }, { kind: "apply", version: undefined
     cluster.waitUntil("it is answered", () => answer.outcome !== undefined);
     const { staged, version } = cluster.node("eu-1").api.layout;
     expect([version, staged?.capacities.at(-1)]).toEqual([4, [3, 9]]);
+    expect(answer.outcome).toMatchObject({ reason: "MAYBE_APPLIED" });
     cluster.stopAll();
   },
 );
