@@ -57,6 +57,8 @@ const FORGETS_WITHIN_MS = 120_000;
 const WATCHED_WITHIN_MS = 30_000;
 /** A watch waits up to a second for writes that only one replica has. */
 const SHOWN_WITHIN_MS = 3_000;
+/** A watch asks again seven seconds after a lost message. So the last faults may hold it up for this long after their end. */
+const ASKED_AGAIN_WITHIN_MS = 12_000;
 /** How long nothing may happen at the end. */
 const IDLE_MS = 10_000;
 const STEP_MS = 500;
@@ -105,6 +107,7 @@ export class Judgement {
 
   /** Runs all checks. Throws a `Violation`. */
   pass(): void {
+    const calmSinceMs = this.#nowMs();
     this.#converge();
     this.#tell("converged");
     this.#forget();
@@ -112,7 +115,7 @@ export class Judgement {
     this.#checkValues();
     this.#checkCompounds();
     this.#checkLifetimes();
-    this.#checkWatches();
+    this.#checkWatches(calmSinceMs);
     this.#checkBatches();
     this.#checkUsers();
     this.#checkRevisions();
@@ -203,7 +206,7 @@ export class Judgement {
   }
 
   /** The watches may still be moving to a node that is up. */
-  #checkWatches(): void {
+  #checkWatches(calmSinceMs: number): void {
     const { history, budget, disks } = this.#model;
     const { followings } = history;
     if (followings.length === 0) return;
@@ -213,7 +216,15 @@ export class Judgement {
     time.runUntil(() => followings.every(({ isServed }) => isServed), WATCHED_WITHIN_MS);
     this.#cluster.runFor(SHOWN_WITHIN_MS);
     const read = (operation: Operation) => this.#ask(this.#anyMember, operation, "ALL");
-    checkWatches(history, listedAtRest(this.#cluster.view, read), budget);
+    const check = (): void => checkWatches(history, listedAtRest(this.#cluster.view, read), budget);
+    try {
+      check();
+    } catch (violation) {
+      const leftMs = calmSinceMs + ASKED_AGAIN_WITHIN_MS - this.#nowMs();
+      if (leftMs <= 0) throw violation;
+      this.#cluster.runFor(leftMs);
+      check();
+    }
   }
 
   /** Most moves end after the last write of a client, so only a later write shows whether a watch has followed its partitions. */
