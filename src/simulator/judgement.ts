@@ -216,14 +216,14 @@ export class Judgement {
     time.runUntil(() => followings.every(({ isServed }) => isServed), WATCHED_WITHIN_MS);
     this.#cluster.runFor(SHOWN_WITHIN_MS);
     const read = (operation: Operation) => this.#ask(this.#anyMember, operation, "ALL");
-    const check = (): void => checkWatches(history, listedAtRest(this.#cluster.view, read), budget);
+    const final = listedAtRest(this.#cluster.view, read);
     try {
-      check();
+      checkWatches(history, final, budget);
     } catch (violation) {
       const leftMs = calmSinceMs + ASKED_AGAIN_WITHIN_MS - this.#nowMs();
       if (leftMs <= 0) throw violation;
       this.#cluster.runFor(leftMs);
-      check();
+      checkWatches(history, listedAtRest(this.#cluster.view, read), budget);
     }
   }
 
