@@ -70,6 +70,11 @@ export class HistoryCheck {
     return this.#isSecond;
   }
 
+  /** The node has the proof, and still goes by the first layout, by which its empty replicas are in no doubt. */
+  get awaitsLayout(): boolean {
+    return this.#founded !== undefined;
+  }
+
   /** An earlier life may have had the proof. The owner of the node hears of an end only after the start. */
   start(): void {
     if (this.#isPredated) this.#environment.timers.after(0, () => this.judge());
@@ -81,7 +86,7 @@ export class HistoryCheck {
     return this.#sealed();
   }
 
-  /** Takes in the Hello of a member, or of a node whose layout says that it is one. */
+  /** Takes in the Hello of a member, or of a node of this cluster that may be one by a later layout. */
   meet({ number, origins }: Pick<PeerHello, "number" | "origins">): void {
     if (this.#isSecond) return;
     const theirs = origins && openOrigins(origins);
@@ -147,6 +152,8 @@ export class HistoryCheck {
         .filter(({ doubt, partition }) => mayCoordinate(doubt, replicaPeers(partition)))
         .map(({ partition }) => partition);
       if (view.layout.version === 1 && serving.length > 0) {
+        // The proof goes to the disk, so that a restart does not end the wait.
+        if (!this.#isSaved) this.#environment.commit.touch();
         this.#founded ??= new Set(serving);
         return;
       }

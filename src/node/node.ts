@@ -36,6 +36,7 @@ import { type PeerHello, type Runtime, StoreError } from "../runtime/index.js";
 import { GroupCommit, rangesApartFrom, sketchKey } from "../storage/index.js";
 import { encodeLayout, type Layout, type LayoutView, type Member, viewOf } from "../topology/index.js";
 import { DamageReports } from "./damage-reports.js";
+import { FirstLayout } from "./first-layout.js";
 import { BatchCount } from "./folder/batch-count.js";
 import { sealCheckpoint } from "./folder/checkpoint.js";
 import { incarnationKey, PROGRESS_KEY, sealIncarnation, sealProgress } from "./folder/node-record.js";
@@ -83,12 +84,11 @@ export class StartedNode {
   readonly log: Runtime["log"];
   readonly self: Member;
   readonly incarnation: number;
-  /** It has started with an empty store and the first layout: the cluster is new, or the node was emptied. */
-  readonly hasBegunAnew: boolean;
   readonly membership: Membership;
   readonly replicator: Replicator;
   readonly layoutChange: LayoutChange;
   readonly history: HistoryCheck;
+  readonly firstLayout: FirstLayout;
   readonly reports: MemberReports;
   readonly counters = new Counters();
   readonly links: PeerLinks;
@@ -145,7 +145,6 @@ export class StartedNode {
     this.#view = viewOf(opened.layout);
     this.self = opened.self;
     this.incarnation = opened.incarnation;
-    this.hasBegunAnew = opened.origins.begunIn === opened.incarnation;
     this.#count = new BatchCount(runtime.disk.mark, opened);
     const isRepaired = opened.salvagedIn === opened.incarnation;
     if (isRepaired) this.counters.add("stores_repaired");
@@ -196,6 +195,7 @@ export class StartedNode {
     this.replicator = new Replicator(this.#shared, settings, opened, this.#count, {
       storeWentBack: () => (opened.isNew ? soleCopies.noteLoss() : soleCopies.noteRegression()),
       isAnswering: () => this.isAnswering,
+      doubtsLayout: () => this.firstLayout.isDoubted,
     });
     this.#handedDots = new HandedDots(this.#shared, this.#partitions.minted, (partition) =>
       this.#endIncarnationFor(partition),
@@ -220,6 +220,11 @@ export class StartedNode {
     });
     if (isRepaired || opened.hasLostBatches) soleCopies.noteDamage();
     this.history = this.#buildHistoryCheck(opened, soleCopies);
+    this.firstLayout = new FirstLayout(this.#shared, {
+      membership: this.membership,
+      isShared: () => this.replicator.layouts.isShared,
+      isOutdated: () => this.history.awaitsLayout,
+    });
     this.links.listen({
       message: (from, message) => this.#guard(() => this.#receive(from, message)),
       beforeFlush: () => this.replicator.beforeFlush(),
@@ -411,15 +416,17 @@ export class StartedNode {
 
   /**
    * While this node was away, all members that it knows may have been replaced. Then it refuses the others, and nobody else can tell it
-   * of the present layout. So whoever is refused shows its own layout with the next Hello, and is known from then on.
+   * of the present layout. So whoever is refused shows its own layout with the next Hello, and is known from then on. Its origins
+   * count at once, because an emptied node must not serve between the two.
    */
   #refusalOf(hello: PeerHello): string | undefined {
     const refusal = this.membership.refusal(hello);
-    const { layout } = hello;
-    const showsLayout = refusal !== undefined && layout !== undefined && isUnknownMember(refusal);
-    if (!this.#isOver && (refusal === undefined || showsLayout)) this.#guard(() => this.history.meet(hello));
+    const { layout, origins } = hello;
+    const isStranger = refusal !== undefined && isUnknownMember(refusal);
+    const isHeeded = refusal === undefined || (isStranger && (origins ?? layout) !== undefined);
+    if (!this.#isOver && isHeeded) this.#guard(() => this.history.meet(hello));
     if (this.history.isSecond) return SECOND_HISTORY;
-    if (showsLayout) this.#guard(() => this.replicator.layouts.learn(layout));
+    if (isStranger && layout !== undefined) this.#guard(() => this.replicator.layouts.learn(layout));
     return refusal;
   }
 

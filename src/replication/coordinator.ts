@@ -58,6 +58,10 @@ const ABOUT_TO_LEAVE = failure(
   "DRAINING",
   "this node is about to leave the cluster; nothing was done, use another node",
 );
+const LAYOUT_DOUBTED = failure(
+  "NOT_READY",
+  "this node has started empty, and waits for the layout of its cluster; nothing was done, use another node meanwhile",
+);
 
 interface CoordinatorParts {
   readonly reads: ReadCoordinator;
@@ -67,6 +71,7 @@ interface CoordinatorParts {
   readonly room: DiskRoom;
   readonly drainNotices: DrainNotices;
   readonly access: Pick<AccessGossip, "hasOldSettings">;
+  readonly doubtsLayout: () => boolean;
 }
 
 export class Coordinator {
@@ -78,13 +83,14 @@ export class Coordinator {
   readonly #room: DiskRoom;
   readonly #drainNotices: DrainNotices;
   readonly #access: CoordinatorParts["access"];
+  readonly #doubtsLayout: () => boolean;
   readonly #startWait: StartWait;
   /** On the monotonic clock. All operations that have begun are over by then. */
   endsByMs = 0;
 
   constructor(
     environment: Environment,
-    { access, drainNotices, levels, reads, room, sessions, writes }: CoordinatorParts,
+    { access, doubtsLayout, drainNotices, levels, reads, room, sessions, writes }: CoordinatorParts,
   ) {
     this.#environment = environment;
     this.#levels = levels;
@@ -92,7 +98,8 @@ export class Coordinator {
     this.#room = room;
     this.#drainNotices = drainNotices;
     this.#access = access;
-    this.#startWait = new StartWait(environment, () => access.hasOldSettings);
+    this.#doubtsLayout = doubtsLayout;
+    this.#startWait = new StartWait(environment, () => access.hasOldSettings || doubtsLayout());
     this.#sessions = sessions;
     this.#writes = writes;
   }
@@ -178,7 +185,7 @@ export class Coordinator {
 
   /**
    * A write waits, and so does a read at the level of its bucket, which may be an old one. Any other read is tried first. It waits only if it
-   * meets a value that expires, or needs peers that have no link yet.
+   * meets a value that expires, or needs peers that have no link yet. While the node doubts its layout, all reads wait.
    */
   #admitAtStart(
     operation: Operation,
@@ -188,7 +195,7 @@ export class Coordinator {
     done: (outcome: Outcome) => void,
   ): void {
     const isAtUsualLevel = options.consistency === undefined && operation.kind !== "range";
-    if (isWrite(operation) || (isAtUsualLevel && this.#access.hasOldSettings))
+    if (isWrite(operation) || this.#doubtsLayout() || (isAtUsualLevel && this.#access.hasOldSettings))
       return this.#admitLater(operation, options, replica, mayForward, done);
     const { clock } = this.#environment;
     const endMs = clock.monotonicMs() + options.timeoutMs;
@@ -210,6 +217,7 @@ export class Coordinator {
     this.#startWait.hold(options.timeoutMs, (timeoutMs) => {
       const left = { ...options, timeoutMs };
       if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);
+      if (this.#doubtsLayout()) return done(LAYOUT_DOUBTED);
       // A read is refused later if it needs the time. A write is not forwarded, because its level may mean other replicas elsewhere.
       const hasWaitedInVain = this.#startWait.isAwaiting || timeoutMs === 0;
       if (hasWaitedInVain && isWrite(operation)) done(CLOCK_UNCHECKED);

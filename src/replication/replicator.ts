@@ -80,6 +80,8 @@ interface NodeHooks {
   storeWentBack(): void;
   /** Whether the node has an operation to answer, of a client or of a peer. */
   isAnswering(): boolean;
+  /** Whether the node has started empty, and must not serve by its first layout. */
+  doubtsLayout(): boolean;
 }
 
 export class Replicator {
@@ -222,7 +224,9 @@ export class Replicator {
     });
     const fetch = (partition: number): void => this.#antiEntropy.fetch(partition);
     this.sessions = new Sessions(environment, this.peerClocks, this.stability, fetch);
+    const doubtsLayout = (): boolean => hooks?.doubtsLayout() === true;
     this.coordinator = new Coordinator(environment, {
+      doubtsLayout,
       drainNotices: this.drainNotices,
       reads: this.#reads,
       writes: this.#writes,
@@ -237,7 +241,7 @@ export class Replicator {
         this.#antiEntropy.hasRefused(partition, peer) ? undefined : this.#statements.get(peer, partition),
     };
     this.watches = new Watches(environment, this.sessions, sources, fetch, settings);
-    this.partitionReads = new PartitionReads(environment, fetch);
+    this.partitionReads = new PartitionReads(environment, fetch, doubtsLayout);
     this.reclaimer = new ExpiryReclaimer(environment, deltaSender, this.#statements);
     this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);
     this.#trimming = new LogTrimming(environment, this.peerClocks, this.downPeers, settings);

@@ -103,6 +103,14 @@ export class LayoutView {
     return this.#machinesByMember.get(memberNumber);
   }
 
+  /** The members that can confirm what a member knows. The cores of its host were away with it, so they count only if there is nobody else. */
+  witnessesOf(memberNumber: number): readonly Member[] {
+    const own = this.machineOf(memberNumber);
+    return this.layout.members.filter(({ number }) =>
+      this.machines.length === 1 ? number !== memberNumber : this.machineOf(number) !== own,
+    );
+  }
+
   /** A member had this number and was removed: nobody ever has it again. */
   wasRemoved(number: number): boolean {
     // The first layout of a cluster follows no other: what it leaves out was never there.

@@ -12,6 +12,8 @@ import {
   type PeerStatus,
 } from "../node-api.js";
 
+const UNCONFIRMED = "the node has started empty, and no other host has confirmed its layout yet";
+
 /** A node without an open store holds nothing and knows no peer. */
 export function emptyStatus(
   state: NodeState,
@@ -51,7 +53,7 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   const isMeeting = node.membership.isDiscovering && partitionsWithoutQuorum(node, () => true) > 0;
   const isUnsure =
     mayLackPartitions(node) ||
-    mayLackCopies(node) ||
+    node.firstLayout.isDoubted ||
     node.membership.mayBeDuplicate ||
     node.replicator.access.hasOldUsers;
   const sendsClientsAway = isDraining || node.view.isAboutToLeave(node.self.number);
@@ -158,7 +160,7 @@ function startProblemOf(node: StartedNode, canWrite: boolean): string | undefine
   if (unmet > 0)
     return `since its start, the node has met too few replicas of ${unmet} partitions for LOCAL_QUORUM${notReached(node)}`;
   const behind = node.replicator.countPartitionsBehindLate();
-  return behind > 0 ? mayLackWrites(behind) : undefined;
+  return behind > 0 ? mayLackWrites(behind) : layoutProblemOf(node);
 }
 
 function mayLackWrites(partitions: number): string {
@@ -243,12 +245,10 @@ function mayLackPartitions({ replicas, replicator }: StartedNode): boolean {
   return replicas.size === 0 && !replicator.layouts.isShared;
 }
 
-/**
- * With a single copy in the member list, an emptied node is in no doubt, although a later layout may have more copies. It waits only for
- * its first seconds, because the nodes of a new cluster may be started one after the other, each when the one before is ready.
- */
-function mayLackCopies({ hasBegunAnew, membership, replicator, view }: StartedNode): boolean {
-  return hasBegunAnew && membership.isNew && view.layout.members.length > 1 && !replicator.layouts.isShared;
+function layoutProblemOf(node: StartedNode): string | undefined {
+  return node.firstLayout.isUnconfirmed
+    ? `${UNCONFIRMED}, so it may lack data unless the cluster is new${notReached(node)}`
+    : undefined;
 }
 
 function reasonFor(
@@ -273,7 +273,7 @@ function reasonFor(
         ? `${doubtful} partitions catch up and do not vote in reads yet${notReached(node)}`
         : mayLackWrites(behind);
     default:
-      return node.membership.clockDrift() ?? "";
+      return node.membership.clockDrift() ?? layoutProblemOf(node) ?? "";
   }
 }
 
@@ -283,7 +283,9 @@ function awaitedBy(node: StartedNode, waiting: number): string {
     return "the node holds no partitions by the layout with which it has started, and no peer has confirmed that layout yet";
   if (waiting > 0)
     return `${waiting} partitions are new on this node or have lost data, and wait for their first catch-up`;
-  if (mayLackCopies(node)) return "the node has started empty, and no peer has confirmed its layout yet";
+  if (node.history.awaitsLayout)
+    return "the node was emptied, and waits until a member sends the later layout that its cluster has";
+  if (node.firstLayout.isDoubted) return UNCONFIRMED;
   return node.replicator.access.hasOldUsers
     ? "the node has just started, and has not heard yet whether users have changed meanwhile"
     : "the node has just started, and has not reached enough peers for a quorum yet";

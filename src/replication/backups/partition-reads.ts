@@ -39,12 +39,17 @@ interface Open {
 export class PartitionReads {
   readonly #environment: Environment;
   readonly #fetch: (partition: number) => void;
+  readonly #doubtsLayout: () => boolean;
   readonly #open = new Set<Open>();
 
-  /** @param fetch asks for what a partition lacks, soon */
-  constructor(environment: Environment, fetch: (partition: number) => void) {
+  /**
+   * @param fetch asks for what a partition lacks, soon
+   * @param doubtsLayout whether other members may have what the node takes for its only copies
+   */
+  constructor(environment: Environment, fetch: (partition: number) => void, doubtsLayout: () => boolean) {
     this.#environment = environment;
     this.#fetch = fetch;
+    this.#doubtsLayout = doubtsLayout;
   }
 
   get fill(): Fill {
@@ -59,6 +64,7 @@ export class PartitionReads {
     const replica = this.#environment.replica(plan.partition);
     if (replica === undefined) return done(NOT_HELD);
     if (replica.doubt !== undefined) return done(IN_DOUBT);
+    if (this.#doubtsLayout()) return done(IN_DOUBT);
     if (this.#open.size >= READS_MAX) return done(FULL);
     const opening: Open = {
       fail: (why) => {

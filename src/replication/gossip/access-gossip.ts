@@ -250,14 +250,9 @@ export class AccessGossip {
     return view.layout.members.filter(({ number }) => number !== self.number);
   }
 
-  /** The members that can confirm this node's list. The cores of its host were away with it, so they count only if there is nobody else. */
   #witnesses(): readonly Member[] {
     const { self, view } = this.#environment;
-    const own = view.machineOf(self.number);
-    const others = this.#others();
-    return view.machines.length === 1
-      ? others
-      : others.filter(({ number }) => view.machineOf(number) !== own);
+    return view.witnessesOf(self.number);
   }
 
   #peers(): number[] {

@@ -3,7 +3,8 @@
  * after a restart of the machine. One write with it could replace a value that has not expired, or put the stamps of all nodes far ahead. A read
  * could call such a value absent, and its context would let a conditional put replace the value.
  *
- * Operations also wait here for the settings of buckets, which may have changed while the node was away.
+ * Operations also wait here for the settings of buckets, which may have changed while the node was away, and for the layout if the
+ * node has started empty.
  *
  * The requests wait and are not refused at once, because a node that stays alone has to serve by its own clock.
  */
@@ -31,11 +32,11 @@ interface Held {
 export class StartWait {
   readonly #environment: WaitEnvironment;
   readonly #awaitsMore: () => boolean;
-  /** The list holds the requests of three seconds at most, and only those that the node's limits have admitted. */
+  /** The list holds only requests that the node's limits have admitted. */
   #held: Held[] = [];
   #timer: Timer | undefined;
 
-  /** @param awaitsMore whether other news of the peers is awaited beside their clocks, for as long at most */
+  /** @param awaitsMore whether other news of the peers is awaited beside their clocks */
   constructor(environment: WaitEnvironment, awaitsMore: () => boolean = () => false) {
     this.#environment = environment;
     this.#awaitsMore = awaitsMore;

@@ -87,14 +87,13 @@ function replaceDisks(stage: FaultStage, fault: PlannedFault): void {
       if (node === undefined) return stage.fired(fault);
       // The layout that a node got when it joined is in its folder, so it has to ask again. A member of the list may do so, too.
       const isAsking = node.configured.version > 1 || fault.amount < ASKING_SHARE;
-      const { version } = node.api.layout;
       stage.keeper.crash(node, { loseUnsynced: false }, isAsking ? UNTIL_CALM_MS : fault.forMs);
       node.host.disk.wipe();
       stage.replaced(node);
       if (isAsking) stage.time.schedule(fault.forMs, () => joinInPlace(stage, node, members));
       const look = (): void => {
-        // A node that began alone or with single copies takes the cluster for new until a member connects. The operator sees its old layout.
-        const isBack = node.isUp && node.api.status().state === "READY" && node.api.layout.version >= version;
+        // A node that began alone takes the cluster for new until a member connects. The operator sees that its status names nobody else.
+        const isBack = node.isUp && node.api.status().state === "READY" && node.api.layout.members.length > 1;
         if (!isBack) return void stage.time.schedule(LOOK_EVERY_MS, look);
         left.shift();
         replaceNext();

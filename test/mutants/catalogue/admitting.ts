@@ -56,9 +56,9 @@ export const ADMITTING: readonly Mutant[] = [
     why: "any half of the other members knows what a node has missed",
     edits: [
       {
-        file: "src/replication/gossip/access-gossip.ts",
-        find: "view.machines.length === 1",
-        replace: "view.machines.length > 0",
+        file: "src/topology/layout-view.ts",
+        find: "this.machines.length === 1",
+        replace: "this.machines.length > 0",
       },
     ],
   },

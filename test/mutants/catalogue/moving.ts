@@ -1141,9 +1141,57 @@ export const MOVING: readonly Mutant[] = [
     why: "a node that has the only copy has nobody to wait for",
     edits: [
       {
+        file: "src/node/first-layout.ts",
+        find: "this.#witnesses.length > 0",
+        replace: "this.#witnesses.length < 0",
+      },
+    ],
+  },
+  {
+    name: "first-hello-of-a-stranger-ignored",
+    rule: "26",
+    why: "the stranger shows its layout with its next Hello",
+    edits: [
+      {
         file: "src/node/node.ts",
-        find: "this.hasBegunAnew = opened.origins.begunIn === opened.incarnation;",
-        replace: "this.hasBegunAnew = false;",
+        find: "(origins ?? layout)",
+        replace: "(origins && layout)",
+      },
+    ],
+  },
+  {
+    name: "emptied-node-reads-at-once",
+    rule: "26",
+    why: "a read harms nothing",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "isWrite(operation) || this.#doubtsLayout() ||",
+        replace: "isWrite(operation) ||",
+      },
+    ],
+  },
+  {
+    name: "cores-confirm-their-own-layout",
+    rule: "26",
+    why: "any peer with the same layout confirms it",
+    edits: [
+      {
+        file: "src/node/first-layout.ts",
+        find: "isShared() && this.#witnesses",
+        replace: "isShared() || this.#witnesses",
+      },
+    ],
+  },
+  {
+    name: "backup-by-the-first-layout",
+    rule: "26",
+    why: "a replica that is in no doubt has all rows",
+    edits: [
+      {
+        file: "src/replication/backups/partition-reads.ts",
+        find: "if (this.#doubtsLayout()) return done(IN_DOUBT);",
+        replace: "this.#doubtsLayout();",
       },
     ],
   },
