@@ -30,6 +30,7 @@ export class HeldAnswers {
   readonly #counters: Counters;
   /** The oldest answer of each link comes first. */
   readonly #held = new Map<PeerLink, Set<Held>>();
+  readonly #bytesByLink = new Map<PeerLink, number>();
   #bytes = 0;
 
   constructor(clock: Clock, counters: Counters) {
@@ -50,8 +51,10 @@ export class HeldAnswers {
 
   /** Returns false if there is no room for the answer. */
   hold(link: PeerLink, encoded: Buffer, deadlineMs: number): boolean {
-    if (this.#bytes + encoded.length + OVERHEAD_BYTES > HELD_BYTES_MAX) return false;
-    this.#bytes += encoded.length + OVERHEAD_BYTES;
+    const bytes = encoded.length + OVERHEAD_BYTES;
+    while (this.#bytes + bytes > HELD_BYTES_MAX)
+      if (!this.#dropOneAbove((this.#bytesByLink.get(link) ?? 0) + bytes)) return false;
+    this.#count(link, bytes);
     const sinceMs = this.#clock.monotonicMs();
     const untilMs = Math.min(deadlineMs, sinceMs + HELD_MS_MAX);
     // The bytes are copied, because they may be a small part of their writer's memory.
@@ -79,10 +82,30 @@ export class HeldAnswers {
     for (const answer of this.#held.get(link) ?? []) this.#remove(link, answer);
   }
 
+  /** Drops the oldest answer of the link that holds the most, if that is more than so many bytes. A stalled peer must not take the room of all. */
+  #dropOneAbove(bytes: number): boolean {
+    const most = Math.max(...this.#bytesByLink.values());
+    if (most <= bytes) return false;
+    for (const [link, [oldest]] of this.#held) {
+      if (oldest === undefined || this.#bytesByLink.get(link) !== most) continue;
+      this.#remove(link, oldest);
+      this.#counters.add("messages_dropped");
+      return true;
+    }
+    return false;
+  }
+
   #remove(link: PeerLink, answer: Held): void {
     const answers = this.#held.get(link);
     answers?.delete(answer);
     if (answers?.size === 0) this.#held.delete(link);
-    this.#bytes -= answer.encoded.length + OVERHEAD_BYTES;
+    this.#count(link, -answer.encoded.length - OVERHEAD_BYTES);
+  }
+
+  #count(link: PeerLink, bytes: number): void {
+    this.#bytes += bytes;
+    const total = (this.#bytesByLink.get(link) ?? 0) + bytes;
+    if (total === 0) this.#bytesByLink.delete(link);
+    else this.#bytesByLink.set(link, total);
   }
 }

@@ -296,6 +296,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "emptied-node-reads-at-once": { file: "test/simulation/first-layout.test.ts" },
   "cores-confirm-their-own-layout": { file: "test/simulation/first-layout.test.ts" },
   "backup-by-the-first-layout": { file: "test/simulation/first-layout.test.ts" },
+  "one-peer-takes-all-held-answers": { file: "test/unit/replication/links/peer-links.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

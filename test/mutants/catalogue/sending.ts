@@ -282,6 +282,18 @@ export const SENDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "one-peer-takes-all-held-answers",
+    rule: "4",
+    why: "the room belongs to the answers that came first",
+    edits: [
+      {
+        file: "src/replication/links/held-answers.ts",
+        find: "if (most <= bytes)",
+        replace: "if (most + bytes > 0)",
+      },
+    ],
+  },
+  {
     name: "held-answers-starve",
     rule: "4",
     why: "a new answer may take whatever room there is",

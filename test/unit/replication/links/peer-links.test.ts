@@ -191,6 +191,17 @@ describe("a full queue", () => {
     expect([drain(), links.heldFill.size]).toEqual([127, 0]);
   });
 
+  it("gives up half of the room for answers if another link needs it", () => {
+    const { counters, drain, links, sendAnswer } = full();
+    for (let count = 0; count < 127; count++) sendAnswer();
+    links.up(3);
+    for (let count = 0; count < 16; count++) links.send(3, request(2 ** 20));
+    for (let count = 0; count < 100; count++) links.answerOrHold(3, links.generationOf(3), answer);
+    expect(counters.get("messages_dropped")).toBe(100);
+    links.down(3);
+    expect([drain(), links.heldFill.size]).toEqual([64, 0]);
+  });
+
   it("drops an answer that has waited for long", () => {
     const { counters, drain, links, sendAnswer, time } = full();
     sendAnswer();
