@@ -13,11 +13,13 @@ import { type AskedNode, askedNode, isMember, layoutElsewhere } from "./layout-d
 import { adding, checkNames, nodesNamed, replacing } from "./layout-edits.js";
 import {
   abandonedOf,
-  differencesFrom,
   hasEmptyPlan,
   hearsEnough,
   isUnderWay,
   type LayoutGoal,
+  plannedShares,
+  type Shares,
+  sharesAfterMoves,
   unmovedOf,
 } from "./layout-outcome.js";
 import { awaitedText, layoutText, roomText, underWayText, unknownRoomText } from "./layout-text.js";
@@ -70,9 +72,10 @@ interface LastLook {
 
 /** A change that a command is to follow. */
 interface Begun {
-  /** The layout whose plan this command has applied, if it has applied one. */
-  readonly applied?: LayoutReport;
+  /** This command has applied the change itself. */
+  readonly isOwn: boolean;
   readonly planned: LayoutGoal | undefined;
+  readonly shares: Shares;
   /** The layout of this version has the change. Versions only rise, also when members are given up. */
   readonly version: number;
 }
@@ -187,7 +190,7 @@ export function layoutCommand(): Command {
     .action((options: EndpointOptions) =>
       follow(options, async (admin) => {
         const planned = await informedLook(admin, options);
-        return { planned, version: planned.version };
+        return { isOwn: false, planned, shares: sharesAfterMoves(planned), version: planned.version };
       }),
     );
 
@@ -365,7 +368,7 @@ function apply(options: ApplyOptions): Promise<void> {
       version: only ?? version,
       ...(maxMbps === undefined ? {} : { maxMbps }),
     });
-    return { applied: layout, planned, version: layoutVersion };
+    return { isOwn: true, planned, shares: plannedShares(layout), version: layoutVersion };
   };
   return follow(options, begin);
 }
@@ -389,9 +392,7 @@ async function follow(
           ? { layout: await describe(admin, options) }
           : await moved(admin, options, bar, { asked, ...begun });
       } catch (error) {
-        throw begun.applied === undefined
-          ? error
-          : failureAfter(`the move has begun, by layout ${begun.version}`, error);
+        throw begun.isOwn ? failureAfter(`the move has begun, by layout ${begun.version}`, error) : error;
       }
     });
     bar.clear();
@@ -412,7 +413,7 @@ async function moved(
   admin: AdminClient,
   options: EndpointOptions,
   bar: ProgressBar,
-  { applied, asked, planned, version }: Begun & { readonly asked: AskedNode },
+  { asked, planned, shares, version }: Begun & { readonly asked: AskedNode },
 ): Promise<LastLook> {
   // The other commands of an operator start sooner without the code of local clusters.
   const { movePollMs } = await import("../../../cluster/index.js");
@@ -435,20 +436,17 @@ async function moved(
         bar.clear();
         process.stderr.write(`waits for ${awaited}\n`);
       }
-      const abandoned = awaited === "" || planned === undefined ? [] : abandonedOf(planned, last);
-      if (abandoned.length > 0) throw notAsPlanned(abandoned);
+      if (awaited !== "" || !isUnderWay(last)) {
+        const abandoned = planned === undefined ? [] : abandonedOf(planned, last);
+        const differences = abandoned.length > 0 ? abandoned : unmovedOf(shares, last);
+        if (differences.length > 0) throw notAsPlanned(differences);
+      }
       const { both, copy, leave } = last.moving;
       total = Math.max(total, both + copy + leave);
       // A partition has taken over two of its three steps when its next replicas serve alone.
       const done = total - copy - both - leave + both / 3 + (2 * leave) / 3;
       bar.update(Math.floor(done), total === 0 ? 1 : done / total);
-      if (!isUnderWay(last)) {
-        const differences = planned === undefined ? [] : differencesFrom(planned, last);
-        if (differences.length > 0) throw notAsPlanned(differences);
-        const unmoved = applied === undefined ? [] : unmovedOf(applied, last);
-        if (unmoved.length > 0) throw notAsPlanned(unmoved);
-        return { layout: last };
-      }
+      if (!isUnderWay(last)) return { layout: last };
       if (process.stderr.isTTY !== true && performance.now() - lineAtMs >= PROGRESS_LINE_MS) {
         lineAtMs = performance.now();
         const seconds = Math.round((lineAtMs - begunAtMs) / 1_000);

@@ -21,13 +21,27 @@ export function differencesFrom(plan: LayoutGoal, { members, replicasPerRegion }
   return differences;
 }
 
-/** A plan may move partitions and change no setting, as after an abort. Then only the partitions show that it was ended. */
-export function unmovedOf(before: LayoutReport, { members }: LayoutReport): string[] {
-  const { plan } = before;
-  if (plan === undefined || differencesFrom(plan, before).length > 0) return [];
-  const planned = new Map(plan.members.map(({ nodeId, partitions }) => [nodeId, partitions]));
-  return members.flatMap(({ nodeId, partitions }) => {
-    const due = planned.get(nodeId) ?? partitions;
+/** These are numbers of partitions, by node id. */
+export type Shares = ReadonlyMap<string, number>;
+
+/** A plan may move partitions and change no setting, as after an abort. Only such a plan needs its shares to show that it was ended. */
+export function plannedShares(layout: LayoutReport): Shares {
+  const { plan } = layout;
+  if (plan === undefined || differencesFrom(plan, layout).length > 0) return new Map();
+  return new Map(plan.members.map(({ nodeId, partitions }) => [nodeId, partitions]));
+}
+
+/** Tells what the members hold once the moves are done. Until then, a partition counts for its former and for its next replicas. */
+export function sharesAfterMoves({ members, moves }: LayoutReport): Shares {
+  const shares = new Map(members.map(({ nodeId, partitions }) => [nodeId, partitions]));
+  for (const nodeId of moves.flatMap(({ from }) => from)) shares.set(nodeId, (shares.get(nodeId) ?? 0) - 1);
+  return shares;
+}
+
+/** Names the members that will not have their shares, even once all that is under way is done. */
+export function unmovedOf(shares: Shares, layout: LayoutReport): string[] {
+  return [...sharesAfterMoves(layout)].flatMap(([nodeId, partitions]) => {
+    const due = shares.get(nodeId) ?? partitions;
     return due === partitions ? [] : [`${nodeId} has ${partitions} partitions, not ${due}`];
   });
 }

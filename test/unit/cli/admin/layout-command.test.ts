@@ -320,6 +320,33 @@ describe("layout wait", () => {
     });
   });
 
+  describe("for a change that only moves partitions", () => {
+    const next = (layout: Layout): Layout => advanceMoves(layout, () => true) ?? layout;
+    // An earlier abort has left n4 with data, and with capacity 0.
+    const copying = applyChange(stageChange({ ...FOUR, members: MOVING.members }, {}));
+    const [both, leaving] = [next(copying), next(next(copying))];
+
+    it.each([
+      ["while they are copied", [copying, abortChange(copying)]],
+      ["while both sets of replicas count", [both, next(abortChange(both))]],
+      ["and the handover waits for a node that is away", [both, abortChange(both), FOUR]],
+    ])("fails if it is aborted %s", async (_when, layouts) => {
+      await expect(waited(...layouts)).rejects.toMatchObject({
+        exitCode: 1,
+        message: expect.stringContaining("n4 has 6 partitions, not 0"),
+      });
+    });
+
+    it.each([
+      ["it goes through all steps", [copying, both, leaving, next(leaving)]],
+      ["an abort comes too late to undo anything", [leaving, next(abortChange(leaving))]],
+      ["the next change is planned", [stageChange(both, { leaving: ["n1"] }), next(leaving)]],
+      ["it was aborted before the command began", [abortChange(both), next(abortChange(both))]],
+    ])("succeeds if %s", async (_what, layouts) => {
+      expect(await waited(...layouts)).toMatchObject({ moves: [] });
+    });
+  });
+
   it("fails after an abort whose handover waits for a node that is away", async () => {
     const leaving = applyChange(stageChange(FOUR, { leaving: ["n4"] }));
     const takenOver = [1, 2].reduce((layout) => advanceMoves(layout, () => true) ?? layout, leaving);
