@@ -12,7 +12,7 @@ import type { ClusterFolder } from "./cluster-folder.js";
 import { type Growth, planGrowth, withoutNodes } from "./cluster-plan.js";
 import { nodesNamed } from "./fault-targets.js";
 import { LinksControl } from "./links/index.js";
-import { memberIds, moveData } from "./move-data.js";
+import { checkNoOtherChange, memberIds, moveData } from "./move-data.js";
 import { writeNodeConfig } from "./node-config.js";
 import { findProcess, waitForProcess } from "./processes.js";
 import type { Programs } from "./programs.js";
@@ -41,6 +41,7 @@ export async function addNodes(
 ): Promise<ClusterFile> {
   const present = readPresentCluster(folder.clusterFile);
   const { staying } = await runningApart(folder, present, []);
+  await checkNoOtherChange(staying.client, signal);
   const isTaken = (id: string): boolean => existsSync(folder.node(id).folder);
   const { added, cluster } = await holdingLock(folder.startLock, async () => {
     const grown = await planGrowth(readPresentCluster(folder.clusterFile), growth, isTaken);
@@ -82,7 +83,7 @@ function withoutData(
 export async function removeNodes(
   folder: ClusterFolder,
   name: string,
-  onBegun?: () => void,
+  { onBegun, signal }: Omit<MemberChange, "onStarted"> = {},
 ): Promise<ClusterFile> {
   const present = readPresentCluster(folder.clusterFile);
   const leaving = nodesNamed(present, name);
@@ -102,11 +103,12 @@ export async function removeNodes(
       `${absent.id} does not run, so it cannot hand over its data. Start it first: atoll cluster start ${absent.id} --data ${folder.path}\n` +
         `Or give it up with what only it has: atoll admin remove-member ${absent.id} --endpoint ${staying.client}`,
     );
+  signal?.throwIfAborted();
   onBegun?.();
   if (members.length > 0)
-    await moveData(staying.client, clientsOf(present), { leaving: members.map(({ id }) => id) });
+    await moveData(staying.client, clientsOf(present), { leaving: members.map(({ id }) => id) }, signal);
   const ends = leaving.map(({ id }) =>
-    waitForProcess(folder.node(id), (running) => running === undefined, LEAVE_TIMEOUT_MS),
+    waitForProcess(folder.node(id), (running) => running === undefined, LEAVE_TIMEOUT_MS, signal),
   );
   if ((await Promise.all(ends)).includes(false))
     throw new ClusterError("FAILED", `${name} has handed over its data, and does not end`);

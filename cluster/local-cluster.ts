@@ -196,9 +196,9 @@ export class LocalCluster {
   }
 
   /** Empties a node, or all of a region, which then leave the cluster. Resolves once they have ended. `onBegun` is as above. */
-  async remove(name: string, onBegun?: () => void): Promise<void> {
+  async remove(name: string, change?: Omit<MemberChange, "onStarted">): Promise<void> {
     const { removeNodes } = await import("./change-members.js");
-    this.#cluster = await removeNodes(this.#folder, name, onBegun);
+    this.#cluster = await removeNodes(this.#folder, name, change);
   }
 
   /** SIGSTOP: it keeps its connections and answers nothing. */

@@ -34,13 +34,14 @@ export async function moveData(
   try {
     const before = await admin.layout.describe({ signal });
     const obstacle = obstacleIn(before, edit);
-    if (obstacle !== undefined)
-      throw new ClusterError(
-        "FAILED",
-        `${obstacle}, so this command has moved no data; see: atoll admin layout --endpoint ${endpoint}`,
-      );
+    if (obstacle !== undefined) throw refusal(`${obstacle}, so this command has moved no data`, endpoint);
     const { layoutVersion: version } = await admin.layout.plan(edit, { signal });
     isPlanned = true;
+    // The version guards the apply against later plans, but not against one that came between the look and this one.
+    if (version > before.version + 1 && plansMore(await admin.layout.describe({ signal }), edit))
+      throw unfinished(
+        `another change was planned at the same time, and the plan now has both, so this command has moved no data; see: atoll admin layout --endpoint ${endpoint}`,
+      );
     try {
       await admin.layout.apply({ signal, version });
     } catch (error) {
@@ -89,6 +90,24 @@ export async function moveData(
   } finally {
     await admin.close();
   }
+}
+
+/** Rejects with `FAILED` if new nodes would get no data, because another change is planned or under way, or the node does not tell. */
+export async function checkNoOtherChange(
+  endpoint: string,
+  signal: AbortSignal = new AbortController().signal,
+): Promise<void> {
+  await using admin = connectAdmin(endpoint);
+  const layout = await admin.layout.describe({ signal }).catch((error: unknown) => {
+    if (!(error instanceof AtollError)) throw error;
+    throw refusal(`the layout could not be read, so no node was started: ${error.message}`, endpoint, error);
+  });
+  const obstacle = obstacleIn(layout, {});
+  if (obstacle !== undefined) throw refusal(`${obstacle}, so no node was started`, endpoint);
+}
+
+function refusal(why: string, endpoint: string, cause?: unknown): ClusterError {
+  return new ClusterError("FAILED", `${why}; see: atoll admin layout --endpoint ${endpoint}`, cause);
 }
 
 function unfinished(message: string, cause?: unknown): ClusterError {

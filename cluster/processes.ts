@@ -121,11 +121,12 @@ export async function waitForProcess(
   files: ProcessFiles,
   condition: (running: RunningProcess | undefined) => boolean,
   timeoutMs: number,
+  signal?: AbortSignal,
 ): Promise<boolean> {
   const endMs = performance.now() + timeoutMs;
   while (!condition(await findProcess(files))) {
     if (performance.now() > endMs) return false;
-    await delay(POLL_MS);
+    await delay(POLL_MS, undefined, { signal });
   }
   return true;
 }

@@ -177,7 +177,7 @@ describe("a detached cluster", () => {
   });
 
   it("says how to take back a node whose start was interrupted", async () => {
-    await command("up", ...TWO, "--detach", "--data", "kept");
+    await new Run(["up", ...TWO, "--detach", "--data", "kept"], { FAKE_NODE_ANSWERS: "east-1" }).exit();
     const add = new Run(["add-node", "east", "--data", "kept", "--json"], { FAKE_NODE_UNREADY: "east-2" });
     await until(async () => add.stderr.includes("a node joins east"));
     add.child.kill("SIGINT");

@@ -1,7 +1,8 @@
 /** A local cluster that grows by a node and by a region, and gives both up again, by command. */
-import { expect, it } from "vitest";
+import { once } from "node:events";
+import { expect, it, onTestFinished } from "vitest";
 import { connectAdmin } from "../../src/client/index.js";
-import { atoll } from "./cli-fixture.js";
+import { atoll, collect, spawnAtoll } from "./cli-fixture.js";
 import { until } from "./support/polling.js";
 import { TestCluster } from "./support/test-cluster.js";
 
@@ -67,3 +68,43 @@ it("adds a node and a region, cuts them off like others, and removes them", asyn
   const { endpoint: left } = (await run("status")).regions[0].nodes[0];
   expect(await atoll(["get", "city", "--endpoint", left])).toMatchObject({ stdout: "Bergen\n" });
 }, 300_000);
+
+it("starts no node while another change is planned or under way", async () => {
+  const { local } = await TestCluster.start({ regions: ["eu-west"], nodesPerRegion: 3 });
+  const expectRefusal = async (words: string[], why: string) => {
+    const { code, stderr } = await atoll(["cluster", ...words, "--data", local.dataDir]);
+    expect((await local.status()).nodes).toHaveLength(3);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(`^error: ${why}`)]);
+  };
+  await using admin = connectAdmin(local.node("eu-west-1").client);
+  await admin.layout.plan({ leaving: ["eu-west-3"] });
+  await expectRefusal(["add-node", "eu-west"], "another change is planned");
+  // The move cannot end without this node.
+  await local.kill("eu-west-3");
+  await admin.layout.apply();
+  await expectRefusal(["add-region", "us-east"], "partitions are still moving");
+});
+
+it("says how to finish a removal that was interrupted", async () => {
+  const { local } = await TestCluster.start({ regions: ["eu-west"], nodesPerRegion: 3 });
+  const { client } = local.node("eu-west-2");
+  const wait = ["admin", "layout", "wait", "--endpoint", client];
+  const remove = ["cluster", "remove", "eu-west-1", "--data", local.dataDir];
+  // The node cannot leave while it is cut off.
+  await local.partition("eu-west-1");
+  const child = spawnAtoll([...remove, "--json"]);
+  onTestFinished(() => void child.kill("SIGKILL"));
+  const [stdout, stderr, closed] = [collect(child.stdout), collect(child.stderr), once(child, "close")];
+  await using admin = connectAdmin(client);
+  await until("the move has begun", async () =>
+    (await admin.layout.describe()).moves.length > 0 ? undefined : `nothing moves: ${stderr()}`,
+  );
+  child.kill("SIGINT");
+  expect(await closed).toEqual([1, null]);
+  expect(stderr()).toContain(`\n  atoll ${wait.join(" ")}\n  atoll ${remove.join(" ")}\n`);
+  expect(JSON.parse(stdout())).toMatchObject({ error: { code: "FAILED", maybeApplied: true } });
+
+  await local.heal();
+  for (const words of [wait, remove]) expect(await atoll(words)).toMatchObject({ code: 0 });
+  expect((await local.status()).nodes).toHaveLength(2);
+});

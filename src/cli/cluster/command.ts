@@ -18,6 +18,7 @@ interface GrowthOptions extends CommonOptions {
   readonly port?: number;
 }
 
+const UNCHANGED = "interrupted: nothing was changed";
 const NEW_PORT = "first of the new ports, which are in a row (default: the next free ones)";
 
 const PORTS_HELP = `
@@ -104,20 +105,28 @@ function addMembers(command: Command, open: (options: CommonOptions) => LocalClu
     tell: () => void,
   ) => {
     const before = new Set(cluster.nodes.map(({ id }) => id));
-    const stop = new AbortController();
-    const signals = stopOnSignals(process, async () => stop.abort());
-    try {
-      await cluster.addNodes(region, count, { firstPort: port, onBegun: tell, signal: stop.signal });
-    } catch (error) {
-      if (!stop.signal.aborted) throw error;
-      const { nodes } = await cluster.status();
-      throw interrupted(
-        cluster,
-        nodes.flatMap(({ id }) => (before.has(id) ? [] : id)),
-      );
-    } finally {
-      signals.close();
-    }
+    await interruptibly(
+      (signal) => cluster.addNodes(region, count, { firstPort: port, onBegun: tell, signal }),
+      async () => {
+        const { nodes } = await cluster.status();
+        return interruptedGrowth(
+          cluster,
+          nodes.flatMap(({ id }) => (before.has(id) ? [] : id)),
+        );
+      },
+    );
+  };
+  const remove = (cluster: LocalCluster, name: string, tell: () => void) => {
+    let hasBegun = false;
+    const onBegun = (): void => {
+      hasBegun = true;
+      tell();
+    };
+    return interruptibly(
+      (signal) => cluster.remove(name, { onBegun, signal }),
+      async () =>
+        hasBegun ? await interruptedRemoval(cluster, name) : new ClusterError("FAILED", UNCHANGED),
+    );
   };
 
   verb(command, "add-node", "start one more node, and give it its share of the data")
@@ -149,7 +158,7 @@ function addMembers(command: Command, open: (options: CommonOptions) => LocalClu
     .argument("<NODE>", "a node, or a region for all its nodes")
     .action((name: string, options: CommonOptions) =>
       change(options, `the data of ${name} moves to others, and it leaves`, (cluster, tell) =>
-        cluster.remove(name, tell),
+        remove(cluster, name, tell),
       ),
     );
 }
@@ -216,9 +225,38 @@ function addFaults(command: Command, open: (options: CommonOptions) => LocalClus
     );
 }
 
+/** Ctrl-C aborts the signal of `act`, which then fails with the error that `explain` makes. */
+async function interruptibly(
+  act: (signal: AbortSignal) => Promise<void>,
+  explain: () => Promise<ClusterError>,
+): Promise<void> {
+  const stop = new AbortController();
+  const signals = stopOnSignals(process, async () => stop.abort());
+  try {
+    await act(stop.signal);
+  } catch (error) {
+    throw stop.signal.aborted ? await explain() : error;
+  } finally {
+    signals.close();
+  }
+}
+
+/** The nodes leave by themselves, but only the command removes their folders and takes them out of the file of the cluster. */
+async function interruptedRemoval(cluster: LocalCluster, name: string): Promise<ClusterError> {
+  const staying = (await cluster.status()).nodes.filter(({ id, region }) => id !== name && region !== name);
+  const asked = staying.find(({ state }) => state === "ready") ?? staying[0];
+  return new ClusterError(
+    "FAILED",
+    `interrupted: if the data of ${name} has begun to move, the move goes on.\nTo finish the removal:\n` +
+      `  atoll admin layout wait --endpoint ${asked?.client}\n  atoll cluster remove ${name} --data ${cluster.dataDir}`,
+    undefined,
+    { maybeApplied: true },
+  );
+}
+
 /** Nodes that were added stay, whether or not they have been given data. */
-function interrupted({ dataDir, nodes }: LocalCluster, added: readonly string[]): ClusterError {
-  if (added.length === 0) return new ClusterError("FAILED", "interrupted: nothing was changed");
+function interruptedGrowth({ dataDir, nodes }: LocalCluster, added: readonly string[]): ClusterError {
+  if (added.length === 0) return new ClusterError("FAILED", UNCHANGED);
   const removals = added.map((id) => `\n  atoll cluster remove ${id} --data ${dataDir}`);
   return new ClusterError(
     "FAILED",

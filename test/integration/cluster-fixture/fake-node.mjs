@@ -3,6 +3,7 @@
 //   GET /dial?peer=ID   200 when the peer echoed a line, 504 when it did not within half a second
 import { readFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
+import { createServer as createHttp2Server } from "node:http2";
 import { connect, createServer } from "node:net";
 
 const config = JSON.parse(readFileSync(process.argv[process.argv.indexOf("--config") + 1], "utf8"));
@@ -18,7 +19,8 @@ if (isNamedIn("FAKE_NODE_FAILS")) {
 const listen = (server, where) => new Promise((done) => server.listen({ ...address(where) }, done));
 
 createServer((socket) => socket.on("error", () => {}).pipe(socket)).listen(address(config.listen.peer));
-await listen(createServer(), config.listen.client);
+const client = isNamedIn("FAKE_NODE_ANSWERS") ? createHttp2Server(answerEmptily) : createServer();
+await listen(client, config.listen.client);
 
 process.on("SIGHUP", () => process.stdout.write("read again\n"));
 const admin = createHttpServer((request, response) => {
@@ -50,6 +52,12 @@ process.on("SIGTERM", () => {
 function removedMembers() {
   const [nodeId] = process.env.FAKE_NODE_REMOVED?.split(",") ?? [];
   return nodeId === undefined || nodeId === config.node ? [] : [{ number: 9, nodeId, layoutVersion: 4 }];
+}
+
+/** Answers a gRPC call with an empty message. As a layout, that says that nothing is planned and nothing moves. */
+function answerEmptily(_request, response) {
+  response.addTrailers({ "grpc-status": "0" });
+  response.writeHead(200, { "content-type": "application/grpc" }).end(Buffer.alloc(5));
 }
 
 function readyStatus() {

@@ -114,6 +114,8 @@ export function nodeThatKeepsPlans(kept: { layout: Layout }, meanwhile?: LayoutE
 
 /** What happens beside the calls of a command. */
 interface Mishaps {
+  /** Another operator plans this just before a plan. */
+  readonly ahead?: LayoutEdit;
   /** Another operator plans this just before an apply. */
   readonly meanwhile?: LayoutEdit;
   /** An apply is made, and its answer is lost. */
@@ -134,6 +136,8 @@ export function nodeThatApplies(kept: { layout: Layout }, mishaps: Mishaps = {})
     (change) => {
       const asked = layoutRequestOf(change);
       try {
+        if (asked.kind === "stage" && mishaps.ahead !== undefined)
+          kept.layout = stageChange(kept.layout, mishaps.ahead);
         if (asked.kind === "apply" && mishaps.meanwhile !== undefined)
           kept.layout = stageChange(kept.layout, mishaps.meanwhile);
         if (![0, kept.layout.version].includes(Number(change.version)))

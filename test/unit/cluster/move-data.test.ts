@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { moveData } from "../../../cluster/move-data.js";
+import { checkNoOtherChange, moveData } from "../../../cluster/move-data.js";
 import { clusterFailure } from "../../../src/cli/cluster/cluster-failure.js";
 import { applyChange, createLayout, stageChange } from "../../../src/topology/index.js";
 import { members } from "../topology/clusters.js";
@@ -87,6 +87,7 @@ const THEIRS = { replicasPerRegion: 1 };
 
 it.each([
   ["before", stageChange(FOUR, THEIRS), {}],
+  ["between the look and the plan", FOUR, { ahead: THEIRS }],
   ["meanwhile", FOUR, { meanwhile: THEIRS }],
 ])(
   "what another operator has planned %s is neither applied nor forgotten",
@@ -97,10 +98,35 @@ it.each([
   },
 );
 
+it("says that its change has become part of the plan of another operator", async () => {
+  const node = await nodeThatApplies({ layout: FOUR }, { ahead: { leaving: ["n3"] } });
+  await expect(moveData(node, [], { leaving: ["n4"] })).rejects.toMatchObject({
+    maybeApplied: true,
+    message: expect.stringContaining("the plan now has both"),
+  });
+});
+
+it("goes on if a layout that came before its plan adds nothing to it", async () => {
+  const kept = { layout: FOUR };
+  await moveData(await nodeThatApplies(kept, { ahead: { leaving: ["n4"] } }), [], { leaving: ["n4"] });
+  expect(kept.layout.members).toHaveLength(3);
+});
+
 it("goes on with the plan that the same command has left behind", async () => {
   const kept = { layout: stageChange(FOUR, { leaving: ["n4"] }) };
   await moveData(await nodeThatApplies(kept), [], { leaving: ["n4"] });
   expect(kept.layout.members).toHaveLength(3);
+});
+
+it("a node that does not tell its layout is a reason to start no other", async () => {
+  const kept = { layout: FOUR };
+  const node = await nodeThatApplies(kept, { stops: true });
+  kept.layout = { ...FOUR };
+  await expect(checkNoOtherChange(node)).rejects.toMatchObject({
+    code: "FAILED",
+    maybeApplied: false,
+    message: expect.stringContaining("no node was started"),
+  });
 });
 
 it("plans nothing while partitions move", async () => {
