@@ -75,6 +75,11 @@ export class HistoryCheck {
     return this.#founded !== undefined;
   }
 
+  /** A peer has told of a later layout than the node has. */
+  get isBehind(): boolean {
+    return this.#heardVersion > this.#environment.view.layout.version;
+  }
+
   /** An earlier life may have had the proof. The owner of the node hears of an end only after the start. */
   start(): void {
     if (this.#isPredated) this.#environment.timers.after(0, () => this.judge());

@@ -21,6 +21,7 @@ import {
   withMember,
 } from "../topology/index.js";
 import { incarnationKey, LAYOUT_KEY, sealLayout } from "./folder/node-record.js";
+import type { HistoryCheck } from "./history-check.js";
 import type { AskersLayout, LayoutOutcome, LayoutRequest, RemovalOutcome } from "./node-api.js";
 
 interface LayoutChangeParts {
@@ -32,6 +33,7 @@ interface LayoutChangeParts {
   readonly self: Pick<Member, "nodeId" | "number">;
   /** Takes the later layout of a member that does not run, after the same look at its origins as at those of a Hello (rule 26). */
   readonly learn: (member: number, layout: Buffer, origins: Buffer) => void;
+  readonly history: () => Pick<HistoryCheck, "awaitsLayout" | "isBehind">;
   /** What the node has learned may have ended it. */
   readonly isOver: () => boolean;
   /** Ends the node, because this later layout is without it. */
@@ -56,7 +58,8 @@ export class LayoutChange {
 
   /** See `NodeApi.removeMember`. */
   remove(nodeId: string, done: (outcome: RemovalOutcome) => void): void {
-    const { replicator } = this.#parts;
+    const { history, replicator } = this.#parts;
+    if (history().awaitsLayout) return done(AWAITS_LAYOUT);
     if (!replicator.canVote) return this.#removeWithoutVotes(nodeId, done);
     replicator.votes.change(
       (_present, isStuck) => this.#proposeRemoval(nodeId, isStuck === true),
@@ -78,12 +81,16 @@ export class LayoutChange {
     const { replicator } = this.#parts;
     const next = replicator.layoutWithout(nodeId);
     if (next.kind !== "next" || !isStuck) return next;
+    // The new epoch would end all members that have joined since the layout of this node.
+    if (this.#parts.history().isBehind) return BEHIND;
     const isFinalized = replicator.featureLevel.refusalOf(FEATURES.layouts) === undefined;
     return isFinalized ? replicator.layoutWithoutLost([nodeId]) : NOT_BY_VOTES;
   }
 
   /** See `NodeApi.changeLayout`. */
   change(request: LayoutRequest, done: (outcome: LayoutOutcome) => void): void {
+    // A member that asks to come back may bring the layout.
+    if (request.kind !== "join" && this.#parts.history().awaitsLayout) return done(AWAITS_LAYOUT);
     const ahead = this.#askerAhead(this.#parts.present(), request);
     if (ahead?.layout !== undefined && ahead.origins !== undefined) {
       this.#parts.learn(ahead.member.number, encodeLayout(ahead.layout), ahead.origins);
@@ -322,6 +329,14 @@ function twoOfOneFolder({ nodeId, peerAddress }: Member): Failure {
 
 const WAS_REMOVED = "this member was removed: ";
 const ENDED = failure("NOT_READY", "this node has ended, and its log says why; nothing was done");
+const AWAITS_LAYOUT = failure(
+  "NOT_READY",
+  "this node was emptied, and does not have the present layout yet; nothing was done: ask another member. If all others are lost, empty its folder again to begin a new cluster",
+);
+const BEHIND = failure(
+  "REMOVAL_REFUSED",
+  "this node has heard of a later layout than its own; nothing was done: ask another member. Add --lost only if all members that this node does not reach are lost, also those that it does not know",
+);
 const NOT_BY_VOTES = failure("REMOVAL_REFUSED", "too few members know how they voted; nothing was done");
 const EARLIER_VERSIONS = failure(
   "LAYOUT_REFUSED",

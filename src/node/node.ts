@@ -36,7 +36,6 @@ import { type PeerHello, type Runtime, StoreError } from "../runtime/index.js";
 import { GroupCommit, rangesApartFrom, sketchKey } from "../storage/index.js";
 import { encodeLayout, type Layout, type LayoutView, type Member, viewOf } from "../topology/index.js";
 import { DamageReports } from "./damage-reports.js";
-import { FirstLayout } from "./first-layout.js";
 import { BatchCount } from "./folder/batch-count.js";
 import { sealCheckpoint } from "./folder/checkpoint.js";
 import { incarnationKey, PROGRESS_KEY, sealIncarnation, sealProgress } from "./folder/node-record.js";
@@ -44,6 +43,7 @@ import type { OpenedStore } from "./folder/open-store.js";
 import { HeldPartitions } from "./held-partitions.js";
 import { HistoryCheck } from "./history-check.js";
 import { LayoutChange } from "./layout-change.js";
+import { LayoutDoubt } from "./layout-doubt.js";
 import type {
   ConflictPage,
   ConflictQuery,
@@ -88,7 +88,7 @@ export class StartedNode {
   readonly replicator: Replicator;
   readonly layoutChange: LayoutChange;
   readonly history: HistoryCheck;
-  readonly firstLayout: FirstLayout;
+  readonly layoutDoubt: LayoutDoubt;
   readonly reports: MemberReports;
   readonly counters = new Counters();
   readonly links: PeerLinks;
@@ -195,7 +195,7 @@ export class StartedNode {
     this.replicator = new Replicator(this.#shared, settings, opened, this.#count, {
       storeWentBack: () => (opened.isNew ? soleCopies.noteLoss() : soleCopies.noteRegression()),
       isAnswering: () => this.isAnswering,
-      doubtsLayout: () => this.firstLayout.isDoubted,
+      doubtsLayout: () => this.layoutDoubt.refusal !== undefined,
     });
     this.#handedDots = new HandedDots(this.#shared, this.#partitions.minted, (partition) =>
       this.#endIncarnationFor(partition),
@@ -214,17 +214,14 @@ export class StartedNode {
           this.history.meet({ number, origins });
           this.replicator.layouts.learn(layout);
         }),
+      history: () => this.history,
       isOver: () => this.#isOver,
       removedBy: (layout) => this.membership.removedBy(layout),
       adopted: (layout) => this.#adopted(layout),
     });
     if (isRepaired || opened.hasLostBatches) soleCopies.noteDamage();
     this.history = this.#buildHistoryCheck(opened, soleCopies);
-    this.firstLayout = new FirstLayout(this.#shared, {
-      membership: this.membership,
-      isShared: () => this.replicator.layouts.isShared,
-      isOutdated: () => this.history.awaitsLayout,
-    });
+    this.layoutDoubt = new LayoutDoubt(this.#shared, this);
     this.links.listen({
       message: (from, message) => this.#guard(() => this.#receive(from, message)),
       beforeFlush: () => this.replicator.beforeFlush(),
@@ -325,7 +322,10 @@ export class StartedNode {
 
   watch(plan: WatchPlan, listener: WatchListener): WatchHandle | Failure {
     // No peer sends its writes to a duplicate, so a watch there would stay silent.
-    return this.membership.mayBeDuplicate ? MAY_BE_DUPLICATE : this.replicator.watches.begin(plan, listener);
+    if (this.membership.mayBeDuplicate) return MAY_BE_DUPLICATE;
+    const { refusal } = this.layoutDoubt;
+    if (refusal !== undefined) return failure("NOT_READY", `${refusal}; watch at another node`);
+    return this.replicator.watches.begin(plan, listener);
   }
 
   readCopies(...[address, timeoutMs, done]: Parameters<NodeApi["readCopies"]>): void {
@@ -452,6 +452,7 @@ export class StartedNode {
     if (hasRemoval) this.#handedDots.checkAll();
     else this.#handedDots.check(changes.left);
     this.history.judge();
+    this.layoutDoubt.layoutChanged();
   }
 
   reachPeersAt(addresses: Readonly<Record<string, string>>): void {

@@ -80,7 +80,7 @@ interface NodeHooks {
   storeWentBack(): void;
   /** Whether the node has an operation to answer, of a client or of a peer. */
   isAnswering(): boolean;
-  /** Whether the node has started empty, and must not serve by its first layout. */
+  /** Whether the node has started empty, and must not serve by its layout. */
   doubtsLayout(): boolean;
 }
 

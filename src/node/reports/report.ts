@@ -12,8 +12,6 @@ import {
   type PeerStatus,
 } from "../node-api.js";
 
-const UNCONFIRMED = "the node has started empty, and no other host has confirmed its layout yet";
-
 /** A node without an open store holds nothing and knows no peer. */
 export function emptyStatus(
   state: NodeState,
@@ -53,7 +51,7 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
   const isMeeting = node.membership.isDiscovering && partitionsWithoutQuorum(node, () => true) > 0;
   const isUnsure =
     mayLackPartitions(node) ||
-    node.firstLayout.isDoubted ||
+    node.layoutDoubt.refusal !== undefined ||
     node.membership.mayBeDuplicate ||
     node.replicator.access.hasOldUsers;
   const sendsClientsAway = isDraining || node.view.isAboutToLeave(node.self.number);
@@ -246,9 +244,8 @@ function mayLackPartitions({ replicas, replicator }: StartedNode): boolean {
 }
 
 function layoutProblemOf(node: StartedNode): string | undefined {
-  return node.firstLayout.isUnconfirmed
-    ? `${UNCONFIRMED}, so it may lack data unless the cluster is new${notReached(node)}`
-    : undefined;
+  const { warning } = node.layoutDoubt;
+  return warning === undefined ? undefined : warning + notReached(node);
 }
 
 function reasonFor(
@@ -283,9 +280,7 @@ function awaitedBy(node: StartedNode, waiting: number): string {
     return "the node holds no partitions by the layout with which it has started, and no peer has confirmed that layout yet";
   if (waiting > 0)
     return `${waiting} partitions are new on this node or have lost data, and wait for their first catch-up`;
-  if (node.history.awaitsLayout)
-    return "the node was emptied, and waits until a member sends the later layout that its cluster has";
-  if (node.firstLayout.isDoubted) return UNCONFIRMED;
+  if (node.layoutDoubt.refusal !== undefined) return node.layoutDoubt.refusal;
   return node.replicator.access.hasOldUsers
     ? "the node has just started, and has not heard yet whether users have changed meanwhile"
     : "the node has just started, and has not reached enough peers for a quorum yet";

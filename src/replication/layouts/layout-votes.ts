@@ -135,6 +135,11 @@ export class LayoutVotes {
     this.#next();
   }
 
+  /** This member may have voted for layouts that it does not know. */
+  get hasForgotten(): boolean {
+    return this.#voter.hasForgotten;
+  }
+
   /** The store has lost batches, and votes may have been among them. */
   forget(): void {
     this.#voter.forget();

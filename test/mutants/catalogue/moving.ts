@@ -1141,7 +1141,7 @@ export const MOVING: readonly Mutant[] = [
     why: "a node that has the only copy has nobody to wait for",
     edits: [
       {
-        file: "src/node/first-layout.ts",
+        file: "src/node/layout-doubt.ts",
         find: "this.#witnesses.length > 0",
         replace: "this.#witnesses.length < 0",
       },
@@ -1177,9 +1177,9 @@ export const MOVING: readonly Mutant[] = [
     why: "any peer with the same layout confirms it",
     edits: [
       {
-        file: "src/node/first-layout.ts",
-        find: "isShared() && this.#witnesses",
-        replace: "isShared() || this.#witnesses",
+        file: "src/node/layout-doubt.ts",
+        find: "isShared && this.#witnesses",
+        replace: "isShared || this.#witnesses",
       },
     ],
   },
@@ -1192,6 +1192,42 @@ export const MOVING: readonly Mutant[] = [
         file: "src/replication/backups/partition-reads.ts",
         find: "if (this.#doubtsLayout()) return done(IN_DOUBT);",
         replace: "this.#doubtsLayout();",
+      },
+    ],
+  },
+  {
+    name: "one-peer-confirms-a-layout",
+    rule: "26",
+    why: "a later layout than the first is the present one",
+    edits: [
+      {
+        file: "src/node/layout-doubt.ts",
+        find: "layout.isManaged === true",
+        replace: "layout.version < 0",
+      },
+    ],
+  },
+  {
+    name: "sole-copy-trusted-beside-new-peers",
+    rule: "26",
+    why: "the replicas were doubted when the proof came",
+    edits: [
+      {
+        file: "src/node/layout-doubt.ts",
+        find: "this.#parts.replicator.distrust(partition)",
+        replace: "void partition",
+      },
+    ],
+  },
+  {
+    name: "removal-by-an-outdated-layout",
+    rule: "26",
+    why: "a node that cannot recall its votes may give the dead member up",
+    edits: [
+      {
+        file: "src/node/layout-change.ts",
+        find: ".isBehind) return BEHIND;",
+        replace: ".awaitsLayout) return BEHIND;",
       },
     ],
   },

@@ -24,6 +24,7 @@ import { member, members } from "../topology/clusters.js";
 const NO_ASKER = {
   self: { nodeId: "n1", number: 1 },
   learn: () => undefined,
+  history: () => ({ awaitsLayout: false, isBehind: false }),
   isOver: () => false,
   removedBy: () => undefined,
 };

@@ -208,6 +208,7 @@ function nodeIn(condition: Condition): StartedNode {
       },
       lag: { report: (wallMs: number) => [{ region: "us", maxMs: wallMs }] },
     },
+    layoutDoubt: {},
   } as unknown as StartedNode;
 }
 
