@@ -16,14 +16,14 @@ type Surroundings = Pick<Environment, "replica" | "self" | "view">;
 interface LayoutDoubtParts {
   readonly history: Pick<HistoryCheck, "awaitsLayout">;
   readonly membership: Pick<Membership, "hasMet" | "incarnationOf" | "isNew">;
-  readonly replicator: Pick<Replicator, "canVote" | "distrust" | "layouts" | "votes">;
+  readonly replicator: Pick<Replicator, "canVote" | "layouts" | "votes">;
 }
 
 const UNMET = "the node has started empty, and no other host has confirmed its layout yet";
 const OUTDATED = "the node was emptied, and waits until a member sends the later layout that its cluster has";
 const DISPUTED = "the node has started empty, and a peer has another layout: compare their member lists";
 const UNRECALLED =
-  "the node has lost data of which it may have had the only copy, and too few members have confirmed its layout yet";
+  "the node has started without data of the partitions that it holds alone, and too few members have confirmed its layout yet";
 
 export class LayoutDoubt {
   readonly #environment: Surroundings;
@@ -32,6 +32,9 @@ export class LayoutDoubt {
   #hasMetNobody: boolean;
   /** The partitions that no other member holds by the node's layout. */
   #sole: readonly number[];
+  /** One of them is known to have a write. */
+  #isWritten = false;
+  readonly #hasStartedEmpty: boolean;
 
   constructor(environment: Surroundings, parts: LayoutDoubtParts) {
     this.#environment = environment;
@@ -40,13 +43,14 @@ export class LayoutDoubt {
     const isUnknown = (member: number): boolean => parts.membership.incarnationOf(member) === 0;
     this.#hasMetNobody = this.#witnesses.length > 0 && this.#witnesses.every(isUnknown);
     this.#sole = solePartitions(environment);
+    this.#hasStartedEmpty = this.#isEmpty;
   }
 
   /** Why the node must not serve by its layout; undefined if it may. */
   get refusal(): string | undefined {
     const { history, membership, replicator } = this.#parts;
     if (history.awaitsLayout) return OUTDATED;
-    if (this.#isUnmet && membership.isNew) return UNMET;
+    if (this.#isUnmet && membership.isNew && !this.#isWritten) return UNMET;
     if (!replicator.layouts.isShared && replicator.layouts.disputes.size > 0 && this.#isEmpty)
       return DISPUTED;
     // In a cluster whose layout was never changed, an emptied node serves beside a dead one, as in the first release.
@@ -58,14 +62,13 @@ export class LayoutDoubt {
   /** Why a node that serves may lack data that others have; undefined if it does not. */
   get warning(): string | undefined {
     if (this.#isUnmet) return `${UNMET}, so it may lack data unless the cluster is new`;
-    return this.#isUnrecalled ? UNRECALLED : undefined;
+    const isUnchanged = this.#environment.view.layout.isManaged !== true;
+    return this.#hasStartedEmpty && isUnchanged && this.#isUnrecalled ? UNRECALLED : undefined;
   }
 
-  /** A replica that had no peers by an unconfirmed layout has to hear those that it has now. */
   layoutChanged(): void {
-    if (this.#isUnrecalled && this.#isEmpty)
-      for (const partition of this.#sole) this.#parts.replicator.distrust(partition);
     this.#sole = solePartitions(this.#environment);
+    this.#isWritten = false;
   }
 
   /** No other host has confirmed the first layout since the folder began. */
@@ -84,11 +87,11 @@ export class LayoutDoubt {
     return this.#sole.length > 0 && replicator.votes.hasForgotten && replicator.canVote;
   }
 
-  /** A node whose store was only damaged goes on to serve what it has. */
+  /** Votes are also forgotten after damage or a missed epoch. Such a node goes on to serve what it has. */
   get #isEmpty(): boolean {
-    const isEmpty = (partition: number): boolean =>
-      (this.#environment.replica(partition)?.clock.size ?? 0) === 0;
-    return this.#sole.length > 0 && this.#sole.every(isEmpty);
+    const { replica } = this.#environment;
+    this.#isWritten ||= this.#sole.some((partition) => (replica(partition)?.clock.size ?? 0) > 0);
+    return this.#sole.length > 0 && !this.#isWritten;
   }
 }
 

@@ -219,3 +219,31 @@ it("serves nothing by a member list that differs from that of its peers", () => 
     cluster.stop(emptied);
   }
 });
+
+describe("a node that has its data", () => {
+  it("completes its start although it was away while a member was given up, and cannot recall its votes", () => {
+    const { cluster, emptied: node, key, name } = listed(5);
+    cluster.stop(node);
+    cluster.kill(cluster.node("eu-5"));
+    cluster.runFor(10_000);
+    expect(change(cluster, "eu-2", { kind: "give-up", nodeIds: ["eu-5"] }).kind).toBe("changed");
+    cluster.runFor(5_000);
+    cluster.stop(cluster.node("eu-3"));
+    cluster.start(node);
+    cluster.runFor(60_000);
+    const { startProblem, state } = node.api.status();
+    expect([state, startProblem, cluster.values(name, key)]).toEqual(["READY", undefined, ["old"]]);
+  });
+
+  it("reads at once after a restart, although the other member has never started", () => {
+    const { cluster, emptied: node, key, name } = listed(2);
+    for (const each of cluster.nodes) cluster.wipe(each);
+    cluster.start(node);
+    cluster.runFor(5_000);
+    cluster.put(name, key, "new");
+    cluster.stop(node);
+    cluster.start(node);
+    cluster.runFor(300);
+    expect(cluster.values(name, key, { timeoutMs: 1_000 })).toEqual(["new"]);
+  });
+});

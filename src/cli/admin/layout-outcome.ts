@@ -33,6 +33,8 @@ export function plannedShares(layout: LayoutReport): Shares {
 
 /** Tells what the members hold once the moves are done. Until then, a partition counts for its former and for its next replicas. */
 export function sharesAfterMoves({ members, moves }: LayoutReport): Shares {
+  // A node of an earlier version does not tell who takes part in a move.
+  if (moves.length > 0 && moves.every(({ from, to }) => from.length + to.length === 0)) return new Map();
   const shares = new Map(members.map(({ nodeId, partitions }) => [nodeId, partitions]));
   for (const nodeId of moves.flatMap(({ from }) => from)) shares.set(nodeId, (shares.get(nodeId) ?? 0) - 1);
   return shares;

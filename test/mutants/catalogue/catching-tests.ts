@@ -298,7 +298,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "backup-by-the-first-layout": { file: "test/simulation/layout-doubt.test.ts" },
   "one-peer-takes-all-held-answers": { file: "test/unit/replication/links/peer-links.test.ts" },
   "one-peer-confirms-a-layout": { file: "test/simulation/layout-doubt.test.ts" },
-  "sole-copy-trusted-beside-new-peers": { file: "test/simulation/layout-doubt.test.ts" },
   "removal-by-an-outdated-layout": { file: "test/simulation/layout-doubt.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },

@@ -1208,18 +1208,6 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
-    name: "sole-copy-trusted-beside-new-peers",
-    rule: "26",
-    why: "the replicas were doubted when the proof came",
-    edits: [
-      {
-        file: "src/node/layout-doubt.ts",
-        find: "this.#parts.replicator.distrust(partition)",
-        replace: "void partition",
-      },
-    ],
-  },
-  {
     name: "removal-by-an-outdated-layout",
     rule: "26",
     why: "a node that cannot recall its votes may give the dead member up",
