@@ -204,6 +204,20 @@ describe("a counter that was prolonged while its first replica was away", () => 
     expect(shown(cluster, "eu-1", "counter", ALL)).toBe("2");
   });
 
+  it("is not reclaimed by a replica that was cut off just before its end, and has not noticed that yet", () => {
+    const cluster = SimulatedCluster.ready({ partitions: 1, regions: ["eu"], nodesPerRegion: 3 });
+    onTestFinished(() => cluster.stopAll());
+    const [first = "", second = "", third = ""] = cluster.replicasOf("k");
+    cluster.execute(cluster.node(second), write("counter", "", TTL_MS), { consistency: ALL });
+    cluster.runFor(TTL_MS - 700);
+    cluster.isolate(first);
+    cluster.execute(cluster.node(third), write("counter", "", LONGER_MS), { consistency: QUORUM });
+    cluster.runFor(TTL_MS);
+    cluster.healAll();
+    cluster.converge();
+    expect(shown(cluster, second, "counter", ALL)).toBe("2");
+  });
+
   it("does not begin at zero with an add at that replica", () => {
     const { add, cluster, count, first } = prolonged((cluster, node) => cluster.stop(node));
     cluster.start(first);

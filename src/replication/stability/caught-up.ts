@@ -1,6 +1,6 @@
 /**
- * Tells when a replica last had all writes of its peers. A replica that lacks one may do harm when it removes an expired row. A counter
- * expires with the last of its adds, so the earlier adds would be lost everywhere. In a map, a value that had lost would show again.
+ * Tells when a replica last had all writes of its peers that are not away, as far as they have told. A replica that lacks one may do harm
+ * when it removes an expired row: in a map, a value that had lost would show again. Counters need more; see `SurveyedWrites`.
  *
  * While anybody writes, a replica is always some writes behind. So it keeps the statements of one moment until its clock covers them.
  */
@@ -19,15 +19,12 @@ interface Moment {
 export class CaughtUp {
   readonly #environment: Environment;
   readonly #statements: Pick<Statements, "get">;
-  readonly #among: "all" | "present";
   /** The value is undefined while a statement is missing. */
   readonly #awaited = new WeakMap<PartitionReplica, Moment | undefined>();
   readonly #untilMs = new WeakMap<PartitionReplica, number>();
   #cutOffAtMs = Number.NEGATIVE_INFINITY;
 
-  /** @param among whether peers that are away count, too */
-  constructor(environment: Environment, statements: Pick<Statements, "get">, among: "all" | "present") {
-    this.#among = among;
+  constructor(environment: Environment, statements: Pick<Statements, "get">) {
     this.#environment = environment;
     this.#statements = statements;
   }
@@ -75,7 +72,6 @@ export class CaughtUp {
   }
 
   #isAway(member: number): boolean {
-    if (this.#among === "all") return false;
     const { clock, liveness } = this.#environment;
     return Math.min(liveness.silentMs(member), clock.monotonicMs() - this.#cutOffAtMs) >= AWAY_MS;
   }

@@ -17,6 +17,7 @@ import type { Environment } from "../environment.js";
 import { CaughtUp } from "./caught-up.js";
 import { ReclaimBacklog } from "./reclaim-backlog.js";
 import type { Statements } from "./statements.js";
+import { SurveyedWrites } from "./surveyed-writes.js";
 
 const TURN_MS = 100;
 /** How many rows a turn removes at first. It is twice as many in each turn after one that left some, up to the highest number. */
@@ -34,7 +35,7 @@ export class ExpiryReclaimer {
   readonly #environment: Environment;
   readonly #deltaSender: DeltaSender;
   readonly #caughtUp: CaughtUp;
-  readonly #caughtUpWithAll: CaughtUp;
+  readonly #surveyed: SurveyedWrites;
   /** The expired rows on this node that wait to be removed by any replica. */
   readonly backlog: ReclaimBacklog;
   #timer: Timer | undefined;
@@ -50,8 +51,8 @@ export class ExpiryReclaimer {
 
   constructor(environment: Environment, deltaSender: DeltaSender, statements: Pick<Statements, "get">) {
     this.#environment = environment;
-    this.#caughtUp = new CaughtUp(environment, statements, "present");
-    this.#caughtUpWithAll = new CaughtUp(environment, statements, "all");
+    this.#caughtUp = new CaughtUp(environment, statements);
+    this.#surveyed = new SurveyedWrites(environment);
     this.#deltaSender = deltaSender;
     this.backlog = new ReclaimBacklog(environment, (replica) => this.#waitsFor(replica));
   }
@@ -132,8 +133,8 @@ export class ExpiryReclaimer {
       if (replica === undefined || replica.rows.expirations.soonestMs > nowMs) continue;
       const { expirations } = replica.rows;
       const { passedMs } = expirations;
-      if (passedMs <= nowMs && passedMs <= this.#caughtUpWithAll.untilMs(replica, nowMs))
-        expirations.rewind();
+      if (passedMs <= Math.min(nowMs, this.#surveyed.untilMs(replica))) expirations.rewind();
+      else if (passedMs <= nowMs) this.#surveyed.ask(replica, nowMs);
       if (this.#isDue(replica, nowMs)) due.push(replica);
     }
     return due;
@@ -202,7 +203,7 @@ export class ExpiryReclaimer {
     const nowMs = this.#environment.liveness.commonPastMs();
     if (nowMs === undefined) return { countersMs: -1, rowsMs: -1 };
     const rowsMs = Math.min(nowMs - this.#delayMs(replica), this.#caughtUp.untilMs(replica, nowMs));
-    return { countersMs: Math.min(rowsMs, this.#caughtUpWithAll.untilMs(replica, nowMs)), rowsMs };
+    return { countersMs: Math.min(rowsMs, this.#surveyed.untilMs(replica)), rowsMs };
   }
 
   #reclaim(replica: PartitionReplica, rowKey: RowKey, expiresAtMs: number, nowMs: number): void {

@@ -17,7 +17,7 @@ export interface Statement {
 }
 
 /** Entries only: what is closed there and not yet here is our turn to close. */
-export function holdsAll(replica: PartitionReplica, { clock }: Statement): boolean {
+export function holdsAll(replica: PartitionReplica, { clock }: Pick<Statement, "clock">): boolean {
   for (let at = 0; at < clock.length; at++)
     if (!replica.durableClock.covers(clock.actorAt(at), clock.counterAt(at))) return false;
   return true;

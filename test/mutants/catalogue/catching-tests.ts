@@ -299,6 +299,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "one-peer-takes-all-held-answers": { file: "test/unit/replication/links/peer-links.test.ts" },
   "one-peer-confirms-a-layout": { file: "test/simulation/layout-doubt.test.ts" },
   "removal-by-an-outdated-layout": { file: "test/simulation/layout-doubt.test.ts" },
+  "counter-reclaimed-unanswered": { file: "test/simulation/expiry-absence.test.ts" },
+  "counter-reclaimed-before-its-adds": { file: "test/unit/replication/stability/expiry-reclaimer.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

@@ -190,6 +190,30 @@ export const EXPIRING: readonly Mutant[] = [
     ],
   },
   {
+    name: "counter-reclaimed-unanswered",
+    rule: "expiry",
+    why: "a live peer that does not answer has nothing new",
+    edits: [
+      {
+        file: "src/replication/stability/surveyed-writes.ts",
+        find: "answers.has(member)",
+        replace: "liveness.isAlive(member)",
+      },
+    ],
+  },
+  {
+    name: "counter-reclaimed-before-its-adds",
+    rule: "expiry",
+    why: "one peer has what all have",
+    edits: [
+      {
+        file: "src/replication/stability/surveyed-writes.ts",
+        find: "answers.every(",
+        replace: "answers.some(",
+      },
+    ],
+  },
+  {
     name: "write-by-an-old-ttl",
     rule: "expiry",
     why: "the settings on the disk are those of the cluster",

@@ -1,6 +1,7 @@
 /** Who removes expired rows, how fast, and what operators are told of those that wait. */
 import { describe, expect, it, vi } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
+import type { ChangesBody } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { DeltaSender } from "../../../../src/replication/deltas/sender.js";
@@ -192,7 +193,20 @@ describe("an expired counter", () => {
       const delta = nextDelta(member.replica(), actorOf(3, 1), `c${at}`, part);
       member.replica().apply({ ...delta, rowKey: rowKeyOf(`c${at}`, DataType.counter) });
     }
-    return scene;
+    /** By peer, the dots with which it answers a survey. */
+    const dots = new Map([
+      [2, 0],
+      [3, 0],
+    ]);
+    member.environment.timers.every(10, () => {
+      for (const { id, to } of member.take("changes-request")) {
+        const count = dots.get(to);
+        const clock = VersionVector.from(count ? [[actorOf(2, 1), count]] : []);
+        const body = { kind: "changes", clock, isMore: false } as ChangesBody;
+        if (count !== undefined) member.environment.calls.reply(to, { type: "changes-reply", id, body });
+      }
+    });
+    return { ...scene, dots };
   }
 
   it("stays until a peer is back, holds up no other row, and is not searched again and again", () => {
@@ -208,8 +222,33 @@ describe("an expired counter", () => {
     member.timeUntil(() => removed() === 251, 1_000);
   });
 
+  it("stays while a peer that counts as alive does not answer", () => {
+    const { dots, member, removed } = withCounters(1);
+    dots.delete(2);
+    member.runFor(15_000);
+    expect(removed()).toBe(0);
+    dots.set(2, 0);
+    member.timeUntil(() => removed() === 1, 4_000);
+  });
+
+  it.each(["the replica has got them, though not later ones", "the peer has lost them"])(
+    "waits for writes of which only a survey tells, until %s",
+    (end) => {
+      const { dots, member, removed } = withCounters(1);
+      for (const count of [1, 2]) {
+        dots.set(2, count);
+        member.runFor(5_000);
+      }
+      expect(removed()).toBe(0);
+      if (end === "the peer has lost them") dots.set(2, 0);
+      else write(member.replica(), actorOf(2, 1), "other");
+      member.timeUntil(() => removed() === 1, 2_000);
+    },
+  );
+
   it("stays if a peer goes before the replica has got its writes", () => {
-    const { member, removed, statements, tell } = withCounters(1);
+    const { dots, member, removed, statements, tell } = withCounters(1);
+    dots.set(2, 1);
     tell(2, 1);
     member.runFor(1_000);
     statements.peerDown(2);
