@@ -215,6 +215,7 @@ export class Replicator {
       this.catchUp.isServing(peer),
     );
     this.#writes = new WriteCoordinator(environment, {
+      statements: this.#statements,
       deltaSender,
       reads: this.#reads,
       fences: this.#fences,

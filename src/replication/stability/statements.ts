@@ -25,7 +25,7 @@ export function holdsAll(replica: PartitionReplica, { clock }: Pick<Statement, "
 
 export class Statements {
   readonly #byPeer = new Map<number, Map<number, Statement>>();
-  /** By peer, the partitions whose statements say so. */
+  /** By peer, the partitions whose statements say so. A peer without any has no entry. */
   readonly #inDoubt = new Map<number, Set<number>>();
 
   get(peer: number, partition: number): Statement | undefined {
@@ -34,7 +34,11 @@ export class Statements {
 
   /** Whether the peer has said of any replica that it is in doubt. */
   hasDoubt(peer: number): boolean {
-    return (this.#inDoubt.get(peer)?.size ?? 0) > 0;
+    return this.#inDoubt.has(peer);
+  }
+
+  get hasAnyDoubt(): boolean {
+    return this.#inDoubt.size > 0;
   }
 
   set(peer: number, partition: number, statement: Statement): void {
@@ -44,6 +48,7 @@ export class Statements {
     if (statement.isInDoubt)
       this.#inDoubt.set(peer, (this.#inDoubt.get(peer) ?? new Set<number>()).add(partition));
     else this.#inDoubt.get(peer)?.delete(partition);
+    if (this.#inDoubt.get(peer)?.size === 0) this.#inDoubt.delete(peer);
   }
 
   peerDown(peer: number): void {

@@ -12,7 +12,13 @@ import type { SharedTimer, Waiting } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
 import type { Failure } from "../operations/operation.js";
-import { type AwaitedWrite, type LevelMet, LevelWait, type MintedWrite } from "./level-wait.js";
+import {
+  type AwaitedWrite,
+  type DoubtTest,
+  type LevelMet,
+  LevelWait,
+  type MintedWrite,
+} from "./level-wait.js";
 import type { PendingWrites } from "./pending-writes.js";
 import { REMIND_AFTER_MS, type Reminders } from "./reminders.js";
 
@@ -25,6 +31,8 @@ export interface BatchParts<Write extends AwaitedWrite> {
   readonly pending: PendingWrites;
   readonly reminders: Reminders;
   readonly deadlines: SharedTimer;
+  /** Undefined if no doubt of a replica matters for the write. */
+  doubtOf(write: Write): DoubtTest | undefined;
   /** Answers a write. */
   done(minted: MintedWrite<Write>, end: LevelMet | Failure): void;
 }
@@ -59,6 +67,10 @@ export class MintedBatch<Write extends AwaitedWrite> implements Waiting {
       this.sentAtMs = environment.clock.monotonicMs();
     });
     commit.whenDurable(() => this.#noteDurable());
+  }
+
+  doubtOf(write: Write): DoubtTest | undefined {
+    return this.#parts.doubtOf(write);
   }
 
   add(minted: MintedWrite<Write>): void {

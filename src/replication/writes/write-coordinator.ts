@@ -33,11 +33,19 @@ import type {
   Outcome,
   WriteOperation,
 } from "../operations/operation.js";
-import { countAvailable, DEFAULT_CONSISTENCY, type QuorumPart, requiredCount } from "../operations/quorum.js";
+import {
+  countAvailable,
+  DEFAULT_CONSISTENCY,
+  type QuorumPart,
+  requiredCount,
+  vouchForLayout,
+} from "../operations/quorum.js";
 import type { Pulled, PulledRows } from "../reads/level-pull.js";
 import type { ReadCoordinator } from "../reads/read-coordinator.js";
 import type { RowRepair } from "../repair/row-repair.js";
+import type { Statements } from "../stability/statements.js";
 import { addressOf } from "./atomic-batch.js";
+import type { DoubtTest } from "./level-wait.js";
 import { type BatchParts, MintedBatch } from "./minted-batch.js";
 import { PendingWrites } from "./pending-writes.js";
 import { Reminders } from "./reminders.js";
@@ -78,6 +86,7 @@ interface Parts {
   readonly levels: Levels;
   readonly reads: ReadCoordinator;
   readonly rowRepair: RowRepair;
+  readonly statements: Pick<Statements, "get" | "hasAnyDoubt">;
 }
 
 export class WriteCoordinator {
@@ -92,15 +101,17 @@ export class WriteCoordinator {
   readonly #batchParts: BatchParts<Write>;
   /** The last one that a write was minted into. */
   #batch: MintedBatch<Write> | undefined;
+  readonly #statements: Parts["statements"];
   readonly #levels: Levels;
   readonly #featureLevel: Parts["featureLevel"];
 
   constructor(
     environment: Environment,
-    { deltaSender, featureLevel, fences, levels, reads, rowRepair }: Parts,
+    { deltaSender, featureLevel, fences, levels, reads, rowRepair, statements }: Parts,
   ) {
     this.#featureLevel = featureLevel;
     this.#levels = levels;
+    this.#statements = statements;
     this.#environment = environment;
     this.#deltaSender = deltaSender;
     this.#reads = reads;
@@ -114,6 +125,7 @@ export class WriteCoordinator {
       pending: this.#pending,
       reminders: new Reminders(environment, deltaSender),
       deadlines: new SharedTimer(environment),
+      doubtOf: (write) => this.#doubtOf(write),
       done: ({ last, write }, end) =>
         write.done(end.kind === "failed" ? end : this.#answers.written(write, last, last.replaced, end)),
     };
@@ -250,6 +262,8 @@ export class WriteCoordinator {
     const fallbacks = alive < required && write.options.isSloppy ? this.#chooseFallbacks(write) : undefined;
     if (alive < required && fallbacks === undefined)
       return write.done(quorumUnavailable(required, alive, liveness.isDiscovering));
+    const unvouched = this.#doubtRefusal(write);
+    if (unvouched !== undefined) return write.done(unvouched);
     const { operation } = write;
     const refusal =
       operation.kind === "update" ? tooManyRows(operation.address, operation.changes) : undefined;
@@ -257,6 +271,27 @@ export class WriteCoordinator {
     // An ordered write waits until this node's stamps are above those of all writes acknowledged before (rule 24).
     const waitsForStamps = this.#isOrdered(write) && this.#stamps.ask(write);
     if (!waitsForStamps) this.#carryOut(write, fallbacks);
+  }
+
+  /** A sloppy write promises no overlap with reads. Where no partition was ever planned to move, all replicas count, as in the first release. */
+  #doubtOf({ options, replica }: Write): DoubtTest | undefined {
+    const { self, view } = this.#environment;
+    if (replica.doubt === undefined && !this.#statements.hasAnyDoubt) return undefined;
+    if (options.isSloppy || view.layout.isManaged !== true) return undefined;
+    return (member) =>
+      member === self.number
+        ? replica.doubt !== undefined
+        : this.#statements.get(member, replica.partition)?.isInDoubt === true;
+  }
+
+  /** Refuses a write that would wait in vain for a replica that is free of doubt. */
+  #doubtRefusal(write: Write): Failure | undefined {
+    const isInDoubt = this.#doubtOf(write);
+    if (isInDoubt === undefined) return undefined;
+    const { liveness } = this.#environment;
+    if (vouchForLayout(write.parts, (member) => liveness.isAlive(member), isInDoubt)) return undefined;
+    const sound = countAvailable(write.parts, (member) => liveness.isAlive(member) && !isInDoubt(member));
+    return quorumUnavailable(requiredCount(write.parts), sound, liveness.isDiscovering);
   }
 
   #carryOut(write: Write, fallbacks: WriteFallbacks | undefined): void {

@@ -301,6 +301,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "removal-by-an-outdated-layout": { file: "test/simulation/layout-doubt.test.ts" },
   "counter-reclaimed-unanswered": { file: "test/simulation/expiry-absence.test.ts" },
   "counter-reclaimed-before-its-adds": { file: "test/unit/replication/stability/expiry-reclaimer.test.ts" },
+  "doubtful-replica-vouches": fixture("step-of-a-move-forgotten"),
+  "live-replica-vouches-unheard": { file: "test/simulation/forgotten-steps.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

@@ -1220,6 +1220,30 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "doubtful-replica-vouches",
+    rule: "25",
+    why: "a replica that has the write on its disk counts",
+    edits: [
+      {
+        file: "src/replication/operations/quorum.ts",
+        find: "isCounted(member) && !isInDoubt(member)",
+        replace: "isCounted(member) || isInDoubt(member)",
+      },
+    ],
+  },
+  {
+    name: "live-replica-vouches-unheard",
+    rule: "25",
+    why: "enough sound replicas were alive when the write began",
+    edits: [
+      {
+        file: "src/replication/writes/level-wait.ts",
+        find: "if (!this.#isVouched()) return;",
+        replace: "this.#isVouched();",
+      },
+    ],
+  },
+  {
     name: "ready-by-its-member-list",
     rule: "layouts",
     why: "a node that holds no partitions has nothing to wait for",

@@ -1,0 +1,48 @@
+/** A replica in doubt may have forgotten that its partition has moved on, so it makes no majority with one that may have missed that. */
+import { describe, expect, it, onTestFinished } from "vitest";
+import { SimulatedCluster } from "../../src/simulator/index.js";
+import { write } from "./lasting.js";
+import { change } from "./moving.js";
+
+/** eu-2 was emptied. It has caught up from eu-1, and stays in doubt, because it does not reach eu-3. */
+function withDoubt(isPlanned = true) {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1 });
+  onTestFinished(() => cluster.stopAll());
+  const add = (nodeId: string, level: "ONE" | "QUORUM" | "ALL" = "QUORUM", isSloppy = false) =>
+    cluster.execute(cluster.node(nodeId), write("counter", ""), { consistency: { level }, isSloppy });
+  add("eu-1");
+  if (isPlanned) change(cluster, "eu-1", { kind: "stage", edit: { replicasPerRegion: 2 } });
+  cluster.cut("eu-2", "eu-3");
+  cluster.wipe(cluster.node("eu-2"));
+  cluster.start(cluster.node("eu-2"));
+  cluster.runFor(10_000);
+  expect(cluster.node("eu-2").api.status().partitionsInDoubt).toEqual([0]);
+  return { add, cluster };
+}
+
+it("a write waits for the third replica, also before its loss is noticed", () => {
+  const { add, cluster } = withDoubt();
+  expect([add("eu-1").kind, add("eu-1", "ALL").kind]).toEqual(["written", "written"]);
+  cluster.isolate("eu-3");
+  expect(add("eu-1")).toMatchObject({ reason: "QUORUM_TIMEOUT", message: expect.stringMatching(/^1 of 2/) });
+});
+
+describe.each(["eu-1", "eu-2"])("without the third replica, %s", (nodeId) => {
+  it("refuses a write at a quorum, unless it is sloppy, until that member is removed", () => {
+    const { add, cluster } = withDoubt();
+    cluster.kill(cluster.node("eu-3"));
+    cluster.runFor(5_000);
+    expect(add(nodeId)).toMatchObject({ reason: "QUORUM_UNAVAILABLE", metadata: { alive: "1" } });
+    expect([add(nodeId, "ONE").kind, add(nodeId, "QUORUM", true).kind]).toEqual(["written", "written"]);
+    cluster.node("eu-1").api.removeMember("eu-3", () => undefined);
+    cluster.runFor(15_000);
+    expect(add(nodeId).kind).toBe("written");
+  });
+
+  it("takes it as the first release does, if no change of the layout is known", () => {
+    const { add, cluster } = withDoubt(false);
+    cluster.kill(cluster.node("eu-3"));
+    cluster.runFor(5_000);
+    expect(add(nodeId).kind).toBe("written");
+  });
+});
