@@ -299,7 +299,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "one-peer-takes-all-held-answers": { file: "test/unit/replication/links/peer-links.test.ts" },
   "one-peer-confirms-a-layout": { file: "test/simulation/layout-doubt.test.ts" },
   "removal-by-an-outdated-layout": { file: "test/simulation/layout-doubt.test.ts" },
-  "counter-reclaimed-unanswered": { file: "test/simulation/expiry-absence.test.ts" },
+  "counter-reclaimed-unanswered": { file: "test/unit/replication/stability/expiry-reclaimer.test.ts" },
   "counter-reclaimed-before-its-adds": { file: "test/unit/replication/stability/expiry-reclaimer.test.ts" },
   "doubtful-replica-vouches": fixture("step-of-a-move-forgotten"),
   "live-replica-vouches-unheard": { file: "test/simulation/forgotten-steps.test.ts" },
