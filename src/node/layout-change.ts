@@ -106,11 +106,12 @@ export class LayoutChange {
   #change(request: LayoutRequest, done: (outcome: LayoutOutcome) => void): void {
     const { replicator } = this.#parts;
     if (!replicator.canVote) return done(EARLIER_VERSIONS);
+    const askedUnder = this.#parts.present();
     replicator.votes.change(
       (present) =>
         request.kind === "give-up"
           ? replicator.layoutWithoutLost(request.nodeIds)
-          : this.#propose(present, request),
+          : this.#propose(present, request, askedUnder),
       (outcome) => {
         if (outcome.kind !== "failed") return done({ kind: "changed", layout: outcome.layout });
         done(outcome);
@@ -122,7 +123,7 @@ export class LayoutChange {
     );
   }
 
-  #propose(present: Layout, request: PlannedRequest): ReturnType<Propose> {
+  #propose(present: Layout, request: PlannedRequest, askedUnder: Layout): ReturnType<Propose> {
     const isHere = (member: number): boolean => this.#parts.replicator.isHere(member);
     const original = memberAliveElsewhere(present, request, isHere);
     // A member that has just ended may count as alive for some seconds.
@@ -135,7 +136,9 @@ export class LayoutChange {
     if (!isAtSamePlace(known, newcomer) && this.#mayStillCome(known)) return twoOfOneName(known);
     const returning = { ...newcomer, nodeId: known.nodeId };
     const next = proposalOf(present, { ...request, newcomer: returning, number: known.number }, isHere);
-    return next.kind === "next" ? { ...next, emptied: known.number } : next;
+    // While the request has waited, another member may have taken the newcomer in. It may have started and voted since.
+    const wasMember = askedUnder.members.some(({ number }) => number === known.number);
+    return next.kind === "next" && wasMember ? { ...next, emptied: known.number } : next;
   }
 
   /**

@@ -303,6 +303,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "counter-reclaimed-before-its-adds": { file: "test/unit/replication/stability/expiry-reclaimer.test.ts" },
   "doubtful-replica-vouches": fixture("step-of-a-move-forgotten"),
   "live-replica-vouches-unheard": { file: "test/simulation/forgotten-steps.test.ts" },
+  "waiting-join-proves-an-empty-disk": fixture("join-that-waited-until-its-node-had-voted"),
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

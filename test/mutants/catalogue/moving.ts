@@ -1244,6 +1244,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "waiting-join-proves-an-empty-disk",
+    rule: "layouts",
+    why: "a member that has asked to join has no votes",
+    edits: [
+      {
+        file: "src/node/layout-change.ts",
+        find: "askedUnder.members.some(",
+        replace: "[...askedUnder.members, known].some(",
+      },
+    ],
+  },
+  {
     name: "ready-by-its-member-list",
     rule: "layouts",
     why: "a node that holds no partitions has nothing to wait for",
