@@ -9,18 +9,25 @@ import { type History, keysOfType, type MetLevel, type Read, type Write } from "
 import { checkRegisterReads, checkSiblingReads } from "./ordered-reads.js";
 
 export function checkStrictReads(history: History, budget: DamageBudget, disks: DiskFacts): void {
+  // Two operators who each empty a node may leave the victim with the only copy, which is a quorum by itself.
+  const isLostAlone = (write: Write, { endedAtMs }: Read): boolean =>
+    write.fate === "acknowledged" && write.acksReceived === 1 && budget.mayBeLost(write, endedAtMs);
   for (const type of ["register", "multi"] as const)
     for (const key of keysOfType(history, type).filter(({ isStrict }) => isStrict)) {
+      const writes = history.writesOf(key);
       const check = type === "register" ? checkRegisterReads : checkSiblingReads;
       check({
         invariant: "b",
         reads: history.strictReadsOf(key),
-        writes: history.writesOf(key),
-        sees: (read, write) => write.fate === "acknowledged" && isOrdered(write, read, budget),
-        follows: (read, earlier) => isOrdered(earlier, read, budget),
+        writes,
+        sees: (read, write) =>
+          write.fate === "acknowledged" && isOrdered(write, read, budget) && !isLostAlone(write, read),
+        follows: (read, earlier) =>
+          isOrdered(earlier, read, budget) &&
+          !writes.some((write) => isLostAlone(write, read) && mayShow(earlier, write)),
         mayHaveHappened: (write) => mayHaveHappened(write, disks, budget),
         isAppliedAgain: (write) => isAppliedAgain(write, disks),
-        isPurged: (read, stamp) => isPurged(read, stamp, history.writesOf(key), { budget, disks }),
+        isPurged: (read, stamp) => isPurged(read, stamp, writes, { budget, disks }),
       });
     }
 }
@@ -34,8 +41,6 @@ export function checkStrictReads(history: History, budget: DamageBudget, disks: 
 export function checkOverlappingReads(history: History, budget: DamageBudget, disks: DiskFacts): void {
   for (const key of history.keys) {
     const writes = history.writesOf(key);
-    const mayShow = ({ endedAtMs, texts }: Read, write: Write): boolean =>
-      write.kind === "delete" ? write.startedAtMs <= endedAtMs : texts.includes(write.value);
     const hasLost = (read: Read, untilMs: number): boolean =>
       writes.some((write) => mayShow(read, write) && budget.mayBeLost(write, untilMs));
     const isAfter = (earlier: Timed, read: Read): boolean =>
@@ -60,6 +65,10 @@ export function checkOverlappingReads(history: History, budget: DamageBudget, di
       isPurged: (read, stamp) => isPurged(read, stamp, writes, { budget, disks }),
     });
   }
+}
+
+function mayShow({ endedAtMs, texts }: Read, write: Write): boolean {
+  return write.kind === "delete" ? write.startedAtMs <= endedAtMs : texts.includes(write.value);
 }
 
 function isOfRegion({ quorumOf }: Read, region: string | undefined): boolean {
