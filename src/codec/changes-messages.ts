@@ -15,7 +15,7 @@ export interface ChangesRequest {
   readonly seen: VersionVector;
   /** Whether the reply needs the rows, and not only whether there are any. */
   readonly hasRows: boolean;
-  /** How long the replica may keep the request if there are no changes. */
+  /** How long the replica may keep the request if there are no changes. With an empty range, any wait is one for its disk. */
   readonly waitMs: number;
 }
 

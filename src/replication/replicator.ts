@@ -574,9 +574,10 @@ export class Replicator {
         return this.#receiver.remind(message);
       case "clock":
         if (closesSelf(this.#environment, message)) return;
+        // The statement comes first, because it says whether these acknowledgements vouch for the layout.
+        this.#statements.set(from, message.partition, message);
         for (const [actor, counter] of message.clock.entries())
           this.#writes.acknowledge(from, message.partition, actor, counter);
-        this.#statements.set(from, message.partition, message);
         this.#surviving.compare(message.partition);
         this.#owedRows.receive(from, message);
         return this.#antiEntropy.receive(from, message);

@@ -4,12 +4,14 @@ import { SimulatedCluster } from "../../src/simulator/index.js";
 import { write } from "./lasting.js";
 import { change } from "./moving.js";
 
+const ADD = write("counter", "");
+
 /** eu-2 was emptied. It has caught up from eu-1, and stays in doubt, because it does not reach eu-3. */
 function withDoubt(isPlanned = true) {
   const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1 });
   onTestFinished(() => cluster.stopAll());
   const add = (nodeId: string, level: "ONE" | "QUORUM" | "ALL" = "QUORUM", isSloppy = false) =>
-    cluster.execute(cluster.node(nodeId), write("counter", ""), { consistency: { level }, isSloppy });
+    cluster.execute(cluster.node(nodeId), ADD, { consistency: { level }, isSloppy });
   add("eu-1");
   if (isPlanned) change(cluster, "eu-1", { kind: "stage", edit: { replicasPerRegion: 2 } });
   cluster.cut("eu-2", "eu-3");
@@ -24,7 +26,44 @@ it("a write waits for the third replica, also before its loss is noticed", () =>
   const { add, cluster } = withDoubt();
   expect([add("eu-1").kind, add("eu-1", "ALL").kind]).toEqual(["written", "written"]);
   cluster.isolate("eu-3");
-  expect(add("eu-1")).toMatchObject({ reason: "QUORUM_TIMEOUT", message: expect.stringMatching(/^1 of 2/) });
+  expect(add("eu-1")).toMatchObject({
+    reason: "QUORUM_TIMEOUT",
+    message: expect.stringMatching(/^2 of 2.*loss of data/),
+  });
+});
+
+it("a retry waits for the third replica, too", () => {
+  const { cluster } = withDoubt();
+  cluster.isolate("eu-3");
+  for (const isRetry of [false, true]) {
+    const outcome = cluster.execute(cluster.node("eu-1"), ADD, { requestId: "ab".repeat(16), isRetry });
+    expect(outcome).toMatchObject({ reason: "QUORUM_TIMEOUT" });
+  }
+});
+
+it("an acknowledgement does not begin to count when its link ends, nor with the next link", () => {
+  const { cluster } = withDoubt();
+  cluster.isolate("eu-3");
+  const pending = cluster.begin("eu-1", ADD);
+  cluster.runFor(50);
+  cluster.kill(cluster.node("eu-2"));
+  cluster.runFor(1_000);
+  cluster.start(cluster.node("eu-2"));
+  expect(cluster.waitFor(pending)).toMatchObject({ reason: "QUORUM_TIMEOUT" });
+});
+
+it("a write ends when the doubt does", () => {
+  const { cluster } = withDoubt();
+  cluster.healAll();
+  cluster.cut("eu-1", "eu-3");
+  const pending = cluster.begin("eu-1", ADD, { timeoutMs: 20_000 });
+  expect(cluster.waitFor(pending, 30_000).kind).toBe("written");
+});
+
+it("the third replica is reminded of a delta that was lost", () => {
+  const { cluster } = withDoubt();
+  cluster.messageFaults.disturb(1, 3, { dropDelta: 1 }, 50);
+  expect(cluster.execute(cluster.node("eu-1"), ADD, { timeoutMs: 600 }).kind).toBe("written");
 });
 
 describe.each(["eu-1", "eu-2"])("without the third replica, %s", (nodeId) => {

@@ -94,6 +94,16 @@ export function quorumUnavailable(required: number, alive: number, isMeeting: bo
   );
 }
 
+/** Enough replicas are alive, but only `sound` of them are free of doubt. */
+export function quorumInDoubt(required: number, sound: number, isMeeting: boolean): Failure {
+  if (isMeeting) return quorumUnavailable(required, sound, isMeeting);
+  return failure(
+    "QUORUM_UNAVAILABLE",
+    `${required} replicas are needed, and only ${sound} can count, because the others are away or catch up after a loss of data; nothing was done, so try again, at a lower consistency, or in another region`,
+    { required: String(required), alive: String(sound) },
+  );
+}
+
 export function readTimeout(required: number, received: number): Failure {
   return failure(
     "QUORUM_TIMEOUT",
@@ -106,7 +116,7 @@ export function writeTimeout(required: number, received: number): Failure {
   const why =
     received < required
       ? ""
-      : ", but this node could not confirm the write in time, for example because its partition was moving";
+      : ", but this node could not confirm the write in time, for example because its partition was moving, or one of them was catching up after a loss of data";
   return failure(
     "QUORUM_TIMEOUT",
     `${received} of ${required} replicas acknowledged within the deadline${why}; the replicas that acknowledged the write keep it, and the others may still get it`,

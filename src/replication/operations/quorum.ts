@@ -102,24 +102,6 @@ export function countAvailable(parts: readonly QuorumPart[], isCounted: (member:
 }
 
 /**
- * Whether some members vouch that the partition has not moved on (rule 25). A majority of its replicas knew of such a step, but one in doubt
- * may have forgotten it. So where a level needs a majority, half of the replicas have to be free of doubt, unless all have answered.
- */
-export function vouchForLayout(
-  parts: readonly QuorumPart[],
-  isCounted: (member: number) => boolean,
-  isInDoubt: (member: number) => boolean,
-): boolean {
-  for (const { count, members } of parts) {
-    if (count < majority(members)) continue;
-    let sound = 0;
-    for (const member of members) if (isCounted(member) && !isInDoubt(member)) sound++;
-    if (2 * sound < members.length && !members.every(isCounted)) return false;
-  }
-  return true;
-}
-
-/**
  * A copy of a short list with one more item. `push` would make room for sixteen more, and every operation in flight has
  * such lists.
  */
@@ -150,6 +132,10 @@ export class QuorumTracker {
     tracker.#succeeded = this.#succeeded;
     tracker.#stoodIn = this.#stoodIn;
     return tracker;
+  }
+
+  get parts(): readonly QuorumPart[] {
+    return this.#parts;
   }
 
   get required(): number {
@@ -197,11 +183,6 @@ export class QuorumTracker {
       if (counted < count) return false;
     }
     return true;
-  }
-
-  /** See `vouchForLayout`. */
-  isVouched(isInDoubt: (member: number) => boolean): boolean {
-    return vouchForLayout(this.#parts, (member) => this.#counts(member), isInDoubt);
   }
 
   /** Notes that a replica answered. Further answers of the same replica change nothing. */

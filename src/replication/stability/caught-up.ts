@@ -6,13 +6,14 @@
  */
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
+import { PastTime } from "./past-time.js";
 import { holdsAll, type Statement, type Statements } from "./statements.js";
 
 /** A link that was lost is made again within this time. */
 const AWAY_MS = 10_000;
 
 interface Moment {
-  readonly atMs: number;
+  readonly time: PastTime;
   readonly statements: ReadonlyMap<number, Statement>;
 }
 
@@ -21,7 +22,7 @@ export class CaughtUp {
   readonly #statements: Pick<Statements, "get">;
   /** The value is undefined while a statement is missing. */
   readonly #awaited = new WeakMap<PartitionReplica, Moment | undefined>();
-  readonly #untilMs = new WeakMap<PartitionReplica, number>();
+  readonly #reached = new WeakMap<PartitionReplica, PastTime>();
   #cutOffAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(environment: Environment, statements: Pick<Statements, "get">) {
@@ -34,9 +35,9 @@ export class CaughtUp {
     const moment = this.#awaited.get(replica) ?? this.#present(replica, nowMs);
     if (moment !== undefined && this.#hasReached(replica, moment)) {
       this.#awaited.delete(replica);
-      this.#untilMs.set(replica, moment.atMs);
+      this.#reached.set(replica, moment.time);
     } else this.#awaited.set(replica, moment);
-    return this.#untilMs.get(replica) ?? 0;
+    return this.#reached.get(replica)?.seenAt(nowMs) ?? 0;
   }
 
   /** Whether the replica lacked a statement or a write when it was last asked. */
@@ -50,8 +51,8 @@ export class CaughtUp {
   }
 
   /** Undefined while a replica that is not away has not told its clock. */
-  #present({ partition }: PartitionReplica, atMs: number): Moment | undefined {
-    const { liveness, replicaPeers, view } = this.#environment;
+  #present({ partition }: PartitionReplica, nowMs: number): Moment | undefined {
+    const { clock, liveness, replicaPeers, view } = this.#environment;
     const statements = new Map<number, Statement>();
     for (const member of replicaPeers(partition).others) {
       if (this.#isAway(member) || !view.isVoter(partition, member)) continue;
@@ -59,7 +60,7 @@ export class CaughtUp {
       if (statement === undefined || !liveness.isAlive(member)) return undefined;
       statements.set(member, statement);
     }
-    return { atMs, statements };
+    return { time: new PastTime(clock, nowMs), statements };
   }
 
   /** A peer that is away by now, holds the partition no longer, or has lost data, cannot give what it had. */

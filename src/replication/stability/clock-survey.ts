@@ -13,12 +13,17 @@ interface ToldClock {
   readonly isPartial: boolean;
 }
 
-/** Calls back once, with the answers by member, and may do so before it returns. A replica that is away, slow or in doubt has no answer. */
+/**
+ * Calls back once, with the answers by member, and may do so before it returns. A replica that is away, slow or in doubt has no answer.
+ *
+ * @param waitsForDisks whether each replica answers only when all that it has taken so far is durable
+ */
 export function surveyClocks(
   { calls, liveness, timers }: Environment,
   partition: number,
   members: readonly number[],
   done: (answers: ReadonlyMap<number, ToldClock>) => void,
+  waitsForDisks = false,
 ): void {
   const answers = new Map<number, ToldClock>();
   const asked = new Map<number, number>();
@@ -48,7 +53,7 @@ export function surveyClocks(
         since: undefined,
         seen: new VersionVector(),
         hasRows: false,
-        waitMs: 0,
+        waitMs: waitsForDisks ? ANSWER_MS : 0,
       }),
       (reply) => answered(member, reply?.body),
     );

@@ -133,7 +133,7 @@ export class ExpiryReclaimer {
       if (replica === undefined || replica.rows.expirations.soonestMs > nowMs) continue;
       const { expirations } = replica.rows;
       const { passedMs } = expirations;
-      if (passedMs <= Math.min(nowMs, this.#surveyed.untilMs(replica))) expirations.rewind();
+      if (passedMs <= this.#surveyed.untilMs(replica, nowMs)) expirations.rewind();
       else if (passedMs <= nowMs) this.#surveyed.ask(replica, nowMs);
       if (this.#isDue(replica, nowMs)) due.push(replica);
     }
@@ -167,8 +167,8 @@ export class ExpiryReclaimer {
       const members = view.layout.members.map(({ number }) => number);
       return members.filter((member) => !liveness.isAlive(member));
     }
-    const away = replicaPeers(replica.partition).others.filter((member) => !liveness.isAlive(member));
-    if (away.length > 0 && replica.rows.expirations.passedMs <= nowMs) return away;
+    const unheard = this.#surveyed.waitsFor(replica);
+    if (unheard.length > 0 && replica.rows.expirations.passedMs <= nowMs) return unheard;
     if (replica.rows.expirations.soonestMs > nowMs - this.#delayMs(replica))
       return this.#line(replica).slice(0, 1);
     const isBehind = this.#caughtUp.isWaiting(replica);
@@ -203,7 +203,7 @@ export class ExpiryReclaimer {
     const nowMs = this.#environment.liveness.commonPastMs();
     if (nowMs === undefined) return { countersMs: -1, rowsMs: -1 };
     const rowsMs = Math.min(nowMs - this.#delayMs(replica), this.#caughtUp.untilMs(replica, nowMs));
-    return { countersMs: Math.min(rowsMs, this.#surveyed.untilMs(replica)), rowsMs };
+    return { countersMs: Math.min(rowsMs, this.#surveyed.untilMs(replica, nowMs)), rowsMs };
   }
 
   #reclaim(replica: PartitionReplica, rowKey: RowKey, expiresAtMs: number, nowMs: number): void {

@@ -13,6 +13,8 @@ import type { Statements } from "../stability/statements.js";
 
 /** Questions of peers that are kept; beyond it they are answered at once, and the peer asks again later. */
 const KEPT_MAX = 65_536;
+/** So many surveys of clocks wait for the disk at most. */
+const SURVEYS_MAX = 16_384;
 /** Longest wait for dots that the watch has seen elsewhere and this replica lacks. They are fetched meanwhile. */
 const BEHIND_MS = 1_000;
 
@@ -36,6 +38,7 @@ export class ChangeSource {
   readonly #kept = new Map<number, Set<Kept>>();
   readonly #woken = new Set<number>();
   #keptForPeers = 0;
+  #surveys = 0;
 
   /**
    * @param sources the statements of the peers that a catch-up can ask
@@ -64,8 +67,19 @@ export class ChangeSource {
     const answer = (body: ChangesBody): void => {
       links.answerOrHold(from, generation, { type: "changes-reply", id: request.id, body });
     };
+    if (request.range.to === "" && request.waitMs > 0) return this.#answerWhenDurable(from, request, answer);
     const waitMs = this.#keptForPeers < knob("watch-questions", KEPT_MAX) ? request.waitMs : 0;
     this.#ask(from, request, waitMs, answer);
+  }
+
+  /** A survey of clocks that may wait also learns of the writes on their way to the disk. One that finds no room is repeated by its peer. */
+  #answerWhenDurable(from: number, question: ChangesQuestion, answer: (body: ChangesBody) => void): void {
+    if (this.#surveys >= SURVEYS_MAX) return;
+    this.#surveys++;
+    this.#environment.commit.whenDurable(() => {
+      this.#surveys--;
+      this.#ask(from, question, 0, answer);
+    });
   }
 
   /**

@@ -37,15 +37,12 @@ export interface MintedWrite<Write extends AwaitedWrite> {
   readonly fallbacks: WriteFallbacks | undefined;
 }
 
-/** Tells whether the replica of a member is in doubt. */
-export type DoubtTest = (member: number) => boolean;
-
 /** The batch of a write, as its wait sees it. */
 interface Batch<Write extends AwaitedWrite> {
   readonly environment: Environment;
   /** When its deltas left this node, on the monotonic clock. Undefined until then. */
   readonly sentAtMs: number | undefined;
-  doubtOf(write: Write): DoubtTest | undefined;
+  isVouched(write: Write, tracker: QuorumTracker): boolean;
   ended(wait: LevelWait<Write>, end: LevelMet | Failure): void;
 }
 
@@ -87,7 +84,7 @@ export class LevelWait<Write extends AwaitedWrite> implements PendingWrite {
     const { tracker } = this;
     if (member !== undefined && member !== self.number) this.#noteWait(member, true);
     if (!tracker.hasSucceeded(self.number) || !tracker.isSatisfied) return;
-    if (!this.#isVouched()) return;
+    if (!this.#batch.isVouched(this.minted.write, tracker)) return;
     // It is counted again by the later layout, or once the peer that named one has corrected itself.
     if (fence.isBehind) {
       this.#forget ??= fence.whenCurrent(() => {
@@ -105,14 +102,8 @@ export class LevelWait<Write extends AwaitedWrite> implements PendingWrite {
     const { tracker } = this;
     for (const member of tracker.silent) this.#noteWait(member, false);
     // Others may have it before this node's own disk.
-    const most =
-      tracker.hasSucceeded(self.number) && this.#isVouched() ? tracker.required : tracker.required - 1;
+    const most = tracker.hasSucceeded(self.number) ? tracker.required : tracker.required - 1;
     this.#end(writeTimeout(tracker.required, Math.min(tracker.received, most)));
-  }
-
-  #isVouched(): boolean {
-    const isInDoubt = this.#batch.doubtOf(this.minted.write);
-    return isInDoubt === undefined || this.tracker.isVouched(isInDoubt);
   }
 
   #noteWait(member: number, isAnswered: boolean): void {

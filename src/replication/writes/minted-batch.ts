@@ -12,13 +12,8 @@ import type { SharedTimer, Waiting } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
 import type { Failure } from "../operations/operation.js";
-import {
-  type AwaitedWrite,
-  type DoubtTest,
-  type LevelMet,
-  LevelWait,
-  type MintedWrite,
-} from "./level-wait.js";
+import type { QuorumTracker } from "../operations/quorum.js";
+import { type AwaitedWrite, type LevelMet, LevelWait, type MintedWrite } from "./level-wait.js";
 import type { PendingWrites } from "./pending-writes.js";
 import { REMIND_AFTER_MS, type Reminders } from "./reminders.js";
 
@@ -31,8 +26,8 @@ export interface BatchParts<Write extends AwaitedWrite> {
   readonly pending: PendingWrites;
   readonly reminders: Reminders;
   readonly deadlines: SharedTimer;
-  /** Undefined if no doubt of a replica matters for the write. */
-  doubtOf(write: Write): DoubtTest | undefined;
+  /** See `LayoutVouching`. */
+  isVouched(write: Write, tracker: QuorumTracker): boolean;
   /** Answers a write. */
   done(minted: MintedWrite<Write>, end: LevelMet | Failure): void;
 }
@@ -69,8 +64,8 @@ export class MintedBatch<Write extends AwaitedWrite> implements Waiting {
     commit.whenDurable(() => this.#noteDurable());
   }
 
-  doubtOf(write: Write): DoubtTest | undefined {
-    return this.#parts.doubtOf(write);
+  isVouched(write: Write, tracker: QuorumTracker): boolean {
+    return this.#parts.isVouched(write, tracker);
   }
 
   add(minted: MintedWrite<Write>): void {
@@ -98,6 +93,8 @@ export class MintedBatch<Write extends AwaitedWrite> implements Waiting {
 
   wake(): void {
     const dueMs = Math.max(this.wakeAtMs, this.environment.clock.monotonicMs());
+    // A replica that has acknowledged a write may vouch for it by now.
+    for (const wait of this.#waiting) wait?.changed();
     const waiting = this.#waiting.filter((wait) => wait !== undefined);
     if (this.#lookAtMs <= dueMs) this.#remind(waiting, dueMs);
     this.wakeAtMs = Number.POSITIVE_INFINITY;

@@ -33,7 +33,8 @@ export class Reminders {
     if (!tracker.hasSucceeded(self.number)) return;
     const nowMs = clock.monotonicMs();
     const sentAtMs = this.#sentAtMs.get(partition) ?? new Map<number, number>();
-    for (const member of tracker.needed) {
+    // A write that has its count and still waits may need a replica that is free of doubt.
+    for (const member of tracker.isSatisfied ? tracker.silent : tracker.needed) {
       const waitedMs = nowMs - Math.max(sinceMs, sentAtMs.get(member) ?? sinceMs);
       if (waitedMs < REMIND_AFTER_MS + 2 * liveness.roundTripMs(member)) continue;
       if (!liveness.isAlive(member) || liveness.featuresOf(member) < FEATURES.reminders) continue;

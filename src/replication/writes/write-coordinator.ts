@@ -33,19 +33,13 @@ import type {
   Outcome,
   WriteOperation,
 } from "../operations/operation.js";
-import {
-  countAvailable,
-  DEFAULT_CONSISTENCY,
-  type QuorumPart,
-  requiredCount,
-  vouchForLayout,
-} from "../operations/quorum.js";
+import { countAvailable, DEFAULT_CONSISTENCY, type QuorumPart, requiredCount } from "../operations/quorum.js";
 import type { Pulled, PulledRows } from "../reads/level-pull.js";
 import type { ReadCoordinator } from "../reads/read-coordinator.js";
 import type { RowRepair } from "../repair/row-repair.js";
 import type { Statements } from "../stability/statements.js";
 import { addressOf } from "./atomic-batch.js";
-import type { DoubtTest } from "./level-wait.js";
+import { LayoutVouching } from "./layout-vouching.js";
 import { type BatchParts, MintedBatch } from "./minted-batch.js";
 import { PendingWrites } from "./pending-writes.js";
 import { Reminders } from "./reminders.js";
@@ -101,7 +95,7 @@ export class WriteCoordinator {
   readonly #batchParts: BatchParts<Write>;
   /** The last one that a write was minted into. */
   #batch: MintedBatch<Write> | undefined;
-  readonly #statements: Parts["statements"];
+  readonly #vouching: LayoutVouching;
   readonly #levels: Levels;
   readonly #featureLevel: Parts["featureLevel"];
 
@@ -111,7 +105,7 @@ export class WriteCoordinator {
   ) {
     this.#featureLevel = featureLevel;
     this.#levels = levels;
-    this.#statements = statements;
+    this.#vouching = new LayoutVouching(environment, statements);
     this.#environment = environment;
     this.#deltaSender = deltaSender;
     this.#reads = reads;
@@ -125,7 +119,7 @@ export class WriteCoordinator {
       pending: this.#pending,
       reminders: new Reminders(environment, deltaSender),
       deadlines: new SharedTimer(environment),
-      doubtOf: (write) => this.#doubtOf(write),
+      isVouched: (write, tracker) => this.#vouching.isVouched(write, tracker),
       done: ({ last, write }, end) =>
         write.done(end.kind === "failed" ? end : this.#answers.written(write, last, last.replaced, end)),
     };
@@ -210,6 +204,7 @@ export class WriteCoordinator {
     };
     const lookup = new RequestLookup(this.#environment, write.replica, requestId, {
       parts: () => this.#presentParts(write),
+      isVouched: (tracker) => this.#vouching.isVouched(write, tracker),
       deadlineMs: write.deadlineMs,
       waits: write.options.waits,
     });
@@ -262,7 +257,7 @@ export class WriteCoordinator {
     const fallbacks = alive < required && write.options.isSloppy ? this.#chooseFallbacks(write) : undefined;
     if (alive < required && fallbacks === undefined)
       return write.done(quorumUnavailable(required, alive, liveness.isDiscovering));
-    const unvouched = this.#doubtRefusal(write);
+    const unvouched = this.#vouching.refusal(write, write.parts);
     if (unvouched !== undefined) return write.done(unvouched);
     const { operation } = write;
     const refusal =
@@ -271,27 +266,6 @@ export class WriteCoordinator {
     // An ordered write waits until this node's stamps are above those of all writes acknowledged before (rule 24).
     const waitsForStamps = this.#isOrdered(write) && this.#stamps.ask(write);
     if (!waitsForStamps) this.#carryOut(write, fallbacks);
-  }
-
-  /** A sloppy write promises no overlap with reads. Where no partition was ever planned to move, all replicas count, as in the first release. */
-  #doubtOf({ options, replica }: Write): DoubtTest | undefined {
-    const { self, view } = this.#environment;
-    if (replica.doubt === undefined && !this.#statements.hasAnyDoubt) return undefined;
-    if (options.isSloppy || view.layout.isManaged !== true) return undefined;
-    return (member) =>
-      member === self.number
-        ? replica.doubt !== undefined
-        : this.#statements.get(member, replica.partition)?.isInDoubt === true;
-  }
-
-  /** Refuses a write that would wait in vain for a replica that is free of doubt. */
-  #doubtRefusal(write: Write): Failure | undefined {
-    const isInDoubt = this.#doubtOf(write);
-    if (isInDoubt === undefined) return undefined;
-    const { liveness } = this.#environment;
-    if (vouchForLayout(write.parts, (member) => liveness.isAlive(member), isInDoubt)) return undefined;
-    const sound = countAvailable(write.parts, (member) => liveness.isAlive(member) && !isInDoubt(member));
-    return quorumUnavailable(requiredCount(write.parts), sound, liveness.isDiscovering);
   }
 
   #carryOut(write: Write, fallbacks: WriteFallbacks | undefined): void {
@@ -307,10 +281,7 @@ export class WriteCoordinator {
     write: Write,
     fallbacks: WriteFallbacks | undefined,
     before?: Found,
-    rows: PulledRows = rowsReadFirst(
-      write.operation,
-      expiredCounters(write.operation, write.replica, this.#environment.liveness.expiryNowMs()),
-    ),
+    rows: PulledRows = this.#rowsToRead(write),
   ): void {
     this.#pull(write, { ...rows, rowsMax: clearedAtOnce() }, (result) => {
       if (result.kind === "failed") {
@@ -334,6 +305,15 @@ export class WriteCoordinator {
         this.#gatherCleared({ ...write, seenAtLevel, contexts }, found, part, fallbacks),
       );
     });
+  }
+
+  /** A counter may end while the write waits for other rows, so it is read with them. */
+  #rowsToRead({ operation, options, replica }: Write): PulledRows {
+    const nowMs = this.#environment.liveness.expiryNowMs();
+    const rows = rowsReadFirst(operation, expiredCounters(operation, replica, nowMs));
+    if (rows.rowKeys.size === 0 && rows.ranges.length === 0) return rows;
+    const ending = expiredCounters(operation, replica, nowMs + options.timeoutMs);
+    return ending.length === 0 ? rows : rowsReadFirst(operation, ending);
   }
 
   /** A client can ask for it, and an operator can set it for a bucket. By default, levels inside a region are ordered. */

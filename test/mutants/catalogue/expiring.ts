@@ -190,6 +190,54 @@ export const EXPIRING: readonly Mutant[] = [
     ],
   },
   {
+    name: "counter-reclaimed-before-a-flush",
+    rule: "expiry",
+    why: "the durable clock of a peer has all its writes",
+    edits: [
+      {
+        file: "src/replication/stability/surveyed-writes.ts",
+        find: "answered, true)",
+        replace: "answered)",
+      },
+    ],
+  },
+  {
+    name: "counter-reclaimed-before-a-handover",
+    rule: "expiry",
+    why: "only voters have writes",
+    edits: [
+      {
+        file: "src/replication/stability/surveyed-writes.ts",
+        find: "!view.isNewcomer(",
+        replace: "view.isVoter(",
+      },
+    ],
+  },
+  {
+    name: "survey-in-the-future",
+    rule: "expiry",
+    why: "clocks are never set back",
+    edits: [
+      {
+        file: "src/replication/stability/past-time.ts",
+        find: "nowMs - Math.floor(",
+        replace: "nowMs + Math.floor(",
+      },
+    ],
+  },
+  {
+    name: "counter-ends-during-a-read",
+    rule: "expiry",
+    why: "a counter that is alive before a read is so after it",
+    edits: [
+      {
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "nowMs + options.timeoutMs",
+        replace: "Math.min(nowMs, nowMs + options.timeoutMs)",
+      },
+    ],
+  },
+  {
     name: "counter-reclaimed-unanswered",
     rule: "expiry",
     why: "a live peer that does not answer has nothing new",
@@ -208,8 +256,8 @@ export const EXPIRING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/surveyed-writes.ts",
-        find: "answers.every(",
-        replace: "answers.some(",
+        find: "[...answers.values()].every(",
+        replace: "[...answers.values()].some(",
       },
     ],
   },

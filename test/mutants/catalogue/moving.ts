@@ -1225,9 +1225,57 @@ export const MOVING: readonly Mutant[] = [
     why: "a replica that has the write on its disk counts",
     edits: [
       {
-        file: "src/replication/operations/quorum.ts",
-        find: "isCounted(member) && !isInDoubt(member)",
-        replace: "isCounted(member) || isInDoubt(member)",
+        file: "src/replication/writes/layout-vouching.ts",
+        find: "isCounted(member) && vouches(member)",
+        replace: "isCounted(member) && (vouches(member) || count > 0)",
+      },
+    ],
+  },
+  {
+    name: "retry-needs-no-voucher",
+    rule: "25",
+    why: "the first attempt has looked at doubts",
+    edits: [
+      {
+        file: "src/replication/writes/request-lookup.ts",
+        find: " && this.#goal.isVouched(this.#tracker)",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "silence-vouches",
+    rule: "25",
+    why: "a replica in doubt would have said so",
+    edits: [
+      {
+        file: "src/replication/writes/layout-vouching.ts",
+        find: "member) === false",
+        replace: "member) !== true",
+      },
+    ],
+  },
+  {
+    name: "end-of-a-doubt-unnoticed",
+    rule: "25",
+    why: "only an acknowledgement can complete a write",
+    edits: [
+      {
+        file: "src/replication/writes/minted-batch.ts",
+        find: "for (const wait of this.#waiting) wait?.changed();",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "voucher-not-reminded",
+    rule: "25",
+    why: "a write that has its count needs nobody",
+    edits: [
+      {
+        file: "src/replication/writes/reminders.ts",
+        find: "tracker.isSatisfied ? tracker.silent : tracker.needed",
+        replace: "tracker.needed",
       },
     ],
   },
@@ -1238,8 +1286,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/level-wait.ts",
-        find: "if (!this.#isVouched()) return;",
-        replace: "this.#isVouched();",
+        find: "if (!this.#batch.isVouched(this.minted.write, tracker)) return;",
+        replace: "this.#batch.isVouched(this.minted.write, tracker);",
       },
     ],
   },

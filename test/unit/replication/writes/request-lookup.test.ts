@@ -20,8 +20,8 @@ function begin(lab: Lab, parts: () => readonly QuorumPart[]): { kind?: string } 
   const { environment, replica } = lab.node(1);
   const deadlineMs = environment.clock.monotonicMs() + 1_000;
   const result: { kind?: string } = {};
-  new RequestLookup(environment, replica, REQUEST_ID, { parts, deadlineMs }).run((found) =>
-    Object.assign(result, found),
+  new RequestLookup(environment, replica, REQUEST_ID, { parts, isVouched: () => true, deadlineMs }).run(
+    (found) => Object.assign(result, found),
   );
   return result;
 }
@@ -74,7 +74,11 @@ describe("the answers of replicas that do not know a request", () => {
     const { environment, replica, sent } = lab.node(1);
     lab.holds = ({ type }, from) => type === "lookup-reply" && from === 3;
     const done = vi.fn();
-    const goal = { parts: () => FORMER, deadlineMs: environment.clock.monotonicMs() + 500 };
+    const goal = {
+      isVouched: () => true,
+      parts: () => FORMER,
+      deadlineMs: environment.clock.monotonicMs() + 500,
+    };
     new RequestLookup(environment, replica, REQUEST_ID, goal).run(done);
     lab.runFor(50);
     Object.assign(environment, {
@@ -147,7 +151,11 @@ it("cannot tell at its deadline whether an unknown request was applied, while th
   vi.spyOn(environment.fence, "isBehind", "get").mockReturnValue(true);
   lab.loses = () => true;
   const done = vi.fn();
-  const goal = { parts: () => FORMER, deadlineMs: environment.clock.monotonicMs() + 500 };
+  const goal = {
+    isVouched: () => true,
+    parts: () => FORMER,
+    deadlineMs: environment.clock.monotonicMs() + 500,
+  };
   new RequestLookup(environment, replica, REQUEST_ID, goal).run(done);
   lab.runFor(1_000);
   expect(done.mock.calls).toEqual([[{ kind: "cannot-tell" }]]);
@@ -160,6 +168,7 @@ it("ends once where this replica alone is enough and no link is up", () => {
   for (const peer of [2, 3]) environment.links.down(peer);
   const done = vi.fn();
   const goal = {
+    isVouched: () => true,
     parts: () => [{ count: 1, members: [1, 2, 3] }],
     deadlineMs: environment.clock.monotonicMs() + 500,
   };
