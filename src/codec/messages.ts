@@ -79,7 +79,7 @@ export interface AckEntry {
   readonly counter: number;
 }
 
-/** A write of the sender waits for the acknowledgement of this dot. */
+/** A write of the sender waits for the acknowledgement of this dot. With the counter 0, it waits for the clock message of the partition. */
 interface ReminderMessage extends AckEntry {
   readonly type: "reminder";
 }

@@ -571,6 +571,7 @@ export class Replicator {
         }
         return;
       case "reminder":
+        if (message.counter === 0) return this.#clockGossip.repeat(from, message.partition);
         return this.#receiver.remind(message);
       case "clock":
         if (closesSelf(this.#environment, message)) return;

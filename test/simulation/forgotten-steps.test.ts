@@ -85,3 +85,37 @@ describe.each(["eu-1", "eu-2"])("without the third replica, %s", (nodeId) => {
     expect(add(nodeId).kind).toBe("written");
   });
 });
+
+describe("where one replica is dead, and none has lost data", () => {
+  const EACH = { consistency: { level: "EACH_QUORUM" }, timeoutMs: 1_000 } as const;
+
+  function without(nodeId: string): SimulatedCluster {
+    const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 3, partitions: 1 });
+    onTestFinished(() => cluster.stopAll());
+    cluster.execute(cluster.node("eu-1"), ADD);
+    change(cluster, "eu-1", { kind: "stage", edit: { replicasPerRegion: 2 } });
+    cluster.runFor(5_000);
+    cluster.kill(cluster.node(nodeId));
+    cluster.runFor(10_000);
+    return cluster;
+  }
+
+  it("an acknowledgement still counts when its sender has died", () => {
+    const cluster = without("eu-3");
+    const pending = cluster.begin("eu-1", ADD, EACH);
+    cluster.runFor(20);
+    expect(pending.outcome).toBeUndefined();
+    cluster.kill(cluster.node("eu-2"));
+    expect(cluster.waitFor(pending).kind).toBe("written");
+  });
+
+  it("a write asks for a statement that was lost", () => {
+    const cluster = without("us-3");
+    cluster.cut("eu-1", "us-2");
+    cluster.runFor(10_000);
+    cluster.messageFaults.disturb(cluster.node("us-2").member.number, 1, { drop: 1 }, 9_000);
+    cluster.healAll();
+    cluster.runFor(9_500);
+    expect(cluster.execute(cluster.node("eu-1"), ADD, EACH).kind).toBe("written");
+  });
+});

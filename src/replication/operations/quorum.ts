@@ -121,6 +121,8 @@ export class QuorumTracker {
   /** These are arrays, because they have at most one entry for each replica of a row. */
   #succeeded = NOBODY;
   #stoodIn = NOBODY;
+  /** Those of the answers that vouch for the layout. Undefined where none has to. See `LayoutVouching`. */
+  vouchers: readonly number[] | undefined;
 
   constructor(parts: readonly QuorumPart[]) {
     this.#parts = parts;
@@ -131,6 +133,7 @@ export class QuorumTracker {
     const tracker = new QuorumTracker(parts);
     tracker.#succeeded = this.#succeeded;
     tracker.#stoodIn = this.#stoodIn;
+    tracker.vouchers = this.vouchers;
     return tracker;
   }
 
@@ -150,6 +153,17 @@ export class QuorumTracker {
   /** How many replicas answered, whether or not the level needs them. */
   get answers(): number {
     return this.#succeeded.length;
+  }
+
+  get succeeded(): readonly number[] {
+    return this.#succeeded;
+  }
+
+  /** The replicas that could still vouch for the layout, where some have to. */
+  get unvouched(): readonly number[] {
+    return this.#parts.flatMap(({ members }) =>
+      members.filter((member) => this.vouchers?.includes(member) === false),
+    );
   }
 
   /** The replicas that have not answered. */

@@ -135,6 +135,12 @@ export class ClockGossip {
     return far[(turn + apart) % far.length];
   }
 
+  /** A write of the peer waits for this statement. */
+  repeat(peer: number, partition: number): void {
+    if (this.#environment.replica(partition) !== undefined && this.#isSharedWith(peer, partition))
+      this.#tell(peer, partition, "in any case");
+  }
+
   /** Sends a partition's clock to all its replicas at once, even if they have it. */
   sendToAllPeers(partition: number): void {
     for (const member of this.#environment.replicaPeers(partition).others)

@@ -36,13 +36,21 @@ export class LayoutVouching {
     return quorumInDoubt(requiredCount(parts), sound, liveness.isDiscovering);
   }
 
-  /** A peer vouches only by a statement on its present link. Its word of a doubt may have been lost, or have ended with a link. */
-  isVouched({ options, replica }: VouchedWrite, tracker: QuorumTracker): boolean {
+  /**
+   * Notes in the tracker who vouches by now, and returns whether those are enough. A peer has to say on its present link that it is free of
+   * doubt, because its word of a doubt may have been lost. What was noted of it stays when the link ends.
+   */
+  recount({ options, replica }: VouchedWrite, tracker: QuorumTracker): boolean {
     if (!this.#appliesTo(options)) return true;
+    const vouchers = tracker.succeeded.filter((member) => {
+      const isInDoubt = this.#isInDoubt(replica, member);
+      return isInDoubt === undefined ? tracker.vouchers?.includes(member) : !isInDoubt;
+    });
+    tracker.vouchers = vouchers;
     return areEnough(
       tracker.parts,
       (member) => tracker.hasSucceeded(member),
-      (member) => this.#isInDoubt(replica, member) === false,
+      (member) => vouchers.includes(member),
     );
   }
 

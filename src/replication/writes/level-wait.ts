@@ -42,7 +42,7 @@ interface Batch<Write extends AwaitedWrite> {
   readonly environment: Environment;
   /** When its deltas left this node, on the monotonic clock. Undefined until then. */
   readonly sentAtMs: number | undefined;
-  isVouched(write: Write, tracker: QuorumTracker): boolean;
+  recountVouchers(write: Write, tracker: QuorumTracker): boolean;
   ended(wait: LevelWait<Write>, end: LevelMet | Failure): void;
 }
 
@@ -83,8 +83,9 @@ export class LevelWait<Write extends AwaitedWrite> implements PendingWrite {
     const { fence, self } = this.#batch.environment;
     const { tracker } = this;
     if (member !== undefined && member !== self.number) this.#noteWait(member, true);
+    const isVouched = this.#batch.recountVouchers(this.minted.write, tracker);
     if (!tracker.hasSucceeded(self.number) || !tracker.isSatisfied) return;
-    if (!this.#batch.isVouched(this.minted.write, tracker)) return;
+    if (!isVouched) return;
     // It is counted again by the later layout, or once the peer that named one has corrected itself.
     if (fence.isBehind) {
       this.#forget ??= fence.whenCurrent(() => {

@@ -26,8 +26,8 @@ export interface BatchParts<Write extends AwaitedWrite> {
   readonly pending: PendingWrites;
   readonly reminders: Reminders;
   readonly deadlines: SharedTimer;
-  /** See `LayoutVouching`. */
-  isVouched(write: Write, tracker: QuorumTracker): boolean;
+  /** See `LayoutVouching.recount`. */
+  recountVouchers(write: Write, tracker: QuorumTracker): boolean;
   /** Answers a write. */
   done(minted: MintedWrite<Write>, end: LevelMet | Failure): void;
 }
@@ -64,8 +64,8 @@ export class MintedBatch<Write extends AwaitedWrite> implements Waiting {
     commit.whenDurable(() => this.#noteDurable());
   }
 
-  isVouched(write: Write, tracker: QuorumTracker): boolean {
-    return this.#parts.isVouched(write, tracker);
+  recountVouchers(write: Write, tracker: QuorumTracker): boolean {
+    return this.#parts.recountVouchers(write, tracker);
   }
 
   add(minted: MintedWrite<Write>): void {

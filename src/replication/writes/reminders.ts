@@ -34,13 +34,16 @@ export class Reminders {
     const nowMs = clock.monotonicMs();
     const sentAtMs = this.#sentAtMs.get(partition) ?? new Map<number, number>();
     // A write that has its count and still waits may need a replica that is free of doubt.
-    for (const member of tracker.isSatisfied ? tracker.silent : tracker.needed) {
+    for (const member of tracker.isSatisfied ? tracker.unvouched : tracker.needed) {
+      if (member === self.number) continue;
       const waitedMs = nowMs - Math.max(sinceMs, sentAtMs.get(member) ?? sinceMs);
       if (waitedMs < REMIND_AFTER_MS + 2 * liveness.roundTripMs(member)) continue;
       if (!liveness.isAlive(member) || liveness.featuresOf(member) < FEATURES.reminders) continue;
       if (this.#mayOvertake(partition, member, tracker)) continue;
       this.#sentAtMs.set(partition, sentAtMs.set(member, nowMs));
-      if (links.send(member, { type: "reminder", partition, actor, counter }))
+      // Of a replica that has acknowledged the write, only the statement is missing.
+      const awaited = tracker.hasSucceeded(member) ? 0 : counter;
+      if (links.send(member, { type: "reminder", partition, actor, counter: awaited }))
         counters.add("write_reminders");
     }
   }

@@ -37,8 +37,8 @@ type LookupResult =
 interface Goal {
   /** The replicas that count at present. */
   readonly parts: () => readonly QuorumPart[];
-  /** See `LayoutVouching`. */
-  readonly isVouched: (tracker: QuorumTracker) => boolean;
+  /** See `LayoutVouching.recount`. */
+  readonly recountVouchers: (tracker: QuorumTracker) => boolean;
   /** On the monotonic clock. */
   readonly deadlineMs: number;
   readonly waits?: Waits | undefined;
@@ -171,7 +171,7 @@ export class RequestLookup {
     if (fence.isBehind) return;
     if (this.#found !== undefined) {
       this.#tracker = this.#tracker.under(this.#goal.parts());
-      if (this.#tracker.isSatisfied && this.#goal.isVouched(this.#tracker))
+      if (this.#goal.recountVouchers(this.#tracker) && this.#tracker.isSatisfied)
         this.#end({ kind: "found", minted: this.#found, acksReceived: this.#tracker.answers });
     } else if (this.#open.size === 0) {
       const isUnknown = [self.number, ...this.#peers].every((member) => this.#unaware.has(member));

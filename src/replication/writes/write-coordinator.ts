@@ -119,7 +119,7 @@ export class WriteCoordinator {
       pending: this.#pending,
       reminders: new Reminders(environment, deltaSender),
       deadlines: new SharedTimer(environment),
-      isVouched: (write, tracker) => this.#vouching.isVouched(write, tracker),
+      recountVouchers: (write, tracker) => this.#vouching.recount(write, tracker),
       done: ({ last, write }, end) =>
         write.done(end.kind === "failed" ? end : this.#answers.written(write, last, last.replaced, end)),
     };
@@ -204,7 +204,7 @@ export class WriteCoordinator {
     };
     const lookup = new RequestLookup(this.#environment, write.replica, requestId, {
       parts: () => this.#presentParts(write),
-      isVouched: (tracker) => this.#vouching.isVouched(write, tracker),
+      recountVouchers: (tracker) => this.#vouching.recount(write, tracker),
       deadlineMs: write.deadlineMs,
       waits: write.options.waits,
     });

@@ -312,6 +312,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "counter-reclaimed-before-a-handover": { file: "test/simulation/prolonged-counters.test.ts" },
   "survey-in-the-future": { file: "test/simulation/prolonged-counters.test.ts" },
   "counter-ends-during-a-read": { file: "test/simulation/prolonged-counters.test.ts" },
+  "voucher-ends-with-its-link": { file: "test/simulation/forgotten-steps.test.ts" },
+  "statement-not-asked-for": { file: "test/simulation/forgotten-steps.test.ts" },
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

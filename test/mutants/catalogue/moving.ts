@@ -1238,7 +1238,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/request-lookup.ts",
-        find: " && this.#goal.isVouched(this.#tracker)",
+        find: "this.#goal.recountVouchers(this.#tracker) && ",
         replace: "",
       },
     ],
@@ -1250,8 +1250,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/layout-vouching.ts",
-        find: "member) === false",
-        replace: "member) !== true",
+        find: "tracker.vouchers?.includes(member)",
+        replace: "true",
       },
     ],
   },
@@ -1274,8 +1274,32 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/reminders.ts",
-        find: "tracker.isSatisfied ? tracker.silent : tracker.needed",
+        find: "tracker.isSatisfied ? tracker.unvouched : tracker.needed",
         replace: "tracker.needed",
+      },
+    ],
+  },
+  {
+    name: "voucher-ends-with-its-link",
+    rule: "25",
+    why: "a statement of the past proves nothing",
+    edits: [
+      {
+        file: "src/replication/writes/layout-vouching.ts",
+        find: "tracker.vouchers?.includes(member)",
+        replace: "false",
+      },
+    ],
+  },
+  {
+    name: "statement-not-asked-for",
+    rule: "25",
+    why: "the next round brings every statement",
+    edits: [
+      {
+        file: "src/replication/writes/reminders.ts",
+        find: "tracker.hasSucceeded(member) ? 0 : counter",
+        replace: "counter",
       },
     ],
   },
@@ -1286,8 +1310,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/level-wait.ts",
-        find: "if (!this.#batch.isVouched(this.minted.write, tracker)) return;",
-        replace: "this.#batch.isVouched(this.minted.write, tracker);",
+        find: "if (!isVouched) return;",
+        replace: "void isVouched;",
       },
     ],
   },

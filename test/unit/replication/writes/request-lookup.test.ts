@@ -20,7 +20,7 @@ function begin(lab: Lab, parts: () => readonly QuorumPart[]): { kind?: string } 
   const { environment, replica } = lab.node(1);
   const deadlineMs = environment.clock.monotonicMs() + 1_000;
   const result: { kind?: string } = {};
-  new RequestLookup(environment, replica, REQUEST_ID, { parts, isVouched: () => true, deadlineMs }).run(
+  new RequestLookup(environment, replica, REQUEST_ID, { parts, recountVouchers: () => true, deadlineMs }).run(
     (found) => Object.assign(result, found),
   );
   return result;
@@ -75,7 +75,7 @@ describe("the answers of replicas that do not know a request", () => {
     lab.holds = ({ type }, from) => type === "lookup-reply" && from === 3;
     const done = vi.fn();
     const goal = {
-      isVouched: () => true,
+      recountVouchers: () => true,
       parts: () => FORMER,
       deadlineMs: environment.clock.monotonicMs() + 500,
     };
@@ -152,7 +152,7 @@ it("cannot tell at its deadline whether an unknown request was applied, while th
   lab.loses = () => true;
   const done = vi.fn();
   const goal = {
-    isVouched: () => true,
+    recountVouchers: () => true,
     parts: () => FORMER,
     deadlineMs: environment.clock.monotonicMs() + 500,
   };
@@ -168,7 +168,7 @@ it("ends once where this replica alone is enough and no link is up", () => {
   for (const peer of [2, 3]) environment.links.down(peer);
   const done = vi.fn();
   const goal = {
-    isVouched: () => true,
+    recountVouchers: () => true,
     parts: () => [{ count: 1, members: [1, 2, 3] }],
     deadlineMs: environment.clock.monotonicMs() + 500,
   };
