@@ -95,27 +95,30 @@ describe("stop", () => {
     cluster.stopAll();
   });
 
-  it("leaves no write in doubt that was to be forwarded here after a slow replica", () => {
-    const cluster = SimulatedCluster.ready({
-      regions: ["eu"],
-      nodesPerRegion: 4,
-      partitions: 1,
-      waiting: ["eu-4"],
-    });
-    // The forwarder asks the replicas in the order of their numbers.
-    for (const member of [2, 3])
-      cluster.world.network.setLatency(4, member, { baseMs: 3 * member, jitterMs: 0 });
-    cluster.runFor(20_000);
-    const { disk } = cluster.node("eu-1").host;
-    disk.slowFactor = 2_000;
-    const first = cluster.put("eu-3", "k", "v", { session: new VersionVector() });
-    if (first.kind === "failed") throw new Error(first.message);
-    const write = cluster.begin("eu-4", putOf("k", "w"), { session: first.seen, timeoutMs: 20_000 });
-    disk.slowFactor = 1;
-    cluster.stop(cluster.node("eu-2"));
-    expect(cluster.waitFor(write, 30_000)).toMatchObject({ kind: "written" });
-    cluster.stopAll();
-  });
+  it.each([
+    { regions: ["eu"], nodesPerRegion: 4, nodeIds: ["eu-1", "eu-2", "eu-3", "eu-4"] },
+    { regions: ["ap", "eu", "sa", "us"], nodesPerRegion: 1, nodeIds: ["ap-1", "eu-1", "sa-1", "us-1"] },
+  ] as const)(
+    "fails no write that was to be forwarded here after a slow replica: $regions",
+    ({ nodeIds, ...shape }) => {
+      const [slow, stopping, last, forwarder] = nodeIds;
+      const cluster = SimulatedCluster.ready({ ...shape, partitions: 1, waiting: [forwarder] });
+      // The forwarder asks the replicas in the order of their numbers.
+      for (const member of [1, 2, 3])
+        cluster.world.network.setLatency(4, member, { baseMs: 3 * member, jitterMs: 0 });
+      cluster.runFor(20_000);
+      const { disk } = cluster.node(slow).host;
+      disk.slowFactor = 2_000;
+      const first = cluster.put(last, "k", "v", { session: new VersionVector() });
+      if (first.kind === "failed") throw new Error(first.message);
+      const write = cluster.begin(forwarder, putOf("k", "w"), { session: first.seen, timeoutMs: 20_000 });
+      cluster.runFor(500);
+      disk.slowFactor = 1;
+      cluster.stop(cluster.node(stopping));
+      expect(cluster.waitFor(write, 30_000)).toMatchObject({ kind: "written" });
+      cluster.stopAll();
+    },
+  );
 
   it("ends a catch-up in the middle, which a restart takes up again", () => {
     const cluster = SimulatedCluster.ready({ partitions: 1 });
