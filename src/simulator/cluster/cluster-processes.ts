@@ -56,6 +56,8 @@ export interface RunningNode {
   isUp: boolean;
   /** The other members have removed it from the cluster, and it knows. */
   isRemoved: boolean;
+  /** The version of the layout that has removed it, if it was told one. */
+  removedBy?: number;
   /** It was removed and knew none of the members that are left, so nobody could tell it. It was stopped without a quarantine. */
   isStranded: boolean;
   /** The writes that only this node had when it was removed. */

@@ -103,7 +103,7 @@ export class NodeKeeper implements NodeOwner {
     this.#events.tell(`${node.member.nodeId} ended: ${end.message}`);
     this.#events.ended(node, end);
     if (end.kind === "incarnation-behind") node.minimumIncarnation = end.knownIncarnation + 1;
-    if (end.kind === "removed") return this.#takeOut(node);
+    if (end.kind === "removed") return this.#takeOut(node, end.message);
     const life = this.#lifeOf(node);
     const { api } = node;
     // This happens later, because a node must not be stopped from inside its own call.
@@ -118,10 +118,12 @@ export class NodeKeeper implements NodeOwner {
   }
 
   /** Keeps the writes that only this node has, and never starts it again. */
-  #takeOut(node: RunningNode): void {
+  #takeOut(node: RunningNode, message: string): void {
     const { api } = node;
     const life = this.#lifeOf(node);
     node.isRemoved = true;
+    const version = / by layout (\d+)/.exec(message)?.[1];
+    if (version !== undefined) node.removedBy = Number(version);
     this.#time.schedule(0, () => {
       if (this.#lifeOf(node) !== life) return;
       node.quarantine.length = 0;

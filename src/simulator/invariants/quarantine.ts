@@ -2,6 +2,8 @@
  * (a) The quarantine of a removed node has what only that node had. If it alone acknowledged a put that does not exist
  * in the cluster at the end, the put is in its quarantine, or another write has replaced it. This also applies to its
  * own dots on its disk that no other disk ever had, acknowledged or not.
+ *
+ * The node may have handed the put to a member that only a later layout has removed. The quarantine of that member then counts, too.
  */
 import { actorMember, type Dot, formatDot } from "../../causality/index.js";
 import { openUnlessDamaged, readRow } from "../../codec/index.js";
@@ -23,7 +25,7 @@ interface Facts {
   readonly disks: Disks;
 }
 
-type Judged = Pick<RunningNode, "isRemoved" | "member" | "quarantine">;
+type Judged = Pick<RunningNode, "isRemoved" | "member" | "quarantine" | "removedBy">;
 
 export function checkQuarantine(
   history: History,
@@ -37,7 +39,8 @@ export function checkQuarantine(
   for (const node of nodes.filter(({ isRemoved }) => isRemoved))
     for (const read of final)
       for (const write of history.writesOf(read.key))
-        if (isLost(write, read, { history, disks }, node)) throw lost(write, node);
+        if (isLost(write, read, { history, disks }, node) && !isPassedOn(write, node, nodes))
+          throw lost(write, node);
 }
 
 /** The parts of a node that are searched for such dots. */
@@ -74,8 +77,17 @@ function isLost(
 ): boolean {
   if (write.kind !== "put" || write.fate !== "acknowledged" || write.minter !== member.number) return false;
   if (final.texts.includes(write.value)) return false;
-  if (quarantine.some(({ hlc, key }) => hlc === write.hlc && key.toString() === write.key.name)) return false;
+  if (isAmong(write, quarantine)) return false;
   return !history.writesOf(write.key).some((other) => mayReplace(other, write, disks));
+}
+
+function isPassedOn(write: Write, { removedBy }: Judged, nodes: readonly Judged[]): boolean {
+  if (removedBy === undefined) return false;
+  return nodes.some((other) => (other.removedBy ?? 0) > removedBy && isAmong(write, other.quarantine));
+}
+
+function isAmong(write: Write, quarantine: Judged["quarantine"]): boolean {
+  return quarantine.some(({ hlc, key }) => hlc === write.hlc && key.toString() === write.key.name);
 }
 
 /**

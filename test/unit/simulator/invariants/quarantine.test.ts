@@ -21,12 +21,16 @@ const MEMBER = {
   adminAddress: "h:3",
 };
 
-function check(story: Story, kept: readonly bigint[], isRemoved = true, lostDisk = false) {
-  const quarantine = kept.map((hlc): UnreplicatedWrite => {
+function quarantineOf(story: Story, kept: readonly bigint[]): UnreplicatedWrite[] {
+  return kept.map((hlc): UnreplicatedWrite => {
     const dot = { actor: actorOf(GONE, 1), counter: 1 };
     const key = Buffer.from(story.multi.name);
     return { partition: 0, type: 2, bucket: "b", key, element: [], dot, hlc, state: { kind: "deleted" } };
   });
+}
+
+function check(story: Story, kept: readonly bigint[], isRemoved = true, lostDisk = false) {
+  const quarantine = quarantineOf(story, kept);
   const budget = new DamageBudget(GONE);
   budget.destroyed(GONE, 50, lostDisk ? "seen" : "removed");
   const final = [readOf(story.multi, 100, { other: 90 })];
@@ -46,6 +50,22 @@ it("(a) what only a removed node had is in its quarantine, unless it was replace
   expect(check(story, [], true, true)).not.toThrow();
   story.write(story.multi, "v2", 20, { observed: ["v1"], minter: 1 });
   expect(check(story, [])).not.toThrow();
+});
+
+it("(a) the quarantine of another node counts only if a later layout has removed that one", () => {
+  const story = new Story();
+  story.write(story.multi, "v1", 10, { minter: GONE, acksReceived: 1 });
+  const beside = (removedBy: number, kept: readonly bigint[]) => () => {
+    const nodes = [
+      { member: MEMBER, isRemoved: true, removedBy: 2, quarantine: [] },
+      { member: { ...MEMBER, number: 4 }, isRemoved: true, removedBy, quarantine: quarantineOf(story, kept) },
+    ];
+    const final = [readOf(story.multi, 100, { other: 90 })];
+    checkQuarantine(story.history, final, nodes, new DamageBudget(GONE), { mintedBy: () => [] });
+  };
+  expect(beside(3, [10n])).not.toThrow();
+  expect(beside(3, [])).toThrow("v1");
+  expect(beside(2, [10n])).toThrow("v1");
 });
 
 it("(a) whatever a removed node shows that no other disk ever had is in its quarantine", () => {
