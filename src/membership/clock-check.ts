@@ -12,7 +12,7 @@ import type { FailureDetector } from "./failure-detector.js";
  * about to fail, and must not keep a cut-off node from writing.
  */
 const GROSS_DRIFT_MS = 60_000;
-/** No drift is remembered for this long after our clock has jumped. If the machine was suspended, it is the measurements that are old. */
+/** For this long, a drift that jumps of our clock explain is not remembered. If the machine was suspended, it is the measurements that are old. */
 const AFTER_JUMP_MS = 10_000;
 
 interface ClockSettings {
@@ -45,6 +45,8 @@ export class ClockCheck {
   /** The wall clock minus the monotonic one, at the last measurement. */
   #leadMs: number | undefined;
   #jumpedAtMs = Number.NEGATIVE_INFINITY;
+  /** The sum of the sizes of the jumps until then that have followed each other closely. */
+  #jumpsMs = 0;
   #logged: "well" | "drifting" | "apart" = "well";
 
   constructor(
@@ -157,12 +159,12 @@ export class ClockCheck {
   }
 
   /**
-   * A clock that was found grossly wrong does not become right because a peer restarts. It counts as wrong until it is set, until a peer
-   * agrees with it, or until no peer is left that could.
+   * A clock that was found grossly wrong does not become right because a peer restarts. It counts as wrong until it is set by about as much,
+   * until a peer agrees with it, or until no peer is left that could.
    */
   #withGrossDrift(now: ClockOffsets): ClockOffsets {
     if (now.driftMs !== undefined) {
-      const isGross = Math.abs(now.driftMs) > GROSS_DRIFT_MS && now.atMs - this.#jumpedAtMs >= AFTER_JUMP_MS;
+      const isGross = Math.abs(now.driftMs) - this.#recentJumpsMs(now.atMs) > GROSS_DRIFT_MS;
       this.#gross = isGross ? now : undefined;
       return now;
     }
@@ -175,10 +177,18 @@ export class ClockCheck {
   }
 
   #noteJump(leadMs: number, atMs: number): void {
-    if (!this.#isNear(leadMs - (this.#leadMs ?? leadMs))) {
-      this.#jumpedAtMs = atMs;
-      this.#gross = undefined;
-    }
+    const jumpMs = leadMs - (this.#leadMs ?? leadMs);
     this.#leadMs = leadMs;
+    if (this.#isNear(jumpMs)) return;
+    this.#jumpsMs = this.#recentJumpsMs(atMs) + Math.abs(jumpMs);
+    this.#jumpedAtMs = atMs;
+    const gross = this.#gross;
+    if (gross?.driftMs === undefined) return;
+    const staysGross = Math.abs(gross.driftMs) - Math.abs(jumpMs) > GROSS_DRIFT_MS;
+    this.#gross = staysGross ? { ...gross, driftMs: gross.driftMs + jumpMs } : undefined;
+  }
+
+  #recentJumpsMs(atMs: number): number {
+    return atMs - this.#jumpedAtMs < AFTER_JUMP_MS ? this.#jumpsMs : 0;
   }
 }

@@ -314,6 +314,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "counter-ends-during-a-read": { file: "test/simulation/prolonged-counters.test.ts" },
   "voucher-ends-with-its-link": { file: "test/simulation/forgotten-steps.test.ts" },
   "statement-not-asked-for": { file: "test/simulation/forgotten-steps.test.ts" },
+  "any-jump-explains-a-drift": fixture("wrong-clock-set-by-a-little"),
   "repeated-page-taken-twice": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "snapshot-ends-with-its-link": { file: "test/unit/replication/catch-up/copy.test.ts" },
   "second-history-merged": { file: "test/simulation/second-history.test.ts" },

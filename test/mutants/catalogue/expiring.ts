@@ -262,6 +262,18 @@ export const EXPIRING: readonly Mutant[] = [
     ],
   },
   {
+    name: "any-jump-explains-a-drift",
+    rule: "21",
+    why: "a clock that was just set is right",
+    edits: [
+      {
+        file: "src/membership/clock-check.ts",
+        find: "? this.#jumpsMs : 0",
+        replace: "? this.#jumpsMs * 1e9 : 0",
+      },
+    ],
+  },
+  {
     name: "write-by-an-old-ttl",
     rule: "expiry",
     why: "the settings on the disk are those of the cluster",

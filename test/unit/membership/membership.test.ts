@@ -458,6 +458,13 @@ describe("the clock of a node", () => {
       expect(leftAlone(50_000).membership.clockDrift()).toBeUndefined();
     });
 
+    it("is still wrong after it was set by a small part of that", () => {
+      const fixture = leftAlone(HOUR_MS);
+      fixture.host.clock.step(-2_000);
+      fixture.runFor(1);
+      expect(fixture.membership.clockDrift()).toContain("3598000 ms from the median of 3 nodes");
+    });
+
     it("counts again if it had just jumped, as after the machine was suspended", () => {
       const fixture = new MembershipFixture().measure(0, 0);
       expect(fixture.membership.clockDrift()).toBeUndefined();
