@@ -65,10 +65,14 @@ export function checkElements(
   }
 }
 
-/** Its minter failed before it had the update on its own disk, and only the disk that was lost had it. */
-function isLostWithVictim({ holders }: UpdateDot, { fate }: Update, budget: DamageBudget): boolean {
+/** Its minter failed before it had the update on its own disk, and only the disk that was lost had it. That disk alone may have acknowledged a retry. */
+function isLostWithVictim(
+  { holders }: UpdateDot,
+  { acksReceived, fate }: Update,
+  budget: DamageBudget,
+): boolean {
   const isElsewhere = [...holders.keys()].some((node) => !budget.isVictim(node));
-  return fate === "unknown" && budget.hasDestroyed && !isElsewhere;
+  return (fate === "unknown" || acksReceived === 1) && budget.hasDestroyed && !isElsewhere;
 }
 
 interface TimedChange {
