@@ -12,7 +12,7 @@ import { median } from "./ceilings/index.js";
 import { benchmark, calledWith, parseWords, wholeNumber } from "./command-line.js";
 import { runBenchmark } from "./interruption.js";
 import { packageRoot } from "./load/index.js";
-import { medianRatio, runLoadTool, shown, startThreeNodes } from "./side-by-side.js";
+import { ratiosOf, runLoadTool, shown, startThreeNodes } from "./side-by-side.js";
 import { type Side, takeTurns } from "./turns.js";
 
 const COMMAND = benchmark("bench:against", "Compares this build with that of another commit.")
@@ -111,15 +111,15 @@ async function buildOf(commit: string, root: string, signal: AbortSignal): Promi
   await run("git", ["clone", "--quiet", "--no-checkout", here, root], { signal });
   await run("git", ["-C", root, "checkout", "--quiet", commit], { signal });
   await symlink(join(here, "node_modules"), join(root, "node_modules"));
-  const compiler = join(here, "node_modules", "typescript", "bin", "tsc");
-  await run(process.execPath, [compiler, "-p", "tsconfig.build.json"], { cwd: root, signal });
+  // Each side has to be built as it is shipped: later commits also join the compiled files.
+  await run("npm", ["run", "--silent", "build"], { cwd: root, signal });
 }
 
 async function compare(ours: Build, theirs: Build, signal: AbortSignal): Promise<void> {
   const row = (name: string, cells: readonly string[]): void => {
     process.stdout.write(`${name.padEnd(46)}${cells.map((cell) => cell.padStart(12)).join("")}\n`);
   };
-  row(`median of ${rounds} rounds`, ["this build", rev, "ratio"]);
+  row(`median of ${rounds} rounds`, ["this build", rev, "ratio", "lowest", "highest"]);
   for (const { name, of, rows, words } of MEASURES.filter((measure) => measure.name.includes(only))) {
     if (rows !== undefined) for (const build of [ours, theirs]) await build.write(rows, signal);
     const sides = [ours, theirs].map((build) => {
@@ -140,7 +140,11 @@ async function compare(ours: Build, theirs: Build, signal: AbortSignal): Promise
       (round) => process.stderr.write(`${name}: round ${round} of ${rounds}\n`),
     );
     const [own = [], other = []] = sides.map(({ values }) => values);
-    row(name, [shown(median(own)), shown(median(other)), medianRatio(own, other).toFixed(2)]);
+    const ratios = ratiosOf(own, other);
+    const spread = [median(ratios), Math.min(...ratios), Math.max(...ratios)].map((ratio) =>
+      ratio.toFixed(2),
+    );
+    row(name, [shown(median(own)), shown(median(other)), ...spread]);
   }
 }
 

@@ -47,9 +47,13 @@ export async function runLoadTool(
   }
 }
 
-/** The median of the ratios within each round. Rounds in which a side has no figure are left out. */
+/** The ratio within each round. Rounds in which a side has no figure are left out. */
+export function ratiosOf(own: readonly number[], other: readonly number[]): number[] {
+  return own.map((value, round) => value / (other[round] ?? Number.NaN)).filter(Number.isFinite);
+}
+
 export function medianRatio(own: readonly number[], other: readonly number[]): number {
-  return median(own.map((value, round) => value / (other[round] ?? Number.NaN)).filter(Number.isFinite));
+  return median(ratiosOf(own, other));
 }
 
 /** Shows a figure with three significant digits, because more would be noise. */
