@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { actorOf, hlcAt, VersionVector } from "../../src/causality/index.js";
 import { encodeWatch } from "../../src/codec/index.js";
 import type { Failure } from "../../src/replication/index.js";
@@ -558,6 +558,23 @@ describe("batches", () => {
     node.isHolding = false;
     node.release();
     expect((await writing).results).toHaveLength(600);
+  });
+
+  it("send a full reply without waiting for the reads that are under way", async () => {
+    await put({ address: at("big"), value: { data: Buffer.alloc(1_000) } });
+    const execute = node.execute.bind(node);
+    let late = (): void => undefined;
+    const spy = vi.spyOn(node, "execute").mockImplementationOnce((...asked) => {
+      late = () => execute(...asked);
+    });
+    onTestFinished(() => {
+      spy.mockRestore();
+      late();
+    });
+    const { results } = await batchGet({ addresses: [...new Array(300).fill(at("big")), at("")] });
+    expect(results[0]?.error?.message).toMatch(/^the reply is full/);
+    expect(results[1]?.outcome).toBe("value");
+    expect(results[300]?.error?.reason).toBe("ERROR_REASON_BAD_REQUEST");
   });
 
   it("keep the reply within one message, and do not read what cannot fit", async () => {

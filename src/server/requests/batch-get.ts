@@ -1,6 +1,7 @@
 /**
  * BatchGet: parallel reads, each with its own result. The reply must fit into one message: reads whose values do not
- * fit return an error that says so, and once the reply is full the remaining keys are not read.
+ * fit return an error that says so, and once the reply is full the remaining keys are not read. A full reply does not wait for
+ * the reads under way either, because their values may be more than the links between nodes take.
  */
 
 import type { NodeApi } from "../../node/index.js";
@@ -37,12 +38,15 @@ export function batchGet(
   }
   const endsAt = performance.now() + call.options.timeoutMs;
   const results: kv.BatchGetResult[] = new Array(addresses.length);
+  /** What ends each read that is under way. */
+  const reading = new Set<(result: Failure) => void>();
   let freeBytes = limits.messageBytes - MESSAGE_OVERHEAD_BYTES;
   runBatch(
     addresses.length,
     limits,
     (index, itemDone) => {
       const finish = (result: ReadOutcome | Failure): void => {
+        reading.delete(finish);
         const kept = isFailure(result) ? result : takeRoom(result);
         results[index] = isFailure(kept) ? { error: toItemError(kept) } : { value: encodeRead(kept, null) };
         itemDone();
@@ -56,9 +60,11 @@ export function batchGet(
       else if (timeoutMs <= 0) finish(deadlinePassed());
       else {
         const options = { ...call.options, timeoutMs };
-        run(node, { kind: "get", address, element: [] }, { ...call, options }, (outcome) =>
-          finish(expectRead(outcome)),
-        );
+        reading.add(finish);
+        run(node, { kind: "get", address, element: [] }, { ...call, options }, (outcome) => {
+          if (reading.has(finish)) finish(expectRead(outcome));
+          if (freeBytes <= 0) for (const end of reading) end(replyFull(limits));
+        });
       }
     },
     () => answer({ header: headers.of(call.session), results }),
