@@ -42,6 +42,10 @@ export class ClockCheck {
   #offsets = NO_OFFSETS;
   /** The last measurement with a median, if it showed a gross drift. */
   #gross: ClockOffsets | undefined;
+  /** What is left of that drift at least. A jump may be a step of the clock or the end of a suspension, so each counts as a correction. */
+  #grossLeftMs = 0;
+  /** Whether the clock was found grossly ahead, and has since been neither set back nor confirmed by a majority. Neighbours may be just as wrong. */
+  #mayBeAhead = false;
   /** The wall clock minus the monotonic one, at the last measurement. */
   #leadMs: number | undefined;
   #jumpedAtMs = Number.NEGATIVE_INFINITY;
@@ -86,15 +90,16 @@ export class ClockCheck {
 
   /**
    * A time that the clocks of all who may coordinate a write have passed: two of them are at most twice the bound apart.
-   * Undefined while ours is beyond the bound, or while too few others are there to tell: of two clocks the slower counts,
-   * a node of its own has only its own.
+   * Undefined while ours is beyond the bound or may be far ahead, and while too few others are there to tell. Unless a majority agrees
+   * on the time, the slowest clock counts.
    */
   commonPastMs(): number | undefined {
     const { maxClockDriftMs, view } = this.#settings();
     const { driftMs, peersMs, wallMs } = this.#measured();
     if (peersMs.length + 1 < Math.min(CLOCKS_MIN, view.machines.length)) return undefined;
     if (driftMs !== undefined && !this.#isNear(driftMs)) return undefined;
-    const behindMs = driftMs === undefined ? Math.min(0, ...peersMs) : 0;
+    if (this.#mayBeAhead) return undefined;
+    const behindMs = driftMs !== undefined && this.#isTimeAgreed() ? 0 : Math.min(0, ...peersMs);
     return Math.floor(wallMs + behindMs - 2 * maxClockDriftMs);
   }
 
@@ -115,8 +120,7 @@ export class ClockCheck {
   }
 
   /** Whether the clocks of a majority of the machines are near the median, or near ours while there is no median. */
-  #isTimeAgreed(): boolean {
-    const { driftMs = 0, peersMs } = this.#measured();
+  #isTimeAgreed({ driftMs = 0, peersMs } = this.#measured()): boolean {
     const near = [0, ...peersMs].filter((offsetMs) => this.#isNear(offsetMs + driftMs));
     return 2 * near.length > this.#settings().view.machines.length;
   }
@@ -142,6 +146,8 @@ export class ClockCheck {
       const peersMs = this.#peerOffsetsMs(nowMs, wallMs);
       const driftMs = driftFromMedian(peersMs, this.#settings().maxClockDriftMs);
       this.#offsets = this.#withGrossDrift({ atMs, wallMs, peersMs, driftMs, clocks: peersMs.length + 1 });
+      if ((this.#gross?.driftMs ?? 0) > 0) this.#mayBeAhead = true;
+      else if (this.#mayBeAhead && peersMs.length > 0) this.#mayBeAhead = !this.#isTimeAgreed(this.#offsets);
     }
     return this.#offsets;
   }
@@ -164,8 +170,8 @@ export class ClockCheck {
    */
   #withGrossDrift(now: ClockOffsets): ClockOffsets {
     if (now.driftMs !== undefined) {
-      const isGross = Math.abs(now.driftMs) - this.#recentJumpsMs(now.atMs) > GROSS_DRIFT_MS;
-      this.#gross = isGross ? now : undefined;
+      this.#grossLeftMs = Math.abs(now.driftMs) - this.#recentJumpsMs(now.atMs);
+      this.#gross = this.#grossLeftMs > GROSS_DRIFT_MS ? now : undefined;
       return now;
     }
     if (this.#gross === undefined) return now;
@@ -182,9 +188,11 @@ export class ClockCheck {
     if (this.#isNear(jumpMs)) return;
     this.#jumpsMs = this.#recentJumpsMs(atMs) + Math.abs(jumpMs);
     this.#jumpedAtMs = atMs;
+    if (jumpMs < -GROSS_DRIFT_MS) this.#mayBeAhead = false;
     const gross = this.#gross;
     if (gross?.driftMs === undefined) return;
-    const staysGross = Math.abs(gross.driftMs) - Math.abs(jumpMs) > GROSS_DRIFT_MS;
+    this.#grossLeftMs -= Math.abs(jumpMs);
+    const staysGross = this.#grossLeftMs > GROSS_DRIFT_MS;
     this.#gross = staysGross ? { ...gross, driftMs: gross.driftMs + jumpMs } : undefined;
   }
 

@@ -9,6 +9,8 @@
 const SAMPLES = 8;
 /** No free line takes longer, even by satellite. Without this bound, a line that is full from the start would count as that long. */
 const FREE_ROUND_TRIP_MS_MAX = 600;
+/** A link ends if its first heartbeat takes longer than this. */
+const FIRST_WAY_MS_MAX = 3_000;
 
 interface ClockSample {
   readonly roundTripMs: number;
@@ -36,6 +38,20 @@ export class ClockFilter {
       roundTripMs,
       offsetMs: Math.min(Math.max(formerMs, offsetMs - errorMs), offsetMs + errorMs),
     };
+  }
+
+  /**
+   * Takes the first heartbeat on a new link, which has no round trip. Since the last link, the peer's clock may have been set, or ours may have stood
+   * still. The former estimate holds only as far as this heartbeat agrees with it, and only until the next measurement.
+   *
+   * @param leastOffsetMs the offset if the heartbeat had taken no time
+   */
+  beginAnew(leastOffsetMs: number): void {
+    this.#samples.length = 0;
+    if (this.#best === undefined) return;
+    const wayMs = this.#best.offsetMs - leastOffsetMs;
+    if (wayMs < 0) this.#best = { ...this.#best, offsetMs: leastOffsetMs };
+    else if (wayMs > FIRST_WAY_MS_MAX) this.#best = undefined;
   }
 
   get best(): ClockSample | undefined {

@@ -24,6 +24,8 @@ interface Peer {
   isLinked: boolean;
   heardAtMs: number;
   hearsUs: boolean;
+  /** Whether a heartbeat has come on this link. Until then, the estimate of its clock does not count. */
+  hasHeartbeat: boolean;
   /** The peer's `sentMs` to echo, and when it came. */
   sentMs: number;
   /** The bytes that had come over its link when we last looked, and when we first saw so many. */
@@ -51,6 +53,7 @@ export class FailureDetector {
       isLinked: true,
       heardAtMs: nowMs,
       hearsUs: true,
+      hasHeartbeat: false,
       sentMs: 0,
       receivedBytes: 0,
       receivedAtMs: nowMs,
@@ -69,6 +72,8 @@ export class FailureDetector {
     const peer = this.#peers.get(from);
     if (peer === undefined) return;
     if (isSilent(peer, nowMs) && isSending(peer, nowMs)) peer.heldUpUntilMs = nowMs;
+    if (!peer.hasHeartbeat) peer.filter.beginAnew(message.wallMs - nowMs);
+    peer.hasHeartbeat = true;
     peer.heardAtMs = nowMs;
     peer.hearsUs = message.isHeard;
     peer.sentMs = message.sentMs;
@@ -122,7 +127,7 @@ export class FailureDetector {
   ): number | undefined {
     for (const { number } of members) {
       const peer = this.#peers.get(number);
-      const best = peer !== undefined && isAlive(peer, nowMs) ? peer.filter.best : undefined;
+      const best = peer?.hasHeartbeat === true && isAlive(peer, nowMs) ? peer.filter.best : undefined;
       if (best !== undefined) return best.offsetMs + nowMs - wallMs;
     }
     return undefined;

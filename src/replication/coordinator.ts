@@ -10,6 +10,7 @@ import type { Environment } from "./environment.js";
 import type { AccessGossip } from "./gossip/access-gossip.js";
 import type { DiskRoom } from "./gossip/disk-room.js";
 import type { DrainNotices } from "./gossip/drain-notices.js";
+import { SILENT_MS } from "./missed-heartbeat.js";
 import {
   afterInterruption,
   CLEAR_INTERRUPTED,
@@ -50,8 +51,6 @@ const FORWARD_MARGIN_MAX = 1 / 4;
  * is an answer, and would not even hear of the refusal.
  */
 const REFUSED_PART_LEAST = 1 / 8;
-/** A replica that has missed a heartbeat is asked after its neighbours. If it has failed, a write that was forwarded to it is in doubt. */
-const SILENT_MS = 750;
 
 /** The others end their links to a member with the layout that leaves it out. Writes that it has forwarded would then be in doubt. */
 const ABOUT_TO_LEAVE = failure(
@@ -411,6 +410,7 @@ export class Coordinator {
     refusal: Failure | undefined,
   ): number[] {
     const { liveness, self, view } = this.#environment;
+    // A replica that has missed a heartbeat is asked after its neighbours. If it has failed, a write that was forwarded to it is in doubt.
     const isSilent = (member: number): boolean => liveness.health(member).silentMs > SILENT_MS;
     const silentLast = (a: number, b: number): number => Number(isSilent(a)) - Number(isSilent(b));
     const alive = (members: readonly number[]): number[] =>

@@ -33,6 +33,8 @@ import type { RequestFences } from "./writes/request-fences.js";
  */
 const FORWARDED_BYTES_MAX = 256 * 1024 * 1024;
 const FORWARDED_OVERHEAD_BYTES = 16 * 1024;
+/** A read waits this long for room on a full link. Its coordinator does not say when it has got another answer, or has given up. */
+const ROOM_WAIT_MS = 2_000;
 
 export class ReplicaService {
   readonly #environment: Environment;
@@ -53,10 +55,17 @@ export class ReplicaService {
     this.#ranges = ranges;
   }
 
-  read(from: number, request: ReadRequest): void {
+  read(from: number, request: ReadRequest, untilMs = this.#repeatsUntilMs()): void {
     const { links } = this.#environment;
     const body = this.#readBody(request);
-    links.answer(from, links.generationOf(from), { type: "read-reply", id: request.id, body });
+    const reply = { type: "read-reply", id: request.id, body } as const;
+    links.answerOrRepeat(from, links.generationOf(from), reply, untilMs, () =>
+      this.read(from, request, untilMs),
+    );
+  }
+
+  #repeatsUntilMs(): number {
+    return this.#environment.clock.monotonicMs() + ROOM_WAIT_MS;
   }
 
   /** Says of which rows the coordinator has the same record. A replica in doubt may have lost what the coordinator lacks, too. */
@@ -72,11 +81,12 @@ export class ReplicaService {
     links.answer(from, links.generationOf(from), { type: "compare-reply", id, compared });
   }
 
-  readRange(from: number, request: RangeRequest): void {
+  readRange(from: number, request: RangeRequest, untilMs = this.#repeatsUntilMs()): void {
     const { links } = this.#environment;
     const generation = links.generationOf(from);
     const answer = (body: RangeBody): void => {
-      links.answer(from, generation, { type: "range-reply", id: request.id, body });
+      const reply = { type: "range-reply", id: request.id, body } as const;
+      links.answerOrRepeat(from, generation, reply, untilMs, () => this.readRange(from, request, untilMs));
     };
     const replica = this.#environment.replica(request.partition);
     if (replica === undefined) return answer({ kind: "refused", reason: "not-held" });

@@ -8,7 +8,13 @@ function withPausedRelay(): [SimulatedCluster, string] {
   const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 3, partitions: 1 });
   cluster.runFor(4_100);
   const [relay = "", other = ""] = cluster.replicasOf("k").filter((nodeId) => nodeId.startsWith("us"));
-  cluster.node(relay).host.pause();
+  const { host } = cluster.node(relay);
+  // Only the first silence of a peer makes the others compare their clocks at once (`last-deltas.test.ts`).
+  host.pause();
+  cluster.runFor(1_500);
+  host.resume();
+  cluster.runFor(4_500);
+  host.pause();
   return [cluster, other];
 }
 

@@ -109,13 +109,15 @@ describe("where one replica is dead, and none has lost data", () => {
     expect(cluster.waitFor(pending).kind).toBe("written");
   });
 
-  it("a write asks for a statement that was lost", () => {
+  it.each([false, true])("a write asks for a statement that was lost; it is a retry: %s", (isRetry) => {
     const cluster = without("us-3");
+    const options = { ...EACH, requestId: "ab".repeat(16) };
+    if (isRetry) cluster.execute(cluster.node("eu-1"), ADD, options);
     cluster.cut("eu-1", "us-2");
     cluster.runFor(10_000);
     cluster.messageFaults.disturb(cluster.node("us-2").member.number, 1, { drop: 1 }, 9_000);
     cluster.healAll();
     cluster.runFor(9_500);
-    expect(cluster.execute(cluster.node("eu-1"), ADD, EACH).kind).toBe("written");
+    expect(cluster.execute(cluster.node("eu-1"), ADD, { ...options, isRetry }).kind).toBe("written");
   });
 });

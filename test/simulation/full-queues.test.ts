@@ -1,7 +1,7 @@
 /** More is sent to a peer at once than the queue of its link takes. All limits are the usual ones. */
 import { expect, it, onTestFinished } from "vitest";
 import { getOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
-import { WatchReader } from "./watch-reader.js";
+import { rangeOf, WatchReader } from "./watch-reader.js";
 
 const LARGE = "x".repeat(1_000_000);
 const AT_ONE = { consistency: { level: "ONE" }, timeoutMs: 1_000 } as const;
@@ -80,4 +80,16 @@ it("does not fill the line with answers whose deadline has passed", () => {
   times(100, () => cluster.begin("eu-4", getOf("k"), AT_ONE));
   cluster.runFor(10_000);
   expect(line.carriedBytes).toBeLessThan(30_000_000);
+});
+
+it.each([
+  ["gets", getOf("k")],
+  ["pages", { kind: "range", partition: 0, range: rangeOf("k"), limit: 1, isKeysOnly: false } as const],
+])("answers 40 %s at a quorum that need a value of 1 MB from the only other replica", (_, operation) => {
+  const cluster = healthy();
+  cluster.messageFaults.disturb(1, 3, { dropDelta: 1 }, 100);
+  cluster.put("eu-1", "k", LARGE);
+  cluster.kill(cluster.node("eu-1"));
+  const reads = times(40, () => cluster.begin("eu-3", operation));
+  expect(reads.map((read) => cluster.waitFor(read)).filter(({ kind }) => kind === "failed")).toEqual([]);
 });

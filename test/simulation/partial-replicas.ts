@@ -44,11 +44,11 @@ export function fetchPage(cluster: SimulatedCluster, ...nodeIds: string[]): void
 }
 
 /** What a backup at the node has of the keys that `fill` has not written, or the reason of its refusal. */
-export function backUp(cluster: SimulatedCluster, nodeId: string): string {
+export function backUp(cluster: SimulatedCluster, nodeId: string, withinMs = 1_000): string {
   const got: { read?: PartitionReadHandle | Failure; page?: PartitionPage | Failure } = {};
   const plan = { partition: 0, since: undefined, bucket: undefined, prefix: Buffer.alloc(0) };
   cluster.node(nodeId).api.readPartition(plan, (read) => Object.assign(got, { read }));
-  cluster.waitUntil("the read begins", () => got.read !== undefined, 1_000);
+  cluster.waitUntil("the read begins", () => got.read !== undefined, withinMs);
   const { read } = got;
   if (read === undefined || "kind" in read) return String(read?.reason);
   read.next((page) => Object.assign(got, { page }));

@@ -2,7 +2,7 @@
  * Anti-entropy: pairs of replicas exchange their durable clocks. The difference is the list of missing dots, and a
  * catch-up fetches them. A replica sends its clock when a link comes up, and every few seconds if the clock has changed.
  * A replica that is still behind after one round starts a catch-up, since live deltas may be on their way until then. On
- * a new link it starts at once.
+ * a new link it starts at once, and after the failure of a replica the others do not wait for a round either.
  */
 import { actorMember, type Dot, VersionVector } from "../../causality/index.js";
 import type { ClockMessage } from "../../codec/index.js";
@@ -11,12 +11,14 @@ import { knob, type Timer } from "../../runtime/index.js";
 import type { PeerClocks } from "../deltas/acks.js";
 import type { Environment } from "../environment.js";
 import type { DiskRoom } from "../gossip/disk-room.js";
+import { hasMissedHeartbeat } from "../missed-heartbeat.js";
 import type { ClockGossip } from "../stability/clock-gossip.js";
 import type { Stability } from "../stability/stability.js";
 import type { Views } from "../stability/views.js";
 import type { CatchUp } from "./catch-up.js";
 import { DoubtResolver } from "./doubt-resolver.js";
 import { MissedWrites } from "./missed-writes.js";
+import { RecentFailures } from "./recent-failures.js";
 import { RegionTurns } from "./region-turns.js";
 import { SharedBacklog } from "./shared-backlog.js";
 
@@ -25,7 +27,7 @@ const ROUND_MS = 2_000;
 /** Partitions for each turn of the event loop, if the round has enough turns. All at once would block every request. */
 const PARTITIONS_A_TURN = 16;
 const TURNS_MAX = 40;
-/** After a change of the layout, the clocks of moving partitions go out one turn's worth after the other, so long apart. */
+/** Clocks that cannot wait for their round go out one turn's worth after the other, so long apart. */
 const TELL_PAUSE_MS = 5;
 /** A gap in an actor's deltas is given this long to close by itself. */
 const GAP_GRACE_MS = 150;
@@ -51,6 +53,9 @@ export class AntiEntropy {
   readonly #views: Views;
   readonly #doubts: DoubtResolver;
   readonly #backlog: SharedBacklog;
+  readonly #failures: RecentFailures;
+  /** The partitions whose clocks are to be told before their turn. */
+  #untold: readonly number[] = [];
   /** Whether each peer that told us its clock is a source; by partition. Cleared when its link goes down. */
   readonly #sources = new Map<number, Map<number, { readonly isInDoubt: boolean }>>();
   /** By partition, the dots before which some are missing. */
@@ -80,6 +85,10 @@ export class AntiEntropy {
     this.#stability = parts.stability;
     this.#views = parts.views;
     this.#doubts = new DoubtResolver(environment);
+    this.#failures = new RecentFailures(environment, (peer) =>
+      // A clock shows only what is durable.
+      environment.commit.whenDurable(() => this.#tell(environment.view.partitionsOf(peer))),
+    );
     this.turns = new RegionTurns(environment, (partition, member) => this.#isSource(partition, member));
     this.#backlog = new SharedBacklog(environment, {
       remoteSessions: () => this.#catchUp.remoteSessions,
@@ -125,6 +134,7 @@ export class AntiEntropy {
     const periodMs = ROUND_MS / Math.min(TURNS_MAX, Math.max(1, turns));
     const partitions = Math.max(usual, Math.ceil(this.#held.length / TURNS_MAX));
     this.#timer = this.#environment.timers.every(periodMs, () => this.#runTurn(partitions));
+    this.#failures.start();
   }
 
   /**
@@ -143,18 +153,32 @@ export class AntiEntropy {
     this.start();
     this.#clockGossip.viewChanged();
     const moving = (this.#environment.view.layout.moves ?? []).map(({ partition }) => partition);
-    this.#tell(
-      [...moving, ...reduced].filter((partition) => this.#environment.replica(partition) !== undefined),
-    );
+    // The next step of a move waits for these clocks, and so does the status after a removal. Others follow in the next round.
+    this.#tell([...moving, ...reduced]);
   }
 
-  /** The next step of a move waits for these clocks, and so does the status after a removal. Others follow in the next round. */
   #tell(partitions: readonly number[]): void {
+    this.#untold = [...new Set([...partitions, ...this.#untold])].filter(
+      (partition) => this.#environment.replica(partition) !== undefined,
+    );
+    this.#tellNext();
+  }
+
+  #tellNext(): void {
     this.#telling?.cancel();
-    if (partitions.length === 0) return;
-    const count = knob("partitions-a-turn", PARTITIONS_A_TURN);
-    this.#clockGossip.tell(partitions.slice(0, count));
-    this.#telling = this.#environment.timers.after(TELL_PAUSE_MS, () => this.#tell(partitions.slice(count)));
+    if (this.#untold.length === 0) return;
+    const partitions = this.#untold.slice(0, knob("partitions-a-turn", PARTITIONS_A_TURN));
+    this.#untold = this.#untold.slice(partitions.length);
+    this.#clockGossip.tell(partitions);
+    for (const partition of partitions) this.#fetchAfterFailure(partition);
+    this.#telling = this.#environment.timers.after(TELL_PAUSE_MS, () => this.#tellNext());
+  }
+
+  /** If a replica has just failed, what the others have beyond this one counts as a gap. */
+  #fetchAfterFailure(partition: number): void {
+    const replica = this.#environment.replica(partition);
+    if (replica === undefined || replica.doubt !== undefined || !this.#failures.concern(partition)) return;
+    if (this.#missingIn(replica) > 0) this.#fetchAfterGrace(partition);
   }
 
   /** Tells the clocks of these partitions and fetches what they lack, without waiting for their turn. */
@@ -164,6 +188,7 @@ export class AntiEntropy {
   }
 
   close(): void {
+    this.#failures.close();
     this.#timer?.cancel();
     this.#telling?.cancel();
     for (const { timer } of this.#gaps.values()) timer.cancel();
@@ -177,18 +202,25 @@ export class AntiEntropy {
 
   peerDown(peer: number): void {
     this.#sources.delete(peer);
+    this.#failures.note(peer);
   }
 
   /** Dots before this one are missing, and live deltas may still bring them. */
   gap({ actor, counter, partition }: Dot & { readonly partition: number }): void {
+    this.#fetchAfterGrace(partition).raise(actor, counter);
+  }
+
+  /** Returns the dots that will be asked of their authors then. The caller may add to them. */
+  #fetchAfterGrace(partition: number): VersionVector {
     const known = this.#gaps.get(partition);
-    if (known !== undefined) return known.beyond.raise(actor, counter);
-    const beyond = VersionVector.from([[actor, counter]]);
+    if (known !== undefined) return known.beyond;
+    const beyond = new VersionVector();
     const timer = this.#environment.timers.after(GAP_GRACE_MS, () => {
       this.#gaps.delete(partition);
       this.fetch(partition, beyond);
     });
     this.#gaps.set(partition, { beyond, timer });
+    return beyond;
   }
 
   /**
@@ -285,6 +317,7 @@ export class AntiEntropy {
     // Not from whoever is heard first: that may be a long way off.
     if (isUnfilled(replica.doubt)) this.fetch(message.partition);
     else if (isNew || replica.doubt !== undefined) this.#fetchFrom(replica, from);
+    else this.#fetchAfterFailure(message.partition);
   }
 
   /**
@@ -362,6 +395,7 @@ export class AntiEntropy {
     }
     const isRemote = !this.#environment.replicaPeers(replica.partition).local.includes(source);
     if (isRemote && this.#backlog.defer(replica)) return;
+    this.#catchUp.leaveSilentSource(replica, source, clock);
     if (this.#catchUp.isFullFor(replica)) this.#waiting.add(replica.partition);
     else this.#catchUp.start(replica, source, clock);
   }
@@ -407,7 +441,9 @@ export class AntiEntropy {
       .filter((member) => gain(member) > 0 || this.#doubts.needsToHear(replica, member))
       .filter((member) => !this.hasRefused(partition, member))
       .sort((a, b) => Number(local.includes(b)) - Number(local.includes(a)) || worth(b) - worth(a));
-    const best = sources[0];
+    // Writes may wait for a replica that is in no doubt, so it does not wait for a source that may have failed.
+    const isHeard = (member: number): boolean => !hasMissedHeartbeat(this.#environment, member);
+    const best = (replica.doubt === undefined ? sources.find(isHeard) : undefined) ?? sources[0];
     if (best !== undefined) {
       if (local.includes(best) || !this.turns.isWaiting(replica))
         this.#fetchFrom(replica, best, clockOf(best));

@@ -12,6 +12,7 @@ import { aboveFloor, FullSync, isUnfilled, type PartitionReplica } from "../../r
 import { knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
+import { hasMissedHeartbeat } from "../missed-heartbeat.js";
 import type { ReplicationSettings } from "../replication-settings.js";
 import { CopyAttempts } from "./copy-attempts.js";
 import { CatchUpIntake } from "./intake.js";
@@ -169,6 +170,20 @@ export class CatchUp {
    */
   awaitsFirstCatchUp({ doubt, partition }: PartitionReplica): boolean {
     return isUnfilled(doubt) && !this.isRunning(partition) && !this.#kept.has(partition);
+  }
+
+  /**
+   * Ends a session whose source is a neighbour that has missed a heartbeat, if this other source can go on where it is. A source in another region is
+   * kept, because its line is more likely to be slow, and would carry the page twice.
+   */
+  leaveSilentSource({ doubt, partition }: PartitionReplica, other: number, otherClock: VersionVector): void {
+    const environment = this.#environment;
+    const session = this.#sessions.get(partition);
+    if (session === undefined || doubt !== undefined) return;
+    const { progress, source } = session;
+    if (!environment.replicaPeers(partition).local.includes(source)) return;
+    if (!hasMissedHeartbeat(environment, source) || hasMissedHeartbeat(environment, other)) return;
+    if (progress.target === undefined || otherClock.reaches(progress.target)) this.#suspend(session);
   }
 
   /** Begins, or goes on, with this source. Does nothing while one runs for this partition, or too many do. */

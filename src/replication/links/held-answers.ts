@@ -13,13 +13,16 @@ import type { PeerLink } from "./peer-link.js";
 /** This bounds the answers for all peers together. Each counts with some bytes beside its own. */
 const HELD_BYTES_MAX = 128 * 1024 * 1024;
 const OVERHEAD_BYTES = 1024;
+/** A postponed answer counts with this, for the keys and the clock of its request. */
+const REQUEST_BYTES = 16 * 1024;
 /** Most clients have given up by then. */
 const HELD_MS_MAX = 5_000;
 /** New answers overtake one that has waited for this long. */
 const IN_ORDER_MS = 1_000;
 
 interface Held {
-  readonly encoded: Buffer;
+  readonly bytes: number;
+  readonly send: () => void;
   /** On the monotonic clock. */
   readonly sinceMs: number;
   readonly untilMs: number;
@@ -51,14 +54,23 @@ export class HeldAnswers {
 
   /** Returns false if there is no room for the answer. */
   hold(link: PeerLink, encoded: Buffer, deadlineMs: number): boolean {
-    const bytes = encoded.length + OVERHEAD_BYTES;
+    // The bytes are copied, because they may be a small part of their writer's memory.
+    const copy = Buffer.from(encoded);
+    return this.#add(link, copy.length + OVERHEAD_BYTES, deadlineMs, () => link.sendHeld(copy));
+  }
+
+  /** Keeps the place of an answer that is made only when there is room. Returns false if even that does not fit. */
+  postpone(link: PeerLink, answer: () => void, deadlineMs: number): boolean {
+    return this.#add(link, REQUEST_BYTES, deadlineMs, answer);
+  }
+
+  #add(link: PeerLink, bytes: number, deadlineMs: number, send: () => void): boolean {
     while (this.#bytes + bytes > HELD_BYTES_MAX)
       if (!this.#dropOneAbove((this.#bytesByLink.get(link) ?? 0) + bytes)) return false;
     this.#count(link, bytes);
     const sinceMs = this.#clock.monotonicMs();
     const untilMs = Math.min(deadlineMs, sinceMs + HELD_MS_MAX);
-    // The bytes are copied, because they may be a small part of their writer's memory.
-    const answer = { encoded: Buffer.from(encoded), sinceMs, untilMs };
+    const answer = { bytes, send, sinceMs, untilMs };
     this.#held.set(link, (this.#held.get(link) ?? new Set<Held>()).add(answer));
     return true;
   }
@@ -73,7 +85,7 @@ export class HeldAnswers {
         if (!isExpired && !link.isHalfEmpty) break;
         this.#remove(link, answer);
         if (isExpired) this.#counters.add("messages_dropped");
-        else link.sendHeld(answer.encoded);
+        else answer.send();
       }
   }
 
@@ -99,7 +111,7 @@ export class HeldAnswers {
     const answers = this.#held.get(link);
     answers?.delete(answer);
     if (answers?.size === 0) this.#held.delete(link);
-    this.#count(link, -answer.encoded.length - OVERHEAD_BYTES);
+    this.#count(link, -answer.bytes);
   }
 
   #count(link: PeerLink, bytes: number): void {

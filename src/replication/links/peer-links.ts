@@ -186,6 +186,26 @@ export class PeerLinks {
     this.answer(peer, generation, reply);
   }
 
+  /**
+   * Like `answer`, but if the queue is full, `again` is called once there is room. This is for rows that the peer merges: they have to be read
+   * anew, because later messages must not overtake them.
+   *
+   * @param deadlineMs when to give up, on the monotonic clock
+   */
+  answerOrRepeat(
+    peer: number,
+    generation: number,
+    reply: Reply,
+    deadlineMs: number,
+    again: () => void,
+  ): void {
+    const link = this.#link(peer);
+    if (!link.isUp || link.generation !== generation) return;
+    this.flushSoon();
+    if (!link.send(reply) && !this.#held.postpone(link, again, deadlineMs))
+      this.#counters.add("messages_dropped");
+  }
+
   sendUrgent(peer: number, message: Message): void {
     this.#link(peer).sendUrgent(message);
   }

@@ -6,7 +6,7 @@
  * The partition may move meanwhile. The replicas of the present layout count, and the lookup does not end while a peer goes by a later one (rule 25).
  * See `WriteCoordinator`.
  */
-import type { Actor, Hlc } from "../../causality/index.js";
+import type { Actor, Dot, Hlc } from "../../causality/index.js";
 import { FEATURES, type LookupReply } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
@@ -39,6 +39,8 @@ interface Goal {
   readonly parts: () => readonly QuorumPart[];
   /** See `LayoutVouching.recount`. */
   readonly recountVouchers: (tracker: QuorumTracker) => boolean;
+  /** Called again and again while the dot is found, and its level is not met. */
+  readonly remind?: (found: Dot, tracker: QuorumTracker) => void;
   /** On the monotonic clock. */
   readonly deadlineMs: number;
   readonly waits?: Waits | undefined;
@@ -154,6 +156,7 @@ export class RequestLookup {
   }
 
   #askAgain(): void {
+    if (this.#found !== undefined) this.#goal.remind?.(this.#found, this.#tracker);
     if (this.#found !== undefined && !this.#isFlushing) this.#askAll();
     const nowMs = this.#environment.clock.monotonicMs();
     for (const [peer, question] of this.#open) {

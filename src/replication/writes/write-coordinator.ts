@@ -202,9 +202,19 @@ export class WriteCoordinator {
         asked.done(outcome);
       },
     };
+    const sinceMs = this.#environment.clock.monotonicMs();
     const lookup = new RequestLookup(this.#environment, write.replica, requestId, {
       parts: () => this.#presentParts(write),
       recountVouchers: (tracker) => this.#vouching.recount(write, tracker),
+      remind: ({ actor, counter }, tracker) => {
+        // Only the author can tell a lost delta from a late one. Any node may ask for a statement.
+        if (actor !== this.#environment.actor && !tracker.isSatisfied) return;
+        this.#batchParts.reminders.remind(
+          { actor, counter, partition: write.replica.partition },
+          tracker,
+          sinceMs,
+        );
+      },
       deadlineMs: write.deadlineMs,
       waits: write.options.waits,
     });

@@ -509,6 +509,54 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "clock-samples-outlive-their-link",
+    rule: "21",
+    why: "a peer has the same clock on its next link",
+    edits: [
+      {
+        file: "src/membership/failure-detector.ts",
+        find: "if (!peer.hasHeartbeat) peer.filter",
+        replace: "if (false) peer.filter",
+      },
+    ],
+  },
+  {
+    name: "neighbours-acquit-a-clock",
+    rule: "21",
+    why: "the latest median is the best, however few clocks it has",
+    edits: [
+      {
+        file: "src/membership/clock-check.ts",
+        find: "    if (this.#mayBeAhead) return undefined;\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "minority-removes-by-its-median",
+    rule: "21",
+    why: "any three clocks tell the time",
+    edits: [
+      {
+        file: "src/membership/clock-check.ts",
+        find: "driftMs !== undefined && this.#isTimeAgreed() ? 0",
+        replace: "driftMs !== undefined ? 0",
+      },
+    ],
+  },
+  {
+    name: "suspension-adds-to-the-drift",
+    rule: "21",
+    why: "each jump of the wall clock is a step",
+    edits: [
+      {
+        file: "src/membership/clock-check.ts",
+        find: "this.#grossLeftMs -= Math.abs(jumpMs);",
+        replace: "this.#grossLeftMs = Math.abs(gross.driftMs) - Math.abs(jumpMs);",
+      },
+    ],
+  },
+  {
     name: "wrong-clock-forgotten-with-a-peer",
     rule: "21",
     why: "with fewer than three clocks nobody knows which one is wrong",

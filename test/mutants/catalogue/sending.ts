@@ -294,6 +294,66 @@ export const SENDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "last-deltas-wait-for-a-round",
+    rule: "anti-entropy",
+    why: "the next rounds bring what a dead node has not delivered",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "    this.#failures.note(peer);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "frozen-peer-has-not-failed",
+    rule: "anti-entropy",
+    why: "a peer has failed when its link ends",
+    edits: [
+      {
+        file: "src/replication/catch-up/recent-failures.ts",
+        find: "if (isLate) return;",
+        replace: "return;",
+      },
+    ],
+  },
+  {
+    name: "silent-source-is-kept",
+    rule: "anti-entropy",
+    why: "a catch-up stays with its source until the link ends",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "    this.#catchUp.leaveSilentSource(replica, source, clock);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "rows-dropped-on-a-full-link",
+    rule: "4",
+    why: "a coordinator that gets no rows asks another replica",
+    edits: [
+      {
+        file: "src/replication/links/peer-links.ts",
+        find: " && !this.#held.postpone(link, again, deadlineMs)",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "retry-reminds-nobody",
+    rule: "17",
+    why: "a retry only looks, and its first attempt sends the reminders",
+    edits: [
+      {
+        file: "src/replication/writes/request-lookup.ts",
+        find: "this.#goal.remind?.(this.#found, this.#tracker);",
+        replace: ";",
+      },
+    ],
+  },
+  {
     name: "held-answers-starve",
     rule: "4",
     why: "a new answer may take whatever room there is",
