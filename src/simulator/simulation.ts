@@ -283,7 +283,7 @@ export class Simulation {
 
   #checkHistory(): void {
     this.#sample();
-    checkAppliedOnce(this.#ledger, this.#budget);
+    checkAppliedOnce(this.#ledger, this.#budget, this.history.requests);
     checkRefusedLeftNothing(this.history, this.#facts, (dot) =>
       this.#budget.hasLostDiskOf(this.#ledger.soleHolderOf(dot)),
     );

@@ -54,8 +54,12 @@ function hasLeftTombstone({ requestId }: Write, { disks }: Facts): boolean {
 function mayHaveDeleted(other: Write, put: Write, { budget, disks }: Facts): boolean {
   if (other.kind !== "delete" || other.fate === "refused") return false;
   const minted = disks.mintedBy(other.requestId);
-  if (minted.length === 0 || budget.hasLostDisk)
-    return budget.hasLostDisk && (other.fate === "unknown" || other.hlc >= put.hlc);
+  if (budget.hasLostDisk) {
+    if (other.fate === "acknowledged") return other.hlc >= put.hlc;
+    // A later loss may have taken the only log entry of the delete, and left its tombstone.
+    if (minted.length === 0) return budget.hasDestroyedSince(other.startedAtMs);
+    return minted.some(({ hlc }) => hlc >= put.hlc);
+  }
   const [dot] = disks.mintedBy(put.requestId);
   const isNewer = other.observed !== undefined && put.hlc > (other.readStamp ?? ZERO_HLC);
   return minted.some(({ before, hlc, isInRow }) => {

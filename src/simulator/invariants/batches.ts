@@ -18,33 +18,35 @@ export interface BatchAtRest {
 }
 
 /**
- * If a disk was lost, it may have been the only one with the whole batch, and reads may have carried a part of it to
- * other replicas.
+ * If a disk was lost after the batch began, it may have been the only one with the whole batch, and reads may have
+ * carried a part of it to other replicas.
  */
 export function checkBatches(history: History, final: readonly BatchAtRest[], budget: DamageBudget): void {
   for (const { batch, count, registers } of final) {
     const told = history.batches.find((each) => each.batch === batch);
     if (told === undefined) continue;
     const what = `${inWords(told)} has ${registers} of ${BATCH_REGISTERS} registers and counted ${count} in the end`;
-    const isWhole = registers === BATCH_REGISTERS && (count === 1n || (budget.hasDestroyed && count > 0n));
+    const mayBeHarmed = budget.hasDestroyedSince(told.startedAtMs);
+    const isWhole = registers === BATCH_REGISTERS && (count === 1n || (mayBeHarmed && count > 0n));
     if (isWhole ? told.fate === "refused" : budget.mustHold({ ...told, minter: undefined }))
       throw new Violation("v", what);
     const isNothing = registers === 0 && count === 0n;
-    if (!isWhole && !isNothing && !budget.hasDestroyed) throw new Violation("v", what);
+    if (!isWhole && !isNothing && !mayBeHarmed) throw new Violation("v", what);
   }
 }
 
 /**
- * This is not checked if a replica may fetch all rows one by one, because a disk was lost or a log was trimmed too
- * early.
+ * This is not checked if a replica may fetch all rows one by one, because a disk was lost before, or a log was
+ * trimmed too early.
  */
 export function checkPeeks(
   { batches, peeks }: History,
   budget: DamageBudget,
   { trimmed }: Pick<DiskClocks, "trimmed">,
 ): void {
-  if (budget.hasDestroyed || trimmed.length > 0) return;
+  if (trimmed.length > 0) return;
   for (const { atMs, batch, registers } of peeks) {
+    if (budget.hasDestroyedBy(atMs)) continue;
     const told = batches.find((each) => each.batch === batch);
     if (told !== undefined && registers % BATCH_REGISTERS !== 0)
       throw new Violation(

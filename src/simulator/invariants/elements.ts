@@ -68,11 +68,11 @@ export function checkElements(
 /** Its minter failed before it had the update on its own disk, and only the disk that was lost had it. That disk alone may have acknowledged a retry. */
 function isLostWithVictim(
   { holders }: UpdateDot,
-  { acksReceived, fate }: Update,
+  { acksReceived, fate, startedAtMs }: Update,
   budget: DamageBudget,
 ): boolean {
   const isElsewhere = [...holders.keys()].some((node) => !budget.isVictim(node));
-  return (fate === "unknown" || acksReceived === 1) && budget.hasDestroyed && !isElsewhere;
+  return (fate === "unknown" || acksReceived === 1) && budget.hasDestroyedSince(startedAtMs) && !isElsewhere;
 }
 
 interface TimedChange {

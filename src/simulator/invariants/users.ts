@@ -14,11 +14,12 @@ export function checkUsers(
   { userChanges }: Pick<History, "userChanges">,
   present: ReadonlySet<string>,
   isMember: (node: number) => boolean,
-  budget: Pick<DamageBudget, "hasDestroyed">,
+  budget: Pick<DamageBudget, "hasDestroyed" | "isVictim">,
 ): void {
-  if (budget.hasDestroyed) return;
   for (const change of userChanges) {
     if (!isDone(change) || !isMember(change.node)) continue;
+    // The victim may have lost the change, or the earlier ones that it should overrule.
+    if (budget.hasDestroyed && budget.isVictim(change.node)) continue;
     const { kind, startedAtMs, user } = change;
     const others = userChanges.filter((other) => other.user === user && other.kind !== kind);
     if (kind === "remove-user") {

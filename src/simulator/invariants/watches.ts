@@ -26,8 +26,9 @@ export function checkWatches(history: History, final: readonly ListedAtRest[], b
   const atRest = new Map(final.map((row) => [row.name, row]));
   for (const following of history.followings) {
     if (!following.isServed) throw new Violation("u", `${inWords(following)} goes on nowhere at rest`);
-    // If a disk has lost data, a watch may have shown a value that no longer exists, or the reverse.
-    if (!budget.hasDestroyed) checkOrder(following, history.listedWrites);
+    // Once a disk has lost data, a watch may have shown a value that no longer exists, or the reverse.
+    const sights = following.sights.filter(({ atMs }) => !budget.hasDestroyedBy(atMs));
+    checkOrder({ ...following, sights }, history.listedWrites);
     if (following.hasAll)
       checkNothingMissed(following, atRest, { writes: history.listedWrites, hasLost: budget.hasDestroyed });
   }
@@ -78,8 +79,6 @@ export function checkWatchTokens(
   disks: Pick<DiskFacts, "mintedBy">,
   budget: DamageBudget,
 ): void {
-  // A node that has lost data may show a row without a write that its clock covers.
-  if (budget.hasDestroyed) return;
   const dots = new Map<string, MintedDot[]>();
   for (const { key, requestId } of history.listedWrites) {
     const name = listedNameOf(key);
@@ -89,6 +88,8 @@ export function checkWatchTokens(
   for (const following of history.followings)
     for (const name of namesOf(following, history.listedWrites))
       for (const token of following.tokens) {
+        // A node that has lost data may show a row without a write that its clock covers.
+        if (budget.hasDestroyedBy(token.atMs)) continue;
         const missed = missedBy(token, name, dots.get(name) ?? []);
         if (missed !== undefined)
           throw new Violation(

@@ -102,6 +102,16 @@ export class DamageBudget {
     return this.#destroyedAtMs.length > 0;
   }
 
+  /** Whether data was lost by then. A later loss explains nothing that a client saw at that time. */
+  hasDestroyedBy(atMs: number): boolean {
+    return this.#destroyedAtMs.some((each) => each <= atMs);
+  }
+
+  /** Whether data was lost then or later. An earlier loss takes nothing of a request that began at that time. */
+  hasDestroyedSince(atMs: number): boolean {
+    return this.#destroyedAtMs.some((each) => each >= atMs);
+  }
+
   /** Whether the victim's disk has lost data. Its removal from the cluster does not count. */
   get hasLostDisk(): boolean {
     return this.#damaged.size > 0;
@@ -117,7 +127,7 @@ export class DamageBudget {
 
   /** Whether the victim was removed by then. It may keep serving clients for a while, cut off from the others. */
   hasRemovedBy(atMs: number): boolean {
-    return this.#hasRemoved && this.#destroyedAtMs.some((each) => each <= atMs);
+    return this.#hasRemoved && this.hasDestroyedBy(atMs);
   }
 
   get hasRemoved(): boolean {
@@ -139,8 +149,7 @@ export class DamageBudget {
     const isWipedCore = damage === "wiped" && this.#cores.includes(member);
     const isAllowed = damage === "removed" ? this.isVictim(member) : member === this.victim || isWipedCore;
     if (!isAllowed) throw new Error(`node ${member} lost data, and the victim is ${this.victim}`);
-    if (copiedAtMs !== undefined)
-      this.#mayBringBack ||= this.#destroyedAtMs.some((each) => each >= copiedAtMs);
+    if (copiedAtMs !== undefined) this.#mayBringBack ||= this.hasDestroyedSince(copiedAtMs);
     this.#destroyedAtMs.push(atMs);
     if (damage === "removed") this.#hasRemoved = true;
     else this.#damaged.add(member);

@@ -60,6 +60,23 @@ describe("(a) an acknowledged write of a register", () => {
     expect(check(story, {})).toThrow("acknowledged put v1");
   });
 
+  it.each([
+    ["has a lower stamp", 10n, 15, false],
+    ["has a higher stamp", 60n, 15, true],
+    ["is in no log, and began after the loss", 0n, 5, false],
+    ["is in no log, and began before the loss", 0n, 15, true],
+  ])("is judged after a loss by an unanswered delete that %s", (_, hlc, lostAtMs, isFine) => {
+    const story = new Story();
+    story.write(story.register, "d1", 10, { kind: "delete", fate: "unknown", hlc });
+    story.write(story.register, "v2", 50);
+    const budget = new DamageBudget(VICTIM);
+    budget.destroyed(VICTIM, lostAtMs, "seen");
+    const run = () =>
+      checkAcknowledgedWrites(story.history, [readOf(story.register, 100, {})], budget, story);
+    if (isFine) expect(run).not.toThrow();
+    else expect(run).toThrow("nobody deleted it");
+  });
+
   it("may be lost with the one disk that had it, and with no other", () => {
     for (const [acksReceived, minter, atMs, isFine] of [
       [1, VICTIM, 15, true],

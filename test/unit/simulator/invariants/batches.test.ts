@@ -58,6 +58,21 @@ describe("(v) a batch", () => {
     expect(() => kept.judge(2, 1n)).toThrow("has 2 of 3");
   });
 
+  it("is whole and counts once if it began after the last loss", () => {
+    const story = new Story("unknown", 0);
+    story.budget.destroyed(VICTIM, 5, "wiped");
+    expect(() => story.judge(2, 0n)).toThrow("has 2 of 3");
+    expect(() => story.judge(3, 2n)).toThrow("counted 2");
+  });
+
+  it("shows in no replica in part before the first loss", () => {
+    const [before, after] = [new Story("unknown"), new Story("unknown")];
+    before.budget.destroyed(VICTIM, 40, "wiped");
+    expect(() => before.peek(1)).toThrow("shows 1 of 3");
+    after.budget.destroyed(VICTIM, 25, "wiped");
+    expect(() => after.peek(1)).not.toThrow();
+  });
+
   it("shows in one replica as a whole or not at all, unless that takes over all rows one by one", () => {
     expect(() => new Story("unknown").peek(3)).not.toThrow();
     expect(() => new Story("unknown").peek(0)).not.toThrow();

@@ -76,6 +76,32 @@ describe("(e) a member at rest", () => {
     }
   });
 
+  it("may be gone if the lost disk alone had it and acknowledged it, though another node minted it", () => {
+    for (const [acksReceived, heldBy, isDiskLost, isKept] of [
+      [1, [3], true, false],
+      [2, [3], true, true],
+      [1, [1, 3], true, true],
+      [1, [3], false, true],
+    ] as const) {
+      const story = new CompoundStory();
+      story.mint(story.update(story.set, "add", 10, { acksReceived }), { at: 1, heldBy });
+      const budget = new DamageBudget(3);
+      if (isDiskLost) budget.destroyed(3, 30, "wiped");
+      expect(judge(story, story.set, IS_THERE, budget)).not.toThrow();
+      const judged = expect(judge(story, story.set, {}, budget));
+      if (isKept) judged.toThrow("is not there");
+      else judged.not.toThrow();
+    }
+  });
+
+  it("is not gone with a disk that was lost before it was added", () => {
+    const story = new CompoundStory();
+    story.mint(story.update(story.set, "add", 10, { acksReceived: 1 }), { at: 1, heldBy: [3] });
+    const budget = new DamageBudget(3);
+    budget.destroyed(3, 5, "wiped");
+    expect(judge(story, story.set, {}, budget)).toThrow("is not there");
+  });
+
   it("that was added again stays, whoever removed what was before", () => {
     const story = new CompoundStory();
     const first = story.mint(story.update(story.set, "add", 10));

@@ -164,13 +164,14 @@ describe("(i) bounds", () => {
 
 describe("(j) a request", () => {
   const id = "0".repeat(32);
+  const requests = [{ requestId: id, startedAtMs: 3 }];
 
   it("makes one dot, however many disks it is on", () => {
     const ledger = new DotLedger();
     for (const node of [1, 2]) ledger.batchWritten(node, logged(1, 1, "k", id), nothingBefore);
-    expect(() => checkAppliedOnce(ledger, new DamageBudget(3))).not.toThrow();
+    expect(() => checkAppliedOnce(ledger, new DamageBudget(3), requests)).not.toThrow();
     ledger.batchWritten(2, logged(2, 1, "k", id), nothingBefore);
-    expect(() => checkAppliedOnce(ledger, new DamageBudget(3))).toThrow("1.1:1 and as 2.1:1");
+    expect(() => checkAppliedOnce(ledger, new DamageBudget(3), requests)).toThrow("1.1:1 and as 2.1:1");
   });
 
   it("may make two when the victim has forgotten the first", () => {
@@ -178,9 +179,17 @@ describe("(j) a request", () => {
     ledger.batchWritten(1, logged(1, 1, "k", id), nothingBefore);
     ledger.batchWritten(2, logged(2, 1, "k", id), nothingBefore);
     const budget = new DamageBudget(1);
-    expect(() => checkAppliedOnce(ledger, budget)).toThrow();
+    expect(() => checkAppliedOnce(ledger, budget, requests)).toThrow();
     budget.destroyed(1, 5, "seen");
-    expect(() => checkAppliedOnce(ledger, budget)).not.toThrow();
+    expect(() => checkAppliedOnce(ledger, budget, requests)).not.toThrow();
+  });
+
+  it("makes one at the victim, too, if it began after the last loss", () => {
+    const ledger = new DotLedger();
+    for (const node of [1, 2]) ledger.batchWritten(node, logged(node, 1, "k", id), nothingBefore);
+    const budget = new DamageBudget(1);
+    budget.destroyed(1, 2, "wiped");
+    expect(() => checkAppliedOnce(ledger, budget, requests)).toThrow("applied as");
   });
 
   it("may make two when only the victim had the first, of a coordinator that crashed before its own flush", () => {
@@ -189,9 +198,9 @@ describe("(j) a request", () => {
     ledger.batchWritten(2, logged(2, 1, "k", id), nothingBefore);
     const budget = new DamageBudget(3);
     budget.destroyed(3, 5, "seen");
-    expect(() => checkAppliedOnce(ledger, budget)).not.toThrow();
+    expect(() => checkAppliedOnce(ledger, budget, requests)).not.toThrow();
     ledger.batchWritten(1, logged(1, 1, "k", id), nothingBefore);
-    expect(() => checkAppliedOnce(ledger, budget)).toThrow("applied as");
+    expect(() => checkAppliedOnce(ledger, budget, requests)).toThrow("applied as");
   });
 
   it("that was refused makes none", () => {

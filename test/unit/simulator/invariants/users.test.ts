@@ -11,6 +11,7 @@ const check =
   (): void =>
     checkUsers({ userChanges: changes }, new Set(isPresent ? ["u"] : []), (node) => node < 3, {
       hasDestroyed,
+      isVictim: (node) => node === 1,
     });
 
 it("finds a removed user that is back although nobody added it again", () => {
@@ -23,6 +24,12 @@ it("finds a removed user that is back although nobody added it again", () => {
   expect(check([at("add-user", 10, { endedAtMs: 32 }), at("remove-user", 30)], true)).not.toThrow();
   expect(check(history, true, true)).not.toThrow();
   expect(check([at("add-user", 10), at("remove-user", 30, { node: 3 })], true)).not.toThrow();
+});
+
+it("excuses no change at another node by the loss of the victim's disk", () => {
+  const added = at("add-user", 10, { node: 2 });
+  expect(check([added], false, true)).toThrow("is no user any more");
+  expect(check([added, at("remove-user", 30, { node: 2 })], true, true)).toThrow("is a user again");
 });
 
 it("finds an added user that is gone although every node knew of its removal before", () => {

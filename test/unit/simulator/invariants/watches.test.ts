@@ -95,6 +95,16 @@ describe("(u) a watch", () => {
     expect(() => setBack.judge("a")).not.toThrow();
   });
 
+  it("may show something older only after a loss", () => {
+    const story = new Story();
+    story.show("b", 2n);
+    story.show("a", 1n);
+    story.budget.destroyed(VICTIM, 50, "seen");
+    expect(() => story.judge("a")).toThrow("whose stamp is higher");
+    story.budget.destroyed(VICTIM, 5, "seen");
+    expect(() => story.judge("a")).not.toThrow();
+  });
+
   it("may come to a delete whose tombstone is gone", () => {
     const story = new Story();
     story.show("a", 1n);
@@ -127,6 +137,9 @@ describe("(u) a watch", () => {
     expect(check(1, 2, 0n)).not.toThrow();
     expect(check(1, 2)).toThrow("covers 3.1:2");
     expect(check(0, 2, a)).toThrow("covers 3.1:2");
+    // A loss excuses only the tokens that are taken after it.
+    story.budget.destroyed(VICTIM, 50, "seen");
+    expect(check(1, 2)).toThrow("covers 3.1:2");
     story.budget.destroyed(VICTIM, 5, "seen");
     expect(check(1, 2)).not.toThrow();
   });
