@@ -57,7 +57,10 @@ export function checkElements(
       }
       const name = `${key.name} ${row}`.trim();
       // A node that lost its disk has forgotten which requests it had answered.
-      if (!budget.hasDestroyed) checkNotRemovedLate(name, timed);
+      checkNotRemovedLate(
+        name,
+        timed.filter(({ update }) => !budget.hasDestroyedSince(update.startedAtMs)),
+      );
       checkRow(name, changes, unheardOf(key, row, history, ledger, budget), shown.get(row));
       for (const update of history.updatesOf(key))
         if (isOf(key.type, update.deed, update.element, row)) checkTaken(name, update, changes, ledger);

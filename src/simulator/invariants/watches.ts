@@ -29,8 +29,7 @@ export function checkWatches(history: History, final: readonly ListedAtRest[], b
     // Once a disk has lost data, a watch may have shown a value that no longer exists, or the reverse.
     const sights = following.sights.filter(({ atMs }) => !budget.hasDestroyedBy(atMs));
     checkOrder({ ...following, sights }, history.listedWrites);
-    if (following.hasAll)
-      checkNothingMissed(following, atRest, { writes: history.listedWrites, hasLost: budget.hasDestroyed });
+    if (following.hasAll) checkNothingMissed(following, atRest, history.listedWrites, budget);
   }
 }
 
@@ -134,13 +133,21 @@ function namesOf({ isTagged }: Following, writes: readonly ListedWrite[]): Set<s
 function checkNothingMissed(
   following: Following,
   atRest: ReadonlyMap<string, ListedAtRest>,
-  { hasLost, writes }: { readonly hasLost: boolean; readonly writes: readonly ListedWrite[] },
+  writes: readonly ListedWrite[],
+  budget: DamageBudget,
 ): void {
   for (const name of namesOf(following, writes)) {
     const sight = following.shown.get(name);
     const shown = sight?.text ?? "";
     const { stamp, text } = atRest.get(name) ?? { stamp: 0n, text: "" };
-    const mayBeLost = hasLost && (shown === "" || sight === undefined || sight.stamp >= stamp);
+    // A loss may have hidden the value that is there from the watch, or taken a later one that the watch has shown.
+    const exposed = writes.filter(
+      ({ key, startedAtMs }) => listedNameOf(key) === name && budget.hasDestroyedSince(startedAtMs),
+    );
+    const mayBeLost =
+      sight === undefined
+        ? exposed.some((write) => write.text === text)
+        : exposed.length > 0 && (shown === "" || sight.stamp >= stamp);
     if (shown !== text && !mayBeLost)
       throw new Violation(
         "u",

@@ -63,7 +63,7 @@ export class DamageBudget {
   readonly #destroyedAtMs: number[] = [];
   readonly #unseenAtMs: number[] = [];
   #hasLostPart = false;
-  #hasRemoved = false;
+  #firstRemovedAtMs: number | undefined;
   #hasReplaced = false;
   #mayBringBack = false;
   /** Members that have fetched rows from the victim after it had lost data, or from one of these members. */
@@ -127,11 +127,11 @@ export class DamageBudget {
 
   /** Whether the victim was removed by then. It may keep serving clients for a while, cut off from the others. */
   hasRemovedBy(atMs: number): boolean {
-    return this.#hasRemoved && this.hasDestroyedBy(atMs);
+    return this.#firstRemovedAtMs !== undefined && this.#firstRemovedAtMs <= atMs;
   }
 
   get hasRemoved(): boolean {
-    return this.#hasRemoved;
+    return this.#firstRemovedAtMs !== undefined;
   }
 
   /**
@@ -151,7 +151,7 @@ export class DamageBudget {
     if (!isAllowed) throw new Error(`node ${member} lost data, and the victim is ${this.victim}`);
     if (copiedAtMs !== undefined) this.#mayBringBack ||= this.hasDestroyedSince(copiedAtMs);
     this.#destroyedAtMs.push(atMs);
-    if (damage === "removed") this.#hasRemoved = true;
+    if (damage === "removed") this.#firstRemovedAtMs ??= atMs;
     else this.#damaged.add(member);
     this.#hasLostPart ||= damage === "seen" || damage === "unseen";
     if (damage === "unseen") this.#unseenAtMs.push(atMs);

@@ -117,6 +117,8 @@ describe("(e) a member at rest", () => {
     story.mint(removal, { at: 2, saw: [added] });
     expect(judge(story, story.set, {})).toThrow("u0 took u1 out of strict-set-3 m0");
     const budget = new DamageBudget(3);
+    budget.destroyed(3, 5, "seen");
+    expect(judge(story, story.set, {}, budget)).toThrow("u0 took u1 out");
     budget.destroyed(3, 15, "seen");
     expect(judge(story, story.set, {}, budget)).not.toThrow();
   });

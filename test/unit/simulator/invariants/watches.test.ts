@@ -95,6 +95,14 @@ describe("(u) a watch", () => {
     expect(() => setBack.judge("a")).not.toThrow();
   });
 
+  it("has shown what was written after the last loss", () => {
+    const story = new Story();
+    story.budget.destroyed(VICTIM, 0, "seen");
+    expect(() => story.judge("a")).toThrow("and a is there");
+    story.show("a", 1n);
+    expect(() => story.judge("")).toThrow("and nothing is there");
+  });
+
   it("may show something older only after a loss", () => {
     const story = new Story();
     story.show("b", 2n);

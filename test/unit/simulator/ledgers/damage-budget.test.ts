@@ -75,3 +75,10 @@ describe("after members were given up", () => {
     expect(() => afterLoss(false).destroyed(3, 50, "removed")).toThrow("the victim is 1");
   });
 });
+
+it("counts the victim as removed from its removal on, and not from an earlier loss", () => {
+  const budget = new DamageBudget(1);
+  budget.destroyed(1, 10, "wiped");
+  budget.destroyed(1, 30, "removed");
+  expect([20, 30].map((atMs) => budget.hasRemovedBy(atMs))).toEqual([false, true]);
+});
