@@ -51,7 +51,7 @@ export class ClockCheck {
   #jumpedAtMs = Number.NEGATIVE_INFINITY;
   /** The sum of the sizes of the jumps until then that have followed each other closely. */
   #jumpsMs = 0;
-  #logged: "well" | "drifting" | "apart" = "well";
+  #logged: "well" | "drifting" | "unconfirmed" | "apart" = "well";
 
   constructor(
     runtime: Pick<Runtime, "clock" | "log">,
@@ -106,11 +106,17 @@ export class ClockCheck {
   /** Logs it if the judgement has changed. */
   report(): void {
     const drift = this.drift();
-    const state = drift !== undefined ? "drifting" : this.#isApart() ? "apart" : "well";
+    const calm = this.#mayBeAhead ? "unconfirmed" : "well";
+    const state = drift !== undefined ? "drifting" : this.#isApart() ? "apart" : calm;
     if (state === this.#logged) return;
     this.#logged = state;
     const { log } = this.#runtime;
     if (drift !== undefined) log.error({}, drift);
+    else if (state === "unconfirmed")
+      log.warn(
+        {},
+        "this node's clock was found far ahead, and no majority has confirmed it since; it removes no expired rows until then: set the clock, or restart the node if the clock is right",
+      );
     else if (state === "well") log.warn({}, "this node's clock is within the allowed drift again");
     else
       log.warn(
@@ -146,7 +152,7 @@ export class ClockCheck {
       const peersMs = this.#peerOffsetsMs(nowMs, wallMs);
       const driftMs = driftFromMedian(peersMs, this.#settings().maxClockDriftMs);
       this.#offsets = this.#withGrossDrift({ atMs, wallMs, peersMs, driftMs, clocks: peersMs.length + 1 });
-      if ((this.#gross?.driftMs ?? 0) > 0) this.#mayBeAhead = true;
+      if ((this.#offsets.driftMs ?? 0) > GROSS_DRIFT_MS) this.#mayBeAhead = true;
       else if (this.#mayBeAhead && peersMs.length > 0) this.#mayBeAhead = !this.#isTimeAgreed(this.#offsets);
     }
     return this.#offsets;

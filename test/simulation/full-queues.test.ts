@@ -1,10 +1,12 @@
 /** More is sent to a peer at once than the queue of its link takes. All limits are the usual ones. */
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { ReplicaRanges } from "../../src/replication/reads/replica-ranges.js";
 import { getOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
 import { rangeOf, WatchReader } from "./watch-reader.js";
 
 const LARGE = "x".repeat(1_000_000);
 const AT_ONE = { consistency: { level: "ONE" }, timeoutMs: 1_000 } as const;
+const PAGE = { kind: "range", partition: 0, range: rangeOf("k"), limit: 1, isKeysOnly: false } as const;
 const ALL = { consistency: { level: "ALL" } } as const;
 
 /** The fourth node of each region holds nothing. */
@@ -84,7 +86,7 @@ it("does not fill the line with answers whose deadline has passed", () => {
 
 it.each([
   ["gets", getOf("k")],
-  ["pages", { kind: "range", partition: 0, range: rangeOf("k"), limit: 1, isKeysOnly: false } as const],
+  ["pages", PAGE],
 ])("answers 40 %s at a quorum that need a value of 1 MB from the only other replica", (_, operation) => {
   const cluster = healthy();
   cluster.messageFaults.disturb(1, 3, { dropDelta: 1 }, 100);
@@ -92,4 +94,16 @@ it.each([
   cluster.kill(cluster.node("eu-1"));
   const reads = times(40, () => cluster.begin("eu-3", operation));
   expect(reads.map((read) => cluster.waitFor(read)).filter(({ kind }) => kind === "failed")).toEqual([]);
+});
+
+it("reads a page that has found its link full about once more", () => {
+  const cluster = healthy();
+  cluster.put("eu-1", "k", LARGE, ALL);
+  cluster.kill(cluster.node("eu-1"));
+  const read = vi.spyOn(ReplicaRanges.prototype, "read");
+  onTestFinished(() => read.mockRestore());
+  for (const page of times(80, () => cluster.begin("eu-3", PAGE)))
+    expect(cluster.waitFor(page).kind).toBe("page");
+  // The coordinator reads each page, too.
+  expect(read.mock.calls.length).toBeLessThanOrEqual(3 * 80);
 });

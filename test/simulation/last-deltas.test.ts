@@ -101,3 +101,33 @@ describe.each(["killed", "frozen"])("after a node was %s", (fault) => {
     });
   });
 });
+
+it("a backlog does not come from another region because a neighbour pauses for two seconds", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 3, partitions: 1 });
+  onTestFinished(() => cluster.stopAll());
+  const { network } = cluster.world;
+  cluster.kill(cluster.node("us-2"));
+  cluster.isolate("us-3");
+  cluster.runFor(6_000);
+  for (let at = 0; at < 300; at++) cluster.put("eu-1", `k${at}`, "x".repeat(50_000));
+  cluster.runFor(6_000);
+  const line = network.limitBandwidth("eu", "us", 1_000_000);
+  network.limitBandwidth("us", "us", 3_000_000);
+  cluster.healAll();
+  for (const { member } of cluster.inRegion("eu")) cluster.cut("us-3", member.nodeId);
+  cluster.waitUntil("the catch-up begins", () => cluster.counter("us-3", "catch_up_sessions") > 0);
+  cluster.healAll();
+  const { api } = cluster.node("us-3");
+  cluster.waitUntil(
+    "it has its links",
+    () => api.status().peers.filter(({ isAlive }) => isAlive).length === 4,
+  );
+  cluster.runFor(300);
+  const { host } = cluster.node("us-1");
+  host.pause();
+  cluster.runFor(2_000);
+  host.resume();
+  cluster.runFor(15_000);
+  expect(cluster.counter("us-3", "catch_up_rows")).toBeGreaterThanOrEqual(300);
+  expect(line.carriedBytes).toBeLessThan(1_000_000);
+});

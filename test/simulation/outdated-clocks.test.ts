@@ -99,8 +99,9 @@ it.each([
     };
     for (const happen of isFound ? [step, cut] : [cut, step]) {
       happen();
-      cluster.runFor(20_000);
+      cluster.runFor(6_000);
     }
+    cluster.runFor(20_000);
     for (const clock of wrong) clock.step(-HOUR_MS);
     cluster.healAll();
     cluster.runFor(15_000);
@@ -135,6 +136,7 @@ it("a clock that was found wrong deletes nothing when its peers are removed", ()
     eu.api.removeMember(id, () => undefined);
     cluster.runFor(20_000);
   }
+  expect(cluster.log.join()).toContain("it removes no expired rows until then");
   eu.host.clock.step(-HOUR_MS);
   cluster.runFor(1_000);
   expect([cluster.counter("eu-1", "rows_reclaimed"), cluster.held("eu-1", "k")]).toEqual([0, ["v"]]);

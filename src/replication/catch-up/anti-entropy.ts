@@ -31,6 +31,8 @@ const TURNS_MAX = 40;
 const TELL_PAUSE_MS = 5;
 /** A gap in an actor's deltas is given this long to close by itself. */
 const GAP_GRACE_MS = 150;
+/** A replica that lacks more dots than this has a backlog. */
+const GAP_DOTS_MAX = 64;
 
 interface AntiEntropyParts {
   readonly peerClocks: PeerClocks;
@@ -395,9 +397,22 @@ export class AntiEntropy {
     }
     const isRemote = !this.#environment.replicaPeers(replica.partition).local.includes(source);
     if (isRemote && this.#backlog.defer(replica)) return;
-    this.#catchUp.leaveSilentSource(replica, source, clock);
+    if (this.#mayStandIn(replica, source, clock)) this.#catchUp.leaveSilentSource(replica.partition, clock);
     if (this.#catchUp.isFullFor(replica)) this.#waiting.add(replica.partition);
     else this.#catchUp.start(replica, source, clock);
+  }
+
+  /** Whether this source is better than one that has missed a heartbeat. Writes may wait for a gap, but a backlog is not worth the line between regions. */
+  #mayStandIn(
+    { clock, doubt, partition }: PartitionReplica,
+    source: number,
+    sourceClock: VersionVector,
+  ): boolean {
+    if (doubt !== undefined || hasMissedHeartbeat(this.#environment, source)) return false;
+    return (
+      this.#environment.replicaPeers(partition).local.includes(source) ||
+      sourceClock.countBeyond(clock) <= GAP_DOTS_MAX
+    );
   }
 
   /** All replicas are in doubt, so nothing exists beyond what they hold together. */
@@ -441,9 +456,9 @@ export class AntiEntropy {
       .filter((member) => gain(member) > 0 || this.#doubts.needsToHear(replica, member))
       .filter((member) => !this.hasRefused(partition, member))
       .sort((a, b) => Number(local.includes(b)) - Number(local.includes(a)) || worth(b) - worth(a));
-    // Writes may wait for a replica that is in no doubt, so it does not wait for a source that may have failed.
-    const isHeard = (member: number): boolean => !hasMissedHeartbeat(this.#environment, member);
-    const best = (replica.doubt === undefined ? sources.find(isHeard) : undefined) ?? sources[0];
+    let [best] = sources;
+    if (best !== undefined && hasMissedHeartbeat(this.#environment, best))
+      best = sources.find((member) => this.#mayStandIn(replica, member, clockOf(member))) ?? best;
     if (best !== undefined) {
       if (local.includes(best) || !this.turns.isWaiting(replica))
         this.#fetchFrom(replica, best, clockOf(best));

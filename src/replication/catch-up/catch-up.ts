@@ -173,16 +173,16 @@ export class CatchUp {
   }
 
   /**
-   * Ends a session whose source is a neighbour that has missed a heartbeat, if this other source can go on where it is. A source in another region is
+   * Ends a session whose source is a neighbour that has missed a heartbeat, if a source with this clock can go on where it is. A source in another region is
    * kept, because its line is more likely to be slow, and would carry the page twice.
    */
-  leaveSilentSource({ doubt, partition }: PartitionReplica, other: number, otherClock: VersionVector): void {
+  leaveSilentSource(partition: number, otherClock: VersionVector): void {
     const environment = this.#environment;
     const session = this.#sessions.get(partition);
-    if (session === undefined || doubt !== undefined) return;
+    if (session === undefined) return;
     const { progress, source } = session;
     if (!environment.replicaPeers(partition).local.includes(source)) return;
-    if (!hasMissedHeartbeat(environment, source) || hasMissedHeartbeat(environment, other)) return;
+    if (!hasMissedHeartbeat(environment, source)) return;
     if (progress.target === undefined || otherClock.reaches(progress.target)) this.#suspend(session);
   }
 

@@ -22,6 +22,7 @@ const IN_ORDER_MS = 1_000;
 
 interface Held {
   readonly bytes: number;
+  readonly isPostponed: boolean;
   readonly send: () => void;
   /** On the monotonic clock. */
   readonly sinceMs: number;
@@ -56,21 +57,29 @@ export class HeldAnswers {
   hold(link: PeerLink, encoded: Buffer, deadlineMs: number): boolean {
     // The bytes are copied, because they may be a small part of their writer's memory.
     const copy = Buffer.from(encoded);
-    return this.#add(link, copy.length + OVERHEAD_BYTES, deadlineMs, () => link.sendHeld(copy));
+    return this.#add(link, deadlineMs, {
+      bytes: copy.length + OVERHEAD_BYTES,
+      isPostponed: false,
+      send: () => link.sendHeld(copy),
+    });
   }
 
   /** Keeps the place of an answer that is made only when there is room. Returns false if even that does not fit. */
   postpone(link: PeerLink, answer: () => void, deadlineMs: number): boolean {
-    return this.#add(link, REQUEST_BYTES, deadlineMs, answer);
+    return this.#add(link, deadlineMs, { bytes: REQUEST_BYTES, isPostponed: true, send: answer });
   }
 
-  #add(link: PeerLink, bytes: number, deadlineMs: number, send: () => void): boolean {
+  #add(
+    link: PeerLink,
+    deadlineMs: number,
+    { bytes, isPostponed, send }: Omit<Held, "sinceMs" | "untilMs">,
+  ): boolean {
     while (this.#bytes + bytes > HELD_BYTES_MAX)
       if (!this.#dropOneAbove((this.#bytesByLink.get(link) ?? 0) + bytes)) return false;
     this.#count(link, bytes);
     const sinceMs = this.#clock.monotonicMs();
     const untilMs = Math.min(deadlineMs, sinceMs + HELD_MS_MAX);
-    const answer = { bytes, send, sinceMs, untilMs };
+    const answer = { bytes, isPostponed, send, sinceMs, untilMs };
     this.#held.set(link, (this.#held.get(link) ?? new Set<Held>()).add(answer));
     return true;
   }
@@ -79,14 +88,21 @@ export class HeldAnswers {
   release(): void {
     if (this.#held.size === 0) return;
     const nowMs = this.#clock.monotonicMs();
-    for (const [link, answers] of this.#held)
+    for (const [link, answers] of this.#held) {
+      // A postponed answer has no known size, and nobody may want it any more. So one is made in a turn, and only for an empty queue.
+      let mayMakeOne = link.isEmpty;
       for (const answer of answers) {
         const isExpired = nowMs >= answer.untilMs;
         if (!isExpired && !link.isHalfEmpty) break;
+        if (!isExpired && answer.isPostponed) {
+          if (!mayMakeOne) continue;
+          mayMakeOne = false;
+        }
         this.#remove(link, answer);
         if (isExpired) this.#counters.add("messages_dropped");
         else answer.send();
       }
+    }
   }
 
   /** An answer must not go over a later link than its request came over. */

@@ -92,6 +92,10 @@ export class PeerLink {
     return this.#liveBytes > this.#queueBytesMax;
   }
 
+  get isEmpty(): boolean {
+    return this.#liveBytes === 0;
+  }
+
   get isHalfEmpty(): boolean {
     return this.#liveBytes <= this.#queueBytesMax / 2;
   }

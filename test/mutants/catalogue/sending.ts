@@ -324,8 +324,8 @@ export const SENDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/anti-entropy.ts",
-        find: "    this.#catchUp.leaveSilentSource(replica, source, clock);\n",
-        replace: "",
+        find: "this.#catchUp.leaveSilentSource(replica.partition, clock);",
+        replace: ";",
       },
     ],
   },
@@ -351,6 +351,26 @@ export const SENDING: readonly Mutant[] = [
         find: "this.#goal.remind?.(this.#found, this.#tracker);",
         replace: ";",
       },
+    ],
+  },
+  {
+    name: "backlog-leaves-a-silent-neighbour",
+    rule: "anti-entropy",
+    why: "any source that is heard is better than a silent one",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "sourceClock.countBeyond(clock) <= GAP_DOTS_MAX",
+        replace: "true",
+      },
+    ],
+  },
+  {
+    name: "postponed-reads-all-at-once",
+    rule: "4",
+    why: "an answer fills the queue as soon as it is asked for",
+    edits: [
+      { file: "src/replication/links/held-answers.ts", find: "if (!mayMakeOne) continue;", replace: "" },
     ],
   },
   {
