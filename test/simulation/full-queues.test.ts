@@ -100,6 +100,7 @@ it("reads a page that has found its link full about once more", () => {
   const cluster = healthy();
   cluster.put("eu-1", "k", LARGE, ALL);
   cluster.kill(cluster.node("eu-1"));
+  cluster.world.network.limitBandwidth("eu", "eu", 100_000_000);
   const read = vi.spyOn(ReplicaRanges.prototype, "read");
   onTestFinished(() => read.mockRestore());
   for (const page of times(80, () => cluster.begin("eu-3", PAGE)))
