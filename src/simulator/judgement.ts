@@ -221,10 +221,18 @@ export class Judgement {
       checkWatches(history, final, budget);
     } catch (violation) {
       const leftMs = calmSinceMs + ASKED_AGAIN_WITHIN_MS - this.#nowMs();
-      if (leftMs <= 0) throw violation;
-      this.#cluster.runFor(leftMs);
+      if (leftMs <= 0 && !this.#isWatchBeingRead()) throw violation;
+      const endMs = this.#nowMs() + WATCHED_WITHIN_MS;
+      this.#cluster.runFor(Math.max(0, leftMs));
+      while (this.#isWatchBeingRead() && this.#nowMs() < endMs) this.#cluster.runFor(STEP_MS);
       checkWatches(history, listedAtRest(this.#cluster.view, read), budget);
     }
+  }
+
+  /** A client that pauses after each page may take long to read what it has missed. */
+  #isWatchBeingRead(): boolean {
+    const sinceMs = this.#nowMs() - SHOWN_WITHIN_MS / 2;
+    return this.#model.history.followings.some(({ sights }) => (sights.at(-1)?.atMs ?? 0) > sinceMs);
   }
 
   /** Most moves end after the last write of a client, so only a later write shows whether a watch has followed its partitions. */
