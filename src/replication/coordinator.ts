@@ -13,6 +13,7 @@ import type { DrainNotices } from "./gossip/drain-notices.js";
 import { SILENT_MS } from "./missed-heartbeat.js";
 import {
   afterInterruption,
+  beginsAnew,
   CLEAR_INTERRUPTED,
   CLOCK_UNCHECKED,
   failure,
@@ -293,7 +294,7 @@ export class Coordinator {
     const { clock, fence, timers } = this.#environment;
     const endMs = clock.monotonicMs() + options.timeoutMs;
     return (outcome) => {
-      if (outcome !== LAYOUT_CHANGED && outcome !== CLEAR_INTERRUPTED && outcome !== REPEAT_INTERRUPTED)
+      if (!beginsAnew(outcome) && outcome !== CLEAR_INTERRUPTED && outcome !== REPEAT_INTERRUPTED)
         return done(outcome);
       const end = (next: Outcome): void => done(afterInterruption(outcome, next));
       const isRetry = options.isRetry || outcome === REPEAT_INTERRUPTED;

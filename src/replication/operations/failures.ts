@@ -13,16 +13,30 @@ export const LAYOUT_CHANGED: Failure = {
   metadata: {},
 };
 
+/** The answer of a past incarnation must not repair other replicas, so its read has to begin again. */
+export const REPLICA_RESTARTED = failure(
+  "NOT_READY",
+  "a replica that answered has restarted meanwhile; read again",
+);
+
+/** Whether the coordinator begins the operation anew after this end, because its replicas are not those that it began with. */
+export function beginsAnew(end: { readonly kind: string }): boolean {
+  return end === LAYOUT_CHANGED || end === REPLICA_RESTARTED;
+}
+
 const HALF_CLEARED =
   "a part of the elements is cleared, and the others are not: clear them again, or at another node. What went wrong: ";
 
 /** The layout changed after the first step of a clear that takes several. */
-export const CLEAR_INTERRUPTED = failure("MAYBE_APPLIED", `${HALF_CLEARED}the key's partition was moving`);
+export const CLEAR_INTERRUPTED = failure(
+  "MAYBE_APPLIED",
+  `${HALF_CLEARED}the key's partition was moving, or a replica has restarted`,
+);
 
-/** The layout changed while a repeated write read what its session has to see. The coordinator executes it again, as a retry. */
+/** The replicas changed while a repeated write read what its session has to see. The coordinator executes it again, as a retry. */
 export const REPEAT_INTERRUPTED = failure(
   "MAYBE_APPLIED",
-  "an earlier attempt has applied the write, but the key's partition was moving, and the session could not be brought up to date in time; try again with the same request id",
+  "an earlier attempt has applied the write, but the key's partition was moving or a replica has restarted, and the session could not be brought up to date in time; try again with the same request id",
 );
 
 /** See `StartWait`. */

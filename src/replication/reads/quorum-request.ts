@@ -8,7 +8,13 @@ import type { RowState } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { SharedTimer, Timer, Waiting } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
-import { failure, LAYOUT_CHANGED, quorumUnavailable, readTimeout } from "../operations/failures.js";
+import {
+  failure,
+  LAYOUT_CHANGED,
+  quorumUnavailable,
+  REPLICA_RESTARTED,
+  readTimeout,
+} from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import {
   chooseReplicas,
@@ -205,8 +211,7 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
   repairRow(member: number, rowKey: RowKey, state: RowState, done: (isTaken: boolean) => void): void {
     const { calls, commit, hlc } = this.#environment;
     const { replica } = this.#plan;
-    if (this.#isOfThePast())
-      return this.#fail(failure("NOT_READY", "a replica that answered has restarted meanwhile; read again"));
+    if (this.#isOfThePast()) return this.#fail(REPLICA_RESTARTED);
     if (this.#isSelf(member)) {
       if (commit.isBehind || replica.rows.refusesReadRepair(rowKey, state)) return done(false);
       replica.join(rowKey, state);

@@ -6,7 +6,7 @@ import { type Actor, actorMember, Context, type Hlc, VersionVector } from "../..
 import { type Delta, encodeRowKey, encodeWriteToken, type RowKey } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
 import type { Environment } from "../environment.js";
-import { LAYOUT_CHANGED, REPEAT_INTERRUPTED, writeTimeout } from "../operations/failures.js";
+import { beginsAnew, REPEAT_INTERRUPTED, writeTimeout } from "../operations/failures.js";
 import type { Failure, Outcome, WriteOperation } from "../operations/operation.js";
 import { requiredCount } from "../operations/quorum.js";
 import type { Pulled, PulledRows } from "../reads/level-pull.js";
@@ -112,7 +112,7 @@ export class WriteAnswers {
       write.done(this.written({ ...write, seenAtLevel }, minted, [], { replicas, fallbacks: 0 }));
     if (write.options.session === undefined) return end();
     this.#pull(write, rowsReadFirst(write.operation), (result) => {
-      if (result === LAYOUT_CHANGED) write.done(REPEAT_INTERRUPTED);
+      if (beginsAnew(result)) write.done(REPEAT_INTERRUPTED);
       else if (result.kind === "failed") write.done(writeTimeout(requiredCount(write.parts), replicas));
       else if (!result.wasThere || write.operation.kind === "put") end(result.seen);
       else this.#addSeenByAuthor(write, actorMember(minted.actor), result.seen, () => end(result.seen));

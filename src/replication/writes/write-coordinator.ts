@@ -18,6 +18,7 @@ import { WriteFallbacks } from "../hints/write-fallbacks.js";
 import {
   afterHalfClear,
   badRequest,
+  beginsAnew,
   CLEAR_INTERRUPTED,
   failure,
   LAYOUT_CHANGED,
@@ -561,7 +562,7 @@ const NOTHING_GATHERED: Gathered = { cleared: NOTHING, answers: 0, wasThere: fal
 /** A write that clears more rows than one batch can hold, after its first step. */
 function halfCleared(write: Write): Write {
   const done = (outcome: Outcome): void =>
-    write.done(outcome === LAYOUT_CHANGED ? CLEAR_INTERRUPTED : afterHalfClear(outcome));
+    write.done(beginsAnew(outcome) ? CLEAR_INTERRUPTED : afterHalfClear(outcome));
   return { ...write, done };
 }
 

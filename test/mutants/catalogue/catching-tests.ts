@@ -297,6 +297,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "suspension-adds-to-the-drift": { file: "test/simulation/outdated-clocks.test.ts" },
   "backlog-leaves-a-silent-neighbour": { file: "test/simulation/last-deltas.test.ts" },
   "postponed-reads-all-at-once": { file: "test/simulation/full-queues.test.ts" },
+  "read-fails-by-a-restart": { file: "test/unit/replication/reads/quorum-read.test.ts" },
+  "repair-by-a-past-incarnation": { file: "test/unit/replication/reads/quorum-read.test.ts" },
   "held-answers-starve": { file: "test/simulation/full-queues.test.ts" },
   "held-beyond-the-deadline": { file: "test/simulation/full-queues.test.ts" },
   "full-link-leads-to-another-region": { file: "test/simulation/full-queues.test.ts" },

@@ -708,7 +708,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/write-answers.ts",
-        find: "if (result === LAYOUT_CHANGED)",
+        find: "if (beginsAnew(result))",
         replace: "if (false)",
       },
     ],
@@ -912,8 +912,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/write-coordinator.ts",
-        find: "outcome === LAYOUT_CHANGED ? CLEAR_INTERRUPTED :",
-        replace: "outcome === LAYOUT_CHANGED ? LAYOUT_CHANGED :",
+        find: "beginsAnew(outcome) ? CLEAR_INTERRUPTED :",
+        replace: "beginsAnew(outcome) ? LAYOUT_CHANGED :",
       },
     ],
   },

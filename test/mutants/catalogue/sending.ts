@@ -374,6 +374,26 @@ export const SENDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "read-fails-by-a-restart",
+    rule: "16",
+    why: "the client reads again if a replica has restarted meanwhile",
+    edits: [
+      { file: "src/replication/operations/failures.ts", find: " || end === REPLICA_RESTARTED", replace: "" },
+    ],
+  },
+  {
+    name: "repair-by-a-past-incarnation",
+    rule: "8, 16",
+    why: "an answer stays true when its replica restarts",
+    edits: [
+      {
+        file: "src/replication/reads/quorum-request.ts",
+        find: "if (this.#isOfThePast())",
+        replace: "if (false)",
+      },
+    ],
+  },
+  {
     name: "held-answers-starve",
     rule: "4",
     why: "a new answer may take whatever room there is",

@@ -383,6 +383,13 @@ it("a read has one outcome where a replica restarts after its answer, and anothe
   incarnation = 1;
   lab.release();
   // The lab throws if there is another outcome.
+  const before = lab.node(1).sent.length;
   lab.runFor(200);
-  expect(read.outcome).toMatchObject({ kind: "failed", reason: "NOT_READY" });
+  expect(read.outcome).toMatchObject({ kind: "read" });
+  // It begins anew before it repairs anything.
+  const types = lab
+    .node(1)
+    .sent.slice(before)
+    .map(({ message }) => message.type);
+  expect(types.find((type) => type === "read-request" || type === "repair-request")).toBe("read-request");
 });
