@@ -284,7 +284,7 @@ export class Coordinator {
     );
   }
 
-  /** Executes the operation again, by the new layout, if the layout changed before this attempt did anything, or between the steps of a clear. */
+  /** Executes the operation again if the layout changed or a replica restarted, either before this attempt did anything, or between the steps of a clear. */
   #againIfChanged(
     operation: Operation,
     options: OperationOptions,

@@ -9,7 +9,7 @@ import { hasMissedHeartbeat } from "../missed-heartbeat.js";
 const LOOK_MS = 250;
 /** Within this time, the other replicas have noticed the failure, too, and their clocks have come. */
 const RECENT_MS = 2_000;
-/** A bad line delays heartbeats again and again. The silence of a peer counts only so long after its last failure. */
+/** A bad line delays heartbeats again and again. So the silence of a peer is ignored for this long after its last failure. */
 const SILENCE_AGAIN_MS = 30_000;
 
 export class RecentFailures {

@@ -27,7 +27,7 @@ export function beginsAnew(end: { readonly kind: string }): boolean {
 const HALF_CLEARED =
   "a part of the elements is cleared, and the others are not: clear them again, or at another node. What went wrong: ";
 
-/** The layout changed after the first step of a clear that takes several. */
+/** The replicas changed after the first step of a clear that takes several. */
 export const CLEAR_INTERRUPTED = failure(
   "MAYBE_APPLIED",
   `${HALF_CLEARED}the key's partition was moving, or a replica has restarted`,
