@@ -2,10 +2,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
 import { afterEach, describe, expect, it } from "vitest";
+import { findFreePorts } from "../../cluster/free-ports.js";
 import {
   type CertificatePair,
   makeAuthority,
@@ -94,15 +94,7 @@ function clientOf(endpoint: unknown, channel: ChannelCredentials = credentials.c
 }
 
 async function freeAddresses(count: number): Promise<string[]> {
-  const probes = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(probes.map((probe) => once(probe, "listening")));
-  const ports = probes.map((probe) => portOf(probe.address()));
-  await Promise.all(probes.map((probe) => once(probe.close(), "close")));
-  return ports.map((port) => `127.0.0.1:${port}`);
-}
-
-function portOf(bound: AddressInfo | string | null): number {
-  return typeof bound === "object" && bound !== null ? bound.port : 0;
+  return (await findFreePorts(count)).map((port) => `127.0.0.1:${port}`);
 }
 
 describe("atoll start", () => {

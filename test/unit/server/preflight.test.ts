@@ -124,13 +124,11 @@ describe("a host before a node starts there", () => {
   });
 
   it("names members that are not reached, and a clock that is wrong", async () => {
-    const gone = createServer();
-    await new Promise<void>((done) => gone.listen(0, "127.0.0.1", done));
-    const unheard = `127.0.0.1:${(gone.address() as AddressInfo).port}`;
-    await new Promise((done) => gone.close(done));
+    // The system gives these ports to no listener that asks for any port, as `member` does.
+    const unheard = await findFreeRange(2);
     const members = [
       entry("eu-1", 1, "10.0.0.1:7401", "10.0.0.1:7402"),
-      entry("eu-2", 2, unheard, `127.0.0.1:${Number(unheard.split(":")[1]) + 1}`),
+      entry("eu-2", 2, `127.0.0.1:${unheard}`, `127.0.0.1:${unheard + 1}`),
       entry("eu-3", 3, await member(), await member(90_000)),
     ];
     const peer_addresses = { "eu-4": "10.0.0.9:7401" };
