@@ -141,13 +141,13 @@ export class ClockCheck {
     return Math.abs(offsetMs) <= this.#settings().maxClockDriftMs;
   }
 
-  /** Every write asks: within a millisecond all hear the same. */
+  /** Every write asks, so a result is kept for a millisecond. A whole suspension of the machine can fall within it. */
   #measured(): ClockOffsets {
     const { clock } = this.#runtime;
     const nowMs = clock.monotonicMs();
     const atMs = Math.floor(nowMs);
-    if (this.#offsets.atMs !== atMs) {
-      const wallMs = clock.wallMs();
+    const wallMs = clock.wallMs();
+    if (this.#offsets.atMs !== atMs || !this.#isNear(wallMs - this.#offsets.wallMs)) {
       this.#noteJump(wallMs - nowMs, atMs);
       const peersMs = this.#peerOffsetsMs(nowMs, wallMs);
       const driftMs = driftFromMedian(peersMs, this.#settings().maxClockDriftMs);

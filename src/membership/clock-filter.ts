@@ -9,8 +9,8 @@
 const SAMPLES = 8;
 /** No free line takes longer, even by satellite. Without this bound, a line that is full from the start would count as that long. */
 const FREE_ROUND_TRIP_MS_MAX = 600;
-/** A link ends if its first heartbeat takes longer than this. */
-const FIRST_WAY_MS_MAX = 3_000;
+/** Rounding and the drift of good clocks add less than this to the difference of two measurements. */
+const TOLERANCE_MS = 50;
 
 interface ClockSample {
   readonly roundTripMs: number;
@@ -26,13 +26,15 @@ export class ClockFilter {
 
   /** @param ownOffsetMs our wall clock minus our monotonic one */
   add(sample: ClockSample, ownOffsetMs: number): void {
+    if (this.#samples.some((former) => contradicts(sample, former))) this.#forgetSamples();
     this.#samples.push(sample);
     if (this.#samples.length > SAMPLES) this.#samples.shift();
     const { offsetMs, roundTripMs } = this.#samples.reduce((best, other) =>
       other.roundTripMs <= best.roundTripMs ? other : best,
     );
-    this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
-    const errorMs = (roundTripMs - this.#shortestMs) / 2;
+    // A round trip seems to take no time if our clock has stood still during it.
+    if (roundTripMs > 0) this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
+    const errorMs = Math.max(0, roundTripMs - this.#shortestMs) / 2;
     const formerMs = this.#best?.offsetMs ?? ownOffsetMs;
     this.#best = {
       roundTripMs,
@@ -45,18 +47,31 @@ export class ClockFilter {
    * still. The former estimate holds only as far as this heartbeat agrees with it, and only until the next measurement.
    *
    * @param leastOffsetMs the offset if the heartbeat had taken no time
+   * @param wayMsMax the longest time that it can have taken
    */
-  beginAnew(leastOffsetMs: number): void {
+  beginAnew(leastOffsetMs: number, wayMsMax: number): void {
     this.#samples.length = 0;
     if (this.#best === undefined) return;
     const wayMs = this.#best.offsetMs - leastOffsetMs;
     if (wayMs < 0) this.#best = { ...this.#best, offsetMs: leastOffsetMs };
-    else if (wayMs > FIRST_WAY_MS_MAX) this.#best = undefined;
+    else if (wayMs > wayMsMax) this.#best = undefined;
   }
 
   get best(): ClockSample | undefined {
     return this.#best;
   }
+
+  /** The peer's clock was set, or one of the two machines was suspended. In that case, round trips may have seemed shorter than they were. */
+  #forgetSamples(): void {
+    this.#samples.length = 0;
+    this.#shortestMs = FREE_ROUND_TRIP_MS_MAX;
+  }
+}
+
+/** A measurement is wrong by half of its round trip at most. If two differ by more than both errors, the offset itself has changed. */
+function contradicts(one: ClockSample, other: ClockSample): boolean {
+  const errorsMs = (one.roundTripMs + other.roundTripMs) / 2;
+  return Math.abs(one.offsetMs - other.offsetMs) > errorsMs + TOLERANCE_MS;
 }
 
 /** Of three clocks or more, ours included, the median is the best guess at the true time (rule 21). */

@@ -72,7 +72,7 @@ export class FailureDetector {
     const peer = this.#peers.get(from);
     if (peer === undefined) return;
     if (isSilent(peer, nowMs) && isSending(peer, nowMs)) peer.heldUpUntilMs = nowMs;
-    if (!peer.hasHeartbeat) peer.filter.beginAnew(message.wallMs - nowMs);
+    if (!peer.hasHeartbeat) peer.filter.beginAnew(message.wallMs - nowMs, FAILURE_TIMEOUT_MS);
     peer.hasHeartbeat = true;
     peer.heardAtMs = nowMs;
     peer.hearsUs = message.isHeard;

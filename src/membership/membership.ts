@@ -82,6 +82,7 @@ export class Membership {
   #inUseAtMs = Number.NEGATIVE_INFINITY;
   #timer: Timer | undefined;
   #beatAtMs = Number.POSITIVE_INFINITY;
+  #beatAtWallMs = Number.POSITIVE_INFINITY;
   /** For how much more of its own running time the node doubts that silent peers are away. */
   #waryMs = 0;
   #startedAtMs = Number.POSITIVE_INFINITY;
@@ -106,7 +107,7 @@ export class Membership {
 
   start(): void {
     this.#startedAtMs = this.#nowMs();
-    this.#beatAtMs = this.#nowMs();
+    this.#noteBeat();
     this.#timer = this.#runtime.timers.every(HEARTBEAT_MS, () => this.#beat());
   }
 
@@ -148,7 +149,7 @@ export class Membership {
   /** The process stood still so short ago that peers which are well may not have a link with it again. */
   get hasStoodStill(): boolean {
     // A request may be read before the first heartbeat after a pause.
-    return this.#nowMs() - this.#beatAtMs > STOOD_STILL_MS || this.#waryMs > 0;
+    return this.#sinceBeatMs() > STOOD_STILL_MS || this.#waryMs > 0;
   }
 
   isAlive(member: number): boolean {
@@ -359,10 +360,20 @@ export class Membership {
 
   /** A short pause does not prolong the doubt after an earlier one, or a node that stalls again and again could remove no member. */
   #notePause(): void {
-    const gapMs = this.#nowMs() - this.#beatAtMs;
-    this.#beatAtMs = this.#nowMs();
+    const gapMs = this.#sinceBeatMs();
+    this.#noteBeat();
     const leastMs = this.#waryMs > 0 ? FAILURE_TIMEOUT_MS : STOOD_STILL_MS;
     this.#waryMs = gapMs > leastMs ? FAILURE_TIMEOUT_MS : Math.max(0, this.#waryMs - HEARTBEAT_MS);
+  }
+
+  #noteBeat(): void {
+    this.#beatAtMs = this.#nowMs();
+    this.#beatAtWallMs = this.#runtime.clock.wallMs();
+  }
+
+  /** Only the wall clock shows that the machine was suspended. If it was merely set forward, a removal waits for some seconds in vain. */
+  #sinceBeatMs(): number {
+    return Math.max(this.#nowMs() - this.#beatAtMs, this.#runtime.clock.wallMs() - this.#beatAtWallMs);
   }
 
   #sendHeartbeat(peer: number): void {

@@ -64,7 +64,7 @@ const SAMPLE_MS = 1_000;
 /** Stands for a member that does not know yet that it is one. */
 const JOINING = { api: {}, isUp: true };
 /** The faults that change clocks. */
-const CLOCKS_MOVE = /^clock-(step|drift)|^boot-behind$/;
+const CLOCKS_MOVE = /^clock-(step|drift)|^(boot|wakes)-behind$/;
 
 export class Simulation {
   readonly history: History;

@@ -206,6 +206,22 @@ it("a node that has stood still does not give up members that it has not heard f
   cluster.stopAll();
 });
 
+it("a node whose machine was suspended does not give up the members that have closed their links meanwhile", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 2 });
+  const { host } = cluster.node("eu-1");
+  cluster.runFor(5_000);
+  host.suspend();
+  cluster.runFor(10_000);
+  host.clock.step(10_000);
+  host.wake();
+  cluster.runFor(0.1);
+  expect(change(cluster, "eu-1", { kind: "give-up", nodeIds: ["eu-2", "eu-3"] })).toMatchObject({
+    reason: "REMOVAL_REFUSED",
+    message: expect.stringContaining("is alive"),
+  });
+  cluster.stopAll();
+});
+
 it("a node that has stood still gives up members that stay silent afterwards", () => {
   const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 2 });
   const { host } = cluster.node("eu-1");

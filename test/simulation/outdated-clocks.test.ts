@@ -1,5 +1,5 @@
 /** What a node knows of the clocks has to hold when links, peers and its own machine come and go (rule 21). */
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
 
 const MINUTE_MS = 60_000;
@@ -18,12 +18,10 @@ function clusterOf(options = {}): SimulatedCluster {
 /** The monotonic clock stands still. So does the wall clock, unless it is advanced at the resume. */
 function suspend(cluster: SimulatedCluster, nodeId: string, ms: number, isAdvanced: boolean): void {
   const { host } = cluster.node(nodeId);
-  host.pause();
-  host.clock.setDriftPpm(-999_999);
+  host.suspend();
   cluster.runFor(ms);
-  host.clock.setDriftPpm(0);
   if (isAdvanced) host.clock.step(ms);
-  host.resume();
+  host.wake();
 }
 
 function linked(cluster: SimulatedCluster, nodeId: string): void {
@@ -154,4 +152,41 @@ it("a clock that was outvoted removes what has expired again, once a majority ag
   cluster.execute(cluster.node("eu-1"), lasting("k", 1_000), ALL);
   cluster.runFor(MINUTE_MS);
   expect(cluster.counter(first, "rows_reclaimed")).toBe(1);
+});
+
+it("a write right after a suspension does not get the time from before it", () => {
+  const cluster = clusterOf({ regions: ["eu"] });
+  cluster.node("eu-1").api.status();
+  suspend(cluster, "eu-1", HOUR_MS, true);
+  cluster.execute(cluster.node("eu-1"), lasting("k", MINUTE_MS));
+  cluster.runFor(10);
+  expect(cluster.values("eu-1", "k")).toEqual(["v"]);
+});
+
+describe.each([800, 1_300, 2_200])("after a suspension of %i ms, which the links outlast", (forMs) => {
+  /** The largest error in what any node has measured of the clock of another. */
+  function errorMsAfter(awakeMs: number, isAdvanced: boolean): number {
+    const cluster = clusterOf();
+    suspend(cluster, "eu-1", forMs, isAdvanced);
+    cluster.runFor(awakeMs);
+    const errorsMs = cluster.nodes.flatMap(({ api, host }) =>
+      api.status().peers.map(({ clockOffsetMs, nodeId }) => {
+        const trueMs = cluster.node(nodeId).host.clock.errorMs - host.clock.errorMs;
+        return Math.abs(clockOffsetMs - trueMs);
+      }),
+    );
+    return Math.max(...errorsMs);
+  }
+
+  it("a right clock soon counts again", () => {
+    expect(errorMsAfter(1_300, true)).toBeLessThan(200);
+  });
+
+  it("a clock that is behind is soon found", () => {
+    expect(errorMsAfter(1_300, false)).toBeLessThan(200);
+  });
+
+  it("no error stays in the measurements", () => {
+    expect(errorMsAfter(20_000, true)).toBeLessThan(20);
+  });
 });

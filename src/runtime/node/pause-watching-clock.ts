@@ -1,5 +1,5 @@
 /**
- * A clock that notices when the process has stood still, as after SIGSTOP, on a frozen virtual machine, or on one that swaps. Requests
+ * A clock that notices when the process has stood still, as after SIGSTOP, or on a machine that swaps. Requests
  * wait in their sockets meanwhile, and nothing in them tells since when.
  */
 import { NodeClock } from "./node-clock.js";

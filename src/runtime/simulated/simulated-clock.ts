@@ -9,6 +9,7 @@ export class SimulatedClock implements Clock {
   readonly #time: VirtualTime;
   #offsetMs: number;
   #rate = 1;
+  #isStopped = false;
   /** The moment of the last change of rate: in virtual time, and on this clock. */
   #rateSinceMs = 0;
   #monotonicThenMs = 0;
@@ -23,6 +24,7 @@ export class SimulatedClock implements Clock {
   }
 
   monotonicMs(): number {
+    if (this.#isStopped) return this.#monotonicThenMs;
     return this.#monotonicThenMs + (this.#time.nowMs - this.#rateSinceMs) * this.#rate;
   }
 
@@ -41,8 +43,18 @@ export class SimulatedClock implements Clock {
     if (!(driftPpm > -1_000_000)) {
       throw new RangeError(`a clock with a drift of ${driftPpm} ppm would not move forward`);
     }
+    this.#beginRate();
+    this.#rate = 1 + driftPpm / 1_000_000;
+  }
+
+  /** Stops both clocks, or lets them go on from where they stood. */
+  setStopped(isStopped: boolean): void {
+    this.#beginRate();
+    this.#isStopped = isStopped;
+  }
+
+  #beginRate(): void {
     this.#monotonicThenMs = this.monotonicMs();
     this.#rateSinceMs = this.#time.nowMs;
-    this.#rate = 1 + driftPpm / 1_000_000;
   }
 }

@@ -100,6 +100,7 @@ export class SimulatedHost {
   readonly #random: SeededRandom;
   readonly #slowRandom: SeededRandom;
   #starts = 0;
+  #isSuspended = false;
   /** How long an event takes at most, for each slowness under way. */
   readonly #slownesses = new Set<{ readonly eventMs: number }>();
   #process: Process;
@@ -165,6 +166,27 @@ export class SimulatedHost {
     this.#process.timers.resume();
   }
 
+  get isSuspended(): boolean {
+    return this.#isSuspended;
+  }
+
+  /**
+   * Stops the machine with its clocks and timers, as a hypervisor does. Unlike after a pause, the process cannot tell from its monotonic clock that time
+   * has passed. A process that is started meanwhile waits, too.
+   */
+  suspend(): void {
+    this.#isSuspended = true;
+    this.clock.setStopped(true);
+    this.#process.timers.suspend();
+  }
+
+  /** Ends a suspension. The wall clock is behind by its length, until the caller sets it. */
+  wake(): void {
+    this.#isSuspended = false;
+    this.clock.setStopped(false);
+    this.#process.timers.wake();
+  }
+
   /**
    * For a while each event of the process takes up to `eventMs`, and what comes meanwhile waits: as on a machine that
    * others use, too, or that swaps. Outlasts a restart.
@@ -187,6 +209,7 @@ export class SimulatedHost {
   #start(): Process {
     this.#starts += 1;
     const timers = new SimulatedTimers(this.#world.time, () => this.#eventCostMs());
+    if (this.#isSuspended) timers.suspend();
     const transport = this.#world.network.transport(this.number, this.region, timers);
     const runtime: Runtime = {
       clock: this.clock,

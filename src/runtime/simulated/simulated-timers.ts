@@ -8,6 +8,8 @@ import type { VirtualTime } from "./virtual-time.js";
 
 /** As in Node, where a delay of zero means one millisecond: a chain of them cannot stop time. */
 const SHORTEST_DELAY_MS = 1;
+/** Sums of times are not exact. */
+const ROUNDING_MS = 1e-6;
 
 /** How long one event keeps the process busy, in milliseconds; asked after each. */
 type EventCost = () => number;
@@ -19,6 +21,9 @@ export class SimulatedTimers implements Timers {
   /** What came while the process was paused and has not run yet. */
   #backlog: (() => void)[] = [];
   #isPaused = false;
+  #suspendedAtMs: number | undefined;
+  /** The length of all suspensions that have ended. */
+  #suspendedMs = 0;
   #isDraining = false;
   #hasCrashed = false;
 
@@ -32,7 +37,7 @@ export class SimulatedTimers implements Timers {
   }
 
   get isPaused(): boolean {
-    return this.#isPaused;
+    return this.#isPaused || this.#suspendedAtMs !== undefined;
   }
 
   /** Timers that have neither fired nor been cancelled: none after a clean stop. */
@@ -57,7 +62,7 @@ export class SimulatedTimers implements Timers {
     if (this.#hasCrashed) {
       return;
     }
-    if (this.#isPaused || this.#isDraining) {
+    if (this.isPaused || this.#isDraining) {
       this.#backlog.push(task);
     } else {
       this.#beBusy();
@@ -73,10 +78,18 @@ export class SimulatedTimers implements Timers {
   /** Goes on: first, in order, what came meanwhile. */
   resume(): void {
     this.#isPaused = false;
-    if (!this.#isDraining) {
-      this.#isDraining = true;
-      this.#time.schedule(0, () => this.#drain());
-    }
+    this.#beginDraining();
+  }
+
+  /** Like a pause, but the time until `wake` does not count for any timer. */
+  suspend(): void {
+    this.#suspendedAtMs ??= this.#time.nowMs;
+  }
+
+  wake(): void {
+    this.#suspendedMs = this.#time.nowMs - this.#awakeMs;
+    this.#suspendedAtMs = undefined;
+    this.#beginDraining();
   }
 
   /** Ends the process: nothing of it runs any more. */
@@ -88,6 +101,11 @@ export class SimulatedTimers implements Timers {
     }
   }
 
+  /** Virtual time without the suspensions. */
+  get #awakeMs(): number {
+    return (this.#suspendedAtMs ?? this.#time.nowMs) - this.#suspendedMs;
+  }
+
   /** Most events of a run are periodic timers, so a period makes nothing new but its event. */
   #arm(delayMs: number, task: () => void, isRepeated: boolean): Timer {
     if (this.#hasCrashed) {
@@ -95,11 +113,18 @@ export class SimulatedTimers implements Timers {
     }
     const afterMs = Math.max(delayMs, SHORTEST_DELAY_MS);
     let isCancelled = false;
+    let dueAtMs = this.#awakeMs + afterMs;
     const fire = (): void => {
       if (isCancelled) {
         return;
       }
+      const leftMs = dueAtMs - this.#awakeMs;
+      if (leftMs > ROUNDING_MS) {
+        event = this.#time.schedule(leftMs, due);
+        return;
+      }
       if (isRepeated) {
+        dueAtMs = this.#awakeMs + afterMs;
         event = this.#time.schedule(afterMs, due);
       } else {
         this.#armed.delete(timer);
@@ -128,9 +153,15 @@ export class SimulatedTimers implements Timers {
     }
   }
 
+  #beginDraining(): void {
+    if (this.#isDraining) return;
+    this.#isDraining = true;
+    this.#time.schedule(0, () => this.#drain());
+  }
+
   /** One task an event, so that what it puts off to the end of its turn keeps its place. */
   #drain(): void {
-    const task = this.#isPaused ? undefined : this.#backlog.shift();
+    const task = this.isPaused ? undefined : this.#backlog.shift();
     if (task === undefined) {
       this.#isDraining = false;
       return;

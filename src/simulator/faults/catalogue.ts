@@ -26,6 +26,9 @@ export const FAULTS: readonly FaultKind[] = [
   ...HOST_FAULTS,
 ];
 
+/** With these faults, a node may notice late what happens. */
+export const STALLING_FAULTS: readonly string[] = ["pause", "slow-node", "suspended", "wakes-behind"];
+
 const BY_NAME = new Map(FAULTS.map((kind) => [kind.name, kind]));
 
 export function faultNamed(name: string): FaultKind | undefined {

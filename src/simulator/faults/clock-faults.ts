@@ -10,6 +10,7 @@ const STEP_MS_MAX = 4_000;
 const DRIFT_PPM_MAX = 60_000;
 /** The time that a machine needs to boot until its processes run. */
 const BOOT_MS = 150;
+const BEHIND_FOR_MS_MAX = 8_000;
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
 const FAR_OFF_MS = [-YEAR_MS, -HOUR_MS, HOUR_MS, YEAR_MS];
@@ -30,6 +31,16 @@ function reboot(stage: FaultStage, node: RunningNode): boolean {
   return true;
 }
 
+/** The returned function ends the cut. */
+function cutMachineOff(stage: FaultStage, node: RunningNode): () => void {
+  const cores = coresOf(stage, node);
+  const others = stage.nodes.filter((other) => !cores.includes(other));
+  const heals = cores.map((core) => cutOff(stage, core, others));
+  return () => {
+    for (const heal of heals) heal();
+  };
+}
+
 function step(stage: FaultStage, fault: PlannedFault, sign: 1 | -1): void {
   const node = nodeOf(stage, fault.node);
   setForward(stage, node, sign * Math.round(20 + fault.amount * STEP_MS_MAX));
@@ -44,14 +55,12 @@ function bootBehind(stage: FaultStage, fault: PlannedFault): void {
   const node = nodeOf(stage, fault.node);
   if (!reboot(stage, node)) return;
   stage.fired(fault);
-  const cores = coresOf(stage, node);
-  const others = stage.nodes.filter((other) => !cores.includes(other));
-  const heals = cores.map((core) => cutOff(stage, core, others));
+  const heal = cutMachineOff(stage, node);
   const stepMs = Math.round(500 + fault.amount * STEP_MS_MAX);
   setForward(stage, node, -stepMs);
   stage.during(fault.forMs, () => {
     setForward(stage, node, stepMs);
-    for (const heal of heals) heal();
+    heal();
   });
 }
 
@@ -72,6 +81,30 @@ function bootFarOff(stage: FaultStage, fault: PlannedFault): void {
     if (hasTooFewClocks(layout)) set();
   });
   stage.during(fault.forMs, set);
+}
+
+/**
+ * A virtual machine is suspended, and receives nothing. When it wakes, all that its node knows seems recent by the monotonic clock.
+ * The wall clock is set `behindForMs` later.
+ */
+function suspend(stage: FaultStage, fault: PlannedFault, behindForMs: number): void {
+  const node = nodeOf(stage, fault.node);
+  if (!node.isUp || node.host.isSuspended) return;
+  stage.fired(fault);
+  const hosts = coresOf(stage, node).map(({ host }) => host);
+  const heal = cutMachineOff(stage, node);
+  const sinceMs = stage.time.nowMs;
+  for (const host of hosts) host.suspend();
+  stage.during(fault.forMs, () => {
+    const lostMs = stage.time.nowMs - sinceMs;
+    const set = (): void => {
+      for (const { clock } of hosts) clock.step(lostMs);
+    };
+    for (const host of hosts) host.wake();
+    heal();
+    if (behindForMs === 0) set();
+    else stage.later(behindForMs, set);
+  });
 }
 
 /** Of two machines, neither can tell whose clock is wrong. */
@@ -134,5 +167,20 @@ export const CLOCK_FAULTS: readonly FaultKind[] = [
     isAloneAmong: [],
     withCores: "also",
     inject: bootFarOff,
+  },
+  {
+    name: "suspended",
+    family: "clock",
+    summary: "a virtual machine stands still with its monotonic clock, and wakes with the right time of day",
+    forMs: [200, 20_000],
+    inject: (stage, fault) => suspend(stage, fault, 0),
+  },
+  {
+    name: "wakes-behind",
+    family: "clock",
+    summary:
+      "a virtual machine stands still with both clocks, and gets the right time up to 8 s after it wakes",
+    forMs: [200, 20_000],
+    inject: (stage, fault) => suspend(stage, fault, fault.amount * BEHIND_FOR_MS_MAX),
   },
 ];

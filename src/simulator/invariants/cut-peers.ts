@@ -3,12 +3,13 @@
  * cut. Otherwise, writes would keep waiting for a node that does not get them, and no hints would be kept for it.
  */
 import type { NodeStatus } from "../../node/index.js";
+import { STALLING_FAULTS } from "../faults/catalogue.js";
 import { Violation } from "../violation.js";
 
 /** Much more than the failure timeout and two heartbeats. */
 const NOTICED_WITHIN_MS = 6_000;
 /** With these faults, messages from before the cut may arrive long after it. */
-const DELAYING_FAULTS = ["pause", "slow-node", "packet-loss", "link-clog", "line-congested", "message-delay"];
+const DELAYING_FAULTS = [...STALLING_FAULTS, "packet-loss", "link-clog", "line-congested", "message-delay"];
 
 /** What is observed of a node. */
 interface Watched {

@@ -4,6 +4,7 @@
  */
 import type { Actor, VersionVector } from "../../causality/index.js";
 import type { NodeApi } from "../../node/index.js";
+import { STALLING_FAULTS } from "../faults/catalogue.js";
 import { Violation } from "../violation.js";
 
 type Hints = ReturnType<NodeApi["hints"]>;
@@ -62,7 +63,7 @@ export function checkHintsCover(
 interface Told {
   readonly api: Pick<NodeApi, "hints" | "layout">;
   readonly atMs: number;
-  /** When this process was first observed. */
+  /** When this process was first observed, plus the time that its machine was suspended, which the node does not count. */
   readonly sinceMs: number;
   readonly hints: Hints;
   /** The version of its layout, and when that was first observed. Nodes may share partitions since then. */
@@ -75,7 +76,7 @@ interface Told {
 interface Observed {
   readonly api: Told["api"];
   readonly member: { readonly nodeId: string; readonly number: number };
-  readonly host: { readonly isPaused: boolean };
+  readonly host: { readonly isPaused: boolean; readonly isSuspended?: boolean };
 }
 
 /** Much more than the interval at which nodes check who is away. */
@@ -111,7 +112,7 @@ export class CutHints {
 
   /** @param swarm the kinds of faults that are turned on */
   constructor(windowMs: number, swarm: readonly string[]) {
-    this.#isSlow = swarm.includes("pause") || swarm.includes("slow-node");
+    this.#isSlow = swarm.some((fault) => STALLING_FAULTS.includes(fault));
     this.#windowMs = windowMs;
   }
 
@@ -128,7 +129,8 @@ export class CutHints {
     const before = this.#told.get(member.nodeId);
     const hints = api.hints();
     const gone = hints.filter(({ nodeId }) => this.#isGone(nodeId, peer(nodeId), nowMs));
-    const sinceMs = before?.api === api ? before.sinceMs : nowMs;
+    const suspendedMs = host.isSuspended === true ? nowMs - (before?.atMs ?? nowMs) : 0;
+    const sinceMs = before?.api === api ? before.sinceMs + suspendedMs : nowMs;
     const { version } = api.layout;
     const isPlaced = before?.api === api && before.layout === version;
     const layoutSinceMs = isPlaced ? before.layoutSinceMs : nowMs;

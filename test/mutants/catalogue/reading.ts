@@ -545,6 +545,42 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "time-from-before-a-suspension",
+    rule: "21",
+    why: "within a millisecond of the monotonic clock, the time of day is the same",
+    edits: [
+      {
+        file: "src/membership/clock-check.ts",
+        find: " || !this.#isNear(wallMs - this.#offsets.wallMs)",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "disproved-clock-sample-stays",
+    rule: "21",
+    why: "the measurement with the shortest round trip is always the best",
+    edits: [
+      {
+        file: "src/membership/clock-filter.ts",
+        find: "> errorsMs + TOLERANCE_MS",
+        replace: "> errorsMs + TOLERANCE_MS * Infinity",
+      },
+    ],
+  },
+  {
+    name: "suspension-is-no-pause",
+    rule: "layouts",
+    why: "the monotonic clock shows every standstill",
+    edits: [
+      {
+        file: "src/membership/membership.ts",
+        find: "this.#runtime.clock.wallMs() - this.#beatAtWallMs",
+        replace: "0 - this.#beatAtWallMs",
+      },
+    ],
+  },
+  {
     name: "suspension-adds-to-the-drift",
     rule: "21",
     why: "each jump of the wall clock is a step",

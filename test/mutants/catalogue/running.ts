@@ -357,8 +357,8 @@ export const RUNNING: readonly Mutant[] = [
     edits: [
       {
         file: "src/membership/clock-filter.ts",
-        find: "#shortestMs = FREE_ROUND_TRIP_MS_MAX;",
-        replace: "#shortestMs = Number.POSITIVE_INFINITY;",
+        find: "  #shortestMs = FREE_ROUND_TRIP_MS_MAX;",
+        replace: "  #shortestMs = Number.POSITIVE_INFINITY;",
       },
     ],
   },

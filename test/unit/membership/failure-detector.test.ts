@@ -100,7 +100,7 @@ describe("the failure detector", () => {
     detector.heartbeat(PEER, heartbeat({ ...echo, wallMs: 10_320 + 5_000 }), 1_340, 1_340);
     expect(detector.health(PEER, 1_340, 10_340)).toMatchObject({ roundTripMs: 40, clockOffsetMs: 5_000 });
     // A slower way says less about the clock.
-    detector.heartbeat(PEER, heartbeat({ ...echo, echoMs: 2_000, wallMs: 11_000 }), 2_900, 2_900);
+    detector.heartbeat(PEER, heartbeat({ ...echo, echoMs: 2_000, wallMs: 11_320 + 5_000 }), 2_900, 2_900);
     expect(detector.health(PEER, 2_900, 11_900)).toMatchObject({ roundTripMs: 40, clockOffsetMs: 5_000 });
     // When our own clock is set, it is known at once.
     expect(detector.health(PEER, 2_900, 13_900)).toMatchObject({ clockOffsetMs: 3_000 });
@@ -125,17 +125,26 @@ describe("the clock filter", () => {
     const filter = new ClockFilter();
     expect(filter.best).toBeUndefined();
     filter.add({ roundTripMs: 5, offsetMs: 1 }, 0);
-    for (let i = 0; i < 7; i++) filter.add({ roundTripMs: 10, offsetMs: 100 + i }, 0);
+    for (let i = 0; i < 7; i++) filter.add({ roundTripMs: 10, offsetMs: 2 + i }, 0);
     expect(filter.best?.offsetMs).toBe(1);
-    filter.add({ roundTripMs: 10, offsetMs: 200 }, 0);
-    expect(filter.best).toEqual({ roundTripMs: 10, offsetMs: 197.5 });
+    filter.add({ roundTripMs: 10, offsetMs: 20 }, 0);
+    expect(filter.best).toEqual({ roundTripMs: 10, offsetMs: 17.5 });
+  });
+
+  it("takes a slower measurement at once if no round trip explains its difference", () => {
+    const filter = new ClockFilter();
+    filter.add({ roundTripMs: 100, offsetMs: 0 }, 0);
+    filter.add({ roundTripMs: 300, offsetMs: 200 }, 0);
+    expect(filter.best?.offsetMs).toBe(0);
+    filter.add({ roundTripMs: 300, offsetMs: 300 }, 0);
+    expect(filter.best?.offsetMs).toBe(300);
   });
 
   it.each([
     { measuredMs: 3_070, estimatedMs: 70 },
     { measuredMs: -2_930, estimatedMs: 70 },
-    { measuredMs: 10_000, estimatedMs: 7_000 },
-    { measuredMs: -10_000, estimatedMs: -7_000 },
+    { measuredMs: 10_000, estimatedMs: 7_250 },
+    { measuredMs: -10_000, estimatedMs: -7_250 },
   ])("makes $estimatedMs ms of $measuredMs ms, if heartbeats wait for six seconds", (times) => {
     const filter = new ClockFilter();
     filter.add({ roundTripMs: 100, offsetMs: 70 }, 0);

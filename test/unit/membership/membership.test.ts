@@ -495,13 +495,16 @@ describe("the clock of a node", () => {
     });
   });
 
-  it("is judged the same within a millisecond, and anew in the next", () => {
+  it("is read once within a millisecond, unless it jumps beyond the bound", () => {
     const f = new MembershipFixture().measure(0, 0);
-    expect(f.membership.clockDrift()).toBeUndefined();
-    f.host.clock.step(5_000);
-    expect(f.membership.clockDrift()).toBeUndefined();
+    const nowMs = f.membership.expiryNowMs();
+    f.host.clock.step(1);
+    expect(f.membership.expiryNowMs()).toBe(nowMs);
     f.runFor(1);
+    expect(f.membership.expiryNowMs()).toBe(nowMs + 2);
+    f.host.clock.step(4_999);
     expect(f.membership.clockDrift()).toMatch(/ 5000 ms from the median/);
+    expect(f.membership.expiryNowMs()).toBe(nowMs + 1);
   });
 
   /** What is logged during two heartbeats with such peers. */

@@ -171,3 +171,36 @@ test("a log line says when, where and what", () => {
   ]);
   expect(() => world.addNode(3, { region: "eu" })).toThrowError(/node 3 already/);
 });
+
+describe("a suspended machine", () => {
+  test("loses the time of the suspension on both clocks and on all timers", () => {
+    const { time, host } = newHost();
+    const fired: number[][] = [];
+    const note = (): void => void fired.push([time.nowMs, host.clock.monotonicMs()]);
+    host.runtime.timers.every(100, note);
+    host.runtime.timers.after(250, note);
+    time.runFor(30);
+    host.suspend();
+    time.runFor(150);
+    host.wake();
+    time.runFor(230);
+    expect(fired).toEqual([
+      [250, 100],
+      [350, 200],
+      [400, 250],
+    ]);
+    expect(host.clock.errorMs).toBe(-150);
+  });
+
+  test("runs no process that is started or resumed meanwhile", () => {
+    const { time, host } = newHost();
+    const firedAtMs: number[] = [];
+    host.suspend();
+    host.restart().timers.after(10, () => firedAtMs.push(time.nowMs));
+    host.resume();
+    time.runFor(100);
+    host.wake();
+    time.runFor(100);
+    expect(firedAtMs).toEqual([110]);
+  });
+});
