@@ -187,7 +187,7 @@ export class Simulation {
     this.#tell("faults stop");
     this.#stage.calm();
     this.#keeper.startAll();
-    this.#watchStranded();
+    this.#watchMembers();
     const tell = (text: string): void => this.#tell(text);
     const disturb = () => this.#stage.disturbRest();
     const isTimeKept = this.#isTimeKept;
@@ -217,9 +217,10 @@ export class Simulation {
     }
   }
 
-  #watchStranded(): void {
+  #watchMembers(): void {
     if (this.#budget.hasDestroyed) this.#keeper.stopStranded();
-    this.#cluster.world.time.schedule(SAMPLE_MS, () => this.#watchStranded());
+    this.#keeper.startReinstated();
+    this.#cluster.world.time.schedule(SAMPLE_MS, () => this.#watchMembers());
   }
 
   #act(): void {

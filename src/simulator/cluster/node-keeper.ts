@@ -4,6 +4,7 @@
  */
 import type { NodeEnd } from "../../node/index.js";
 import type { VirtualTime } from "../../runtime/simulated/index.js";
+import { EPOCH_VERSIONS } from "../../topology/index.js";
 import type { ClusterProcesses, NodeOwner, RunningNode } from "./cluster-processes.js";
 
 const REBUILD_MS = 150;
@@ -94,6 +95,23 @@ export class NodeKeeper implements NodeOwner {
       node.isRemoved = true;
       node.isStranded = true;
       this.#events.stranded?.(node);
+    }
+  }
+
+  /**
+   * Starts the nodes that have left by a layout which only lost members knew. The epoch without those members still lists them, and the operator
+   * is told that a change waits for them.
+   */
+  startReinstated(): void {
+    const { view } = this.#cluster;
+    const epochOf = (version: number): number => Math.floor(version / EPOCH_VERSIONS);
+    for (const node of this.#takenOut) {
+      const { member, removedBy = view.layout.version } = node;
+      const isUndone = epochOf(removedBy) < epochOf(view.layout.version);
+      if (!isUndone || view.memberByNumber(member.number) === undefined) continue;
+      this.#takenOut.delete(node);
+      node.isRemoved = false;
+      this.#start(node);
     }
   }
 
