@@ -144,18 +144,22 @@ export class ClockCheck {
   /** Every write asks, so a result is kept for a millisecond. A whole suspension of the machine can fall within it. */
   #measured(): ClockOffsets {
     const { clock } = this.#runtime;
-    const nowMs = clock.monotonicMs();
-    const atMs = Math.floor(nowMs);
-    const wallMs = clock.wallMs();
-    if (this.#offsets.atMs !== atMs || !this.#isNear(wallMs - this.#offsets.wallMs)) {
-      this.#noteJump(wallMs - nowMs, atMs);
-      const peersMs = this.#peerOffsetsMs(nowMs, wallMs);
-      const driftMs = driftFromMedian(peersMs, this.#settings().maxClockDriftMs);
-      this.#offsets = this.#withGrossDrift({ atMs, wallMs, peersMs, driftMs, clocks: peersMs.length + 1 });
-      if ((this.#offsets.driftMs ?? 0) > GROSS_DRIFT_MS) this.#mayBeAhead = true;
-      else if (this.#mayBeAhead && peersMs.length > 0) this.#mayBeAhead = !this.#isTimeAgreed(this.#offsets);
-    }
+    const { atMs, wallMs } = this.#offsets;
+    if (Math.floor(clock.monotonicMs()) !== atMs || !this.#isNear(clock.wallMs() - wallMs)) this.#measure();
     return this.#offsets;
+  }
+
+  #measure(): void {
+    const { clock } = this.#runtime;
+    const nowMs = clock.monotonicMs();
+    const wallMs = clock.wallMs();
+    const atMs = Math.floor(nowMs);
+    this.#noteJump(wallMs - nowMs, atMs);
+    const peersMs = this.#peerOffsetsMs(nowMs, wallMs);
+    const driftMs = driftFromMedian(peersMs, this.#settings().maxClockDriftMs);
+    this.#offsets = this.#withGrossDrift({ atMs, wallMs, peersMs, driftMs, clocks: peersMs.length + 1 });
+    if ((this.#offsets.driftMs ?? 0) > GROSS_DRIFT_MS) this.#mayBeAhead = true;
+    else if (this.#mayBeAhead && peersMs.length > 0) this.#mayBeAhead = !this.#isTimeAgreed(this.#offsets);
   }
 
   /** One for each other machine that is heard. */

@@ -21,19 +21,23 @@ interface ClockSample {
 export class ClockFilter {
   readonly #samples: ClockSample[] = [];
   #best: ClockSample | undefined;
-  /** The shortest round trip so far. What a later one takes beyond it may have been spent in a queue. */
+  /**
+   * The shortest round trip of the samples that have aged without being contradicted. What a later one takes beyond it may have been spent in a
+   * queue. Other samples prove nothing, because a round trip seems too short if this machine was suspended during it.
+   */
   #shortestMs = FREE_ROUND_TRIP_MS_MAX;
 
   /** @param ownOffsetMs our wall clock minus our monotonic one */
   add(sample: ClockSample, ownOffsetMs: number): void {
-    if (this.#samples.some((former) => contradicts(sample, former))) this.#forgetSamples();
+    if (this.#samples.some((former) => contradicts(sample, former))) {
+      this.#samples.length = 0;
+      this.#best = undefined;
+    }
     this.#samples.push(sample);
-    if (this.#samples.length > SAMPLES) this.#samples.shift();
+    this.#keepLatest(SAMPLES);
     const { offsetMs, roundTripMs } = this.#samples.reduce((best, other) =>
       other.roundTripMs <= best.roundTripMs ? other : best,
     );
-    // A round trip seems to take no time if our clock has stood still during it.
-    if (roundTripMs > 0) this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
     const errorMs = Math.max(0, roundTripMs - this.#shortestMs) / 2;
     const formerMs = this.#best?.offsetMs ?? ownOffsetMs;
     this.#best = {
@@ -50,7 +54,7 @@ export class ClockFilter {
    * @param wayMsMax the longest time that it can have taken
    */
   beginAnew(leastOffsetMs: number, wayMsMax: number): void {
-    this.#samples.length = 0;
+    this.#keepLatest(0);
     if (this.#best === undefined) return;
     const wayMs = this.#best.offsetMs - leastOffsetMs;
     if (wayMs < 0) this.#best = { ...this.#best, offsetMs: leastOffsetMs };
@@ -61,14 +65,14 @@ export class ClockFilter {
     return this.#best;
   }
 
-  /** The peer's clock was set, or one of the two machines was suspended. In that case, round trips may have seemed shorter than they were. */
-  #forgetSamples(): void {
-    this.#samples.length = 0;
-    this.#shortestMs = FREE_ROUND_TRIP_MS_MAX;
+  /** A round trip that seems to have taken no time was measured by a clock that was slow or stood still. */
+  #keepLatest(count: number): void {
+    for (const { roundTripMs } of this.#samples.splice(0, this.#samples.length - count))
+      if (roundTripMs > 0) this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
   }
 }
 
-/** A measurement is wrong by half of its round trip at most. If two differ by more than both errors, the offset itself has changed. */
+/** A measurement is wrong by half of its round trip at most. If two differ by more than both errors, the peer's clock was set, or a machine was suspended. */
 function contradicts(one: ClockSample, other: ClockSample): boolean {
   const errorsMs = (one.roundTripMs + other.roundTripMs) / 2;
   return Math.abs(one.offsetMs - other.offsetMs) > errorsMs + TOLERANCE_MS;

@@ -326,15 +326,19 @@ export class Coordinator {
     refusal: Failure | undefined,
     done: (outcome: Outcome) => void,
   ): void {
-    const { clock, timers, calls, counters, fence, liveness, view } = this.#environment;
+    const { clock, timers, calls, counters, fence, links, liveness, view } = this.#environment;
     let candidates = this.#forwardCandidates(operation, partition, options.session, refusal);
-    const deadlineMs = clock.monotonicMs() + options.timeoutMs;
+    const begunAtMs = clock.monotonicMs();
+    const deadlineMs = begunAtMs + options.timeoutMs;
     let wasSent = false;
     let lastRefusal = refusal;
     const tryNext = (): void => {
       candidates = candidates.filter(
         (other) => liveness.isAlive(other) && !this.#drainNotices.isDraining(other),
       );
+      // This machine may have been suspended for so long that the replicas have forgotten the request id. No link outlasts that.
+      if (wasSent && isWrite(operation))
+        candidates = candidates.filter((other) => !links.isNewerThan(other, begunAtMs));
       const member = candidates.shift();
       const leftMs = deadlineMs - clock.monotonicMs();
       const leastMs = lastRefusal === undefined ? 0 : options.timeoutMs * REFUSED_PART_LEAST;

@@ -1,5 +1,6 @@
 /** What a node knows of the clocks has to hold when links, peers and its own machine come and go (rule 21). */
 import { describe, expect, it, onTestFinished } from "vitest";
+import { DataType } from "../../src/crdt/index.js";
 import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
 
 const MINUTE_MS = 60_000;
@@ -190,3 +191,41 @@ describe.each([800, 1_300, 2_200])("after a suspension of %i ms, which the links
     expect(errorMsAfter(20_000, true)).toBeLessThan(20);
   });
 });
+
+it("a suspension makes no right clock wrong while the lines from a node stay full", () => {
+  const cluster = clusterOf({ regions: ["eu"], nodesPerRegion: 3 });
+  const { api, member } = cluster.node("eu-1");
+  for (const other of ["eu-2", "eu-3"].map((nodeId) => cluster.node(nodeId).member))
+    cluster.world.network.slow(member.number, other.number, { baseMs: 1_000, jitterMs: 0 }, MINUTE_MS);
+  cluster.runFor(10_000);
+  suspend(cluster, "eu-1", 1_500, true);
+  cluster.runFor(20_000);
+  const offsetsMs = api.status().peers.map(({ clockOffsetMs }) => Math.abs(clockOffsetMs));
+  expect(Math.max(...offsetsMs)).toBeLessThan(20);
+});
+
+it.each([true, false])(
+  "a forwarder that wakes does not repeat a write whose id is forgotten; its clock is set: %s",
+  (isAdvanced) => {
+    const settings = { requestIdWindowMs: 15_000 };
+    const cluster = clusterOf({ regions: ["eu"], nodesPerRegion: 4, settings });
+    const replicas = cluster.replicasOf("c");
+    const forwarder =
+      cluster.nodes.map(({ member }) => member.nodeId).find((nodeId) => !replicas.includes(nodeId)) ?? "";
+    const address = { type: DataType.counter, bucket: "b", key: Buffer.from("c") };
+    const changes = [{ path: [], action: { kind: "increment", amount: 1 } }] as const;
+    const add = cluster.begin(
+      forwarder,
+      { kind: "update", address, changes },
+      { requestId: "ab".repeat(16) },
+    );
+    while (cluster.total("writes_coordinated") === 0 && add.outcome === undefined) cluster.runFor(0.05);
+    cluster.isolate(forwarder);
+    suspend(cluster, forwarder, 90_000, isAdvanced);
+    // The answer of the coordinator never arrives.
+    for (const nodeId of replicas.filter((each) => cluster.counter(each, "writes_coordinated") === 0))
+      cluster.world.network.heal(cluster.node(nodeId).member.number, cluster.node(forwarder).member.number);
+    expect(cluster.waitFor(add)).toMatchObject({ reason: "MAYBE_APPLIED" });
+    expect(cluster.total("writes_coordinated")).toBe(1);
+  },
+);

@@ -59,6 +59,7 @@ export class PeerLinks {
   readonly #sentBytes = new Map<number, number>();
   /** By peer, the bytes that had come over its link when its last frame was whole. */
   readonly #wholeBytes = new Map<number, number>();
+  readonly #upAtMs = new Map<number, number>();
   #events: LinkEvents | undefined;
   #isFlushScheduled = false;
 
@@ -80,6 +81,11 @@ export class PeerLinks {
 
   isUp(peer: number): boolean {
     return this.#links.get(peer)?.isUp === true;
+  }
+
+  /** Whether a link with the peer was made after this time of the monotonic clock. */
+  isNewerThan(peer: number, atMs: number): boolean {
+    return (this.#upAtMs.get(peer) ?? atMs) > atMs;
   }
 
   queuedBytes(peer: number): number {
@@ -127,6 +133,7 @@ export class PeerLinks {
   }
 
   up(peer: number): void {
+    this.#upAtMs.set(peer, this.#clock.monotonicMs());
     this.#wholeBytes.set(peer, this.receivedBytes(peer));
     this.#held.forget(this.#link(peer));
     this.#link(peer).up();

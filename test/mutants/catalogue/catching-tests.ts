@@ -302,6 +302,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "time-from-before-a-suspension": { file: "test/simulation/outdated-clocks.test.ts" },
   "disproved-clock-sample-stays": { file: "test/simulation/outdated-clocks.test.ts" },
   "suspension-is-no-pause": { file: "test/simulation/layout-votes.test.ts" },
+  "repeated-after-a-suspension": { file: "test/simulation/outdated-clocks.test.ts" },
   "held-answers-starve": { file: "test/simulation/full-queues.test.ts" },
   "held-beyond-the-deadline": { file: "test/simulation/full-queues.test.ts" },
   "full-link-leads-to-another-region": { file: "test/simulation/full-queues.test.ts" },

@@ -666,6 +666,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "repeated-after-a-suspension",
+    rule: "17",
+    why: "within its deadline, the replicas remember the id of a write",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "links.isNewerThan(other, begunAtMs)",
+        replace: "links.isNewerThan(other, deadlineMs)",
+      },
+    ],
+  },
+  {
     name: "lookup-skips-a-layout",
     rule: "17, 25",
     why: "a retry keeps the answers of replicas across a layout that it has not seen",

@@ -551,7 +551,7 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/membership/clock-check.ts",
-        find: " || !this.#isNear(wallMs - this.#offsets.wallMs)",
+        find: " || !this.#isNear(clock.wallMs() - wallMs)",
         replace: "",
       },
     ],
