@@ -7,7 +7,7 @@ import type { DamageBudget } from "../ledgers/damage-budget.js";
 import type { History, Look, Update } from "../ledgers/history.js";
 import { isOf, rowOf } from "../plan/compounds.js";
 import { type InvariantName, Violation } from "../violation.js";
-import { incrementsIn } from "./counters.js";
+import { certainlyIn, missingIn } from "./counters.js";
 import { isOrdered } from "./strict-reads.js";
 
 export function checkStrictLooks(history: History, budget: DamageBudget): void {
@@ -32,14 +32,12 @@ export function checkCounter(
   { seen, earlier }: { readonly seen: readonly Update[]; readonly earlier: readonly Look[] },
   history: History,
 ): void {
-  const counted = new Set(incrementsIn(look, "", history));
-  for (const update of seen)
-    if (!counted.has(update))
-      throw new Violation(invariant, `${inWords(look)} does not count ${update.name} (${update.amount})`);
+  const missing = missingIn(look, seen, history);
+  if (missing !== undefined)
+    throw new Violation(invariant, `${inWords(look)} does not count ${missing.name} (${missing.amount})`);
   for (const each of earlier)
-    for (const update of incrementsIn(each, "", history))
-      if (!counted.has(update))
-        throw new Violation(invariant, `${inWords(look)} goes back behind ${inWords(each)}`);
+    if (missingIn(look, [...seen, ...certainlyIn(each, history)], history) !== undefined)
+      throw new Violation(invariant, `${inWords(look)} goes back behind ${inWords(each)}`);
 }
 
 /** An element that was added must exist, unless someone may have removed it since. */

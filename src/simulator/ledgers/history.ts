@@ -295,11 +295,8 @@ export class History {
   readonly backups: BackupRead[] = [];
   readonly userChanges: UserChange[] = [];
   readonly revisions: Revision[] = [];
-  /**
-   * Counters of which an increment was applied again, because all who knew its request id had lost it. Their values do not tell any more
-   * which increments they count.
-   */
-  readonly countedAgain = new Set<CompoundUnderTest>();
+  /** How often each update was applied again, because all who knew its request id had lost it. */
+  readonly countedAgain = new Map<Update, number>();
   readonly #reasons = new Map<string, number>();
 
   constructor(keys: readonly PlannedKey[], compounds: readonly PlannedCompound[] = []) {
@@ -317,8 +314,11 @@ export class History {
     this.#reasons.set(name, (this.#reasons.get(name) ?? 0) + 1);
   }
 
+  /** Notes one more application of a request after its first one. */
   noteAppliedAgain(requestId: string): void {
-    for (const update of this.updates) if (update.requestId === requestId) this.countedAgain.add(update.key);
+    for (const update of this.updates)
+      if (update.requestId === requestId)
+        this.countedAgain.set(update, (this.countedAgain.get(update) ?? 0) + 1);
   }
 
   /** All that clients asked to change, of whatever type. */

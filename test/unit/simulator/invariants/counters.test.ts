@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { checkCounters } from "../../../../src/simulator/invariants/counters.js";
+import { checkStrictLooks } from "../../../../src/simulator/invariants/strict-looks.js";
 import { DamageBudget } from "../../../../src/simulator/ledgers/damage-budget.js";
 import { amountOf, countedIn } from "../../../../src/simulator/plan/counting.js";
 import { CompoundStory, lookAt } from "./compound-histories.js";
@@ -59,14 +60,45 @@ describe("(e) a counter that nobody clears", () => {
       "no sum of its increments",
     );
   });
+});
 
-  it("is not judged by its value where an increment was applied again", () => {
+describe("(e) a counter with an increment that was applied again", () => {
+  /** The increment of 1 was repeated, that of 2 has the given fate, and that of 8 was refused. */
+  function repeated(repetitions: number, fate: "acknowledged" | "unknown"): CompoundStory {
     const story = new CompoundStory();
-    const update = story.count(story.counter, 2n, 10, { fate: "unknown" });
-    const check = () =>
-      checkCounters(story.history, story, [lookAt(story.counter, 50, { "": 4n })], new DamageBudget(1));
-    expect(check).toThrow("no sum of its increments");
-    story.history.noteAppliedAgain(update.requestId);
-    expect(check).not.toThrow();
+    const { requestId } = story.count(story.counter, 1n, 10);
+    story.count(story.counter, 2n, 12, { fate });
+    story.count(story.counter, 8n, 14, { fate: "refused" });
+    for (let count = 0; count < repetitions; count++) story.history.noteAppliedAgain(requestId);
+    return story;
+  }
+
+  function endingAt(value: bigint, repetitions = 1): () => void {
+    const story = repeated(repetitions, "acknowledged");
+    return () =>
+      checkCounters(story.history, story, [lookAt(story.counter, 50, { "": value })], new DamageBudget(1));
+  }
+
+  it("counts it at most as often as it was applied", () => {
+    expect(endingAt(3n)).not.toThrow();
+    expect(endingAt(4n)).not.toThrow();
+    expect(endingAt(5n)).toThrow("no sum of its increments");
+    expect(endingAt(5n, 2)).not.toThrow();
+  });
+
+  it("counts all that were acknowledged, and none that was refused", () => {
+    expect(endingAt(2n)).toThrow("does not count it");
+    expect(endingAt(11n)).toThrow("which was refused");
+  });
+
+  it("does not go back behind what an earlier look has certainly counted", () => {
+    const fallingFrom = (value: bigint) => () => {
+      const story = repeated(1, "unknown");
+      story.look(story.counter, 20, { "": value });
+      story.look(story.counter, 30, { "": 1n });
+      checkStrictLooks(story.history, new DamageBudget(1));
+    };
+    expect(fallingFrom(2n)).not.toThrow();
+    expect(fallingFrom(3n)).toThrow("goes back");
   });
 });
