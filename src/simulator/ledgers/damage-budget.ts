@@ -62,7 +62,8 @@ export class DamageBudget {
   readonly #handovers: Handover[] = [];
   readonly #destroyedAtMs: number[] = [];
   readonly #unseenAtMs: number[] = [];
-  #hasLostPart = false;
+  readonly #diskLostAtMs: number[] = [];
+  #firstLostPartAtMs: number | undefined;
   #firstRemovedAtMs: number | undefined;
   #hasReplaced = false;
   #mayBringBack = false;
@@ -122,12 +123,26 @@ export class DamageBudget {
    * lost, every replica can still tell which writes it has.
    */
   get hasLostPart(): boolean {
-    return this.#hasLostPart;
+    return this.#firstLostPartAtMs !== undefined;
+  }
+
+  hasLostPartBy(atMs: number): boolean {
+    return this.#firstLostPartAtMs !== undefined && this.#firstLostPartAtMs <= atMs;
+  }
+
+  /** Whether the victim's disk has lost data between these two times. Its removal from the cluster does not count. */
+  hasLostDiskBetween(fromMs: number, untilMs: number): boolean {
+    return this.#diskLostAtMs.some((atMs) => atMs >= fromMs && atMs <= untilMs);
   }
 
   /** Whether the victim was removed by then. It may keep serving clients for a while, cut off from the others. */
   hasRemovedBy(atMs: number): boolean {
     return this.#firstRemovedAtMs !== undefined && this.#firstRemovedAtMs <= atMs;
+  }
+
+  /** Whether this member may have been removed by then. */
+  isRemovedBy(member: number | undefined, atMs: number): boolean {
+    return this.isVictim(member) && this.hasRemovedBy(atMs);
   }
 
   get hasRemoved(): boolean {
@@ -152,8 +167,11 @@ export class DamageBudget {
     if (copiedAtMs !== undefined) this.#mayBringBack ||= this.hasDestroyedSince(copiedAtMs);
     this.#destroyedAtMs.push(atMs);
     if (damage === "removed") this.#firstRemovedAtMs ??= atMs;
-    else this.#damaged.add(member);
-    this.#hasLostPart ||= damage === "seen" || damage === "unseen";
+    else {
+      this.#damaged.add(member);
+      this.#diskLostAtMs.push(atMs);
+    }
+    if (damage === "seen" || damage === "unseen") this.#firstLostPartAtMs ??= atMs;
     if (damage === "unseen") this.#unseenAtMs.push(atMs);
     if (damage === "removed" && this.#split !== undefined) this.#split.untilMs = atMs;
   }
@@ -198,7 +216,7 @@ export class DamageBudget {
   /** Whether a write may have been on the disks of victims alone when these lost data, until the given time. */
   mayBeLost(write: Acknowledgement, untilMs: number): boolean {
     // A retry that began after the loss is only acknowledged if the write still exists, or is applied again.
-    const sinceMs = (this.#hasLostPart ? undefined : write.answeredAttemptAtMs) ?? write.startedAtMs;
+    const sinceMs = (this.hasLostPart ? undefined : write.answeredAttemptAtMs) ?? write.startedAtMs;
     const isAfter = this.#destroyedAtMs.some((atMs) => atMs >= sinceMs && atMs <= untilMs);
     if (!isAfter) return false;
     const gone = new Set<number | undefined>(this.#victims);
