@@ -35,8 +35,8 @@ export function checkStrictReads(history: History, budget: DamageBudget, disks: 
 /**
  * The same inside each region for reads and writes at LOCAL_QUORUM, and for other levels that overlap, whatever others do with the key. There are two
  * exceptions. A region may have one replica, and lose its disk. A removed member may serve clients for a while, cut off from
- * the others. A delete of a register with a context is left out: it keeps a newer value, which has a lower stamp than the
- * delete.
+ * the others, which excuses only the calls that it may have served.
+ * A delete of a register with a context is left out: it keeps a newer value, which has a lower stamp than the delete.
  */
 export function checkOverlappingReads(history: History, budget: DamageBudget, disks: DiskFacts): void {
   for (const key of history.keys) {
@@ -44,7 +44,7 @@ export function checkOverlappingReads(history: History, budget: DamageBudget, di
     const hasLost = (read: Read, untilMs: number): boolean =>
       writes.some((write) => mayShow(read, write) && budget.mayBeLost(write, untilMs));
     const isAfter = (earlier: Timed, read: Read): boolean =>
-      !budget.hasRemovedBy(read.endedAtMs) && isOrdered(earlier, read, budget);
+      !mayBeByRemoved(read, read.endedAtMs, budget) && isOrdered(earlier, read, budget);
     const mayKeep = ({ kind, observed }: Write): boolean =>
       key.type === "register" && kind === "delete" && observed !== undefined;
     const check = key.type === "register" ? checkRegisterReads : checkSiblingReads;
@@ -57,14 +57,24 @@ export function checkOverlappingReads(history: History, budget: DamageBudget, di
         !mayKeep(write) &&
         (isOfRegion(read, write.orderedIn) || overlap(write.met, read.met)) &&
         isAfter(write, read) &&
+        !budget.isRemovedBy(write.minter, write.endedAtMs) &&
+        !budget.isRemovedBy(write.askedOf, write.endedAtMs) &&
         !budget.mayBeLost(write, read.endedAtMs),
       follows: (read, earlier) =>
-        isOfRegion(read, earlier.quorumOf) && isAfter(earlier, read) && !hasLost(earlier, read.endedAtMs),
+        isOfRegion(read, earlier.quorumOf) &&
+        isAfter(earlier, read) &&
+        !mayBeByRemoved(earlier, read.endedAtMs, budget) &&
+        !hasLost(earlier, read.endedAtMs),
       mayHaveHappened: (write) => mayHaveHappened(write, disks, budget),
       isAppliedAgain: (write) => isAppliedAgain(write, disks),
       isPurged: (read, stamp) => isPurged(read, stamp, writes, { budget, disks }),
     });
   }
+}
+
+/** Whether a member that was removed by then may have served the read, also for a node that passed it on. */
+function mayBeByRemoved({ askedOf, isByOthers }: Read, byMs: number, budget: DamageBudget): boolean {
+  return isByOthers === true ? budget.hasRemovedBy(byMs) : budget.isRemovedBy(askedOf, byMs);
 }
 
 function mayShow({ endedAtMs, texts }: Read, write: Write): boolean {
@@ -87,24 +97,22 @@ function overlap(one: MetLevel | undefined, other: MetLevel | undefined): boolea
   );
 }
 
-/**
- * Whether the tombstone of a delete with this stamp or a higher one was purged. A disk that has lost a tombstone does
- * not show that it purged it.
- */
+/** Whether the tombstone of a delete with this stamp or a higher one was purged, or may have been lost with all disks that had it. */
 export function isPurged(
   { endedAtMs, key }: Read,
   stamp: Hlc,
   writes: readonly Write[],
   { budget, disks }: { readonly budget: DamageBudget; readonly disks: DiskFacts },
 ): boolean {
-  const isDeleted = writes.some(
+  const deletes = writes.filter(
     (write) =>
       write.kind === "delete" &&
       write.startedAtMs < endedAtMs &&
       (write.fate === "unknown" || write.hlc >= stamp) &&
       mayHaveHappened(write, disks, budget),
   );
-  return isDeleted && (budget.hasDestroyed || disks.isPurged(key.name, stamp, endedAtMs));
+  if (deletes.some((write) => budget.mayBeLost(write, endedAtMs))) return true;
+  return deletes.length > 0 && disks.isPurged(key.name, stamp, endedAtMs);
 }
 
 type Timed = Pick<Read, "startedAtMs" | "endedAtMs">;

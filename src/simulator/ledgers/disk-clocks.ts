@@ -66,6 +66,8 @@ export class DiskClocks {
   readonly #disks = new Map<number, Map<number, Disk>>();
   /** By node and store key, the dot of a row that is a tombstone. */
   readonly #tombstones = new Map<string, StampedDot>();
+  /** By node and store key, the tombstone with the highest stamp that the row ever was. */
+  readonly #highestTombstones = new Map<string, StampedDot>();
   /** By partition and dot, the nodes that had a row with it while their clock did not cover it. */
   readonly #aheadAt = new Map<string, Set<number>>();
   /** By partition and dot, the nodes that had a row with it while their clock had no entry of its actor. */
@@ -90,6 +92,7 @@ export class DiskClocks {
 
   batchWritten(node: number, batch: Batch, atMs = 0): void {
     this.#noteCopies(node, batch);
+    this.#notePurgedAfterLoss(node, batch, atMs);
     const purged: [key: string, tombstone: StampedDot][] = [];
     const changed = new Set<string | undefined>();
     const catchUps = new Set<string>();
@@ -130,12 +133,22 @@ export class DiskClocks {
 
   /** The next start may find the tombstones and the purges of such a batch, and then no other batch tells of them. */
   batchUnconfirmed(node: number, batch: Batch, atMs: number): void {
+    this.#notePurgedAfterLoss(node, batch, atMs);
     for (const { key, value } of batch) {
       const tombstone = value === undefined ? this.#tombstones.get(`${node}/${key}`) : undefined;
       if (tombstone !== undefined) this.#notePurged(key, tombstone, atMs);
     }
     const rows = batch.filter(({ key, value }) => key.startsWith("r") && value !== undefined);
     this.#unconfirmedRows.set(node, [...(this.#unconfirmedRows.get(node) ?? []), ...rows]);
+  }
+
+  /** Nobody knows which tombstones a disk has kept in a loss. So a row that it removes may be any tombstone that it once was. */
+  #notePurgedAfterLoss(node: number, batch: Batch, atMs: number): void {
+    if (!this.#lost.has(node)) return;
+    for (const { key, value } of batch) {
+      const tombstone = value === undefined ? this.#highestTombstones.get(`${node}/${key}`) : undefined;
+      if (tombstone !== undefined) this.#notePurged(key, tombstone, atMs);
+    }
   }
 
   #notePurged(key: string, { hlc }: StampedDot, atMs: number): void {
@@ -415,9 +428,15 @@ export class DiskClocks {
     }
     const [dot] = row?.live ?? [];
     if (row !== undefined && dot !== undefined && isTombstone(row))
-      this.#tombstones.set(place, { actor: dot.actor, counter: dot.counter, hlc: dot.payload.hlc });
+      this.#addTombstone(place, { actor: dot.actor, counter: dot.counter, hlc: dot.payload.hlc });
     else this.#tombstones.delete(place);
     return undefined;
+  }
+
+  #addTombstone(place: string, tombstone: StampedDot): void {
+    this.#tombstones.set(place, tombstone);
+    const highest = this.#highestTombstones.get(place);
+    if (highest === undefined || tombstone.hlc > highest.hlc) this.#highestTombstones.set(place, tombstone);
   }
 
   #holderOf(partition: number, { actor, counter }: Dot): number | undefined {

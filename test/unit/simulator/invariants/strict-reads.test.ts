@@ -188,3 +188,48 @@ describe("(b) a read at LOCAL_QUORUM", () => {
     expect(() => checkOverlappingReads(story.history, NO_DAMAGE, story)).not.toThrow();
   });
 });
+
+describe("(b) a read that finds no tombstone, although none was purged", () => {
+  function afterLoss(lostAtMs: number, fate: "acknowledged" | "unknown"): () => void {
+    const story = new Story();
+    story.write(story.register, "v1", 10);
+    story.write(story.register, "d2", 15, {
+      kind: "delete",
+      fate,
+      minter: 3,
+      acksReceived: fate === "unknown" ? 0 : 2,
+    });
+    story.read(story.register, 30, {});
+    const budget = new DamageBudget(3);
+    budget.destroyed(3, lostAtMs, "wiped");
+    return () => checkStrictReads(story.history, budget, story);
+  }
+
+  it("is excused only by a loss that may have taken the delete", () => {
+    expect(afterLoss(20, "unknown")).not.toThrow();
+    expect(afterLoss(5, "unknown")).toThrow("does not see v1");
+    expect(afterLoss(40, "unknown")).toThrow("does not see v1");
+    expect(afterLoss(20, "acknowledged")).toThrow("does not see v1");
+  });
+});
+
+describe("(b) a read at LOCAL_QUORUM after the removal of a member", () => {
+  function missing(writtenAtMs: number, minter: number, askedOf: number): () => void {
+    const story = new Story();
+    story.write(story.looseRegister, "v1", writtenAtMs, { orderedIn: "eu", minter });
+    story.history.reads.push({ ...readOf(story.looseRegister, 40, {}), quorumOf: "eu", askedOf });
+    const budget = new DamageBudget(3);
+    budget.destroyed(3, 20, "removed");
+    return () => checkOverlappingReads(story.history, budget, story);
+  }
+
+  it("sees what a quorum of members had acknowledged", () => {
+    expect(missing(10, 3, 2)).toThrow("does not see v1");
+    expect(missing(30, 1, 2)).toThrow("does not see v1");
+  });
+
+  it("may miss a write if the removed member has served one of the two", () => {
+    expect(missing(30, 1, 3)).not.toThrow();
+    expect(missing(30, 3, 2)).not.toThrow();
+  });
+});

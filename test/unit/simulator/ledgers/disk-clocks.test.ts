@@ -1,8 +1,9 @@
 import { expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
-import { sealRecord, writePartition } from "../../../../src/codec/index.js";
+import { encodeRowKey, sealRecord, writePartition, writeRow } from "../../../../src/codec/index.js";
+import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
 import { DiskClocks } from "../../../../src/simulator/ledgers/disk-clocks.js";
-import { partitionKey } from "../../../../src/storage/index.js";
+import { partitionKey, rowStoreKey } from "../../../../src/storage/index.js";
 
 const ACTOR = actorOf(1, 1);
 const DOT = { actor: ACTOR, counter: 2 };
@@ -25,4 +26,17 @@ it("a dot is lost once the disk of its minter is, unless another disk has it", (
   expect(clocks.isLost(0, DOT)).toBe(true);
   clocks.batchWritten(3, [holding(2)]);
   expect(clocks.isLost(0, DOT)).toBe(false);
+});
+
+it("a disk that has lost data still shows the purge of a tombstone from before", () => {
+  const key = rowStoreKey(0, encodeRowKey(DataType.register, "b", Buffer.from("k")));
+  const payload = { hlc: 7n, isTombstone: true, encoding: 0, expiresAtMs: 0, data: Buffer.alloc(0) } as const;
+  const row = { ...ABSENT_ROW, live: [{ ...DOT, payload }] };
+  const clocks = new DiskClocks();
+  clocks.batchWritten(1, [{ key, value: sealRecord(key, (writer) => writeRow(writer, row)) }], 10);
+  clocks.diskLost(1, "seen");
+  clocks.batchWritten(1, [{ key, value: undefined }], 30);
+  expect(clocks.isPurged(key, 7n, 20)).toBe(false);
+  expect(clocks.isPurged(key, 7n, 30)).toBe(true);
+  expect(clocks.isPurged(key, 8n, 30)).toBe(false);
 });
