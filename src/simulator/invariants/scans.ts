@@ -87,14 +87,18 @@ function checkWhole(listing: Listing, writes: readonly ListedWrite[], budget: Da
 }
 
 /**
- * Whether the scan must find the row. A single replica certainly has it if all replicas acknowledged it and none lost
- * anything. A majority finds it even if one did.
+ * Whether the scan must find the row. A single replica has it if all replicas acknowledged it, because one that has lost it since
+ * answers nothing until it has caught up.
  */
 function isThereThroughout(write: ListedWrite, listing: Listing, budget: DamageBudget): boolean {
   if (write.kind !== "enter" || write.fate !== "acknowledged" || !isStaying(write.key)) return false;
   if (!isOrdered(write, listing, budget)) return false;
   if (listing.level === "QUORUM") return write.level === "QUORUM" || write.level === "ALL";
-  return write.level === "ALL" && !budget.hasDestroyed;
+  // A removed member may serve scans for a while, and gets no later writes.
+  if (write.level !== "ALL" || budget.hasRemovedBy(write.endedAtMs)) return false;
+  // A replica may acknowledge a write, lose it, and be filled by others that do not have it yet.
+  if (budget.hasLostDiskBetween(write.startedAtMs, write.endedAtMs)) return false;
+  return !budget.mayBeLost({ ...write, minter: undefined }, listing.endedAtMs);
 }
 
 function isOf({ isTagged, type }: Listing, { key }: ListedWrite): boolean {

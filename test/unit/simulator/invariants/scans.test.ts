@@ -108,15 +108,35 @@ describe("(t) a scan", () => {
     expect(() => story.judge()).not.toThrow();
   });
 
-  it("of one replica has what all had acknowledged, unless a disk lost something", () => {
+  it("of one replica has what all had acknowledged, even if a disk has lost it since", () => {
     const story = filled();
     story.scan([0, 2], { level: "ONE" });
     expect(() => story.judge()).not.toThrow();
     story.enter(1, 200, "ALL");
     expect(() => story.judge()).toThrow(`lacks ${NAMES[1]}`);
-    story.budget.destroyed(VICTIM, 500, "seen");
-    expect(() => story.judge()).not.toThrow();
+    story.budget.destroyed(VICTIM, 500, "wiped");
+    expect(() => story.judge()).toThrow(`lacks ${NAMES[1]}`);
   });
+
+  it.each([
+    ["wiped", 100, false],
+    ["wiped", 200.5, true],
+    ["seen", 500, false],
+    ["unseen", 500, true],
+    ["unseen", 3_000, false],
+    ["removed", 100, true],
+    ["removed", 500, false],
+  ] as const)(
+    "of one replica, with a loss (%s) at %d, may lack a write at ALL of 200: %s",
+    (damage, atMs, mayLack) => {
+      const story = new Story();
+      story.enter(1, 200, "ALL");
+      story.scan([], { level: "ONE" });
+      story.budget.destroyed(VICTIM, atMs, damage);
+      if (mayLack) expect(() => story.judge()).not.toThrow();
+      else expect(() => story.judge()).toThrow(`lacks ${NAMES[1]}`);
+    },
+  );
 
   it("has nothing that nobody wrote, or that was refused", () => {
     const story = filled();
