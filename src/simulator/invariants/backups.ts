@@ -9,7 +9,8 @@ import { isShown, type Reading, type Row, readingOf, stripped } from "../../crdt
 import type { DamageBudget } from "../ledgers/damage-budget.js";
 import type { DiskFacts } from "../ledgers/disk-facts.js";
 import type { DiskRows } from "../ledgers/disk-rows.js";
-import type { BackupRead, History } from "../ledgers/history.js";
+import type { MintedDot } from "../ledgers/dot-ledger.js";
+import type { BackupRead, History, ListedWrite } from "../ledgers/history.js";
 import { Violation } from "../violation.js";
 
 interface BackupFacts extends Pick<DiskFacts, "mintedBy"> {
@@ -26,28 +27,51 @@ export function checkBackups(
   { backups, listedWrites }: Pick<History, "backups" | "listedWrites">,
   held: HeldRows,
   budget: DamageBudget,
-  { mintedBy, quietUntilMs, regionOf }: BackupFacts,
+  facts: BackupFacts,
 ): void {
   for (const backup of backups) {
-    // What a disk has lost or got wrong, the batches that it was told do not say.
-    if (budget.hasLostPart && (budget.isVictim(backup.node) || !backup.isComplete)) continue;
-    checkRows(backup, held);
-    if (budget.hasDestroyed) continue;
-    const isWarned = backup.unheardRegions?.includes(regionOf(backup.node) ?? "") === true;
-    for (const { endedAtMs, fallbackAcks, fate, level, requestId, text } of listedWrites) {
-      if (fate !== "acknowledged" || endedAtMs >= backup.startedAtMs || fallbackAcks > 0) continue;
-      for (const { actor, counter, partition } of mintedBy(requestId)) {
-        const isOfRegion = regionOf(actorMember(actor)) === regionOf(backup.node);
-        const isQuiet = backup.begunAtMs < quietUntilMs;
-        const isDue = isQuiet || (!isWarned && (level === "ALL" || (level === "LOCAL_QUORUM" && isOfRegion)));
-        if (isDue && partition === backup.partition && !backup.clock.covers(actor, counter))
-          throw new Violation(
-            "z",
-            `${inWords(backup)} lacks ${text}, which ${level} had acknowledged before`,
-          );
-      }
-    }
+    if (!mayShowDamage(backup, budget)) checkRows(backup, held);
+    // A removed member may serve backups for a while, cut off from the others.
+    if (budget.isRemovedBy(backup.node, backup.begunAtMs)) continue;
+    for (const write of listedWrites) checkCovered(backup, write, budget, facts);
   }
+}
+
+/**
+ * The batches of a disk do not show what it has lost or got wrong. A backup of changes also depends on the earlier backups and on a log, whose
+ * damage other nodes may have taken over.
+ */
+function mayShowDamage(backup: BackupRead, budget: DamageBudget): boolean {
+  if (!budget.hasLostPartBy(backup.begunAtMs)) return false;
+  if (backup.isComplete) return budget.hasLostDiskOf(backup.node);
+  return budget.mayBringBack || chainOf(backup).some(({ node }) => budget.mayLackRows(node));
+}
+
+function checkCovered(
+  backup: BackupRead,
+  write: ListedWrite,
+  budget: DamageBudget,
+  { mintedBy, quietUntilMs, regionOf }: BackupFacts,
+): void {
+  const { endedAtMs, fallbackAcks, fate, level, requestId, startedAtMs, text } = write;
+  if (fate !== "acknowledged" || endedAtMs >= backup.startedAtMs || fallbackAcks > 0) return;
+  if (budget.mayHaveForgotten(startedAtMs, backup.begunAtMs)) return;
+  // A replica may acknowledge a write, lose it, and be filled by others that do not have it yet.
+  if (budget.hasLostDiskBetween(startedAtMs, endedAtMs)) return;
+  const isQuiet = backup.begunAtMs < quietUntilMs;
+  const isWarned = backup.unheardRegions?.includes(regionOf(backup.node) ?? "") === true;
+  const isMissing = ({ actor, counter, partition }: MintedDot): boolean => {
+    const minter = actorMember(actor);
+    if (budget.isRemovedBy(minter, endedAtMs) || budget.mayBeLost({ ...write, minter }, backup.begunAtMs))
+      return false;
+    const isOfRegion = regionOf(minter) === regionOf(backup.node);
+    const isDue = isQuiet || (!isWarned && (level === "ALL" || (level === "LOCAL_QUORUM" && isOfRegion)));
+    return isDue && partition === backup.partition && !backup.clock.covers(actor, counter);
+  };
+  // If the write was applied again after a loss, only one of its dots was acknowledged.
+  const dots = mintedBy(requestId);
+  if (dots.length > 0 && dots.every(isMissing))
+    throw new Violation("z", `${inWords(backup)} lacks ${text}, which ${level} had acknowledged before`);
 }
 
 function checkRows(backup: BackupRead, held: HeldRows): void {
@@ -68,13 +92,15 @@ interface Restored {
   readonly vague: ReadonlySet<RowKey>;
 }
 
+/** The backups that a restore of this one reads, the earliest first. */
+function chainOf(last: BackupRead): BackupRead[] {
+  return last.isComplete || last.base === undefined ? [last] : [...chainOf(last.base), last];
+}
+
 function restored(last: BackupRead, held: HeldRows): Restored {
-  const chain: BackupRead[] = [];
-  for (let at: BackupRead | undefined = last; at !== undefined; at = at.isComplete ? undefined : at.base)
-    chain.unshift(at);
   const shown = new Map<RowKey, string>();
   const vague = new Set<RowKey>();
-  for (const backup of chain) {
+  for (const backup of chainOf(last)) {
     for (const { isDeleted, reading, rowKey } of backup.rows) {
       if (isDeleted) shown.delete(rowKey);
       else shown.set(rowKey, textOf(reading));

@@ -117,9 +117,44 @@ describe("(z) a backup", () => {
     expect(() => story.judge()).toThrow("shows a as there, and it was nothing");
     story.budget.destroyed(VICTIM, 50, "wiped");
     expect(() => story.judge()).toThrow("shows a as there, and it was nothing");
-    story.budget.destroyed(VICTIM, 50, "seen");
-    expect(() => story.judge()).not.toThrow();
   });
+
+  it.each([
+    [50, true, true],
+    [50, false, false],
+    [500, true, false],
+  ])(
+    "of changes, with damage at %d that its node has fetched (%s), may be wrong: %s",
+    (atMs, isFetched, mayBeWrong) => {
+      const story = new Story();
+      story.held.set(3, ["a"]).set(4, []);
+      story.take(4, [], story.take(3, ["a"]));
+      story.budget.destroyed(VICTIM, atMs, "seen");
+      if (isFetched) story.budget.fetched(2, VICTIM);
+      if (mayBeWrong) expect(() => story.judge()).not.toThrow();
+      else expect(() => story.judge()).toThrow("shows a as there");
+    },
+  );
+
+  it.each([
+    ["wiped", 5, false],
+    ["wiped", 15, true],
+    ["wiped", 50, false],
+    ["removed", 50, false],
+    ["unseen", 50, true],
+    ["unseen", 500, false],
+  ] as const)(
+    "with a loss (%s) of another node at %d, may lack a write from 10 to 20: %s",
+    (damage, atMs, mayLack) => {
+      const story = new Story();
+      story.held.set(3, []);
+      story.take(3, []);
+      story.acknowledge("LOCAL_QUORUM", 20);
+      story.budget.destroyed(VICTIM, atMs, damage);
+      if (mayLack) expect(() => story.judge()).not.toThrow();
+      else expect(() => story.judge()).toThrow("lacks r0");
+    },
+  );
 
   it("covers what a quorum of its region had acknowledged, and all that was acknowledged while nobody was cut off", () => {
     const story = new Story();
