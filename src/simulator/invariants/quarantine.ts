@@ -22,6 +22,7 @@ type Disks = Pick<DiskFacts, "mintedBy">;
 
 interface Facts {
   readonly history: History;
+  readonly budget: DamageBudget;
   readonly disks: Disks;
 }
 
@@ -34,12 +35,10 @@ export function checkQuarantine(
   budget: DamageBudget,
   disks: Disks,
 ): void {
-  // A disk that has lost data cannot give it to the quarantine.
-  if (budget.hasLostDisk) return;
   for (const node of nodes.filter(({ isRemoved }) => isRemoved))
     for (const read of final)
       for (const write of history.writesOf(read.key))
-        if (isLost(write, read, { history, disks }, node) && !isPassedOn(write, node, nodes))
+        if (isLost(write, read, { budget, disks, history }, node) && !isPassedOn(write, node, nodes))
           throw lost(write, node);
 }
 
@@ -72,13 +71,15 @@ function* liveDotsOn(host: Searched["host"]): Generator<{ readonly partition: nu
 function isLost(
   write: Write,
   final: Read,
-  { disks, history }: Facts,
+  { budget, disks, history }: Facts,
   { member, quarantine }: Judged,
 ): boolean {
   if (write.kind !== "put" || write.fate !== "acknowledged" || write.minter !== member.number) return false;
+  // A disk that has lost the put cannot give it to a quarantine. It may be the node's own, or that of a member to which it had handed the put.
+  if (budget.hasLostDiskBetween(write.startedAtMs, Number.POSITIVE_INFINITY)) return false;
   if (final.texts.includes(write.value)) return false;
   if (isAmong(write, quarantine)) return false;
-  return !history.writesOf(write.key).some((other) => mayReplace(other, write, disks));
+  return !history.writesOf(write.key).some((other) => mayReplace(other, write, disks, budget));
 }
 
 function isPassedOn(write: Write, { removedBy }: Judged, nodes: readonly Judged[]): boolean {
@@ -94,13 +95,18 @@ function isAmong(write: Write, quarantine: Judged["quarantine"]): boolean {
  * A register keeps the write with the highest stamp. A sibling is removed by a write that had read it, or by a delete
  * of all values.
  */
-function mayReplace(other: Write, put: Write, disks: Disks): boolean {
+function mayReplace(other: Write, put: Write, disks: Disks, budget: DamageBudget): boolean {
   if (other === put || other.fate === "refused") return false;
   if (other.observed?.includes(put.value) === true) return true;
   if (put.key.type === "multi") return other.kind === "delete" && other.observed === undefined;
-  if (other.fate === "unknown") return true;
+  const dots = disks.mintedBy(other.requestId);
+  // A disk that was lost may have had the only log entry of a write without an answer.
+  if (other.fate === "unknown")
+    return dots.length === 0
+      ? budget.hasLostDiskBetween(other.startedAtMs, Number.POSITIVE_INFINITY)
+      : dots.some(({ hlc }) => hlc >= put.hlc);
   // Both sides may have applied a request that was repeated, and its client has heard one of the stamps.
-  if (disks.mintedBy(other.requestId).some(({ hlc }) => hlc > put.hlc)) return true;
+  if (dots.some(({ hlc }) => hlc > put.hlc)) return true;
   // Of two equal stamps, that of the higher member wins.
   return other.hlc === put.hlc ? (other.minter ?? 0) > (put.minter ?? 0) : other.hlc > put.hlc;
 }

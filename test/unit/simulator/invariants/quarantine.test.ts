@@ -113,3 +113,28 @@ it("(a) whatever a removed node shows that no other disk ever had is in its quar
   expect(check([], false)).not.toThrow();
   expect(check([], true, false)).not.toThrow();
 });
+
+function withEmptyQuarantine(story: Story, budget = new DamageBudget(GONE)): () => void {
+  const nodes = [{ member: MEMBER, isRemoved: true, quarantine: [] }];
+  budget.destroyed(GONE, 50, "removed");
+  return () => checkQuarantine(story.history, [readOf(story.register, 100, {})], nodes, budget, story);
+}
+
+it("(a) a disk that was lost before a put does not excuse a quarantine without it", () => {
+  const story = new Story();
+  story.write(story.register, "v1", 10, { minter: GONE, acksReceived: 1 });
+  const budget = new DamageBudget(GONE);
+  budget.destroyed(GONE, 5, "wiped");
+  expect(withEmptyQuarantine(story, budget)).toThrow("v1");
+});
+
+it("(a) a write without an answer excuses a quarantine only if a disk had it with a stamp that can win", () => {
+  const story = new Story();
+  story.write(story.register, "v1", 10, { minter: GONE, acksReceived: 1 });
+  const unanswered = story.write(story.register, "v2", 5, { fate: "unknown", hlc: 0n });
+  expect(withEmptyQuarantine(story)).toThrow("v1");
+  unanswered.hlc = 5n;
+  expect(withEmptyQuarantine(story)).toThrow("v1");
+  unanswered.hlc = 10n;
+  expect(withEmptyQuarantine(story)).not.toThrow();
+});
