@@ -193,9 +193,9 @@ export class Judgement {
   }
 
   #checkRevisions(): void {
-    const { history, budget } = this.#model;
+    const { history, budget, disks } = this.#model;
     const read = (operation: Operation) => this.#ask(this.#anyMember, operation, "ALL");
-    checkRevisions(history.revisions, revisedAtRest(history.revisions, read), budget);
+    checkRevisions(history.revisions, revisedAtRest(history.revisions, read), budget, disks);
   }
 
   #checkUsers(): void {

@@ -5,6 +5,7 @@
  * Only stories are judged in which each step began after the one before it was acknowledged.
  */
 import type { DamageBudget } from "../ledgers/damage-budget.js";
+import { type DiskFacts, isAppliedAgain } from "../ledgers/disk-facts.js";
 import type { Revision } from "../ledgers/history.js";
 import { revisedNameOf } from "../plan/revisions.js";
 import { Violation } from "../violation.js";
@@ -20,6 +21,7 @@ export function checkRevisions(
   revisions: readonly Revision[],
   final: readonly RevisedAtRest[],
   budget: DamageBudget,
+  disks: Pick<DiskFacts, "mintedBy">,
 ): void {
   for (const { story, texts } of final) {
     const steps = revisions.filter((revision) => revision.story === story);
@@ -29,9 +31,9 @@ export function checkRevisions(
     const late = steps.filter((step) => step !== made && step !== change);
     if (!isFollowed(made, change, budget) || !late.every((step) => isLate(step, change, budget))) continue;
     checkRefused(late, change);
-    // A disk that was lost may have had the only trace of a revision that nobody was told of.
-    if (!budget.hasLostDisk && budget.mustHold({ ...change, minter: undefined }))
-      checkFinal(texts, late, change);
+    // After a loss, a delayed attempt may create the key a second time.
+    if (budget.hasLostDisk && (isAppliedAgain(made, disks) || mayMissChange(late, change, budget))) continue;
+    if (budget.mustHold({ ...change, minter: undefined })) checkFinal(texts, late, change);
   }
 }
 
@@ -45,6 +47,14 @@ function isFollowed(earlier: Revision, later: Revision, budget: DamageBudget): b
 function isLate(revision: Revision, change: Revision, budget: DamageBudget): boolean {
   const { readAtMs = Number.NEGATIVE_INFINITY } = revision;
   return readAtMs < change.startedAtMs && isOrdered(change, revision, budget);
+}
+
+/** Whether a revision without an answer may have arrived at a replica that had forgotten the change, and could not notice that. */
+function mayMissChange(late: readonly Revision[], change: Revision, budget: DamageBudget): boolean {
+  return (
+    late.some(({ fate }) => fate === "unknown") &&
+    budget.mayHaveForgotten(change.startedAtMs, Number.POSITIVE_INFINITY)
+  );
 }
 
 function checkRefused(late: readonly Revision[], change: Revision): void {

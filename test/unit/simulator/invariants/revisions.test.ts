@@ -1,5 +1,6 @@
 /** Invariant (conditions): what a client that acts on an old read may not do. */
 import { describe, expect, it } from "vitest";
+import { actorOf } from "../../../../src/causality/index.js";
 import { checkRevisions } from "../../../../src/simulator/invariants/revisions.js";
 import { DamageBudget } from "../../../../src/simulator/ledgers/damage-budget.js";
 import type { Revision } from "../../../../src/simulator/ledgers/history.js";
@@ -23,8 +24,11 @@ function judge(
   steps: readonly Revision[],
   texts: readonly string[],
   budget = new DamageBudget(VICTIM),
+  timesCreated = 1,
 ): void {
-  checkRevisions([CREATED, ...steps], [{ story: 0, texts }], budget);
+  const dot = { actor: actorOf(VICTIM, 1), partition: 0, hlc: 1n, before: undefined, isInRow: true };
+  const mintedBy = () => Array.from({ length: timesCreated }, (_, at) => ({ ...dot, counter: at + 1 }));
+  checkRevisions([CREATED, ...steps], [{ story: 0, texts }], budget, { mintedBy });
 }
 
 describe("(conditions) after a key was changed or removed", () => {
@@ -56,6 +60,24 @@ describe("(conditions) after a key was changed or removed", () => {
     expect(() =>
       judge([stepAt(40, "change", "unknown"), stepAt(50, "put-if-absent", "acknowledged")], []),
     ).not.toThrow();
+  });
+
+  it("a lost disk does not undo the change, unless the key was created a second time", () => {
+    const budget = new DamageBudget(VICTIM);
+    budget.destroyed(VICTIM, 47, "wiped");
+    const late = stepAt(50, "put-if-absent", "unknown");
+    expect(() => judge([changed, late], ["put-if-absent"], budget)).toThrow("was done after change");
+    expect(() => judge([removed], ["create"], budget)).toThrow("was undone");
+    expect(() => judge([removed], ["create"], budget, 2)).not.toThrow();
+  });
+
+  it("a revision without an answer may arrive after a disk has forgotten the change", () => {
+    const budget = new DamageBudget(VICTIM);
+    budget.destroyed(VICTIM, 70, "unseen");
+    expect(() =>
+      judge([changed, stepAt(50, "put-if-absent", "unknown")], ["put-if-absent"], budget),
+    ).not.toThrow();
+    expect(() => judge([changed, stepAt(50, "put-if-absent", "refused")], [], budget)).toThrow("was undone");
   });
 
   it("what a disk has forgotten without a trace binds nobody", () => {
