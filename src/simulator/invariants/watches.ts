@@ -61,7 +61,11 @@ function checkOrder(following: Following, writes: readonly ListedWrite[]): void 
     const isPurged =
       sight.stamp === 0n &&
       writes.some(
-        ({ fate, key, kind }) => kind === "leave" && fate !== "refused" && listedNameOf(key) === sight.name,
+        ({ fate, key, kind, startedAtMs }) =>
+          kind === "leave" &&
+          fate !== "refused" &&
+          startedAtMs <= sight.atMs &&
+          listedNameOf(key) === sight.name,
       );
     if (isPurged) continue;
     if (before !== undefined && sight.stamp < before.stamp)

@@ -34,7 +34,7 @@ class Story {
     this.write("enter", "a");
   }
 
-  write(kind: "enter" | "leave", text: string): void {
+  write(kind: "enter" | "leave", text: string, startedAtMs = 1): void {
     this.history.listedWrites.push({
       key: KEY,
       kind,
@@ -42,8 +42,8 @@ class Story {
       level: "QUORUM",
       requestId: text,
       session: undefined,
-      startedAtMs: 1,
-      endedAtMs: 2,
+      startedAtMs,
+      endedAtMs: startedAtMs + 1,
       fate: "acknowledged",
       acksReceived: 2,
       fallbackAcks: 0,
@@ -93,6 +93,16 @@ describe("(u) a watch", () => {
     setBack.show("b", 2n);
     setBack.show("a", 1n, 2);
     expect(() => setBack.judge("a")).not.toThrow();
+  });
+
+  it("shows a key as purged only after a delete has begun", () => {
+    const story = new Story();
+    story.show("a", 1n);
+    story.show("", 0n);
+    story.write("leave", "later", 20);
+    expect(() => story.judge("")).toThrow("whose stamp is higher");
+    story.write("leave", "earlier", 5);
+    expect(() => story.judge("")).not.toThrow();
   });
 
   it("has shown what was written after the last loss", () => {
