@@ -202,7 +202,8 @@ export class Simulation {
         this.#plan.swarm.includes("bit-flip-log") && this.#budget.mayHaveInherited(member),
     };
     // Whether that was right is checked after the judgement.
-    for (const { requestId } of this.#ledger.appliedTwice()) this.history.noteAppliedAgain(requestId);
+    for (const { dots, requestId } of this.#ledger.appliedTwice())
+      this.history.noteAppliedAgain(requestId, dots.length - 1);
     new Judgement(this.#cluster, model, this.#plan.settings, disturb, tell).pass();
     this.#checkHistory();
   }
@@ -242,6 +243,8 @@ export class Simulation {
   #inject(fault: PlannedFault): void {
     const kind = faultNamed(fault.fault);
     if (kind === undefined) throw new Error(`there is no fault ${fault.fault}`);
+    if (kind.name === "suspended")
+      this.history.suspensions.push({ fromMs: this.nowMs, untilMs: this.nowMs + fault.forMs });
     this.#tell(
       `fault ${fault.fault} node=${fault.node} peer=${fault.peer} for=${fault.forMs} amount=${fault.amount}`,
     );

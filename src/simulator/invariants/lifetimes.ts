@@ -23,7 +23,7 @@ const NOTICED_MS = 4_000;
  */
 export function checkLifetimes(history: History, budget: DamageBudget, epochMs: number): void {
   for (const glance of history.glances) {
-    checkNotOver(glance, epochMs);
+    checkNotOver(glance, history, epochMs);
     const lastings = history.lastings.filter(({ key }) => key === glance.key);
     for (const lasting of lastings) checkEnd(glance, lasting, epochMs);
     if (!glance.isStrict) continue;
@@ -36,9 +36,14 @@ export function checkLifetimes(history: History, budget: DamageBudget, epochMs: 
   }
 }
 
-function checkNotOver(glance: Glance, epochMs: number): void {
+/** A node that wakes goes by the time of its suspension, until it hears its peers or notices that they are gone (rule 21). */
+function checkNotOver(glance: Glance, { suspensions }: History, epochMs: number): void {
+  const knownMs = suspensions.reduceRight(
+    (atMs, { fromMs, untilMs }) => (atMs < untilMs + NOTICED_MS ? Math.min(atMs, fromMs) : atMs),
+    glance.startedAtMs,
+  );
   for (const endMs of glance.shown.expiresAtMs)
-    if (endMs > 0 && glance.startedAtMs + epochMs > endMs + CLOCK_OFF_MS)
+    if (endMs > 0 && knownMs + epochMs > endMs + CLOCK_OFF_MS)
       throw new Violation("s", `${inWords(glance)} shows what was over at ${(endMs - epochMs).toFixed(1)}`);
 }
 

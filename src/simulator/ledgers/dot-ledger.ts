@@ -146,10 +146,10 @@ export class DotLedger {
     return this.#clashes;
   }
 
-  /** The requests that were applied more than once, with a dot for each time. A request comes once for each repetition. */
+  /** The requests that were applied more than once, with a dot for each time. */
   *appliedTwice(): Generator<{ readonly requestId: string; readonly dots: readonly LoggedDot[] }> {
     for (const [requestId, byLast] of this.#byRequest)
-      for (let times = 1; times < byLast.size; times++) yield { requestId, dots: [...byLast.values()] };
+      if (byLast.size > 1) yield { requestId, dots: [...byLast.values()] };
   }
 
   #addStamp(node: number, dot: LoggedDot, isMinted: boolean): void {

@@ -295,6 +295,8 @@ export class History {
   readonly backups: BackupRead[] = [];
   readonly userChanges: UserChange[] = [];
   readonly revisions: Revision[] = [];
+  /** When machines were suspended, in the order of the beginnings. */
+  readonly suspensions: { readonly fromMs: number; readonly untilMs: number }[] = [];
   /** How often each update was applied again, because all who knew its request id had lost it. */
   readonly countedAgain = new Map<Update, number>();
   readonly #reasons = new Map<string, number>();
@@ -314,11 +316,9 @@ export class History {
     this.#reasons.set(name, (this.#reasons.get(name) ?? 0) + 1);
   }
 
-  /** Notes one more application of a request after its first one. */
-  noteAppliedAgain(requestId: string): void {
+  noteAppliedAgain(requestId: string, repetitions: number): void {
     for (const update of this.updates)
-      if (update.requestId === requestId)
-        this.countedAgain.set(update, (this.countedAgain.get(update) ?? 0) + 1);
+      if (update.requestId === requestId) this.countedAgain.set(update, repetitions);
   }
 
   /** All that clients asked to change, of whatever type. */

@@ -69,7 +69,7 @@ describe("(e) a counter with an increment that was applied again", () => {
     const { requestId } = story.count(story.counter, 1n, 10);
     story.count(story.counter, 2n, 12, { fate });
     story.count(story.counter, 8n, 14, { fate: "refused" });
-    for (let count = 0; count < repetitions; count++) story.history.noteAppliedAgain(requestId);
+    story.history.noteAppliedAgain(requestId, repetitions);
     return story;
   }
 
