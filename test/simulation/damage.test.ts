@@ -182,8 +182,7 @@ describe("rows that were stored as damaged before a restart, and that no client 
     for (let row = 0; row < rows; row++)
       cluster.put("eu-1", `<${row}>`, "v", { consistency: { level: "ALL" } });
     const node = cluster.node("eu-1");
-    for (let row = 0; row < rows; row++)
-      node.host.disk.flipBit((key) => isRow(key) && key.includes(`<${row}>`));
+    node.host.disk.flipBits(isRow);
     cluster.isolate("eu-1");
     cluster.runFor(100_000);
     expect(cluster.total("rows_damaged")).toBe(rows);
@@ -225,8 +224,7 @@ describe("more damaged rows than a node remembers", () => {
     for (let row = 0; row < ROWS; row++) cluster.put("eu-1", `<${row}>`, "v");
     for (const node of cluster.nodes) cluster.stop(node);
     const node = cluster.node("eu-1");
-    for (let row = 0; row < ROWS; row++)
-      node.host.disk.flipBit((key) => isRow(key) && key.includes(`<${row}>`));
+    node.host.disk.flipBits(isRow);
     cluster.start(node);
     cluster.runFor(1_000);
     const steps: RepairStep[] = [];
@@ -317,7 +315,7 @@ it("a row heals from its peer while more rows than there is room for wait for a 
   for (const key of [...keys, "good"]) cluster.put("eu-1", key, "v");
   for (const node of cluster.nodes) cluster.stop(node);
   for (const node of cluster.nodes.slice(0, 2)) {
-    for (const name of keys) node.host.disk.flipBit((key) => isRow(key) && key.includes(name));
+    node.host.disk.flipBits((key) => isRow(key) && !key.includes("good"));
     cluster.start(node);
   }
   cluster.runFor(1_000);

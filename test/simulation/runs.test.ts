@@ -17,13 +17,11 @@ describe("a run", () => {
   });
 
   it("has another hash for another seed, and for one action less", () => {
-    const plan = drawPlan(323);
+    const drawn = drawPlan(323);
+    const plan = { ...drawn, actions: drawn.actions.filter(({ kind }) => kind === "put").slice(0, 3) };
     const { hash } = runPlan(plan);
-    expect(runPlan(drawPlan(321)).hash).not.toBe(hash);
-    const first = plan.actions.find(({ kind }) => kind === "put");
-    expect(runPlan({ ...plan, actions: plan.actions.filter((action) => action !== first) }).hash).not.toBe(
-      hash,
-    );
+    expect(runPlan({ ...plan, seed: 321 }).hash).not.toBe(hash);
+    expect(runPlan({ ...plan, actions: plan.actions.slice(1) }).hash).not.toBe(hash);
   });
 });
 

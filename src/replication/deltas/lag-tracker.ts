@@ -126,5 +126,5 @@ function upperBound(bucket: number): number {
   if (bucket < 2 * SUB_BUCKETS) return bucket;
   const power = Math.floor(bucket / SUB_BUCKETS) - 1;
   const within = bucket - power * SUB_BUCKETS;
-  return (within + 1) * 2 ** power - 1;
+  return (within + 1) * (1 << power) - 1;
 }

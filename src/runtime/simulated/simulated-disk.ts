@@ -106,6 +106,11 @@ export class SimulatedDisk {
     return this.#contents.flipBit(matches, this.#choose);
   }
 
+  /** Flips a bit of each record whose key matches. */
+  flipBits(matches: (key: Buffer) => boolean): void {
+    this.#contents.flipBits(matches, this.#choose);
+  }
+
   /**
    * One record whose key matches, chosen by chance, is gone, as when the bit that flips is one of its key, or of a table's
    * index. Nothing shows that it ever was. Answers its key, or undefined when there is none.

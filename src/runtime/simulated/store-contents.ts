@@ -158,17 +158,25 @@ export class StoreContents {
   flipBit(matches: (key: Buffer) => boolean, choose: Choose): Buffer | undefined {
     const candidates = this.#bytes.keys().filter((key) => matches(fromKey(key)));
     const key = candidates[choose(candidates.length)];
-    const held = key === undefined ? undefined : this.#bytes.get(key);
-    if (key === undefined || held === undefined) {
-      return undefined;
-    }
+    if (key === undefined) return undefined;
+    this.#flipBitOf(key, choose);
+    return fromKey(key);
+  }
+
+  /** Flips one bit in each record whose key matches. */
+  flipBits(matches: (key: Buffer) => boolean, choose: Choose): void {
+    for (const key of this.#bytes.keys()) if (matches(fromKey(key))) this.#flipBitOf(key, choose);
+  }
+
+  #flipBitOf(key: string, choose: Choose): void {
+    const held = this.#bytes.get(key);
+    if (held === undefined) return;
     if (held.length > 0) {
       this.#bytes.set(key, withFlippedBit(held, choose));
     } else {
       this.#bytes.set(key, undefined);
       this.#bytes.set(toKey(withFlippedBit(fromKey(key), choose)), held);
     }
-    return fromKey(key);
   }
 
   #undo(): Batch {

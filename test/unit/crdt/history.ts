@@ -2,6 +2,7 @@
  * Random histories of one partition over several replicas, run on the real join and on the naive model side by side.
  * Deltas arrive in order for each actor and else as they like; rows are repaired, partitions caught up, records lost.
  */
+import { isDeepStrictEqual } from "node:util";
 import { expect } from "vitest";
 import { type Actor, actorMember, Context, type Covers } from "../../../src/causality/index.js";
 import { encodeRowKey } from "../../../src/codec/index.js";
@@ -97,15 +98,17 @@ export class History {
       this.#check(replica);
       for (const row of ROW_NAMES) {
         const settled = stripped(replica.row(row), replica.clock);
-        expect(settled).toMatchObject({ damagedAt: undefined, live: sound.row(row).live });
-        expect(settled.ahead.isEmpty).toBe(true);
-        expect(replica.knownOf(row).survivors(ROWS[row])).toEqual(settled.live);
+        expectEqual(
+          [settled.damagedAt, settled.live, settled.ahead.isEmpty],
+          [undefined, sound.row(row).live, true],
+        );
+        expectEqual(replica.knownOf(row).survivors(ROWS[row]), settled.live);
       }
     }
     for (const row of UPDATE_ROWS) {
       const ops = this.#entriesOf(row).map(({ op }) => op);
       const expected = mustShowInTheEnd(ops, readTypeOf(row));
-      if (expected !== undefined) expect(shown(readTypeOf(row), sound.row(row).live)).toEqual(expected);
+      if (expected !== undefined) expectEqual(shown(readTypeOf(row), sound.row(row).live), expected);
     }
   }
 
@@ -238,7 +241,7 @@ export class History {
       payload: intent.payload === undefined ? undefined : { ...intent.payload, hlc },
       past: this.#pastOf(replica.knownOf(row)),
     };
-    expect(intent.replaced.map(nameOf).sort()).toEqual([...op.replaced].sort());
+    expectEqual(intent.replaced.map(nameOf).sort(), [...op.replaced].sort());
     const log = this.#log.get(op.actor) ?? [];
     this.#log.set(op.actor, [...log, { row, op, intent }]);
     this.#deliver(replica, op.actor);
@@ -302,7 +305,7 @@ export class History {
       [this.#answerOf(first, first, row), ...rest.map((replica) => this.#answerOf(replica, first, row))],
       false,
     );
-    expect([read.disputes, read.state.live]).toEqual([[], joined.live]);
+    expectEqual([read.disputes, read.state.live], [[], joined.live]);
     for (const replica of [first, ...rest]) replica.join(row, joined, known);
     this.#tokens.set(row, { token: readToken(joined, 0), known });
   }
@@ -326,7 +329,7 @@ export class History {
       const known = replica.knownOf(name);
       this.#checkAgainst(row.live, rowContext(row, replica.clock), name, known);
       const expected = mustShow(known, ROWS[name], readTypeOf(name));
-      if (expected !== undefined) expect(shown(readTypeOf(name), row.live)).toEqual(expected);
+      if (expected !== undefined) expectEqual(shown(readTypeOf(name), row.live), expected);
       const { ahead, damagedAt } = stripped(row, replica.clock);
       const isMinimal = ahead.dots.every((dot) => !replica.clock.covers(dot.actor, dot.counter));
       if (damagedAt !== undefined) continue;
@@ -378,4 +381,9 @@ function shown(readType: DataType, live: readonly LiveDot[]): bigint | boolean |
 
 function isSameDot(a: LiveDot, b: LiveDot | undefined): boolean {
   return a.actor === b?.actor && a.counter === b.counter && a.payload === b.payload;
+}
+
+/** A call of `expect` costs more than a step of a history, so it is only made for values that may differ. */
+function expectEqual(actual: unknown, expected: unknown): void {
+  if (!isDeepStrictEqual(actual, expected)) expect(actual).toEqual(expected);
 }

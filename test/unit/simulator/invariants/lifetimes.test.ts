@@ -73,6 +73,19 @@ class Story {
 }
 
 describe("(s) a value with an end", () => {
+  it("is shown for a moment after a suspension in which it has ended", () => {
+    const judged = (fromMs: number, glancedAtMs: number) => () => {
+      const story = new Story("register");
+      story.put("a", 1_000, 5_000);
+      story.history.suspensions.push({ fromMs, untilMs: 20_000 });
+      story.glance(glancedAtMs, { texts: ["a"], expiresAtMs: [6_000] });
+      story.judge();
+    };
+    expect(judged(5_000, 21_000)).not.toThrow();
+    expect(judged(5_000, 25_000)).toThrow("shows what was over");
+    expect(judged(7_000, 21_000)).toThrow("shows what was over");
+  });
+
   it("is shown until then, and not for longer than clocks may be apart", () => {
     const story = new Story("register");
     story.put("a", 1_000, 5_000);
