@@ -1,5 +1,5 @@
 /** A wall clock that is grossly wrong, after a start or a step, leaves no trace in the cluster (rule 21). */
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type AccessChange, tokenIdOf } from "../../src/access/index.js";
 import { hlcWallMs } from "../../src/causality/index.js";
 import { encodeRowKey, rowKeysBelow } from "../../src/codec/index.js";
@@ -230,6 +230,22 @@ it("a clock that jumps between two writes of one millisecond puts no stamp ahead
   cluster.node("eu-1").host.clock.step(YEAR_MS);
   cluster.begin("eu-1", putOf("b", "v"));
   expect(stampsAheadMs(cluster)).toBeLessThan(1_000);
+});
+
+it("a clock that jumps between any two readings of one write puts no stamp ahead", () => {
+  for (let jumpsAt = 1, readings = 1; jumpsAt <= readings; jumpsAt++) {
+    const cluster = clusterOf();
+    const { clock } = cluster.node("eu-1").host;
+    const read = clock.wallMs.bind(clock);
+    readings = 0;
+    const spy = vi.spyOn(clock, "wallMs").mockImplementation(() => {
+      if (++readings === jumpsAt) clock.step(YEAR_MS);
+      return read();
+    });
+    cluster.begin("eu-1", putOf("k", "v"));
+    spy.mockRestore();
+    expect(stampsAheadMs(cluster)).toBeLessThan(1_000);
+  }
 });
 
 it("a node stamps its first writes above what a crash may have lost", () => {

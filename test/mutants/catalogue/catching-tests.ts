@@ -291,7 +291,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "silent-source-is-kept": { file: "test/simulation/last-deltas.test.ts" },
   "rows-dropped-on-a-full-link": { file: "test/simulation/full-queues.test.ts" },
   "retry-reminds-nobody": { file: "test/simulation/forgotten-steps.test.ts" },
-  "clock-samples-outlive-their-link": { file: "test/simulation/outdated-clocks.test.ts" },
+  "clock-samples-outlive-their-link": { file: "test/unit/membership/failure-detector.test.ts" },
   "neighbours-acquit-a-clock": { file: "test/simulation/outdated-clocks.test.ts" },
   "minority-removes-by-its-median": { file: "test/simulation/outdated-clocks.test.ts" },
   "suspension-adds-to-the-drift": { file: "test/simulation/outdated-clocks.test.ts" },

@@ -106,6 +106,23 @@ describe("the failure detector", () => {
     expect(detector.health(PEER, 2_900, 13_900)).toMatchObject({ clockOffsetMs: 3_000 });
   });
 
+  it.each([
+    { setByMs: 0, offsetMs: 0 },
+    { setByMs: 60_000, offsetMs: 59_980 },
+    { setByMs: -60_000, offsetMs: undefined },
+  ])(
+    "makes $offsetMs of a clock that was set by $setByMs ms, from the first heartbeat of a new link",
+    (times) => {
+      const detector = new FailureDetector();
+      detector.linkUp(PEER, 0);
+      detector.heartbeat(PEER, heartbeat({ echoMs: 960, wallMs: 980 }), 1_000, 1_000);
+      detector.linkDown(PEER);
+      detector.linkUp(PEER, 100_000);
+      detector.heartbeat(PEER, heartbeat({ echoMs: 0, wallMs: 99_980 + times.setByMs }), 100_000, 100_000);
+      expect(detector.clockOffsetMs([{ number: PEER }], 100_000, 100_000)).toBe(times.offsetMs);
+    },
+  );
+
   it("measures nothing by heartbeats that waited behind a long frame", () => {
     const detector = new FailureDetector();
     detector.linkUp(PEER, 0);
