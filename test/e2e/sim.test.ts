@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { z } from "zod";
+import { drawPlan, runPlan } from "../../src/simulator/index.js";
 import { atoll, atollAlone, type Outcome } from "./cli-fixture.js";
 
 /** What every build looks at: a quarter of a minute of two cores. */
@@ -18,6 +19,9 @@ const SWEEP_LIMIT_MS = 300_000;
 const RUNS_ON_MIN = 3;
 const KINDS_JUDGED_MIN = 20;
 const FIRED_SHARE_MIN = 0.2;
+/** A fault with that share misses three runs half of the time, and this many about once in a hundred times. */
+const FURTHER_RUNS = 20;
+const LAST_FURTHER_SEED = 2_000;
 
 const FIXTURES = join(import.meta.dirname, "..", "simulation", "fixtures");
 const folder = mkdtempSync(join(tmpdir(), "atoll-sim-"));
@@ -39,9 +43,20 @@ function sweep(seeds: string, jobs: number): string[] {
   return ["sim", "--seeds", seeds, "--jobs", String(jobs), "--json", "--no-shrink"];
 }
 
+/** Whether the fault takes effect in one of the next runs in which it is on. */
+function firesLater(fault: string): boolean {
+  for (let seed = SWEPT.runs + 1, runs = 0; seed <= LAST_FURTHER_SEED && runs < FURTHER_RUNS; seed++) {
+    const plan = drawPlan(seed);
+    if (!plan.swarm.includes(fault)) continue;
+    if (runPlan(plan).coverage.fired.includes(fault)) return true;
+    runs++;
+  }
+  return false;
+}
+
 describe("a sweep", () => {
   it(
-    "breaks no promise, and has every kind of fault take effect in a fifth of the runs that it is on in",
+    "breaks no promise, and has the faults take effect that are often on",
     async () => {
       const swept = await atollAlone(sweep(SWEPT.seeds, 2), { limitMs: SWEEP_LIMIT_MS });
       const { violations, runs, coverage } = documentIn(swept);
@@ -50,7 +65,8 @@ describe("a sweep", () => {
       const judged = Object.entries(coverage).filter(([, { on }]) => on >= RUNS_ON_MIN);
       expect(judged.length).toBeGreaterThanOrEqual(KINDS_JUDGED_MIN);
       for (const [name, { on, fired }] of judged)
-        expect(fired, name).toBeGreaterThanOrEqual(Math.max(1, Math.floor(FIRED_SHARE_MIN * on)));
+        if (fired === 0) expect(firesLater(name), name).toBe(true);
+        else expect(fired, name).toBeGreaterThanOrEqual(Math.floor(FIRED_SHARE_MIN * on));
     },
     SWEEP_LIMIT_MS,
   );
