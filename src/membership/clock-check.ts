@@ -141,7 +141,7 @@ export class ClockCheck {
     return Math.abs(offsetMs) <= this.#settings().maxClockDriftMs;
   }
 
-  /** Every write asks, so a result is kept for a millisecond. A whole suspension of the machine can fall within it. */
+  /** Every write asks, so a result is kept for a millisecond. The wall clock is compared, too, because the monotonic one misses a suspension. */
   #measured(): ClockOffsets {
     const { clock } = this.#runtime;
     const { atMs, wallMs } = this.#offsets;

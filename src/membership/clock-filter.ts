@@ -65,7 +65,7 @@ export class ClockFilter {
     return this.#best;
   }
 
-  /** A round trip that seems to have taken no time was measured by a clock that was slow or stood still. */
+  /** Drops the older samples, and notes their round trips. A round trip of zero is ignored, because our clock was slow or stood still. */
   #keepLatest(count: number): void {
     for (const { roundTripMs } of this.#samples.splice(0, this.#samples.length - count))
       if (roundTripMs > 0) this.#shortestMs = Math.min(this.#shortestMs, roundTripMs);
