@@ -64,8 +64,9 @@ export class Hunt {
     return { test, failed: await this.#failure(copy, test) };
   }
 
-  #failure(copy: SourceCopy, { file, fixture }: CatchingTest): Promise<string | undefined> {
-    return failingTest(copy, [file], TEST_MS_MAX, this.#signal, fixture);
+  async #failure(copy: SourceCopy, { file, fixture }: CatchingTest): Promise<string | undefined> {
+    const joined = await copy.buildTest(file);
+    return (await failingTest(copy, [joined], TEST_MS_MAX, this.#signal, fixture))?.replace(joined, file);
   }
 
   #ownFailure(test: CatchingTest): Promise<string | undefined> {

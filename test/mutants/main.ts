@@ -9,8 +9,9 @@ import { type Catch, Hunt, isCaught } from "./hunt.js";
 import type { Mutant } from "./mutant.js";
 import { TESTED_WITH } from "./random/test-runs.js";
 import { SourceCopy } from "./source-copy.js";
+import { staleCode } from "./stale.js";
 import { sweep } from "./sweep.js";
-import { presentCommit, writeTable } from "./table.js";
+import { presentCommit, writeRow } from "./table.js";
 
 const EXIT_CAUGHT = 0;
 const EXIT_SURVIVED = 1;
@@ -60,6 +61,8 @@ async function huntAll(
   commit: string | undefined,
 ): Promise<number> {
   if (pristine === undefined) throw new Error("unreachable");
+  const stale = await staleCode(mutants, pristine, signal);
+  if (stale.length > 0) throw new Error(`mend the mutants that change these lines:\n${stale.join("\n")}`);
   const own = await sweep(pristine, { first: 1, last: Math.min(seeds, OWN_SEEDS) }, signal);
   if (own !== undefined)
     throw new Error(`seed ${own.seed} breaks the unmodified sources: (${own.invariant}) ${own.message}`);
@@ -71,6 +74,7 @@ async function huntAll(
       const found = await hunt.run(mutant, copy);
       catches.push(found);
       say(lineOf(found));
+      if (commit !== undefined) writeRow(found, commit);
     }
   };
   const working = copies.map(work);
@@ -83,7 +87,6 @@ async function huntAll(
     say(`seed ${seed} breaks the unmodified sources, too: (${invariant}) ${message}`);
   const survivors = catches.filter((found) => !isCaught(found));
   say(`${catches.length - survivors.length} of ${catches.length} mutants caught`);
-  if (commit !== undefined) writeTable(catches, commit);
   return survivors.length === 0 ? EXIT_CAUGHT : EXIT_SURVIVED;
 }
 

@@ -2,12 +2,34 @@
 import { readFileSync } from "node:fs";
 import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
-import { buildSync } from "esbuild";
+import { dirname, join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { build, buildSync, type Plugin } from "esbuild";
 
 export const ROOT = resolve(import.meta.dirname, "../..");
 const WORKER = "test/mutants/sweep-worker.ts";
 const SWITCHES = "test/mutants/random/switches.ts";
+
+const JOINED = {
+  bundle: true,
+  packages: "external",
+  platform: "node",
+  format: "esm",
+  target: "node20",
+  logLevel: "error",
+} as const;
+
+/** Lets a module that was joined with others still find the files beside its source. */
+const KEEP_PLACES: Plugin = {
+  name: "keep-places",
+  setup: ({ onLoad }) =>
+    onLoad({ filter: /\.ts$/ }, ({ path }) => ({
+      loader: "ts",
+      contents: readFileSync(path, "utf8")
+        .replaceAll("import.meta.dirname", JSON.stringify(dirname(path)))
+        .replaceAll("import.meta.url", JSON.stringify(pathToFileURL(path))),
+    })),
+};
 
 export class SourceCopy {
   readonly folder: string;
@@ -30,8 +52,16 @@ export class SourceCopy {
   buildWorker(): string {
     const outfile = join(this.folder, "sweep-worker.mjs");
     const entryPoints = [join(this.folder, WORKER)];
-    buildSync({ entryPoints, outfile, bundle: true, packages: "external", platform: "node", format: "esm" });
+    buildSync({ ...JOINED, entryPoints, outfile });
     return outfile;
+  }
+
+  /** Joins a test and the present sources into one file, so that vitest need not compile hundreds. Returns its path in the copy. */
+  async buildTest(file: string): Promise<string> {
+    const joined = file.replace(/\.ts$/, ".joined.mjs");
+    const paths = { entryPoints: [join(this.folder, file)], outfile: join(this.folder, joined) };
+    await build({ ...JOINED, ...paths, plugins: [KEEP_PLACES] });
+    return joined;
   }
 
   async write(files: ReadonlyMap<string, string>): Promise<void> {

@@ -17,14 +17,14 @@ export function presentCommit(): string {
   return execFileSync("git", ["rev-parse", "--short", "HEAD"], { cwd: ROOT, encoding: "utf8" }).trim();
 }
 
-export function writeTable(catches: readonly Catch[], commit: string): void {
+export function writeRow(found: Catch, commit: string): void {
   const text = readFileSync(FILE, "utf8");
   const [before, rest] = text.split(BEGIN);
   const [block, after] = rest?.split(END) ?? [];
   if (before === undefined || block === undefined || after === undefined)
     throw new Error(`${FILE} does not say where the table goes`);
   const rows = new Map(block.split("\n").flatMap((line) => rowNamed(line)));
-  for (const found of catches) rows.set(found.mutant.name, rowOf(found, commit));
+  rows.set(found.mutant.name, rowOf(found, commit));
   const lines = MUTANTS.flatMap(({ name }) => rows.get(name) ?? []);
   writeFileSync(FILE, `${before}${BEGIN}\n${HEAD}\n${lines.join("\n")}\n${END}${after}`);
 }

@@ -118,7 +118,7 @@ export const CALLING: readonly Mutant[] = [
       {
         file: "src/client/calls/watch.ts",
         find: "tellsStepsBack ? stepsOf(changes) : []",
-        replace: "stepsOf([])",
+        replace: "stepsOf(changes.slice(0, 0))",
       },
     ],
   },

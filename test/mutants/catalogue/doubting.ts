@@ -480,8 +480,8 @@ export const DOUBTING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/catch-up.ts",
-        find: "doubt === undefined && rows.sync?.hasRefusedRepair === true",
-        replace: "doubt === undefined && false",
+        find: " || holdsUpReads)",
+        replace: ")",
       },
     ],
   },

@@ -565,7 +565,7 @@ export const MERGING: readonly Mutant[] = [
       {
         file: "src/replication/catch-up/served-copies.ts",
         find: "served.isInterrupted = true;",
-        replace: "this.#end(name);",
+        replace: 'this.#end(peer + "/" + served.partition);',
       },
     ],
   },

@@ -227,7 +227,7 @@ export const READING: readonly Mutant[] = [
         file: "src/replication/backups/partition-reads.ts",
         find: "acknowledgedWrites(this.#environment, replica, (acknowledged) => {",
         replace:
-          "((take: (all: Acknowledged | Failure) => void) => take({ dots: new VersionVector(), unheardRegions: [] }))((acknowledged) => {",
+          "((take: (all: Acknowledged | Failure) => void) => take({ dots: new VersionVector(), unheardRegions: [], hasWholeNeighbour: false }))((acknowledged) => {",
       },
     ],
   },

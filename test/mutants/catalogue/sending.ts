@@ -156,7 +156,7 @@ export const SENDING: readonly Mutant[] = [
         file: "src/replication/catch-up/session.ts",
         find: "      else this.interrupted();\n",
         replace: `      else if (this.progress.target === undefined) this.#owner.suspend(this);
-      else this.#adopt(this.progress.target);
+      else this.#adopt(this.progress.target, this.progress.forgotten);
 `,
       },
     ],

@@ -17,6 +17,8 @@ export default defineConfig({
     include: FILES,
     setupFiles: process.env.MUTATE_SURVEY === undefined ? [] : ["test/mutants/random/note-met.ts"],
     sequence: { sequencer: AsNamed },
+    // Node.js loads what `SourceCopy.buildTest` has made by itself.
+    server: { deps: { external: [/\.joined\.mjs$/] } },
     maxWorkers: 1,
     isolate: false,
     testTimeout: 180_000,
