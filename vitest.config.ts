@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { builtCode } from "./.ci/built-code.js";
 import LongestFirst from "./.ci/longest-first.js";
+import { BUSY_PROCESS_OPTIONS } from "./src/cli/sim/engine-options.js";
 
 const UNIT_TESTS = "test/unit/**/*.test.ts";
 const SIMULATIONS = "test/simulation/**/*.test.ts";
@@ -26,6 +27,7 @@ const REPLACING_EXPORTS = [
 const ALL_SUITES = {
   // No test leaves the machine. Where this names a file, Node.js reads all certificates at each start, which triples the time to start.
   env: { NODE_EXTRA_CA_CERTS: "" },
+  setupFiles: ["./.ci/equal-buffers.ts"],
   maxWorkers: 2,
   // Modules keep no state, so files share them: loading them anew for each took more time than the tests.
   isolate: false,
@@ -36,8 +38,13 @@ const ALL_SUITES = {
 
 const IN_ONE_PROCESS = {
   ...ALL_SUITES,
-  // Both cores are busy, so threads that collect garbage only add work.
-  execArgv: ["--single-threaded-gc", "--max-semi-space-size=32"],
+  // A worker runs hundreds of files, and keeps the compiled code of one for the next.
+  execArgv: [
+    ...BUSY_PROCESS_OPTIONS,
+    "--no-flush-bytecode",
+    "--retain-maps-for-n-gc=100",
+    "--initial-old-space-size=512",
+  ],
   sequence: { groupOrder: 0 },
 };
 

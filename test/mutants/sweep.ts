@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { z } from "zod";
-import { ENGINE_OPTIONS } from "../../src/cli/sim/sweep.js";
+import { ENGINE_OPTIONS } from "../../src/cli/sim/engine-options.js";
 import { ROOT, type SourceCopy } from "./source-copy.js";
 
 const HANGS = "hangs";

@@ -3,23 +3,13 @@ import { type ChildProcess, fork } from "node:child_process";
 import { setImmediate } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { failed } from "../failure.js";
+import { ENGINE_OPTIONS } from "./engine-options.js";
 import { NO_RUNS, type SeedRange, type SimTally, sumOf, TALLY, tallySeed } from "./tally.js";
 
 const SWEEP_PROCESS = new URL("./sweep-process.js", import.meta.url);
 /** Seeds that a process is dealt at once: so few that the bar moves, and that all processes end together. */
 const RANGE_SEEDS = 5;
 const COMPLAINT_CHARS_MAX = 10_000;
-/**
- * A run calls much code a few thousand times, which V8 would leave to its interpreter. Compiled at once, and collected by
- * the thread that runs it, a sweep takes about a tenth less processor time.
- */
-export const ENGINE_OPTIONS = [
-  "--always-sparkplug",
-  "--maglev",
-  "--no-lazy-feedback-allocation",
-  "--single-threaded-gc",
-  "--max-semi-space-size=32",
-];
 
 interface SweepOptions {
   readonly firstSeed: number;

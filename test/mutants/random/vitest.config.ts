@@ -1,6 +1,7 @@
 /** How `test-runs.ts` runs tests: the files that `MUTATE_FILES` names, one at a time and in that order. */
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { BUSY_PROCESS_OPTIONS } from "../../../src/cli/sim/engine-options.js";
 
 const FILES = (process.env.MUTATE_FILES ?? "").split(" ");
 
@@ -19,6 +20,7 @@ export default defineConfig({
     sequence: { sequencer: AsNamed },
     // Node.js loads what `SourceCopy.buildTest` has made by itself.
     server: { deps: { external: [/\.joined\.mjs$/] } },
+    execArgv: BUSY_PROCESS_OPTIONS,
     maxWorkers: 1,
     isolate: false,
     testTimeout: 180_000,
