@@ -35,6 +35,16 @@ function inside({ from, to, isReverse }: RowKeyRange, keys: readonly RowKey[]): 
   return isReverse ? sorted.reverse() : sorted;
 }
 
+function countBelow(sorted: readonly string[], bound: string): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((sorted[middle] ?? bound) < bound) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 /** Partitions that answer with pages of their keys, some of which show nothing any more. */
 class Partitions {
   readonly #keys: readonly (readonly RowKey[])[];
@@ -45,14 +55,16 @@ class Partitions {
   readonly #value: ShownValue;
 
   constructor(keys: readonly (readonly RowKey[])[], dead: ReadonlySet<RowKey> = new Set(), valueBytes = 10) {
-    this.#keys = keys;
+    this.#keys = keys.map((ofPartition) => ofPartition.toSorted());
     this.#dead = dead;
     this.#value = { data: Buffer.alloc(valueBytes), encoding: 0, hlc: 1n, expiresAtMs: 0 };
   }
 
   read(partition: number, range: RowKeyRange, limit: number): Outcome {
     this.largestPage = Math.max(this.largestPage, limit);
-    const keys = inside(range, this.#keys[partition] ?? []);
+    const all = this.#keys[partition] ?? [];
+    const keys = all.slice(countBelow(all, range.from), countBelow(all, range.to));
+    if (range.isReverse) keys.reverse();
     if (limit === 0) return { kind: "page", rows: [], upTo: keys[0] };
     const page = keys.slice(0, limit);
     this.rowsRead += page.length;
