@@ -145,6 +145,8 @@ export class Simulation {
     this.#stage = new Stage(this.#cluster, this.#keeper, {
       destroyed: (...what) => this.#destroyed(...what),
       givingUp: (lost) => this.#givingUp(lost),
+      suspended: (forMs) =>
+        this.history.suspensions.push({ fromMs: this.nowMs, untilMs: this.nowMs + forMs }),
       replaced: ({ member }) => {
         this.#budget.replaced();
         this.#diskLost(member.number, "seen");
@@ -243,8 +245,6 @@ export class Simulation {
   #inject(fault: PlannedFault): void {
     const kind = faultNamed(fault.fault);
     if (kind === undefined) throw new Error(`there is no fault ${fault.fault}`);
-    if (kind.name === "suspended")
-      this.history.suspensions.push({ fromMs: this.nowMs, untilMs: this.nowMs + fault.forMs });
     this.#tell(
       `fault ${fault.fault} node=${fault.node} peer=${fault.peer} for=${fault.forMs} amount=${fault.amount}`,
     );

@@ -11,7 +11,7 @@ import type { PlannedFault } from "./plan/plan.js";
 
 type StartWatch = (node: RunningNode) => void;
 type EndWatch = (node: RunningNode, end: NodeEnd | Error) => void;
-type Losses = Pick<FaultStage, "destroyed" | "givingUp" | "replaced">;
+type Losses = Pick<FaultStage, "destroyed" | "givingUp" | "replaced" | "suspended">;
 type MintWatch = (node: number) => void;
 
 export class Stage implements FaultStage {
@@ -125,6 +125,10 @@ export class Stage implements FaultStage {
 
   replaced(node: RunningNode): void {
     this.#losses.replaced(node);
+  }
+
+  suspended(forMs: number): void {
+    this.#losses.suspended(forMs);
   }
 
   givingUp(nodes: readonly RunningNode[]): void {

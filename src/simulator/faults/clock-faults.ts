@@ -95,6 +95,7 @@ function suspend(stage: FaultStage, fault: PlannedFault, behindForMs: number): v
   const heal = cutMachineOff(stage, node);
   const sinceMs = stage.time.nowMs;
   for (const host of hosts) host.suspend();
+  stage.suspended(fault.forMs);
   stage.during(fault.forMs, () => {
     const lostMs = stage.time.nowMs - sinceMs;
     const set = (): void => {

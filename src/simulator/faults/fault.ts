@@ -99,6 +99,8 @@ export interface FaultStage {
   givingUp(nodes: readonly RunningNode[]): void;
   /** Notes that a node got an empty disk while others had all its data. Any node may, and no promise is the weaker for it. */
   replaced(node: RunningNode): void;
+  /** Notes that a machine is suspended, so that its node loses this time. */
+  suspended(forMs: number): void;
   /** Notes that the disk of a node has lost data. With `copiedAtMs`, it is in the state of that time. */
   destroyed(node: RunningNode, damage: Damage, copiedAtMs?: number): void;
 }

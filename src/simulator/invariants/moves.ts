@@ -11,7 +11,7 @@
  * The checks read layouts as they are stored, and count by themselves: the node's own ways to do that are under test.
  */
 import { actorMember, type Dot, formatDot, type VersionVector } from "../../causality/index.js";
-import type { Layout, Move } from "../../topology/index.js";
+import type { Layout, Member, Move } from "../../topology/index.js";
 import type { DamageBudget } from "../ledgers/damage-budget.js";
 import type { DiskClocks } from "../ledgers/disk-clocks.js";
 import type { DiskLayouts } from "../ledgers/disk-layouts.js";
@@ -39,7 +39,7 @@ interface MajorityWrite {
 export type LayoutVersions = ReadonlyMap<number, number>;
 
 type Clocks = Pick<DiskClocks, "clockOf" | "heldBy">;
-type Budget = Pick<DamageBudget, "hasLostDiskOf" | "mayHaveForgotten" | "victim">;
+type Budget = Pick<DamageBudget, "hasLostDiskOf" | "isVictim" | "mayHaveForgotten">;
 
 const REMOVALS = [
   "member-removed",
@@ -61,6 +61,8 @@ export class MoveChecks {
   /** By partition and member, the clock of a former replica when its last step began. */
   readonly #owed = new Map<string, VersionVector | undefined>();
   readonly #wrong: string[] = [];
+  /** The version of the last layout that has removed a dead member. */
+  #removedIn: number | undefined;
 
   /** @param swarm the faults of the run */
   constructor(clocks: Clocks, budget: Budget, swarm: readonly string[]) {
@@ -77,6 +79,7 @@ export class MoveChecks {
   acknowledged({ acks, dot, level, partition }: Acknowledged, layout: Layout, began: LayoutVersions): void {
     const region = level === "LOCAL_QUORUM" ? regionOf(layout, actorMember(dot.actor)) : undefined;
     if (region === undefined && level !== "QUORUM" && level !== "ALL") return;
+    if (this.#mayCountRemoved(dot, layout, began)) return;
     const present = layout.replicaSets[partition] ?? [];
     const write = { partition, dot, region, isMinterAlone: acks === 1 };
     const name = `${partition}/${dot.actor}/${region}`;
@@ -90,6 +93,9 @@ export class MoveChecks {
 
   /** The first node has stored a later layout. */
   advanced(previous: Layout, next: Layout): void {
+    const isRemoved = ({ number }: Member): boolean =>
+      this.#budget.isVictim(number) && regionOf(next, number) === undefined;
+    if (this.#mayRemove && previous.members.some(isRemoved)) this.#beginAnew(next);
     for (const write of this.#lastWrites.values())
       this.#checkWrite(write, next, next.replicaSets[write.partition] ?? []);
     for (const [partition, present] of next.replicaSets.entries()) {
@@ -100,7 +106,8 @@ export class MoveChecks {
         if (present.includes(member) || (move?.step === "both" && move.replicas.includes(member))) continue;
         if (!this.#owed.has(name)) this.#owed.set(name, this.#clocks.clockOf(member, partition));
         if (move?.step === "leave" && move.replicas.includes(member)) continue;
-        this.#checkHandedOver(member, partition, this.#owed.get(name), next);
+        if (next.version !== this.#removedIn)
+          this.#checkHandedOver(member, partition, this.#owed.get(name), next);
         this.#owed.delete(name);
       }
     }
@@ -111,13 +118,24 @@ export class MoveChecks {
     if (first !== undefined) throw new Violation("moves", first);
   }
 
-  /**
-   * A replica that takes the place of a dead one has nothing at first, and votes in no read. A disk that went back unnoticed tells the
-   * next replicas too little.
-   */
-  #isExcused(layout: Layout): boolean {
-    const isRemoved = this.#mayRemove && regionOf(layout, this.#budget.victim) === undefined;
-    return isRemoved || this.#budget.mayHaveForgotten(0, Number.POSITIVE_INFINITY);
+  /** A replica that takes the place of a dead one has nothing at first, and votes in no read. So only later writes are checked. */
+  #beginAnew({ version }: Layout): void {
+    this.#removedIn = version;
+    this.#lastWrites.clear();
+    this.#beforeBoth.clear();
+    this.#owed.clear();
+  }
+
+  /** Whether the coordinator may have gone by a layout from before the last removal. */
+  #mayCountRemoved({ actor }: Dot, layout: Layout, began: LayoutVersions): boolean {
+    if (this.#removedIn === undefined) return false;
+    const coordinator = actorMember(actor);
+    return regionOf(layout, coordinator) === undefined || (began.get(coordinator) ?? 0) < this.#removedIn;
+  }
+
+  /** A disk that went back unnoticed tells the next replicas too little. */
+  get #isExcused(): boolean {
+    return this.#budget.mayHaveForgotten(0, Number.POSITIVE_INFINITY);
   }
 
   #stepBegan({ partition, step }: Move, previous: Layout, next: Layout): void {
@@ -142,7 +160,7 @@ export class MoveChecks {
     const hasIt = (member: number): boolean =>
       this.#clocks.heldBy(member, partition)?.covers(dot.actor, dot.counter) === true;
     // A region may have given up all of its replicas.
-    if (this.#isExcused(layout) || replicas.length === 0 || isMajority(replicas, hasIt)) return;
+    if (this.#isExcused || replicas.length === 0 || isMajority(replicas, hasIt)) return;
     this.#wrong.push(
       `a majority has acknowledged ${formatDot(dot)} of partition ${partition}, and of the replicas ${replicas.join(", ")} in layout ${layout.version} only [${replicas.filter(hasIt).join(", ")}] have it`,
     );
@@ -150,7 +168,7 @@ export class MoveChecks {
 
   #checkHandedOver(member: number, partition: number, owed: VersionVector | undefined, layout: Layout): void {
     const mayBeLost = this.#budget.hasLostDiskOf(member);
-    if (owed === undefined || this.#isExcused(layout) || mayBeLost) return;
+    if (owed === undefined || this.#isExcused || mayBeLost) return;
     const hasIt = (other: number): boolean => this.#clocks.heldBy(other, partition)?.includes(owed) === true;
     if (!isMajority(layout.replicaSets[partition] ?? [], hasIt))
       this.#wrong.push(

@@ -31,7 +31,7 @@ export function checkNothingRepaired(
         `no disk ${where}lost anything, and ${nodeId} counts ${counters[name]} ${name}`,
       );
   };
-  if (budget.hasRemoved || budget.hasLostDiskOf(number)) return;
+  if (budget.hasLostDiskOf(number)) return;
   const isRightlyOutvoted = budget.mayBringBack || budget.mayLackRows(number);
   for (const name of REPAIRS_OF_ROWS)
     if (name !== "rows_outvoted" || !isRightlyOutvoted) check(name, budget.hasDestroyed ? "of its own " : "");

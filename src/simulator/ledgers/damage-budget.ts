@@ -145,10 +145,6 @@ export class DamageBudget {
     return this.isVictim(member) && this.hasRemovedBy(atMs);
   }
 
-  get hasRemoved(): boolean {
-    return this.#firstRemovedAtMs !== undefined;
-  }
-
   /**
    * Whether an old copy was put back that is from before a loss. Lost data may exist again then, although the others
    * have given it up.

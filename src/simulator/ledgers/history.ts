@@ -295,7 +295,7 @@ export class History {
   readonly backups: BackupRead[] = [];
   readonly userChanges: UserChange[] = [];
   readonly revisions: Revision[] = [];
-  /** The planned suspensions, the earliest first. One whose node was down is among them. */
+  /** The times for which a machine was suspended, the earliest first. */
   readonly suspensions: { readonly fromMs: number; readonly untilMs: number }[] = [];
   /** How often each update was applied again, because all who knew its request id had lost it. */
   readonly countedAgain = new Map<Update, number>();

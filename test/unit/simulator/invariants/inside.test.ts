@@ -297,10 +297,10 @@ describe("(m) repairs", () => {
     expect(check(3, { rows_outvoted: 1 }, budget)).toThrow("n3 counts 1 rows_outvoted");
   });
 
-  it("are not looked at where a member was removed, for others took its place", () => {
+  it("are not excused by the removal of a member", () => {
     const budget = new DamageBudget(1);
     budget.destroyed(1, 5, "removed");
-    expect(check(2, { rows_outvoted: 1 }, budget)).not.toThrow();
+    expect(check(2, { rows_outvoted: 1 }, budget)).toThrow("n2 counts 1 rows_outvoted");
   });
 });
 

@@ -94,13 +94,16 @@ describe("a write that a majority has acknowledged", () => {
     else expect(check).toThrow("only [] have it");
   });
 
-  it("need not be on the replica that takes the place of a dead one", () => {
+  it("need not be on the replica that takes the place of a dead one, unless its coordinator knew of that", () => {
     const after = at("after");
     const removed = { ...after, members: after.members.filter(({ number }) => number !== VICTIM) };
     const { check, moves } = runWith([1, 3], ["member-removed"]);
     moves.acknowledged(WRITE, at("before"), NOBODY_KNEW);
     moves.advanced(at("before"), removed);
+    moves.acknowledged(WRITE, removed, new Map([[1, removed.version - 1]]));
     expect(check).not.toThrow();
+    moves.acknowledged(WRITE, removed, new Map([[1, removed.version]]));
+    expect(check).toThrow("only [1] have it");
   });
 });
 
@@ -124,6 +127,19 @@ describe("a former replica", () => {
     holders.add(3);
     moves.advanced(at("leave"), at("after"));
     expect(check).not.toThrow();
+  });
+
+  it.each([true, false])("answers for what it had when a removal began its last step: %s", (hadIt) => {
+    const { check, holders, moves } = runWith(hadIt ? [4] : [], ["member-removed"]);
+    const members = at("both").members.filter(({ number }) => number !== VICTIM);
+    const after = { ...at("after"), members, replicaSets: [[1, 2]] };
+    const leave = { partition: 0, step: "leave", since: 4, replicas: NEXT } as const;
+    const removed = { ...after, version: 4, moves: [leave] };
+    moves.advanced(at("both"), removed);
+    holders.add(4);
+    moves.advanced(removed, after);
+    if (hadIt) expect(check).toThrow("takes partition 0 from node 4");
+    else expect(check).not.toThrow();
   });
 
   it("cannot hand over what its disk has lost", () => {
