@@ -31,6 +31,10 @@ it("a write of a session is not forwarded to the author of its last write, if th
   const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 3, partitions: 1 });
   cluster.runFor(4_200);
   cluster.put("eu-1", "earlier", "v");
+  // While the session waits there, us-2 neither gets the write from another node nor hears who has it.
+  const waiting = cluster.node("us-2").member.number;
+  for (const { member } of cluster.nodes)
+    cluster.messageFaults.disturb(member.number, waiting, { drop: 1 }, 900);
   const put = cluster.put("eu-1", "k", "v", { session: new VersionVector() });
   cluster.isolate("eu-1");
   const session = put.kind === "written" ? put.seen : undefined;
