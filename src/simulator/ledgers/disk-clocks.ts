@@ -214,6 +214,11 @@ export class DiskClocks {
       for (const place of [...known.keys()]) if (place.startsWith(`${node}/`)) known.delete(place);
   }
 
+  /** Whether any disk may have lost data so far. */
+  get isAnyLost(): boolean {
+    return this.#lost.size > 0;
+  }
+
   /** The present clock of a partition on a node's disk. */
   clockOf(node: number, partition: number): VersionVector | undefined {
     return this.#disk(node, partition)?.last?.clock;

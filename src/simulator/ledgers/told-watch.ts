@@ -3,10 +3,12 @@
  * about its peers decides which writes are acknowledged, which logs are trimmed, and what is forgotten.
  */
 import { type Dot, formatDot, type Hlc, latestCredibleHlc, ZERO_HLC } from "../../causality/index.js";
-import { readMessagesOf } from "../../codec/index.js";
+import { type ReadBody, readMessagesOf } from "../../codec/index.js";
 import type { DiskClocks } from "./disk-clocks.js";
 
-const WATCHED = ["ack", "batches", "clock"] as const;
+const WATCHED = ["ack", "batches", "clock", "read-reply"] as const;
+
+type Clocks = Pick<DiskClocks, "hasHeld" | "isAnyLost" | "told">;
 
 /** The present process of a member, and its wall clock. */
 interface Process {
@@ -15,16 +17,13 @@ interface Process {
 }
 
 export class ToldWatch {
-  readonly #clocks: Pick<DiskClocks, "hasHeld" | "told">;
+  readonly #clocks: Clocks;
   readonly #processOf: (member: number) => Process | undefined;
   /** By member, the highest stamp that its process was told. */
   readonly #heard = new Map<number, { readonly by: object; readonly hlc: Hlc }>();
   readonly #wrong: string[] = [];
 
-  constructor(
-    clocks: Pick<DiskClocks, "hasHeld" | "told">,
-    processOf: (member: number) => Process | undefined,
-  ) {
+  constructor(clocks: Clocks, processOf: (member: number) => Process | undefined) {
     this.#clocks = clocks;
     this.#processOf = processOf;
   }
@@ -43,6 +42,7 @@ export class ToldWatch {
   frameDelivered(from: number, to: number, frame: Buffer): void {
     readMessagesOf(WATCHED, frame, (message) => {
       if (message.type === "batches") return this.#clocks.told(from, to, message.own);
+      if (message.type === "read-reply") return this.#checkRow(from, message.body);
       this.#hear(to, message.hlc);
       if (message.type === "ack") {
         for (const entry of message.entries) this.#check(from, entry.partition, entry, "acknowledges");
@@ -57,6 +57,16 @@ export class ToldWatch {
       this.#wrong.push(
         `node ${from} ${does} ${formatDot(dot)} of partition ${partition}, which was never on its disk`,
       );
+  }
+
+  /** A row is stored in one batch with the clock, so its context covers its dots, unless a disk has lost one of the two. */
+  #checkRow(from: number, body: ReadBody): void {
+    if (body.kind !== "row" || this.#clocks.isAnyLost) return;
+    for (const dot of body.live)
+      if (!body.clock.covers(dot.actor, dot.counter) && !body.ahead.covers(dot.actor, dot.counter))
+        this.#wrong.push(
+          `node ${from} answers a read with ${formatDot(dot)}, which its durable context does not cover`,
+        );
   }
 
   #hear(member: number, hlc: Hlc): void {

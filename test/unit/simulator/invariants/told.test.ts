@@ -1,6 +1,6 @@
 /** What nodes tell each other, beside what is on their disks, and when writes arrive. */
 import { describe, expect, it } from "vitest";
-import { actorOf, type Dot, hlcAt, VersionVector } from "../../../../src/causality/index.js";
+import { actorOf, Context, type Dot, hlcAt, VersionVector } from "../../../../src/causality/index.js";
 import { appendMessage, beginFrame, type Message } from "../../../../src/codec/index.js";
 import { checkArrivals } from "../../../../src/simulator/invariants/arrivals.js";
 import { checkTold } from "../../../../src/simulator/invariants/durability.js";
@@ -37,6 +37,7 @@ function watch(api: () => object = () => SOME): ToldWatch {
   const clocks = {
     hasHeld: (_node: number, _partition: number, { counter }: Dot) => counter <= 2,
     told: () => undefined,
+    isAnyLost: false,
   };
   return new ToldWatch(clocks, () => ({ api: api(), wallMs: () => 0 }));
 }
@@ -56,6 +57,30 @@ describe("(k) what a node tells another one that it has", () => {
       `node 2 ${does} 1.1:3 of partition 0, which was never on its disk`,
     );
   });
+});
+
+it("(k) the answer to a read has only dots that its clock covers, or that are marked as ahead", () => {
+  const watched = watch();
+  const answer = (counter: number): void => {
+    const body = {
+      kind: "row",
+      live: [
+        {
+          actor: ONE,
+          counter,
+          payload: { isTombstone: false, encoding: 0, expiresAtMs: 0, data: Buffer.of(1), hlc: STAMP },
+        },
+      ],
+      ahead: Context.ofDots([{ actor: ONE, counter: 4 }]),
+      clock: VersionVector.from([[ONE, 2]]),
+      isTouchedBeyond: false,
+    } as const;
+    watched.frameDelivered(2, 1, frameOf({ type: "read-reply", id: 1, body }));
+  };
+  for (const counter of [2, 4]) answer(counter);
+  expect(() => checkTold(watched)).not.toThrow();
+  answer(3);
+  expect(() => checkTold(watched)).toThrow("node 2 answers a read with 1.1:3");
 });
 
 describe("(l) a stamp", () => {
