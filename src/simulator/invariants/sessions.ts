@@ -113,7 +113,9 @@ function checkLook(look: Look, history: History, budget: DamageBudget): void {
     updates.some((update) => isOf(look.key.type, update.deed, update.element, row) && mayBeLost(update));
   const earlier = history.looksAt(look.key).filter((each) => follows(look, each, budget));
   if (look.key.type === "counter")
-    return look.key.isCleared ? undefined : checkCounter("r", look, { seen: own, earlier }, history);
+    return look.key.isCleared
+      ? undefined
+      : checkCounter("r", look, { seen: own, earlier }, history, mayBeLost);
   for (const update of own) checkElement("r", look, update, updates);
   for (const each of earlier)
     for (const row of each.shown.keys())

@@ -31,12 +31,14 @@ export function checkCounter(
   look: Look,
   { seen, earlier }: { readonly seen: readonly Update[]; readonly earlier: readonly Look[] },
   history: History,
+  mayBeLost: (update: Update) => boolean = () => false,
 ): void {
   const missing = missingIn(look, seen, history);
   if (missing !== undefined)
     throw new Violation(invariant, `${inWords(look)} does not count ${missing.name} (${missing.amount})`);
+  const keptOf = (each: Look): Update[] => certainlyIn(each, history).filter((update) => !mayBeLost(update));
   for (const each of earlier)
-    if (missingIn(look, [...seen, ...certainlyIn(each, history)], history) !== undefined)
+    if (missingIn(look, [...seen, ...keptOf(each)], history) !== undefined)
       throw new Violation(invariant, `${inWords(look)} goes back behind ${inWords(each)}`);
 }
 

@@ -34,6 +34,20 @@ describe("(r) a session", () => {
     expect(judge(story)).toThrow("goes back behind");
   });
 
+  it.each([1, 2])(
+    "may lose sight of an increment only if its one copy was damaged: %i had it",
+    (acksReceived) => {
+      const story = new CompoundStory();
+      story.count(story.counter, 1n, 10, { acksReceived });
+      story.look(story.counter, 20, { "": 1n }, MINE);
+      story.look(story.counter, 40, {}, MINE);
+      const budget = new DamageBudget(3);
+      budget.destroyed(3, 30, "seen");
+      if (acksReceived === 1) expect(judge(story, {}, budget)).not.toThrow();
+      else expect(judge(story, {}, budget)).toThrow("goes back behind");
+    },
+  );
+
   it("sees the members that it added and those that it saw, unless they may be removed", () => {
     const story = new CompoundStory();
     story.update(story.set, "add", 10, MINE);
