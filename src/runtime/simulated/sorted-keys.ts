@@ -75,7 +75,7 @@ export class SortedKeys {
 }
 
 /** The place of the first key that is not before `key`. */
-function lowerBound(keys: readonly string[], key: string): number {
+export function lowerBound(keys: readonly string[], key: string): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {

@@ -13,6 +13,7 @@ import { DataType, type ShownValue } from "../../../../src/crdt/index.js";
 import { failure } from "../../../../src/replication/index.js";
 import type { Outcome, PageRow } from "../../../../src/replication/operations/operation.js";
 import { Scan, type ScanPage } from "../../../../src/replication/reads/scan.js";
+import { lowerBound } from "../../../../src/runtime/simulated/sorted-keys.js";
 
 fc.configureGlobal({ seed: 3004, numRuns: 200 });
 
@@ -35,16 +36,6 @@ function inside({ from, to, isReverse }: RowKeyRange, keys: readonly RowKey[]): 
   return isReverse ? sorted.reverse() : sorted;
 }
 
-function countBelow(sorted: readonly string[], bound: string): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((sorted[middle] ?? bound) < bound) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
 /** Partitions that answer with pages of their keys, some of which show nothing any more. */
 class Partitions {
   readonly #keys: readonly (readonly RowKey[])[];
@@ -63,7 +54,7 @@ class Partitions {
   read(partition: number, range: RowKeyRange, limit: number): Outcome {
     this.largestPage = Math.max(this.largestPage, limit);
     const all = this.#keys[partition] ?? [];
-    const keys = all.slice(countBelow(all, range.from), countBelow(all, range.to));
+    const keys = all.slice(lowerBound(all, range.from), lowerBound(all, range.to));
     if (range.isReverse) keys.reverse();
     if (limit === 0) return { kind: "page", rows: [], upTo: keys[0] };
     const page = keys.slice(0, limit);
