@@ -1,7 +1,7 @@
 /** Options of V8 for processes that simulate. They change no result. */
 
 /**
- * For processes that keep all cores busy with much code, so that threads which collect garbage only add work. With less inlining, V8
+ * Tests and sweeps keep all cores busy, so threads that collect garbage only add work. With less inlining, V8
  * optimizes the code sooner, and a simulation runs as fast afterwards.
  */
 export const BUSY_PROCESS_OPTIONS = [

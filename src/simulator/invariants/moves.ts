@@ -2,7 +2,8 @@
  * (moves) A partition that moves keeps its writes where reads look for them (rule 25).
  *
  * - A write that a majority has acknowledged is on a majority of the replicas of the latest layout, at that time and after each later
- *   layout. A stale read would show a mistake, too, but only if it came in the right moment and asked the right replicas.
+ *   layout, until a dead member is removed.
+ *   A stale read would show a mistake, too, but only if it came in the right moment and asked the right replicas.
  * - If a majority of the present replicas knew of `both` before such a write began, it is on a majority of the next ones as well.
  * - Each new replica has such writes from before `both` when it takes over.
  * - A replica that has counted for levels leaves the layout only when a majority of the others has what it had.

@@ -18,7 +18,7 @@ export default defineConfig({
     include: FILES,
     setupFiles: process.env.MUTATE_SURVEY === undefined ? [] : ["test/mutants/random/note-met.ts"],
     sequence: { sequencer: AsNamed },
-    // Node.js loads what `SourceCopy.buildTest` has made by itself.
+    // The files of `SourceCopy.buildTest` are compiled already, so vitest leaves them to Node.js.
     server: { deps: { external: [/\.joined\.mjs$/] } },
     execArgv: BUSY_PROCESS_OPTIONS,
     maxWorkers: 1,
