@@ -3,6 +3,7 @@
 export { CATCH_UP_PAGE_BYTES } from "../replica/index.js";
 export { AUDIT_INTERVAL_MS } from "../replication/index.js";
 export { createNode } from "./create-node.js";
+export { decodeMark } from "./folder/mark.js";
 export { readStoredLayout } from "./folder/node-record.js";
 export { NodeStartError } from "./folder/node-start-error.js";
 export { isBehindItsMark } from "./folder/open-store.js";

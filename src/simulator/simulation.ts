@@ -17,7 +17,8 @@ import { checkPeeks } from "./invariants/batches.js";
 import { checkFills } from "./invariants/bounds.js";
 import { checkBroughtHome } from "./invariants/copies.js";
 import { CutPeers } from "./invariants/cut-peers.js";
-import { checkNothingOfThePast, checkUniqueDots } from "./invariants/dots.js";
+import { checkTombstonesLeft } from "./invariants/deleted-values.js";
+import { checkNewIncarnations, checkNothingOfThePast, checkUniqueDots } from "./invariants/dots.js";
 import { checkDoubts } from "./invariants/doubts.js";
 import { checkTold } from "./invariants/durability.js";
 import { checkNotForgottenEarly } from "./invariants/forgetting.js";
@@ -43,6 +44,7 @@ import { DiskClocks } from "./ledgers/disk-clocks.js";
 import type { DiskFacts } from "./ledgers/disk-facts.js";
 import { DiskLayouts } from "./ledgers/disk-layouts.js";
 import { logEntriesOn, withLogEntries } from "./ledgers/disk-log.js";
+import { DiskProgress } from "./ledgers/disk-progress.js";
 import { dropsPartition, partitionOf } from "./ledgers/disk-record.js";
 import { DiskRows } from "./ledgers/disk-rows.js";
 import { DotLedger } from "./ledgers/dot-ledger.js";
@@ -81,6 +83,7 @@ export class Simulation {
     this.#stage.noteLayout(maker, next);
     if (this.nowMs < this.#lastActionAtMs) this.#clients.layoutChanged(next);
   });
+  readonly #progress: DiskProgress;
   readonly #moves: MoveChecks;
   /** Undefined: no backup needs it. */
   readonly #rows: DiskRows | undefined;
@@ -111,7 +114,9 @@ export class Simulation {
     this.#cutPeers = new CutPeers(plan.swarm);
     this.#cutHints = new CutHints(plan.settings.maxHintWindowMs, plan.swarm);
     this.#areClocksRight = areClocksRight(plan);
+    this.#progress = new DiskProgress(plan.partitions);
     this.#cluster = this.#build();
+    this.#clocks.doubts.placed(this.#cluster.view);
     this.#doubtWatch = new DoubtWatch(this.#cluster.nodes, this.#clocks.doubts);
     this.#told = new ToldWatch(this.#clocks, (member) => {
       const node = this.#nodeNumbered(member);
@@ -267,17 +272,20 @@ export class Simulation {
       if (!this.#budget.hasDestroyed && !node.host.isPaused) this.#checkHintsFor(gone, node, inspection);
       const counters = api.counters();
       checkNothingRepaired(member, counters, this.#budget, hasMoved);
-      checkFullSyncs(member.nodeId, counters, this.#plan, this.#budget);
+      checkFullSyncs(member.nodeId, counters, this.#clocks, this.#budget);
     }
     checkUniqueDots(this.#ledger);
+    checkNewIncarnations(this.#progress);
+    checkTombstonesLeft(this.#ledger);
     checkStamps(this.#ledger);
+    checkStamps(this.#progress);
     checkStampNotFarAhead(this.#ledger.highestStamp, this.#epochMs + this.nowMs);
     checkNotForgottenEarly(this.#clocks);
-    checkLogsKept(this.#clocks, this.#plan);
+    checkLogsKept(this.#clocks, this.#plan.settings);
     checkTold(this.#told);
     this.#moves.check(this.#layouts);
     checkArrivals(this.#arrivals, this.#plan, { nowMs: this.nowMs, readyAtMs: this.#readyAtMs });
-    checkDoubts(this.#clocks.doubts, this.#doubtWatch);
+    checkDoubts(this.#clocks.doubts, this.#doubtWatch, { wrong: this.#progress.undoubted });
     checkBroughtHome(this.#copies);
     checkNothingOfThePast(this.#clocks);
     // Nodes report their peers by name, and a new member may have that of a lost one.
@@ -361,6 +369,7 @@ export class Simulation {
     this.#ledger.diskLost(member);
     this.#clocks.diskLost(member, damage);
     this.#copies.diskLost(member);
+    this.#progress.diskLost(member);
   }
 
   #givingUp(lost: readonly RunningNode[]): void {
@@ -388,6 +397,7 @@ export class Simulation {
     const entries = logEntriesOn(node.host);
     this.#ledger.found(number, entries);
     this.#updates.found(number, entries, this.nowMs);
+    this.#progress.started(number, node.host.disk);
     this.#rows?.started(number, node.host);
     this.#clocks.started(number, this.#plan.partitions, (key) => node.host.disk.peek(key));
   }
@@ -430,9 +440,10 @@ export class Simulation {
           this.#noteFetched(from, to, frame);
         },
         batchUnconfirmed: (node, batch, atMs) => this.#clocks.batchUnconfirmed(node, batch, atMs),
-        batchWritten: (node, written, _isSynced, atMs) => {
+        batchWritten: (node, written, isSynced, atMs) => {
           for (const { value } of written) if (value !== undefined) trace.bytes(node, node, value, atMs);
           this.#noteStart(node);
+          this.#progress.batchWritten(node, written, isSynced);
           const batch = withLogEntries(written);
           this.#updates.batchWritten(
             node,

@@ -150,6 +150,10 @@ export class SimulatedDisk {
     return this.#contents.bytes.get(key);
   }
 
+  peekMark(): Buffer | undefined {
+    return this.#mark.bytes;
+  }
+
   snapshot(): DiskSnapshot {
     return {
       ...this.#contents.asOpened(),

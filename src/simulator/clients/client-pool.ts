@@ -39,7 +39,7 @@ export class ClientPool {
   readonly #disks: Disks;
   readonly #random: SeededRandom;
   readonly #calls: ClientCalls;
-  readonly #sessions = new ClientSessions();
+  readonly #sessions: ClientSessions;
   readonly #compounds: CompoundClients;
   readonly #lifetimes: LifetimeClients;
   readonly #listed: ListedClients;
@@ -65,6 +65,9 @@ export class ClientPool {
     this.#history = history;
     this.#disks = disks;
     this.#random = random;
+    this.#sessions = new ClientSessions(disks.clocks, () =>
+      restingLayout(cluster) === cluster.view.layout.version ? cluster.view : undefined,
+    );
     const checks = new WriteChecks(disks, (actor) => cluster.isRunning(actor));
     this.#calls = new ClientCalls(cluster, history, requestIdWindowMs, checks, tell);
     this.#lifetimes = new LifetimeClients(this.#calls, history, () => this.#requestId());

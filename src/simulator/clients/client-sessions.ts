@@ -4,6 +4,9 @@
  */
 import { VersionVector } from "../../causality/index.js";
 import type { Outcome } from "../../replication/index.js";
+import type { LayoutView } from "../../topology/index.js";
+import { checkTokenKeeps } from "../invariants/sessions.js";
+import type { DiskClocks } from "../ledgers/disk-clocks.js";
 
 interface Session {
   /** Counts the sessions of a client. It begins a new one if the present one is lost. */
@@ -21,6 +24,14 @@ export interface CallSession {
 
 export class ClientSessions {
   readonly #sessions = new Map<number, Session>();
+  readonly #clocks: DiskClocks;
+  readonly #restingView: () => LayoutView | undefined;
+
+  /** @param restingView that of the layout by which all nodes go, if there is one */
+  constructor(clocks: DiskClocks, restingView: () => LayoutView | undefined) {
+    this.#clocks = clocks;
+    this.#restingView = restingView;
+  }
 
   of(client: number, partition: number): CallSession {
     const session = this.#sessions.get(client) ?? this.#open(client, 0);
@@ -28,9 +39,22 @@ export class ClientSessions {
       name: `${client}/${session.number}`,
       begin: () => {
         const before = session.seen.get(partition) ?? NOTHING;
-        return { seen: before, saw: (outcome) => this.#saw(client, session, partition, before, outcome) };
+        const version = this.#restingView()?.layout.version;
+        const saw = (outcome: Outcome): void => {
+          this.#checkToken(partition, version, before, outcome);
+          this.#saw(client, session, partition, before, outcome);
+        };
+        return { seen: before, saw };
       },
     };
+  }
+
+  /** If the layout changed during the call, nobody knows which replicas its coordinator has counted. */
+  #checkToken(partition: number, version: number | undefined, sent: VersionVector, outcome: Outcome): void {
+    if (outcome.kind === "failed" || outcome.seen === undefined) return;
+    const view = this.#restingView();
+    if (view !== undefined && view.layout.version === version)
+      checkTokenKeeps({ sent, answered: outcome.seen }, partition, view.replicaSet(partition), this.#clocks);
   }
 
   #saw(client: number, session: Session, partition: number, before: VersionVector, outcome: Outcome): void {

@@ -1,11 +1,16 @@
 /**
  * (d) No deleted value returns. At the end, nothing exists that an acknowledged delete has removed, or that an
  * acknowledged write with a context has replaced. No read at any level shows a value that nobody wrote, or whose write
- * was refused.
+ * was refused. The write that removes a register leaves a tombstone.
  */
 import type { DamageBudget } from "../ledgers/damage-budget.js";
+import type { DotLedger } from "../ledgers/dot-ledger.js";
 import { type History, type Read, replacedIn, type Write } from "../ledgers/history.js";
 import { Violation } from "../violation.js";
+
+export function checkTombstonesLeft({ withoutTombstone: [first] }: DotLedger): void {
+  if (first !== undefined) throw new Violation("d", first);
+}
 
 export function checkDeletedValues(history: History, final: readonly Read[], budget: DamageBudget): void {
   for (const read of final)

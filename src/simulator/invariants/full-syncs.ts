@@ -1,6 +1,8 @@
 /**
- * (n) Logs are kept as long as they may be needed. If hints are never given up, a log is trimmed only of entries that
- * all replicas have had. If no disk lost anything either, no replica has to fetch all rows.
+ * (n) Logs are kept as long as they may be needed. A log is trimmed only of entries that all replicas have had, unless its node has
+ * given up the hints for one. If nobody has, and no disk lost anything, no replica has to fetch all rows.
+ *
+ * Both hold until the first layout changes, because a new replica begins with all rows.
  */
 import type { NodeCounters } from "../../node/index.js";
 import type { DamageBudget } from "../ledgers/damage-budget.js";
@@ -12,41 +14,24 @@ import { Violation } from "../violation.js";
 const WINDOW_MS = 3_600_000;
 const BUDGET_BYTES = 1_000_000;
 
-type Kept = Pick<Plan, "settings" | "swarm">;
-
 export function checkFullSyncs(
   nodeId: string,
   counters: NodeCounters,
-  plan: Kept,
+  { cuts, hasLayoutChanged }: DiskClocks,
   budget: DamageBudget,
 ): void {
-  if (mayBeCut(plan) || budget.hasEmptied || (counters.full_syncs ?? 0) === 0) return;
+  if (cuts.isAnyCut || hasLayoutChanged || budget.hasEmptied || (counters.full_syncs ?? 0) === 0) return;
   throw new Violation(
     "n",
     `${nodeId} had to fetch all rows, though no log was cut and no disk lost anything`,
   );
 }
 
-export function checkLogsKept({ trimmed: [first] }: Pick<DiskClocks, "trimmed">, plan: Kept): void {
-  if (first !== undefined && !mayBeCut(plan)) throw new Violation("n", first);
+export function checkLogsKept(
+  { cuts, trimmed: [first] }: DiskClocks,
+  { hintBudgetBytes, maxHintWindowMs }: Pick<Plan["settings"], "hintBudgetBytes" | "maxHintWindowMs">,
+): void {
+  if (first !== undefined) throw new Violation("n", first);
+  if (cuts.isAnyCut && maxHintWindowMs >= WINDOW_MS && hintBudgetBytes >= BUDGET_BYTES)
+    throw new Violation("n", "a log was cut, though its hints were within their window and their budget");
 }
-
-/**
- * Whether logs may be cut. This is also the case if a partition may get other replicas, because these begin with all rows.
- */
-function mayBeCut({ settings: { hintBudgetBytes, maxHintWindowMs }, swarm }: Kept): boolean {
-  const isShort = maxHintWindowMs < WINDOW_MS || hintBudgetBytes < BUDGET_BYTES;
-  return isShort || PLACES_CHANGE.some((fault) => swarm.includes(fault));
-}
-
-const PLACES_CHANGE = [
-  "member-removed",
-  "partitions-moved",
-  "copies-changed",
-  "node-joined",
-  "regions-changed",
-  "member-given-up",
-  "catch-up-source-lost",
-  "leaders-die",
-  "newcomer-fails",
-];

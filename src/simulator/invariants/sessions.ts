@@ -3,8 +3,9 @@
  * has written and read, whatever nodes serve it (Terry et al., "Session Guarantees for Weakly Consistent Replicated
  * Data", 1994). A session that has seen a lost write must be refused. Only a disk that has lost a part of its data excuses it.
  */
-import { actorMember } from "../../causality/index.js";
+import { actorMember, formatDot, type VersionVector } from "../../causality/index.js";
 import type { DamageBudget } from "../ledgers/damage-budget.js";
+import type { DiskClocks } from "../ledgers/disk-clocks.js";
 import { type DiskFacts, isAppliedAgain, mayHaveHappened } from "../ledgers/disk-facts.js";
 import type {
   CompoundUnderTest,
@@ -34,6 +35,24 @@ export function checkSessions(
   for (const key of history.compounds) {
     for (const look of history.looksAt(key)) if (look.session !== undefined) checkLook(look, history, budget);
     for (const look of final) if (look.key === key) checkRemoved(key, look, history, ledger, budget);
+  }
+}
+
+/** The token of an answer replaces the one that was sent. It may leave out only the dots that all replicas have had. */
+export function checkTokenKeeps(
+  { answered, sent }: { readonly sent: VersionVector; readonly answered: VersionVector },
+  partition: number,
+  replicas: readonly number[],
+  clocks: Pick<DiskClocks, "hasHeld">,
+): void {
+  for (const dot of sent.dots) {
+    if (answered.covers(dot.actor, dot.counter)) continue;
+    const lacking = replicas.find((node) => !clocks.hasHeld(node, partition, dot));
+    if (lacking !== undefined)
+      throw new Violation(
+        "r",
+        `a token loses ${formatDot(dot)} of partition ${partition}, which node ${lacking} has never had`,
+      );
   }
 }
 

@@ -1,13 +1,14 @@
 /**
  * (l) A node stamps its writes later than everything of the partition that its disk held before, than everything that
  * its client had read, and than all stamps that clocks and acknowledgements of other nodes had told it (rule 9). A clock
- * that is grossly wrong leaves no trace in stamps (rule 21).
+ * that is grossly wrong leaves no trace in stamps (rule 21). A restart does not set a hybrid clock back.
  */
 import { type Hlc, hlcWallMs } from "../../causality/index.js";
+import type { DiskProgress } from "../ledgers/disk-progress.js";
 import type { DotLedger } from "../ledgers/dot-ledger.js";
 import { Violation } from "../violation.js";
 
-export function checkStamps(ledger: DotLedger): void {
+export function checkStamps(ledger: DotLedger | DiskProgress): void {
   const [late] = ledger.lateStamps;
   if (late !== undefined) throw new Violation("l", late);
 }

@@ -12,7 +12,6 @@ import {
   VersionVector,
 } from "../../causality/index.js";
 import {
-  type ByteReader,
   openUnlessDamaged,
   type PartitionRecord,
   RecordDamagedError,
@@ -29,10 +28,12 @@ import {
   type Witnessed,
 } from "../../replication/index.js";
 import type { WorldObserver } from "../../runtime/simulated/index.js";
-import { metaKey, partitionKey, rowRange, type StoreKey } from "../../storage/index.js";
+import { partitionKey, rowRange, type StoreKey } from "../../storage/index.js";
 import { type Layout, type LayoutView, viewOf } from "../../topology/index.js";
 import type { Damage } from "./damage-budget.js";
+import { DiskCuts } from "./disk-cuts.js";
 import { DiskDoubts } from "./disk-doubts.js";
+import { progressIn } from "./disk-progress.js";
 import { dropsPartition, nameOfDot, partitionOf } from "./disk-record.js";
 import { DiskRowDots, type StampedDot } from "./disk-row-dots.js";
 import { WitnessedDots } from "./witnessed-dots.js";
@@ -59,6 +60,7 @@ interface Disk {
 }
 
 export class DiskClocks {
+  readonly cuts = new DiskCuts();
   readonly doubts = new DiskDoubts();
   readonly #witnessed = new WitnessedDots();
   readonly #rowDots = new DiskRowDots();
@@ -92,12 +94,13 @@ export class DiskClocks {
 
   batchWritten(node: number, batch: Batch, atMs = 0): void {
     this.#noteCopies(node, batch);
+    this.cuts.batchWritten(node, batch);
     this.#notePurgedAfterLoss(node, batch, atMs);
     const purged: [key: string, tombstone: StampedDot][] = [];
     const changed = new Set<string | undefined>();
     const catchUps = new Set<string>();
     for (const { key } of batch) if (key.startsWith(CATCH_UP_PREFIX)) catchUps.add(key);
-    const number = batchNumberIn(batch);
+    const number = progressIn(batch)?.batches;
     for (const { key, value } of batch) {
       if (dropsPartition({ key, value })) this.#left(node, partitionOf(key));
       if (key.startsWith("p") && value !== undefined) {
@@ -108,6 +111,7 @@ export class DiskClocks {
         // delta.
         if (catchUps.size === 0 || !catchUps.has(catchUpKey(partition)))
           this.#checkLive(node, partition, record, atMs);
+        if (this.clockOf(node, partition) === undefined) this.doubts.begun(node, partition, record);
         this.#addRecord(node, partition, record, atMs);
         if (number !== undefined) this.#witnessed.written(node, number, partition, record.clock);
       }
@@ -133,6 +137,7 @@ export class DiskClocks {
 
   /** The next start may find the tombstones and the purges of such a batch, and then no other batch tells of them. */
   batchUnconfirmed(node: number, batch: Batch, atMs: number): void {
+    this.cuts.batchWritten(node, batch);
     this.#notePurgedAfterLoss(node, batch, atMs);
     for (const { key, value } of batch) {
       const tombstone = value === undefined ? this.#tombstones.get(`${node}/${key}`) : undefined;
@@ -193,6 +198,11 @@ export class DiskClocks {
   /** The first node has stored a later layout. */
   layoutChanged(layout: Layout): void {
     this.#view = viewOf(layout);
+    this.doubts.placed(this.#view);
+  }
+
+  get hasLayoutChanged(): boolean {
+    return this.#view !== undefined;
   }
 
   /** A peer has heard from a node how many of its batches are durable. */
@@ -375,11 +385,11 @@ export class DiskClocks {
     now: PartitionRecord,
     atMs: number,
   ): void {
-    if (this.#lost.has(node)) return;
+    if (this.#lost.has(node) || this.hasLayoutChanged) return;
     for (const { actor, counter } of now.floor.dots)
       if (counter > last.floor.counterOf(actor))
         for (const { node: other, clock, filledAtMs } of this.#memberDisksOf(partition))
-          if (!clock.covers(actor, counter) && atMs - filledAtMs >= HEARD_MS)
+          if (!clock.covers(actor, counter) && atMs - filledAtMs >= HEARD_MS && !this.cuts.isCut(node, other))
             this.#trimmed.push(
               `node ${node} trims its log of partition ${partition} up to ${formatDot({ actor, counter })}, and node ${other} holds ${clock.get(actor)}`,
             );
@@ -477,23 +487,9 @@ export class DiskClocks {
 
 const CATCH_UP_PREFIX = "mcatch-up/";
 const INCARNATION_PREFIX = "mincarnation/";
-const PROGRESS_KEY = metaKey("progress");
 
 function addHolder(holders: Map<string, Set<number>>, dot: string, node: number): void {
   holders.set(dot, (holders.get(dot) ?? new Set()).add(node));
-}
-
-/** Undefined if the batch has no number: its node was starting. */
-function batchNumberIn(batch: Batch): number | undefined {
-  const value = batch.find(({ key }) => key === PROGRESS_KEY)?.value;
-  return value && openUnlessDamaged(PROGRESS_KEY, value, readBatchNumber);
-}
-
-function readBatchNumber(reader: ByteReader): number {
-  reader.incarnation();
-  const batches = reader.varint();
-  reader.hlc();
-  return batches;
 }
 
 /** The node has such a function, too. A check that shared it would share its mistakes. */

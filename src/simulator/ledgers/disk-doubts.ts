@@ -1,9 +1,10 @@
 /**
- * Records what disks say about replicas in doubt. It finds a replica that was empty and mints too early, and a replica
- * that has forgotten its own dots, learns of that, and is not in doubt.
+ * Records what disks say about replicas in doubt. It finds a replica that was empty and is in no doubt or mints too early, and a
+ * replica that has forgotten its own dots, learns of that, and is not in doubt.
  */
 import { type Actor, actorMember, type Dot, formatDot, type VersionVector } from "../../causality/index.js";
 import type { PartitionRecord } from "../../codec/index.js";
+import type { LayoutView } from "../../topology/index.js";
 
 export class DiskDoubts {
   /** By node, the incarnations that it had before its present process, according to clocks on any disk. */
@@ -17,10 +18,31 @@ export class DiskDoubts {
   readonly #hadThen = new Map<string, VersionVector>();
   /** The replicas that were empty and had heard from no other replica, both before their last batch and after it. */
   readonly #hasHeardNobody = new Set<string>();
+  /** By replica, whether it had peers in every layout so far. One without peers has nobody to hear, and needs no doubt. */
+  readonly #hasPeers = new Map<string, boolean>();
+  /** The replicas whose first record had no doubt. They are judged later, because their layout may come with the same batch. */
+  readonly #begunSure: { readonly node: number; readonly partition: number }[] = [];
   readonly #wrong: string[] = [];
 
   get wrong(): readonly string[] {
-    return this.#wrong;
+    const sure = this.#begunSure
+      .filter(({ node, partition }) => this.#hasPeers.get(placeOf(node, partition)))
+      .map(({ node, partition }) => `node ${node} begins a replica of partition ${partition} in no doubt`);
+    return [...this.#wrong, ...sure];
+  }
+
+  /** Call it with each layout. */
+  placed(view: LayoutView): void {
+    for (let partition = 0; partition < view.layout.partitionCount; partition++) {
+      const nodes = view.replicaSet(partition);
+      for (const place of nodes.map((node) => placeOf(node, partition)))
+        this.#hasPeers.set(place, nodes.length > 1 && this.#hasPeers.get(place) !== false);
+    }
+  }
+
+  /** Notes the record of a partition of which the node's disk had none. */
+  begun(node: number, partition: number, { doubt }: PartitionRecord): void {
+    if (doubt === undefined) this.#begunSure.push({ node, partition });
   }
 
   /** Whether any replica of a node is in doubt according to its disk. */

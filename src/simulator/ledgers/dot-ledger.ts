@@ -11,7 +11,15 @@ import {
   type VersionVector,
   ZERO_HLC,
 } from "../../causality/index.js";
-import { isReceipt, openUnlessDamaged, type RowKey, readLogEntry, readRow } from "../../codec/index.js";
+import {
+  isReceipt,
+  openUnlessDamaged,
+  type RowKey,
+  readLogEntry,
+  readRow,
+  rowKeyType,
+} from "../../codec/index.js";
+import { DataType } from "../../crdt/index.js";
 import type { WorldObserver } from "../../runtime/simulated/index.js";
 import { dotOfLogKey, rowStoreKey, type StoreKey } from "../../storage/index.js";
 import { nameOfDot, partitionOf } from "./disk-record.js";
@@ -53,6 +61,7 @@ export class DotLedger {
   /** By node and partition, the highest stamp on the node's disk. */
   readonly #stamps = new Map<string, Hlc>();
   readonly #lateStamps: string[] = [];
+  readonly #withoutTombstone: string[] = [];
   #highestStamp = ZERO_HLC;
 
   /**
@@ -83,6 +92,8 @@ export class DotLedger {
           before: before?.copy(),
           isInRow: isInRow(dot, batch),
         });
+      if (isMinted && removesRegister(dot, batch))
+        this.#withoutTombstone.push(`${inWords(dot)} removes a register, and leaves no tombstone`);
       this.#addStamp(node, dot, isMinted);
       if (!isKnown) this.#add(key, value, dot, known?.dot);
     }
@@ -134,6 +145,11 @@ export class DotLedger {
   /** Dots whose stamp is lower than one that was already on their node's disk. */
   get lateStamps(): readonly string[] {
     return this.#lateStamps;
+  }
+
+  /** Dots that left nothing of a register. An older write that arrives later would live. */
+  get withoutTombstone(): readonly string[] {
+    return this.#withoutTombstone;
   }
 
   /** The highest stamp that was ever on a disk. */
@@ -190,6 +206,12 @@ function isInRow({ actor, counter, partition, rowKey }: LoggedDot, batch: Batch)
   const record = batch.find((write) => write.key === key)?.value;
   const row = key === undefined || record === undefined ? undefined : openUnlessDamaged(key, record, readRow);
   return row?.live.some((dot) => dot.actor === actor && dot.counter === counter) === true;
+}
+
+function removesRegister({ partition, rowKey }: LoggedDot, batch: Batch): boolean {
+  if (rowKey === undefined || isReceipt(rowKey) || rowKeyType(rowKey) !== DataType.register) return false;
+  const row = rowStoreKey(partition, rowKey);
+  return batch.some(({ key, value }) => key === row && value === undefined);
 }
 
 function readDot(key: string, record: Buffer): LoggedDot | undefined {

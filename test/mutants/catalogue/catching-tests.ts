@@ -16,7 +16,6 @@ const REGISTER_READ: CatchingTest = { file: "test/unit/replication/reads/registe
 /** By the name of the mutant. */
 export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "full-sync-without-absence": { file: "test/simulation/catch-up.test.ts" },
-  "new-replica-is-in-no-doubt": { file: "test/unit/node/held-partitions.test.ts" },
   "snapshot-left-open": { file: "test/unit/runtime/node/level/level-compaction.test.ts" },
   "low-disk-not-compacted": { file: "test/unit/node/node.test.ts" },
   "low-disk-compacted-for-ever": { file: "test/unit/storage/group-commit.test.ts" },

@@ -19,6 +19,8 @@ import { checkDoubts } from "../../../../src/simulator/invariants/doubts.js";
 import { DiskClocks } from "../../../../src/simulator/ledgers/disk-clocks.js";
 import { DoubtWatch } from "../../../../src/simulator/ledgers/doubt-watch.js";
 import { metaKey, partitionKey } from "../../../../src/storage/index.js";
+import { viewOf } from "../../../../src/topology/index.js";
+import { layoutOf } from "../ledgers/layouts.js";
 
 const KEY = partitionKey(0);
 const PAST = actorOf(1, 1);
@@ -34,6 +36,19 @@ function saved(counter: number, doubt?: Doubt) {
 }
 
 describe("(p) an empty replica", () => {
+  it("begins in doubt, unless it has no peers", () => {
+    const begun = (nodeIds: readonly string[], doubt?: Doubt) => () => {
+      const clocks = new DiskClocks();
+      clocks.batchWritten(1, [saved(1, doubt)]);
+      clocks.doubts.placed(viewOf(layoutOf(1, nodeIds)));
+      clocks.batchWritten(1, [saved(2)]);
+      checkDoubts(clocks.doubts);
+    };
+    expect(begun(["a", "b"], newDoubt("empty"))).not.toThrow();
+    expect(begun(["a"])).not.toThrow();
+    expect(begun(["a", "b"])).toThrow("node 1 begins a replica of partition 0 in no doubt");
+  });
+
   it("mints nothing before it has heard another one", () => {
     const clocks = new DiskClocks();
     clocks.batchWritten(1, [saved(1, { ...newDoubt("empty"), settled: [2] })]);

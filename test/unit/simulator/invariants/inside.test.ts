@@ -11,8 +11,10 @@ import {
 } from "../../../../src/codec/index.js";
 import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
 import type { NodeApi, NodeCounters } from "../../../../src/node/index.js";
+import { peerKey, sealPeer } from "../../../../src/replication/hints/peer-record.js";
 import { catchUpKey, type PeerHints } from "../../../../src/replication/index.js";
 import { CutPeers } from "../../../../src/simulator/invariants/cut-peers.js";
+import { checkTombstonesLeft } from "../../../../src/simulator/invariants/deleted-values.js";
 import { checkNothingOfThePast } from "../../../../src/simulator/invariants/dots.js";
 import { checkDurable, checkReadDurable } from "../../../../src/simulator/invariants/durability.js";
 import { checkNotForgottenEarly } from "../../../../src/simulator/invariants/forgetting.js";
@@ -304,32 +306,41 @@ describe("(m) repairs", () => {
   });
 });
 
+describe("(d) a register", () => {
+  it("leaves a tombstone when a write removes it, and nothing when that is purged", () => {
+    const ledger = new DotLedger();
+    const removal = { key: ROW, value: undefined };
+    ledger.batchWritten(1, [stamped(1, 1, 1n), tombstone(1)], () => undefined);
+    ledger.batchWritten(1, [removal], () => undefined);
+    expect(() => checkTombstonesLeft(ledger)).not.toThrow();
+    ledger.batchWritten(1, [stamped(1, 2, 2n), removal], () => undefined);
+    expect(() => checkTombstonesLeft(ledger)).toThrow("1.1:2 of partition 0 removes a register");
+  });
+});
+
 describe("(n) full syncs", () => {
-  const kept = {
-    fsync: "always",
-    maxSiblings: 100,
-    rowCacheBytes: 0,
-    requestIdWindowMs: 8_000,
-    maxHintWindowMs: 1e8,
-    hintBudgetBytes: 1e9,
-    catchUpPageBytes: 200,
-    catchUpBytesPerSecond: 1e6,
-    auditIntervalMs: 10_000,
-  } as const;
+  const kept = { maxHintWindowMs: 1e8, hintBudgetBytes: 1e9 };
+  const short = { ...kept, hintBudgetBytes: 300 };
+
+  /** Node 1 has given up the hints for a peer. */
+  function cutFor(peer: number): DiskClocks {
+    const clocks = new DiskClocks();
+    const value = sealPeer(peer, { absence: { sinceMs: 0, isCut: true }, clocks: new Map() });
+    clocks.batchWritten(1, [{ key: peerKey(peer), value }]);
+    return clocks;
+  }
 
   it("are for those whose log was cut, or who lost what they held", () => {
     const budget = new DamageBudget(1);
-    const check = (settings: typeof kept | { maxHintWindowMs: number }) => () =>
-      checkFullSyncs("eu-1", { full_syncs: 1 }, { settings: { ...kept, ...settings }, swarm: [] }, budget);
-    expect(check(kept)).toThrow("eu-1 had to fetch all rows");
-    expect(check({ maxHintWindowMs: 5_000 })).not.toThrow();
+    const check = (clocks: DiskClocks) => () => checkFullSyncs("eu-1", { full_syncs: 1 }, clocks, budget);
+    expect(check(new DiskClocks())).toThrow("eu-1 had to fetch all rows");
+    expect(check(cutFor(2))).not.toThrow();
     budget.destroyed(1, 5, "seen");
-    expect(check(kept)).not.toThrow();
+    expect(check(new DiskClocks())).not.toThrow();
   });
 
   /** Node 1 has trimmed its log up to 2; and `others` have clocks up to these counters. */
-  function trimmed(...others: number[]): DiskClocks {
-    const clocks = new DiskClocks();
+  function trimmed(others: readonly number[], clocks = new DiskClocks()): DiskClocks {
     for (const [i, counter] of others.entries()) clocks.batchWritten(i + 2, [clocked(counter)]);
     trimAtOne(clocks);
     return clocks;
@@ -343,13 +354,16 @@ describe("(n) full syncs", () => {
   }
 
   it("are not needed for what was in every log", () => {
-    const plan = { settings: kept, swarm: [] };
-    expect(() => checkLogsKept(trimmed(2, 3), plan)).not.toThrow();
-    expect(() => checkLogsKept(trimmed(3, 1), plan)).toThrow(
+    expect(() => checkLogsKept(trimmed([2, 3]), kept)).not.toThrow();
+    expect(() => checkLogsKept(trimmed([3, 1]), kept)).toThrow(
       "node 1 trims its log of partition 0 up to 1.1:2, and node 3 holds 1",
     );
-    const cut = { settings: { ...kept, hintBudgetBytes: 300 }, swarm: [] };
-    expect(() => checkLogsKept(trimmed(3, 1), cut)).not.toThrow();
+  });
+
+  it("are needed only by the peer whose hints were given up, which takes a short window or budget", () => {
+    expect(() => checkLogsKept(trimmed([3, 1], cutFor(3)), short)).not.toThrow();
+    expect(() => checkLogsKept(trimmed([3, 1], cutFor(2)), short)).toThrow("node 3 holds 1");
+    expect(() => checkLogsKept(cutFor(3), kept)).toThrow("a log was cut");
   });
 
   it("are not needed by a replica that had nothing, until all have heard that it is filled", () => {
@@ -362,9 +376,8 @@ describe("(n) full syncs", () => {
       trimAtOne(clocks, trimmedAtMs);
       return clocks;
     };
-    const plan = { settings: kept, swarm: [] };
-    expect(() => checkLogsKept(filledAndTrimmed(4_000), plan)).not.toThrow();
-    expect(() => checkLogsKept(filledAndTrimmed(30_000), plan)).toThrow("node 2 holds 1");
+    expect(() => checkLogsKept(filledAndTrimmed(4_000), kept)).not.toThrow();
+    expect(() => checkLogsKept(filledAndTrimmed(30_000), kept)).toThrow("node 2 holds 1");
   });
 });
 

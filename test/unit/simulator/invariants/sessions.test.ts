@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { checkSessions } from "../../../../src/simulator/invariants/sessions.js";
+import { actorOf, VersionVector } from "../../../../src/causality/index.js";
+import { checkSessions, checkTokenKeeps } from "../../../../src/simulator/invariants/sessions.js";
 import { DamageBudget } from "../../../../src/simulator/ledgers/damage-budget.js";
 import { CompoundStory, lookAt } from "./compound-histories.js";
 import { Story } from "./histories.js";
@@ -175,5 +176,16 @@ describe("(r) a session that writes values", () => {
     after.history.reads.push({ ...after.read(after.register, 10, { v0: 50 }), ...MINE });
     after.write(after.register, "v2", 20, MINE);
     expect(check(after)).toThrow("has no higher stamp than what its session had read");
+  });
+});
+
+describe("(r) a token", () => {
+  it("keeps a dot until all replicas have had it", () => {
+    const upTo = (counter: number) => VersionVector.from([[actorOf(1, 1), counter]]);
+    const check = (answered: VersionVector, holders: readonly number[]) => () =>
+      checkTokenKeeps({ sent: upTo(2), answered }, 0, [1, 2], { hasHeld: (node) => holders.includes(node) });
+    expect(check(upTo(2), [1])).not.toThrow();
+    expect(check(new VersionVector(), [1, 2])).not.toThrow();
+    expect(check(upTo(1), [1])).toThrow("a token loses 1.1:2 of partition 0, which node 2 has never had");
   });
 });
