@@ -116,7 +116,7 @@ export class Simulation {
     this.#areClocksRight = areClocksRight(plan);
     this.#progress = new DiskProgress(plan.partitions);
     this.#cluster = this.#build();
-    this.#clocks.doubts.placed(this.#cluster.view);
+    this.#clocks.placed(this.#cluster.view);
     this.#doubtWatch = new DoubtWatch(this.#cluster.nodes, this.#clocks.doubts);
     this.#told = new ToldWatch(this.#clocks, (member) => {
       const node = this.#nodeNumbered(member);
@@ -281,7 +281,7 @@ export class Simulation {
     checkStamps(this.#progress);
     checkStampNotFarAhead(this.#ledger.highestStamp, this.#epochMs + this.nowMs);
     checkNotForgottenEarly(this.#clocks);
-    checkLogsKept(this.#clocks, this.#plan.settings);
+    checkLogsKept(this.#clocks, this.#plan.settings, this.firedFaults);
     checkTold(this.#told);
     this.#moves.check(this.#layouts);
     checkArrivals(this.#arrivals, this.#plan, { nowMs: this.nowMs, readyAtMs: this.#readyAtMs });

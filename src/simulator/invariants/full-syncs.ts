@@ -2,7 +2,7 @@
  * (n) Logs are kept as long as they may be needed. A log is trimmed only of entries that all replicas have had, unless its node has
  * given up the hints for one. If nobody has, and no disk lost anything, no replica has to fetch all rows.
  *
- * Both hold until the first layout changes, because a new replica begins with all rows.
+ * Replicas that a later layout adds are left out, because they begin with all rows.
  */
 import type { NodeCounters } from "../../node/index.js";
 import type { DamageBudget } from "../ledgers/damage-budget.js";
@@ -17,10 +17,10 @@ const BUDGET_BYTES = 1_000_000;
 export function checkFullSyncs(
   nodeId: string,
   counters: NodeCounters,
-  { cuts, hasLayoutChanged }: DiskClocks,
+  { cuts, hasNewReplica }: DiskClocks,
   budget: DamageBudget,
 ): void {
-  if (cuts.isAnyCut || hasLayoutChanged || budget.hasEmptied || (counters.full_syncs ?? 0) === 0) return;
+  if (cuts.isAnyCut || hasNewReplica || budget.hasEmptied || (counters.full_syncs ?? 0) === 0) return;
   throw new Violation(
     "n",
     `${nodeId} had to fetch all rows, though no log was cut and no disk lost anything`,
@@ -30,8 +30,11 @@ export function checkFullSyncs(
 export function checkLogsKept(
   { cuts, trimmed: [first] }: DiskClocks,
   { hintBudgetBytes, maxHintWindowMs }: Pick<Plan["settings"], "hintBudgetBytes" | "maxHintWindowMs">,
+  firedFaults: readonly string[] = [],
 ): void {
   if (first !== undefined) throw new Violation("n", first);
+  // A node that hears too few others takes the age of its hints from its own clock.
+  if (firedFaults.includes("boot-far-off")) return;
   if (cuts.isAnyCut && maxHintWindowMs >= WINDOW_MS && hintBudgetBytes >= BUDGET_BYTES)
     throw new Violation("n", "a log was cut, though its hints were within their window and their budget");
 }

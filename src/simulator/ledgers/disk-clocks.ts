@@ -78,6 +78,9 @@ export class DiskClocks {
   readonly #learned = new Map<string, number>();
   /** Of the newest layout that any node has stored. Undefined until the first one has changed. */
   #view: LayoutView | undefined;
+  /** By partition, the nodes that were its replicas in every layout so far. */
+  readonly #originals = new Map<number, readonly number[]>();
+  #hasNewReplica = false;
   /** By node, the rows of its failed batches, until its next start shows whether they are on the disk. */
   readonly #unconfirmedRows = new Map<number, Batch>();
   /** The purged tombstones, by the store key of their row. */
@@ -198,11 +201,23 @@ export class DiskClocks {
   /** The first node has stored a later layout. */
   layoutChanged(layout: Layout): void {
     this.#view = viewOf(layout);
-    this.doubts.placed(this.#view);
+    this.placed(this.#view);
   }
 
-  get hasLayoutChanged(): boolean {
-    return this.#view !== undefined;
+  /** Call it with the first layout. */
+  placed(view: LayoutView): void {
+    this.doubts.placed(view);
+    for (let partition = 0; partition < view.layout.partitionCount; partition++) {
+      const now = view.replicaSet(partition);
+      const originals = (this.#originals.get(partition) ?? now).filter((node) => now.includes(node));
+      this.#originals.set(partition, originals);
+      this.#hasNewReplica ||= originals.length < now.length;
+    }
+  }
+
+  /** Whether a layout has given a partition to another node. */
+  get hasNewReplica(): boolean {
+    return this.#hasNewReplica;
   }
 
   /** A peer has heard from a node how many of its batches are durable. */
@@ -385,14 +400,23 @@ export class DiskClocks {
     now: PartitionRecord,
     atMs: number,
   ): void {
-    if (this.#lost.has(node) || this.hasLayoutChanged) return;
+    if (this.#lost.has(node)) return;
     for (const { actor, counter } of now.floor.dots)
       if (counter > last.floor.counterOf(actor))
         for (const { node: other, clock, filledAtMs } of this.#memberDisksOf(partition))
-          if (!clock.covers(actor, counter) && atMs - filledAtMs >= HEARD_MS && !this.cuts.isCut(node, other))
+          if (
+            !clock.covers(actor, counter) &&
+            atMs - filledAtMs >= HEARD_MS &&
+            this.#keepsLogFor(node, other, partition)
+          )
             this.#trimmed.push(
               `node ${node} trims its log of partition ${partition} up to ${formatDot({ actor, counter })}, and node ${other} holds ${clock.get(actor)}`,
             );
+  }
+
+  /** A node that has missed a layout does not know the new replicas. */
+  #keepsLogFor(node: number, other: number, partition: number): boolean {
+    return this.#originals.get(partition)?.includes(other) !== false && !this.cuts.isCut(node, other);
   }
 
   /**

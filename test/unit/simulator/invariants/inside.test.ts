@@ -30,6 +30,8 @@ import { DamageBudget } from "../../../../src/simulator/ledgers/damage-budget.js
 import { DiskClocks } from "../../../../src/simulator/ledgers/disk-clocks.js";
 import { DotLedger } from "../../../../src/simulator/ledgers/dot-ledger.js";
 import { logKey, metaKey, partitionKey, rowStoreKey } from "../../../../src/storage/index.js";
+import { viewOf } from "../../../../src/topology/index.js";
+import { layoutOf } from "../ledgers/layouts.js";
 
 const ONE = actorOf(1, 1);
 const DOT = { actor: ONE, counter: 2 };
@@ -364,6 +366,20 @@ describe("(n) full syncs", () => {
     expect(() => checkLogsKept(trimmed([3, 1], cutFor(3)), short)).not.toThrow();
     expect(() => checkLogsKept(trimmed([3, 1], cutFor(2)), short)).toThrow("node 3 holds 1");
     expect(() => checkLogsKept(cutFor(3), kept)).toThrow("a log was cut");
+  });
+
+  it("may be needed by a replica that a later layout has added, and by no other", () => {
+    const grown = (): DiskClocks => {
+      const clocks = new DiskClocks();
+      clocks.placed(viewOf(layoutOf(1, ["a", "b"])));
+      clocks.layoutChanged(layoutOf(2, ["a", "b"]));
+      expect(clocks.hasNewReplica).toBe(false);
+      clocks.layoutChanged(layoutOf(3, ["a", "b", "c"]));
+      return clocks;
+    };
+    expect(() => checkFullSyncs("c", { full_syncs: 1 }, grown(), new DamageBudget(1))).not.toThrow();
+    expect(() => checkLogsKept(trimmed([3, 1], grown()), kept)).not.toThrow();
+    expect(() => checkLogsKept(trimmed([1, 3], grown()), kept)).toThrow("node 2 holds 1");
   });
 
   it("are not needed by a replica that had nothing, until all have heard that it is filled", () => {
