@@ -424,3 +424,63 @@ describe("restarts while a peer is away", () => {
     cluster.stopAll();
   });
 });
+
+describe("a node whose clock is hours off", () => {
+  function restart(cluster: SimulatedCluster, clockStepMs: number): void {
+    const node = cluster.node("eu-1");
+    cluster.stop(node);
+    node.host.clock.step(clockStepMs);
+    cluster.start(node);
+  }
+
+  function withHints(nodesPerRegion: number, clockStepMs = 0): SimulatedCluster {
+    const cluster = SimulatedCluster.ready({
+      partitions: 1,
+      regions: ["eu"],
+      nodesPerRegion,
+      replicas: nodesPerRegion,
+    });
+    cluster.runFor(5_000);
+    cluster.isolate("eu-3");
+    write(cluster, "eu-1", 5);
+    cluster.runFor(100);
+    cluster.node("eu-1").host.clock.step(clockStepMs);
+    cluster.runFor(15_000);
+    return cluster;
+  }
+
+  it("keeps its hints if the clock is set soon after its start", () => {
+    const cluster = withHints(3);
+    restart(cluster, 4 * HOUR_MS);
+    cluster.runFor(3_000);
+    cluster.node("eu-1").host.clock.step(-4 * HOUR_MS);
+    cluster.runFor(15_000);
+    expect(hintsFor(cluster, "eu-1", "eu-3")).toMatchObject({ expired: 0, pending: 5 });
+  });
+
+  it.each([
+    ["ahead after", 0],
+    ["behind before", -4 * HOUR_MS],
+  ])("keeps its hints if peers show that it is %s a restart", (_when, offMs) => {
+    const cluster = withHints(4, offMs);
+    restart(cluster, 4 * HOUR_MS);
+    cluster.runFor(15_000);
+    expect(hintsFor(cluster, "eu-1", "eu-3")).toMatchObject({ expired: 0, pending: 5 });
+  });
+
+  it.each([
+    ["ahead after", 0],
+    ["behind before", -4 * HOUR_MS],
+  ])("keeps its log for watches and backups if it is %s a restart", (_when, offMs) => {
+    const settings = { ...QUICK, logWindowMs: 4 * MINUTE_MS };
+    const cluster = SimulatedCluster.ready({ partitions: 1, regions: ["eu"], nodesPerRegion: 3, settings });
+    write(cluster, "eu-1", 5);
+    cluster.node("eu-1").host.clock.step(offMs);
+    cluster.runFor(90_000);
+    restart(cluster, 4 * HOUR_MS);
+    cluster.runFor(30_000);
+    expect(cluster.counter("eu-1", "log_entries_trimmed")).toBe(0);
+    cluster.runFor(4 * MINUTE_MS);
+    expect(cluster.counter("eu-1", "log_entries_trimmed")).toBe(5);
+  });
+});

@@ -47,7 +47,7 @@ export interface PeerHints extends HintCounts {
 interface Away {
   readonly record: { sinceMs: number; isCut: boolean };
   /** When the peer was first lost, on our monotonic clock. After a restart this may be negative. */
-  readonly sinceMs: number;
+  sinceMs: number;
   readonly ledger: HintLedger;
   /** Partitions of which it told us that it holds something: when it holds nothing now, it lost its store. */
   readonly known: Set<number>;
@@ -72,6 +72,8 @@ export class DownPeers {
   /** Hint counts of absences that have ended. */
   readonly #totals = new Map<number, HintCounts>();
   readonly #seen = new Set<number>();
+  /** The absences from before the start. Each round of the grace period dates them anew, because the clock may have been wrong until then. */
+  #restored: Away[] = [];
   #startedAtMs = 0;
   #timer: Timer | undefined;
   #saving: Timer | undefined;
@@ -97,7 +99,7 @@ export class DownPeers {
         const clock = clocks.get(partition);
         if (clock !== undefined) this.#peerClocks.restore(partition, member, clock);
       }
-      if (absence !== undefined) this.#begin(member, absence);
+      if (absence !== undefined) this.#restored.push(this.#begin(member, absence));
     }
     this.#timer = timers.every(ROUND_MS, () => this.#runRound());
     this.#saving = timers.every(SAVE_MS, () => this.#saveChanged());
@@ -196,6 +198,8 @@ export class DownPeers {
       if (liveness.isAlive(number)) this.#seen.add(number);
       else if (!this.#away.has(number) && (this.#seen.has(number) || !this.#isStarting())) this.#lose(number);
     }
+    for (const away of this.#restored) away.sinceMs = this.#monotonicMsOf(away.record);
+    if (!this.#isStarting()) this.#restored = [];
     for (const [member, away] of [...this.#away]) this.#follow(member, away);
     if (!this.#isStarting()) this.#keepBudget();
   }
@@ -236,18 +240,16 @@ export class DownPeers {
 
   #lose(member: number): void {
     this.#environment.log.info({ peer: member }, "a peer is down; hints are kept for it");
-    this.#begin(member, { sinceMs: this.#environment.clock.wallMs(), isCut: false });
+    this.#begin(member, { sinceMs: this.#environment.liveness.expiryNowMs(), isCut: false });
     this.#save(member);
   }
 
   #begin(member: number, record: Absence): Away {
-    const { clock } = this.#environment;
     const ledger = new HintLedger();
     for (const partition of this.#sharedWith(member)) this.#acknowledgeKnown(member, partition, ledger);
-    const sinceMs = clock.monotonicMs() - Math.max(0, clock.wallMs() - record.sinceMs);
     const away: Away = {
       record: { ...record },
-      sinceMs,
+      sinceMs: this.#monotonicMsOf(record),
       ledger,
       known: new Set(),
       counted: NONE,
@@ -263,7 +265,7 @@ export class DownPeers {
   /** A peer that was cut is back. */
   #beginAnew(member: number, { ledger }: Away): void {
     this.#totals.set(member, sumOf(this.#totals.get(member) ?? NONE, ledger.counts));
-    const away = this.#begin(member, { sinceMs: this.#environment.clock.wallMs(), isCut: false });
+    const away = this.#begin(member, { sinceMs: this.#environment.liveness.expiryNowMs(), isCut: false });
     away.isBehindLog = this.#lacksFloor(member);
     this.#save(member);
   }
@@ -363,6 +365,11 @@ export class DownPeers {
   #sharedWith(member: number): readonly number[] {
     const { self, view } = this.#environment;
     return view.partitionsSharedBy(self.number, member);
+  }
+
+  #monotonicMsOf({ sinceMs }: Absence): number {
+    const { clock, liveness } = this.#environment;
+    return clock.monotonicMs() - Math.max(0, liveness.expiryNowMs() - sinceMs);
   }
 
   #ageMs(away: Away): number {

@@ -131,19 +131,19 @@ export class LogTrimming {
     return { requestIds, entries };
   }
 
-  /** A wall clock that was set meanwhile makes a log longer or shorter than was wished. */
+  /** The first round comes after the clocks were compared. A wrong clock that no peers correct makes a log too long or too short. */
   #restored(partition: number): { readonly atMs: number; readonly clock: VersionVector }[] {
-    const { clock: time } = this.#environment;
+    const { clock: time, liveness } = this.#environment;
     return (this.#stored.get(partition) ?? []).map(({ atMs, clock }) => ({
-      atMs: time.monotonicMs() - Math.max(0, time.wallMs() - atMs),
+      atMs: time.monotonicMs() - Math.max(0, liveness.expiryNowMs() - atMs),
       clock,
     }));
   }
 
   #save(partition: number, { samples }: AgedClock): void {
-    const { clock: time, commit } = this.#environment;
+    const { clock: time, commit, liveness } = this.#environment;
     const ages = samples.map(({ atMs, clock }) => ({
-      atMs: time.wallMs() - (time.monotonicMs() - atMs),
+      atMs: liveness.expiryNowMs() - (time.monotonicMs() - atMs),
       clock,
     }));
     commit.put(logAgesKey(partition), sealLogAges(partition, ages));

@@ -81,6 +81,42 @@ export const DELETING: readonly Mutant[] = [
     ],
   },
   {
+    name: "absence-dated-once",
+    rule: "hints",
+    why: "the clock at the start tells for how long a peer has been away",
+    edits: [
+      {
+        file: "src/replication/hints/down-peers.ts",
+        find: "this.#restored.push(this.#begin(member, absence));",
+        replace: "this.#begin(member, absence);",
+      },
+    ],
+  },
+  {
+    name: "absence-dated-by-a-wrong-clock",
+    rule: "hints",
+    why: "the own clock tells when a peer was lost",
+    edits: [
+      {
+        file: "src/replication/hints/down-peers.ts",
+        find: "\n    this.#begin(member, { sinceMs: this.#environment.liveness.expiryNowMs()",
+        replace: "\n    this.#begin(member, { sinceMs: this.#environment.clock.wallMs()",
+      },
+    ],
+  },
+  {
+    name: "log-aged-by-a-wrong-clock",
+    rule: "hints",
+    why: "the own clock tells how old a stored log is",
+    edits: [
+      {
+        file: "src/replication/hints/log-trimming.ts",
+        find: "liveness.expiryNowMs() - atMs",
+        replace: "time.wallMs() - atMs",
+      },
+    ],
+  },
+  {
     name: "trim-on-send",
     rule: "hints",
     why: "a log entry goes when it was sent to those who are there, whoever is away",
