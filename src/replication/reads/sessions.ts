@@ -89,13 +89,18 @@ export class Sessions {
     return members.toSorted((a, b) => rank(a) - rank(b));
   }
 
-  /** The dots that a token has to name, because some replica may lack them. */
+  /**
+   * The dots that a token has to name, because some replica may lack them. Once all replicas have held a dot at the same time, every
+   * later replica gets it, too. That is so for the dots of a closed actor.
+   */
   unstableDots(partition: number, dots: VersionVector): VersionVector {
     const { others } = this.#environment.replicaPeers(partition);
     const replica = this.#environment.replica(partition);
     const named = new VersionVector();
+    const isCurrent = this.#knowsPresentReplicas(partition);
     for (const [actor, counter] of dots.entries()) {
       const isHeld =
+        (isCurrent || replica?.durableClock.isClosed(actor) === true) &&
         replica?.durableClock.covers(actor, counter) === true &&
         others.every((member) => this.#peerClocks.get(partition, member).covers(actor, counter));
       if (!isHeld) named.raise(actor, counter);
@@ -127,6 +132,16 @@ export class Sessions {
       if (unstable.size > 0) named.set(partition, unstable);
     }
     return named;
+  }
+
+  /**
+   * Whether the known clocks of the peers describe the replicas as they are now. A later layout may have other replicas. And a peer that has said
+   * nothing on its present link may have been emptied, and filled by replicas that lacked a dot which it had acknowledged.
+   */
+  #knowsPresentReplicas(partition: number): boolean {
+    if (this.#environment.fence.isBehind) return false;
+    const { others } = this.#environment.replicaPeers(partition);
+    return others.every((member) => this.#stability.hasStated(member, partition));
   }
 
   #judge(replica: PartitionReplica, dots: VersionVector): "covered" | "behind" | Failure {

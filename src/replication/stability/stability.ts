@@ -107,6 +107,11 @@ export class Stability {
     return isKnown && this.#views.isPast(actor) && this.#settled(replica) !== undefined;
   }
 
+  /** Whether the member has told its clock on the link that is up. */
+  hasStated(member: number, partition: number): boolean {
+    return this.#statements.get(member, partition) !== undefined;
+  }
+
   /** Called once a round. Records which members keep tombstones from being purged. */
   noteBlockers(replicas: Iterable<PartitionReplica>): void {
     const withTombstones = [...replicas].filter(({ tombstones }) => tombstones.mayExist);

@@ -54,7 +54,10 @@ export class CallSession {
     if (token === undefined || token.length === 0) return undefined;
     const name = `${field}.session_token`;
     if (token.length > TOKEN_BYTES_MAX)
-      return badRequest(name, `${token.length} bytes; a token has at most ${TOKEN_BYTES_MAX}`);
+      return badRequest(
+        name,
+        `${token.length} bytes; a token has at most ${TOKEN_BYTES_MAX}: begin a new session`,
+      );
     try {
       const dots = decodeSession(token);
       const stray = tokenProblem(

@@ -65,9 +65,7 @@ export class ClientPool {
     this.#history = history;
     this.#disks = disks;
     this.#random = random;
-    this.#sessions = new ClientSessions(disks.clocks, () =>
-      restingLayout(cluster) === cluster.view.layout.version ? cluster.view : undefined,
-    );
+    this.#sessions = new ClientSessions(disks.clocks);
     const checks = new WriteChecks(disks, (actor) => cluster.isRunning(actor));
     this.#calls = new ClientCalls(cluster, history, requestIdWindowMs, checks, tell);
     this.#lifetimes = new LifetimeClients(this.#calls, history, () => this.#requestId());

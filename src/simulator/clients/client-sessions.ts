@@ -4,7 +4,6 @@
  */
 import { VersionVector } from "../../causality/index.js";
 import type { Outcome } from "../../replication/index.js";
-import type { LayoutView } from "../../topology/index.js";
 import { checkTokenKeeps } from "../invariants/sessions.js";
 import type { DiskClocks } from "../ledgers/disk-clocks.js";
 
@@ -25,12 +24,9 @@ export interface CallSession {
 export class ClientSessions {
   readonly #sessions = new Map<number, Session>();
   readonly #clocks: DiskClocks;
-  readonly #restingView: () => LayoutView | undefined;
 
-  /** @param restingView that of the layout by which all nodes go, if there is one */
-  constructor(clocks: DiskClocks, restingView: () => LayoutView | undefined) {
+  constructor(clocks: DiskClocks) {
     this.#clocks = clocks;
-    this.#restingView = restingView;
   }
 
   of(client: number, partition: number): CallSession {
@@ -39,22 +35,9 @@ export class ClientSessions {
       name: `${client}/${session.number}`,
       begin: () => {
         const before = session.seen.get(partition) ?? NOTHING;
-        const version = this.#restingView()?.layout.version;
-        const saw = (outcome: Outcome): void => {
-          this.#checkToken(partition, version, before, outcome);
-          this.#saw(client, session, partition, before, outcome);
-        };
-        return { seen: before, saw };
+        return { seen: before, saw: (outcome) => this.#saw(client, session, partition, before, outcome) };
       },
     };
-  }
-
-  /** If the layout changed during the call, nobody knows which replicas its coordinator has counted. */
-  #checkToken(partition: number, version: number | undefined, sent: VersionVector, outcome: Outcome): void {
-    if (outcome.kind === "failed" || outcome.seen === undefined) return;
-    const view = this.#restingView();
-    if (view !== undefined && view.layout.version === version)
-      checkTokenKeeps({ sent, answered: outcome.seen }, partition, view.replicaSet(partition), this.#clocks);
   }
 
   #saw(client: number, session: Session, partition: number, before: VersionVector, outcome: Outcome): void {
@@ -64,6 +47,7 @@ export class ClientSessions {
       return;
     }
     if (outcome.seen === undefined) return;
+    checkTokenKeeps({ sent: before, answered: outcome.seen }, partition, this.#clocks);
     const now = session.seen.get(partition) ?? NOTHING;
     const seen = outcome.seen.copy();
     if (now !== before) seen.join(now);

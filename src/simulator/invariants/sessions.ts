@@ -38,20 +38,19 @@ export function checkSessions(
   }
 }
 
-/** The token of an answer replaces the one that was sent. It may leave out only the dots that all replicas have had. */
+/** The token of an answer replaces the one that was sent. It may leave out only the dots that every replica has, unless that is in doubt. */
 export function checkTokenKeeps(
   { answered, sent }: { readonly sent: VersionVector; readonly answered: VersionVector },
   partition: number,
-  replicas: readonly number[],
-  clocks: Pick<DiskClocks, "hasHeld">,
+  clocks: Pick<DiskClocks, "replicaWithout">,
 ): void {
   for (const dot of sent.dots) {
     if (answered.covers(dot.actor, dot.counter)) continue;
-    const lacking = replicas.find((node) => !clocks.hasHeld(node, partition, dot));
+    const lacking = clocks.replicaWithout(partition, dot);
     if (lacking !== undefined)
       throw new Violation(
         "r",
-        `a token loses ${formatDot(dot)} of partition ${partition}, which node ${lacking} has never had`,
+        `a token loses ${formatDot(dot)} of partition ${partition}, which node ${lacking} lacks`,
       );
   }
 }

@@ -264,6 +264,17 @@ export class DiskClocks {
     return this.#disk(node, partition)?.clock.covers(actor, counter) === true;
   }
 
+  /** A replica that lacks the dot, and is in no doubt. Disks that may have gone back unnoticed are left out. */
+  replicaWithout(partition: number, { actor, counter }: Dot): number | undefined {
+    return this.#memberDisksOf(partition).find(
+      ({ last, node }) =>
+        last?.clock.covers(actor, counter) === false &&
+        last.doubt === undefined &&
+        !this.#lostUnseen.has(node) &&
+        this.#view?.isReplica(partition, node) !== false,
+    )?.node;
+  }
+
   /** Whether the dot was lost with the disk of its minter, and no other disk has it. */
   isLost(partition: number, { actor, counter }: Dot): boolean {
     if (!this.#lost.has(actorMember(actor))) return false;

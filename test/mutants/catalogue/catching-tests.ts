@@ -306,6 +306,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "absence-dated-once": { file: "test/simulation/hints.test.ts" },
   "absence-dated-by-a-wrong-clock": { file: "test/simulation/hints.test.ts" },
   "log-aged-by-a-wrong-clock": { file: "test/simulation/hints.test.ts" },
+  "token-trusts-an-absent-peer": { file: "test/simulation/session-moves.test.ts" },
+  "token-shortened-by-an-old-layout": { file: "test/simulation/session-moves.test.ts" },
   "held-answers-starve": { file: "test/simulation/full-queues.test.ts" },
   "held-beyond-the-deadline": { file: "test/simulation/full-queues.test.ts" },
   "full-link-leads-to-another-region": { file: "test/simulation/full-queues.test.ts" },

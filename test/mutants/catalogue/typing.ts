@@ -187,6 +187,30 @@ export const TYPING: readonly Mutant[] = [
     ],
   },
   {
+    name: "token-trusts-an-absent-peer",
+    rule: "19, sessions",
+    why: "a replica that is away still has what it has acknowledged",
+    edits: [
+      {
+        file: "src/replication/reads/sessions.ts",
+        find: "others.every((member) => this.#stability.hasStated(member, partition))",
+        replace: "others.length >= 0",
+      },
+    ],
+  },
+  {
+    name: "token-shortened-by-an-old-layout",
+    rule: "19, 25",
+    why: "the replicas of the own layout are all that there are",
+    edits: [
+      {
+        file: "src/replication/reads/sessions.ts",
+        find: "if (this.#environment.fence.isBehind) return false;",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "token-of-the-last-call",
     rule: "19, sessions",
     why: "what a call has seen is the token of the next one, and what was before it is covered by then",

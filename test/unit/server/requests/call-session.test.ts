@@ -37,15 +37,18 @@ describe("the token of a call", () => {
     expect(CallSession.of(token, "options", node)).toBeInstanceOf(CallSession);
   });
 
-  it.each([["is longer than any session needs", tokenOf(32_768, 9), "a token has at most 524288"]])(
-    "is refused if it %s",
-    (_what, token, message) => {
-      expect(CallSession.of(token, "options", node)).toMatchObject({
-        reason: "BAD_REQUEST",
-        message: expect.stringContaining(message),
-      });
-    },
-  );
+  it.each([
+    [
+      "is longer than any session needs",
+      tokenOf(32_768, 9),
+      "a token has at most 524288: begin a new session",
+    ],
+  ])("is refused if it %s", (_what, token, message) => {
+    expect(CallSession.of(token, "options", node)).toMatchObject({
+      reason: "BAD_REQUEST",
+      message: expect.stringContaining(message),
+    });
+  });
 });
 
 describe("the token after a call", () => {

@@ -180,12 +180,12 @@ describe("(r) a session that writes values", () => {
 });
 
 describe("(r) a token", () => {
-  it("keeps a dot until all replicas have had it", () => {
+  it("keeps a dot until all replicas have it", () => {
     const upTo = (counter: number) => VersionVector.from([[actorOf(1, 1), counter]]);
-    const check = (answered: VersionVector, holders: readonly number[]) => () =>
-      checkTokenKeeps({ sent: upTo(2), answered }, 0, [1, 2], { hasHeld: (node) => holders.includes(node) });
-    expect(check(upTo(2), [1])).not.toThrow();
-    expect(check(new VersionVector(), [1, 2])).not.toThrow();
-    expect(check(upTo(1), [1])).toThrow("a token loses 1.1:2 of partition 0, which node 2 has never had");
+    const check = (answered: VersionVector, lacking?: number) => () =>
+      checkTokenKeeps({ sent: upTo(2), answered }, 0, { replicaWithout: () => lacking });
+    expect(check(upTo(2), 2)).not.toThrow();
+    expect(check(new VersionVector())).not.toThrow();
+    expect(check(upTo(1), 2)).toThrow("a token loses 1.1:2 of partition 0, which node 2 lacks");
   });
 });

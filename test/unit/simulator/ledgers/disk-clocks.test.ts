@@ -40,3 +40,14 @@ it("a disk that has lost data still shows the purge of a tombstone from before",
   expect(clocks.isPurged(key, 7n, 30)).toBe(true);
   expect(clocks.isPurged(key, 8n, 30)).toBe(false);
 });
+
+it("names a replica that lacks a dot now, although it had it before its disk was emptied", () => {
+  const clocks = new DiskClocks();
+  clocks.batchWritten(2, [holding(2)]);
+  expect(clocks.replicaWithout(0, DOT)).toBeUndefined();
+  clocks.diskLost(2, "wiped");
+  clocks.batchWritten(2, [holding(1)]);
+  expect(clocks.replicaWithout(0, DOT)).toBe(2);
+  clocks.diskLost(2, "unseen");
+  expect(clocks.replicaWithout(0, DOT)).toBeUndefined();
+});
