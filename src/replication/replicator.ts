@@ -4,7 +4,7 @@ import type { AccessList } from "../access/index.js";
 import { actorIncarnation, actorMember } from "../causality/index.js";
 import { type Delta, FEATURES, type Message, type RowKey, type ViewMessage } from "../codec/index.js";
 import type { PartitionReplica } from "../replica/index.js";
-import { type Layout, nameOf, sharedUnawares, takenOverEarly } from "../topology/index.js";
+import { filledAnew, type Layout, nameOf, sharedUnawares, takenOverEarly } from "../topology/index.js";
 import { Audit } from "./audit/audit.js";
 import { Repair, type RepairStep } from "./audit/repair.js";
 import { Scrubber } from "./audit/scrubber.js";
@@ -44,6 +44,7 @@ import { RowRepair } from "./repair/row-repair.js";
 import { ReplicaService } from "./replica-service.js";
 import type { ReplicationSettings } from "./replication-settings.js";
 import { ClockGossip } from "./stability/clock-gossip.js";
+import { SURVEY_MS } from "./stability/clock-survey.js";
 import { ExpiryReclaimer } from "./stability/expiry-reclaimer.js";
 import { OwedRows } from "./stability/owed-rows.js";
 import { closesSelf } from "./stability/self-closed.js";
@@ -451,6 +452,18 @@ export class Replicator {
       this.#antiEntropy.distrust(partition);
     for (const partition of sharedUnawares(view.layout, next, self.number))
       this.#antiEntropy.distrust(partition);
+    for (const { member, partition } of filledAnew(view.layout, next))
+      if (member !== self.number) this.#forgetFormerCopy(partition, member);
+  }
+
+  /** A peer may have dropped a copy with the writes that it had acknowledged. Only what it has told on its present link still counts. */
+  #forgetFormerCopy(partition: number, member: number): void {
+    if (this.#statements.get(member, partition) === undefined) this.peerClocks.forget(partition, member);
+    this.#writes.withdraw(
+      member,
+      partition,
+      this.peerClocks.get(partition, member).get(this.#environment.actor),
+    );
   }
 
   /**
@@ -530,13 +543,14 @@ export class Replicator {
     this.#forgetLayoutOf(peer);
   }
 
-  /** Once all operations are over that may have counted an answer of the peer. */
+  /** Waits until all operations and surveys are over that may have counted an answer of the peer. The end of a later link begins the wait anew. */
   #forgetLayoutOf(peer: number): void {
     const { clock, fence, links, timers } = this.#environment;
     if (!fence.isBehind) return;
-    const leftMs = Math.max(0, this.coordinator.endsByMs - clock.monotonicMs());
+    const leftMs = Math.max(SURVEY_MS, this.coordinator.endsByMs - clock.monotonicMs());
+    const generation = links.generationOf(peer);
     timers.after(leftMs + 1, () => {
-      if (!links.isUp(peer)) fence.forget(peer);
+      if (!links.isUp(peer) && links.generationOf(peer) === generation) fence.forget(peer);
     });
   }
 
@@ -577,6 +591,8 @@ export class Replicator {
         if (closesSelf(this.#environment, message)) return;
         // The statement comes first, because it says whether these acknowledgements vouch for the layout.
         this.#statements.set(from, message.partition, message);
+        // The sender may be a replica by a layout that is still to come. Its statement must not vouch for an older clock then.
+        this.peerClocks.set(message.partition, from, message.clock);
         for (const [actor, counter] of message.clock.entries())
           this.#writes.acknowledge(from, message.partition, actor, counter);
         this.#surviving.compare(message.partition);

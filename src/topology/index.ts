@@ -13,6 +13,7 @@ export {
   abortChange,
   advanceMoves,
   applyChange,
+  filledAnew,
   hostIdOf,
   type LayoutEdit,
   letGo,

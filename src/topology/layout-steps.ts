@@ -294,6 +294,26 @@ export function sharedUnawares(previous: Layout, next: Layout, number: number): 
   });
 }
 
+/**
+ * The replicas of the next layout that may have begun with nothing since the previous one. These are the new ones. If layouts were skipped, they are
+ * also those that were coming or leaving: such a replica may have dropped its copy in between.
+ */
+export function filledAnew(
+  previous: Layout,
+  next: Layout,
+): { readonly partition: number; readonly member: number }[] {
+  const movingIn = ({ moves }: Layout) =>
+    new Map(moves?.map(({ partition, replicas }) => [partition, replicas]));
+  const staying = next.version === previous.version + 1 ? movingIn(previous) : undefined;
+  const moving = movingIn(next);
+  return next.replicaSets.flatMap((set, partition) => {
+    const isNew = (member: number): boolean =>
+      !previous.replicaSets[partition]?.includes(member) && !staying?.get(partition)?.includes(member);
+    const coming = moving.get(partition)?.filter((member) => !set.includes(member)) ?? [];
+    return [...set, ...coming].filter(isNew).map((member) => ({ partition, member }));
+  });
+}
+
 /** Whether a partition has come back to a member with a removal, and the member has missed layouts before that one. */
 function mayHaveLeftUnawares(previous: Layout, { removed = [] }: Layout, number: number): boolean {
   return removed.some(({ layoutVersion, returned }) => {

@@ -449,11 +449,14 @@ describe("a node whose clock is hours off", () => {
     return cluster;
   }
 
-  it("keeps its hints if the clock is set soon after its start", () => {
+  it.each([
+    ["right", 4, -4],
+    ["ahead", 0, 4],
+  ])("keeps its hints if the clock is set %s soon after its start", (_how, hoursOff, hoursSet) => {
     const cluster = withHints(3);
-    restart(cluster, 4 * HOUR_MS);
+    restart(cluster, hoursOff * HOUR_MS);
     cluster.runFor(3_000);
-    cluster.node("eu-1").host.clock.step(-4 * HOUR_MS);
+    cluster.node("eu-1").host.clock.step(hoursSet * HOUR_MS);
     cluster.runFor(15_000);
     expect(hintsFor(cluster, "eu-1", "eu-3")).toMatchObject({ expired: 0, pending: 5 });
   });

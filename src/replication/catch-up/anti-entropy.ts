@@ -77,6 +77,8 @@ export class AntiEntropy {
   #next = 0;
   /** Dots that others hold, of the partitions that this round has looked at. */
   #missing = 0;
+  /** The partitions whose replicas hear their peers again once this node has the latest layout. */
+  readonly #awaitingLayout = new Set<number>();
 
   constructor(environment: Environment, parts: AntiEntropyParts) {
     this.#environment = environment;
@@ -238,7 +240,7 @@ export class AntiEntropy {
         source,
         this.isInDoubt(replica.partition, source) ? "is-in-doubt" : "caught-up",
       );
-    this.#hearAgain(replica.partition);
+    if (!this.#awaitingLayout.has(replica.partition)) this.#hearAgain(replica.partition);
   }
 
   /** Nobody was heard while a copy was under way, and peers tell an unchanged clock only now and then. */
@@ -373,10 +375,29 @@ export class AntiEntropy {
     member: number,
     how: "caught-up" | "holds-nothing" | "is-in-doubt",
   ): void {
+    if (this.#awaitsLayout(replica)) return this.#hearAfterLayout(replica.partition);
     this.#doubts.markHeard(replica, member, how, () => this.#clockGossip.sendToAllPeers(replica.partition));
     // The member gives its rows once it hears that this replica takes some.
     if (replica.doubt !== undefined && this.#doubts.isOwing(replica.partition, member))
       this.#clockGossip.tell([replica.partition]);
+  }
+
+  /**
+   * Whether a replica in doubt must count nobody as heard for now. By a later layout, other members may have the writes that it has forgotten
+   * (rule 25). A newcomer need not wait, because the next steps of its move make it hear the present replicas.
+   */
+  #awaitsLayout({ doubt, partition }: PartitionReplica): boolean {
+    const { fence, self, view } = this.#environment;
+    return doubt !== undefined && fence.isBehind && !view.isNewcomer(partition, self.number);
+  }
+
+  #hearAfterLayout(partition: number): void {
+    if (this.#awaitingLayout.has(partition)) return;
+    this.#awaitingLayout.add(partition);
+    this.#environment.fence.whenCurrent(() => {
+      this.#awaitingLayout.delete(partition);
+      this.#hearAgain(partition);
+    });
   }
 
   #fetchFrom(

@@ -72,7 +72,7 @@ export class AckSender {
   }
 }
 
-/** What each peer is known to hold durably, by partition. A peer may hold more, and never less. */
+/** What each peer is known to hold durably, by partition. A peer may hold more. It may hold less only if it has made no statement on its present link, because it may have been emptied since. */
 export class PeerClocks {
   readonly #clocks = new Map<number, Map<number, VersionVector>>();
   /** Members of which more is known, or less, than the store has. */
@@ -103,6 +103,10 @@ export class PeerClocks {
     if (known !== undefined) known.raise(actor, counter);
     else clocks.set(member, VersionVector.from([[actor, counter]]));
     this.#changed.add(member);
+  }
+
+  forget(partition: number, member: number): void {
+    this.set(partition, member, EMPTY);
   }
 
   /** Forgets a member that was removed from the cluster. */

@@ -72,7 +72,7 @@ export class DownPeers {
   /** Hint counts of absences that have ended. */
   readonly #totals = new Map<number, HintCounts>();
   readonly #seen = new Set<number>();
-  /** The absences from before the start. Each round of the grace period dates them anew, because the clock may have been wrong until then. */
+  /** The absences from before the start. Each round of the grace period may find them shorter, because the clock was ahead until then. */
   #restored: Away[] = [];
   #startedAtMs = 0;
   #timer: Timer | undefined;
@@ -198,7 +198,8 @@ export class DownPeers {
       if (liveness.isAlive(number)) this.#seen.add(number);
       else if (!this.#away.has(number) && (this.#seen.has(number) || !this.#isStarting())) this.#lose(number);
     }
-    for (const away of this.#restored) away.sinceMs = this.#monotonicMsOf(away.record);
+    for (const away of this.#restored)
+      away.sinceMs = Math.max(away.sinceMs, this.#monotonicMsOf(away.record));
     if (!this.#isStarting()) this.#restored = [];
     for (const [member, away] of [...this.#away]) this.#follow(member, away);
     if (!this.#isStarting()) this.#keepBudget();

@@ -204,6 +204,11 @@ export class QuorumTracker {
     if (!this.#succeeded.includes(member)) this.#succeeded = extended(this.#succeeded, member);
   }
 
+  /** Takes back the answer of a replica. */
+  withdraw(member: number): void {
+    this.#succeeded = this.#succeeded.filter((other) => other !== member);
+  }
+
   /** Notes that a fallback holds a copy for this replica. It counts as if the replica had answered. */
   addFallbackCopy(member: number): void {
     if (!this.#stoodIn.includes(member)) this.#stoodIn = extended(this.#stoodIn, member);

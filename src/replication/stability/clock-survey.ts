@@ -3,7 +3,8 @@ import { VersionVector } from "../../causality/index.js";
 import type { ChangesBody, RowKey } from "../../codec/index.js";
 import type { Environment } from "../environment.js";
 
-const ANSWER_MS = 2_000;
+/** No survey takes longer. */
+export const SURVEY_MS = 2_000;
 /** A request for the changes of an empty range is answered with the clock alone. */
 const NO_ROWS = { from: "" as RowKey, to: "" as RowKey, isReverse: false };
 
@@ -33,7 +34,7 @@ export function surveyClocks(
     for (const id of asked.values()) calls.cancel(id);
     done(answers);
   };
-  const timer = timers.after(ANSWER_MS, settle);
+  const timer = timers.after(SURVEY_MS, settle);
   const answered = (member: number, body: ChangesBody | undefined): void => {
     if (body?.kind === "changes") answers.set(member, { clock: body.clock, isPartial: body.isMore });
     asked.delete(member);
@@ -53,7 +54,7 @@ export function surveyClocks(
         since: undefined,
         seen: new VersionVector(),
         hasRows: false,
-        waitMs: waitsForDisks ? ANSWER_MS : 0,
+        waitMs: waitsForDisks ? SURVEY_MS : 0,
       }),
       (reply) => answered(member, reply?.body),
     );

@@ -85,6 +85,15 @@ export class PendingWrites {
     }
   }
 
+  /** Takes back the acknowledgements of a member beyond the counter that it is still known to hold. */
+  withdraw(partition: number, member: number, held: number): void {
+    const writes = this.#partitions.get(partition);
+    const known = writes?.acknowledged.find((each) => each.member === member);
+    if (writes === undefined || known === undefined || known.counter <= held) return;
+    known.counter = held;
+    for (const { item, number } of writes.waiting.entries()) if (number > held) item.tracker.withdraw(member);
+  }
+
   #of(partition: number): PartitionWrites {
     const known = this.#partitions.get(partition);
     if (known !== undefined) return known;

@@ -170,7 +170,7 @@ export class RequestLookup {
   #conclude(): void {
     if (this.#done === undefined || this.#isFlushing) return;
     const { fence, self } = this.#environment;
-    if (this.#found === undefined && !this.#followLayout()) return this.#beginAnew();
+    if (!this.#followLayout()) return this.#beginAnew();
     if (fence.isBehind) return;
     if (this.#found !== undefined) {
       this.#tracker = this.#tracker.under(this.#goal.parts());
@@ -184,7 +184,8 @@ export class RequestLookup {
 
   /**
    * Returns whether the answers so far hold under the present layout. They do if the same members have held the partition all the time. A member that
-   * has left may have applied the request, and handed it to a replica that had answered before. A layout that this lookup has not seen may hide that.
+   * has left may have applied the request, and handed it to a replica that had answered before. One that had the request may have dropped its copy.
+   * A layout that this lookup has not seen may hide that.
    */
   #followLayout(): boolean {
     const [before, present] = [this.#view, this.#environment.view];
@@ -198,6 +199,7 @@ export class RequestLookup {
   #beginAnew(): void {
     for (const [peer, question] of this.#open) this.#withdraw(peer, question);
     this.#unaware.clear();
+    this.#tracker = new QuorumTracker(this.#goal.parts());
     this.#askAll();
   }
 

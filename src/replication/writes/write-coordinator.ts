@@ -189,6 +189,11 @@ export class WriteCoordinator {
     if (actor === this.#environment.actor) this.#pending.acknowledge(partition, member, counter);
   }
 
+  /** See `PendingWrites`. */
+  withdraw(member: number, partition: number, held: number): void {
+    this.#pending.withdraw(partition, member, held);
+  }
+
   #lookUp(asked: Write, requestId: string): void {
     const over = this.#fences.retries.begin(requestId);
     const write: Write = {

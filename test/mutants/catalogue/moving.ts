@@ -246,6 +246,85 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "early-clock-is-not-kept",
+    rule: "25",
+    why: "the clock of a peer that is no replica says nothing",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "this.peerClocks.set(message.partition, from, message.clock);",
+        replace:
+          "if (this.#environment.view.isReplica(message.partition, from)) this.peerClocks.set(message.partition, from, message.clock);",
+      },
+    ],
+  },
+  {
+    name: "dropped-copy-is-remembered",
+    rule: "25",
+    why: "a new replica has what it acknowledged in an earlier move",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "if (this.#statements.get(member, partition) === undefined) this.peerClocks.forget(partition, member);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "layout-forgotten-during-a-survey",
+    rule: "25",
+    why: "only operations of clients count the answers of a peer",
+    edits: [{ file: "src/replication/replicator.ts", find: "Math.max(SURVEY_MS, ", replace: "Math.max(0, " }],
+  },
+  {
+    name: "layout-forgotten-by-an-earlier-link",
+    rule: "25",
+    why: "a peer without a link has had none since the wait began",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: " && links.generationOf(peer) === generation",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "dropped-copy-counts-for-a-write",
+    rule: "25",
+    why: "what was acknowledged stays so",
+    edits: [
+      {
+        file: "src/replication/writes/pending-writes.ts",
+        find: "if (number > held) item",
+        replace: "if (number < 0) item",
+      },
+    ],
+  },
+  {
+    name: "dropped-copy-counts-for-a-retry",
+    rule: "17, 25",
+    why: "a replica that had the request has it under every later layout",
+    edits: [
+      {
+        file: "src/replication/writes/request-lookup.ts",
+        find: "this.#tracker = new QuorumTracker(this.#goal.parts());",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "doubt-ends-by-an-old-layout",
+    rule: "13, 25",
+    why: "the replicas of the own layout are all that have to be heard",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "doubt !== undefined && fence.isBehind &&",
+        replace: "doubt === undefined && fence.isBehind &&",
+      },
+    ],
+  },
+  {
     name: "new-replica-is-in-no-doubt",
     rule: "13, 25",
     why: "a replica that is new has forgotten nothing, so nobody has to doubt it",

@@ -7,6 +7,7 @@ import { Fallback } from "../../../src/replication/hints/fallback.js";
 import { LogTrimming } from "../../../src/replication/hints/log-trimming.js";
 import type { RepairStep } from "../../../src/replication/index.js";
 import { Audit, Scrubber, Views } from "../../../src/replication/index.js";
+import { SURVEY_MS } from "../../../src/replication/stability/clock-survey.js";
 import { Statements } from "../../../src/replication/stability/statements.js";
 import { getOf, putOf } from "../../../src/simulator/index.js";
 import { nameOf } from "../../../src/topology/index.js";
@@ -64,20 +65,23 @@ it("doubts a replica that takes the place of a lost member before its move has e
 });
 
 describe("a later layout that a lost peer has named", () => {
-  /** An operation of one second is under way when the peer is lost. */
-  function lost() {
+  /** An operation is under way when the peer is lost. */
+  function lost(timeoutMs = 1_000) {
     const lab = new Lab({ eu: 3 });
     const { environment, replicator } = lab.node(1);
     hearOfLaterLayout(lab, 1, 2);
-    lab.begin(1, getOf("k"), { timeoutMs: 1_000 });
+    lab.begin(1, getOf("k"), { timeoutMs });
     environment.links.down(2);
     replicator.peerDown(2);
     return { lab, environment };
   }
 
-  it("is forgotten once the operations are over that may have counted that peer", () => {
-    const { environment, lab } = lost();
-    lab.runFor(990);
+  it.each([
+    ["operations", 5_000, 5_000],
+    ["surveys", 1_000, SURVEY_MS],
+  ])("is forgotten once the %s are over that may have counted that peer", (_what, timeoutMs, overMs) => {
+    const { environment, lab } = lost(timeoutMs);
+    lab.runFor(overMs - 10);
     expect(environment.fence.isBehind).toBe(true);
     lab.runFor(20);
     expect(environment.fence.isBehind).toBe(false);
@@ -86,7 +90,7 @@ describe("a later layout that a lost peer has named", () => {
   it("is still waited for if the peer is back by then", () => {
     const { environment, lab } = lost();
     environment.links.up(2);
-    lab.runFor(2_000);
+    lab.runFor(2 * SURVEY_MS);
     expect(environment.fence.isBehind).toBe(true);
   });
 });

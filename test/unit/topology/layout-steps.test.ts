@@ -8,6 +8,7 @@ import {
   createLayout,
   decodeLayout,
   encodeLayout,
+  filledAnew,
   giveUpMembers,
   type Layout,
   LayoutError,
@@ -338,6 +339,14 @@ describe("a member that becomes a replica", () => {
     const present = both.replicaSets[partition] ?? [];
     return [1, 2, 3, 4].find((number) => !present.includes(number)) ?? 0;
   }
+
+  it("may have begun with nothing when its move began, or in any layout that was skipped", () => {
+    const newcomers = moves.map(({ partition }) => ({ partition, member: newcomerTo(partition) }));
+    const after = advanceMoves(both, () => true) ?? both;
+    expect(filledAnew(layoutOf(4), both)).toEqual(newcomers);
+    expect(filledAnew(both, after)).toEqual([]);
+    expect(filledAnew(both, { ...after, version: after.version + 1 })).toEqual(newcomers);
+  });
 
   it("has caught up, if its move has gone through all steps", () => {
     const after = advanceMoves(both, () => true) ?? both;

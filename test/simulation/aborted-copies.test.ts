@@ -1,0 +1,130 @@
+/** A new replica acknowledges a write, drops its copy with an abort, and gets the partition anew without that write. No disk is lost. */
+import { expect, it, onTestFinished } from "vitest";
+import { VersionVector } from "../../src/causality/index.js";
+import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { change, isMoved, move, moveAndWait } from "./moving.js";
+
+const ONE = { consistency: { level: "ONE" } } as const;
+const ALL = { consistency: { level: "ALL" } } as const;
+
+/** Begins a move, and cuts eu-1 and the newcomers off. eu-7 never holds data, so it can bring eu-1 a layout without taking its writes. */
+function begin(plan: Record<string, number>) {
+  const waiting = ["eu-4", "eu-5", "eu-6", "eu-7"];
+  const cluster = SimulatedCluster.ready({ partitions: 1, regions: ["eu"], nodesPerRegion: 7, waiting });
+  onTestFinished(() => cluster.stopAll());
+  cluster.put("eu-1", "k", "old");
+  cluster.converge();
+  const newcomers = waiting.filter((id) => plan[id] === 1);
+  const rest = ["eu-2", "eu-3", ...waiting].filter((id) => !newcomers.includes(id));
+  const connect = (id: string, others: readonly string[]): void => {
+    for (const other of others)
+      cluster.world.network.heal(cluster.node(id).member.number, cluster.node(other).member.number);
+  };
+  move(cluster, "eu-2", plan);
+  cluster.runFor(100);
+  for (const one of ["eu-1", ...newcomers]) for (const other of rest) cluster.cut(one, other);
+  const tellLayout = (): void => {
+    connect("eu-1", ["eu-7"]);
+    const versionAt = (id: string): number => cluster.node(id).api.layout.version;
+    cluster.waitUntil("eu-1 has the layout", () => versionAt("eu-1") === versionAt("eu-2"));
+  };
+  const abortAndRepeat = (hearsOfAbort: boolean, pauseMs = 15_000): void => {
+    cluster.runFor(pauseMs);
+    for (const id of newcomers) expect(cluster.held(id, "k")).toEqual(["mine"]);
+    expect(change(cluster, "eu-2", { kind: "abort" })).toMatchObject({ kind: "changed" });
+    if (hearsOfAbort) tellLayout();
+    cluster.isolate("eu-1");
+    for (const id of newcomers) connect(id, ["eu-7"]);
+    cluster.runFor(pauseMs);
+    for (const id of newcomers) connect(id, rest);
+    cluster.runFor(pauseMs);
+    moveAndWait(cluster, "eu-2", plan);
+    cluster.runFor(pauseMs);
+    for (const id of newcomers) expect(cluster.held(id, "k")).toEqual(["old"]);
+  };
+  return { abortAndRepeat, cluster, connect, rest, tellLayout };
+}
+
+it("a former replica hands its writes over before it drops them, even to slow disks", () => {
+  const { abortAndRepeat, cluster } = begin({ "eu-1": 0, "eu-3": 0, "eu-4": 1, "eu-5": 1 });
+  for (let n = 0; n < 100; n++) cluster.put("eu-1", `a${n}`, "v".repeat(100_000), ONE);
+  expect(cluster.put("eu-1", "k", "mine", ONE).kind).toBe("written");
+  abortAndRepeat(true);
+  cluster.node("eu-1").host.disk.slowFactor = 20;
+  for (const id of ["eu-2", "eu-4", "eu-5"]) cluster.node(id).host.disk.slowFactor = 50;
+  cluster.healAll();
+  cluster.runFor(90_000);
+  expect(isMoved(cluster)).toBe(true);
+  expect(cluster.values("eu-2", "k", ALL)).toEqual(["mine"]);
+});
+
+it("a token keeps the write if the clock of the replica comes before the layout", () => {
+  const { abortAndRepeat, cluster, connect, rest } = begin({ "eu-3": 0, "eu-4": 1 });
+  let session = new VersionVector();
+  const put = cluster.put("eu-1", "k", "mine", { ...ONE, session });
+  if (put.kind !== "failed") session = put.seen ?? session;
+  abortAndRepeat(true);
+  const { api } = cluster.node("eu-1");
+  const { version } = api.layout;
+  cluster.node("eu-4").host.disk.slowFactor = 5_000;
+  connect("eu-1", ["eu-4"]);
+  cluster.waitUntil("eu-1 has the layout", () => api.layout.version > version);
+  connect("eu-1", rest);
+  for (let ms = 0; session.size > 0 && ms < 30_000; ms += 20) {
+    cluster.runFor(20);
+    const read = cluster.get("eu-1", "k", { ...ONE, session });
+    if (read.kind !== "failed") session = read.seen ?? session;
+  }
+  expect(cluster.values("eu-4", "k", { ...ONE, session })).not.toEqual(["old"]);
+});
+
+it.each(["write", "retry"])(
+  "a %s that still waits does not count the dropped copy for its quorum",
+  (kind) => {
+    const { abortAndRepeat, cluster, tellLayout } = begin({ "eu-3": 0, "eu-4": 1 });
+    const [isRetry, requestId] = [kind === "retry", "ab".repeat(16)];
+    if (isRetry) cluster.put("eu-1", "k", "mine", { ...ONE, requestId });
+    const pending = cluster.begin("eu-1", putOf("k", "mine"), {
+      timeoutMs: 30_000,
+      isOrdered: false,
+      isRetry,
+      requestId,
+    });
+    abortAndRepeat(false, 4_000);
+    tellLayout();
+    expect(cluster.waitFor(pending, 60_000)).toMatchObject({ kind: "failed", reason: "MAYBE_APPLIED" });
+  },
+);
+
+it.each([true, false])("the quarantine has the write; the node hears of the abort: %s", (hears) => {
+  const { abortAndRepeat, cluster, tellLayout } = begin({ "eu-3": 0, "eu-4": 1 });
+  expect(cluster.put("eu-1", "k", "mine", ONE).kind).toBe("written");
+  abortAndRepeat(hears);
+  tellLayout();
+  cluster.runFor(10_000);
+  const node = cluster.node("eu-1");
+  cluster.isolate("eu-1");
+  cluster.runFor(15_000);
+  let answer: string | undefined;
+  cluster.node("eu-2").api.removeMember("eu-1", (outcome) => {
+    answer = outcome.kind === "failed" ? outcome.message : outcome.kind;
+  });
+  cluster.runFor(15_000);
+  expect(answer).toBe("removed");
+  cluster.healAll();
+  cluster.runFor(15_000);
+  expect(cluster.values("eu-2", "k", ALL)).toEqual(["old"]);
+  const keys: string[] = [];
+  let isDone = false;
+  node.api.unreplicated(
+    (writes, next) => {
+      keys.push(...writes.map(({ key }) => key.toString()));
+      next();
+    },
+    () => {
+      isDone = true;
+    },
+  );
+  cluster.waitUntil("the quarantine is whole", () => isDone);
+  expect(keys).toEqual(["k"]);
+});

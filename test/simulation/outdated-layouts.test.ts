@@ -1,0 +1,164 @@
+/** A node that has heard of a later layout must not count answers by its old replica sets. */
+import { expect, it, onTestFinished } from "vitest";
+import type { Message } from "../../src/codec/index.js";
+import type { Failure, PartitionReadHandle } from "../../src/replication/index.js";
+import { getOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { ALL, shown, write } from "./lasting.js";
+import { moveAndWait } from "./moving.js";
+
+const QUORUM = { consistency: { level: "QUORUM" } } as const;
+
+function begin(options: Parameters<typeof SimulatedCluster.ready>[0]) {
+  const sent = new Set<string>();
+  const onMessage = (from: string, to: string, { type }: Message) => void sent.add(`${from} ${to} ${type}`);
+  const cluster = SimulatedCluster.ready({ partitions: 1, onMessage, ...options });
+  onTestFinished(() => cluster.stopAll());
+  cluster.put("eu-2", "k", "old", { consistency: ALL });
+  cluster.runFor(5_000);
+  const { network } = cluster.world;
+  const numberOf = (id: string): number => cluster.node(id).member.number;
+  return {
+    cluster,
+    split(side: readonly string[]): void {
+      for (const { member } of cluster.nodes)
+        if (!side.includes(member.nodeId)) for (const one of side) cluster.cut(one, member.nodeId);
+    },
+    connect: (a: string, b: string) => network.heal(numberOf(a), numberOf(b)),
+    delay: (a: string, b: string, baseMs: number) =>
+      network.setLatency(numberOf(a), numberOf(b), { baseMs, jitterMs: 0 }),
+    drop: (a: string, b: string) => network.dropLink(numberOf(a), numberOf(b)),
+    untilSent(...messages: string[]): void {
+      sent.clear();
+      const isSent = (): boolean => messages.every((each) => sent.has(each));
+      for (let ms = 0; ms < 60_000 && !isSent(); ms += 0.25) cluster.runFor(0.25);
+      expect(isSent(), messages.join()).toBe(true);
+    },
+  };
+}
+
+it("a doubt does not end by the old replica set", () => {
+  const waiting = ["us-1", "us-2", "us-3", "ap-1", "ap-2", "ap-3"];
+  const { cluster, connect, split } = begin({
+    seed: 1,
+    regions: ["eu", "us", "ap"],
+    nodesPerRegion: 3,
+    waiting,
+  });
+  const [id, stale] = ["eu-1", "eu-3"];
+  const node = cluster.node(id);
+  cluster.isolate(stale);
+  cluster.runFor(10_000);
+  moveAndWait(cluster, "eu-2", Object.fromEntries(waiting.map((each) => [each, 1])));
+  cluster.runFor(10_000);
+  const writers = ["us-1", "us-2", "us-3", "ap-1"];
+  split([id, ...writers]);
+  cluster.runFor(10_000);
+  expect(cluster.delete("us-1", "k", QUORUM).kind).toBe("written");
+  cluster.stop(node);
+  cluster.wipe(node);
+  cluster.isolate(id);
+  connect(id, stale);
+  cluster.start(node);
+  cluster.runFor(10_000);
+  connect(id, "eu-2");
+  cluster.runFor(10_000);
+  cluster.healAll();
+  split(writers);
+  cluster.runFor(20_000);
+  expect(cluster.values("eu-2", "k", QUORUM)).not.toEqual(["old"]);
+});
+
+it("a backup does not count a peer whose later layout was forgotten", () => {
+  const shape = { regions: ["eu", "us"], nodesPerRegion: 4, waiting: ["eu-4", "us-4"] };
+  const { cluster, connect, split, untilSent } = begin({ seed: 1, ...shape });
+  split(["eu-1", "us-1"]);
+  cluster.runFor(15_000);
+  moveAndWait(cluster, "eu-2", { "eu-1": 0, "eu-4": 1 });
+  cluster.runFor(5_000);
+  cluster.isolate("eu-2");
+  cluster.runFor(10_000);
+  expect(cluster.put("eu-3", "k", "new").kind).toBe("written");
+
+  const { api, host } = cluster.node("eu-1");
+  host.disk.slowFactor = 200;
+  connect("eu-1", "eu-2");
+  untilSent("eu-2 eu-1 layout");
+  let read: PartitionReadHandle | Failure | undefined;
+  api.readPartition(
+    { partition: 0, since: undefined, bucket: undefined, prefix: Buffer.alloc(0) },
+    (begun) => {
+      read = begun;
+    },
+  );
+  cluster.runFor(10);
+  cluster.kill(cluster.node("eu-2"));
+  cluster.waitUntil("the backup is answered", () => read !== undefined);
+  host.disk.slowFactor = 1;
+  expect(read).toMatchObject({ kind: "failed", reason: "NOT_READY" });
+});
+
+it("the timer of an earlier link does not release a later write", () => {
+  const shape = { regions: ["eu"], nodesPerRegion: 4, waiting: ["eu-4"] };
+  const { cluster, connect, delay, drop, untilSent } = begin({ seed: 4, ...shape });
+  cluster.isolate("eu-3");
+  cluster.runFor(15_000);
+  moveAndWait(cluster, "eu-2", { "eu-3": 0, "eu-4": 1 });
+  cluster.runFor(5_000);
+  cluster.isolate("eu-2");
+  cluster.runFor(10_000);
+  const { api, host } = cluster.node("eu-3");
+  delay("eu-3", "eu-2", 5);
+  connect("eu-3", "eu-2");
+  untilSent("eu-2 eu-3 view");
+  cluster.begin("eu-3", getOf("x"), { timeoutMs: 700 });
+  // With this seed, the version of the layout arrives, and the layout is lost.
+  drop("eu-3", "eu-2");
+  cluster.runFor(20);
+  untilSent("eu-3 eu-2 view");
+  expect(api.layout.version).toBe(1);
+  const pending = cluster.begin("eu-3", write("multi", "new"), QUORUM);
+  cluster.runFor(4);
+  host.disk.slowFactor = 2_000;
+  cluster.runFor(100);
+  cluster.kill(cluster.node("eu-2"));
+  const outcome = cluster.waitFor(pending);
+  host.disk.slowFactor = 1;
+  expect(outcome).toMatchObject({ kind: "failed", reason: "MAYBE_APPLIED" });
+});
+
+it("a counter is not reclaimed by a survey of the old replica set", () => {
+  const waiting = ["ap-1", "ap-2", "ap-3"];
+  const { cluster, connect, drop, split, untilSent, delay } = begin({
+    seed: 1,
+    regions: ["eu", "us", "ap"],
+    nodesPerRegion: 4,
+    waiting: [...waiting, "eu-4", "us-4", "ap-4"],
+  });
+  cluster.execute(cluster.node("eu-2"), write("counter", "", 60_000), { consistency: ALL });
+  // With a third clock in sight, eu-1 goes on reclaiming.
+  split(["eu-1", "us-1", "eu-4"]);
+  cluster.runFor(10_000);
+  moveAndWait(cluster, "eu-2", { "ap-1": 1, "ap-2": 1, "ap-3": 1 });
+  cluster.runFor(5_000);
+  split(waiting);
+  cluster.execute(cluster.node("ap-1"), write("counter", "", 900_000));
+  expect(shown(cluster, "ap-1", "counter")).toBe("2");
+  cluster.runFor(150_000);
+  const peers = ["eu-2", "eu-3", "us-2", "us-3"];
+  const { disk } = cluster.node("eu-1").host;
+  disk.slowFactor = 10_000;
+  delay("eu-1", "us-1", 250);
+  for (const peer of peers) connect("eu-1", peer);
+  untilSent(...peers.map((peer) => `${peer} eu-1 changes-reply`));
+  cluster.runFor(100);
+  for (const peer of peers) drop("eu-1", peer);
+  cluster.runFor(45);
+  for (const peer of peers) cluster.cut("eu-1", peer);
+  cluster.runFor(1_000);
+  disk.slowFactor = 1;
+  for (const peer of peers) connect("eu-1", peer);
+  cluster.runFor(90_000);
+  cluster.healAll();
+  cluster.runFor(30_000);
+  expect(shown(cluster, "ap-1", "counter", ALL)).toBe("2");
+});
