@@ -14,7 +14,7 @@
  *
  * Of the files beside the rooms, `bounds.ts`, `counters.ts` and `replication-settings.ts` are below all of them, and
  * `environment.ts` is between `links` and `deltas`. The others are above: `coordinator.ts` routes operations,
- * `replica-service.ts` answers peers, and `replicator.ts` builds it all.
+ * `replica-service.ts` answers peers, `former-copies.ts` voids what they said of copies that they have dropped, and `replicator.ts` builds it all.
  */
 
 export { AUDIT_INTERVAL_MS, Audit } from "./audit/audit.js";

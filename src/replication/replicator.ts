@@ -2,9 +2,16 @@
 
 import type { AccessList } from "../access/index.js";
 import { actorIncarnation, actorMember } from "../causality/index.js";
-import { type Delta, FEATURES, type Message, type RowKey, type ViewMessage } from "../codec/index.js";
+import {
+  type ClockMessage,
+  type Delta,
+  FEATURES,
+  type Message,
+  type RowKey,
+  type ViewMessage,
+} from "../codec/index.js";
 import type { PartitionReplica } from "../replica/index.js";
-import { filledAnew, type Layout, nameOf, sharedUnawares, takenOverEarly } from "../topology/index.js";
+import { type Layout, movedUnawares, nameOf, sharedUnawares, takenOverEarly } from "../topology/index.js";
 import { Audit } from "./audit/audit.js";
 import { Repair, type RepairStep } from "./audit/repair.js";
 import { Scrubber } from "./audit/scrubber.js";
@@ -19,6 +26,7 @@ import { LagTracker } from "./deltas/lag-tracker.js";
 import { DeltaReceiver } from "./deltas/receiver.js";
 import { DeltaSender } from "./deltas/sender.js";
 import type { Environment } from "./environment.js";
+import { FormerCopies } from "./former-copies.js";
 import { AccessGossip } from "./gossip/access-gossip.js";
 import { DiskRoom } from "./gossip/disk-room.js";
 import { DrainNotices } from "./gossip/drain-notices.js";
@@ -113,6 +121,7 @@ export class Replicator {
   readonly #statements = new Statements();
   readonly #clockGossip: ClockGossip;
   readonly #owedRows: OwedRows;
+  readonly #formerCopies: FormerCopies;
   readonly #writes: WriteCoordinator;
   readonly #service: ReplicaService;
   readonly #fences: RequestFences;
@@ -246,6 +255,14 @@ export class Replicator {
     this.partitionReads = new PartitionReads(environment, fetch, doubtsLayout);
     this.reclaimer = new ExpiryReclaimer(environment, deltaSender, this.#statements);
     this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);
+    this.#formerCopies = new FormerCopies(environment, {
+      antiEntropy: this.#antiEntropy,
+      downPeers: this.downPeers,
+      peerClocks: this.peerClocks,
+      statements: this.#statements,
+      views: this.#views,
+      writes: this.#writes,
+    });
     this.#trimming = new LogTrimming(environment, this.peerClocks, this.downPeers, settings);
     this.#scrubber = new Scrubber(environment, settings.auditIntervalMs * SCRUB_INTERVALS);
     const healers = { rowRepair: this.#rowRepair, votes: this.#votes };
@@ -447,23 +464,19 @@ export class Replicator {
   /** A later layout is in the batch of this turn. What has to be remembered with it is in the same one. */
   layoutStored(next: Layout): void {
     const { self, view } = this.#environment;
+    // No move passes the step `both` without its newcomers. So a newcomer that has missed that step has lost data, too.
+    for (const partition of movedUnawares(view.layout, next, self.number))
+      if (
+        view.isNewcomer(partition, self.number) ||
+        (this.votes.hasForgotten && next.version > view.layout.version + 1)
+      )
+        this.#antiEntropy.distrust(partition);
     this.votes.layoutStored(next);
     for (const partition of takenOverEarly(view.layout, next, self.number))
       this.#antiEntropy.distrust(partition);
     for (const partition of sharedUnawares(view.layout, next, self.number))
       this.#antiEntropy.distrust(partition);
-    for (const { member, partition } of filledAnew(view.layout, next))
-      if (member !== self.number) this.#forgetFormerCopy(partition, member);
-  }
-
-  /** A peer may have dropped a copy with the writes that it had acknowledged. Only what it has told on its present link still counts. */
-  #forgetFormerCopy(partition: number, member: number): void {
-    if (this.#statements.get(member, partition) === undefined) this.peerClocks.forget(partition, member);
-    this.#writes.withdraw(
-      member,
-      partition,
-      this.peerClocks.get(partition, member).get(this.#environment.actor),
-    );
+    this.#formerCopies.layoutStored(next);
   }
 
   /**
@@ -580,6 +593,7 @@ export class Replicator {
       case "ack":
         this.#environment.hlc.observe(message.hlc);
         for (const entry of message.entries) {
+          if (this.#formerCopies.isOfFormerCopy(from, entry.partition)) continue;
           this.peerClocks.raise(entry.partition, from, entry.actor, entry.counter);
           this.#writes.acknowledge(from, entry.partition, entry.actor, entry.counter);
         }
@@ -588,16 +602,7 @@ export class Replicator {
         if (message.counter === 0) return this.#clockGossip.repeat(from, message.partition);
         return this.#receiver.remind(message);
       case "clock":
-        if (closesSelf(this.#environment, message)) return;
-        // The statement comes first, because it says whether these acknowledgements vouch for the layout.
-        this.#statements.set(from, message.partition, message);
-        // The sender may be a replica by a layout that is still to come. Its statement must not vouch for an older clock then.
-        this.peerClocks.set(message.partition, from, message.clock);
-        for (const [actor, counter] of message.clock.entries())
-          this.#writes.acknowledge(from, message.partition, actor, counter);
-        this.#surviving.compare(message.partition);
-        this.#owedRows.receive(from, message);
-        return this.#antiEntropy.receive(from, message);
+        return this.#takeClock(from, message);
       case "view":
         return this.#takeView(from, message);
       case "layout":
@@ -671,6 +676,21 @@ export class Replicator {
       case "credit":
         return;
     }
+  }
+
+  #takeClock(from: number, message: ClockMessage): void {
+    if (closesSelf(this.#environment, message)) return;
+    if (this.#formerCopies.isOfFormerCopy(from, message.partition))
+      return this.#environment.hlc.observe(message.hlc);
+    // The statement comes first, because it says whether these acknowledgements vouch for the layout.
+    this.#statements.set(from, message.partition, message);
+    // The sender may be a replica by a layout that is still to come. Its statement must not vouch for an older clock then.
+    this.peerClocks.set(message.partition, from, message.clock);
+    for (const [actor, counter] of message.clock.entries())
+      this.#writes.acknowledge(from, message.partition, actor, counter);
+    this.#surviving.compare(message.partition);
+    this.#owedRows.receive(from, message);
+    this.#antiEntropy.receive(from, message);
   }
 
   #takeView(from: number, message: ViewMessage): void {

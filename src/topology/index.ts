@@ -17,6 +17,7 @@ export {
   hostIdOf,
   type LayoutEdit,
   letGo,
+  movedUnawares,
   type Newcomer,
   planOf,
   sharedUnawares,

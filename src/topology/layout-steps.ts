@@ -295,21 +295,38 @@ export function sharedUnawares(previous: Layout, next: Layout, number: number): 
 }
 
 /**
+ * The partitions of a member whose move has passed the step `both` without its knowledge. A member that has lost data may have ended its doubt
+ * about them among the former replicas.
+ */
+export function movedUnawares(previous: Layout, next: Layout, number: number): number[] {
+  const moves = new Map(previous.moves?.map((move) => [move.partition, move]));
+  return next.replicaSets.flatMap((set, partition) => {
+    const move = moves.get(partition);
+    const hasCounted = (member: number): boolean =>
+      previous.replicaSets[partition]?.includes(member) === true ||
+      (move?.step === "both" && move.replicas.includes(member));
+    return set.length > 1 && set.includes(number) && !set.every(hasCounted) ? [partition] : [];
+  });
+}
+
+/**
  * The replicas of the next layout that may have begun with nothing since the previous one. These are the new ones. If layouts were skipped, they are
- * also those that were coming or leaving: such a replica may have dropped its copy in between.
+ * also those that were coming or leaving, unless their step is still the same: such a replica may have dropped its copy in between.
  */
 export function filledAnew(
   previous: Layout,
   next: Layout,
 ): { readonly partition: number; readonly member: number }[] {
-  const movingIn = ({ moves }: Layout) =>
-    new Map(moves?.map(({ partition, replicas }) => [partition, replicas]));
-  const staying = next.version === previous.version + 1 ? movingIn(previous) : undefined;
-  const moving = movingIn(next);
+  const [before, after] = [previous, next].map(
+    ({ moves }) => new Map(moves?.map((move) => [move.partition, move])),
+  );
   return next.replicaSets.flatMap((set, partition) => {
+    const [former, move] = [before?.get(partition), after?.get(partition)];
+    const staying =
+      next.version === previous.version + 1 || former?.since === move?.since ? former : undefined;
     const isNew = (member: number): boolean =>
-      !previous.replicaSets[partition]?.includes(member) && !staying?.get(partition)?.includes(member);
-    const coming = moving.get(partition)?.filter((member) => !set.includes(member)) ?? [];
+      !previous.replicaSets[partition]?.includes(member) && !staying?.replicas.includes(member);
+    const coming = move?.replicas.filter((member) => !set.includes(member)) ?? [];
     return [...set, ...coming].filter(isNew).map((member) => ({ partition, member }));
   });
 }

@@ -2,10 +2,13 @@
 import { expect, it, onTestFinished } from "vitest";
 import { VersionVector } from "../../src/causality/index.js";
 import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { hasAllOf } from "./inspected.js";
 import { change, isMoved, move, moveAndWait } from "./moving.js";
 
 const ONE = { consistency: { level: "ONE" } } as const;
 const ALL = { consistency: { level: "ALL" } } as const;
+const PLAN = { "eu-3": 0, "eu-4": 1 };
+const LONG = { timeoutMs: 30_000, isOrdered: false };
 
 /** Begins a move, and cuts eu-1 and the newcomers off. eu-7 never holds data, so it can bring eu-1 a layout without taking its writes. */
 function begin(plan: Record<string, number>) {
@@ -30,7 +33,7 @@ function begin(plan: Record<string, number>) {
   };
   const abortAndRepeat = (hearsOfAbort: boolean, pauseMs = 15_000): void => {
     cluster.runFor(pauseMs);
-    for (const id of newcomers) expect(cluster.held(id, "k")).toEqual(["mine"]);
+    for (const id of newcomers) expect(hasAllOf(cluster, id, "eu-1")).toBe(true);
     expect(change(cluster, "eu-2", { kind: "abort" })).toMatchObject({ kind: "changed" });
     if (hearsOfAbort) tellLayout();
     cluster.isolate("eu-1");
@@ -59,7 +62,7 @@ it("a former replica hands its writes over before it drops them, even to slow di
 });
 
 it("a token keeps the write if the clock of the replica comes before the layout", () => {
-  const { abortAndRepeat, cluster, connect, rest } = begin({ "eu-3": 0, "eu-4": 1 });
+  const { abortAndRepeat, cluster, connect, rest } = begin(PLAN);
   let session = new VersionVector();
   const put = cluster.put("eu-1", "k", "mine", { ...ONE, session });
   if (put.kind !== "failed") session = put.seen ?? session;
@@ -81,27 +84,22 @@ it("a token keeps the write if the clock of the replica comes before the layout"
 it.each(["write", "retry"])(
   "a %s that still waits does not count the dropped copy for its quorum",
   (kind) => {
-    const { abortAndRepeat, cluster, tellLayout } = begin({ "eu-3": 0, "eu-4": 1 });
+    const { abortAndRepeat, cluster, tellLayout } = begin(PLAN);
     const [isRetry, requestId] = [kind === "retry", "ab".repeat(16)];
     if (isRetry) cluster.put("eu-1", "k", "mine", { ...ONE, requestId });
     const pending = cluster.begin("eu-1", putOf("k", "mine"), {
-      timeoutMs: 30_000,
-      isOrdered: false,
+      ...LONG,
       isRetry,
       requestId,
     });
     abortAndRepeat(false, 4_000);
     tellLayout();
-    expect(cluster.waitFor(pending, 60_000)).toMatchObject({ kind: "failed", reason: "MAYBE_APPLIED" });
+    expect(cluster.waitFor(pending, 60_000)).toMatchObject({ kind: "failed", reason: "QUORUM_TIMEOUT" });
   },
 );
 
-it.each([true, false])("the quarantine has the write; the node hears of the abort: %s", (hears) => {
-  const { abortAndRepeat, cluster, tellLayout } = begin({ "eu-3": 0, "eu-4": 1 });
-  expect(cluster.put("eu-1", "k", "mine", ONE).kind).toBe("written");
-  abortAndRepeat(hears);
-  tellLayout();
-  cluster.runFor(10_000);
+/** Removes eu-1 as dead, and returns the keys in its quarantine. */
+function quarantine(cluster: SimulatedCluster): string[] {
   const node = cluster.node("eu-1");
   cluster.isolate("eu-1");
   cluster.runFor(15_000);
@@ -126,5 +124,57 @@ it.each([true, false])("the quarantine has the write; the node hears of the abor
     },
   );
   cluster.waitUntil("the quarantine is whole", () => isDone);
-  expect(keys).toEqual(["k"]);
+  return keys;
+}
+
+it.each([true, false])("the quarantine has the write after a crash; hears of the abort: %s", (hears) => {
+  const { abortAndRepeat, cluster, tellLayout } = begin(PLAN);
+  cluster.put("eu-1", "k", "mine", ONE);
+  abortAndRepeat(hears);
+  tellLayout();
+  cluster.kill(cluster.node("eu-1"));
+  cluster.start(cluster.node("eu-1"));
+  cluster.runFor(10_000);
+  expect(quarantine(cluster)).toEqual(["k"]);
+});
+
+it("a statement from before the abort does not count, although its link has stayed", () => {
+  const { cluster, connect, rest, tellLayout } = begin(PLAN);
+  const pending = cluster.begin("eu-1", putOf("k", "mine"), LONG);
+  cluster.runFor(4_000);
+  expect(hasAllOf(cluster, "eu-4", "eu-1")).toBe(true);
+  change(cluster, "eu-2", { kind: "abort" });
+  tellLayout();
+  cluster.runFor(500);
+  connect("eu-4", rest);
+  cluster.runFor(5_000);
+  cluster.cut("eu-1", "eu-4");
+  moveAndWait(cluster, "eu-2", PLAN);
+  const outcome = cluster.waitFor(pending, 60_000);
+  expect(cluster.values("eu-2", "k")).toEqual(["old"]);
+  expect(outcome).toMatchObject({ kind: "failed" });
+  expect(quarantine(cluster)).toEqual(["k"]);
+});
+
+it("an acknowledgement that arrives after the second move has begun does not count", () => {
+  const { cluster, connect, rest } = begin(PLAN);
+  const [one, four] = [cluster.node("eu-1").member.number, cluster.node("eu-4").member.number];
+  for (const id of ["eu-1", "eu-4"]) connect(id, ["eu-7"]);
+  cluster.runFor(500);
+  cluster.world.network.setLatency(one, four, { baseMs: 1_000, jitterMs: 0 });
+  const pending = cluster.begin("eu-1", putOf("k", "mine"), LONG);
+  cluster.world.network.setLatency(four, one, { baseMs: 1_000, jitterMs: 0 });
+  cluster.runFor(1_300);
+  change(cluster, "eu-2", { kind: "abort" });
+  cluster.runFor(200);
+  // eu-4 learns of the second move only after its link to eu-1 is cut.
+  cluster.cut("eu-4", "eu-7");
+  move(cluster, "eu-2", PLAN);
+  cluster.runFor(800);
+  cluster.cut("eu-1", "eu-4");
+  connect("eu-4", rest);
+  const outcome = cluster.waitFor(pending, 60_000);
+  expect(cluster.values("eu-2", "k")).toEqual(["old"]);
+  expect(outcome).toMatchObject({ kind: "failed" });
+  expect(quarantine(cluster)).toEqual(["k"]);
 });

@@ -1,4 +1,6 @@
 /** What tests ask of a whole cluster, beside what its clients see: rows, tombstones, copies. */
+
+import { VersionVector } from "../../src/causality/index.js";
 import type { RowInspection } from "../../src/node/index.js";
 import type { RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import { logEntriesOn } from "../../src/simulator/ledgers/disk-log.js";
@@ -30,4 +32,16 @@ export function copiesHeld(cluster: Pick<SimulatedCluster, "nodes">): number {
 /** Log entries on the disk of a node. */
 export function logEntries({ host }: RunningNode): number {
   return logEntriesOn(host).size;
+}
+
+/** Whether a node's clock of the first partition covers that of another. A read cannot show this for a replica that is still being filled. */
+export function hasAllOf(cluster: SimulatedCluster, nodeId: string, other: string): boolean {
+  const [ours, theirs] = [nodeId, other].map(
+    (id) => cluster.node(id).api.inspect()?.partitions[0]?.durableClock,
+  );
+  return (
+    ours !== undefined &&
+    theirs !== undefined &&
+    VersionVector.from(ours).includes(VersionVector.from(theirs))
+  );
 }

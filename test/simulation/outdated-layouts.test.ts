@@ -4,7 +4,7 @@ import type { Message } from "../../src/codec/index.js";
 import type { Failure, PartitionReadHandle } from "../../src/replication/index.js";
 import { getOf, SimulatedCluster } from "../../src/simulator/index.js";
 import { ALL, shown, write } from "./lasting.js";
-import { moveAndWait } from "./moving.js";
+import { move, moveAndWait } from "./moving.js";
 
 const QUORUM = { consistency: { level: "QUORUM" } } as const;
 
@@ -123,7 +123,7 @@ it("the timer of an earlier link does not release a later write", () => {
   cluster.kill(cluster.node("eu-2"));
   const outcome = cluster.waitFor(pending);
   host.disk.slowFactor = 1;
-  expect(outcome).toMatchObject({ kind: "failed", reason: "MAYBE_APPLIED" });
+  expect(outcome).toMatchObject({ kind: "failed", reason: "QUORUM_TIMEOUT" });
 });
 
 it("a counter is not reclaimed by a survey of the old replica set", () => {
@@ -161,4 +161,34 @@ it("a counter is not reclaimed by a survey of the old replica set", () => {
   cluster.healAll();
   cluster.runFor(30_000);
   expect(shown(cluster, "ap-1", "counter", ALL)).toBe("2");
+});
+
+it("a doubt does not end by the step `copy` of a move that is over", () => {
+  const waiting = ["us-1", "us-2", "us-3", "ap-1", "ap-2", "ap-3"];
+  const shape = { regions: ["eu", "us", "ap"], nodesPerRegion: 3, waiting };
+  const { cluster, connect, split } = begin({ seed: 1, ...shape });
+  const [id, stale] = ["ap-2", "eu-3"];
+  const node = cluster.node(id);
+  move(cluster, stale, Object.fromEntries(waiting.map((each) => [each, 1])));
+  cluster.runFor(20);
+  cluster.isolate(stale);
+  cluster.runFor(30_000);
+  expect(cluster.node(stale).api.layout.moves).toMatchObject([{ step: "copy" }]);
+  expect(node.api.layout.moves).toBeUndefined();
+  const writers = ["us-1", "us-2", "us-3", "ap-1"];
+  split([id, ...writers]);
+  cluster.runFor(10_000);
+  expect(cluster.delete("us-1", "k", QUORUM).kind).toBe("written");
+  cluster.stop(node);
+  cluster.wipe(node);
+  cluster.isolate(id);
+  connect(id, stale);
+  cluster.start(node);
+  cluster.runFor(10_000);
+  connect(id, "eu-2");
+  cluster.runFor(10_000);
+  cluster.healAll();
+  split(writers);
+  cluster.runFor(20_000);
+  expect(cluster.values("eu-2", "k", QUORUM)).not.toEqual(["old"]);
 });

@@ -3,6 +3,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { VersionVector } from "../../src/causality/index.js";
 import type { Operation } from "../../src/replication/index.js";
 import { getOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { hasAllOf } from "./inspected.js";
 import { change, isMoved, move, moveAndWait } from "./moving.js";
 
 /** Starts a cluster with one partition, in which all replicas have an old value, and a session. */
@@ -36,7 +37,7 @@ it("when a replica that had the write gets the partition anew after an abort", (
   for (const one of ["eu-1", "eu-4"]) for (const other of rest) cluster.cut(one, other);
   expect(call("eu-1", putOf("k", "mine"))).toBe("written");
   cluster.runFor(15_000);
-  expect(cluster.held("eu-4", "k")).toEqual(["mine"]);
+  expect(hasAllOf(cluster, "eu-4", "eu-1")).toBe(true);
 
   expect(change(cluster, "eu-2", { kind: "abort" })).toMatchObject({ kind: "changed" });
   cluster.isolate("eu-1");

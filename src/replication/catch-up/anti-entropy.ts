@@ -204,6 +204,11 @@ export class AntiEntropy {
     this.#clockGossip.peerUp(peer);
   }
 
+  /** The peer is no source of the partition until it tells its clock again. */
+  forgetSource(peer: number, partition: number): void {
+    this.#sources.get(peer)?.delete(partition);
+  }
+
   peerDown(peer: number): void {
     this.#sources.delete(peer);
     this.#failures.note(peer);

@@ -72,7 +72,10 @@ export class AckSender {
   }
 }
 
-/** What each peer is known to hold durably, by partition. A peer may hold more. It may hold less only if it has made no statement on its present link, because it may have been emptied since. */
+/**
+ * What each peer is known to hold durably, by partition. A peer may hold more. It may hold less if it has lost its disk since
+ * its last statement. `FormerCopies` removes the clocks of copies that may have been dropped.
+ */
 export class PeerClocks {
   readonly #clocks = new Map<number, Map<number, VersionVector>>();
   /** Members of which more is known, or less, than the store has. */

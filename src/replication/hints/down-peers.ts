@@ -161,6 +161,11 @@ export class DownPeers {
     this.#environment.commit.put(peerKey(member), undefined);
   }
 
+  /** Stores what is known of these peers in the batch of this turn. */
+  save(members: Iterable<number>): void {
+    for (const member of members) this.#save(member);
+  }
+
   /** @param copiesHeld how many copies of sloppy writes this node keeps for a member */
   report(copiesHeld: (member: number) => number): PeerHints[] {
     const { self, view } = this.#environment;
@@ -360,7 +365,7 @@ export class DownPeers {
   }
 
   #saveChanged(): void {
-    for (const member of this.#peerClocks.takeChanged()) this.#save(member);
+    this.save(this.#peerClocks.takeChanged());
   }
 
   #sharedWith(member: number): readonly number[] {

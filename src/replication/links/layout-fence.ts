@@ -41,6 +41,11 @@ export class LayoutFence {
     if (this.#versions.delete(peer)) this.#compare();
   }
 
+  /** Whether the last frame of a peer was sent under a layout before this one. */
+  isBefore(peer: number, version: number): boolean {
+    return (this.#versions.get(peer) ?? version) < version;
+  }
+
   /** Whether a peer goes by a later layout than this node. */
   get isBehind(): boolean {
     return this.#latest > this.#present();

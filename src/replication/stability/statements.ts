@@ -51,6 +51,12 @@ export class Statements {
     if (this.#inDoubt.get(peer)?.size === 0) this.#inDoubt.delete(peer);
   }
 
+  forget(peer: number, partition: number): void {
+    this.#byPeer.get(peer)?.delete(partition);
+    this.#inDoubt.get(peer)?.delete(partition);
+    if (this.#inDoubt.get(peer)?.size === 0) this.#inDoubt.delete(peer);
+  }
+
   peerDown(peer: number): void {
     this.#byPeer.delete(peer);
     this.#inDoubt.delete(peer);

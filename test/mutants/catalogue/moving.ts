@@ -259,18 +259,6 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
-    name: "dropped-copy-is-remembered",
-    rule: "25",
-    why: "a new replica has what it acknowledged in an earlier move",
-    edits: [
-      {
-        file: "src/replication/replicator.ts",
-        find: "if (this.#statements.get(member, partition) === undefined) this.peerClocks.forget(partition, member);",
-        replace: "",
-      },
-    ],
-  },
-  {
     name: "layout-forgotten-during-a-survey",
     rule: "25",
     why: "only operations of clients count the answers of a peer",
@@ -321,6 +309,54 @@ export const MOVING: readonly Mutant[] = [
         file: "src/replication/catch-up/anti-entropy.ts",
         find: "doubt !== undefined && fence.isBehind &&",
         replace: "doubt === undefined && fence.isBehind &&",
+      },
+    ],
+  },
+  {
+    name: "late-acknowledgement-of-a-dropped-copy",
+    rule: "25",
+    why: "what arrives after a layout was sent under it",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "if (this.#formerCopies.isOfFormerCopy(from, entry.partition)) continue;",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "refilled-by-an-old-layout-for-good",
+    rule: "13, 25",
+    why: "a doubt that has ended is over under every later layout",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "this.votes.hasForgotten && next.version >",
+        replace: "this.votes.hasForgotten && 0 >",
+      },
+    ],
+  },
+  {
+    name: "dropped-copy-is-remembered",
+    rule: "25",
+    why: "a statement on the present link is about the present copy",
+    edits: [
+      {
+        file: "src/replication/former-copies.ts",
+        find: " || views.layoutVersionUnder(peer, told.view) < version",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "dropped-copy-stays-on-the-disk",
+    rule: "25",
+    why: "the clocks of peers are stored every few seconds anyway",
+    edits: [
+      {
+        file: "src/replication/former-copies.ts",
+        find: "this.#parts.downPeers.save(new Set(filled.map(({ member }) => member)));",
+        replace: "",
       },
     ],
   },

@@ -14,6 +14,7 @@ import {
   LayoutError,
   LayoutView,
   letGo,
+  movedUnawares,
   type Newcomer,
   planOf,
   removeMember,
@@ -345,7 +346,14 @@ describe("a member that becomes a replica", () => {
     const after = advanceMoves(both, () => true) ?? both;
     expect(filledAnew(layoutOf(4), both)).toEqual(newcomers);
     expect(filledAnew(both, after)).toEqual([]);
+    expect(filledAnew(both, { ...both, version: both.version + 2 })).toEqual([]);
     expect(filledAnew(both, { ...after, version: after.version + 1 })).toEqual(newcomers);
+  });
+
+  it("is unaware of a move if it has not seen the step in which both sets count", () => {
+    const after = advanceMoves(both, () => true) ?? both;
+    expect(movedUnawares(both, after, 2)).toEqual([]);
+    expect(movedUnawares(layoutOf(4), after, 2)).toEqual(moves.map(({ partition }) => partition));
   });
 
   it("has caught up, if its move has gone through all steps", () => {
