@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from "vitest";
 import type { Message } from "../../src/codec/index.js";
 import type { Failure, PartitionReadHandle } from "../../src/replication/index.js";
-import { getOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { SimulatedCluster } from "../../src/simulator/index.js";
 import { ALL, shown, write } from "./lasting.js";
 import { move, moveAndWait } from "./moving.js";
 
@@ -95,35 +95,6 @@ it("a backup does not count a peer whose later layout was forgotten", () => {
   cluster.waitUntil("the backup is answered", () => read !== undefined);
   host.disk.slowFactor = 1;
   expect(read).toMatchObject({ kind: "failed", reason: "NOT_READY" });
-});
-
-it("the timer of an earlier link does not release a later write", () => {
-  const shape = { regions: ["eu"], nodesPerRegion: 4, waiting: ["eu-4"] };
-  const { cluster, connect, delay, drop, untilSent } = begin({ seed: 4, ...shape });
-  cluster.isolate("eu-3");
-  cluster.runFor(15_000);
-  moveAndWait(cluster, "eu-2", { "eu-3": 0, "eu-4": 1 });
-  cluster.runFor(5_000);
-  cluster.isolate("eu-2");
-  cluster.runFor(10_000);
-  const { api, host } = cluster.node("eu-3");
-  delay("eu-3", "eu-2", 5);
-  connect("eu-3", "eu-2");
-  untilSent("eu-2 eu-3 view");
-  cluster.begin("eu-3", getOf("x"), { timeoutMs: 700 });
-  // With this seed, the version of the layout arrives, and the layout is lost.
-  drop("eu-3", "eu-2");
-  cluster.runFor(20);
-  untilSent("eu-3 eu-2 view");
-  expect(api.layout.version).toBe(1);
-  const pending = cluster.begin("eu-3", write("multi", "new"), QUORUM);
-  cluster.runFor(4);
-  host.disk.slowFactor = 2_000;
-  cluster.runFor(100);
-  cluster.kill(cluster.node("eu-2"));
-  const outcome = cluster.waitFor(pending);
-  host.disk.slowFactor = 1;
-  expect(outcome).toMatchObject({ kind: "failed", reason: "QUORUM_TIMEOUT" });
 });
 
 it("a counter is not reclaimed by a survey of the old replica set", () => {

@@ -87,6 +87,18 @@ describe("a later layout that a lost peer has named", () => {
     expect(environment.fence.isBehind).toBe(false);
   });
 
+  it("is waited for anew when a later link of the peer ends", () => {
+    const { environment, lab } = lost();
+    environment.links.up(2);
+    lab.runFor(SURVEY_MS / 2);
+    environment.links.down(2);
+    lab.node(1).replicator.peerDown(2);
+    lab.runFor(SURVEY_MS - 10);
+    expect(environment.fence.isBehind).toBe(true);
+    lab.runFor(20);
+    expect(environment.fence.isBehind).toBe(false);
+  });
+
   it("is still waited for if the peer is back by then", () => {
     const { environment, lab } = lost();
     environment.links.up(2);

@@ -507,6 +507,20 @@ describe("doubt", () => {
     expect(replica.doubt?.settled).toEqual([2, 3]);
   });
 
+  it("takes nobody for heard while the node waits for a later layout, and asks again afterwards", () => {
+    const { antiEntropy, node, started, tell } = deciding();
+    const { fence, view } = node.environment;
+    const replica = node.replica();
+    replica.setDoubt(newDoubt("regressed"));
+    fence.note(3, view.layout.version + 1);
+    tell(2, 0);
+    started();
+    antiEntropy.adopted(replica, 2, true);
+    expect([replica.doubt?.settled, started()]).toEqual([[], []]);
+    fence.forget(3);
+    expect(started()).toEqual([[0, 2, 0]]);
+  });
+
   it.each(["a round", "an empty clock"])(
     "takes empty peers for heard only once the layout is known to be the cluster's, at %s",
     (when) => {
