@@ -92,3 +92,10 @@ describe("voting in reads", () => {
     expect(isResolved(newDoubt("regressed"), ALONE)).toBe(true);
   });
 });
+
+it("the only replica that counts has to hear all replicas that are being filled", () => {
+  const peers: ReplicaPeers = { others: [2, 3], local: [2, 3], groups: [{ size: 1, others: [] }] };
+  const afterOne = afterHearing(newDoubt("regressed"), 2, "caught-up");
+  expect(isResolved(afterOne, peers)).toBe(false);
+  expect(isResolved(afterHearing(afterOne, 3, "caught-up"), peers)).toBe(true);
+});

@@ -64,6 +64,15 @@ it("doubts a replica that takes the place of a lost member before its move has e
   expect([1, 4].map((at) => lab.node(at).replica.doubt !== undefined)).toEqual([false, true]);
 });
 
+it("doubts a sole replica that has got peers by a move of which it has seen nothing", () => {
+  const lab = new Lab({ eu: 3 });
+  replaceLayout(lab, { replicaSets: [[1]] });
+  const { replica, replicator } = lab.node(1);
+  expect(replica.doubt).toBeUndefined();
+  replicator.layoutStored({ ...lab.view.layout, replicaSets: [[1, 2, 3]] });
+  expect(replica.doubt?.cause).toBe("regressed");
+});
+
 describe("a later layout that a lost peer has named", () => {
   /** An operation is under way when the peer is lost. */
   function lost(timeoutMs = 1_000) {
