@@ -1,5 +1,5 @@
 /** A node that has heard of a later layout must not count answers by its old replica sets. */
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { Message } from "../../src/codec/index.js";
 import type { Failure, PartitionReadHandle } from "../../src/replication/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
@@ -36,36 +36,53 @@ function begin(options: Parameters<typeof SimulatedCluster.ready>[0]) {
   };
 }
 
-it("a doubt does not end by the old replica set", () => {
+describe("a doubt does not end", () => {
   const waiting = ["us-1", "us-2", "us-3", "ap-1", "ap-2", "ap-3"];
-  const { cluster, connect, split } = begin({
-    seed: 1,
-    regions: ["eu", "us", "ap"],
-    nodesPerRegion: 3,
-    waiting,
+  const shape = { seed: 1, regions: ["eu", "us", "ap"], nodesPerRegion: 3, waiting };
+  const capacities = Object.fromEntries(waiting.map((each) => [each, 1]));
+
+  /** A node acknowledges a delete and loses its disk. It then meets eu-3 first, whose layout is outdated. */
+  function expectDeleteToHold({ cluster, connect, split }: ReturnType<typeof begin>, id: string): void {
+    const node = cluster.node(id);
+    const writers = ["us-1", "us-2", "us-3", "ap-1"];
+    split([id, ...writers]);
+    cluster.runFor(10_000);
+    expect(cluster.delete("us-1", "k", QUORUM).kind).toBe("written");
+    cluster.stop(node);
+    cluster.wipe(node);
+    cluster.isolate(id);
+    connect(id, "eu-3");
+    cluster.start(node);
+    cluster.runFor(10_000);
+    connect(id, "eu-2");
+    cluster.runFor(10_000);
+    cluster.healAll();
+    split(writers);
+    cluster.runFor(20_000);
+    expect(cluster.values("eu-2", "k", QUORUM)).not.toEqual(["old"]);
+  }
+
+  it("by the old replica set", () => {
+    const stage = begin(shape);
+    const { cluster } = stage;
+    cluster.isolate("eu-3");
+    cluster.runFor(10_000);
+    moveAndWait(cluster, "eu-2", capacities);
+    cluster.runFor(10_000);
+    expectDeleteToHold(stage, "eu-1");
   });
-  const [id, stale] = ["eu-1", "eu-3"];
-  const node = cluster.node(id);
-  cluster.isolate(stale);
-  cluster.runFor(10_000);
-  moveAndWait(cluster, "eu-2", Object.fromEntries(waiting.map((each) => [each, 1])));
-  cluster.runFor(10_000);
-  const writers = ["us-1", "us-2", "us-3", "ap-1"];
-  split([id, ...writers]);
-  cluster.runFor(10_000);
-  expect(cluster.delete("us-1", "k", QUORUM).kind).toBe("written");
-  cluster.stop(node);
-  cluster.wipe(node);
-  cluster.isolate(id);
-  connect(id, stale);
-  cluster.start(node);
-  cluster.runFor(10_000);
-  connect(id, "eu-2");
-  cluster.runFor(10_000);
-  cluster.healAll();
-  split(writers);
-  cluster.runFor(20_000);
-  expect(cluster.values("eu-2", "k", QUORUM)).not.toEqual(["old"]);
+
+  it("by the step `copy` of a move that is over", () => {
+    const stage = begin(shape);
+    const { cluster } = stage;
+    move(cluster, "eu-3", capacities);
+    cluster.runFor(20);
+    cluster.isolate("eu-3");
+    cluster.runFor(30_000);
+    expect(cluster.node("eu-3").api.layout.moves).toMatchObject([{ step: "copy" }]);
+    expect(cluster.node("ap-2").api.layout.moves).toBeUndefined();
+    expectDeleteToHold(stage, "ap-2");
+  });
 });
 
 it("a backup does not count a peer whose later layout was forgotten", () => {
@@ -132,34 +149,4 @@ it("a counter is not reclaimed by a survey of the old replica set", () => {
   cluster.healAll();
   cluster.runFor(30_000);
   expect(shown(cluster, "ap-1", "counter", ALL)).toBe("2");
-});
-
-it("a doubt does not end by the step `copy` of a move that is over", () => {
-  const waiting = ["us-1", "us-2", "us-3", "ap-1", "ap-2", "ap-3"];
-  const shape = { regions: ["eu", "us", "ap"], nodesPerRegion: 3, waiting };
-  const { cluster, connect, split } = begin({ seed: 1, ...shape });
-  const [id, stale] = ["ap-2", "eu-3"];
-  const node = cluster.node(id);
-  move(cluster, stale, Object.fromEntries(waiting.map((each) => [each, 1])));
-  cluster.runFor(20);
-  cluster.isolate(stale);
-  cluster.runFor(30_000);
-  expect(cluster.node(stale).api.layout.moves).toMatchObject([{ step: "copy" }]);
-  expect(node.api.layout.moves).toBeUndefined();
-  const writers = ["us-1", "us-2", "us-3", "ap-1"];
-  split([id, ...writers]);
-  cluster.runFor(10_000);
-  expect(cluster.delete("us-1", "k", QUORUM).kind).toBe("written");
-  cluster.stop(node);
-  cluster.wipe(node);
-  cluster.isolate(id);
-  connect(id, stale);
-  cluster.start(node);
-  cluster.runFor(10_000);
-  connect(id, "eu-2");
-  cluster.runFor(10_000);
-  cluster.healAll();
-  split(writers);
-  cluster.runFor(20_000);
-  expect(cluster.values("eu-2", "k", QUORUM)).not.toEqual(["old"]);
 });
