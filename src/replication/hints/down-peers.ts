@@ -72,7 +72,7 @@ export class DownPeers {
   /** Hint counts of absences that have ended. */
   readonly #totals = new Map<number, HintCounts>();
   readonly #seen = new Set<number>();
-  /** The absences from before the start. Each round of the grace period may find them shorter, because the clock was ahead until then. */
+  /** The absences from before the start. They are dated again during the grace period, because the clock may have been ahead at the start. */
   #restored: Away[] = [];
   #startedAtMs = 0;
   #timer: Timer | undefined;

@@ -38,7 +38,7 @@ export function checkSessions(
   }
 }
 
-/** The token of an answer replaces the one that was sent. It may leave out only the dots that every replica has, unless that is in doubt. */
+/** The token of an answer replaces the one that was sent. It must keep a dot while a replica lacks it and is in no doubt. */
 export function checkTokenKeeps(
   { answered, sent }: { readonly sent: VersionVector; readonly answered: VersionVector },
   partition: number,
