@@ -12,6 +12,9 @@ import type { Statements } from "./stability/statements.js";
 import type { Views } from "./stability/views.js";
 import type { WriteCoordinator } from "./writes/write-coordinator.js";
 
+/** A leaving replica drops its copy with the next layout at the earliest, and begins another one with the layout after that. */
+const LAYOUTS_TO_RETURN = 2;
+
 interface Parts {
   readonly antiEntropy: Pick<AntiEntropy, "forgetSource">;
   readonly downPeers: Pick<DownPeers, "save">;
@@ -26,10 +29,17 @@ export class FormerCopies {
   readonly #parts: Parts;
   /** By peer and partition, the version of the layout before which the peer may have had another copy. */
   readonly #filledSince = new Map<number, Map<number, number>>();
+  /** By peer, the first and the last of the versions under which it has spoken before this node had them. */
+  readonly #ahead = new Map<number, { readonly first: number; readonly last: number }>();
 
   constructor(environment: Environment, parts: Parts) {
     this.#environment = environment;
     this.#parts = parts;
+    // A peer may still go by a move that was aborted before this node started.
+    const { view } = environment;
+    for (const { partition, replicas, since } of view.layout.moves ?? [])
+      for (const peer of replicas)
+        if (view.isNewcomer(partition, peer)) this.#noteFilled(peer, partition, since);
   }
 
   /** Whether the frame that is being read may speak of a former copy. */
@@ -38,19 +48,44 @@ export class FormerCopies {
     return since !== undefined && this.#environment.fence.isBefore(peer, since);
   }
 
+  /** A peer goes by a layout that this node does not have yet. */
+  heardAhead(peer: number, version: number): void {
+    const known = this.#ahead.get(peer);
+    const isOpen = known !== undefined && known.last > this.#environment.view.layout.version;
+    this.#ahead.set(peer, { first: isOpen ? known.first : version, last: version });
+  }
+
   /** The clocks that are forgotten leave the disk in the batch of the layout, so that no restart brings them back. */
   layoutStored(next: Layout): void {
     const { self, view } = this.#environment;
-    for (const peer of this.#filledSince.keys())
-      if (view.memberByNumber(peer) === undefined) this.#filledSince.delete(peer);
+    for (const byPeer of [this.#filledSince, this.#ahead])
+      for (const peer of byPeer.keys()) if (view.memberByNumber(peer) === undefined) byPeer.delete(peer);
     const filled = filledAnew(view.layout, next).filter(({ member }) => member !== self.number);
+    for (const member of this.#heardUnderSkipped(next))
+      for (const partition of view.partitionsSharedBy(self.number, member))
+        filled.push({ member, partition });
     for (const { member, partition } of filled) this.#forget(member, partition, next.version);
     this.#parts.downPeers.save(new Set(filled.map(({ member }) => member)));
   }
 
+  /**
+   * The peers that have spoken under a layout which this node skips. Any of their replicas may have been leaving then, and a leaving replica
+   * acknowledges writes that it does not hand over.
+   */
+  #heardUnderSkipped(next: Layout): number[] {
+    const present = this.#environment.view.layout.version;
+    return [...this.#ahead].flatMap(([peer, { first, last }]) =>
+      last > present && Math.max(first, present + 1) + LAYOUTS_TO_RETURN <= next.version ? [peer] : [],
+    );
+  }
+
+  #noteFilled(peer: number, partition: number, version: number): void {
+    this.#filledSince.set(peer, (this.#filledSince.get(peer) ?? new Map()).set(partition, version));
+  }
+
   #forget(peer: number, partition: number, version: number): void {
     const { antiEntropy, peerClocks, statements, views, writes } = this.#parts;
-    this.#filledSince.set(peer, (this.#filledSince.get(peer) ?? new Map()).set(partition, version));
+    this.#noteFilled(peer, partition, version);
     const told = statements.get(peer, partition);
     if (told === undefined || views.layoutVersionUnder(peer, told.view) < version) {
       peerClocks.forget(partition, peer);

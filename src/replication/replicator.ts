@@ -11,7 +11,7 @@ import {
   type ViewMessage,
 } from "../codec/index.js";
 import type { PartitionReplica } from "../replica/index.js";
-import { type Layout, movedUnawares, nameOf, sharedUnawares, takenOverEarly } from "../topology/index.js";
+import { type Layout, nameOf, partitionsToDoubt } from "../topology/index.js";
 import { Audit } from "./audit/audit.js";
 import { Repair, type RepairStep } from "./audit/repair.js";
 import { Scrubber } from "./audit/scrubber.js";
@@ -464,18 +464,9 @@ export class Replicator {
   /** A later layout is in the batch of this turn. What has to be remembered with it is in the same one. */
   layoutStored(next: Layout): void {
     const { self, view } = this.#environment;
-    // No move passes the step `both` without its newcomers. So a newcomer that has missed that step has lost data, too.
-    for (const partition of movedUnawares(view.layout, next, self.number))
-      if (
-        view.isNewcomer(partition, self.number) ||
-        (this.votes.hasForgotten && next.version > view.layout.version + 1)
-      )
-        this.#antiEntropy.distrust(partition);
+    for (const partition of partitionsToDoubt(view.layout, next, self.number, this.votes.mayHaveLostLayouts))
+      this.#antiEntropy.distrust(partition);
     this.votes.layoutStored(next);
-    for (const partition of takenOverEarly(view.layout, next, self.number))
-      this.#antiEntropy.distrust(partition);
-    for (const partition of sharedUnawares(view.layout, next, self.number))
-      this.#antiEntropy.distrust(partition);
     this.#formerCopies.layoutStored(next);
   }
 
@@ -608,8 +599,9 @@ export class Replicator {
       case "layout":
         return this.layouts.receive(from, message);
       case "layout-version":
-        if (this.#environment.fence.note(from, message.version)) this.#clockGossip.askForLayout(from);
-        return;
+        if (!this.#environment.fence.note(from, message.version)) return;
+        this.#formerCopies.heardAhead(from, message.version);
+        return this.#clockGossip.askForLayout(from);
       case "moves":
         return this.moves.receive(from, message);
       case "vote-request":

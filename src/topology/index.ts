@@ -13,23 +13,19 @@ export {
   abortChange,
   advanceMoves,
   applyChange,
-  filledAnew,
   hostIdOf,
   type LayoutEdit,
   letGo,
-  movedUnawares,
   type Newcomer,
   planOf,
-  sharedUnawares,
   stageChange,
-  takenOverEarly,
   tellsOfRemoval,
   unstageChange,
   withMember,
-  withReturned,
 } from "./layout-steps.js";
 export { LayoutView, standInFor, viewOf } from "./layout-view.js";
 export { isMajority, meetsMajority } from "./majorities.js";
+export { filledAnew, partitionsToDoubt, withReturned } from "./missed-steps.js";
 export { partitionOf, partitionOfPrefix } from "./partition.js";
 export { EPOCH_NUMBERS, EPOCH_VERSIONS, giveUpMembers, hasTakenOver, removeMember } from "./remove-member.js";
 export { type LayoutName, nameOf, succeeds, successorFault } from "./succession.js";

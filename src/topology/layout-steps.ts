@@ -8,7 +8,7 @@ import type { Layout, Member, Move, StagedChange } from "./layout.js";
 import { LayoutError } from "./layout-error.js";
 import { readCapacity, readMaxMbps, readReplicasPerRegion } from "./layout-fields.js";
 import { placeReplicas } from "./placement.js";
-import { EPOCH_VERSIONS, hasTakenOver, turnedBack, withFormerCapacities } from "./remove-member.js";
+import { hasTakenOver, turnedBack, withFormerCapacities } from "./remove-member.js";
 
 /** A node as it introduces itself. */
 export type Newcomer = Omit<Member, "number" | "capacity">;
@@ -254,111 +254,6 @@ export function advanceMoves(previous: Layout, isReady: (move: Move) => boolean)
   return settled(following(previous, { replicaSets: sets, moves: next }));
 }
 
-/**
- * The partitions of which a member becomes a replica before it has caught up with all that was acknowledged: they were moving to it,
- * or away from it, when another replica was removed as dead, and it takes that one's place. A member that has missed the layouts before
- * such a removal cannot tell which partitions these are, so all count that it has kept.
- */
-export function takenOverEarly(previous: Layout, next: Layout, number: number): number[] {
-  const { members, moves = [], replicaSets } = previous;
-  const isGone = (member: Member): boolean => next.members.every((other) => other.number !== member.number);
-  const hasMissed = mayHaveLeftUnawares(previous, next, number);
-  // A member may have joined and been removed while this one was away.
-  const isAnyRemoved = next.removed?.some(({ layoutVersion }) => layoutVersion > previous.version) === true;
-  if (!hasMissed && !isAnyRemoved && !members.some(isGone)) return [];
-  const moving = new Set(
-    moves.filter(({ replicas }) => replicas.includes(number)).map(({ partition }) => partition),
-  );
-  return next.replicaSets.flatMap((set, partition) => {
-    // The only replica of a partition has nobody to hear.
-    if (set.length === 1 || !set.includes(number)) return [];
-    const isEarly = replicaSets[partition]?.includes(number) === true ? hasMissed : moving.has(partition);
-    return isEarly ? [partition] : [];
-  });
-}
-
-/**
- * The partitions that a member held alone, and that have other replicas now, although it has seen no step of their move. Nothing moves without
- * the only replica, so its store has gone back. It could not doubt these partitions before, because it had nobody to hear.
- */
-export function sharedUnawares(previous: Layout, next: Layout, number: number): number[] {
-  const moving = new Set(previous.moves?.map(({ partition }) => partition));
-  // In the step `both`, the new replicas count already.
-  const counting = new Set(
-    next.moves?.filter(({ step }) => step === "both").map(({ partition }) => partition),
-  );
-  return next.replicaSets.flatMap((set, partition) => {
-    const before = previous.replicaSets[partition] ?? [];
-    const wasAlone = before.length === 1 && before[0] === number && !moving.has(partition);
-    return wasAlone && (set.length > 1 || counting.has(partition)) && set.includes(number) ? [partition] : [];
-  });
-}
-
-/**
- * The partitions of a member whose move has passed the step `both` without its knowledge. A member that has lost data may have ended its doubt
- * about them among the former replicas.
- */
-export function movedUnawares(previous: Layout, next: Layout, number: number): number[] {
-  const moves = new Map(previous.moves?.map((move) => [move.partition, move]));
-  return next.replicaSets.flatMap((set, partition) => {
-    const move = moves.get(partition);
-    const hasCounted = (member: number): boolean =>
-      previous.replicaSets[partition]?.includes(member) === true ||
-      (move?.step === "both" && move.replicas.includes(member));
-    return set.length > 1 && set.includes(number) && !set.every(hasCounted) ? [partition] : [];
-  });
-}
-
-/**
- * The replicas of the next layout that may have begun with nothing since the previous one. These are the new ones. If layouts were skipped, they are
- * also those that were coming or leaving, unless their step is still the same: such a replica may have dropped its copy in between.
- */
-export function filledAnew(
-  previous: Layout,
-  next: Layout,
-): { readonly partition: number; readonly member: number }[] {
-  const [before, after] = [previous, next].map(
-    ({ moves }) => new Map(moves?.map((move) => [move.partition, move])),
-  );
-  return next.replicaSets.flatMap((set, partition) => {
-    const [former, move] = [before?.get(partition), after?.get(partition)];
-    const staying =
-      next.version === previous.version + 1 || former?.since === move?.since ? former : undefined;
-    const isNew = (member: number): boolean =>
-      !previous.replicaSets[partition]?.includes(member) && !staying?.replicas.includes(member);
-    const coming = move?.replicas.filter((member) => !set.includes(member)) ?? [];
-    return [...set, ...coming].filter(isNew).map((member) => ({ partition, member }));
-  });
-}
-
-/** Whether a partition has come back to a member with a removal, and the member has missed layouts before that one. */
-function mayHaveLeftUnawares(previous: Layout, { removed = [] }: Layout, number: number): boolean {
-  return removed.some(({ layoutVersion, returned }) => {
-    const steps = layoutVersion - previous.version;
-    return returned?.includes(number) === true && steps > 1 && steps !== EPOCH_VERSIONS;
-  });
-}
-
-/**
- * The layout of a removal, with a note of the former replicas that get partitions back. One of them may have been away since before
- * these left it, and would take itself for a replica that has counted all along.
- */
-export function withReturned({ moves = [], replicaSets }: Layout, next: Layout): Layout {
-  const returned = moves.flatMap(({ partition, replicas, step }) => {
-    const isBack = (number: number): boolean =>
-      next.replicaSets[partition]?.includes(number) === true &&
-      replicaSets[partition]?.includes(number) !== true;
-    return step === "leave" ? replicas.filter(isBack) : [];
-  });
-  const { removed = [] } = next;
-  const last = removed.at(-1);
-  if (returned.length === 0 || last === undefined) return next;
-  return {
-    ...next,
-    removed: removed.with(-1, { ...last, returned: [...new Set(returned)].sort((a, b) => a - b) }),
-  };
-}
-
 type Changes = { readonly [Key in keyof Layout]?: Layout[Key] | undefined };
 
 /** The next layout. Empty lists are left out, so that equal layouts are equal bytes. */
@@ -394,6 +289,6 @@ function settled(layout: Layout): Layout {
   };
 }
 
-function hasSameMembers(one: readonly number[], other: readonly number[]): boolean {
+export function hasSameMembers(one: readonly number[], other: readonly number[]): boolean {
   return one.length === other.length && one.every((number) => other.includes(number));
 }

@@ -1,39 +1,17 @@
 /** A node that has heard of a later layout must not count answers by its old replica sets. */
-import { describe, expect, it, onTestFinished } from "vitest";
-import type { Message } from "../../src/codec/index.js";
+import { describe, expect, it } from "vitest";
 import type { Failure, PartitionReadHandle } from "../../src/replication/index.js";
-import { SimulatedCluster } from "../../src/simulator/index.js";
 import { ALL, shown, write } from "./lasting.js";
 import { move, moveAndWait } from "./moving.js";
+import { wired } from "./wiring.js";
 
 const QUORUM = { consistency: { level: "QUORUM" } } as const;
 
-function begin(options: Parameters<typeof SimulatedCluster.ready>[0]) {
-  const sent = new Set<string>();
-  const onMessage = (from: string, to: string, { type }: Message) => void sent.add(`${from} ${to} ${type}`);
-  const cluster = SimulatedCluster.ready({ partitions: 1, onMessage, ...options });
-  onTestFinished(() => cluster.stopAll());
-  cluster.put("eu-2", "k", "old", { consistency: ALL });
-  cluster.runFor(5_000);
-  const { network } = cluster.world;
-  const numberOf = (id: string): number => cluster.node(id).member.number;
-  return {
-    cluster,
-    split(side: readonly string[]): void {
-      for (const { member } of cluster.nodes)
-        if (!side.includes(member.nodeId)) for (const one of side) cluster.cut(one, member.nodeId);
-    },
-    connect: (a: string, b: string) => network.heal(numberOf(a), numberOf(b)),
-    delay: (a: string, b: string, baseMs: number) =>
-      network.setLatency(numberOf(a), numberOf(b), { baseMs, jitterMs: 0 }),
-    drop: (a: string, b: string) => network.dropLink(numberOf(a), numberOf(b)),
-    untilSent(...messages: string[]): void {
-      sent.clear();
-      const isSent = (): boolean => messages.every((each) => sent.has(each));
-      for (let ms = 0; ms < 60_000 && !isSent(); ms += 0.25) cluster.runFor(0.25);
-      expect(isSent(), messages.join()).toBe(true);
-    },
-  };
+function begin(options: Parameters<typeof wired>[0]) {
+  const wiring = wired(options);
+  wiring.cluster.put("eu-2", "k", "old", { consistency: ALL });
+  wiring.cluster.runFor(5_000);
+  return wiring;
 }
 
 describe("a doubt does not end", () => {

@@ -128,7 +128,8 @@ function writeOf(
 export function countUnconfirmed(node: StartedNode): number {
   let count = 0;
   for (const { durableClock, partition } of node.replicas.values()) {
-    const { others } = node.replicaPeers(partition);
+    // A newcomer may drop its copy, and a former replica will.
+    const others = node.replicaPeers(partition).others.filter((peer) => node.view.isVoter(partition, peer));
     if (others.length === 0) continue;
     for (const [actor, counter] of durableClock.entries()) {
       if (actorMember(actor) !== node.self.number || durableClock.isClosed(actor)) continue;

@@ -150,12 +150,12 @@ export class Fallback {
     for (const key of this.#copies.keysFor(home)) {
       if (underWay.size >= knob("copies-in-flight", IN_FLIGHT_MAX)) return;
       if (underWay.has(key)) continue;
-      if (this.#isOnlyReplica(key)) {
+      const to = this.#recipientOf(key);
+      if (to === this.#environment.self.number) {
         if (this.#joinCopy(key)) joined++;
         if (joined < JOINED_AT_ONCE) continue;
         return this.#environment.commit.whenDurable(() => this.#handHome(home));
       }
-      const to = this.#recipientOf(key);
       if (to === undefined) return;
       const copy = this.#copies.read(key);
       if (copy === "damaged") this.#drop(key, "a copy held for a replica is damaged, and dropped");
@@ -163,17 +163,7 @@ export class Fallback {
     }
   }
 
-  /** Whether this node has become the only replica of the partition, so that nobody else can take the copy. */
-  #isOnlyReplica(key: StoreKey): boolean {
-    const { self, view } = this.#environment;
-    const { partition } = copyAddressOf(key);
-    return (
-      view.isVoter(partition, self.number) &&
-      view.replicaSet(partition).every((member) => member === self.number)
-    );
-  }
-
-  /** Returns false while a full sync has to bring the row first. */
+  /** This node has become the only replica that can take the copy. Returns false while a full sync has to bring the row first. */
   #joinCopy(key: StoreKey): boolean {
     const copy = this.#copies.read(key);
     if (copy === "damaged") {
@@ -190,13 +180,20 @@ export class Fallback {
     return true;
   }
 
-  /** The replica that a copy is for. If that gives up the partition, or has, another one that is alive, of this region if possible. */
+  /**
+   * The replica that a copy is for. If that gives up the partition, or has, another one that is alive, of this region if possible. The author
+   * of the write takes it only if it is the last replica, because the write would then be on one disk instead of two.
+   */
   #recipientOf(key: StoreKey): number | undefined {
     const { liveness, self, view } = this.#environment;
-    const { home, partition } = copyAddressOf(key);
+    const { actor, home, partition } = copyAddressOf(key);
     const stays = (member: number): boolean => view.isVoter(partition, member);
-    const others = [...view.replicasIn(partition, self.region), ...view.replicaSet(partition)];
-    const recipients = stays(home) ? [home] : others.filter(stays);
+    const staying = stays(home)
+      ? [home]
+      : [...view.replicasIn(partition, self.region), ...view.replicaSet(partition)].filter(stays);
+    const further = staying.filter((member) => member !== actorMember(actor));
+    const recipients = further.length > 0 ? further : staying;
+    if (recipients.every((member) => member === self.number)) return self.number;
     return recipients.find((member) => member !== self.number && liveness.isAlive(member));
   }
 

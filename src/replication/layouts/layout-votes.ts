@@ -140,6 +140,11 @@ export class LayoutVotes {
     return this.#voter.hasForgotten;
   }
 
+  /** See `Voter`. */
+  get mayHaveLostLayouts(): boolean {
+    return this.#voter.mayHaveLostLayouts;
+  }
+
   /** The store has lost batches, and votes may have been among them. */
   forget(): void {
     this.#voter.forget();

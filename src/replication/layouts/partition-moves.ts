@@ -7,12 +7,12 @@
  * and tells all others. One member, the lowest that is alive, makes the next layout for all partitions that are ready. If it
  * dies, the next one does.
  *
- * - In `copy`, a next replica is finished when it has caught up like any new one. While its disk is nearly full, it is not: as soon as it
- *   counted, its region would refuse values for the partition.
+ * - In `copy`, a next replica is finished when it has caught up like any new one, and again after it was cut off, because writes will wait
+ *   for it. While its disk is nearly full, it is not: as soon as it counted, its region would refuse values for the partition.
  * - In `both`, a next replica is finished when it has heard enough of the present ones to have every write that was acknowledged
  *   before they knew of this step. Later writes wait for a majority of the next replicas, too. A present replica is finished when a
  *   majority of the next ones has the rows of which no clock tells.
- * - In `leave`, a former replica is finished when a majority of the new ones has all that it had, and those rows.
+ * - In `leave`, a former replica is finished when a majority of the new ones has those rows, and all that it had by then.
  *
  * Members that leave the cluster go when nothing moves any more, they keep no copies of writes for others, and they have answered their
  * last operations.
@@ -71,10 +71,12 @@ interface Report {
 /** What this node remembers of one partition in its present step. */
 interface Progress {
   readonly since: number;
+  /** In `copy`, the first clock that each present replica has told on its present link. */
+  readonly firstClocks: Map<number, VersionVector>;
   /** The present replicas that were heard in `both`. */
   readonly heard: Set<number>;
-  /** What the former replica had when `leave` began. */
-  readonly clock: VersionVector | undefined;
+  /** What this replica had once it had given its rows. */
+  clock: VersionVector | undefined;
 }
 
 interface Parts {
@@ -131,6 +133,7 @@ export class PartitionMoves {
 
   peerDown(peer: number): void {
     this.#reports.delete(peer);
+    for (const { firstClocks } of this.#progress.values()) firstClocks.delete(peer);
   }
 
   /** The partitions whose present step this node has not finished. */
@@ -294,26 +297,44 @@ export class PartitionMoves {
     if (replica === undefined) return false;
     if (step === "both" && isPresent && !this.#hasGivenRows(move, replica, replicas)) return false;
     if (step === "both" && !isNext) return true;
-    if (step === "copy") return replica.doubt === undefined && !this.#parts.room.isLow;
-    const progress = this.#progressOf(move, replica.clock);
-    if (step === "leave")
-      return this.#isHandedOver(present, move, progress) && this.#hasGivenRows(move, replica, present);
-    return replica.doubt === undefined && this.#hasHeardEnough(move, progress, replica.durableClock);
+    if (step === "leave") return this.#isHandedOver(move, replica, present);
+    if (step === "copy")
+      return this.#hasCaughtUp(move, replica.clock) && replica.doubt === undefined && !this.#parts.room.isLow;
+    return replica.doubt === undefined && this.#hasHeardEnough(move, replica.durableClock);
   }
 
-  #progressOf({ partition, since, step }: Move, clock: VersionVector): Progress {
+  #progressOf({ partition, since }: Move): Progress {
     const known = this.#progress.get(partition);
     if (known?.since === since) return known;
-    const progress = { since, heard: new Set<number>(), clock: step === "leave" ? clock.copy() : undefined };
+    const progress: Progress = { since, firstClocks: new Map(), heard: new Set(), clock: undefined };
     this.#progress.set(partition, progress);
     return progress;
+  }
+
+  /**
+   * Whether this newcomer has no backlog from before its links to the present replicas. Their first clocks are enough, because a copy that is paced
+   * may never reach the latest ones.
+   */
+  #hasCaughtUp(move: Move, ours: VersionVector): boolean {
+    const { view } = this.#environment;
+    const { firstClocks } = this.#progressOf(move);
+    const present = view.layout.replicaSets[move.partition] ?? [];
+    const reached = present.filter((member) => {
+      const told = this.#parts.statements.get(member, move.partition);
+      if (told === undefined || told.isInDoubt) return false;
+      const first = firstClocks.get(member) ?? told.clock;
+      firstClocks.set(member, first);
+      return ours.includes(first) || ours.includes(told.clock);
+    });
+    return meetsMajority(view, present, (member) => reached.includes(member));
   }
 
   /**
    * A present replica counts once it knew of this step, and this node has all that it held then. Of each group, so many have to
    * count that every write that a majority had acknowledged before is among what they held.
    */
-  #hasHeardEnough(move: Move, { heard }: Progress, ours: VersionVector): boolean {
+  #hasHeardEnough(move: Move, ours: VersionVector): boolean {
+    const { heard } = this.#progressOf(move);
     const { self, view } = this.#environment;
     const { statements, views } = this.#parts;
     const { partition, since } = move;
@@ -328,13 +349,22 @@ export class PartitionMoves {
     return meetsMajority(this.#environment.view, present, (member) => heard.has(member));
   }
 
-  /** A replica counts only if it has told its clock in this step, on the present link. One that is away may have lost its disk. */
-  #isHandedOver(present: readonly number[], { partition, since }: Move, { clock }: Progress): boolean {
+  /**
+   * Whether a majority of these members has all of this replica. Its rows come first, because its clock may overtake a row before that is given.
+   * A member counts only if it has told its clock in this step, on the present link. One that is away may have lost its disk.
+   */
+  #isHandedOver(move: Move, replica: PartitionReplica, members: readonly number[]): boolean {
     const { peerClocks, statements, views } = this.#parts;
-    return isMajority(this.#environment.view, present, (member) => {
+    const { partition, since } = move;
+    const progress = this.#progressOf(move);
+    const hasGivenRows = this.#hasGivenRows(move, replica, members);
+    const clock = hasGivenRows ? (progress.clock ?? replica.clock.copy()) : undefined;
+    progress.clock = clock;
+    if (clock === undefined) return false;
+    return isMajority(this.#environment.view, members, (member) => {
       const statement = statements.get(member, partition);
       if (statement === undefined || views.layoutVersionUnder(member, statement.view) < since) return false;
-      return clock === undefined || peerClocks.get(partition, member).includes(clock);
+      return peerClocks.get(partition, member).includes(clock);
     });
   }
 

@@ -129,6 +129,11 @@ export class Voter {
     return this.#hasForgotten;
   }
 
+  /** Whether this member has lost data, and cannot rule out yet that it once had a later layout. */
+  get mayHaveLostLayouts(): boolean {
+    return this.#hasForgotten || this.#mayHaveVotedLater;
+  }
+
   get givingUp(): VoteRecord {
     return this.#givingUp;
   }

@@ -503,7 +503,7 @@ export const DOUBTING: readonly Mutant[] = [
     why: "a member notices only the removal of members that it has known",
     edits: [
       {
-        file: "src/topology/layout-steps.ts",
+        file: "src/topology/missed-steps.ts",
         find: " && !isAnyRemoved",
         replace: "",
       },
@@ -515,9 +515,9 @@ export const DOUBTING: readonly Mutant[] = [
     why: "a replica that had nobody to hear needs no doubt later",
     edits: [
       {
-        file: "src/topology/layout-steps.ts",
-        find: "wasAlone && (set.length > 1 ||",
-        replace: "wasAlone && (set.length < 0 ||",
+        file: "src/topology/missed-steps.ts",
+        find: "return hasSameMembers(before, [number]);",
+        replace: "return false;",
       },
     ],
   },

@@ -114,9 +114,9 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: MOVES,
-        find: "    return replica.doubt === undefined && this.#hasHeardEnough(move, progress, replica.durableClock);\n",
+        find: "    return replica.doubt === undefined && this.#hasHeardEnough(move, replica.durableClock);\n",
         replace:
-          "    return replica.doubt === undefined || this.#hasHeardEnough(move, progress, replica.durableClock);\n",
+          "    return replica.doubt === undefined || this.#hasHeardEnough(move, replica.durableClock);\n",
       },
     ],
   },
@@ -181,8 +181,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: MOVES,
-        find: "return this.#isHandedOver(present, move, progress) &&",
-        replace: "return this.#isHandedOver(present, move, progress) || replica.doubt === undefined ||",
+        find: "return this.#isHandedOver(move, replica, present);",
+        replace: "return this.#isHandedOver(move, replica, present) || replica.doubt === undefined;",
       },
     ],
   },
@@ -325,14 +325,98 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "leaving-replica-counts-after-its-return",
+    rule: "25",
+    why: "a replica of both layouts has kept its copy in between",
+    edits: [{ file: "src/replication/former-copies.ts", find: "last > present &&", replace: "last < 0 &&" }],
+  },
+  {
+    name: "dropped-copy-counts-after-a-restart",
+    rule: "25",
+    why: "all peers have heard of an abort by the next start",
+    edits: [
+      {
+        file: "src/replication/former-copies.ts",
+        find: "this.#noteFilled(peer, partition, since)",
+        replace: "this.#noteFilled(peer, partition, 0 * since)",
+      },
+    ],
+  },
+  {
+    name: "newcomer-confirms-a-write",
+    rule: "25",
+    why: "any other copy makes a write safe",
+    edits: [
+      {
+        file: "src/node/reports/unreplicated.ts",
+        find: "node.view.isVoter(partition, peer)",
+        replace: "node.view.isReplica(partition, peer)",
+      },
+    ],
+  },
+  {
+    name: "second-set-renews-no-doubt",
+    rule: "13, 25",
+    why: "the replica set is the same until the last step",
+    edits: [{ file: "src/topology/missed-steps.ts", find: "sets.some(isNew)", replace: "sets.every(isNew)" }],
+  },
+  {
+    name: "recalled-vote-confirms-the-layout",
+    rule: "13, 25",
+    why: "a member that votes again has the latest layout",
+    edits: [
+      {
+        file: "src/replication/layouts/voter.ts",
+        find: "return this.#hasForgotten || this.#mayHaveVotedLater;",
+        replace: "return this.#hasForgotten;",
+      },
+    ],
+  },
+  {
+    name: "newcomer-counts-with-a-backlog",
+    rule: "25",
+    why: "a newcomer that has caught up stays so",
+    edits: [
+      {
+        file: "src/replication/layouts/partition-moves.ts",
+        find: "firstClocks.delete(peer)",
+        replace: "firstClocks.delete(-peer)",
+      },
+    ],
+  },
+  {
+    name: "clock-handed-over-before-the-rows",
+    rule: "25",
+    why: "a row stays ahead until it is given",
+    edits: [
+      {
+        file: "src/replication/layouts/partition-moves.ts",
+        find: "progress.clock = clock;",
+        replace: "progress.clock ??= replica.clock.copy();",
+      },
+    ],
+  },
+  {
+    name: "copy-returned-to-its-author",
+    rule: "15",
+    why: "any replica may take a copy whose home has left",
+    edits: [
+      {
+        file: "src/replication/hints/fallback.ts",
+        find: "member !== actorMember(actor)",
+        replace: "member !== -actorMember(actor)",
+      },
+    ],
+  },
+  {
     name: "refilled-by-an-old-layout-for-good",
     rule: "13, 25",
     why: "a doubt that has ended is over under every later layout",
     edits: [
       {
         file: "src/replication/replicator.ts",
-        find: "this.votes.hasForgotten && next.version >",
-        replace: "this.votes.hasForgotten && 0 >",
+        find: "this.votes.mayHaveLostLayouts",
+        replace: "false",
       },
     ],
   },

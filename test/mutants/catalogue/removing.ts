@@ -233,7 +233,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "a replica that is in its last layout and in the next one was never out",
     edits: [
       {
-        file: "src/topology/layout-steps.ts",
+        file: "src/topology/missed-steps.ts",
         find: "const hasMissed = mayHaveLeftUnawares(previous, next, number);",
         replace: "const hasMissed = false;",
       },

@@ -8,45 +8,27 @@ import {
   createLayout,
   decodeLayout,
   encodeLayout,
-  filledAnew,
   giveUpMembers,
   type Layout,
   LayoutError,
   LayoutView,
   letGo,
-  movedUnawares,
   type Newcomer,
   planOf,
   removeMember,
   stageChange,
   succeeds,
-  takenOverEarly,
   unstageChange,
   withMember,
 } from "../../../src/topology/index.js";
-import { loadsOf, member, members, rangeOf } from "./clusters.js";
-
-function layoutOf(count: number, replicasPerRegion = 3, partitionCount = 16): Layout {
-  return createLayout({
-    clusterId: "test",
-    partitionCount,
-    replicasPerRegion,
-    members: members(count),
-  });
-}
+import { loadsOf, member, rangeOf } from "./clusters.js";
+import { layoutOf, staged } from "./plans.js";
 
 function newcomer(nodeId: string, place: { host?: string; region?: string } = {}): Newcomer {
   const host = place.host ?? `host-of-${nodeId}`;
   const at = (port: number): string => `${host}:${port}`;
   const addresses = { clientAddress: at(7400), peerAddress: at(7401), adminAddress: at(7402) };
   return { nodeId, region: "eu", zone: "z1", ...place, host, ...addresses };
-}
-
-function staged(layout: Layout, capacities: Readonly<Record<string, number>>, leaving?: string[]): Layout {
-  return stageChange(layout, {
-    capacities: new Map(Object.entries(capacities)),
-    ...(leaving === undefined ? {} : { leaving }),
-  });
 }
 
 /** Every partition goes through all of its steps. */
@@ -328,76 +310,6 @@ describe("whatever operators do", () => {
         if (isEven && region.length > 0 && !isAborted) expect(rangeOf(held)).toBeLessThanOrEqual(1);
       }),
     );
-  });
-});
-
-describe("a member that becomes a replica", () => {
-  /** The partitions of member 1 move to the one that does not have them, and are in their second step. */
-  const both = advanceMoves(applyChange(staged(layoutOf(4), { n1: 0 })), () => true) ?? layoutOf(4);
-  const moves = both.moves ?? [];
-
-  function newcomerTo(partition: number): number {
-    const present = both.replicaSets[partition] ?? [];
-    return [1, 2, 3, 4].find((number) => !present.includes(number)) ?? 0;
-  }
-
-  it("may have begun with nothing when its move began, or in any layout that was skipped", () => {
-    const newcomers = moves.map(({ partition }) => ({ partition, member: newcomerTo(partition) }));
-    const after = advanceMoves(both, () => true) ?? both;
-    expect(filledAnew(layoutOf(4), both)).toEqual(newcomers);
-    expect(filledAnew(both, after)).toEqual([]);
-    expect(filledAnew(both, { ...both, version: both.version + 2 })).toEqual([]);
-    expect(filledAnew(both, { ...after, version: after.version + 1 })).toEqual(newcomers);
-  });
-
-  it("is unaware of a move if it has not seen the step in which both sets count", () => {
-    const after = advanceMoves(both, () => true) ?? both;
-    expect(movedUnawares(both, after, 2)).toEqual([]);
-    expect(movedUnawares(layoutOf(4), after, 2)).toEqual(moves.map(({ partition }) => partition));
-  });
-
-  it("has caught up, if its move has gone through all steps", () => {
-    const after = advanceMoves(both, () => true) ?? both;
-    expect(moves.length).toBeGreaterThan(0);
-    for (const { partition } of moves) {
-      expect(after.replicaSets[partition]).toContain(newcomerTo(partition));
-      expect(takenOverEarly(both, after, newcomerTo(partition))).toEqual([]);
-    }
-  });
-
-  it("has not, if it takes the place of the one that was to hand over its data, and died", () => {
-    const leaving = advanceMoves(applyChange(staged(layoutOf(4), { n1: 0 }, ["n1"])), () => true) ?? both;
-    const after = removeMember(leaving, "n1");
-    const [move] = leaving.moves ?? [];
-    const partition = move?.partition ?? 0;
-    expect(takenOverEarly(leaving, after, newcomerTo(partition))).toContain(partition);
-  });
-
-  it("has not, if it had handed over its data already, and gets the partition back", () => {
-    const moved = advanceMoves(both, () => true) ?? both;
-    const after = removeMember(moved, "n2");
-    const back = moves.filter(({ partition }) => after.replicaSets[partition]?.includes(1));
-    expect(back.length).toBeGreaterThan(0);
-    for (const { partition } of back) expect(takenOverEarly(moved, after, 1)).toContain(partition);
-  });
-
-  it("has not, if a member that it has never known was removed meanwhile", () => {
-    const after = removeMember(both, "n2");
-    const unaware = { ...both, members: both.members.filter(({ nodeId }) => nodeId !== "n2") };
-    const taken = moves.map(({ partition }) => partition).filter((partition) => newcomerTo(partition) !== 2);
-    expect(taken.length).toBeGreaterThan(0);
-    for (const partition of taken)
-      expect(takenOverEarly(unaware, after, newcomerTo(partition))).toContain(partition);
-  });
-
-  it("has not, if it takes the place of one that was removed meanwhile", () => {
-    const taken = moves.filter(({ partition }) => newcomerTo(partition) !== 2);
-    expect(taken.length).toBeGreaterThan(0);
-    const after = removeMember(both, "n2");
-    for (const { partition } of taken) {
-      expect(takenOverEarly(both, after, newcomerTo(partition))).toContain(partition);
-      expect(takenOverEarly(both, after, 1)).toEqual([]);
-    }
   });
 });
 
