@@ -7,6 +7,7 @@ import { DataType } from "../crdt/index.js";
 import type { NodeInspection } from "../node/index.js";
 import { SeededRandom } from "../runtime/simulated/index.js";
 import { rowStoreKey } from "../storage/index.js";
+import { viewOf } from "../topology/index.js";
 import { ClientPool } from "./clients/client-pool.js";
 import { ClusterProcesses, type RunningNode } from "./cluster/cluster-processes.js";
 import { NodeKeeper } from "./cluster/node-keeper.js";
@@ -27,6 +28,7 @@ import { CutHints, checkHintsAddUp, checkHintsCover } from "./invariants/hints.j
 import { checkLifetimes } from "./invariants/lifetimes.js";
 import { MoveChecks } from "./invariants/moves.js";
 import { checkOwnWrites } from "./invariants/own-writes.js";
+import { PeerClockChecks } from "./invariants/peer-clocks.js";
 import { checkQuarantineComplete } from "./invariants/quarantine.js";
 import { checkLaterWriteWins, checkRemovalTakes } from "./invariants/real-time.js";
 import { checkNothingRepaired } from "./invariants/repairs.js";
@@ -77,9 +79,11 @@ export class Simulation {
   readonly #stage: Stage;
   readonly #ledger = new DotLedger();
   readonly #clocks = new DiskClocks();
+  readonly #peerClocks = new PeerClockChecks(this.#clocks);
   readonly #layouts = new DiskLayouts((previous, next, maker) => {
     this.#clocks.layoutChanged(next);
     this.#moves.advanced(previous, next);
+    this.#peerClocks.advanced(previous, next);
     this.#stage.noteLayout(maker, next);
     if (this.nowMs < this.#lastActionAtMs) this.#clients.layoutChanged(next);
   });
@@ -264,6 +268,8 @@ export class Simulation {
       const inspection = isUp ? api.inspect() : undefined;
       // A node that is still opening its store has no peers yet, and the time that it has to notice them has not begun.
       if (inspection === undefined) continue;
+      this.#peerClocks.check(member.number, node.host.disk, this.#layouts.latest);
+      this.#moves.checkRefilled(member.number, api.layout, inspection.partitions);
       checkFills(member.nodeId, inspection);
       checkHintsAddUp(member.nodeId, api.hints());
       if (this.#areClocksRight) checkNoClockBlamed(member.nodeId, api.status().peers);
@@ -330,8 +336,12 @@ export class Simulation {
     for (const hints of gone) {
       if (peers.some(({ isAlive, nodeId }) => isAlive && nodeId === hints.nodeId)) continue;
       const { number } = this.#cluster.node(hints.nodeId).member;
+      // A node that is cut off may not know yet that the peer has got a partition.
+      const views = [this.#cluster.view, viewOf(api.layout)];
       const held = (partition: number) =>
-        this.#cluster.view.isReplica(partition, number) ? this.#clocks.clockOf(number, partition) : undefined;
+        views.every((view) => view.isReplica(partition, number))
+          ? this.#clocks.clockOf(number, partition)
+          : undefined;
       const isKnown = this.#cutHints.isKnown(member.nodeId, hints.nodeId, this.nowMs);
       checkHintsCover(member.nodeId, hints, partitions, held, isKnown);
     }
@@ -363,9 +373,13 @@ export class Simulation {
   #destroyed({ member }: RunningNode, damage: Damage, copiedAtMs?: number): void {
     this.#budget.destroyed(member.number, this.nowMs, damage, copiedAtMs);
     this.#diskLost(member.number, damage);
+    const { nodes, outdatedQuorums, view } = this.#cluster;
+    const layouts = new Map(nodes.map((node) => [node.member.number, node.api.layout]));
+    if (damage !== "removed") outdatedQuorums.diskLost(member.number, layouts, view.layout);
   }
 
   #diskLost(member: number, damage: Damage): void {
+    this.#moves.diskLost(member, this.#layouts.latest);
     this.#ledger.diskLost(member);
     this.#clocks.diskLost(member, damage);
     this.#copies.diskLost(member);

@@ -103,10 +103,11 @@ export class BackupClients {
 
   /** The first that is up, from a node of the plan on. */
   #holderOf(partition: number, index: number): RunningNode | undefined {
-    const { nodes, view } = this.#cluster;
+    const { nodes, outdatedQuorums, view } = this.#cluster;
     for (let i = 0; i < nodes.length; i++) {
       const node = nodes[(index + i) % nodes.length];
-      if (node?.isUp === true && view.isReplica(partition, node.member.number)) return node;
+      if (node?.isUp !== true || !outdatedQuorums.allows("read", node.api.layout)) continue;
+      if (view.isReplica(partition, node.member.number)) return node;
     }
     return undefined;
   }

@@ -117,7 +117,7 @@ export class ClientCalls {
   }
 
   #attempt(call: Call, nodeIndex: number, answered: Answered): void {
-    const node = this.#nodeFor(nodeIndex);
+    const node = this.#nodeFor(nodeIndex, call.told === undefined ? "read" : "write");
     if (node === undefined) return this.#waitForNode(call, answered);
     const isRetry = call.attempts > 0;
     const { planned } = call;
@@ -191,11 +191,11 @@ export class ClientCalls {
   }
 
   /** The planned node, or the next one that is up. The SDK finds this out by being refused. */
-  #nodeFor(index: number): RunningNode | undefined {
-    const { nodes } = this.#cluster;
+  #nodeFor(index: number, kind: "read" | "write"): RunningNode | undefined {
+    const { nodes, outdatedQuorums } = this.#cluster;
     for (let i = 0; i < nodes.length; i++) {
       const node = nodes[(index + i) % nodes.length];
-      if (node?.isUp === true) return node;
+      if (node?.isUp === true && outdatedQuorums.allows(kind, node.api.layout)) return node;
     }
     return undefined;
   }

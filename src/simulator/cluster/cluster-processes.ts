@@ -17,6 +17,7 @@ import { type SimulatedHost, SimulatedWorld, type WorldObserver } from "../../ru
 import { createLayout, type Layout, type LayoutView, type Member, viewOf } from "../../topology/index.js";
 import { namesOf } from "../plan/plan.js";
 import { MessageFaults } from "./message-faults.js";
+import { OutdatedQuorums } from "./outdated-quorums.js";
 import { tapped } from "./wire-tap.js";
 
 export interface ClusterOptions {
@@ -78,6 +79,7 @@ export class ClusterProcesses {
   readonly nodes: RunningNode[] = [];
   readonly log: string[] = [];
   readonly messageFaults: MessageFaults;
+  readonly outdatedQuorums = new OutdatedQuorums();
   readonly #options: ClusterOptions;
   #latest: Layout;
 

@@ -3,6 +3,7 @@ import { CLOCK_FAULTS } from "./clock-faults.js";
 import { DISK_FAULTS } from "./disk-faults.js";
 import type { FaultKind } from "./fault.js";
 import { HOST_FAULTS } from "./host-faults.js";
+import { LAG_FAULTS } from "./lag-faults.js";
 import { MEMBER_FAULTS } from "./member-faults.js";
 import { NETWORK_FAULTS } from "./network-faults.js";
 import { PROCESS_FAULTS } from "./process-faults.js";
@@ -18,6 +19,7 @@ export const FAULTS: readonly FaultKind[] = [
   ...REST_FAULTS,
   ...CLOCK_FAULTS,
   ...PROCESS_FAULTS,
+  ...LAG_FAULTS,
   ...MEMBER_FAULTS,
   ...REGION_FAULTS,
   ...SOURCE_FAULTS,

@@ -27,7 +27,7 @@ export interface FaultKind {
   readonly knobs?: DrawnKnobs;
   /** Settings that the fault needs. They replace those that the run has drawn. */
   readonly settings?: Partial<PlannedSettings>;
-  /** The victim is cut off for the duration of the fault, and then lost. See `drawStranded`. */
+  /** Clients write at the node early in the fault, and go on at others long after it. See `drawStranded`. */
   readonly strandsWrites?: boolean;
   /** A run has the fault once at most, and only if it has none of these kinds. */
   readonly isAloneAmong?: readonly string[];

@@ -93,11 +93,12 @@ export function operate(
   fault: PlannedFault,
   requests: readonly LayoutRequest[],
   first: number,
+  nodes = stage.nodes,
 ): void {
   const endMs = stage.time.nowMs + fault.forMs;
   const ask = ([request, ...rest]: readonly LayoutRequest[], attempt: number): void => {
     if (request === undefined) return;
-    const asked = stage.nodes[(fault.peer + attempt) % stage.nodes.length];
+    const asked = nodes[(fault.peer + attempt) % nodes.length];
     const askNext = (): void => {
       if (stage.time.nowMs < endMs) stage.later(ASK_EVERY_MS, () => ask([request, ...rest], attempt + 1));
     };

@@ -7,11 +7,13 @@
  * - If a majority of the present replicas knew of `both` before such a write began, it is on a majority of the next ones as well.
  * - Each new replica has such writes from before `both` when it takes over.
  * - A replica that has counted for levels leaves the layout only when a majority of the others has what it had.
+ * - A replica that has lost such a write with its disk has it again before its doubt ends, unless it goes by an outdated layout.
  * - There is one layout of each version, and the number of a member is never given to another node.
  *
  * The checks read layouts as they are stored, and count by themselves: the node's own ways to do that are under test.
  */
 import { actorMember, type Dot, formatDot, type VersionVector } from "../../causality/index.js";
+import type { NodeInspection } from "../../node/index.js";
 import type { Layout, Member, Move } from "../../topology/index.js";
 import type { DamageBudget } from "../ledgers/damage-budget.js";
 import type { DiskClocks } from "../ledgers/disk-clocks.js";
@@ -39,6 +41,7 @@ interface MajorityWrite {
 /** By member, the version of the layout by which it went when a write began. */
 export type LayoutVersions = ReadonlyMap<number, number>;
 
+type Replica = Pick<NodeInspection["partitions"][number], "doubt" | "partition">;
 type Clocks = Pick<DiskClocks, "clockOf" | "heldBy">;
 type Budget = Pick<DamageBudget, "hasLostDiskOf" | "isVictim" | "mayHaveForgotten">;
 
@@ -61,6 +64,8 @@ export class MoveChecks {
   readonly #beforeBoth = new Map<number, readonly MajorityWrite[]>();
   /** By partition and member, the clock of a former replica when its last step began. */
   readonly #owed = new Map<string, VersionVector | undefined>();
+  /** By member, the writes that it had when its disk last lost data, and the version of the latest layout then. */
+  readonly #lost = new Map<number, { readonly version: number; readonly writes: readonly MajorityWrite[] }>();
   readonly #wrong: string[] = [];
   /** The version of the last layout that has removed a dead member. */
   #removedIn: number | undefined;
@@ -114,6 +119,32 @@ export class MoveChecks {
     }
   }
 
+  /** @param layout the latest one that any node has stored */
+  diskLost(member: number, layout: Layout | undefined): void {
+    if (layout === undefined) return;
+    const writes = [...this.#lastWrites.values()].filter(({ dot, isMinterAlone, partition, region }) => {
+      const group = within(layout, layout.replicaSets[partition] ?? [], region);
+      const hadIt = this.#clocks.heldBy(member, partition)?.covers(dot.actor, dot.counter) === true;
+      return hadIt && !isMinterAlone && group.length > 1 && group.includes(member);
+    });
+    this.#lost.set(member, { version: layout.version, writes });
+  }
+
+  /** @param layout the one by which the member goes */
+  checkRefilled(member: number, layout: Layout, replicas: readonly Replica[]): void {
+    const lost = this.#lost.get(member);
+    if (lost === undefined || layout.version < lost.version || this.#isExcused) return;
+    for (const { dot, partition } of lost.writes) {
+      const replica = replicas.find((each) => each.partition === partition);
+      if (replica === undefined || !layout.replicaSets[partition]?.includes(member)) continue;
+      const lacksIt = this.#clocks.clockOf(member, partition)?.covers(dot.actor, dot.counter) === false;
+      if (replica.doubt === undefined && lacksIt)
+        this.#wrong.push(
+          `node ${member} has lost ${formatDot(dot)} of partition ${partition}, which a majority had acknowledged, and is in no doubt in layout ${layout.version}`,
+        );
+    }
+  }
+
   check(layouts: Pick<DiskLayouts, "wrong">): void {
     const first = layouts.wrong[0] ?? this.#wrong[0];
     if (first !== undefined) throw new Violation("moves", first);
@@ -125,6 +156,7 @@ export class MoveChecks {
     this.#lastWrites.clear();
     this.#beforeBoth.clear();
     this.#owed.clear();
+    this.#lost.clear();
   }
 
   /** Whether the coordinator may have gone by a layout from before the last removal. */

@@ -2,11 +2,12 @@
  * Records every copy of a delta that a fallback ever had on its disk (rule 15), and the copies that it deleted before
  * their replica had the delta. It reads the batches that nodes write.
  */
-import { type Dot, formatDot } from "../../causality/index.js";
+import { actorMember, type Dot, formatDot } from "../../causality/index.js";
 import { openUnlessDamaged, type RowKey, readDelta, readPartition, readRow } from "../../codec/index.js";
 import type { WorldObserver } from "../../runtime/simulated/index.js";
-import { copyAddressOf, metaKey, partitionKey, rowStoreKey, type StoreKey } from "../../storage/index.js";
-import { decodeLayout, LayoutView } from "../../topology/index.js";
+import { copyAddressOf, partitionKey, rowStoreKey, type StoreKey } from "../../storage/index.js";
+import { viewOf } from "../../topology/index.js";
+import { layoutOn } from "./disk-layouts.js";
 import { nameOfDot } from "./disk-record.js";
 
 type Batch = Parameters<WorldObserver["batchWritten"]>[1];
@@ -82,14 +83,15 @@ export class CopyLedger {
 
   /**
    * Whether the copy is no longer needed. If the node that it was for was removed from the cluster, or the partition was moved away
-   * from it, the copy goes to another replica.
+   * from it, the copy goes to another replica. The author of the write counts only if it is the last one.
    */
   #isHome(fallback: number, copy: Copy): boolean {
     if (this.#has(copy.home, copy)) return true;
-    const record = this.#peek(fallback, LAYOUT_KEY);
-    const layout = record && openUnlessDamaged(LAYOUT_KEY, record, (reader) => decodeLayout(reader.bytes()));
-    if (layout === undefined || new LayoutView(layout).isVoter(copy.partition, copy.home)) return false;
-    return this.#nodes().some((node) => this.#has(node, copy));
+    const layout = layoutOn({ peek: (key) => this.#peek(fallback, key) });
+    if (layout === undefined || viewOf(layout).isVoter(copy.partition, copy.home)) return false;
+    const isAuthor = (node: number): boolean => node === actorMember(copy.dot.actor);
+    const isAuthorLast = layout.replicaSets[copy.partition]?.every(isAuthor) === true;
+    return this.#nodes().some((node) => (isAuthorLast || !isAuthor(node)) && this.#has(node, copy));
   }
 
   /** Whether the node's row shows the dot, or knows that it was removed. */
@@ -106,5 +108,3 @@ export class CopyLedger {
     return record && openUnlessDamaged(key, record, read);
   }
 }
-
-const LAYOUT_KEY = metaKey("layout");

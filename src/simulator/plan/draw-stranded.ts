@@ -1,6 +1,7 @@
 /**
  * Draws the clients of a node that is cut off and will be lost. They write there, and come back to the other nodes long after the loss, when these
  * have closed the lost actor. Their clocks then cover the lost writes, and no node may conclude from this that it has them.
+ * Some faults of moves use the same clients for a node that comes back.
  */
 import type { SeededRandom } from "../../runtime/simulated/index.js";
 import { elementsOf } from "./compounds.js";

@@ -108,6 +108,8 @@ describe("(f) a copy", () => {
     };
     expect(() => checkBroughtHome(handedTo(MINTER))).not.toThrow();
     expect(() => checkBroughtHome(handedTo(HOME))).toThrow("does not have it");
+    // The author is no second disk while another replica could take the copy.
+    expect(() => checkBroughtHome(handedTo(FALLBACK))).toThrow("does not have it");
   });
 
   it("is on no disk in the end", () => {

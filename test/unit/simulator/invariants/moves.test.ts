@@ -1,6 +1,7 @@
 /** (moves): whether the writes of a partition that moves are where reads look for them. */
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
+import { newDoubt } from "../../../../src/replica/index.js";
 import { MoveChecks } from "../../../../src/simulator/invariants/moves.js";
 import { DamageBudget } from "../../../../src/simulator/ledgers/damage-budget.js";
 import type { Layout, Move } from "../../../../src/topology/index.js";
@@ -157,4 +158,25 @@ it("lets a next replica go at once after an abort only if it has not counted yet
   expect(check).not.toThrow();
   moves.advanced(at("both"), at("before"));
   expect(check).toThrow("takes partition 0 from node 4");
+});
+
+describe("a replica that has lost an acknowledged write with its disk", () => {
+  function refilled(layout: Layout, doubt: "empty" | undefined, hasItAgain = false): () => void {
+    const { check, holders, moves } = runWith([1, VICTIM]);
+    moves.acknowledged(WRITE, at("copy"), NOBODY_KNEW);
+    moves.diskLost(VICTIM, at("copy"));
+    if (!hasItAgain) holders.delete(VICTIM);
+    moves.checkRefilled(VICTIM, layout, [{ partition: 0, doubt: doubt && newDoubt(doubt) }]);
+    return check;
+  }
+
+  it("is in doubt until it has the write again", () => {
+    expect(refilled(at("copy"), undefined)).toThrow("is in no doubt in layout 2");
+    expect(refilled(at("copy"), "empty")).not.toThrow();
+    expect(refilled(at("copy"), undefined, true)).not.toThrow();
+  });
+
+  it.each(["before", "leave"] as const)("is not checked under the layout %s", (step) => {
+    expect(refilled(at(step), undefined)).not.toThrow();
+  });
 });
