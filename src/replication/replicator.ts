@@ -198,6 +198,7 @@ export class Replicator {
       room: this.room,
       stability: this.stability,
       views: this.#views,
+      mayHaveLostLayouts: () => this.votes.mayHaveLostLayouts && this.canVote,
     });
     this.witness = new StoreWitness(environment, batches, stored, () => {
       this.#antiEntropy.storeWentBack();

@@ -3,6 +3,7 @@
  * quorum read may miss what they had acknowledged.
  */
 import { describe, expect, it } from "vitest";
+import { VersionVector } from "../../src/causality/index.js";
 import { apply, change } from "./moving.js";
 import { eu, wired } from "./wiring.js";
 
@@ -68,7 +69,59 @@ function begin(replicas: number, nodesPerRegion = NODES.length) {
   };
 }
 
-describe("a replica that was filled by an outdated layout is in doubt again", () => {
+describe("an emptied replica that has heard half of an even set", () => {
+  it.each([
+    { from: 2, stale: eu(2) },
+    { from: 4, stale: eu(2, 3) },
+  ])("serves no quorum read with those who have missed a move from $from copies", ({ from, stale }) => {
+    const { cluster, ...stage } = begin(from);
+    stage.regroup(stale);
+    stage.resize(from + 1, eu(from + 1), 1);
+    stage.writeAndRefill(eu(1), stale);
+    expect(cluster.get("eu-2", "k", QUORUM).kind).toBe("failed");
+    expect(cluster.put("eu-2", "k", "aside", QUORUM).kind).toBe("failed");
+    expect(cluster.node("eu-1").api.status().reason).toMatch(/do not vote in reads yet; not reached: .*eu-7/);
+  });
+
+  it("serves none either if it has recalled its votes from a member that has voted for the first missed layout", () => {
+    const { cluster, ...stage } = begin(2, 2);
+    stage.join(3, 4);
+    stage.resize(3, eu(3), 1);
+    stage.writeAndWipe(eu(1), eu(2));
+    for (let ms = 0; ms < 10_000; ms += 100) {
+      cluster.runFor(100);
+      expect(cluster.get("eu-2", "k", QUORUM).kind).toBe("failed");
+    }
+    stage.expectNoReadWithout(eu(3));
+  });
+
+  it.each(eu(1, 2))("keeps %s from dropping the write of a session from its token", (id) => {
+    const { cluster, ...stage } = begin(2);
+    stage.regroup(eu(2));
+    const options = {
+      consistency: { level: "TWO" },
+      isOrdered: false,
+      session: new VersionVector(),
+    } as const;
+    stage.resize(3, eu(3), 1);
+    stage.writeAndRefill(eu(1), eu(2));
+    const put = cluster.put(id, "mine", "v", options);
+    expect(put.kind === "written" && put.seen?.size).toBe(1);
+  });
+
+  it.each(["is back", "is given up"])("votes once the third member %s", (how) => {
+    const { cluster, ...stage } = begin(2, 3);
+    stage.writeAndRefill(eu(1), eu(2));
+    expect(cluster.get("eu-2", "k", QUORUM).kind).toBe("failed");
+    expect(cluster.held("eu-2", "k")).toEqual(["new"]);
+    if (how === "is back") cluster.healAll();
+    else expect(change(cluster, "eu-2", { kind: "give-up", nodeIds: eu(3) }).kind).toBe("changed");
+    cluster.runFor(10_000);
+    expect(cluster.values("eu-2", "k", QUORUM)).toEqual(["new"]);
+  });
+});
+
+describe("a replica that was filled by an outdated layout is in doubt under the latest one", () => {
   it.each([
     { from: 2, to: 3, stale: eu(2), wiped: eu(1), intact: eu(3) },
     { from: 4, to: 5, stale: eu(2, 3), wiped: eu(1), intact: eu(4, 5) },
@@ -110,29 +163,14 @@ describe("a replica that was filled by an outdated layout is in doubt again", ()
   });
 
   it("if it has restarted in between", () => {
-    const { cluster, ...stage } = begin(2);
+    const { cluster, ...stage } = begin(3);
     stage.regroup(eu(2));
-    stage.resize(3, eu(3), 1);
-    stage.writeAndRefill(eu(1), eu(2));
+    stage.resize(5, eu(4, 5), 1);
+    stage.writeAndRefill(eu(1, 3), eu(2));
     cluster.kill(cluster.node("eu-1"), true);
     cluster.start(cluster.node("eu-1"));
     cluster.runFor(10_000);
-    stage.expectNoReadWithout(eu(3));
-  });
-
-  it("if it has recalled its votes from a member that has voted for the first of the missed layouts", () => {
-    const { cluster, ...stage } = begin(2, 2);
-    stage.join(3, 4);
-    stage.resize(3, eu(3), 1);
-    stage.writeAndWipe(eu(1), eu(2));
-    const { api } = cluster.node("eu-1");
-    stage.until("eu-1 is filled", () => api.status().state === "READY");
-    cluster.runFor(300);
-    expect(api.layout.members).toHaveLength(2);
-    cluster.cut("eu-1", "eu-2");
-    stage.connect("eu-1", "eu-4");
-    cluster.runFor(20_000);
-    stage.expectNoReadWithout(eu(3));
+    stage.expectNoReadWithout(eu(4, 5));
   });
 });
 

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { SimulatedCluster } from "../../src/simulator/index.js";
 import { copiesHeld, hasAllOf } from "./inspected.js";
-import { change, isMoved, move, moveAndWait } from "./moving.js";
+import { apply, change, isMoved, move, moveAndWait } from "./moving.js";
 import { eu, wired } from "./wiring.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
@@ -99,6 +99,7 @@ it.each([false, true])("a former replica hands a copy over; its clock covers it 
   // The home finishes the step `both`, and does not hear of the next one.
   untilSent("eu-4 eu-2 vote-reply");
   untilSent("eu-2 eu-4 vote-request");
+  untilSent("eu-4 eu-2 vote-reply");
   cluster.isolate(home);
   cluster.runFor(10_000);
   expect(stepAt(other)).toBe("leave");
@@ -117,4 +118,32 @@ it.each([false, true])("a former replica hands a copy over; its clock covers it 
   cluster.runFor(90_000);
   expect(isMoved(cluster)).toBe(true);
   expect(cluster.values("eu-4", "k", ALL)).toEqual(["mine"]);
+});
+
+it("a fallback that has become the only voter beside the author joins its copy", () => {
+  const stage = begin();
+  const { cluster, connect, untilStep } = stage;
+  writeSloppily(stage);
+  // The write is lost at its author, and the fallback never meets the replica for which it keeps the copy.
+  cluster.wipe(cluster.node("eu-1"));
+  cluster.isolate("eu-7");
+  connect("eu-1", ...eu(2, 3, 4, 5, 6));
+  cluster.start(cluster.node("eu-1"));
+  cluster.runFor(30_000);
+  const home = cluster.replicasOf("k").find((id) => id !== "eu-1") ?? "";
+  cluster.healAll();
+  cluster.isolate(home);
+  cluster.runFor(20_000);
+  const capacities = new Map(Object.entries({ "eu-2": 0, "eu-3": 0, "eu-7": 1 }));
+  apply(cluster, "eu-1", { replicasPerRegion: 2, capacities });
+  untilStep("eu-7", "leave");
+  expect(copiesHeld(cluster)).toBe(1);
+  cluster.isolate("eu-1");
+  cluster.runFor(10_000);
+  expect(copiesHeld(cluster)).toBe(0);
+  expect(cluster.values("eu-7", "k", ONE)).toEqual(["mine"]);
+  cluster.healAll();
+  cluster.runFor(60_000);
+  expect(isMoved(cluster)).toBe(true);
+  expect(cluster.values("eu-1", "k", ONE)).toEqual(["mine"]);
 });

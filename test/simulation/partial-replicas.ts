@@ -45,17 +45,24 @@ export function fetchPage(cluster: SimulatedCluster, ...nodeIds: string[]): void
 
 /** What a backup at the node has of the keys that `fill` has not written, or the reason of its refusal. */
 export function backUp(cluster: SimulatedCluster, nodeId: string, withinMs = 1_000): string {
+  return beginBackup(cluster, nodeId)(withinMs);
+}
+
+/** The returned function waits for the backup, and answers as `backUp` does. */
+export function beginBackup(cluster: SimulatedCluster, nodeId: string): (withinMs: number) => string {
   const got: { read?: PartitionReadHandle | Failure; page?: PartitionPage | Failure } = {};
   const plan = { partition: 0, since: undefined, bucket: undefined, prefix: Buffer.alloc(0) };
   cluster.node(nodeId).api.readPartition(plan, (read) => Object.assign(got, { read }));
-  cluster.waitUntil("the read begins", () => got.read !== undefined, withinMs);
-  const { read } = got;
-  if (read === undefined || "kind" in read) return String(read?.reason);
-  read.next((page) => Object.assign(got, { page }));
-  cluster.waitUntil("a page is read", () => got.page !== undefined);
-  read.close();
-  return (got.page?.kind === "failed" ? [] : (got.page?.rows ?? []))
-    .filter(({ rowKey }) => !decodeRowKey(rowKey).key.includes("m"))
-    .map(({ reading }) => (reading.kind === "values" ? reading.values[0]?.data.toString() : ""))
-    .join(" ");
+  return (withinMs) => {
+    cluster.waitUntil("the read begins", () => got.read !== undefined, withinMs);
+    const { read } = got;
+    if (read === undefined || "kind" in read) return String(read?.reason);
+    read.next((page) => Object.assign(got, { page }));
+    cluster.waitUntil("a page is read", () => got.page !== undefined);
+    read.close();
+    return (got.page?.kind === "failed" ? [] : (got.page?.rows ?? []))
+      .filter(({ rowKey }) => !decodeRowKey(rowKey).key.includes("m"))
+      .map(({ reading }) => (reading.kind === "values" ? reading.values[0]?.data.toString() : ""))
+      .join(" ");
+  };
 }

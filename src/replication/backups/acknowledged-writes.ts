@@ -6,7 +6,7 @@
 import { VersionVector } from "../../causality/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
-import { failure } from "../operations/failures.js";
+import { failure, LAYOUT_CHANGED } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import { surveyClocks } from "../stability/clock-survey.js";
 
@@ -33,10 +33,13 @@ export function acknowledgedWrites(
   { partition }: PartitionReplica,
   done: (acknowledged: Acknowledged | Failure) => void,
 ): void {
+  const { version } = environment.view.layout;
   surveyClocks(environment, partition, environment.replicaPeers(partition).others, (heard) => {
     const { fence, liveness, self, view } = environment;
     // In the later layout, writes may be acknowledged by replicas that were not asked (rule 25).
     if (fence.isBehind) return done(BEHIND);
+    // A replica that counts by now may have answered before it had taken over.
+    if (view.layout.version !== version) return done(LAYOUT_CHANGED);
     const unheard = new Set<string>();
     for (const set of view.levelSets(partition))
       for (const [region, members] of set) {

@@ -41,6 +41,8 @@ interface AntiEntropyParts {
   readonly room: Pick<DiskRoom, "isLow">;
   readonly stability: Stability;
   readonly views: Views;
+  /** See `Voter`. */
+  readonly mayHaveLostLayouts: () => boolean;
 }
 
 export class AntiEntropy {
@@ -88,7 +90,7 @@ export class AntiEntropy {
     this.#room = parts.room;
     this.#stability = parts.stability;
     this.#views = parts.views;
-    this.#doubts = new DoubtResolver(environment);
+    this.#doubts = new DoubtResolver(environment, parts.mayHaveLostLayouts);
     this.#failures = new RecentFailures(environment, (peer) =>
       // A clock shows only what is durable.
       environment.commit.whenDurable(() => this.#tell(environment.view.partitionsOf(peer))),
@@ -305,7 +307,7 @@ export class AntiEntropy {
     if (replica !== undefined) this.#doubts.storeWentBack(replica);
   }
 
-  /** A peer told us the clock of one of its replicas. */
+  /** A peer told us the clock of one of its replicas. The caller has put it into `PeerClocks`. */
   receive(from: number, message: ClockMessage): void {
     const replica = this.#environment.replica(message.partition);
     // Also where the partition is moving, and one of the two does not hold it yet: our next write comes after what we heard.
@@ -314,8 +316,7 @@ export class AntiEntropy {
     const isNew = this.#remember(from, message);
     this.missed.told(from, message.partition, message.clock);
     this.#backlog.noteClock(replica, from, message.clock);
-    const isOwing = message.owesRows === true && !message.isInDoubt;
-    this.#doubts.noteOwing(replica, from, isOwing, () => this.#clockGossip.sendToAllPeers(replica.partition));
+    this.#doubts.noteOwing(replica, from, message, () => this.#clockGossip.sendToAllPeers(replica.partition));
     if (message.isInDoubt) {
       if (message.clock.size === 0) this.#markEmpty(replica, from);
       else if (replica.doubt !== undefined) this.fetch(message.partition);
@@ -367,7 +368,6 @@ export class AntiEntropy {
   }
 
   #remember(from: number, message: ClockMessage): boolean {
-    this.#peerClocks.set(message.partition, from, message.clock);
     const sources = this.#sources.get(from) ?? new Map();
     this.#sources.set(from, sources);
     const isNew = !sources.has(message.partition);
@@ -394,6 +394,11 @@ export class AntiEntropy {
   #awaitsLayout({ doubt, partition }: PartitionReplica): boolean {
     const { fence, self, view } = this.#environment;
     return doubt !== undefined && fence.isBehind && !view.isNewcomer(partition, self.number);
+  }
+
+  #reconsider(replica: PartitionReplica): void {
+    if (!this.#awaitsLayout(replica))
+      this.#doubts.reconsider(replica, () => this.#clockGossip.sendToAllPeers(replica.partition));
   }
 
   #hearAfterLayout(partition: number): void {
@@ -464,8 +469,7 @@ export class AntiEntropy {
     const replica = this.#environment.replica(partition);
     if (replica === undefined) return;
     const { local, others } = this.#environment.replicaPeers(partition);
-    if (others.length === 0 && replica.doubt !== undefined)
-      return this.#doubts.noteAlone(replica, () => this.#clockGossip.sendToAllPeers(partition));
+    if (others.length === 0 && replica.doubt !== undefined) return this.#reconsider(replica);
     const clockOf = (member: number): VersionVector => {
       const clock = this.#peerClocks.get(partition, member);
       const own = minted.entries().filter(([actor]) => actorMember(actor) === member);
@@ -529,6 +533,7 @@ export class AntiEntropy {
       return;
     }
     if (!this.#isLayoutConfirmed) this.#markEmptyPeers(partition);
+    this.#reconsider(replica);
     if (isUnfilled(replica.doubt)) this.#markIfNobodyHasMore(replica);
     if (replica.doubt !== undefined || this.#behind.has(partition)) this.fetch(partition);
     this.#behind.add(partition);

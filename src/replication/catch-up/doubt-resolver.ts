@@ -4,6 +4,8 @@
  * that could know more. Otherwise replicas that fell into doubt together, as after a power cut of the whole cluster,
  * would wait for each other for ever.
  */
+import type { VersionVector } from "../../causality/index.js";
+import type { ClockMessage } from "../../codec/index.js";
 import {
   afterHearing,
   isResolved,
@@ -11,48 +13,64 @@ import {
   newDoubt,
   type PartitionReplica,
 } from "../../replica/index.js";
+import { meetsMajority } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
 
 const NOBODY: ReadonlySet<number> = new Set();
 
 export class DoubtResolver {
   readonly #environment: Environment;
+  readonly #mayHaveLostLayouts: () => boolean;
   /**
    * By partition, the members in doubt of whose dots this replica lacks none. Kept in memory, because they repeat their
    * clocks.
    */
   readonly #heardInDoubt = new Map<number, Set<number>>();
-  /** By partition, the members that last said that they owe rows; see `OwedRows`. One that goes away stays among them. */
-  readonly #owing = new Map<number, Set<number>>();
+  /**
+   * By partition, the members that owe rows or have paid them; see `OwedRows`. One that has paid is noted with its clock, because
+   * that may have overtaken some before they were given. One that goes away still owes.
+   */
+  readonly #debts = new Map<number, Map<number, VersionVector | "owing">>();
 
-  constructor(environment: Environment) {
+  constructor(environment: Environment, mayHaveLostLayouts: () => boolean) {
+    this.#mayHaveLostLayouts = mayHaveLostLayouts;
     this.#environment = environment;
   }
 
   /** The partition is new to this node. */
   opened(partition: number): void {
     this.#heardInDoubt.delete(partition);
-    this.#owing.delete(partition);
+    this.#debts.delete(partition);
   }
 
   isOwing(partition: number, member: number): boolean {
-    return this.#owing.get(partition)?.has(member) === true;
+    return this.#debts.get(partition)?.get(member) === "owing";
   }
 
   /** A member has said whether it owes rows. Calls `over` as `markHeard` does. */
-  noteOwing(replica: PartitionReplica, member: number, isOwing: boolean, over: () => void): void {
-    const { partition } = replica;
-    if (isOwing === this.isOwing(partition, member)) return;
-    const owing = this.#owing.get(partition) ?? new Set();
-    if (isOwing) return void this.#owing.set(partition, owing.add(member));
-    owing.delete(member);
-    if (owing.size === 0) this.#owing.delete(partition);
-    if (!replica.rows.isFrozen) this.#endIfSettled(replica, over);
+  noteOwing(
+    replica: PartitionReplica,
+    member: number,
+    { clock, isInDoubt, owesRows }: Pick<ClockMessage, "clock" | "isInDoubt" | "owesRows">,
+    over: () => void,
+  ): void {
+    const { doubt, partition } = replica;
+    const debts = this.#debts.get(partition);
+    if (owesRows === true && !isInDoubt)
+      return void this.#debts.set(partition, (debts ?? new Map()).set(member, "owing"));
+    const debt = debts?.get(member);
+    if (debts === undefined || debt === undefined) return;
+    if (doubt === undefined) return void debts.delete(member);
+    // The first clock after the rows counts, unless the member has lost a part of it.
+    if (debt === "owing" || !clock.includes(debt)) debts.set(member, clock);
+    this.reconsider(replica, over);
   }
 
   /** Whether a catch-up from this member, which is in no doubt, would help to end the replica's doubt. */
   needsToHear(replica: PartitionReplica, member: number): boolean {
-    return replica.doubt !== undefined && !replica.doubt.settled.includes(member);
+    const { doubt, partition } = replica;
+    if (doubt === undefined || doubt.settled.includes(member)) return false;
+    return !doubt.hasCaughtUp || !this.isOwing(partition, member);
   }
 
   /**
@@ -71,16 +89,24 @@ export class DoubtResolver {
     if (how === "is-in-doubt") this.#rememberInDoubt(partition, member);
     else {
       // Before the replica has its own dots again, a catch-up must not let it mint.
-      const next = afterHearing(doubt, member, replica.lacksOwnDots ? "holds-nothing" : how);
+      const heard = afterHearing(doubt, member, replica.lacksOwnDots ? "holds-nothing" : how);
+      // A restart forgets the debts, so a member is stored as settled only after its rows.
+      const isEarly = heard.hasCaughtUp && !this.#hasRowsOf(replica, member);
+      const next = isEarly ? { ...heard, settled: doubt.settled } : heard;
       const isNew = next.settled.length !== doubt.settled.length || next.hasCaughtUp !== doubt.hasCaughtUp;
       if (isNew) replica.setDoubt(next);
     }
     this.#endIfSettled(replica, over);
   }
 
-  /** Call it for a replica whose last peer was removed. It has nobody to hear, as if it had been opened without peers. */
-  noteAlone(replica: PartitionReplica, over: () => void): void {
+  /** A doubt can also end while nobody is heard: the last peer of the replica was removed, or the layout was confirmed. */
+  reconsider(replica: PartitionReplica, over: () => void): void {
     if (!replica.rows.isFrozen) this.#endIfSettled(replica, over);
+  }
+
+  #hasRowsOf({ clock, partition }: PartitionReplica, member: number): boolean {
+    const debt = this.#debts.get(partition)?.get(member);
+    return debt === undefined || (debt !== "owing" && clock.includes(debt));
   }
 
   #endIfSettled(replica: PartitionReplica, over: () => void): void {
@@ -106,7 +132,23 @@ export class DoubtResolver {
     const heardInDoubt = this.#heardInDoubt.get(partition) ?? NOBODY;
     // A replica that has nothing yet is given no rows.
     const settled = doubt.settled.filter((member) => isUnfilled(doubt) || !this.isOwing(partition, member));
-    return isResolved({ ...doubt, settled }, this.#environment.replicaPeers(partition), heardInDoubt);
+    if (!isResolved({ ...doubt, settled }, this.#environment.replicaPeers(partition), heardInDoubt))
+      return false;
+    return doubt.cause !== "empty" || !this.#mayHaveMovedWithout(partition, [...settled, ...heardInDoubt]);
+  }
+
+  /**
+   * Whether this member may have forgotten a move of which none of those know that it has heard. Half of an even set is enough for a move, and
+   * the other half is enough to end a doubt. So the other members have to confirm the layout, too (rule 25).
+   */
+  #mayHaveMovedWithout(partition: number, heard: readonly number[]): boolean {
+    const { self, view } = this.#environment;
+    if (view.layout.isManaged !== true || !this.#mayHaveLostLayouts()) return false;
+    return view.levelSets(partition).some((byRegion) => {
+      const set = [...byRegion.values()].flat();
+      const isUnheard = (member: number): boolean => !heard.includes(member);
+      return set.length > 1 && set.includes(self.number) && meetsMajority(view, set, isUnheard);
+    });
   }
 
   #rememberInDoubt(partition: number, member: number): void {

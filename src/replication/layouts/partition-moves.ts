@@ -11,7 +11,7 @@
  *   for it. While its disk is nearly full, it is not: as soon as it counted, its region would refuse values for the partition.
  * - In `both`, a next replica is finished when it has heard enough of the present ones to have every write that was acknowledged
  *   before they knew of this step. Later writes wait for a majority of the next replicas, too. A present replica is finished when a
- *   majority of the next ones has the rows of which no clock tells.
+ *   majority of the next ones has the rows of which no clock tells, and all that it had by then.
  * - In `leave`, a former replica is finished when a majority of the new ones has those rows, and all that it had by then.
  *
  * Members that leave the cluster go when nothing moves any more, they keep no copies of writes for others, and they have answered their
@@ -295,7 +295,7 @@ export class PartitionMoves {
     if (step === "both" ? !isNext && !isPresent : !isNext || isPresent) return true;
     const replica = this.#environment.replica(partition);
     if (replica === undefined) return false;
-    if (step === "both" && isPresent && !this.#hasGivenRows(move, replica, replicas)) return false;
+    if (step === "both" && isPresent && !this.#isHandedOver(move, replica, replicas)) return false;
     if (step === "both" && !isNext) return true;
     if (step === "leave") return this.#isHandedOver(move, replica, present);
     if (step === "copy")
@@ -362,6 +362,7 @@ export class PartitionMoves {
     progress.clock = clock;
     if (clock === undefined) return false;
     return isMajority(this.#environment.view, members, (member) => {
+      if (member === this.#environment.self.number) return true;
       const statement = statements.get(member, partition);
       if (statement === undefined || views.layoutVersionUnder(member, statement.view) < since) return false;
       return peerClocks.get(partition, member).includes(clock);

@@ -131,7 +131,8 @@ export class Voter {
 
   /** Whether this member has lost data, and cannot rule out yet that it once had a later layout. */
   get mayHaveLostLayouts(): boolean {
-    return this.#hasForgotten || this.#mayHaveVotedLater;
+    // A vote that was withdrawn has made no layout.
+    return this.#hasForgotten || (this.#mayHaveVotedLater && this.#vote.layout.length > 0);
   }
 
   get givingUp(): VoteRecord {

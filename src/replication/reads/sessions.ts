@@ -136,12 +136,14 @@ export class Sessions {
 
   /**
    * Whether the known clocks of the peers describe the replicas as they are now. A later layout may have other replicas. And a peer that has said
-   * nothing on its present link may have been emptied, and filled by replicas that lacked a dot which it had acknowledged.
+   * nothing on its present link may have been emptied, and filled by replicas that lacked a dot which it had acknowledged. A replica in doubt
+   * may have forgotten a later layout.
    */
   #knowsPresentReplicas(partition: number): boolean {
     if (this.#environment.fence.isBehind) return false;
+    if (this.#environment.replica(partition)?.doubt !== undefined) return false;
     const { others } = this.#environment.replicaPeers(partition);
-    return others.every((member) => this.#stability.hasStated(member, partition));
+    return others.every((member) => this.#stability.isSound(member, partition));
   }
 
   #judge(replica: PartitionReplica, dots: VersionVector): "covered" | "behind" | Failure {

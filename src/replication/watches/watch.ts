@@ -219,12 +219,14 @@ export class Watch {
     return part.cutOffSinceMs !== undefined && nowMs - part.cutOffSinceMs >= UNSERVED_MS;
   }
 
-  /** Whether this node reaches at least half of the partition's replicas in its region. */
+  /** Whether this node reaches at least half of its region's replicas, in each set that counts for levels (rule 25). */
   #reachesHalf({ partition }: Part): boolean {
     const { liveness, self, view } = this.#environment;
-    const replicas = view.replicasIn(partition, self.region);
-    const reached = replicas.filter((member) => member === self.number || liveness.isAlive(member));
-    return reached.length * 2 >= replicas.length;
+    return view.levelSets(partition).every((set) => {
+      const replicas = set.get(self.region) ?? [];
+      const reached = replicas.filter((member) => member === self.number || liveness.isAlive(member));
+      return reached.length * 2 >= replicas.length;
+    });
   }
 
   fail(why: Failure): void {
@@ -311,19 +313,20 @@ export class Watch {
   }
 
   #nextReplica({ partition, source, tried }: Part): number | undefined {
-    const { liveness, self } = this.#environment;
-    if (source !== undefined && !tried.has(source)) return source;
+    const { liveness, self, view } = this.#environment;
+    if (source !== undefined && !tried.has(source) && !view.isNewcomer(partition, source)) return source;
     const distance = (member: number): number => (member === self.number ? -1 : liveness.roundTripMs(member));
     return this.#replicasOf(partition)
       .filter((member) => !tried.has(member) && liveness.isAlive(member))
       .sort((a, b) => distance(a) - distance(b))[0];
   }
 
-  /** Those of this region. A region without replicas follows those of others. */
+  /** Those of this region. A region without replicas follows those of others. A newcomer may still be empty, or take no writes. */
   #replicasOf(partition: number): readonly number[] {
     const { self, view } = this.#environment;
-    const local = view.replicasIn(partition, self.region);
-    return local.length > 0 ? local : view.replicaSet(partition);
+    const isFilled = (member: number): boolean => !view.isNewcomer(partition, member);
+    const local = view.replicasIn(partition, self.region).filter(isFilled);
+    return local.length > 0 ? local : view.replicaSet(partition).filter(isFilled);
   }
 
   #answered(part: Part, asked: Asked, body: ChangesBody | undefined): void {

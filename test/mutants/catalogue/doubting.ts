@@ -198,14 +198,38 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "settled-before-its-rows",
+    rule: "13",
+    why: "a replica remembers who owes it rows",
+    edits: [
+      {
+        file: "src/replication/catch-up/doubt-resolver.ts",
+        find: "const isEarly = heard.hasCaughtUp &&",
+        replace: "const isEarly = !heard.hasCaughtUp &&",
+      },
+    ],
+  },
+  {
+    name: "paid-by-an-earlier-clock",
+    rule: "13",
+    why: "a peer that owes no more rows has given them",
+    edits: [
+      {
+        file: "src/replication/catch-up/doubt-resolver.ts",
+        find: '(debt !== "owing" && clock.includes(debt))',
+        replace: '(debt !== "owing" && clock.size >= 0)',
+      },
+    ],
+  },
+  {
     name: "doubt-ends-without-rows-ahead",
     rule: "13",
     why: "rows that are on their way to a replica in doubt come soon enough",
     edits: [
       {
         file: "src/replication/catch-up/doubt-resolver.ts",
-        find: "isUnfilled(doubt) || !this.isOwing(partition, member)",
-        replace: "isUnfilled(doubt) || member >= 0",
+        find: "owesRows === true && !isInDoubt",
+        replace: "owesRows === true && isInDoubt",
       },
     ],
   },

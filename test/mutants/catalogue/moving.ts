@@ -367,7 +367,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/layouts/voter.ts",
-        find: "return this.#hasForgotten || this.#mayHaveVotedLater;",
+        find: "return this.#hasForgotten || (this.#mayHaveVotedLater && this.#vote.layout.length > 0);",
         replace: "return this.#hasForgotten;",
       },
     ],
@@ -409,14 +409,119 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "half-of-an-even-set-confirms-a-layout",
+    rule: "13, 25",
+    why: "enough replicas to end a doubt know of every move",
+    edits: [
+      {
+        file: "src/replication/catch-up/doubt-resolver.ts",
+        find: "set.length > 1 &&",
+        replace: "set.length < 1 &&",
+      },
+    ],
+  },
+  {
+    name: "confirmed-layout-ends-no-doubt",
+    rule: "13, 25",
+    why: "a doubt ends when the last peer is heard",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "    this.#reconsider(replica);\n    if",
+        replace: "    if",
+      },
+    ],
+  },
+  {
+    name: "token-trusts-a-doubtful-peer",
+    rule: "19, 25",
+    why: "a replica in doubt has what it says",
+    edits: [
+      {
+        file: "src/replication/stability/stability.ts",
+        find: "partition)?.isInDoubt === false;",
+        replace: "partition) !== undefined;",
+      },
+    ],
+  },
+  {
+    name: "token-shortened-in-doubt",
+    rule: "19, 25",
+    why: "a replica that may coordinate knows its peers",
+    edits: [
+      {
+        file: "src/replication/reads/sessions.ts",
+        find: "if (this.#environment.replica(partition)?.doubt !== undefined) return false;",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "both-hands-over-rows-alone",
+    rule: "25",
+    why: "the next replicas fetch by themselves what a clock covers",
+    edits: [
+      {
+        file: "src/replication/layouts/partition-moves.ts",
+        find: "!this.#isHandedOver(move, replica, replicas)",
+        replace: "!this.#hasGivenRows(move, replica, replicas)",
+      },
+    ],
+  },
+  {
+    name: "watch-counts-all-holders",
+    rule: "20, 25",
+    why: "each copy of a partition gets its writes",
+    edits: [
+      {
+        file: "src/replication/watches/watch.ts",
+        find: "set.get(self.region) ?? []",
+        replace: "set.size < 0 ? [] : view.replicasIn(partition, self.region)",
+      },
+    ],
+  },
+  {
+    name: "watch-asks-newcomers-alone",
+    rule: "20, 25",
+    why: "a region with replicas can serve its watches",
+    edits: [
+      {
+        file: "src/replication/watches/watch.ts",
+        find: "self.region).filter(isFilled)",
+        replace: "self.region)",
+      },
+    ],
+  },
+  {
+    name: "backup-counts-an-earlier-survey",
+    rule: "25",
+    why: "the clock of a replica is good under any layout",
+    edits: [
+      {
+        file: "src/replication/backups/acknowledged-writes.ts",
+        find: "view.layout.version !== version",
+        replace: "view.layout.version < version",
+      },
+    ],
+  },
+  {
+    name: "former-copies-are-kept",
+    rule: "25",
+    why: "a peer that is a replica again has what it had",
+    fault: "move-repeated",
+    edits: [
+      { file: "src/replication/replicator.ts", find: "this.#formerCopies.layoutStored(next);", replace: "" },
+    ],
+  },
+  {
     name: "refilled-by-an-old-layout-for-good",
     rule: "13, 25",
     why: "a doubt that has ended is over under every later layout",
     edits: [
       {
         file: "src/replication/replicator.ts",
-        find: "this.votes.mayHaveLostLayouts",
-        replace: "false",
+        find: "self.number, this.votes.mayHaveLostLayouts",
+        replace: "self.number, false",
       },
     ],
   },

@@ -221,8 +221,10 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
   const views: Partial<Views> = {
     isLayoutConfirmed: (isEstablished) => state.isLayoutConfirmed || isEstablished(2),
   };
+  const peerClocks = new PeerClocks();
   const antiEntropy = new AntiEntropy(node.environment, {
-    peerClocks: new PeerClocks(),
+    mayHaveLostLayouts: () => false,
+    peerClocks,
     catchUp: catchUp as CatchUp,
     clockGossip: clockGossip as ClockGossip,
     room,
@@ -233,7 +235,8 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
     ...{ advanced, antiEntropy, blockers, missing, node, room, sessions, state, told },
     /** The catch-ups that were begun since the last call. */
     started: () => started.splice(0),
-    tell: (from: number, counter: number, { partition = 0, isInDoubt = false, hlc = 1n } = {}): void =>
+    tell: (from: number, counter: number, { partition = 0, isInDoubt = false, hlc = 1n } = {}): void => {
+      peerClocks.set(partition, from, clockAt(counter));
       antiEntropy.receive(from, {
         type: "clock",
         partition,
@@ -242,7 +245,8 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
         isInDoubt,
         view: 1,
         orphans: undefined,
-      }),
+      });
+    },
   };
 }
 

@@ -1,5 +1,6 @@
 /** When a replica that may have lost what it acknowledged votes again (rule 13). */
 import { describe, expect, it } from "vitest";
+import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { DoubtResolver } from "../../../../src/replication/catch-up/doubt-resolver.js";
 import { Lab } from "../lab.js";
@@ -8,7 +9,7 @@ import { ScriptedNode } from "../scripted-node.js";
 it("a replica whose store loses writes while its doubt ends stays in doubt until it has heard the others anew", () => {
   const lab = new Lab({ eu: 3 });
   const { environment, replica } = lab.node(1);
-  const doubts = new DoubtResolver(environment);
+  const doubts = new DoubtResolver(environment, () => false);
   const hearAll = (): void => {
     for (const member of [2, 3]) doubts.markHeard(replica, member, "caught-up", () => undefined);
   };
@@ -27,7 +28,7 @@ describe("a replica in doubt", () => {
   function doubting() {
     const node = new ScriptedNode([[1, 2, 3]]);
     const replica = node.replica();
-    const doubts = new DoubtResolver(node.environment);
+    const doubts = new DoubtResolver(node.environment, () => false);
     replica.setDoubt(newDoubt("regressed"));
     const hear = (member: number, how: Parameters<DoubtResolver["markHeard"]>[2] = "is-in-doubt"): void => {
       doubts.markHeard(replica, member, how, () => undefined);
@@ -54,6 +55,19 @@ describe("a replica in doubt", () => {
     expect(scene.replica.doubt).toEqual(newDoubt("regressed"));
     scene.hear(2);
     expect(scene.replica.doubt).toBeUndefined();
+  });
+
+  it("counts a member that has owed rows only with the clock after those, unless that member has lost it", () => {
+    const { doubts, hear, replica } = doubting();
+    const tell = (clock: VersionVector, owing: { owesRows?: true } = {}): void => {
+      doubts.noteOwing(replica, 2, { clock, isInDoubt: false, ...owing }, () => undefined);
+      hear(2, "caught-up");
+    };
+    tell(new VersionVector(), { owesRows: true });
+    tell(VersionVector.from([[actorOf(3, 1), 1]]));
+    expect(replica.doubt?.settled).toEqual([]);
+    tell(new VersionVector());
+    expect(replica.doubt?.settled).toEqual([2]);
   });
 
   it("has caught up after a catch-up from a member that held nothing before", () => {

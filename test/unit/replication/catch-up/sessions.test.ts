@@ -54,8 +54,10 @@ function filling() {
     refused: () => undefined,
     ended: () => antiEntropy.startWaiting(),
   });
+  const peerClocks = new PeerClocks();
   const antiEntropy = new AntiEntropy(own, {
-    peerClocks: new PeerClocks(),
+    mayHaveLostLayouts: () => false,
+    peerClocks,
     catchUp,
     clockGossip: { sendToAllPeers: () => undefined } as unknown as ClockGossip,
     room: { isLow: false },
@@ -66,6 +68,7 @@ function filling() {
   const tell = (partition: number): void => {
     const clock = VersionVector.from([[WRITER, 1]]);
     const rest = { isInDoubt: false, view: 1, orphans: undefined } as const;
+    peerClocks.set(partition, SOURCE, clock);
     antiEntropy.receive(SOURCE, { type: "clock", partition, hlc: 1n, clock, ...rest });
   };
   const asked = (): number[] => {

@@ -371,7 +371,7 @@ function moving(self: number, step: Move["step"], partitions = 1) {
     parts.views.receive(from, { type: "view", version: 1, layoutVersion: 5, kept, ...nothing });
     parts.statements.set(from, 0, { clock, isInDoubt, view: 1, orphans: undefined });
   };
-  if (step === "leave") for (const from of [2, 3, 4]) hear(from);
+  if (step === "leave" || (step === "both" && self === 1)) for (const from of [2, 3, 4]) hear(from);
   moves.start();
   return { beginStep, changes, exchanged, hear, member, moves, peerClocks: parts.peerClocks, report };
 }
@@ -564,7 +564,8 @@ describe("the part of a member in a step", () => {
   });
 
   it("is told to the others when it changes, and otherwise now and then", () => {
-    const { member } = moving(4, "copy");
+    const { hear, member } = moving(4, "copy");
+    for (const from of [1, 2]) hear(from);
     const toldIn = (ms: number): unknown[] => {
       member.runFor(ms);
       return member.take("moves").filter(({ to }) => to === 1);
