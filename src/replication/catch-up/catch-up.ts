@@ -332,7 +332,12 @@ export class CatchUp {
   }
 
   #pauseBefore(session: CatchUpSession): number {
-    const { partition } = session.replica;
+    const { self, view } = this.#environment;
+    const { doubt, partition } = session.replica;
+    const isFirstPage = session.progress.target === undefined;
+    // Writes may wait for a gap, which the first page mostly closes. That page goes before the copies, and counts against their budget.
+    if (isFirstPage && doubt === undefined && this.isFilling && view.isVoter(partition, self.number))
+      return 0;
     const pauseMs = this.#intake.pauseBefore(partition);
     if (pauseMs === 0) return 0;
     const endMs = this.#environment.clock.monotonicMs() + pauseMs;

@@ -7,8 +7,8 @@
  * and tells all others. One member, the lowest that is alive, makes the next layout for all partitions that are ready. If it
  * dies, the next one does.
  *
- * - In `copy`, a next replica is finished when it has caught up like any new one, and again after it was cut off, because writes will wait
- *   for it. While its disk is nearly full, it is not: as soon as it counted, its region would refuse values for the partition.
+ * - In `copy`, a next replica is finished when it has no backlog, because writes will wait for it. That also holds for one that
+ *   stays. A newcomer is not finished while its disk is nearly full: as soon as it counted, its region would refuse values for the partition.
  * - In `both`, a next replica is finished when it has heard enough of the present ones to have every write that was acknowledged
  *   before they knew of this step. Later writes wait for a majority of the next replicas, too. A present replica is finished when a
  *   majority of the next ones has the rows of which no clock tells, and all that it had by then.
@@ -71,8 +71,8 @@ interface Report {
 /** What this node remembers of one partition in its present step. */
 interface Progress {
   readonly since: number;
-  /** In `copy`, the first clock that each present replica has told on its present link. */
-  readonly firstClocks: Map<number, VersionVector>;
+  /** In `copy`, the present replicas whose latest clock this one has reached at some time on their present link. */
+  readonly reached: Set<number>;
   /** The present replicas that were heard in `both`. */
   readonly heard: Set<number>;
   /** What this replica had once it had given its rows. */
@@ -133,7 +133,7 @@ export class PartitionMoves {
 
   peerDown(peer: number): void {
     this.#reports.delete(peer);
-    for (const { firstClocks } of this.#progress.values()) firstClocks.delete(peer);
+    for (const { reached } of this.#progress.values()) reached.delete(peer);
   }
 
   /** The partitions whose present step this node has not finished. */
@@ -179,18 +179,26 @@ export class PartitionMoves {
   }
 
   /**
-   * The last two steps wait until replicas have heard each other's clocks. Anti-entropy takes seconds for that, and longer between regions.
-   * While other partitions still copy, the next layout waits anyway. In the first round, clocks and deltas are still on their way.
+   * Steps wait until replicas have heard each other's clocks. Anti-entropy takes seconds for that, and longer between regions. In the first round,
+   * clocks and deltas are still on their way.
    */
   #hurry({ moves = [], version }: Layout): void {
     if (this.#underLayout.version !== version) this.#underLayout = { version, rounds: 0 };
     const round = this.#underLayout.rounds++;
-    if (round === 0 || round > HURRIED_ROUNDS || moves.some(({ step }) => step === "copy")) return;
-    const reports = [...this.#reports.values()].filter((report) => report.version === version);
-    const awaited = moves
-      .map(({ partition }) => partition)
-      .filter((partition) => reports.some(({ unfinished }) => unfinished.has(partition)));
+    if (round === 0 || round > HURRIED_ROUNDS) return;
+    const awaited = this.#awaited(moves, version).map(({ partition }) => partition);
     if (awaited.length > 0) this.#parts.exchangeClocks(awaited.slice(0, HURRIED_PARTITIONS_MAX));
+  }
+
+  /** While partitions still copy, the next layout waits anyway. Only replicas that stay hurry then, because they mostly lack just a few writes. */
+  #awaited(moves: readonly Move[], version: number): readonly Move[] {
+    const { self, view } = this.#environment;
+    const copying = moves.filter(({ step }) => step === "copy");
+    const own = this.#reports.get(self.number)?.unfinished;
+    if (copying.length > 0)
+      return copying.filter(({ partition }) => own?.has(partition) && view.isVoter(partition, self.number));
+    const reports = [...this.#reports.values()].filter((report) => report.version === version);
+    return moves.filter(({ partition }) => reports.some(({ unfinished }) => unfinished.has(partition)));
   }
 
   #tell(message: MovesMessage): void {
@@ -277,13 +285,10 @@ export class PartitionMoves {
             present.includes(member) || view.memberByNumber(member) === undefined || isFinished(member),
         )
       );
-    // What a present replica has, it need not fetch first.
-    const isThere = (member: number): boolean =>
-      step === "copy" && present.includes(member) ? liveness.isAlive(member) : isFinished(member);
     const isSpared = (member: number): boolean => present.includes(member) && !liveness.isAlive(member);
-    if (!replicas.every((member) => isSpared(member) || isThere(member))) return false;
+    if (!replicas.every((member) => isSpared(member) || isFinished(member))) return false;
     if (step === "both" && !meetsMajority(this.#environment.view, present, isFinished)) return false;
-    return isMajority(this.#environment.view, replicas, isThere);
+    return isMajority(this.#environment.view, replicas, isFinished);
   }
 
   /** Whether this node has done its part of the step. */
@@ -291,42 +296,40 @@ export class PartitionMoves {
     const { self, view } = this.#environment;
     const { partition, replicas, step } = move;
     const present = view.layout.replicaSets[partition] ?? [];
-    const [isNext, isPresent] = [replicas.includes(self.number), present.includes(self.number)];
-    if (step === "both" ? !isNext && !isPresent : !isNext || isPresent) return true;
+    const [isMoving, isPresent] = [replicas.includes(self.number), present.includes(self.number)];
+    const hasPart = { copy: isMoving, both: isMoving || isPresent, leave: isMoving && !isPresent }[step];
+    if (!hasPart) return true;
     const replica = this.#environment.replica(partition);
     if (replica === undefined) return false;
-    if (step === "both" && isPresent && !this.#isHandedOver(move, replica, replicas)) return false;
-    if (step === "both" && !isNext) return true;
+    if (step === "copy") return this.#hasCaughtUp(move, replica) && (isPresent || !this.#parts.room.isLow);
     if (step === "leave") return this.#isHandedOver(move, replica, present);
-    if (step === "copy")
-      return this.#hasCaughtUp(move, replica.clock) && replica.doubt === undefined && !this.#parts.room.isLow;
+    if (isPresent && !this.#isHandedOver(move, replica, replicas)) return false;
+    if (!isMoving) return true;
     return replica.doubt === undefined && this.#hasHeardEnough(move, replica.durableClock);
   }
 
   #progressOf({ partition, since }: Move): Progress {
     const known = this.#progress.get(partition);
     if (known?.since === since) return known;
-    const progress: Progress = { since, firstClocks: new Map(), heard: new Set(), clock: undefined };
+    const progress: Progress = { since, reached: new Set(), heard: new Set(), clock: undefined };
     this.#progress.set(partition, progress);
     return progress;
   }
 
-  /**
-   * Whether this newcomer has no backlog from before its links to the present replicas. Their first clocks are enough, because a copy that is paced
-   * may never reach the latest ones.
-   */
-  #hasCaughtUp(move: Move, ours: VersionVector): boolean {
-    const { view } = this.#environment;
-    const { firstClocks } = this.#progressOf(move);
+  /** Whether this next replica has no backlog, neither from an absence nor from the time of its copy. */
+  #hasCaughtUp(move: Move, { clock, doubt }: PartitionReplica): boolean {
+    const { self, view } = this.#environment;
+    const { statements, votes } = this.#parts;
+    if (doubt !== undefined) return false;
     const present = view.layout.replicaSets[move.partition] ?? [];
-    const reached = present.filter((member) => {
-      const told = this.#parts.statements.get(member, move.partition);
-      if (told === undefined || told.isInDoubt) return false;
-      const first = firstClocks.get(member) ?? told.clock;
-      firstClocks.set(member, first);
-      return ours.includes(first) || ours.includes(told.clock);
-    });
-    return meetsMajority(view, present, (member) => reached.includes(member));
+    // Before its votes are recalled, the step `both` would put a replica that serves in doubt again. The peers that it has to hear may be away.
+    if (present.includes(self.number) && votes.mayHaveLostLayouts) return false;
+    const { reached } = this.#progressOf(move);
+    for (const member of present) {
+      const told = statements.get(member, move.partition);
+      if (told?.isInDoubt === false && clock.includes(told.clock)) reached.add(member);
+    }
+    return meetsMajority(view, present, (member) => member === self.number || reached.has(member));
   }
 
   /**

@@ -240,8 +240,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: MOVES,
-        find: '    if (step === "both" && !isNext) return true;\n',
-        replace: '    if (step === "both" && isPresent) return true;\n',
+        find: "    if (!isMoving) return true;\n",
+        replace: "    if (isPresent) return true;\n",
       },
     ],
   },
@@ -373,14 +373,62 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "copy-ends-with-the-doubt",
+    rule: "25",
+    why: "little is written during a copy",
+    edits: [
+      {
+        file: "src/replication/layouts/partition-moves.ts",
+        find: "&& clock.includes(told.clock)",
+        replace: "&& clock.size >= 0",
+      },
+    ],
+  },
+  {
+    name: "staying-replica-counts-with-a-backlog",
+    rule: "25",
+    why: "a present replica has nothing to fetch",
+    edits: [
+      {
+        file: "src/replication/layouts/partition-moves.ts",
+        find: "copy: isMoving,",
+        replace: "copy: isMoving && !isPresent,",
+      },
+    ],
+  },
+  {
+    name: "move-renews-a-doubt",
+    rule: "13, 25",
+    why: "a replica that serves goes on serving in the next step",
+    edits: [
+      {
+        file: "src/replication/layouts/partition-moves.ts",
+        find: "&& votes.mayHaveLostLayouts",
+        replace: "&& votes === undefined",
+      },
+    ],
+  },
+  {
+    name: "gap-waits-behind-copies",
+    rule: "25",
+    why: "all catch-ups of a node share one pace",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "&& this.isFilling &&",
+        replace: "&& partition < 0 &&",
+      },
+    ],
+  },
+  {
     name: "newcomer-counts-with-a-backlog",
     rule: "25",
     why: "a newcomer that has caught up stays so",
     edits: [
       {
         file: "src/replication/layouts/partition-moves.ts",
-        find: "firstClocks.delete(peer)",
-        replace: "firstClocks.delete(-peer)",
+        find: "reached.delete(peer)",
+        replace: "reached.delete(-peer)",
       },
     ],
   },

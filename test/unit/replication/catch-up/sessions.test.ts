@@ -42,7 +42,7 @@ function filling() {
   });
   const own = {
     ...environment,
-    view: Object.assign(Object.create(environment.view), { isReplica: () => true }),
+    view: Object.assign(Object.create(environment.view), { isReplica: () => true, isVoter: () => true }),
     replica: (partition: number) => replicas[partition],
     replicaPeers: () => PEERS,
   };

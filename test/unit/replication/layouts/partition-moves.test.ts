@@ -117,8 +117,9 @@ it("waits three seconds for other partitions once the first one is ready, and no
       views: new Views({ version: 2, hash: "" }, 1, new Map()),
     },
   );
-  const report = (unfinished: readonly number[]): void =>
-    moves.receive(newcomer, { type: "moves", version: 2, unfinished });
+  const report = (unfinished: readonly number[]): void => {
+    for (const from of move.replicas) moves.receive(from, { type: "moves", version: 2, unfinished });
+  };
   moves.start();
   report([0, 1]);
   lab.runFor(5_000);
@@ -391,9 +392,12 @@ describe("clocks are exchanged out of turn", () => {
     expect(new Set(exchanged.flat())).toEqual(new Set([2]));
   });
 
-  it("not while partitions copy", () => {
-    const { exchanged, member, report } = moving(2, "copy");
+  it("while partitions copy, only by a replica that stays and is behind", () => {
+    const { exchanged, hear, member, report } = moving(2, "copy");
     report([4], 5, [0]);
+    member.runFor(500);
+    expect(exchanged.splice(0)).toEqual([[0]]);
+    hear(1);
     member.runFor(5_000);
     expect(exchanged).toEqual([]);
   });
@@ -401,10 +405,11 @@ describe("clocks are exchanged out of turn", () => {
 
 describe("the next step of a partition", () => {
   it.each([
-    { step: "copy", finished: [4], dead: [], isReady: true },
+    { step: "copy", finished: [2, 3, 4], dead: [], isReady: true },
+    { step: "copy", finished: [3, 4], dead: [], isReady: false },
     { step: "copy", finished: [2, 3], dead: [], isReady: false },
     { step: "copy", finished: [2, 3], dead: [4], isReady: false },
-    { step: "copy", finished: [4], dead: [2], isReady: true },
+    { step: "copy", finished: [3, 4], dead: [2], isReady: true },
     { step: "copy", finished: [4], dead: [2, 3], isReady: false },
     { step: "both", finished: [2, 3, 4], dead: [], isReady: true },
     { step: "both", finished: [2, 4], dead: [], isReady: false },
@@ -447,6 +452,7 @@ describe("the next step of a partition", () => {
 
   it("does not count a report from before the step, or over a link that is down", () => {
     const { changes, member, moves, report } = moving(1, "copy");
+    report([2, 3]);
     report([4], 4);
     member.runFor(500);
     report([4]);
@@ -457,7 +463,7 @@ describe("the next step of a partition", () => {
 
   it("is put to all members for the partitions that are ready when its turn comes", () => {
     const { changes, member, report } = moving(1, "copy", 2);
-    report([4]);
+    report([2, 3, 4]);
     member.runFor(500);
     report([4], 5, [0]);
     expect(changes[0]?.propose(member.layout)).toMatchObject({
@@ -470,8 +476,9 @@ describe("the next step of a partition", () => {
   });
 
   it("is proposed by another member if the first one makes no layout for half a minute", () => {
-    const { changes, member, report } = moving(2, "copy");
-    report([4]);
+    const { changes, hear, member, report } = moving(2, "copy");
+    hear(1);
+    report([3, 4]);
     member.runFor(20_000);
     member.goBy({ version: 6 });
     member.runFor(20_000);
@@ -486,7 +493,7 @@ describe("the next step of a partition", () => {
   ])("waits longer for other partitions in a long move: %j", ({ gatherMs, movingMs }) => {
     const { changes, member, report } = moving(1, "copy", 2);
     member.runFor(movingMs);
-    report([4], 5, [0]);
+    report([2, 3, 4], 5, [0]);
     member.runFor(gatherMs - 1_000);
     expect(changes).toEqual([]);
     member.runFor(2_000);
@@ -495,7 +502,7 @@ describe("the next step of a partition", () => {
 
   it("is not put off by other layouts while the first member gathers partitions", () => {
     const { changes, member, report } = moving(1, "copy", 2);
-    report([4], 5, [0]);
+    report([2, 3, 4], 5, [0]);
     member.runFor(2_000);
     member.goBy({ version: 6 });
     member.runFor(2_000);
@@ -508,7 +515,7 @@ describe("the next step of a partition", () => {
 
 describe("the part of a member in a step", () => {
   it.each([
-    ["copy", [4]],
+    ["copy", [2, 3, 4]],
     ["both", [1, 2, 3, 4]],
     ["leave", [1]],
   ] as const)("is open in %s for members %j while they have no replica", (step, members) => {
