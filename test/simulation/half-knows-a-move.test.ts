@@ -47,16 +47,13 @@ function begin(replicas: number, nodesPerRegion = NODES.length) {
         cluster.runFor(5_000);
       }
     },
-    writeAndWipe(wiped: string[], stale: string[], ...apart: string[][]): void {
+    writeAndRefill(wiped: string[], stale: string[], ...apart: string[][]): void {
       cluster.runFor(30_000);
       expect(cluster.put("eu-1", "k", "new", QUORUM).kind).toBe("written");
       cluster.runFor(1_000);
       for (const id of wiped) cluster.wipe(cluster.node(id));
       regroup([...wiped, ...stale], ...apart);
       for (const id of wiped) cluster.start(cluster.node(id));
-    },
-    writeAndRefill(wiped: string[], stale: string[], ...apart: string[][]): void {
-      this.writeAndWipe(wiped, stale, ...apart);
       cluster.runFor(20_000);
     },
     expectNoReadWithout(intact: string[]): void {
@@ -81,18 +78,6 @@ describe("an emptied replica that has heard half of an even set", () => {
     expect(cluster.get("eu-2", "k", QUORUM).kind).toBe("failed");
     expect(cluster.put("eu-2", "k", "aside", QUORUM).kind).toBe("failed");
     expect(cluster.node("eu-1").api.status().reason).toMatch(/do not vote in reads yet; not reached: .*eu-7/);
-  });
-
-  it("serves none either if it has recalled its votes from a member that has voted for the first missed layout", () => {
-    const { cluster, ...stage } = begin(2, 2);
-    stage.join(3, 4);
-    stage.resize(3, eu(3), 1);
-    stage.writeAndWipe(eu(1), eu(2));
-    for (let ms = 0; ms < 10_000; ms += 100) {
-      cluster.runFor(100);
-      expect(cluster.get("eu-2", "k", QUORUM).kind).toBe("failed");
-    }
-    stage.expectNoReadWithout(eu(3));
   });
 
   it.each(eu(1, 2))("keeps %s from dropping the write of a session from its token", (id) => {

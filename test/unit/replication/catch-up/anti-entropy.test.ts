@@ -186,7 +186,13 @@ const ROUND_MS = 2_000;
 /** The anti-entropy of node 1, with a record of what it asks of the parts around it. Member 4 is of another region. */
 function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
   const node = new ScriptedNode(replicaSets, { regions: ["eu", "eu", "eu", "us"] });
-  const state = { isFull: false, isFilling: false, isLayoutConfirmed: true, hasLeftovers: false };
+  const state = {
+    isFull: false,
+    isFilling: false,
+    isLayoutConfirmed: true,
+    hasLeftovers: false,
+    hasForgotten: false,
+  };
   const room = { isLow: false };
   const started: [partition: number, source: number, counter: number][] = [];
   const [missing, advanced, blockers]: [number[], number[], number[]] = [[], [], []];
@@ -223,7 +229,7 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
   };
   const peerClocks = new PeerClocks();
   const antiEntropy = new AntiEntropy(node.environment, {
-    mayHaveLostLayouts: () => false,
+    mayHaveLostLayouts: () => state.hasForgotten,
     peerClocks,
     catchUp: catchUp as CatchUp,
     clockGossip: clockGossip as ClockGossip,
@@ -509,6 +515,20 @@ describe("doubt", () => {
     expect(replica.doubt).toEqual({ cause: "regressed", settled: [2], hasCaughtUp: true });
     antiEntropy.adopted(replica, 3, true);
     expect(replica.doubt?.settled).toEqual([2, 3]);
+  });
+
+  it("ends the doubt of one of two replicas in the round after its votes are recalled", () => {
+    const { antiEntropy, node, state, tell } = deciding(alike(1, [1, 2]));
+    node.goBy({ isManaged: true });
+    node.replica().setDoubt(newDoubt("empty"));
+    state.hasForgotten = true;
+    antiEntropy.start();
+    tell(2, 0);
+    node.runFor(5_000);
+    expect(node.replica().doubt?.settled).toEqual([2]);
+    state.hasForgotten = false;
+    node.runFor(2_500);
+    expect(node.replica().doubt).toBeUndefined();
   });
 
   it("takes nobody for heard while the node waits for a later layout, and asks again afterwards", () => {

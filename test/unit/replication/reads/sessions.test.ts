@@ -2,6 +2,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { actorIncarnation, actorOf, Context, VersionVector } from "../../../../src/causality/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
+import { newDoubt } from "../../../../src/replica/index.js";
 import type { Operation, OperationOptions, Outcome } from "../../../../src/replication/index.js";
 import { dotsSeen, Sessions } from "../../../../src/replication/reads/sessions.js";
 import { getOf, putOf } from "../../../../src/simulator/index.js";
@@ -230,7 +231,7 @@ describe("the admission of a session", () => {
   });
 });
 
-it("names no partition in a token whose dots all replicas hold", () => {
+it("names no partition in a token whose dots all replicas hold, unless its own is in doubt", () => {
   const lab = new Lab({ eu: 1 });
   const { environment, replicator } = lab.node(1);
   lab.execute(1, putOf("k", "v"));
@@ -240,6 +241,8 @@ it("names no partition in a token whose dots all replicas hold", () => {
       .keys(),
   ];
   expect([named(1), named(2)]).toEqual([[], [0]]);
+  lab.node(1).replica.setDoubt(newDoubt("empty"));
+  expect(named(1)).toEqual([0]);
 });
 
 it("keeps a write in a token that the cluster has lost, so that the session hears of that", () => {
