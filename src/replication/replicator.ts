@@ -165,19 +165,20 @@ export class Replicator {
     this.layouts = new LayoutGossip(environment, this.#views);
     this.votes = new LayoutVotes(environment, stored.votes);
     this.room = new DiskRoom(environment);
+    this.#surviving = new SurvivingWrites(environment, this.#statements, this.#views);
     this.moves = new PartitionMoves(environment, {
       peerClocks: this.peerClocks,
       room: this.room,
       statements: this.#statements,
       views: this.#views,
       votes: this.votes,
+      surviving: this.#surviving,
       isAnswering: () => hooks?.isAnswering() === true,
       exchangeClocks: (partitions) => this.#antiEntropy.exchangeClocks(partitions),
     });
     this.featureLevel = new FeatureLevel(environment, stored.featureLevel, settings.isRejoining);
     this.access = new AccessGossip(environment, stored.access, this.featureLevel, settings.isRejoining);
     this.stability = new Stability(environment, this.#views, this.#statements, deltaSender);
-    this.#surviving = new SurvivingWrites(environment, this.#statements, this.#views);
     this.#clockGossip = new ClockGossip(
       environment,
       this.#views,
@@ -253,7 +254,7 @@ export class Replicator {
         this.#antiEntropy.hasRefused(partition, peer) ? undefined : this.#statements.get(peer, partition),
     };
     this.watches = new Watches(environment, this.sessions, sources, fetch, settings);
-    this.partitionReads = new PartitionReads(environment, fetch, doubtsLayout);
+    this.partitionReads = new PartitionReads(environment, fetch, doubtsLayout, this.#surviving);
     this.reclaimer = new ExpiryReclaimer(environment, deltaSender, this.#statements);
     this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);
     this.#formerCopies = new FormerCopies(environment, {

@@ -28,9 +28,11 @@ function awaitedBy(view: LayoutView, { partition, replicas, step }: Move, isHere
   // Whoever copies hears the present replicas of its own region, and of all. Afterwards, those of each region count.
   const sources = [all, ...(step === "copy" ? byRegion.filter(isAsked) : byRegion)];
   const isThere = (member: number): boolean => isHere(member) || others.includes(member);
+  // After a removal, half of an even set may have to hear the other half.
+  const needed = step === "both" && view.layout.removed !== undefined ? majorityOf : blockingCount;
   return [
     ...others,
-    ...sources.filter((group) => group.filter(isHere).length < blockingCount(group.length)).flat(),
+    ...sources.filter((group) => group.filter(isHere).length < needed(group.length)).flat(),
     ...groupsOf(view, replicas)
       .filter((group) => group.filter(isThere).length < majorityOf(group.length))
       .flat(),

@@ -24,7 +24,7 @@ export {
   withMember,
 } from "./layout-steps.js";
 export { LayoutView, standInFor, viewOf } from "./layout-view.js";
-export { isMajority, meetsMajority } from "./majorities.js";
+export { groupsOf, isMajority, meetsMajority } from "./majorities.js";
 export { filledAnew, partitionsToDoubt, withReturned } from "./missed-steps.js";
 export { partitionOf, partitionOfPrefix } from "./partition.js";
 export { EPOCH_NUMBERS, EPOCH_VERSIONS, giveUpMembers, hasTakenOver, removeMember } from "./remove-member.js";

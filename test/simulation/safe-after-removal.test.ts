@@ -1,8 +1,9 @@
 /** After the removal of a dead member, the status says SAFE only once the next disk may be lost. */
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { ClusterOptions } from "../../src/simulator/cluster/cluster-processes.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
-import { apply, change, moveAndWait } from "./moving.js";
+import { awaitedMembers } from "../../src/topology/index.js";
+import { apply, change, move, moveAndWait } from "./moving.js";
 import { risksAt } from "./risks.js";
 
 const KEYS = Array.from({ length: 40 }, (_, at) => `k${at}`);
@@ -141,4 +142,36 @@ it.each([
   apply(cluster, holder, { replicasPerRegion: 2 });
   cluster.healAll();
   expect(lostWithDiskOf(cluster, holder)).toEqual([]);
+});
+
+describe("one of two survivors, which has not caught up from the other one", () => {
+  function leftAlone() {
+    const { cluster, dead, holder, lagging } = afterDeath({ nodesPerRegion: 4, waiting: ["eu-4"] });
+    remove(cluster, holder, dead);
+    cluster.runFor(500);
+    cluster.isolate(holder);
+    cluster.runFor(10_000);
+    return { cluster, holder, lagging };
+  }
+
+  it("warns that its backup may lack writes", () => {
+    const { cluster, lagging } = leftAlone();
+    const reads: unknown[] = [];
+    const plan = { partition: 0, since: undefined, bucket: undefined, prefix: Buffer.alloc(0) };
+    cluster.node(lagging).api.readPartition(plan, (read) => reads.push(read));
+    cluster.waitUntil("the backup begins", () => reads.length > 0);
+    expect(reads).toMatchObject([{ unheardRegions: ["eu"] }]);
+  });
+
+  it("forms no quorum with a new replica", () => {
+    const { cluster, holder, lagging } = leftAlone();
+    move(cluster, lagging, { "eu-4": 1 });
+    cluster.runFor(60_000);
+    expect(cluster.get(lagging, "k39")).toMatchObject({ reason: "QUORUM_UNAVAILABLE" });
+    const { number } = cluster.node(holder).member;
+    expect([...awaitedMembers(cluster.view, (member) => member !== number)]).toEqual([number]);
+    cluster.healAll();
+    cluster.waitUntil("the move ends", () => cluster.view.layout.moves === undefined, 120_000);
+    expect(KEYS.filter((key) => cluster.values(lagging, key)[0]?.[0] === "x")).toEqual(KEYS);
+  });
 });

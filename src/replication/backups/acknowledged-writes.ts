@@ -9,6 +9,7 @@ import type { Environment } from "../environment.js";
 import { failure, LAYOUT_CHANGED } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import { surveyClocks } from "../stability/clock-survey.js";
+import type { SurvivingWrites } from "../stability/surviving-writes.js";
 
 /** A member that was cut off when the survey began has been silent for longer than this at its end, and may still count as alive. */
 const SILENT_MS = 1_500;
@@ -31,6 +32,7 @@ export interface Acknowledged {
 export function acknowledgedWrites(
   environment: Environment,
   { partition }: PartitionReplica,
+  surviving: Pick<SurvivingWrites, "awaits">,
   done: (acknowledged: Acknowledged | Failure) => void,
 ): void {
   const { version } = environment.view.layout;
@@ -40,13 +42,15 @@ export function acknowledgedWrites(
     if (fence.isBehind) return done(BEHIND);
     // A replica that counts by now may have answered before it had taken over.
     if (view.layout.version !== version) return done(LAYOUT_CHANGED);
+    const isAwaited = (member: number): boolean => !heard.has(member) && surviving.awaits(partition, member);
     const unheard = new Set<string>();
     for (const set of view.levelSets(partition))
       for (const [region, members] of set) {
         const needed = members.length - Math.floor(members.length / 2);
         const known = members.filter((member) => member === self.number || heard.has(member)).length;
-        // Each half of an even set has all acknowledged writes, so a move can go on with the other half alone.
-        if (2 * known === members.length && mayLackLayout(environment)) unheard.add(region);
+        // Each half of an even set has all acknowledged writes, unless a removal has made the set, or a move has gone on with the other half alone.
+        if (2 * known === members.length && (members.some(isAwaited) || mayLackLayout(environment)))
+          unheard.add(region);
         if (known >= needed) continue;
         if (region === self.region) return done(tooFew(needed, known, liveness.isDiscovering));
         unheard.add(region);

@@ -11,6 +11,7 @@ import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
+import type { SurvivingWrites } from "../stability/surviving-writes.js";
 import { type Acknowledged, acknowledgedWrites } from "./acknowledged-writes.js";
 import { PartitionRead, type PartitionReadHandle, type Rest } from "./partition-read.js";
 import { RowSelection } from "./row-selection.js";
@@ -40,16 +41,23 @@ export class PartitionReads {
   readonly #environment: Environment;
   readonly #fetch: (partition: number) => void;
   readonly #doubtsLayout: () => boolean;
+  readonly #surviving: Pick<SurvivingWrites, "awaits">;
   readonly #open = new Set<Open>();
 
   /**
    * @param fetch asks for what a partition lacks, soon
    * @param doubtsLayout whether other members may have what the node takes for its only copies
    */
-  constructor(environment: Environment, fetch: (partition: number) => void, doubtsLayout: () => boolean) {
+  constructor(
+    environment: Environment,
+    fetch: (partition: number) => void,
+    doubtsLayout: () => boolean,
+    surviving: Pick<SurvivingWrites, "awaits">,
+  ) {
     this.#environment = environment;
     this.#fetch = fetch;
     this.#doubtsLayout = doubtsLayout;
+    this.#surviving = surviving;
   }
 
   get fill(): Fill {
@@ -74,7 +82,7 @@ export class PartitionReads {
     this.#open.add(opening);
     const { fetchedUnder } = replica;
     const hasPosition = positionCheck(replica);
-    acknowledgedWrites(this.#environment, replica, (acknowledged) => {
+    acknowledgedWrites(this.#environment, replica, this.#surviving, (acknowledged) => {
       if ("kind" in acknowledged) return opening.fail(acknowledged);
       const wanted = acknowledged.dots.copy();
       if (plan.since !== undefined) wanted.join(openDots(plan.since));

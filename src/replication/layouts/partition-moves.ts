@@ -23,6 +23,7 @@ import type { PartitionReplica } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
 import {
   advanceMoves,
+  groupsOf,
   isMajority,
   type Layout,
   letGo,
@@ -35,6 +36,7 @@ import type { DiskRoom } from "../gossip/disk-room.js";
 import { failure } from "../operations/failures.js";
 import { RowHandover } from "../stability/row-handover.js";
 import type { Statements } from "../stability/statements.js";
+import type { SurvivingWrites } from "../stability/surviving-writes.js";
 import type { Views } from "../stability/views.js";
 import type { LayoutVotes, Propose } from "./layout-votes.js";
 
@@ -83,6 +85,7 @@ interface Parts {
   readonly peerClocks: PeerClocks;
   readonly room: Pick<DiskRoom, "isLow">;
   readonly statements: Statements;
+  readonly surviving: Pick<SurvivingWrites, "awaits">;
   readonly views: Views;
   readonly votes: LayoutVotes;
   /** Whether this node has operations in flight. */
@@ -303,9 +306,22 @@ export class PartitionMoves {
     if (replica === undefined) return false;
     if (step === "copy") return this.#hasCaughtUp(move, replica) && (isPresent || !this.#parts.room.isLow);
     if (step === "leave") return this.#isHandedOver(move, replica, present);
+    if (isPresent && this.#awaitsOtherHalf(partition, present)) return false;
     if (isPresent && !this.#isHandedOver(move, replica, replicas)) return false;
     if (!isMoving) return true;
     return replica.doubt === undefined && this.#hasHeardEnough(move, replica.durableClock);
+  }
+
+  /** Half of an even set is enough for the step `both`. After a removal, though, acknowledged writes may be left at the other half alone. */
+  #awaitsOtherHalf(partition: number, present: readonly number[]): boolean {
+    const { self, view } = this.#environment;
+    const isAwaited = (member: number): boolean => this.#parts.surviving.awaits(partition, member);
+    return groupsOf(view, present).some(
+      (group) =>
+        group.length % 2 === 0 &&
+        group.includes(self.number) &&
+        2 * group.filter(isAwaited).length >= group.length,
+    );
   }
 
   #progressOf({ partition, since }: Move): Progress {

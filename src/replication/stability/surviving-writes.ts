@@ -65,6 +65,12 @@ export class SurvivingWrites {
     if (awaited.size === 0) this.#unconfirmed.delete(partition);
   }
 
+  /** Whether the replica may lack such writes of this peer. Half of an even set may then lack what a quorum has acknowledged. */
+  awaits(partition: number, peer: number): boolean {
+    this.compare(partition);
+    return this.#unconfirmed.get(partition)?.awaited.has(peer) === true;
+  }
+
   /** Counts the partitions that may lack such writes of a peer. It leaves out peers that are away and own replicas in doubt, which the status names anyway. */
   countPartitions(): number {
     const { liveness, replica } = this.#environment;

@@ -397,6 +397,30 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "one-survivor-moves-alone",
+    rule: "25",
+    why: "each half of an even set has all acknowledged writes",
+    edits: [
+      {
+        file: "src/replication/layouts/partition-moves.ts",
+        find: "group.length % 2 === 0 &&",
+        replace: "group.length === 0 &&",
+      },
+    ],
+  },
+  {
+    name: "one-survivor-backs-up-alone",
+    rule: "backups",
+    why: "each half of an even set has all acknowledged writes",
+    edits: [
+      {
+        file: "src/replication/backups/acknowledged-writes.ts",
+        find: "members.some(isAwaited)",
+        replace: "members.every(isAwaited)",
+      },
+    ],
+  },
+  {
     name: "move-renews-a-doubt",
     rule: "13, 25",
     why: "a replica that serves goes on serving in the next step",

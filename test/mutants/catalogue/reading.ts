@@ -225,7 +225,7 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/backups/partition-reads.ts",
-        find: "acknowledgedWrites(this.#environment, replica, (acknowledged) => {",
+        find: "acknowledgedWrites(this.#environment, replica, this.#surviving, (acknowledged) => {",
         replace:
           "((take: (all: Acknowledged | Failure) => void) => take({ dots: new VersionVector(), unheardRegions: [], hasWholeNeighbour: false }))((acknowledged) => {",
       },
@@ -298,8 +298,8 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/backups/acknowledged-writes.ts",
-        find: "2 * known === members.length && mayLackLayout(environment)",
-        replace: "false",
+        find: " || mayLackLayout(environment)",
+        replace: " || (known < 0 && mayLackLayout(environment))",
       },
     ],
   },

@@ -27,7 +27,12 @@ import { Lab } from "../lab.js";
 import { write, writeAhead } from "../next-delta.js";
 import { ScriptedNode } from "../scripted-node.js";
 
-const OTHER_PARTS = { room: { isLow: false }, isAnswering: () => false, exchangeClocks: (): void => {} };
+const OTHER_PARTS = {
+  surviving: { awaits: () => false },
+  room: { isLow: false },
+  isAnswering: () => false,
+  exchangeClocks: (): void => {},
+};
 
 interface NextReplica {
   readonly moves: PartitionMoves;
