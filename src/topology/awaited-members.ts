@@ -21,18 +21,14 @@ function awaitedBy(view: LayoutView, { partition, replicas, step }: Move, isHere
   // Next replicas copy the data. In the last step, these are the former ones, which hand over what only they have.
   const others = replicas.filter((member) => !present.includes(member));
   if (step === "leave") return others;
-  const regions = new Set(others.map((member) => view.memberByNumber(member)?.region));
-  const isAsked = ([first = 0]: readonly number[]): boolean =>
-    regions.has(view.memberByNumber(first)?.region);
-  const [all = [], ...byRegion] = groupsOf(view, present);
-  // Whoever copies hears the present replicas of its own region, and of all. Afterwards, those of each region count.
-  const sources = [all, ...(step === "copy" ? byRegion.filter(isAsked) : byRegion)];
   const isThere = (member: number): boolean => isHere(member) || others.includes(member);
   // After a removal, half of an even set may have to hear the other half.
   const needed = step === "both" && view.layout.removed !== undefined ? majorityOf : blockingCount;
   return [
     ...others,
-    ...sources.filter((group) => group.filter(isHere).length < needed(group.length)).flat(),
+    ...groupsOf(view, present)
+      .filter((group) => group.filter(isHere).length < needed(group.length))
+      .flat(),
     ...groupsOf(view, replicas)
       .filter((group) => group.filter(isThere).length < majorityOf(group.length))
       .flat(),

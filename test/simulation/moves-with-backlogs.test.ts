@@ -1,6 +1,7 @@
-/** Moves beside steady requests, while next replicas are many seconds behind. No request may wait for them. */
+/** Moves beside steady requests, while next replicas are many seconds behind or cannot vote. No request may wait for them. */
 import { describe, expect, it } from "vitest";
 import { getOf, putOf, type SimulatedCluster } from "../../src/simulator/index.js";
+import { awaitedMembers } from "../../src/topology/index.js";
 import { apply, isMoved, move } from "./moving.js";
 import { eu, wired } from "./wiring.js";
 
@@ -122,4 +123,39 @@ it("a replica that serves fetches a lost delta without waiting for the pace of c
     cluster.runFor(1_000);
     expect(cluster.put("eu-1", unmoved, "next", { timeoutMs: TIMEOUT_MS }).kind).toBe("written");
   }
+});
+
+it.each([
+  { role: "newcomer", id: "eu-4" },
+  { role: "leaving replica", id: "eu-3" },
+])("a move ends beside a dead replica although its $role recalls its votes late", ({ id }) => {
+  const { cluster, stepAt } = begin({ nodesPerRegion: 5, waiting: eu(4, 5) });
+  cluster.cut(id, "eu-5");
+  cluster.cut("eu-3", "eu-4");
+  cluster.wipe(cluster.node(id));
+  cluster.start(cluster.node(id));
+  cluster.runFor(20_000);
+  cluster.kill(cluster.node("eu-2"));
+  cluster.healAll();
+  cluster.cut(id, "eu-5");
+  cluster.runFor(10_000);
+  expect(cluster.values("eu-1", "k")).toEqual(["old"]);
+  move(cluster, "eu-1", { "eu-3": 0, "eu-4": 1 });
+  cluster.runFor(20_000);
+  cluster.healAll();
+  cluster.runFor(120_000);
+  expect(stepAt("eu-1")).toBeUndefined();
+  expect(cluster.values("eu-1", "k")).toEqual(["old"]);
+});
+
+it("a move out of a region names the members there that it waits for", () => {
+  const { cluster, stepAt } = begin({ regions: ["eu", "us"], nodesPerRegion: 3 });
+  const dead = ["us-2", "us-3"].map((id) => cluster.node(id));
+  for (const node of dead) cluster.kill(node);
+  cluster.runFor(10_000);
+  move(cluster, "eu-1", { "us-1": 0, "us-2": 0, "us-3": 0 });
+  cluster.runFor(60_000);
+  expect(stepAt("eu-1")).toBeDefined();
+  const away = dead.map(({ member }) => member.number);
+  expect([...awaitedMembers(cluster.view, (member) => !away.includes(member))]).toEqual(away);
 });

@@ -46,3 +46,10 @@ export function isMoved(cluster: SimulatedCluster): boolean {
   const layouts = cluster.nodes.map(({ api }) => api.layout);
   return layouts.every(({ moves, version }) => moves === undefined && version === layouts[0]?.version);
 }
+
+/** Removes a dead member. */
+export function remove(cluster: SimulatedCluster, at: string, nodeId: string): void {
+  const answers: string[] = [];
+  cluster.node(at).api.removeMember(nodeId, ({ kind }) => answers.push(kind));
+  cluster.waitUntil("it is removed", () => answers.includes("removed"));
+}

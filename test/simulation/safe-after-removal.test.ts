@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import type { ClusterOptions } from "../../src/simulator/cluster/cluster-processes.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import { awaitedMembers } from "../../src/topology/index.js";
-import { apply, change, move, moveAndWait } from "./moving.js";
+import { apply, change, move, moveAndWait, remove } from "./moving.js";
 import { risksAt } from "./risks.js";
 
 const KEYS = Array.from({ length: 40 }, (_, at) => `k${at}`);
@@ -32,12 +32,6 @@ function afterDeath(options: ClusterOptions) {
   cluster.healAll();
   cluster.runFor(6_000);
   return { cluster, dead, holder, lagging };
-}
-
-function remove(cluster: SimulatedCluster, at: string, nodeId: string): void {
-  const answers: string[] = [];
-  cluster.node(at).api.removeMember(nodeId, ({ kind }) => answers.push(kind));
-  cluster.waitUntil("it is removed", () => answers.includes("removed"));
 }
 
 /** Replaces the disk as soon as the status says SAFE. Returns the keys that are missing afterwards. */

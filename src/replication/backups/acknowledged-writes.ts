@@ -42,7 +42,11 @@ export function acknowledgedWrites(
     if (fence.isBehind) return done(BEHIND);
     // A replica that counts by now may have answered before it had taken over.
     if (view.layout.version !== version) return done(LAYOUT_CHANGED);
-    const isAwaited = (member: number): boolean => !heard.has(member) && surviving.awaits(partition, member);
+    // A replica that has come since a removal does not know whether the survivors have caught up from each other.
+    const cannotTell =
+      view.layout.removed !== undefined && view.layout.replicaSets[partition]?.includes(self.number) !== true;
+    const isAwaited = (member: number): boolean =>
+      !heard.has(member) && (cannotTell || surviving.awaits(partition, member));
     const unheard = new Set<string>();
     for (const set of view.levelSets(partition))
       for (const [region, members] of set) {

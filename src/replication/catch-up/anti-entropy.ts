@@ -305,6 +305,7 @@ export class AntiEntropy {
   distrust(partition: number): void {
     const replica = this.#environment.replica(partition);
     if (replica !== undefined) this.#doubts.storeWentBack(replica);
+    this.#catchUp.outdate(partition);
   }
 
   /** A peer told us the clock of one of its replicas. The caller has put it into `PeerClocks`. */

@@ -237,6 +237,12 @@ export class CatchUp {
     });
   }
 
+  /** A session that is under way goes on, but its source does not count as heard at its end. */
+  outdate(partition: number): void {
+    const session = this.#sessions.get(partition);
+    if (session !== undefined) session.isOutdated = true;
+  }
+
   /** This node holds the partition no longer. */
   partitionLeft(partition: number): void {
     this.#sessions.get(partition)?.end();
@@ -357,7 +363,7 @@ export class CatchUp {
     const { replica, source, sourceClock } = session;
     this.#forget(session);
     // What another source began may be less than this one has.
-    this.#hooks.adopted(replica, source, replica.clock.includes(sourceClock));
+    this.#hooks.adopted(replica, source, !session.isOutdated && replica.clock.includes(sourceClock));
   }
 
   #noteIfEnded(partition: number): void {

@@ -270,7 +270,8 @@ export class PartitionMoves {
 
   /**
    * Whether the step is finished by a majority of the next replicas, and by each one that is there or has no copy yet. Without that
-   * copy the partition would have one less, because the former replica gives up its own.
+   * copy the partition would have one less, because the former replica gives up its own. In `copy`, the present replicas
+   * that are there have a say, too.
    */
   #isReady(move: Move): boolean {
     const { liveness, view } = this.#environment;
@@ -289,7 +290,8 @@ export class PartitionMoves {
         )
       );
     const isSpared = (member: number): boolean => present.includes(member) && !liveness.isAlive(member);
-    if (!replicas.every((member) => isSpared(member) || isFinished(member))) return false;
+    const awaited = step === "copy" ? [...present, ...replicas] : replicas;
+    if (!awaited.every((member) => isSpared(member) || isFinished(member))) return false;
     if (step === "both" && !meetsMajority(this.#environment.view, present, isFinished)) return false;
     return isMajority(this.#environment.view, replicas, isFinished);
   }
@@ -300,16 +302,26 @@ export class PartitionMoves {
     const { partition, replicas, step } = move;
     const present = view.layout.replicaSets[partition] ?? [];
     const [isMoving, isPresent] = [replicas.includes(self.number), present.includes(self.number)];
-    const hasPart = { copy: isMoving, both: isMoving || isPresent, leave: isMoving && !isPresent }[step];
+    const hasPart = step === "leave" ? isMoving && !isPresent : isMoving || isPresent;
     if (!hasPart) return true;
     const replica = this.#environment.replica(partition);
     if (replica === undefined) return false;
-    if (step === "copy") return this.#hasCaughtUp(move, replica) && (isPresent || !this.#parts.room.isLow);
+    if (step === "copy") {
+      if (this.#wouldStayInDoubt(replica)) return false;
+      return !isMoving || (this.#hasCaughtUp(move, replica) && (isPresent || !this.#parts.room.isLow));
+    }
     if (step === "leave") return this.#isHandedOver(move, replica, present);
     if (isPresent && this.#awaitsOtherHalf(partition, present)) return false;
     if (isPresent && !this.#isHandedOver(move, replica, replicas)) return false;
     if (!isMoving) return true;
     return replica.doubt === undefined && this.#hasHeardEnough(move, replica.durableClock);
+  }
+
+  /** Before its votes are recalled, the step `both` puts a replica in doubt again. That doubt may last for as long as a peer is away. */
+  #wouldStayInDoubt({ doubt, partition }: PartitionReplica): boolean {
+    const { liveness, view } = this.#environment;
+    if (doubt !== undefined || !this.#parts.votes.mayHaveLostLayouts) return false;
+    return !view.replicaSet(partition).every((member) => liveness.isAlive(member));
   }
 
   /** Half of an even set is enough for the step `both`. After a removal, though, acknowledged writes may be left at the other half alone. */
@@ -335,11 +347,9 @@ export class PartitionMoves {
   /** Whether this next replica has no backlog, neither from an absence nor from the time of its copy. */
   #hasCaughtUp(move: Move, { clock, doubt }: PartitionReplica): boolean {
     const { self, view } = this.#environment;
-    const { statements, votes } = this.#parts;
+    const { statements } = this.#parts;
     if (doubt !== undefined) return false;
     const present = view.layout.replicaSets[move.partition] ?? [];
-    // Before its votes are recalled, the step `both` would put a replica that serves in doubt again. The peers that it has to hear may be away.
-    if (present.includes(self.number) && votes.mayHaveLostLayouts) return false;
     const { reached } = this.#progressOf(move);
     for (const member of present) {
       const told = statements.get(member, move.partition);

@@ -343,6 +343,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "gap-waits-behind-copies": { file: "test/simulation/moves-with-backlogs.test.ts" },
   "one-survivor-moves-alone": { file: "test/simulation/safe-after-removal.test.ts" },
   "one-survivor-backs-up-alone": { file: "test/simulation/safe-after-removal.test.ts" },
+  "earlier-catch-up-ends-a-new-doubt": { file: "test/simulation/quorums-after-removal.test.ts" },
+  "newcomer-trusts-one-survivor": { file: "test/simulation/quorums-after-removal.test.ts" },
   "held-answers-starve": { file: "test/simulation/full-queues.test.ts" },
   "held-beyond-the-deadline": { file: "test/simulation/full-queues.test.ts" },
   "full-link-leads-to-another-region": { file: "test/simulation/full-queues.test.ts" },

@@ -391,8 +391,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/layouts/partition-moves.ts",
-        find: "copy: isMoving,",
-        replace: "copy: isMoving && !isPresent,",
+        find: "return !isMoving || (this",
+        replace: "return isPresent || (this",
       },
     ],
   },
@@ -421,14 +421,38 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "earlier-catch-up-ends-a-new-doubt",
+    rule: "13, 25",
+    why: "a source is heard when its catch-up ends",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "this.#catchUp.outdate(partition);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "newcomer-trusts-one-survivor",
+    rule: "backups",
+    why: "a replica that awaits no survivor has their writes",
+    edits: [
+      {
+        file: "src/replication/backups/acknowledged-writes.ts",
+        find: "(cannotTell ||",
+        replace: "(cannotTell &&",
+      },
+    ],
+  },
+  {
     name: "move-renews-a-doubt",
     rule: "13, 25",
     why: "a replica that serves goes on serving in the next step",
     edits: [
       {
         file: "src/replication/layouts/partition-moves.ts",
-        find: "&& votes.mayHaveLostLayouts",
-        replace: "&& votes === undefined",
+        find: "!this.#parts.votes.mayHaveLostLayouts",
+        replace: "partition >= 0",
       },
     ],
   },

@@ -200,6 +200,7 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
   const sessions = new Map<number, number>();
   const catchUp: Partial<CatchUp> = {
     leaveSilentSource: () => undefined,
+    outdate: () => undefined,
     isFullFor: () => state.isFull,
     sessionsFrom: (peer) => sessions.get(peer) ?? 0,
     get isFilling() {

@@ -107,16 +107,16 @@ it("waits three seconds for other partitions once the first one is ready, and no
     replicaSets: [present, present],
     moves: [0, 1].map((partition) => ({ ...move, partition })),
   };
-  const { environment, replicator } = lab.node(1);
+  const { environment, replica } = lab.node(1);
   let changes = 0;
-  const votes = Object.assign(Object.create(replicator.votes) as typeof replicator.votes, {
+  const votes = Object.assign(new LayoutVotes(environment, []), {
     change: (_propose: unknown, done: () => void) => {
       changes++;
       done();
     },
   });
   const moves = new PartitionMoves(
-    { ...environment, view: new LayoutView(layout) },
+    { ...environment, view: new LayoutView(layout), replica: () => replica },
     {
       ...{ peerClocks: new PeerClocks(), ...OTHER_PARTS, statements: new Statements(), votes },
       views: new Views({ version: 2, hash: "" }, 1, new Map()),
@@ -483,7 +483,7 @@ describe("the next step of a partition", () => {
   it("is proposed by another member if the first one makes no layout for half a minute", () => {
     const { changes, hear, member, report } = moving(2, "copy");
     hear(1);
-    report([3, 4]);
+    report([1, 3, 4]);
     member.runFor(20_000);
     member.goBy({ version: 6 });
     member.runFor(20_000);
@@ -520,7 +520,7 @@ describe("the next step of a partition", () => {
 
 describe("the part of a member in a step", () => {
   it.each([
-    ["copy", [2, 3, 4]],
+    ["copy", [1, 2, 3, 4]],
     ["both", [1, 2, 3, 4]],
     ["leave", [1]],
   ] as const)("is open in %s for members %j while they have no replica", (step, members) => {
