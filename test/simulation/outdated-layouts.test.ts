@@ -1,8 +1,9 @@
 /** A node that has heard of a later layout must not count answers by its old replica sets. */
 import { describe, expect, it } from "vitest";
 import type { Failure, PartitionReadHandle } from "../../src/replication/index.js";
+import { getOf, putOf } from "../../src/simulator/index.js";
 import { ALL, shown, write } from "./lasting.js";
-import { move, moveAndWait } from "./moving.js";
+import { apply, move, moveAndWait } from "./moving.js";
 import { wired } from "./wiring.js";
 
 const QUORUM = { consistency: { level: "QUORUM" } } as const;
@@ -128,3 +129,24 @@ it("a counter is not reclaimed by a survey of the old replica set", () => {
   cluster.runFor(30_000);
   expect(shown(cluster, "ap-1", "counter", ALL)).toBe("2");
 });
+
+it.each([getOf("k"), putOf("k", "new")])(
+  "a $kind waits for the layout without a member that has left",
+  (operation) => {
+    const { cluster, until, untilSent, untilStep } = begin({
+      regions: ["eu"],
+      nodesPerRegion: 5,
+      waiting: ["eu-4", "eu-5"],
+    });
+    const slow = cluster.node("eu-2");
+    apply(cluster, "eu-1", { capacities: new Map([["eu-4", 1]]), leaving: ["eu-3"] });
+    untilStep("eu-2", "both");
+    untilSent("eu-1 eu-2 vote-request");
+    slow.host.disk.slowFactor = 1_500;
+    until("eu-3 is missed", () => slow.api.status().peers.some(({ isAlive }) => !isAlive));
+    expect(slow.api.layout.moves).toMatchObject([{ step: "both" }]);
+    const pending = cluster.begin("eu-2", operation, { consistency: ALL, timeoutMs: 10_000 });
+    slow.host.disk.slowFactor = 1;
+    expect(cluster.waitFor(pending).kind).not.toBe("failed");
+  },
+);

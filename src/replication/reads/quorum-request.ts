@@ -396,8 +396,9 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
   }
 
   #tooFew(): Failure {
+    // A replica may have given up the partition, or left the cluster.
+    if (this.#isOutdated) return LAYOUT_CHANGED;
     const reasons = this.#asked.map(({ refusal }) => refusal);
-    if (reasons.includes("not-held") && this.#isOutdated) return LAYOUT_CHANGED;
     if (reasons.includes("damaged") && !reasons.includes("unreachable"))
       return failure(
         "ROW_DAMAGED",

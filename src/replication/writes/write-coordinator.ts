@@ -267,12 +267,15 @@ export class WriteCoordinator {
   }
 
   #mint(write: Write): void {
-    const { liveness } = this.#environment;
+    const { fence, liveness } = this.#environment;
     const required = requiredCount(write.parts);
     const alive = countAvailable(write.parts, (member) => liveness.isAlive(member));
     const fallbacks = alive < required && write.options.isSloppy ? this.#chooseFallbacks(write) : undefined;
+    // A replica that is missing may have left the cluster by a later layout.
     if (alive < required && fallbacks === undefined)
-      return write.done(quorumUnavailable(required, alive, liveness.isDiscovering));
+      return write.done(
+        fence.isBehind ? LAYOUT_CHANGED : quorumUnavailable(required, alive, liveness.isDiscovering),
+      );
     const unvouched = this.#vouching.refusal(write, write.parts);
     if (unvouched !== undefined) return write.done(unvouched);
     const { operation } = write;

@@ -345,6 +345,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "one-survivor-backs-up-alone": { file: "test/simulation/safe-after-removal.test.ts" },
   "earlier-catch-up-ends-a-new-doubt": { file: "test/simulation/quorums-after-removal.test.ts" },
   "newcomer-trusts-one-survivor": { file: "test/simulation/quorums-after-removal.test.ts" },
+  "read-misses-a-member-that-has-left": { file: "test/simulation/outdated-layouts.test.ts" },
+  "write-misses-a-member-that-has-left": { file: "test/simulation/outdated-layouts.test.ts" },
   "held-answers-starve": { file: "test/simulation/full-queues.test.ts" },
   "held-beyond-the-deadline": { file: "test/simulation/full-queues.test.ts" },
   "full-link-leads-to-another-region": { file: "test/simulation/full-queues.test.ts" },

@@ -445,6 +445,30 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "read-misses-a-member-that-has-left",
+    rule: "25",
+    why: "a former replica says that it has given up the partition",
+    edits: [
+      {
+        file: "src/replication/reads/quorum-request.ts",
+        find: "if (this.#isOutdated) return LAYOUT_CHANGED;",
+        replace: "if (this.#isOutdated && this.#asked.length > 0) return LAYOUT_CHANGED;",
+      },
+    ],
+  },
+  {
+    name: "write-misses-a-member-that-has-left",
+    rule: "25",
+    why: "a replica without a link is down",
+    edits: [
+      {
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "fence.isBehind ? LAYOUT_CHANGED",
+        replace: "fence === undefined ? LAYOUT_CHANGED",
+      },
+    ],
+  },
+  {
     name: "move-renews-a-doubt",
     rule: "13, 25",
     why: "a replica that serves goes on serving in the next step",
@@ -1144,8 +1168,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/reads/quorum-request.ts",
-        find: 'reasons.includes("not-held") && this.#isOutdated',
-        replace: "false",
+        find: "if (this.#isOutdated) return LAYOUT_CHANGED;",
+        replace: "",
       },
     ],
   },
