@@ -244,7 +244,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "sole-copy-goes-back-unreported": { file: "test/simulation/lost-copies.test.ts" },
   "waiting-rows-keep-others-out": { file: "test/simulation/damage.test.ts" },
   "safe-before-the-announcements": { file: "test/simulation/safe-after-removal.test.ts" },
-  "backup-by-half-a-set": fixture("backup-at-a-replica-that-was-passed-over"),
+  "backup-by-half-a-set": { file: "test/unit/replication/backups/partition-reads.test.ts" },
   "later-votes-not-recalled": fixture("votes-recalled-for-one-version-only"),
   "safe-after-skipped-layouts": { file: "test/simulation/safe-after-removal.test.ts" },
   "restart-forgets-announcements": { file: "test/simulation/safe-after-removal.test.ts" },
