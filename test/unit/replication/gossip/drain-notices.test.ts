@@ -31,3 +31,16 @@ it("tells a peer whose link comes up during the stop, and none before", () => {
   lab.runFor(20);
   expect(lab.node(2).replicator.drainNotices.isDraining(1)).toBe(true);
 });
+
+it("waits for a peer until that has the answers to what it has forwarded", () => {
+  const lab = new Lab({ eu: 2 });
+  const { drainNotices } = lab.node(1).replicator;
+  const awaits = vi.spyOn(lab.node(2).environment.calls, "awaits");
+  awaits.mockImplementation((peer, type) => peer === 1 && type === "forward-reply");
+  drainNotices.tellPeers();
+  lab.runFor(500);
+  expect(drainNotices.isAwaitingReplies).toBe(true);
+  awaits.mockRestore();
+  lab.runFor(100);
+  expect(drainNotices.isAwaitingReplies).toBe(false);
+});
