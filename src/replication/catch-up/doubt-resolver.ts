@@ -28,7 +28,7 @@ export class DoubtResolver {
   readonly #heardInDoubt = new Map<number, Set<number>>();
   /**
    * By partition, the members that owe rows or have paid them; see `OwedRows`. One that has paid is noted with its clock, because
-   * that may have overtaken some before they were given. One that goes away still owes.
+   * the clock may have overtaken rows before they were given. One that goes away still owes.
    */
   readonly #debts = new Map<number, Map<number, VersionVector | "owing">>();
 
@@ -138,7 +138,7 @@ export class DoubtResolver {
   }
 
   /**
-   * Whether this member may have forgotten a move of which none of those know that it has heard. Half of an even set is enough for a move, and
+   * Whether the partition could have moved without any of the peers that this replica has heard. Half of an even set is enough for a move, and
    * the other half is enough to end a doubt. So the other members have to confirm the layout, too (rule 25).
    */
   #mayHaveMovedWithout(partition: number, heard: readonly number[]): boolean {
