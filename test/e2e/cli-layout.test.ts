@@ -80,7 +80,7 @@ it("gives up a region that is lost, and none that is alive", async () => {
   const giveUp = (...words: string[]) => run("admin", "layout", "remove-region", "us", "--lost", ...words);
   const everywhere = ["--consistency", "EACH_QUORUM"];
   expect(await run("put", "city", "Bergen", ...everywhere)).toMatchObject({ code: 0 });
-  expect(await giveUp()).toMatchObject({ code: 2, stderr: expect.stringContaining("--yes") });
+  expect(await giveUp()).toMatchObject({ code: 2, stderr: expect.stringMatching(/QUORUM may miss.*--yes/s) });
   expect(await giveUp("--yes")).toMatchObject({ code: 1, stderr: expect.stringContaining("alive") });
 
   await cluster.local.kill("us");

@@ -1,4 +1,4 @@
-/** Removes dead members, and tells the operator what else that does: it may lose partitions, fill disks, and end a change of the layout. */
+/** Removes dead members, and tells the operator what else that does: it may lose partitions, weaken quorums, fill disks, and end a change of the layout. */
 import {
   type AdminClient,
   AtollError,
@@ -27,6 +27,9 @@ const NO_COPY =
 const NO_ROOM =
   "The copying does not wait for room, and a node whose disk runs full serves none of its partitions. " +
   "A removal cannot be undone: make room first, or replace the dead node.";
+const WEAK_QUORUM =
+  'warning: until "atoll admin status" says SAFE, reads and conditions at QUORUM may miss the last writes at that level. ' +
+  "Use ALL meanwhile where that matters.";
 
 /**
  * Asks for a confirmation, unless the options have one, and then calls `remove`.
@@ -37,7 +40,7 @@ const NO_ROOM =
 export async function removeDead<Result>(
   admin: AdminClient,
   names: string,
-  { timeout: timeoutMs, yes }: RemovalOptions,
+  { lost, timeout: timeoutMs, yes }: RemovalOptions,
   remove: (layout: LayoutReport | undefined) => Promise<Result>,
 ): Promise<Result> {
   const describe = (): Promise<LayoutReport | undefined> =>
@@ -45,6 +48,7 @@ export async function removeDead<Result>(
   const [status, before] = await Promise.all([admin.cluster({ timeoutMs }).catch(asRefusal), describe()]);
   for (const warning of [warningOfCopies(status), warningOfRoom(status, before, names)])
     if (warning !== undefined) process.stderr.write(`${warning}\n`);
+  if (lost === true) process.stderr.write(`${WEAK_QUORUM}\n`);
   if (yes !== true) await confirmRemoval(names);
   const result = await remove(before);
   const cancelled =
