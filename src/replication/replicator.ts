@@ -236,7 +236,12 @@ export class Replicator {
       featureLevel: this.featureLevel,
     });
     const fetch = (partition: number): void => this.#antiEntropy.fetch(partition);
-    this.sessions = new Sessions(environment, this.peerClocks, this.stability, fetch);
+    this.sessions = new Sessions(environment, {
+      fetch,
+      peerClocks: this.peerClocks,
+      stability: this.stability,
+      statements: this.#statements,
+    });
     const doubtsLayout = (): boolean => hooks?.doubtsLayout() === true;
     this.coordinator = new Coordinator(environment, {
       doubtsLayout,
@@ -427,7 +432,7 @@ export class Replicator {
 
   /** Whether a peer has said on the present link that its replica is in no doubt. */
   isSound(partition: number, peer: number): boolean {
-    return this.#statements.get(peer, partition)?.isInDoubt === false;
+    return this.#statements.isSound(peer, partition);
   }
 
   /** Whether a peer has said on the present link that its replica is in doubt. */

@@ -15,6 +15,7 @@ import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import type { Stability } from "../stability/stability.js";
+import type { Statements } from "../stability/statements.js";
 
 /** How often a waiting session checks the replica's clock. */
 const LOOK_MS = 5;
@@ -23,23 +24,27 @@ const LOOK_MS = 5;
  */
 const WAIT_MS = 1_000;
 
+interface Parts {
+  readonly peerClocks: PeerClocks;
+  readonly stability: Stability;
+  readonly statements: Statements;
+  /** Starts to fetch soon what a partition lacks. */
+  readonly fetch: (partition: number) => void;
+}
+
 export class Sessions {
   readonly #environment: Environment;
   readonly #peerClocks: PeerClocks;
   readonly #stability: Stability;
+  readonly #statements: Statements;
   readonly #fetch: (partition: number) => void;
 
-  /** @param fetch starts to fetch soon what a partition lacks */
-  constructor(
-    environment: Environment,
-    peerClocks: PeerClocks,
-    stability: Stability,
-    fetch: (partition: number) => void,
-  ) {
+  constructor(environment: Environment, parts: Parts) {
     this.#environment = environment;
-    this.#peerClocks = peerClocks;
-    this.#stability = stability;
-    this.#fetch = fetch;
+    this.#peerClocks = parts.peerClocks;
+    this.#stability = parts.stability;
+    this.#statements = parts.statements;
+    this.#fetch = parts.fetch;
   }
 
   /**
@@ -143,7 +148,7 @@ export class Sessions {
     if (this.#environment.fence.isBehind) return false;
     if (this.#environment.replica(partition)?.doubt !== undefined) return false;
     const { others } = this.#environment.replicaPeers(partition);
-    return others.every((member) => this.#stability.isSound(member, partition));
+    return others.every((member) => this.#statements.isSound(member, partition));
   }
 
   #judge(replica: PartitionReplica, dots: VersionVector): "covered" | "behind" | Failure {

@@ -107,11 +107,6 @@ export class Stability {
     return isKnown && this.#views.isPast(actor) && this.#settled(replica) !== undefined;
   }
 
-  /** Whether the member has told its clock on the link that is up, and is in no doubt. */
-  isSound(member: number, partition: number): boolean {
-    return this.#statements.get(member, partition)?.isInDoubt === false;
-  }
-
   /** Called once a round. Records which members keep tombstones from being purged. */
   noteBlockers(replicas: Iterable<PartitionReplica>): void {
     const withTombstones = [...replicas].filter(({ tombstones }) => tombstones.mayExist);

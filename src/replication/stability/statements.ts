@@ -32,6 +32,11 @@ export class Statements {
     return this.#byPeer.get(peer)?.get(partition);
   }
 
+  /** Whether the peer has told the clock of its replica, and has said that it is in no doubt. */
+  isSound(peer: number, partition: number): boolean {
+    return this.get(peer, partition)?.isInDoubt === false;
+  }
+
   /** Whether the peer has said of any replica that it is in doubt. */
   hasDoubt(peer: number): boolean {
     return this.#inDoubt.has(peer);

@@ -193,7 +193,7 @@ export const TYPING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/reads/sessions.ts",
-        find: "others.every((member) => this.#stability.isSound(member, partition))",
+        find: "others.every((member) => this.#statements.isSound(member, partition))",
         replace: "others.length >= 0",
       },
     ],

@@ -5,6 +5,7 @@ import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import type { Operation, OperationOptions, Outcome } from "../../../../src/replication/index.js";
 import { dotsSeen, Sessions } from "../../../../src/replication/reads/sessions.js";
+import { Statements } from "../../../../src/replication/stability/statements.js";
 import { getOf, putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
 
@@ -199,7 +200,8 @@ describe("the admission of a session", () => {
     const [fetch, done] = [vi.fn(), vi.fn()];
     const dots = new VersionVector();
     if (writes > 0) dots.raise(lab.node(2).environment.actor, writes);
-    new Sessions(environment, replicator.peerClocks, replicator.stability, fetch).admit(
+    const { peerClocks, stability } = replicator;
+    new Sessions(environment, { fetch, peerClocks, stability, statements: new Statements() }).admit(
       replica,
       dots,
       400,
