@@ -113,8 +113,8 @@ export class Coordinator {
   }
 
   /**
-   * Executes an operation that another node has forwarded. This node coordinates it or refuses, and never forwards it
-   * again.
+   * Executes an operation that another node has forwarded. This node coordinates it or refuses. It forwards only the
+   * rest of a clear that it has begun, because it cannot refuse that any more.
    */
   executeForwarded(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
     const tooLate = this.#pauseRefusal(operation, options);
@@ -307,7 +307,7 @@ export class Coordinator {
         this.#execute(
           operation,
           { ...options, isRetry, timeoutMs: endMs - clock.monotonicMs() },
-          mayForward,
+          mayForward || outcome === CLEAR_INTERRUPTED,
           end,
         );
       });
