@@ -254,3 +254,32 @@ it("a write does not count a replica that has left and come back in skipped layo
   expect(cluster.values("eu-2", "k")).toEqual(["old"]);
   expect(outcome).toMatchObject({ kind: "failed" });
 });
+
+it("an acknowledgement for another region is not sent after its copy was dropped", () => {
+  const waiting = ["eu-4", "eu-5", "us-4", "us-5"];
+  const wiring = wired({ regions: ["eu", "us"], nodesPerRegion: 5, waiting });
+  const { cluster, connect, delay, split, until } = wiring;
+  const plan = { "us-3": 0, "us-4": 1 };
+  const ids = cluster.nodes.map(({ member }) => member.nodeId);
+  for (const one of ids) for (const other of ids) if (one !== other) delay(one, other, 1);
+  cluster.put("eu-1", "k", "old");
+  cluster.converge();
+  // us-5 holds no data, and brings the layouts to both.
+  split(["eu-1", "us-4"]);
+  connect("us-5", "eu-1", "us-4");
+  cluster.runFor(10_000);
+  move(cluster, "eu-2", plan);
+  cluster.runFor(20_000);
+  delay("eu-1", "us-4", 200);
+  cluster.put("eu-1", "k", "mine", ONE);
+  until("us-4 has the write", () => hasAllOf(cluster, "us-4", "eu-1"));
+  const arrivesAtMs = cluster.world.time.nowMs + 460;
+  change(cluster, "eu-2", { kind: "abort" });
+  until("us-4 has dropped it", () => !hasAllOf(cluster, "us-4", "eu-1"));
+  move(cluster, "eu-2", plan);
+  cluster.runFor(arrivesAtMs - cluster.world.time.nowMs);
+  cluster.cut("eu-1", "us-4");
+  connect("us-4", ...ids.filter((id) => id !== "eu-1"));
+  cluster.runFor(30_000);
+  expect(quarantine(cluster)).toEqual(["k"]);
+});
