@@ -494,6 +494,7 @@ export class Replicator {
     for (const partition of left) {
       this.catchUp.partitionLeft(partition);
       this.#receiver.partitionLeft(partition);
+      this.#acks.partitionLeft(partition);
       this.watches.partitionLeft(partition);
     }
     this.catchUp.layoutChanged();

@@ -50,6 +50,14 @@ export class AckSender {
     else this.#sendLater(due.isFar);
   }
 
+  /** This node has dropped its copy. Under a later layout, an acknowledgement would count for the next copy (rule 25). */
+  partitionLeft(partition: number): void {
+    for (const [actor, { byPartition }] of this.#due) {
+      byPartition.delete(partition);
+      if (byPartition.size === 0) this.#due.delete(actor);
+    }
+  }
+
   flush(): void {
     const { hlc, links } = this.#environment;
     for (const [actor, { byPartition, isAwaited, isFar }] of this.#due) {
