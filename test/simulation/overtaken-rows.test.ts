@@ -11,7 +11,7 @@ const LARGE = "v".repeat(10_000);
 /** With this latency, the rows before "k" take seconds to hand over. */
 const SLOW_MS = 200;
 
-function begin(options: { nodesPerRegion: number; replicas?: number; waiting?: string[] }): Wiring {
+function begin(options: Parameters<typeof wired>[0]): Wiring {
   const wiring = wired({ regions: ["eu"], settings: { catchUpBytesPerSecond: 1_000_000 }, ...options });
   wiring.cluster.put("eu-1", "k", "old");
   wiring.cluster.converge();
@@ -21,8 +21,8 @@ function begin(options: { nodesPerRegion: number; replicas?: number; waiting?: s
 }
 
 /** eu-1 writes a backlog and "k". It meets the readers for a part of a catch-up and for a read. */
-function showAhead({ cluster, connect, untilSent }: Wiring, readers: string[]): void {
-  for (let n = 0; n < 1_000; n++) cluster.put("eu-1", `a${n}`, LARGE, ONE);
+function showAhead({ cluster, connect, untilSent }: Wiring, readers: string[], backlog = 1_000): void {
+  for (let n = 0; n < backlog; n++) cluster.put("eu-1", `a${n}`, LARGE, ONE);
   cluster.put("eu-1", "k", "shown", ONE);
   // The audit would carry their rows to the others.
   for (const id of readers) cluster.isolate(id);
@@ -135,3 +135,44 @@ describe("an emptied replica has caught up from a peer that still owes rows", ()
     expect(cluster.values("eu-3", "k")).toEqual(["shown"]);
   });
 });
+
+it.each(["before", "after"])(
+  "an emptied replica meets a peer %s a clock that is not durable yet overtakes the row",
+  (when) => {
+    let isLastPageSent = false;
+    const wiring = begin({
+      nodesPerRegion: 5,
+      replicas: 5,
+      seed: 3,
+      settings: { catchUpBytesPerSecond: 10_000, catchUpPageBytes: 10_000 },
+      onMessage: (from, _, message) => {
+        if (from === "eu-1" && message.type === "catch-up-page")
+          isLastPageSent = "isLast" in message.body && message.body.isLast;
+      },
+    });
+    const { cluster, connect, delay, until } = wiring;
+    showAhead(wiring, eu(2, 5), 15);
+    cluster.wipe(cluster.node("eu-5"));
+    cluster.start(cluster.node("eu-5"));
+    connect("eu-5", ...eu(3, 4));
+    cluster.runFor(20_000);
+    delay("eu-1", "eu-2", 900);
+    connect("eu-1", "eu-2");
+    until("the last page is on its way", () => isLastPageSent);
+    const { disk } = cluster.node("eu-2").host;
+    if (when === "before") {
+      // The handover begins while the disk is slow, and finds that the row is no longer marked.
+      disk.slowFactor = 5_000;
+      connect("eu-5", "eu-2");
+    }
+    cluster.runFor(899);
+    disk.slowFactor = 5_000;
+    cluster.runFor(100);
+    cluster.isolate("eu-1");
+    connect("eu-5", "eu-2");
+    expectNoOlderValue(wiring, "eu-3");
+    disk.slowFactor = 1;
+    cluster.runFor(60_000);
+    expect(cluster.values("eu-3", "k")).toEqual(["shown"]);
+  },
+);
