@@ -65,7 +65,8 @@ export class AheadRows {
     if (!this.#rows.mayBeAhead) return done(sweep);
     const end = this.#rows.beginSweep();
     this.#sweepOn(sweep, isPast, undefined, (isComplete) => {
-      end(!isComplete || sweep.found > 0);
+      // Peers are told the durable clock, and a row stays ahead of that one until its batch is on the disk.
+      this.#commit.whenDurable(() => end(!isComplete || sweep.found > 0));
       done(isComplete ? sweep : undefined);
     });
   }

@@ -168,7 +168,11 @@ class ReplicaHandover {
       this.#replica.aheadRows.list(this.#afterRow, (rowKeys) => {
         if (isOver()) return;
         if (rowKeys === undefined) return this.#pause();
-        if (rowKeys.length === 0) return this.#finish();
+        // A clock that has overtaken rows meanwhile must be durable, so that the receivers hear of it.
+        if (rowKeys.length === 0)
+          return this.#environment.commit.whenDurable(() => {
+            if (!isOver()) this.#finish();
+          });
         this.#give(rowKeys.slice(0, IN_FLIGHT_MAX), () => {
           if (!isOver()) this.#given(rowKeys.slice(0, IN_FLIGHT_MAX));
         });
