@@ -147,3 +147,23 @@ it("a fallback that has become the only voter beside the author joins its copy",
   expect(isMoved(cluster)).toBe(true);
   expect(cluster.values("eu-1", "k", ONE)).toEqual(["mine"]);
 });
+
+it.each(eu(4, 5))("a sloppy write on three disks outlasts a move and the disks of eu-1 and %s", (lost) => {
+  const { cluster, connect, split } = begin();
+  split(eu(1, 6, 7));
+  cluster.runFor(10_000);
+  expect(cluster.put("eu-1", "k", "mine", { ...ALL, isSloppy: true })).toMatchObject({ fallbackAcks: 2 });
+  cluster.isolate("eu-1");
+  moveAndWait(cluster, "eu-2", { "eu-2": 0, "eu-3": 0, "eu-4": 1, "eu-5": 1 });
+  cluster.runFor(10_000);
+  cluster.isolate(lost);
+  for (const id of eu(6, 7)) connect(id, lost);
+  cluster.runFor(20_000);
+  expect(cluster.held(lost, "k")).toEqual(["mine"]);
+  for (const id of ["eu-1", lost]) cluster.wipe(cluster.node(id));
+  cluster.healAll();
+  for (const id of ["eu-1", lost]) cluster.start(cluster.node(id));
+  cluster.runFor(60_000);
+  expect(cluster.values("eu-4", "k", ALL)).toEqual(["mine"]);
+  expect(copiesHeld(cluster)).toBe(0);
+});
