@@ -50,6 +50,8 @@ export class Fallback {
   readonly #underWay = new Map<number, Map<StoreKey, UnderWay>>();
   /** By home, where it is not `ANSWER_MS`. */
   readonly #patienceMs = new Map<number, number>();
+  /** The replicas that have taken a copy which others still lack. After a restart, they get it again. */
+  readonly #takers = new Map<StoreKey, readonly number[]>();
   #timer: Timer | undefined;
 
   constructor(
@@ -147,23 +149,34 @@ export class Fallback {
     const underWay = this.#underWay.get(home) ?? new Map<StoreKey, UnderWay>();
     this.#underWay.set(home, underWay);
     let joined = 0;
+    // A copy that is put off comes up again at the end.
+    let left = this.#copies.countFor(home);
     for (const key of this.#copies.keysFor(home)) {
-      if (underWay.size >= knob("copies-in-flight", IN_FLIGHT_MAX)) return;
+      if (left-- === 0 || underWay.size >= knob("copies-in-flight", IN_FLIGHT_MAX)) return;
       if (underWay.has(key)) continue;
-      const to = this.#recipientOf(key);
+      const lacking = this.#lacking(key);
+      if (lacking.length === 0) {
+        this.#delivered(key);
+        continue;
+      }
+      const to = this.#nextOf(lacking);
       if (to === this.#environment.self.number) {
         if (this.#joinCopy(key)) joined++;
         if (joined < JOINED_AT_ONCE) continue;
         return this.#environment.commit.whenDurable(() => this.#handHome(home));
       }
-      if (to === undefined) return;
+      if (to === undefined) {
+        if (!this.#takers.has(key)) return;
+        this.#copies.putOff(key);
+        continue;
+      }
       const copy = this.#copies.read(key);
       if (copy === "damaged") this.#drop(key, "a copy held for a replica is damaged, and dropped");
       else if (!this.#send(to, key, copy, underWay)) return;
     }
   }
 
-  /** This node has become the only replica that can take the copy. Returns false while a full sync has to bring the row first. */
+  /** This node is the last replica that lacks the copy. Returns false while a full sync has to bring the row first. */
   #joinCopy(key: StoreKey): boolean {
     const copy = this.#copies.read(key);
     if (copy === "damaged") {
@@ -175,31 +188,41 @@ export class Fallback {
     const state = stateOfCopy(copy);
     if (replica === undefined || replica.rows.refusesRepair(rowKey, state)) return false;
     replica.join(rowKey, state);
-    this.#environment.counters.add("fallback_delivered");
-    this.#copies.remove(key);
+    this.#delivered(key);
     return true;
   }
 
   /**
-   * The replica that a copy is for. If that gives up the partition, or has, another one that is alive, of this region if possible. The author
-   * of the write takes it only if it is the last replica, because the write would then be on one disk instead of two.
+   * The replicas that are still to get a copy. If its home gives up the partition, or has, these are all of this region, or else all others: any
+   * single one may have the write already, which would then be on one disk less. The author takes it only if it is the last replica.
    */
-  #recipientOf(key: StoreKey): number | undefined {
-    const { liveness, self, view } = this.#environment;
+  #lacking(key: StoreKey): number[] {
+    const { self, view } = this.#environment;
     const { actor, home, partition } = copyAddressOf(key);
     const stays = (member: number): boolean => view.isVoter(partition, member);
-    const staying = stays(home)
-      ? [home]
-      : [...view.replicasIn(partition, self.region), ...view.replicaSet(partition)].filter(stays);
+    const staying = stays(home) ? [home] : view.replicaSet(partition).filter(stays);
     const further = staying.filter((member) => member !== actorMember(actor));
-    const recipients = further.length > 0 ? further : staying;
-    if (recipients.every((member) => member === self.number)) return self.number;
-    return recipients.find((member) => member !== self.number && liveness.isAlive(member));
+    const near = further.filter((member) => view.memberByNumber(member)?.region === self.region);
+    const recipients = [near, further].find(({ length }) => length > 0) ?? staying;
+    return recipients.filter((member) => this.#takers.get(key)?.includes(member) !== true);
+  }
+
+  /** This node comes last, because it has the copy on its disk anyway. */
+  #nextOf(lacking: readonly number[]): number | undefined {
+    const { liveness, self } = this.#environment;
+    if (lacking.every((member) => member === self.number)) return self.number;
+    return lacking.find((member) => member !== self.number && liveness.isAlive(member));
+  }
+
+  #delivered(key: StoreKey): void {
+    this.#environment.counters.add("fallback_delivered");
+    this.#takers.delete(key);
+    this.#copies.remove(key);
   }
 
   /** Returns false if the link cannot take the copy now. */
   #send(to: number, key: StoreKey, copy: Delta, underWay: Map<StoreKey, UnderWay>): boolean {
-    const { calls, clock, counters, hlc } = this.#environment;
+    const { calls, clock, hlc } = this.#environment;
     const { partition, rowKey } = copy;
     const way: UnderWay = { callId: 0, sentAtMs: clock.monotonicMs() };
     underWay.set(key, way);
@@ -216,8 +239,8 @@ export class Fallback {
         if (reply.outcome === "unwanted")
           this.#drop(key, "a copy held for a replica is not wanted there, and dropped");
         else {
-          counters.add("fallback_delivered");
-          this.#copies.remove(key);
+          this.#takers.set(key, [...(this.#takers.get(key) ?? []), to]);
+          if (this.#lacking(key).length === 0) this.#delivered(key);
         }
         this.#handHome(copyAddressOf(key).home);
       },
@@ -236,6 +259,7 @@ export class Fallback {
     const { home, partition } = copyAddressOf(key);
     log.error({ peer: home, partition }, why);
     counters.add("fallback_dropped");
+    this.#takers.delete(key);
     this.#copies.remove(key);
   }
 }
