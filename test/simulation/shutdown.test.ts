@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { VersionVector } from "../../src/causality/index.js";
 import { getOf, putOf, type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
+import { wired } from "./wiring.js";
 
 const REQUEST_ID = "0123456789abcdef0123456789abcdef";
 
@@ -20,6 +21,22 @@ function expectSilentStop(cluster: SimulatedCluster, node: RunningNode): void {
   cluster.runFor(30_000);
   expect(node.host.armedTimers).toBe(0);
   expect(lines()).toBe(before);
+}
+
+/** The region us has no replica, and eu-1 is the nearest one for us-1. */
+function withForwarder() {
+  const forwardedTo = new Set<string>();
+  const wiring = wired({
+    regions: ["eu", "us"],
+    nodesPerRegion: 3,
+    waiting: ["us-1", "us-2", "us-3"],
+    onMessage: (_from, to, { type }) => {
+      if (type === "forward-request") forwardedTo.add(to);
+    },
+  });
+  for (const farther of ["eu-2", "eu-3"]) wiring.delay("us-1", farther, 100);
+  wiring.cluster.runFor(20_000);
+  return { ...wiring, forwardedTo };
 }
 
 describe("stop", () => {
@@ -70,29 +87,43 @@ describe("stop", () => {
   });
 
   it("leaves no write in doubt that another region forwards, and gets such writes again after its restart", () => {
-    const waiting = ["us-1", "us-2", "us-3"];
-    const cluster = SimulatedCluster.ready({
-      regions: ["eu", "us"],
-      nodesPerRegion: 3,
-      partitions: 1,
-      waiting,
-    });
-    cluster.runFor(2_000);
-    for (const { host } of cluster.inRegion("eu")) host.disk.slowFactor = 20;
-    for (const node of cluster.inRegion("eu")) {
+    const { cluster, forwardedTo } = withForwarder();
+    const node = cluster.node("eu-1");
+    for (const _life of [1, 2]) {
       const answers = new Set<string>();
-      const put = (): void =>
+      // The writes go on to the end, so that the node cannot wait them out.
+      const put = (): void => {
+        if (!node.isUp) return;
         cluster.submit(cluster.node("us-1"), putOf("k", "v"), {}, (outcome) =>
           answers.add(outcome.kind === "failed" ? outcome.message : outcome.kind),
         );
-      for (let atMs = 0; atMs < 600; atMs += 5) cluster.world.time.schedule(atMs, put);
+        cluster.world.time.schedule(5, put);
+      };
+      forwardedTo.clear();
+      put();
       cluster.runFor(100);
+      expect([...forwardedTo]).toEqual(["eu-1"]);
       cluster.stop(node);
-      cluster.start(node);
-      cluster.runFor(5_000);
+      cluster.runFor(1_000);
       expect([...answers]).toEqual(["written"]);
+      cluster.start(node);
+      cluster.runFor(20_000);
     }
-    cluster.stopAll();
+  });
+
+  it("keeps its link until the answer to a forwarded write has arrived", () => {
+    const { cluster, delay, untilSent } = withForwarder();
+    const node = cluster.node("eu-1");
+    const write = cluster.begin("us-1", putOf("k", "v"));
+    node.api.stop(() => undefined);
+    // The forwarder gets the notice, and the answer much later.
+    untilSent("eu-1 us-1 drain-request");
+    delay("eu-1", "us-1", 500);
+    untilSent("eu-1 us-1 forward-reply");
+    expect(write.outcome).toBeUndefined();
+    cluster.stop(node);
+    // No more time passes, because an answer that is still on its way may outlast the link by chance.
+    expect(write.outcome).toMatchObject({ kind: "written" });
   });
 
   it.each([
