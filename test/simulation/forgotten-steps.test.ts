@@ -2,7 +2,8 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import { write } from "./lasting.js";
-import { change } from "./moving.js";
+import { change, moveAndWait } from "./moving.js";
+import { eu, wired } from "./wiring.js";
 
 const ADD = write("counter", "");
 
@@ -21,6 +22,35 @@ function withDoubt(isPlanned = true) {
   expect(cluster.node("eu-2").api.status().partitionsInDoubt).toEqual([0]);
   return { add, cluster };
 }
+
+it("a replica whose store went back to before a move makes no quorum with one that has missed the move", () => {
+  const { cluster, connect, split } = wired({ regions: ["eu"], nodesPerRegion: 5, waiting: eu(4, 5) });
+  const [outdated, forgetful] = [cluster.node("eu-1"), cluster.node("eu-2")];
+  cluster.put("eu-1", "k", "old");
+  change(cluster, "eu-1", { kind: "stage", edit: { replicasPerRegion: 3 } });
+  cluster.runFor(5_000);
+  const before = forgetful.host.disk.snapshot();
+  cluster.isolate("eu-1");
+  cluster.runFor(10_000);
+  moveAndWait(cluster, "eu-3", { "eu-1": 0, "eu-4": 1 });
+  cluster.runFor(5_000);
+  cluster.kill(forgetful);
+  forgetful.host.disk.rollback(before, "store");
+  split(eu(1, 2));
+  connect("eu-1", "eu-2");
+  cluster.start(forgetful);
+  cluster.runFor(10_000);
+  expect(forgetful.api.status().partitionsInDoubt).toEqual([0]);
+  expect(forgetful.api.layout.version).toBe(outdated.api.layout.version);
+  // The two reach each other, and the present replicas form a quorum without them.
+  expect(cluster.execute(outdated, ADD, { consistency: { level: "QUORUM" }, isSloppy: true }).kind).toBe(
+    "written",
+  );
+  expect(cluster.values("eu-3", "k", { consistency: { level: "QUORUM" } })).toEqual(["old"]);
+  expect(cluster.execute(outdated, ADD, { consistency: { level: "QUORUM" } })).toMatchObject({
+    reason: "QUORUM_UNAVAILABLE",
+  });
+});
 
 it("a write waits for the third replica, also before its loss is noticed", () => {
   const { add, cluster } = withDoubt();
