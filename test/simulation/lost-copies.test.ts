@@ -457,9 +457,14 @@ describe("a backup at one of two replicas warns of a write that was made after a
   it("while it still counts the others as alive", () => {
     const cluster = clusterOf({ replicas: 2, waiting: ["eu-3"] });
     cluster.runFor(15_000);
-    cluster.isolate("eu-2");
+    // A move waits for a replica that counts as alive. The others see their links end, and eu-2 does not.
+    for (const other of [1, 3]) {
+      cluster.world.network.cut(other, 2, "a-to-b");
+      cluster.world.network.dropLink(other, 2);
+    }
     moveAndWait(cluster, "eu-1", { "eu-2": 0, "eu-3": 1 });
     expectWarning(cluster, "eu-1", "eu-2");
+    expect(cluster.node("eu-2").api.status().peers).toMatchObject([{ isAlive: true }, { isAlive: true }]);
   });
 
   it("if it has voted for a join, and has missed the layout with the newcomer", () => {
