@@ -35,7 +35,11 @@ export class LogTrimming {
   readonly #downPeers: Pick<DownPeers, "isLogKeptFor">;
   readonly #requestIdWindowMs: number;
   readonly #logWindowMs: number;
-  readonly #ages = new Map<number, Ages>();
+  /**
+   * A partition that comes back ages anew. Its log may have old entries behind recent ones, and the request ids before an aged chunk
+   * are forgotten with it.
+   */
+  readonly #ages = new WeakMap<PartitionReplica, Ages>();
   /** The partitions that this round still has to look at; the next one is last. */
   #due: number[] = [];
   #stored: ReadonlyMap<number, readonly LogAge[]> = new Map();
@@ -88,7 +92,7 @@ export class LogTrimming {
   #trim(replica: PartitionReplica): boolean {
     const isInDoubt = replica.doubt !== undefined;
     const nowMs = this.#environment.clock.monotonicMs();
-    const { entries: aged, requestIds } = this.#agesOf(replica.partition);
+    const { entries: aged, requestIds } = this.#agesOf(replica);
     requestIds.note(nowMs, replica.durableClock);
     if (aged !== requestIds && aged.note(nowMs, replica.durableClock)) this.#save(replica.partition, aged);
     const answered = requestIds.agedAt(nowMs);
@@ -119,15 +123,15 @@ export class LogTrimming {
     return held;
   }
 
-  #agesOf(partition: number): Ages {
-    const known = this.#ages.get(partition);
+  #agesOf(replica: PartitionReplica): Ages {
+    const known = this.#ages.get(replica);
     if (known !== undefined) return known;
     const requestIds = new AgedClock(this.#requestIdWindowMs);
     const entries =
       this.#logWindowMs === this.#requestIdWindowMs
         ? requestIds
-        : new AgedClock(this.#logWindowMs, this.#restored(partition));
-    this.#ages.set(partition, { requestIds, entries });
+        : new AgedClock(this.#logWindowMs, this.#restored(replica.partition));
+    this.#ages.set(replica, { requestIds, entries });
     return { requestIds, entries };
   }
 
