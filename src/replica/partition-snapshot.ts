@@ -58,6 +58,7 @@ interface Source {
   readonly forgotten: ForgottenActors;
   readonly floor: VersionVector;
   readonly log: PartitionLog;
+  readonly isHeld: boolean;
 }
 
 /** No method calls back if the disk fails first, or if the snapshot is closed. */
@@ -65,6 +66,7 @@ export class PartitionSnapshot {
   readonly partition: number;
   /** Undefined if the replica has stored nothing yet, or if the record is damaged. */
   readonly record: PartitionRecord | undefined;
+  readonly #source: Source;
   readonly #stored: DurableSnapshot;
   readonly #forgotten: ForgottenActors;
   readonly #log: LogView;
@@ -78,12 +80,10 @@ export class PartitionSnapshot {
     );
   }
 
-  private constructor(
-    { floor, forgotten, log, partition }: Source,
-    stored: DurableSnapshot,
-    record: Buffer | undefined,
-  ) {
+  private constructor(source: Source, stored: DurableSnapshot, record: Buffer | undefined) {
+    const { floor, forgotten, log, partition } = source;
     this.partition = partition;
+    this.#source = source;
     this.#log = log.durable((key) => this.#logRecords.get(key));
     this.#stored = stored;
     this.#forgotten = forgotten;
@@ -236,6 +236,8 @@ export class PartitionSnapshot {
   #entryPage(after: Dot | undefined, most: PageLimits, hasIndex: boolean, done: OnLogPage): void {
     const dots = firstOf(this.#log.dotsAfter(after), most.entries);
     this.#readEntries(dots, (entries) => {
+      // The receiver cannot see that entries are left out. It hears of the loss by the notes that go with the page.
+      if (entries.includes(undefined) && this.#source.isHeld) this.#source.log.noteLoss();
       const page: StoredEntry[] = [];
       let bytes = 0;
       let passed: StoreKey | undefined;
