@@ -1,11 +1,12 @@
 /** Operators stop the next node once a restarted one is ready. From then on, writes depend on the restarted one. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
+import { withKnobs } from "../../src/runtime/index.js";
 import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
 
 const KEYS = 200;
 
-/** eu-1 has just started again. It lacks 400 KB, which take two seconds at its pace. */
-function afterRestart(): SimulatedCluster {
+/** eu-1 has just started again. By default it lacks 400 KB, which take two seconds at its pace. */
+function afterRestart(valueBytes = 2_000): SimulatedCluster {
   const cluster = SimulatedCluster.ready({
     regions: ["eu"],
     nodesPerRegion: 3,
@@ -14,7 +15,8 @@ function afterRestart(): SimulatedCluster {
   });
   cluster.runFor(2_000);
   cluster.kill(cluster.node("eu-1"));
-  for (let i = 0; i < KEYS; i++) cluster.waitFor(cluster.begin("eu-2", putOf(`k${i}`, "x".repeat(2_000))));
+  for (let i = 0; i < KEYS; i++)
+    cluster.waitFor(cluster.begin("eu-2", putOf(`k${i}`, "x".repeat(valueBytes))));
   cluster.start(cluster.node("eu-1"));
   return cluster;
 }
@@ -45,4 +47,45 @@ it("a restarted node does not wait for writes of peers that have gone", () => {
   cluster.runFor(5_000);
   expect(cluster.node("eu-1").api.status().state).toBe("READY");
   cluster.stopAll();
+});
+
+/** Writes at eu-2 until the condition holds. Returns the reasons of those that have failed by then. */
+function writeUntil(cluster: SimulatedCluster, bytesPerSecond: number, isOver: () => boolean): string[] {
+  const failures: string[] = [];
+  for (let n = 0; n < 3_000 && !isOver(); n++) {
+    const put = putOf(`later${n}`, "x".repeat(bytesPerSecond / 10));
+    cluster.submit(cluster.node("eu-2"), put, { timeoutMs: 2_000 }, (outcome) => {
+      if (outcome.kind === "failed") failures.push(outcome.reason);
+    });
+    cluster.runFor(100);
+  }
+  expect(isOver()).toBe(true);
+  return failures;
+}
+
+describe("if more is written during its catch-up than it can buffer, a restarted node", () => {
+  const withSmallBuffer = (run: () => void) => () => withKnobs({ "early-delta-bytes": 32_768 }, run);
+  const isReady = (cluster: SimulatedCluster) => () => cluster.node("eu-1").api.status().state === "READY";
+
+  it(
+    "is ready only once it has those writes, too",
+    withSmallBuffer(() => {
+      const cluster = afterRestart(8_000);
+      writeUntil(cluster, 20_000, isReady(cluster));
+      cluster.stop(cluster.node("eu-3"));
+      const endMs = cluster.world.time.nowMs + 10_000;
+      expect(writeUntil(cluster, 20_000, () => cluster.world.time.nowMs > endMs)).toEqual([]);
+      cluster.stopAll();
+    }),
+  );
+
+  it(
+    "gets ready in the end although it never reaches the others",
+    withSmallBuffer(() => {
+      const cluster = afterRestart();
+      writeUntil(cluster, 300_000, isReady(cluster));
+      expect(cluster.node("eu-1").api.lag().peers[0]?.writesMissing).toBeGreaterThan(50);
+      cluster.stopAll();
+    }),
+  );
 });

@@ -100,13 +100,13 @@ export class AntiEntropy {
       remoteSessions: () => this.#catchUp.remoteSessions,
       isSource: (partition, member) => this.#isSource(partition, member),
     });
-    this.missed = new MissedWrites(
-      environment,
-      (partition) =>
+    this.missed = new MissedWrites(environment, {
+      isFetching: (partition) =>
         this.#catchUp.isRunning(partition) ||
         this.#waiting.has(partition) ||
         this.#backlog.isDeferred(partition),
-    );
+      isLagging: (replica) => this.#missingIn(replica) > 0,
+    });
   }
 
   /** Whether the peer last said that its replica is in doubt; false before its first clock. */

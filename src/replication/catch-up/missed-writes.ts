@@ -2,29 +2,45 @@
  * What a node has missed while it was away: the first clock that each peer tells after the start. A replica acknowledges no write of an
  * actor before it has all earlier ones, so it is of no use to a write quorum until it has reached these clocks. The node is not ready before
  * that, because operators then stop the next one.
+ *
+ * What is written during a long catch-up forms the next backlog. So the node then waits for a moment in which it has the latest clocks, too.
  */
 import type { VersionVector } from "../../causality/index.js";
+import type { PartitionReplica } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
 
 /** A peer that is first heard later than this was away itself, or cut off. */
 const HEARING_MS = 10_000;
+/**
+ * The node waits for the latest clocks at most so many times as long as for the first ones. That is enough for writes that come at four fifths of the pace
+ * of a catch-up. Behind a full line, it might never reach them.
+ */
+const PATIENCE = 4;
+
+interface Hooks {
+  /** Whether a catch-up runs or waits for its turn. The node does not wait for writes that no peer gives it. */
+  isFetching(partition: number): boolean;
+  /** Whether the latest clock of a peer has more than the replica. */
+  isLagging(replica: PartitionReplica): boolean;
+}
 
 export class MissedWrites {
   readonly #environment: Environment;
-  readonly #isFetching: (partition: number) => boolean;
-  #hearsUntilMs: number;
+  readonly #hooks: Hooks;
+  #beganAtMs: number;
+  /** Until when the node waits for the latest clocks. Undefined until it has reached the first ones. */
+  #waitsUntilMs: number | undefined;
   /** The members that it has had a link with since its start, and itself. */
   readonly #met: Set<number>;
   #isLate = false;
   /** By peer and partition. Undefined once the node has caught up, so that it does not fall back with every gap. */
   #firstClocks: Map<number, Map<number, VersionVector>> | undefined = new Map();
 
-  /** @param isFetching whether a catch-up runs or waits for its turn. The node does not wait for writes that no peer gives it. */
-  constructor(environment: Environment, isFetching: (partition: number) => boolean) {
+  constructor(environment: Environment, hooks: Hooks) {
     this.#environment = environment;
-    this.#isFetching = isFetching;
+    this.#hooks = hooks;
     this.#met = new Set([environment.self.number]);
-    this.#hearsUntilMs = environment.clock.monotonicMs() + HEARING_MS;
+    this.#beganAtMs = environment.clock.monotonicMs();
   }
 
   /** Whether the node had stopped waiting before it met a quorum of its region, and has begun again. */
@@ -47,7 +63,8 @@ export class MissedWrites {
     if (!wasNeeded) return;
     this.#isLate ||= this.#firstClocks === undefined;
     this.#firstClocks ??= new Map();
-    this.#hearsUntilMs = clock.monotonicMs() + HEARING_MS;
+    this.#beganAtMs = clock.monotonicMs();
+    this.#waitsUntilMs = undefined;
   }
 
   told(peer: number, partition: number, clock: VersionVector): void {
@@ -61,23 +78,34 @@ export class MissedWrites {
   countPartitions(): number {
     if (this.#firstClocks === undefined) return 0;
     const { liveness, self, view } = this.#environment;
-    const count = view.partitionsOf(self.number).filter((partition) => this.#isBehind(partition)).length;
-    if (count === 0 && !liveness.isDiscovering) this.#firstClocks = undefined;
-    return count;
+    const replicas = view
+      .partitionsOf(self.number)
+      .flatMap((partition) => this.#environment.replica(partition) ?? []);
+    const behind = replicas.filter((replica) => this.#isBehind(replica)).length;
+    if (behind > 0 || liveness.isDiscovering) return behind;
+    const lagging = this.#countLagging(replicas);
+    if (lagging === 0) this.#firstClocks = undefined;
+    return lagging;
   }
 
-  #isBehind(partition: number): boolean {
+  #countLagging(replicas: readonly PartitionReplica[]): number {
+    const nowMs = this.#environment.clock.monotonicMs();
+    this.#waitsUntilMs ??= nowMs + PATIENCE * (nowMs - this.#beganAtMs);
+    if (nowMs >= this.#waitsUntilMs) return 0;
+    const { isFetching, isLagging } = this.#hooks;
+    return replicas.filter((replica) => isFetching(replica.partition) && isLagging(replica)).length;
+  }
+
+  #isBehind({ clock, partition }: PartitionReplica): boolean {
     const { liveness } = this.#environment;
-    const replica = this.#environment.replica(partition);
-    if (replica === undefined) return false;
     return this.#environment.replicaPeers(partition).others.some((peer) => {
       const first = this.#firstClocks?.get(peer)?.get(partition);
       if (first === undefined) return this.#isHearing && liveness.isAlive(peer);
-      return !replica.clock.includes(first) && this.#isFetching(partition);
+      return !clock.includes(first) && this.#hooks.isFetching(partition);
     });
   }
 
   get #isHearing(): boolean {
-    return this.#environment.clock.monotonicMs() < this.#hearsUntilMs;
+    return this.#environment.clock.monotonicMs() < this.#beganAtMs + HEARING_MS;
   }
 }
