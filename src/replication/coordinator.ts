@@ -114,7 +114,7 @@ export class Coordinator {
 
   /**
    * Executes an operation that another node has forwarded. This node coordinates it or refuses. It forwards only the
-   * rest of a clear that it has begun, because it cannot refuse that any more.
+   * rest of a clear or a retry that it has begun, because it cannot refuse that any more.
    */
   executeForwarded(operation: Operation, options: OperationOptions, done: (outcome: Outcome) => void): void {
     const tooLate = this.#pauseRefusal(operation, options);
@@ -294,8 +294,8 @@ export class Coordinator {
     const { clock, fence, timers } = this.#environment;
     const endMs = clock.monotonicMs() + options.timeoutMs;
     return (outcome) => {
-      if (!beginsAnew(outcome) && outcome !== CLEAR_INTERRUPTED && outcome !== REPEAT_INTERRUPTED)
-        return done(outcome);
+      const isHalfDone = outcome === CLEAR_INTERRUPTED || outcome === REPEAT_INTERRUPTED;
+      if (!isHalfDone && !beginsAnew(outcome)) return done(outcome);
       const end = (next: Outcome): void => done(afterInterruption(outcome, next));
       const isRetry = options.isRetry || outcome === REPEAT_INTERRUPTED;
       const timer = timers.after(Math.max(0, endMs - clock.monotonicMs()), () => {
@@ -307,7 +307,7 @@ export class Coordinator {
         this.#execute(
           operation,
           { ...options, isRetry, timeoutMs: endMs - clock.monotonicMs() },
-          mayForward || outcome === CLEAR_INTERRUPTED,
+          mayForward || isHalfDone,
           end,
         );
       });
