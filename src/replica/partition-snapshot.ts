@@ -228,16 +228,21 @@ export class PartitionSnapshot {
         const record = inMemory ?? records[at];
         return record === undefined ? [] : [[Buffer.from(key, "latin1"), record]];
       });
+      if (page.length < read.length) this.#noteLeftOut();
       done(page, read.at(-1)?.key);
     });
+  }
+
+  /** The receiver cannot see that log entries are left out. It hears of the loss by the notes that go with the page. */
+  #noteLeftOut(): void {
+    if (this.#source.isHeld) this.#source.log.noteLoss();
   }
 
   /** Log entries as they are between nodes. A page ends with a log entry, because the next one goes on after that. */
   #entryPage(after: Dot | undefined, most: PageLimits, hasIndex: boolean, done: OnLogPage): void {
     const dots = firstOf(this.#log.dotsAfter(after), most.entries);
     this.#readEntries(dots, (entries) => {
-      // The receiver cannot see that entries are left out. It hears of the loss by the notes that go with the page.
-      if (entries.includes(undefined) && this.#source.isHeld) this.#source.log.noteLoss();
+      if (entries.includes(undefined)) this.#noteLeftOut();
       const page: StoredEntry[] = [];
       let bytes = 0;
       let passed: StoreKey | undefined;

@@ -103,6 +103,20 @@ describe("a request whose id was lost with a damaged log", () => {
     cluster.stopAll();
   });
 
+  it("is not applied again by a new replica if its chunk has vanished", () => {
+    const cluster = oneAndItsSuccessor();
+    expect(cluster.put("eu-1", "k", "v", first).kind).toBe("written");
+    for (let i = 0; i < 140; i++) cluster.put("eu-1", `x${i}`, "v", ONE);
+    const { disk } = cluster.node("eu-1").host;
+    restart(cluster, "eu-1", () =>
+      expect(disk.loseRecord((key) => key.toString("latin1", 0, 1) === "k")).toBeDefined(),
+    );
+    moveToSuccessor(cluster);
+    expect(cluster.put("eu-2", "k", "v", retry)).toMatchObject({ reason: "MAYBE_APPLIED" });
+    expect(cluster.values("eu-2", "k", { type: "multi" })).toEqual(["v"]);
+    cluster.stopAll();
+  });
+
   it("is not applied again by a replica that was away, and got a full sync", () => {
     const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 2, partitions: 1, settings });
     cluster.put("eu-1", "earlier", "v", { consistency: { level: "ALL" } });
