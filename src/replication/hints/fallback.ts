@@ -32,6 +32,8 @@ const ANSWER_MS_MAX = 600_000;
 
 /** Copies that this node joins into its own replica in one turn. */
 const JOINED_AT_ONCE = 200;
+/** Copies that it looks at in one turn. All of them may wait for a replica that is away. */
+const LOOKED_AT_ONCE = 2_000;
 
 interface UnderWay {
   callId: number;
@@ -150,7 +152,7 @@ export class Fallback {
     this.#underWay.set(home, underWay);
     let joined = 0;
     // A copy that is put off comes up again at the end.
-    let left = this.#copies.countFor(home);
+    let left = Math.min(this.#copies.countFor(home), LOOKED_AT_ONCE);
     for (const key of this.#copies.keysFor(home)) {
       if (left-- === 0 || underWay.size >= knob("copies-in-flight", IN_FLIGHT_MAX)) return;
       if (underWay.has(key)) continue;
