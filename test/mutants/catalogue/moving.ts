@@ -558,7 +558,7 @@ export const MOVING: readonly Mutant[] = [
     why: "a replica in doubt has what it says",
     edits: [
       {
-        file: "src/replication/stability/stability.ts",
+        file: "src/replication/stability/statements.ts",
         find: "partition)?.isInDoubt === false;",
         replace: "partition) !== undefined;",
       },
@@ -687,6 +687,87 @@ export const MOVING: readonly Mutant[] = [
         find: "      const statement = this.#statementOf(member, replica.partition);\n",
         replace:
           "      if (!this.#environment.view.isVoter(replica.partition, member)) continue;\n      const statement = this.#statementOf(member, replica.partition);\n",
+      },
+    ],
+  },
+  {
+    name: "forwarded-clear-stays",
+    rule: "25",
+    why: "a forwarded operation is never forwarded again",
+    edits: [
+      { file: "src/replication/coordinator.ts", find: "mayForward || isHalfDone", replace: "mayForward" },
+    ],
+  },
+  {
+    name: "ack-outlives-its-copy",
+    rule: "25",
+    why: "what was durable once may be acknowledged",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "      this.#acks.partitionLeft(partition);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "sweep-ends-before-its-flush",
+    rule: "25",
+    why: "a row that the clock covers is owed to nobody",
+    edits: [
+      {
+        file: "src/replica/ahead-rows.ts",
+        find: "this.#commit.whenDurable(() => end(!isComplete || sweep.found > 0));",
+        replace: "end(!isComplete || sweep.found > 0);",
+      },
+    ],
+  },
+  {
+    name: "copy-goes-to-one-replica",
+    rule: "15",
+    why: "any replica can take the place of the home of a copy",
+    edits: [
+      {
+        file: "src/replication/hints/fallback.ts",
+        find: "if (this.#lacking(key).length === 0) this.#delivered(key);",
+        replace: "this.#delivered(key);",
+      },
+    ],
+  },
+  {
+    name: "left-out-entries-untold",
+    rule: "25",
+    why: "the receiver of a copy sees the damage of a log by itself",
+    edits: [
+      {
+        file: "src/replica/partition-snapshot.ts",
+        find: "if (this.#source.isHeld) this",
+        replace: "if (!this.#source.isHeld) this",
+      },
+    ],
+  },
+  {
+    name: "ready-with-a-second-backlog",
+    rule: "stops",
+    why: "a node that has what it missed while it was away can acknowledge writes",
+    edits: [
+      {
+        file: "src/replication/catch-up/missed-writes.ts",
+        find: "const PATIENCE = 4;",
+        replace: "const PATIENCE = 0;",
+      },
+    ],
+  },
+  {
+    name: "log-ages-outlive-their-copy",
+    rule: "25",
+    why: "a dot is as old in every copy of its partition",
+    edits: [
+      {
+        file: "src/replication/hints/log-trimming.ts",
+        find: "new WeakMap<PartitionReplica, Ages>();",
+        replace:
+          "((all) => ({ get: (of: PartitionReplica) => all.get(of.partition), set: (of: PartitionReplica, ages: Ages) => all.set(of.partition, ages) }))(new Map<number, Ages>());",
       },
     ],
   },
