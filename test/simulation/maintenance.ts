@@ -7,12 +7,15 @@ import { SeededRandom } from "../../src/runtime/simulated/seeded-random.js";
 import { addressesOn } from "../../src/simulator/faults/operator.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import type { LayoutEdit, Member } from "../../src/topology/index.js";
+import { BULK_SETTINGS, fillWithBulk } from "./bulk.js";
 import { change } from "./moving.js";
 import { oneOf, SteadyClients } from "./steady-clients.js";
 
 const STEPS = 4;
 const TIMEOUT_MS = 20_000;
-const STEP_MS_MAX = 180_000;
+/** That of the SDK. Runs with bulk have no slow disks, so a call that takes longer has waited for a backlog. */
+const BULK_TIMEOUT_MS = 5_000;
+const STEP_MS_MAX = 600_000;
 const LEVELS = ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM"] as const;
 
 export class Maintenance {
@@ -20,26 +23,31 @@ export class Maintenance {
   readonly failures: string[] = [];
   readonly clients: SteadyClients;
   readonly #random: SeededRandom;
+  readonly #hasBulk: boolean;
   readonly #hasRestarts: boolean;
   /** The nodes to which clients send their requests. */
   readonly #serving: Set<RunningNode>;
   #step = "";
 
-  constructor(seed: number) {
+  constructor(seed: number, hasBulk = false) {
+    this.#hasBulk = hasBulk;
     const random = new SeededRandom(seed);
     this.#random = random;
     this.#hasRestarts = random.chance(0.5);
     const regions = random.chance(0.5) ? ["eu"] : ["eu", "us"];
     const nodesPerRegion = 2 + random.below(regions.length === 1 ? 4 : 3);
     const waiting = random.chance(0.5) ? ["eu-2"] : [];
-    const partitions = 2 ** random.below(4);
-    this.cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions, waiting });
+    const partitions = (hasBulk ? 4 : 2) ** random.below(4);
+    const settings = hasBulk ? BULK_SETTINGS : {};
+    this.cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions, settings, waiting });
+    if (hasBulk) fillWithBulk(this.cluster);
     this.cluster.runFor(3_000);
     this.#serving = new Set(this.cluster.nodes);
     this.clients = new SteadyClients({
       cluster: this.cluster,
       random,
-      timeoutMs: TIMEOUT_MS,
+      hasBulk,
+      timeoutMs: hasBulk ? BULK_TIMEOUT_MS : TIMEOUT_MS,
       isImpatient: !this.#hasRestarts,
       levels: this.#hasRestarts ? LEVELS : [...LEVELS, "ALL"],
       nodesFor: () => [...this.#serving],
@@ -51,7 +59,7 @@ export class Maintenance {
 
   run(): void {
     // A stop waits for requests for two seconds only.
-    this.#slowDown(this.#hasRestarts ? 30 : 200);
+    if (!this.#hasBulk) this.#slowDown(this.#hasRestarts ? 30 : 200);
     this.clients.begin();
     for (let left = STEPS; left > 0; left--) {
       this.cluster.runFor(this.#random.between(100, 1_000));
@@ -82,7 +90,8 @@ export class Maintenance {
 
   /** The slowest disks take longer than a write or a session waits for them. */
   #isTooSlow({ message, reason }: Failure): boolean {
-    return !this.#hasRestarts && (reason === "SESSION_BEHIND" || message.includes("does not keep up"));
+    if (this.#hasRestarts || this.#hasBulk) return false;
+    return reason === "SESSION_BEHIND" || message.includes("does not keep up");
   }
 
   #drawEdit(): LayoutEdit {
@@ -106,7 +115,7 @@ export class Maintenance {
     if (change(cluster, member.nodeId, { kind: "apply", version: undefined }).kind === "failed")
       return void change(cluster, member.nodeId, { kind: "unstage" });
     if (this.#random.chance(0.25)) {
-      cluster.runFor(this.#random.between(0, 2_000));
+      cluster.runFor(this.#random.between(0, this.#pauseMsMax));
       this.#step += ", aborted";
       change(cluster, member.nodeId, { kind: "abort" });
     }
@@ -136,7 +145,11 @@ export class Maintenance {
     this.#step = `restart of ${node.member.nodeId}`;
     this.#serving.delete(node);
     cluster.stop(node);
-    cluster.runFor(this.#random.between(0, 2_000));
+    if (this.#hasBulk && this.#random.chance(0.3)) {
+      this.#step += " on a new disk";
+      node.host.disk.wipe();
+    }
+    cluster.runFor(this.#random.between(0, this.#pauseMsMax));
     this.#start(node);
   }
 
@@ -163,11 +176,16 @@ export class Maintenance {
     const { cluster } = this;
     cluster.start(node);
     const isWhole = ({ api }: RunningNode): boolean => {
-      const { peers, state } = api.status();
-      return state === "READY" && peers.every(({ isAlive }) => isAlive);
+      const { peers, startProblem, state } = api.status();
+      return state === "READY" && startProblem === undefined && peers.every(({ isAlive }) => isAlive);
     };
-    cluster.waitUntil("all are linked", () => [node, ...this.#serving].every(isWhole));
+    cluster.waitUntil("all are linked", () => [node, ...this.#serving].every(isWhole), STEP_MS_MAX);
     this.#serving.add(node);
+  }
+
+  /** The longest time that a node is away, or that a change runs before its abort. */
+  get #pauseMsMax(): number {
+    return this.#hasBulk ? 40_000 : 2_000;
   }
 
   #anyNode(): RunningNode {

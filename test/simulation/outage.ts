@@ -5,6 +5,7 @@
  */
 import { SeededRandom } from "../../src/runtime/simulated/seeded-random.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
+import { BULK_SETTINGS, fillWithBulk } from "./bulk.js";
 import { oneOf, SteadyClients } from "./steady-clients.js";
 
 /** That of the SDK. */
@@ -101,27 +102,33 @@ export class Outage {
   readonly clients: SteadyClients;
   readonly fault: Fault;
   readonly #scene: Scene;
+  /** How long the clients go on after the fault. */
+  readonly #afterMs: number;
   #isVictimAsked = true;
 
   /** Consecutive seeds take the faults in turn. */
-  constructor(seed: number) {
+  constructor(seed: number, hasBulk = false) {
     const random = new SeededRandom(seed);
     const faults = Object.keys(FAULTS) as Fault[];
     this.fault = faults[seed % faults.length] as Fault;
     const isRegional = this.fault.startsWith("region");
     const regions = isRegional ? REGIONS : REGIONS.slice(0, oneOf(random, [1, 2, 2, 3]));
     const [nodesPerRegion, partitions] = [3 + random.below(2), 2 ** random.below(5)];
-    const cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions });
+    const settings = hasBulk ? BULK_SETTINGS : {};
+    const cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions, settings });
+    if (hasBulk) fillWithBulk(cluster);
     cluster.runFor(3_000 + random.below(2_000));
     const victim = oneOf(random, cluster.nodes);
     const victims = isRegional ? cluster.inRegion(victim.member.region) : [victim];
     const others = cluster.nodes.filter((node) => !victims.includes(node));
-    const lastsMs = random.between(100, 10_000);
+    const lastsMs = random.between(100, hasBulk ? 40_000 : 10_000);
+    this.#afterMs = hasBulk ? 2 * lastsMs + TIMEOUT_MS : TIMEOUT_MS;
     this.cluster = cluster;
     this.#scene = { cluster, victim, peer: oneOf(random, others), last: () => cluster.runFor(lastsMs) };
     this.clients = new SteadyClients({
       cluster,
       random,
+      hasBulk,
       timeoutMs: TIMEOUT_MS,
       isImpatient: false,
       levels: isRegional ? LEVELS : [...LEVELS, "EACH_QUORUM"],
@@ -146,7 +153,7 @@ export class Outage {
     cluster.runFor(1_000);
     FAULTS[this.fault](this.#scene);
     this.#isVictimAsked = true;
-    cluster.runFor(TIMEOUT_MS);
+    cluster.runFor(this.#afterMs);
     clients.end();
     cluster.stopAll();
   }

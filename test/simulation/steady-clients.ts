@@ -15,6 +15,7 @@ import {
   type SimulatedCluster,
 } from "../../src/simulator/index.js";
 import { BUCKET } from "../../src/simulator/plan/operations.js";
+import { BULK_EVERY_MS, bulkKey, bulkPut } from "./bulk.js";
 import { Failover } from "./failover.js";
 import { rangeOf, WatchReader } from "./watch-reader.js";
 
@@ -28,6 +29,8 @@ interface Run {
   readonly timeoutMs: number;
   /** Whether some calls send their retries early. If a replica goes away while a retry asks it, neither attempt may be applied. */
   readonly isImpatient: boolean;
+  /** Whether the clients also write large values. They send fewer other requests then, because the run is long. */
+  readonly hasBulk: boolean;
   readonly levels: readonly ConsistencyLevel[];
   /** The nodes to which clients send their requests: those for a key, or all. */
   nodesFor(key?: string): readonly RunningNode[];
@@ -45,6 +48,7 @@ export class SteadyClients {
   /** By key. */
   readonly #sessions = new Map<string, VersionVector>();
   #isAsking = true;
+  #rounds = 0;
   #sent = 0;
   #open = 0;
   #increments = 0;
@@ -74,8 +78,12 @@ export class SteadyClients {
   #keepAsking(): void {
     if (!this.#isAsking) return;
     this.#keepWatching();
-    this.#ask(oneOf(this.#run.random, KEYS));
-    this.#run.cluster.world.time.schedule(REQUEST_EVERY_MS, () => this.#keepAsking());
+    const { cluster, hasBulk, random } = this.#run;
+    const key = oneOf(random, KEYS);
+    this.#ask(key, this.#drawOperation(key));
+    if (hasBulk) this.#ask(bulkKey(this.#rounds), bulkPut(this.#rounds));
+    this.#rounds++;
+    cluster.world.time.schedule(hasBulk ? BULK_EVERY_MS : REQUEST_EVERY_MS, () => this.#keepAsking());
   }
 
   /** A node that stops or leaves ends its watches. They go on at another one. */
@@ -86,10 +94,9 @@ export class SteadyClients {
       watch.failure = watch.tryToWatch(this.#anyNodeId(), watch.token) ?? watch.failure;
   }
 
-  #ask(key: string): void {
+  #ask(key: string, operation: Operation): void {
     const { cluster, fail, isExcused, isImpatient, isSentAway, levels, nodesFor, random, timeoutMs } =
       this.#run;
-    const operation = this.#drawOperation(key);
     const level = oneOf(random, levels);
     const isPlainPut = operation.kind === "put" && operation.condition === undefined;
     const call = new Failover(cluster, {
