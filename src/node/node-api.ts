@@ -152,6 +152,8 @@ export interface NodeStatus {
   readonly partitionsEmpty?: readonly number[];
   /** So many partitions may lack writes that a removed member had acknowledged. */
   readonly partitionsUnconfirmed?: number;
+  /** The partitions that vote, but still fetch a backlog that their region has. They acknowledge no later writes of its authors. */
+  readonly partitionsWithBacklog?: number;
   /** Partitions that have had their first catch-up, and have not heard enough other replicas to vote. */
   readonly partitionsInDoubt?: readonly number[];
   /** What it is fetching of what it lacks, in doubt or merely behind. */

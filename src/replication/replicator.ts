@@ -306,6 +306,11 @@ export class Replicator {
     return missed.isLate ? missed.countPartitions() : 0;
   }
 
+  /** See `AntiEntropy`. */
+  countPartitionsWithBacklog(): number {
+    return this.#antiEntropy.countPartitionsWithBacklog();
+  }
+
   /** See `SurvivingWrites`. */
   countPartitionsUnconfirmed(): number {
     return this.#surviving.countPartitions();

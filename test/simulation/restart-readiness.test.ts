@@ -2,11 +2,12 @@
 import { describe, expect, it } from "vitest";
 import { withKnobs } from "../../src/runtime/index.js";
 import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { risksAt } from "./risks.js";
 
 const KEYS = 200;
 
-/** eu-1 has just started again. By default it lacks 400 KB, which take two seconds at its pace. */
-function afterRestart(valueBytes = 2_000): SimulatedCluster {
+/** eu-1 is just back. By default it lacks 400 KB, which take two seconds at its pace. */
+function afterAbsence(valueBytes = 2_000, absence: "restart" | "cut" = "restart"): SimulatedCluster {
   const cluster = SimulatedCluster.ready({
     regions: ["eu"],
     nodesPerRegion: 3,
@@ -14,15 +15,18 @@ function afterRestart(valueBytes = 2_000): SimulatedCluster {
     settings: { catchUpBytesPerSecond: 200_000, catchUpPageBytes: 16_384 },
   });
   cluster.runFor(2_000);
-  cluster.kill(cluster.node("eu-1"));
+  if (absence === "cut") cluster.isolate("eu-1");
+  else cluster.kill(cluster.node("eu-1"));
+  cluster.runFor(8_000);
   for (let i = 0; i < KEYS; i++)
     cluster.waitFor(cluster.begin("eu-2", putOf(`k${i}`, "x".repeat(valueBytes))));
-  cluster.start(cluster.node("eu-1"));
+  if (absence === "cut") cluster.healAll();
+  else cluster.start(cluster.node("eu-1"));
   return cluster;
 }
 
 it("a restarted node is ready only once it has the writes that it missed", () => {
-  const cluster = afterRestart();
+  const cluster = afterAbsence();
   const status = () => cluster.node("eu-1").api.status();
   cluster.runFor(500);
   expect(status()).toMatchObject({
@@ -41,7 +45,7 @@ it("a restarted node is ready only once it has the writes that it missed", () =>
 });
 
 it("a restarted node does not wait for writes of peers that have gone", () => {
-  const cluster = afterRestart();
+  const cluster = afterAbsence();
   cluster.runFor(500);
   for (const nodeId of ["eu-2", "eu-3"]) cluster.kill(cluster.node(nodeId));
   cluster.runFor(5_000);
@@ -70,7 +74,7 @@ describe("if more is written during its catch-up than it can buffer, a restarted
   it(
     "is ready only once it has those writes, too",
     withSmallBuffer(() => {
-      const cluster = afterRestart(8_000);
+      const cluster = afterAbsence(8_000);
       writeUntil(cluster, 20_000, isReady(cluster));
       cluster.stop(cluster.node("eu-3"));
       const endMs = cluster.world.time.nowMs + 10_000;
@@ -82,10 +86,24 @@ describe("if more is written during its catch-up than it can buffer, a restarted
   it(
     "gets ready in the end although it never reaches the others",
     withSmallBuffer(() => {
-      const cluster = afterRestart();
+      const cluster = afterAbsence();
       writeUntil(cluster, 300_000, isReady(cluster));
       expect(cluster.node("eu-1").api.lag().peers[0]?.writesMissing).toBeGreaterThan(50);
       cluster.stopAll();
     }),
   );
 });
+
+it.each(["restart", "cut"] as const)(
+  "the status names a node for as long as it has a backlog after a %s",
+  (absence) => {
+    const cluster = afterAbsence(8_000, absence);
+    const fetched = (): number => cluster.counter("eu-1", "catch_up_rows");
+    cluster.waitUntil("the first page", () => fetched() > 0);
+    for (; fetched() < KEYS / 2; cluster.runFor(100))
+      expect(risksAt(cluster, "eu-2")).toEqual([expect.stringMatching(/^eu-1: .*wait before you stop/)]);
+    cluster.converge();
+    expect(risksAt(cluster, "eu-2")).toEqual([]);
+    cluster.stopAll();
+  },
+);

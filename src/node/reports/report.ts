@@ -81,6 +81,7 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
     partitionsEmpty: empty,
     partitionsInDoubt: filled,
     partitionsUnconfirmed: node.replicator.countPartitionsUnconfirmed(),
+    partitionsWithBacklog: node.replicator.countPartitionsWithBacklog(),
     catchUp: node.replicator.catchUp.report(),
     ...(node.replicator.auditAgeMs === undefined ? {} : { auditAgeMs: node.replicator.auditAgeMs }),
     purgeBlockers: named(node, node.replicator.stability.purgeBlockers),

@@ -101,12 +101,31 @@ export class AntiEntropy {
       isSource: (partition, member) => this.#isSource(partition, member),
     });
     this.missed = new MissedWrites(environment, {
-      isFetching: (partition) =>
-        this.#catchUp.isRunning(partition) ||
-        this.#waiting.has(partition) ||
-        this.#backlog.isDeferred(partition),
+      isFetching: (partition) => this.#isFetching(partition),
       isLagging: (replica) => this.#missingIn(replica) > 0,
     });
+  }
+
+  #isFetching(partition: number): boolean {
+    return (
+      this.#catchUp.isRunning(partition) ||
+      this.#waiting.has(partition) ||
+      this.#backlog.isDeferred(partition)
+    );
+  }
+
+  /** Counts the replicas that vote, and still fetch a backlog that their region has. The usual gaps of live traffic are no backlog. */
+  countPartitionsWithBacklog(): number {
+    if (!this.#catchUp.isBusy) return 0;
+    const { replica, replicaPeers, self, view } = this.#environment;
+    const missing = this.#held
+      .filter((partition) => this.#isFetching(partition) && view.isVoter(partition, self.number))
+      .flatMap((partition) => replica(partition) ?? [])
+      .map((each) =>
+        each.doubt === undefined ? this.#missingIn(each, replicaPeers(each.partition).local) : 0,
+      )
+      .filter((dots) => dots > 0);
+    return missing.reduce((sum, dots) => sum + dots, 0) > GAP_DOTS_MAX ? missing.length : 0;
   }
 
   /** Whether the peer last said that its replica is in doubt; false before its first clock. */
@@ -574,9 +593,11 @@ export class AntiEntropy {
   }
 
   /** Dots of the peer that is furthest ahead. */
-  #missingIn({ clock, partition }: PartitionReplica): number {
-    const { others } = this.#environment.replicaPeers(partition);
-    return others.reduce(
+  #missingIn(
+    { clock, partition }: PartitionReplica,
+    peers = this.#environment.replicaPeers(partition).others,
+  ): number {
+    return peers.reduce(
       (most, member) => Math.max(most, this.#peerClocks.get(partition, member).countBeyond(clock)),
       0,
     );

@@ -354,6 +354,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "left-out-entries-untold": { file: "test/simulation/copied-logs.test.ts" },
   "ready-with-a-second-backlog": { file: "test/simulation/restart-readiness.test.ts" },
   "log-ages-outlive-their-copy": { file: "test/simulation/copied-logs.test.ts" },
+  "safe-with-a-backlog": { file: "test/simulation/restart-readiness.test.ts" },
   "held-answers-starve": { file: "test/simulation/full-queues.test.ts" },
   "held-beyond-the-deadline": { file: "test/simulation/full-queues.test.ts" },
   "full-link-leads-to-another-region": { file: "test/simulation/full-queues.test.ts" },

@@ -772,6 +772,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "safe-with-a-backlog",
+    rule: "stops",
+    why: "a replica that votes can acknowledge writes",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "if (!this.#catchUp.isBusy) return 0;",
+        replace: "if (this.#catchUp.isBusy) return 0;",
+      },
+    ],
+  },
+  {
     name: "number-given-again",
     rule: "layouts",
     why: "a new member gets the number after the highest one of the members",

@@ -6,6 +6,7 @@
 import { hasTakenOver, type Layout, type LayoutView, type Member, viewOf } from "../../../topology/index.js";
 import { authorityWarning } from "../../config/certificate-faults.js";
 import { awaitedIds } from "./awaited-members.js";
+import { backlogRisks, survivorRisks } from "./catch-up-risks.js";
 import { healingRisks, lossRisks } from "./damage-risks.js";
 import { linkRisks, silenceRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
@@ -55,6 +56,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...copyRisks(view, parts),
       ...copies.flatMap((each) => quorumRisks(each, layout, parts)),
       ...layout.members.flatMap((member) => survivorRisks(member, view, parts)),
+      ...layout.members.flatMap((member) => backlogRisks(member, parts)),
       ...layout.members.flatMap((member) => healingRisks(member, parts)),
       ...copies.flatMap((each) => removalRisks(each, view)),
       ...signInRisks(parts),
@@ -296,18 +298,6 @@ function removalRisks({ partitions, partitionsShort, region }: RegionCopies, vie
       message: `${region}: data has ${fewest} of ${replicasPerRegion} copies since a node was removed, and the loss of another one may stop writes at LOCAL_QUORUM: add a node, or plan \`atoll admin layout replicas ${fewest}\` if that is meant`,
     },
   ];
-}
-
-/** A write that a removed member had acknowledged lacks a copy until the others have compared their clocks; see `SurvivingWrites`. */
-function survivorRisks({ nodeId, region }: Member, view: LayoutView, { reports }: ClusterParts): Risk[] {
-  const { holders = [], partitionsUnconfirmed = 0 } = reports.get(nodeId) ?? {};
-  if (partitionsUnconfirmed === 0 && !holders.some((member) => view.wasRemoved(member))) return [];
-  const what =
-    partitionsUnconfirmed > 0
-      ? `${partitionsUnconfirmed} partitions may still lack writes of other replicas, which can be their last copy once a member was removed`
-      : "it has not taken in the removal of a member yet";
-  const message = `${nodeId}: ${what}: wait before you stop or replace another node`;
-  return [{ kind: "RISK_KIND_LAG", region, nodeId, message }];
 }
 
 /** A change that waits for a member does not end by itself, and no other one can begin. */

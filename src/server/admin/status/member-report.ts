@@ -23,8 +23,9 @@ const REPORT = z.object({
   partitionsEmpty: z.array(z.number()).max(65_536).catch([]),
   /** Those of which it has a copy that does not vote yet. */
   partitionsInDoubt: z.array(z.number()).max(65_536).catch([]),
-  /** See `NodeStatus`. */
+  /** See `NodeStatus` for these two. */
   partitionsUnconfirmed: amount,
+  partitionsWithBacklog: amount,
   /** The numbers of the members that hold data by its layout, and are not being emptied to leave. */
   holders: z.array(z.number()).max(1_000).catch([]),
   diskTotalBytes: amount,
@@ -122,6 +123,7 @@ export function describeSelf({
     partitionsEmpty: [...(status.partitionsEmpty ?? [])],
     partitionsInDoubt: [...(status.partitionsInDoubt ?? [])],
     partitionsUnconfirmed: status.partitionsUnconfirmed ?? 0,
+    partitionsWithBacklog: status.partitionsWithBacklog ?? 0,
     holders: holdersIn(node.layout),
     diskTotalBytes: disk.totalBytes,
     diskFreeBytes: disk.freeBytes,

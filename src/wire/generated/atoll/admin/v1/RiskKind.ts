@@ -31,7 +31,7 @@ export const RiskKind = {
    */
   RISK_KIND_CLOCK: 'RISK_KIND_CLOCK',
   /**
-   * Writes of a region arrive late in another one, or not at all. With a node: it has not caught up since a member was removed.
+   * Writes of a region arrive late in another one, or not at all. With a node: it fetches a backlog, or has not caught up since a member was removed.
    */
   RISK_KIND_LAG: 'RISK_KIND_LAG',
   /**
@@ -111,7 +111,7 @@ export type RiskKind =
   | 'RISK_KIND_CLOCK'
   | 7
   /**
-   * Writes of a region arrive late in another one, or not at all. With a node: it has not caught up since a member was removed.
+   * Writes of a region arrive late in another one, or not at all. With a node: it fetches a backlog, or has not caught up since a member was removed.
    */
   | 'RISK_KIND_LAG'
   | 8
