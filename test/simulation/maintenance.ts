@@ -112,7 +112,8 @@ export class Maintenance {
     if (edit.leaving?.includes(member.nodeId) === true) return;
     this.#step = JSON.stringify({ ...edit, capacities: edit.capacities && [...edit.capacities] });
     if (change(cluster, member.nodeId, { kind: "stage", edit }).kind === "failed") return;
-    if (change(cluster, member.nodeId, { kind: "apply", version: undefined }).kind === "failed")
+    const pace = this.#hasBulk && this.#random.chance(0.3) ? { maxMbps: 1 } : {};
+    if (change(cluster, member.nodeId, { kind: "apply", version: undefined, ...pace }).kind === "failed")
       return void change(cluster, member.nodeId, { kind: "unstage" });
     if (this.#random.chance(0.25)) {
       cluster.runFor(this.#random.between(0, this.#pauseMsMax));

@@ -6,10 +6,12 @@
 import { SeededRandom } from "../../src/runtime/simulated/seeded-random.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import { BULK_SETTINGS, fillWithBulk } from "./bulk.js";
+import { risksAt } from "./risks.js";
 import { oneOf, SteadyClients } from "./steady-clients.js";
 
 /** That of the SDK. */
 const TIMEOUT_MS = 5_000;
+const SAFE_WITHIN_SECONDS = 600;
 const REGIONS = ["eu", "us", "ap"];
 const LEVELS = ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM"] as const;
 const REFUSALS = ["NOT_READY", "QUORUM_UNAVAILABLE", "SESSION_BEHIND"];
@@ -102,9 +104,10 @@ export class Outage {
   readonly clients: SteadyClients;
   readonly fault: Fault;
   readonly #scene: Scene;
-  /** How long the clients go on after the fault. */
-  readonly #afterMs: number;
+  /** In a run with bulk, this neighbour of the victim is stopped as soon as the status says SAFE. */
+  readonly #next: RunningNode | undefined;
   #isVictimAsked = true;
+  #stopped: RunningNode | undefined;
 
   /** Consecutive seeds take the faults in turn. */
   constructor(seed: number, hasBulk = false) {
@@ -122,7 +125,7 @@ export class Outage {
     const victims = isRegional ? cluster.inRegion(victim.member.region) : [victim];
     const others = cluster.nodes.filter((node) => !victims.includes(node));
     const lastsMs = random.between(100, hasBulk ? 40_000 : 10_000);
-    this.#afterMs = hasBulk ? 2 * lastsMs + TIMEOUT_MS : TIMEOUT_MS;
+    this.#next = hasBulk ? cluster.inRegion(victim.member.region).find((node) => node !== victim) : undefined;
     this.cluster = cluster;
     this.#scene = { cluster, victim, peer: oneOf(random, others), last: () => cluster.runFor(lastsMs) };
     this.clients = new SteadyClients({
@@ -134,14 +137,20 @@ export class Outage {
       levels: isRegional ? LEVELS : [...LEVELS, "EACH_QUORUM"],
       // The SDK asks replicas. A write that another node has forwarded to the victim would be in doubt.
       nodesFor: (key) =>
-        key === undefined
+        (key === undefined
           ? others
           : cluster
               .replicasOf(key)
               .map((nodeId) => cluster.node(nodeId))
-              .filter((node) => this.#isVictimAsked || others.includes(node)),
-      isSentAway: (node, { reason }) => victims.includes(node) && REFUSALS.includes(reason),
-      fail: (what) => this.failures.push(`${this.fault} of ${victim.member.nodeId}: ${what}`),
+              .filter((node) => this.#isVictimAsked || others.includes(node))
+        ).filter((node) => node !== this.#stopped),
+      isSentAway: (node, { reason }) =>
+        (node === this.#stopped && reason === "DRAINING") ||
+        (victims.includes(node) && REFUSALS.includes(reason)),
+      fail: (what) =>
+        this.failures.push(
+          `${this.fault} of ${victim.member.nodeId}${this.#stopped ? ", then a stop" : ""}: ${what}`,
+        ),
     });
   }
 
@@ -153,8 +162,22 @@ export class Outage {
     cluster.runFor(1_000);
     FAULTS[this.fault](this.#scene);
     this.#isVictimAsked = true;
-    cluster.runFor(this.#afterMs);
+    if (this.#next !== undefined) this.#restartOnceSafe(this.#next);
+    cluster.runFor(TIMEOUT_MS);
     clients.end();
     cluster.stopAll();
+  }
+
+  #restartOnceSafe(node: RunningNode): void {
+    const { cluster } = this;
+    const isSafe = (): boolean => risksAt(cluster, node.member.nodeId).length === 0;
+    for (let seconds = 0; seconds === 0 || !isSafe(); seconds++) {
+      if (seconds > SAFE_WITHIN_SECONDS) throw new Error(risksAt(cluster, node.member.nodeId).join("; "));
+      cluster.runFor(1_000);
+    }
+    this.#stopped = node;
+    cluster.stop(node);
+    cluster.runFor(TIMEOUT_MS + 1_000);
+    cluster.start(node);
   }
 }
