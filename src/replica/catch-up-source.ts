@@ -167,6 +167,8 @@ function buildRowPage(
   const limit = knob("catch-up-page-rows", PAGE_SCAN_ROWS);
   replica.rows.scan(after, limit, "durable", (error, rowKeys) => {
     if (error !== undefined) return done(refused(`the source cannot scan its rows: ${error.message}`));
+    // Under the clock of a dropped copy, the receiver would take its cleared rows for removed ones.
+    if (!replica.isHeld) return done(refused("the partition has left the source"));
     const rows: RowSnapshot[] = [];
     let bytes = 0;
     for (const rowKey of rowKeys) {
