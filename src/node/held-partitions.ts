@@ -30,6 +30,8 @@ interface PartitionChanges {
 
 export class HeldPartitions {
   readonly replicas = new Map<number, PartitionReplica>();
+  /** Hears that a partition which came back while it was emptied has its next replica. */
+  onReopened: ((partition: number) => void) | undefined;
   readonly #items: SketchItems;
   readonly #environment: ReplicaEnvironment;
   readonly #hasPeers: (partition: number) => boolean;
@@ -185,8 +187,10 @@ export class HeldPartitions {
     replica.copy.discard(() => {
       commit.put(catchUpKey(partition), undefined);
       this.#emptying.delete(partition);
-      if (this.#wanted.has(partition)) this.#openNew(partition);
-      else commit.compact([...markedRowRanges(partition), ...logRanges(partition, false)]);
+      if (this.#wanted.has(partition)) {
+        this.#openNew(partition);
+        this.onReopened?.(partition);
+      } else commit.compact([...markedRowRanges(partition), ...logRanges(partition, false)]);
     });
   }
 }

@@ -197,6 +197,9 @@ export class StartedNode {
       isAnswering: () => this.isAnswering,
       doubtsLayout: () => this.layoutDoubt.refusal !== undefined,
     });
+    this.#partitions.onReopened = (partition) => {
+      if (!this.#isOver) this.replicator.hearEarlyClocks(partition);
+    };
     this.#handedDots = new HandedDots(this.#shared, this.#partitions.minted, (partition) =>
       this.#endIncarnationFor(partition),
     );

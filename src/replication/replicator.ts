@@ -510,7 +510,7 @@ export class Replicator {
     // At once: every frame names the version from now on, and a peer that hears of it answers nothing before it has the layout.
     this.layouts.tellAll();
     this.#antiEntropy.layoutChanged(opened, this.#surviving.layoutChanged());
-    for (const partition of opened) this.#hearEarlyClocks(partition);
+    for (const partition of opened) this.hearEarlyClocks(partition);
     this.stability.layoutChanged();
     this.#writes.layoutChanged();
     this.#environment.fence.layoutChanged(members);
@@ -521,7 +521,7 @@ export class Replicator {
    * Peers that had the layout first have told their clocks before this node held the partition. They repeat a clock that stands still only
    * after half a minute. Those of the region come first, because a new replica copies from whom it hears first.
    */
-  #hearEarlyClocks(partition: number): void {
+  hearEarlyClocks(partition: number): void {
     const { hlc, view } = this.#environment;
     const { local, others } = this.#environment.replicaPeers(partition);
     for (const peer of new Set([...local, ...others])) {

@@ -172,6 +172,8 @@ export class AntiEntropy {
     for (const partition of opened) {
       this.#doubts.opened(partition);
       this.turns.reset(partition);
+      // A peer that told a former copy that it holds nothing may have acknowledged writes since.
+      for (const sources of this.#sources.values()) sources.delete(partition);
     }
     this.#timer?.cancel();
     // The round goes on where it was: while partitions move, layouts follow each other faster than rounds.

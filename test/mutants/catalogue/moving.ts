@@ -1549,7 +1549,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/replicator.ts",
-        find: "    for (const partition of opened) this.#hearEarlyClocks(partition);\n",
+        find: "    for (const partition of opened) this.hearEarlyClocks(partition);\n",
         replace: "",
       },
     ],

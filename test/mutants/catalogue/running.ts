@@ -21,8 +21,8 @@ export const RUNNING: readonly Mutant[] = [
     edits: [
       {
         file: "src/node/held-partitions.ts",
-        find: "      else commit.compact([...markedRowRanges(partition), ...logRanges(partition, false)]);\n",
-        replace: "",
+        find: " else commit.compact([...markedRowRanges(partition), ...logRanges(partition, false)]);\n",
+        replace: "\n",
       },
     ],
   },
