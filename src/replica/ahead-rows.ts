@@ -65,9 +65,11 @@ export class AheadRows {
     if (!this.#rows.mayBeAhead) return done(sweep);
     const end = this.#rows.beginSweep();
     this.#sweepOn(sweep, isPast, undefined, (isComplete) => {
-      // Peers are told the durable clock, and a row stays ahead of that one until its batch is on the disk.
-      this.#commit.whenDurable(() => end(!isComplete || sweep.found > 0));
-      done(isComplete ? sweep : undefined);
+      // Peers hear the result beside the durable clock. That clock must have the dots that have overtaken or announced the rows.
+      this.#commit.whenDurable(() => {
+        end(!isComplete || sweep.found > 0);
+        done(isComplete ? sweep : undefined);
+      });
     });
   }
 

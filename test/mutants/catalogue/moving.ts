@@ -717,8 +717,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replica/ahead-rows.ts",
-        find: "this.#commit.whenDurable(() => end(!isComplete || sweep.found > 0));",
-        replace: "end(!isComplete || sweep.found > 0);",
+        find: "this.#commit.whenDurable(() => {\n        end(!isComplete || sweep.found > 0);",
+        replace: "end(!isComplete || sweep.found > 0);\n      this.#commit.whenDurable(() => {",
       },
     ],
   },
