@@ -167,3 +167,26 @@ it.each(eu(4, 5))("a sloppy write on three disks outlasts a move and the disks o
   expect(cluster.values("eu-4", "k", ALL)).toEqual(["mine"]);
   expect(copiesHeld(cluster)).toBe(0);
 });
+
+it("a copy whose new replicas are away does not hold up the other copies for its former home", () => {
+  const stage = wired({ regions: ["eu"], nodesPerRegion: 7, waiting: eu(4, 5, 6, 7), partitions: 8 });
+  const { cluster, connect, split } = stage;
+  const keys = Array.from({ length: 40 }, (_, n) => `k${n}`);
+  cluster.converge();
+  split(eu(1, 6, 7));
+  cluster.runFor(10_000);
+  for (const key of keys)
+    expect(cluster.put("eu-1", key, "mine", { ...ALL, isSloppy: true })).toMatchObject({ fallbackAcks: 2 });
+  cluster.isolate("eu-1");
+  moveAndWait(cluster, "eu-2", { "eu-4": 1, "eu-5": 1 });
+  cluster.runFor(10_000);
+  cluster.isolate("eu-2");
+  connect("eu-2", ...eu(6, 7));
+  cluster.runFor(30_000);
+  const { api, member } = cluster.node("eu-2");
+  const kept = keys.filter((key) =>
+    api.layout.replicaSets[cluster.partitionOf(key)]?.includes(member.number),
+  );
+  expect(kept.length).toBeGreaterThan(0);
+  expect(kept.map((key) => cluster.values("eu-2", key, ONE))).toEqual(kept.map(() => ["mine"]));
+});
