@@ -168,7 +168,8 @@ export class Fallback {
         return this.#environment.commit.whenDurable(() => this.#handHome(home));
       }
       if (to === undefined) {
-        if (!this.#takers.has(key)) return;
+        // If only other replicas are away, the home can still take the copies of the partitions that it keeps.
+        if (lacking.includes(home)) return;
         this.#copies.putOff(key);
         continue;
       }
