@@ -183,7 +183,8 @@ function buildRowPage(
       kind: "rows",
       target,
       clock: replica.durableClock.copy(),
-      floor: replica.floor.copy(),
+      // A floor that this replica has just adopted may lie above its durable clock. The receiver would skip removals that no page has shown.
+      floor: replica.floor.meet(replica.durableClock),
       rows,
       upTo: isLast ? undefined : rows.at(-1)?.rowKey,
     });
