@@ -161,8 +161,8 @@ export class DamageVotes {
     const row = replica.rows.readPending(rowKey);
     if (row.damagedAt !== undefined || !row.ahead.isEmpty || items.versionOf(row.live) !== before)
       return false;
-    // What the peer showed may have been removed since, which leaves nothing in a row that was empty.
-    if (mayHaveTouched(replica, rowKey, vote.clock)) return false;
+    // What the peer showed may have been removed since, which leaves nothing in a row that was empty. The removal may not be durable yet.
+    if (mayHaveTouched(replica, rowKey, vote.clock, replica.clock)) return false;
     const knowing = states.filter((state) => knowsAsMuch(replica, rowKey, state));
     const shown = [row.live, vote.theirs, ...knowing.map(({ live }) => live)];
     const members = this.#votersBeside(replica.partition).length + 1;
