@@ -62,7 +62,9 @@ export class AheadRows {
    */
   sweep(isPast: (actor: Actor) => boolean, done: (report: AheadReport | undefined) => void): void {
     const sweep = { orphans: new VersionVector(), announced: new VersionVector(), orphaned: [], found: 0 };
-    if (!this.#rows.mayBeAhead) return done(sweep);
+    // A delta that came while the removal of its author was being stored may still be ahead of the durable clock.
+    if (!this.#rows.mayBeAhead)
+      return this.#rows.isDurable ? done(sweep) : this.#commit.whenDurable(() => done(sweep));
     const end = this.#rows.beginSweep();
     this.#sweepOn(sweep, isPast, undefined, (isComplete) => {
       // Peers hear the result beside the durable clock. That clock must have the dots that have overtaken or announced the rows.
