@@ -62,6 +62,8 @@ export class AccessGossip {
   readonly #startWait: StartWait;
   #timer: Timer | undefined;
   #isClosed = false;
+  /** The number of the batch that has the last change of the list. */
+  #lastBatch = 0;
 
   /** @param isRejoining see `ReplicationSettings` */
   constructor(
@@ -231,7 +233,6 @@ export class AccessGossip {
     this.#theirs.set(from, fingerprint);
     this.#noteIfKnown();
     if (isNews) this.#save();
-    // Whoever is told that this node has a change may rely on it.
     this.#environment.commit.whenDurable(() => {
       if (!this.#hasOurs(from)) this.#sendList(from);
       else if (isAnswerWanted) this.#tell(from, NOTHING, false);
@@ -284,15 +285,21 @@ export class AccessGossip {
     if (this.#tell(peer, bytes, true)) this.#sent.set(peer, { fingerprint, untilMs });
   }
 
-  /** A message that is lost is no loss: it is told again. Returns whether the link took it. */
+  /** A message that is lost is no loss: it is told again. Returns false if the link has refused it. */
   #tell(peer: number, bytes: Buffer, isAnswerWanted: boolean): boolean {
+    const { commit, links } = this.#environment;
     const { fingerprint } = this.#list;
-    return this.#environment.links.send(peer, { type: "access", fingerprint, isAnswerWanted, bytes });
+    const send = (): boolean => links.send(peer, { type: "access", fingerprint, isAnswerWanted, bytes });
+    // Whoever is told that this node has a change may rely on it.
+    if (commit.isDurable(this.#lastBatch)) return send();
+    commit.whenDurable(send);
+    return true;
   }
 
   #save(): void {
     const record = sealRecord(ACCESS_KEY, (writer) => writer.bytes(this.#list.bytes));
     this.#environment.commit.putFlushed(ACCESS_KEY, record);
+    this.#lastBatch = this.#environment.commit.fillingBatch;
   }
 }
 
