@@ -15,6 +15,8 @@ const DURATIONS_MS = {
 const STALL_CHANCE = 0.01;
 const STALL_MS = 20;
 
+export type HangingWork = "writes" | "scans";
+
 export class DiskModel {
   readonly time: VirtualTime;
   readonly random: SeededRandom;
@@ -26,6 +28,8 @@ export class DiskModel {
   slowFactor = 1;
   #nextFailure: StoreErrorCode | undefined;
   #nextSyncFailure: StoreErrorCode | undefined;
+  /** Each hang has the ends of the work that it holds up. */
+  readonly #hangs = new Set<{ readonly work: HangingWork; readonly ends: (() => void)[] }>();
 
   constructor(time: VirtualTime, random: SeededRandom) {
     this.time = time;
@@ -65,6 +69,27 @@ export class DiskModel {
 
   fullError(): StoreError {
     return new StoreError("DISK_FULL", "no space is left on the simulated disk");
+  }
+
+  /** No such work ends until the returned function is called, which tells whether any had to wait. */
+  hang(work: HangingWork): () => boolean {
+    const hang = { work, ends: [] };
+    this.#hangs.add(hang);
+    return () => {
+      this.#hangs.delete(hang);
+      for (const end of hang.ends) this.time.schedule(0, end);
+      return hang.ends.length > 0;
+    };
+  }
+
+  /** Calls `done` when the disk has done this work. */
+  perform(work: "scan" | "write" | "sync", done: () => void): void {
+    const end = (): void => {
+      for (const hang of this.#hangs)
+        if (hang.work === (work === "scan" ? "scans" : "writes")) return void hang.ends.push(end);
+      done();
+    };
+    this.time.schedule(this.durationMs(work), end);
   }
 
   durationMs(work: keyof typeof DURATIONS_MS): number {

@@ -4,7 +4,7 @@
  */
 import type { Disk, StoreOpened } from "../disk.js";
 import { StoreError, type StoreErrorCode } from "../store.js";
-import { DiskModel } from "./disk-model.js";
+import { DiskModel, type HangingWork } from "./disk-model.js";
 import type { OrderedBytes } from "./ordered-bytes.js";
 import type { SeededRandom } from "./seeded-random.js";
 import { SimulatedMarkFile } from "./simulated-mark-file.js";
@@ -91,6 +91,11 @@ export class SimulatedDisk {
   /** While true, opening fails with IO: a file of the store cannot be read, as without the right to. What it holds stays. */
   set unreadable(isUnreadable: boolean) {
     this.#model.unreadable = isUnreadable;
+  }
+
+  /** See `DiskModel`. */
+  hang(work: HangingWork): () => boolean {
+    return this.#model.hang(work);
   }
 
   /** How many times longer than usual everything takes. */

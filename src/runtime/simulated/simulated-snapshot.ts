@@ -81,9 +81,7 @@ export class SimulatedSnapshot implements StoreSnapshot {
   ): void {
     const refusal = this.#refusal;
     if (refusal !== undefined) return this.#process.endOfTurn(() => done(refusal, nothing));
-    this.#model.time.schedule(this.#model.durationMs("scan"), () =>
-      this.#process.deliver(() => done(undefined, result)),
-    );
+    this.#model.perform("scan", () => this.#process.deliver(() => done(undefined, result)));
   }
 
   get #refusal(): StoreError | undefined {

@@ -93,9 +93,7 @@ export class SimulatedStore implements Store {
       }
     }
     this.#hooks.watcher?.recordsRead(entries.length);
-    this.#model.time.schedule(this.#model.durationMs("scan"), () =>
-      this.#process.deliver(() => done(undefined, entries)),
-    );
+    this.#model.perform("scan", () => this.#process.deliver(() => done(undefined, entries)));
   }
 
   write(changes: Changes, sync: boolean, done: (error: StoreError | undefined) => void): void {
@@ -113,7 +111,7 @@ export class SimulatedStore implements Store {
       this.#contents.apply(write.batch);
     }
     this.#inFlight = write;
-    this.#model.time.schedule(this.#model.durationMs(sync ? "sync" : "write"), () => {
+    this.#model.perform(sync ? "sync" : "write", () => {
       if (this.#inFlight === write) {
         const error = this.#complete(write, failure);
         for (const clearNext of this.#clearing.splice(0)) clearNext();

@@ -2,6 +2,7 @@
 import { CLOCK_FAULTS } from "./clock-faults.js";
 import { DISK_FAULTS } from "./disk-faults.js";
 import type { FaultKind } from "./fault.js";
+import { HANG_FAULTS } from "./hang-faults.js";
 import { HOST_FAULTS } from "./host-faults.js";
 import { LAG_FAULTS } from "./lag-faults.js";
 import { MEMBER_FAULTS } from "./member-faults.js";
@@ -26,6 +27,7 @@ export const FAULTS: readonly FaultKind[] = [
   ...RETURN_FAULTS,
   ...STEP_FAULTS,
   ...HOST_FAULTS,
+  ...HANG_FAULTS,
 ];
 
 /** With these faults, a node may notice late what happens. */
