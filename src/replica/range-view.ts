@@ -34,6 +34,7 @@ export function readRange(
     // A failed disk ends the node. Until then, this replica cannot answer.
     if (error !== undefined) return done({ kind: "refused", reason: "damaged" });
     if (replica.doubt !== undefined) return done({ kind: "refused", reason: "in-doubt" });
+    if (!replica.isHeld) return done({ kind: "refused", reason: "not-held" });
     if (question.limit === 0) return done(nameOf(replica, rowKeys));
     done(stretchOf(replica, question, rowKeys, rowsMax));
   });

@@ -74,11 +74,17 @@ export class ServedCopies {
     for (const served of this.#served.values()) if (served.peer === peer) served.isInterrupted = true;
   }
 
-  /** After an abort, nobody asks for the rest of a copy, and its snapshot would keep replaced tables for minutes. */
+  /**
+   * After an abort, nobody asks for the rest of a copy, and its snapshot would keep replaced tables for minutes. A snapshot also ends with its
+   * replica, because each page needs the notes of that replica's log.
+   */
   layoutChanged(): void {
-    const { view } = this.#environment;
-    for (const [name, { partition, peer }] of this.#served)
-      if (!view.isReplica(partition, peer)) this.#end(name);
+    const { self, view } = this.#environment;
+    for (const [name, { partition, peer, waiting }] of this.#served) {
+      const isHeld = view.isReplica(partition, self.number);
+      if (!isHeld || !view.isReplica(partition, peer)) this.#end(name);
+      if (!isHeld) waiting?.(CLOSED);
+    }
   }
 
   /** Ends all copies while the node goes on. A closed snapshot gives no page, so whoever waits for one is refused. */
