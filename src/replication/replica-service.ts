@@ -57,7 +57,7 @@ export class ReplicaService {
 
   read(from: number, request: ReadRequest, untilMs = this.#repeatsUntilMs()): void {
     const { links } = this.#environment;
-    const body = this.#readBody(request);
+    const body = this.#readBody(from, request);
     const reply = { type: "read-reply", id: request.id, body } as const;
     links.answerOrRepeat(from, links.generationOf(from), reply, untilMs, () =>
       this.read(from, request, untilMs),
@@ -75,6 +75,7 @@ export class ReplicaService {
     for (const [at, { digest, partition, rowKey }] of rows.entries()) {
       const replica = this.#environment.replica(partition);
       if (replica === undefined || replica.doubt !== undefined) continue;
+      if (this.#mayCountUnawares(from, partition)) continue;
       const isSame = recordDigest(replica.rows.durableRecord(rowKey)) === digest;
       compared[at] = isSame ? COMPARED.same : COMPARED.different;
     }
@@ -90,6 +91,8 @@ export class ReplicaService {
     };
     const replica = this.#environment.replica(request.partition);
     if (replica === undefined) return answer({ kind: "refused", reason: "not-held" });
+    if (this.#mayCountUnawares(from, request.partition))
+      return answer({ kind: "refused", reason: "in-doubt" });
     this.#ranges.read(replica, request, answer);
   }
 
@@ -180,10 +183,20 @@ export class ReplicaService {
     });
   }
 
-  #readBody(request: ReadRequest): ReadBody {
+  /**
+   * Whether the asker's layout may have put a replica that does not vote here in the place of a dead member. Such a replica may lack
+   * acknowledged writes, and falls into doubt only when that layout comes (rule 25).
+   */
+  #mayCountUnawares(asker: number, partition: number): boolean {
+    const { fence, self, view } = this.#environment;
+    return fence.lacksLayoutOf(asker) && !view.isVoter(partition, self.number);
+  }
+
+  #readBody(from: number, request: ReadRequest): ReadBody {
     const replica = this.#environment.replica(request.partition);
     if (replica === undefined) return { kind: "refused", reason: "not-held" };
     if (replica.doubt !== undefined) return { kind: "refused", reason: "in-doubt" };
+    if (this.#mayCountUnawares(from, request.partition)) return { kind: "refused", reason: "in-doubt" };
     return readForCoordinator(replica, request.rowKey, request.against);
   }
 }

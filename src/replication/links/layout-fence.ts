@@ -9,6 +9,8 @@ export class LayoutFence {
   readonly #versions = new Map<number, number>();
   /** The latest of them. */
   #latest = 0;
+  /** The version of the last layout that this node has begun to store. */
+  #stored = 0;
   #waiting = new Set<() => void>();
 
   /** @param present the version of the layout that this node goes by */
@@ -44,6 +46,16 @@ export class LayoutFence {
   /** Whether the last frame of a peer was sent under a layout before this one. */
   isBefore(peer: number, version: number): boolean {
     return (this.#versions.get(peer) ?? version) < version;
+  }
+
+  /** This node has begun to store a later layout, and doubts its replicas where that layout demands it. */
+  layoutStored(version: number): void {
+    this.#stored = version;
+  }
+
+  /** Whether the last frame of a peer was sent under a layout that this node has not even begun to store. */
+  lacksLayoutOf(peer: number): boolean {
+    return this.isBehind && (this.#versions.get(peer) ?? 0) > Math.max(this.#stored, this.#present());
   }
 
   /** Whether a peer goes by a later layout than this node. */
