@@ -23,6 +23,7 @@ import { badRequest, failure } from "./operations/failures.js";
 import type { Outcome } from "./operations/operation.js";
 import { decodeOperation, type ForwardedOperation } from "./operations/operation-codec.js";
 import { encodeOutcome } from "./operations/outcome-codec.js";
+import type { PeerRead } from "./reads/early-reads.js";
 import type { ReplicaRanges } from "./reads/replica-ranges.js";
 import { COMPARED } from "./reads/row-comparisons.js";
 import type { RequestFences } from "./writes/request-fences.js";
@@ -55,12 +56,18 @@ export class ReplicaService {
     this.#ranges = ranges;
   }
 
-  read(from: number, request: ReadRequest, untilMs = this.#repeatsUntilMs()): void {
+  answer(from: number, read: PeerRead): void {
+    if (read.type === "compare-request") this.#compare(from, read);
+    else if (read.type === "read-request") this.#read(from, read);
+    else this.#readRange(from, read);
+  }
+
+  #read(from: number, request: ReadRequest, untilMs = this.#repeatsUntilMs()): void {
     const { links } = this.#environment;
-    const body = this.#readBody(from, request);
+    const body = this.#readBody(request);
     const reply = { type: "read-reply", id: request.id, body } as const;
     links.answerOrRepeat(from, links.generationOf(from), reply, untilMs, () =>
-      this.read(from, request, untilMs),
+      this.#read(from, request, untilMs),
     );
   }
 
@@ -69,30 +76,27 @@ export class ReplicaService {
   }
 
   /** Says of which rows the coordinator has the same record. A replica in doubt may have lost what the coordinator lacks, too. */
-  compare(from: number, { id, rows }: CompareRequest): void {
+  #compare(from: number, { id, rows }: CompareRequest): void {
     const { links } = this.#environment;
     const compared = Buffer.alloc(rows.length, COMPARED.unknown);
     for (const [at, { digest, partition, rowKey }] of rows.entries()) {
       const replica = this.#environment.replica(partition);
       if (replica === undefined || replica.doubt !== undefined) continue;
-      if (this.#mayCountUnawares(from, partition)) continue;
       const isSame = recordDigest(replica.rows.durableRecord(rowKey)) === digest;
       compared[at] = isSame ? COMPARED.same : COMPARED.different;
     }
     links.answer(from, links.generationOf(from), { type: "compare-reply", id, compared });
   }
 
-  readRange(from: number, request: RangeRequest, untilMs = this.#repeatsUntilMs()): void {
+  #readRange(from: number, request: RangeRequest, untilMs = this.#repeatsUntilMs()): void {
     const { links } = this.#environment;
     const generation = links.generationOf(from);
     const answer = (body: RangeBody): void => {
       const reply = { type: "range-reply", id: request.id, body } as const;
-      links.answerOrRepeat(from, generation, reply, untilMs, () => this.readRange(from, request, untilMs));
+      links.answerOrRepeat(from, generation, reply, untilMs, () => this.#readRange(from, request, untilMs));
     };
     const replica = this.#environment.replica(request.partition);
     if (replica === undefined) return answer({ kind: "refused", reason: "not-held" });
-    if (this.#mayCountUnawares(from, request.partition))
-      return answer({ kind: "refused", reason: "in-doubt" });
     this.#ranges.read(replica, request, answer);
   }
 
@@ -183,20 +187,10 @@ export class ReplicaService {
     });
   }
 
-  /**
-   * Whether the asker's layout may have put a replica that does not vote here in the place of a dead member. Such a replica may lack
-   * acknowledged writes, and falls into doubt only when that layout comes (rule 25).
-   */
-  #mayCountUnawares(asker: number, partition: number): boolean {
-    const { fence, self, view } = this.#environment;
-    return fence.lacksLayoutOf(asker) && !view.isVoter(partition, self.number);
-  }
-
-  #readBody(from: number, request: ReadRequest): ReadBody {
+  #readBody(request: ReadRequest): ReadBody {
     const replica = this.#environment.replica(request.partition);
     if (replica === undefined) return { kind: "refused", reason: "not-held" };
     if (replica.doubt !== undefined) return { kind: "refused", reason: "in-doubt" };
-    if (this.#mayCountUnawares(from, request.partition)) return { kind: "refused", reason: "in-doubt" };
     return readForCoordinator(replica, request.rowKey, request.against);
   }
 }

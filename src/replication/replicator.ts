@@ -44,6 +44,7 @@ import { PartitionMoves } from "./layouts/partition-moves.js";
 import type { VoteRecord } from "./layouts/voter.js";
 import { failure } from "./operations/failures.js";
 import { Levels } from "./operations/levels.js";
+import { EarlyReads } from "./reads/early-reads.js";
 import { ReadCoordinator } from "./reads/read-coordinator.js";
 import { ReplicaRanges } from "./reads/replica-ranges.js";
 import { Sessions } from "./reads/sessions.js";
@@ -125,6 +126,7 @@ export class Replicator {
   readonly #writes: WriteCoordinator;
   readonly #service: ReplicaService;
   readonly #fences: RequestFences;
+  readonly #earlyReads: EarlyReads;
   readonly #surviving: SurvivingWrites;
   readonly #rowRepair: RowRepair;
   readonly #votes: DamageVotes;
@@ -254,6 +256,7 @@ export class Replicator {
       access: this.access,
     });
     this.#service = new ReplicaService(environment, this.coordinator, this.#fences, this.#ranges);
+    this.#earlyReads = new EarlyReads(environment.fence, (from, read) => this.#service.answer(from, read));
     const sources: Pick<Statements, "get"> = {
       get: (peer, partition) =>
         this.#antiEntropy.hasRefused(partition, peer) ? undefined : this.#statements.get(peer, partition),
@@ -287,6 +290,7 @@ export class Replicator {
       request_fences: this.#fences.fill,
       rows_healing: this.#rowRepair.fill,
       ranges_waiting: this.#ranges.fill,
+      early_reads: this.#earlyReads.fill,
       ...this.watches.fills(),
       partition_reads: this.partitionReads.fill,
       fallback_bytes: this.copies.fill,
@@ -481,6 +485,7 @@ export class Replicator {
     this.#environment.fence.layoutStored(next.version);
     this.votes.layoutStored(next);
     this.#formerCopies.layoutStored(next);
+    this.#earlyReads.release();
   }
 
   /**
@@ -557,6 +562,7 @@ export class Replicator {
     this.#antiEntropy.peerDown(peer);
     this.catchUp.peerDown(peer);
     this.watches.peerDown(peer);
+    this.#earlyReads.peerDown(peer);
     this.#environment.calls.peerDown(peer);
     this.#forgetLayoutOf(peer);
   }
@@ -640,11 +646,9 @@ export class Replicator {
         if (closesSelf(this.#environment, message)) return;
         return this.catchUp.receive(from, message);
       case "read-request":
-        return this.#service.read(from, message);
       case "compare-request":
-        return this.#service.compare(from, message);
       case "range-request":
-        return this.#service.readRange(from, message);
+        return this.#earlyReads.receive(from, message);
       case "changes-request":
         return this.watches.serve(from, message);
       case "repair-request":
@@ -702,6 +706,7 @@ export class Replicator {
   #takeView(from: number, message: ViewMessage): void {
     if (this.#views.receive(from, message)) this.#clockGossip.viewChanged();
     this.#environment.fence.correct(from, message.layoutVersion);
+    this.#earlyReads.release();
     this.layouts.compare(from, message);
     for (const [member, incarnation] of message.incarnations)
       this.#environment.liveness.learn(member, incarnation);

@@ -190,14 +190,46 @@ it("a newcomer that was away while it replaced a dead member counts for no read 
   cluster.runFor(1_000);
   delay(lagging, spare, 20);
   connect(lagging, spare);
-  // The first reads on the link arrive before the layout.
-  const reads = Array.from({ length: 500 }, () => {
-    cluster.runFor(10);
-    return cluster.begin(lagging, getOf(key));
-  });
-  for (const read of reads)
-    expect(cluster.waitFor(read)).not.toMatchObject({ values: [{ data: Buffer.from("old") }] });
+  expectNoOldReads(cluster, lagging, key);
   cluster.healAll();
   cluster.runFor(15_000);
   expect(cluster.values(spare, key)).toEqual(["new"]);
 });
+
+it.each([eu(1, 3), eu(3, 1)])(
+  "%s was away while its partition left and came back, and counts for no read on a new link",
+  (away, other) => {
+    const { cluster, connect, delay, untilStep } = wired({
+      regions: ["eu"],
+      nodesPerRegion: 6,
+      waiting: eu(4, 5, 6),
+    });
+    cluster.put("eu-2", "k", "old");
+    cluster.converge();
+    cluster.isolate(away);
+    cluster.runFor(4_000);
+    move(cluster, "eu-2", { [away]: 0, "eu-4": 1 });
+    untilStep("eu-2", "leave");
+    cluster.runFor(4_000);
+    for (const id of [other, "eu-4"]) cluster.cut("eu-2", id);
+    expect(cluster.put(other, "k", "new").kind).toBe("written");
+    cluster.kill(cluster.node("eu-4"));
+    cluster.runFor(10_000);
+    remove(cluster, "eu-5", "eu-4");
+    cluster.runFor(1_000);
+    expect(cluster.replicasOf("k")).toContain(away);
+    delay("eu-2", away, 20);
+    connect("eu-2", away);
+    expectNoOldReads(cluster, "eu-2", "k");
+  },
+);
+
+/** The first reads on a new link arrive before the layout. */
+function expectNoOldReads(cluster: Wiring["cluster"], at: string, key: string): void {
+  const reads = Array.from({ length: 500 }, () => {
+    cluster.runFor(10);
+    return cluster.begin(at, getOf(key));
+  });
+  for (const read of reads)
+    expect(cluster.waitFor(read)).not.toMatchObject({ values: [{ data: Buffer.from("old") }] });
+}

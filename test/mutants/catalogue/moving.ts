@@ -784,6 +784,144 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "read-before-its-layout",
+    rule: "25",
+    why: "a replica that has no doubt may answer any read",
+    edits: [
+      {
+        file: "src/replication/reads/early-reads.ts",
+        find: "if (!this.#fence.lacksLayoutOf(from))",
+        replace: "if (from > 0 || !this.#fence.lacksLayoutOf(from))",
+      },
+    ],
+  },
+  {
+    name: "range-of-a-dropped-copy",
+    rule: "25",
+    why: "a replica outlives its scans",
+    edits: [
+      {
+        file: "src/replica/range-view.ts",
+        find: '    if (!replica.isHeld) return done({ kind: "refused", reason: "not-held" });\n',
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "snapshot-outlives-its-replica",
+    rule: "25",
+    why: "a snapshot needs nothing of its replica",
+    edits: [
+      {
+        file: "src/replication/catch-up/served-copies.ts",
+        find: "const isHeld = view.isReplica(partition, self.number);",
+        replace: "const isHeld = self.number > 0;",
+      },
+    ],
+  },
+  {
+    name: "sync-from-a-dropped-copy",
+    rule: "25",
+    why: "a source outlives its scans",
+    edits: [
+      {
+        file: "src/replica/catch-up-source.ts",
+        find: '    if (!replica.isHeld) return done(refused("the partition has left the source"));\n',
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "sources-of-a-former-copy",
+    rule: "25",
+    why: "what a peer has said holds until its link ends",
+    edits: [
+      {
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "      for (const sources of this.#sources.values()) sources.delete(partition);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "reopened-replica-hears-nobody",
+    rule: "25",
+    why: "every replica is opened with its layout",
+    edits: [{ file: "src/node/held-partitions.ts", find: "this.onReopened?.(partition);", replace: "" }],
+  },
+  {
+    name: "copies-starve-behind-a-moved-one",
+    rule: "15",
+    why: "all copies for one home wait for the same node",
+    edits: [
+      {
+        file: "src/replication/hints/fallback.ts",
+        find: "if (lacking.includes(home)) return;",
+        replace: "if (!this.#takers.has(key)) return;",
+      },
+    ],
+  },
+  {
+    name: "announced-before-its-flush",
+    rule: "8",
+    why: "a row is no orphan once it is announced",
+    edits: [
+      {
+        file: "src/replica/ahead-rows.ts",
+        find: "        done(isComplete ? sweep : undefined);\n      });",
+        replace: "      });\n      done(isComplete ? sweep : undefined);",
+      },
+    ],
+  },
+  {
+    name: "closed-beside-a-pending-delta",
+    rule: "8",
+    why: "the durable clock has all dots of a removed member",
+    edits: [
+      {
+        file: "src/replica/ahead-rows.ts",
+        find: "this.#rows.isDurable ? done(sweep) : this.#commit.whenDurable(() => done(sweep))",
+        replace: "done(sweep)",
+      },
+    ],
+  },
+  {
+    name: "floor-above-the-durable-clock",
+    rule: "6",
+    why: "the floor of a log is below its clock",
+    edits: [
+      {
+        file: "src/replica/catch-up-source.ts",
+        find: "replica.floor.meet(replica.durableClock)",
+        replace: "replica.floor.copy()",
+      },
+    ],
+  },
+  {
+    name: "vote-undoes-a-pending-delete",
+    rule: "repair",
+    why: "every removal is in the durable clock",
+    edits: [
+      {
+        file: "src/replication/repair/damage-vote.ts",
+        find: "vote.clock, replica.clock)",
+        replace: "vote.clock)",
+      },
+    ],
+  },
+  {
+    name: "users-told-before-their-flush",
+    rule: "users",
+    why: "a node has the users that it has in memory",
+    edits: [
+      {
+        file: "src/replication/gossip/access-gossip.ts",
+        find: "commit.isDurable(this.#lastBatch)",
+        replace: "this.#lastBatch >= 0",
+      },
+    ],
+  },
+  {
     name: "number-given-again",
     rule: "layouts",
     why: "a new member gets the number after the highest one of the members",
