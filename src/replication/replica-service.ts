@@ -23,7 +23,6 @@ import { badRequest, failure } from "./operations/failures.js";
 import type { Outcome } from "./operations/operation.js";
 import { decodeOperation, type ForwardedOperation } from "./operations/operation-codec.js";
 import { encodeOutcome } from "./operations/outcome-codec.js";
-import type { PeerRead } from "./reads/early-reads.js";
 import type { ReplicaRanges } from "./reads/replica-ranges.js";
 import { COMPARED } from "./reads/row-comparisons.js";
 import type { RequestFences } from "./writes/request-fences.js";
@@ -56,7 +55,7 @@ export class ReplicaService {
     this.#ranges = ranges;
   }
 
-  answer(from: number, read: PeerRead): void {
+  answer(from: number, read: ReadRequest | CompareRequest | RangeRequest): void {
     if (read.type === "compare-request") this.#compare(from, read);
     else if (read.type === "read-request") this.#read(from, read);
     else this.#readRange(from, read);

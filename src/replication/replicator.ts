@@ -256,7 +256,9 @@ export class Replicator {
       access: this.access,
     });
     this.#service = new ReplicaService(environment, this.coordinator, this.#fences, this.#ranges);
-    this.#earlyReads = new EarlyReads(environment.fence, (from, read) => this.#service.answer(from, read));
+    this.#earlyReads = new EarlyReads(environment.fence, (from, read) =>
+      read.type === "changes-request" ? this.watches.serve(from, read) : this.#service.answer(from, read),
+    );
     const sources: Pick<Statements, "get"> = {
       get: (peer, partition) =>
         this.#antiEntropy.hasRefused(partition, peer) ? undefined : this.#statements.get(peer, partition),
@@ -648,9 +650,8 @@ export class Replicator {
       case "read-request":
       case "compare-request":
       case "range-request":
-        return this.#earlyReads.receive(from, message);
       case "changes-request":
-        return this.watches.serve(from, message);
+        return this.#earlyReads.receive(from, message);
       case "repair-request":
         return this.#service.repair(from, message);
       case "lookup-request":
