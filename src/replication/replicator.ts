@@ -484,6 +484,7 @@ export class Replicator {
     const { self, view } = this.#environment;
     for (const partition of partitionsToDoubt(view.layout, next, self.number, this.votes.mayHaveLostLayouts))
       this.#antiEntropy.distrust(partition);
+    this.#antiEntropy.layoutStored(next);
     this.#environment.fence.layoutStored(next.version);
     this.votes.layoutStored(next);
     this.#formerCopies.layoutStored(next);

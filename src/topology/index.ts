@@ -25,7 +25,7 @@ export {
 } from "./layout-steps.js";
 export { LayoutView, standInFor, viewOf } from "./layout-view.js";
 export { groupsOf, isMajority, meetsMajority } from "./majorities.js";
-export { filledAnew, partitionsToDoubt, withReturned } from "./missed-steps.js";
+export { filledAnew, partitionsToDoubt, takenOverEarly, withReturned } from "./missed-steps.js";
 export { partitionOf, partitionOfPrefix } from "./partition.js";
 export { EPOCH_NUMBERS, EPOCH_VERSIONS, giveUpMembers, hasTakenOver, removeMember } from "./remove-member.js";
 export { type LayoutName, nameOf, succeeds, successorFault } from "./succession.js";

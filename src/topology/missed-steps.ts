@@ -62,7 +62,7 @@ function countingSets(layout: Layout): (partition: number) => (readonly number[]
  * or away from it, when another replica was removed as dead, and it takes that one's place. A member that has missed the layouts before
  * such a removal cannot tell which partitions these are, so all count that it has kept.
  */
-function takenOverEarly(previous: Layout, next: Layout, number: number): number[] {
+export function takenOverEarly(previous: Layout, next: Layout, number: number): number[] {
   const { members, moves = [], replicaSets } = previous;
   const isGone = (member: Member): boolean => next.members.every((other) => other.number !== member.number);
   const hasMissed = mayHaveLeftUnawares(previous, next, number);

@@ -8,6 +8,7 @@ import { actorMember, type Dot, VersionVector } from "../../causality/index.js";
 import type { ClockMessage } from "../../codec/index.js";
 import { isUnfilled, type PartitionReplica } from "../../replica/index.js";
 import { knob, type Timer } from "../../runtime/index.js";
+import { type Layout, takenOverEarly } from "../../topology/index.js";
 import type { PeerClocks } from "../deltas/acks.js";
 import type { Environment } from "../environment.js";
 import type { DiskRoom } from "../gossip/disk-room.js";
@@ -55,13 +56,18 @@ export class AntiEntropy {
   readonly #room: Pick<DiskRoom, "isLow">;
   readonly #stability: Stability;
   readonly #views: Views;
+  /** The last layout that this node has begun to store. */
+  #stored: Layout | undefined;
   readonly #doubts: DoubtResolver;
   readonly #backlog: SharedBacklog;
   readonly #failures: RecentFailures;
   /** The partitions whose clocks are to be told before their turn. */
   #untold: readonly number[] = [];
   /** Whether each peer that told us its clock is a source; by partition. Cleared when its link goes down. */
-  readonly #sources = new Map<number, Map<number, { readonly isInDoubt: boolean }>>();
+  readonly #sources = new Map<
+    number,
+    Map<number, { readonly isInDoubt: boolean; readonly layoutVersion: number }>
+  >();
   /** By partition, the dots before which some are missing. */
   readonly #gaps = new Map<number, { readonly beyond: VersionVector; readonly timer: Timer }>();
   /** Sources that refused since the last round, by partition. */
@@ -150,7 +156,28 @@ export class AntiEntropy {
   }
 
   #isSource(partition: number, peer: number): boolean {
-    return this.#sources.get(peer)?.get(partition)?.isInDoubt === false;
+    return this.#sources.get(peer)?.get(partition)?.isInDoubt === false && !this.#isOutdated(partition, peer);
+  }
+
+  /**
+   * Whether a replica in doubt has to wait for the next clock of a peer, because its last one is from before a removal. The peer may have taken
+   * the place of the dead member, and falls into doubt only when it learns of that. Without moves, no member takes a place in this way.
+   */
+  #isOutdated(partition: number, peer: number): boolean {
+    const { isManaged, removed } = this.#stored ?? this.#environment.view.layout;
+    if (isManaged !== true || this.#environment.replica(partition)?.doubt === undefined) return false;
+    const told = this.#sources.get(peer)?.get(partition);
+    return told?.isInDoubt === false && told.layoutVersion < (removed?.at(-1)?.layoutVersion ?? 0);
+  }
+
+  /** A doubt begins anew if this layout puts a peer in the place of a dead member, because that peer may count as heard already. */
+  layoutStored(next: Layout): void {
+    const { partitionsInDoubt, replica, view } = this.#environment;
+    this.#stored = next;
+    if (partitionsInDoubt().length === 0) return;
+    const taken = next.members.flatMap(({ number }) => takenOverEarly(view.layout, next, number));
+    for (const partition of new Set(taken))
+      if (replica(partition)?.doubt !== undefined) this.distrust(partition);
   }
 
   start(): void {
@@ -393,7 +420,8 @@ export class AntiEntropy {
     const sources = this.#sources.get(from) ?? new Map();
     this.#sources.set(from, sources);
     const isNew = !sources.has(message.partition);
-    sources.set(message.partition, { isInDoubt: message.isInDoubt });
+    const layoutVersion = this.#views.layoutVersionUnder(from, message.view);
+    sources.set(message.partition, { isInDoubt: message.isInDoubt, layoutVersion });
     return isNew;
   }
 
@@ -403,6 +431,7 @@ export class AntiEntropy {
     how: "caught-up" | "holds-nothing" | "is-in-doubt",
   ): void {
     if (this.#awaitsLayout(replica)) return this.#hearAfterLayout(replica.partition);
+    if (this.#isOutdated(replica.partition, member)) return;
     this.#doubts.markHeard(replica, member, how, () => this.#clockGossip.sendToAllPeers(replica.partition));
     // The member gives its rows once it hears that this replica takes some.
     if (replica.doubt !== undefined && this.#doubts.isOwing(replica.partition, member))

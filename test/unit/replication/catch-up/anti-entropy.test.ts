@@ -226,6 +226,7 @@ function deciding(replicaSets = alike(1, [1, 2, 3, 4])) {
     noteBlockers: (replicas) => void blockers.push([...replicas].length),
   };
   const views: Partial<Views> = {
+    layoutVersionUnder: () => 1,
     isLayoutConfirmed: (isEstablished) => state.isLayoutConfirmed || isEstablished(2),
   };
   const peerClocks = new PeerClocks();
