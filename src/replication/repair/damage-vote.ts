@@ -24,6 +24,7 @@ const TIMEOUT_MS = 5_000;
 interface ShownRow {
   readonly member: number;
   readonly live: readonly LiveDot[];
+  readonly clock: VersionVector;
 }
 
 interface Vote {
@@ -36,7 +37,7 @@ interface Vote {
 }
 
 interface HeldVote extends Vote {
-  /** What we knew when the peer showed its row. */
+  /** The clock under which our row was compared with the peer's. */
   readonly clock: VersionVector;
 }
 
@@ -64,8 +65,10 @@ export class DamageVotes {
   /**
    * The peer shows `theirs` under a context that is equal to ours where it concerns the row. Calls back once the vote was
    * held, or could not be.
+   *
+   * @param clock our clock when our row was read
    */
-  hold(vote: Vote): void {
+  hold(vote: Vote, clock = vote.replica.durableClock): void {
     const row = `${vote.replica.partition}/${vote.rowKey}`;
     const isFilled = !this.#environment.view.isNewcomer(vote.replica.partition, vote.peer);
     if (!isFilled || this.#rows.has(row) || this.#waiting.length >= WAITING_MAX) return vote.done(false);
@@ -76,7 +79,7 @@ export class DamageVotes {
       vote.done(isRestored);
       this.#beginNext();
     };
-    this.#waiting.push({ ...vote, done, clock: vote.replica.durableClock.copy() });
+    this.#waiting.push({ ...vote, done, clock: clock.copy() });
     this.#beginNext();
   }
 
@@ -92,9 +95,9 @@ export class DamageVotes {
     const { self } = this.#environment;
     const { items } = replica.sketch;
     for (const [a, b] of disputes) {
-      const peer = a.member === self.number ? b : b.member === self.number ? a : undefined;
-      if (peer === undefined || items.versionOf(a.live) === items.versionOf(b.live)) continue;
-      this.hold({ replica, rowKey, peer: peer.member, theirs: peer.live, done: () => undefined });
+      const [ours, peer] = a.member === self.number ? [a, b] : [b, a];
+      if (ours.member !== self.number || items.versionOf(a.live) === items.versionOf(b.live)) continue;
+      this.hold({ replica, rowKey, peer: peer.member, theirs: peer.live, done: () => undefined }, ours.clock);
     }
   }
 
@@ -170,6 +173,8 @@ export class DamageVotes {
     if (!isQuorate) return false;
     const winner = winnerOf(shown, members, (live) => items.versionOf(live));
     if (items.versionOf(winner) === before) return false;
+    // A full sync leaves no trace of a removal in a row that has no record, and does not come back to the row.
+    if ((replica.rows.sync?.passed(rowKey, winner) ?? []).length > 0) return false;
     replica.restore(rowKey, winner);
     this.#environment.counters.add("rows_repaired");
     this.#environment.counters.add("rows_outvoted");

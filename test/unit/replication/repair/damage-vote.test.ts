@@ -317,7 +317,11 @@ describe("votes", () => {
     "follow from a read's dispute between %s only if we take part and differ",
     (_what, members, rows, asked) => {
       const { node, votes } = voting(3);
-      const shown = (at: 0 | 1) => ({ member: members[at], live: stamped(...rows[at]) });
+      const shown = (at: 0 | 1) => ({
+        member: members[at],
+        live: stamped(...rows[at]),
+        clock: node.replica().durableClock,
+      });
       votes.settle(node.replica(), rowOf("k"), [[shown(0), shown(1)]]);
       expect(node.take("read-request").map(({ to }) => to)).toEqual(asked);
     },
