@@ -96,6 +96,9 @@ export class AuditService {
 
   #takeRows(asker: Asker, request: AuditRowsRequest): void {
     this.#environment.hlc.observe(request.hlc);
+    // The asker gives up the writes that no replica shows, so a write that waits for our disk has to be in the answer.
+    if (isForHealing(request) && request.parts.some((part) => this.#hasPendingRow(asker, part)))
+      return this.#environment.commit.whenDurable(() => this.#exchange(asker, request, []));
     const among = request.among.flatMap((partition) => this.#replica(asker, partition) ?? []);
     if (request.wanted.length === 0 || this.#lookups >= LOOKUPS_MAX)
       return this.#exchange(asker, request, []);
@@ -106,6 +109,17 @@ export class AuditService {
     });
   }
 
+  #hasPendingRow(asker: Asker, part: AuditPart): boolean {
+    const replica = this.#replica(asker, part.partition);
+    if (replica === undefined || replica.rows.isDurable) return false;
+    const { rows, sketch } = replica;
+    return part.rows.some(
+      ({ rowKey }) =>
+        sketch.items.versionOf(rows.readPending(rowKey).live) !==
+        sketch.items.versionOf(rows.readDurable(rowKey).live),
+    );
+  }
+
   /** Shows our rows as they were, and makes them good by the asker's if the clocks are equal. */
   #exchange(asker: Asker, request: AuditRowsRequest, found: readonly FoundRow[]): void {
     const { hlc } = this.#environment;
@@ -113,8 +127,7 @@ export class AuditService {
     const named = [...parts.map(({ partition }) => partition), ...request.among];
     const isMoved = clocks !== undefined && clocks !== this.#rows.clocks(named);
     const askerClocks = new Map(parts.map(({ partition, clock }) => [partition, clock]));
-    // A replica that heals a row sends no clock at all.
-    const isHealing = clocks === undefined && request.wanted.length === 0 && parts[0]?.clock === undefined;
+    const isHealing = isForHealing(request);
     const answer = new RowsAnswer();
     const asked = parts.flatMap((part) => {
       const replica = this.#replica(asker, part.partition);
@@ -160,6 +173,11 @@ export class AuditService {
     this.#environment.counters.add("audit_bytes", messageBytes(reply));
     this.#environment.links.answer(member, generation, reply);
   }
+}
+
+/** A replica that heals a row sends no clock at all. */
+function isForHealing({ clocks, parts, wanted }: AuditRowsRequest): boolean {
+  return clocks === undefined && wanted.length === 0 && parts[0]?.clock === undefined;
 }
 
 /** Rows of an answer, by partition, until it is full. */
