@@ -273,11 +273,10 @@ export class Simulation {
       checkFills(member.nodeId, inspection);
       checkHintsAddUp(member.nodeId, api.hints());
       if (this.#areClocksRight) checkNoClockBlamed(member.nodeId, api.status().peers);
-      // A node that has ended minds no hints. It may take long to save its writes.
-      const gone =
-        node.ends.length > 0
-          ? []
-          : this.#cutHints.check(node, (nodeId) => this.#nodeNamed(nodeId) ?? JOINING, this.nowMs);
+      // A removed node minds no hints. It may take long to save its writes.
+      const gone = node.isRemoved
+        ? []
+        : this.#cutHints.check(node, (nodeId) => this.#nodeNamed(nodeId) ?? JOINING, this.nowMs);
       // A process that stands still cannot notice that a peer has gone.
       if (!this.#budget.hasDestroyed && !node.host.isPaused) this.#checkHintsFor(gone, node, inspection);
       const counters = api.counters();
