@@ -35,6 +35,12 @@ const GAP_GRACE_MS = 150;
 /** A replica that lacks more dots than this has a backlog. */
 const GAP_DOTS_MAX = 64;
 
+/** What a peer has said with its last clock of a partition. */
+interface Source {
+  readonly isInDoubt: boolean;
+  readonly layoutVersion: number;
+}
+
 interface AntiEntropyParts {
   readonly peerClocks: PeerClocks;
   readonly catchUp: CatchUp;
@@ -64,10 +70,7 @@ export class AntiEntropy {
   /** The partitions whose clocks are to be told before their turn. */
   #untold: readonly number[] = [];
   /** Whether each peer that told us its clock is a source; by partition. Cleared when its link goes down. */
-  readonly #sources = new Map<
-    number,
-    Map<number, { readonly isInDoubt: boolean; readonly layoutVersion: number }>
-  >();
+  readonly #sources = new Map<number, Map<number, Source>>();
   /** By partition, the dots before which some are missing. */
   readonly #gaps = new Map<number, { readonly beyond: VersionVector; readonly timer: Timer }>();
   /** Sources that refused since the last round, by partition. */

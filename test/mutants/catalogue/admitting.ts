@@ -110,4 +110,16 @@ export const ADMITTING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "users-told-before-their-flush",
+    rule: "users",
+    why: "a node has the users that it has in memory",
+    edits: [
+      {
+        file: "src/replication/gossip/access-gossip.ts",
+        find: "commit.isDurable(this.#lastBatch)",
+        replace: "this.#lastBatch >= 0",
+      },
+    ],
+  },
 ];

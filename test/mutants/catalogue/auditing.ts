@@ -175,4 +175,46 @@ export const AUDITING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "vote-undoes-a-pending-delete",
+    rule: "14",
+    why: "every removal is in the durable clock",
+    edits: [
+      {
+        file: "src/replication/repair/damage-vote.ts",
+        find: "vote.clock, replica.clock)",
+        replace: "vote.clock)",
+      },
+    ],
+  },
+  {
+    name: "vote-by-a-later-clock",
+    rule: "14",
+    why: "the clock stands still during a read",
+    edits: [{ file: "src/replication/repair/damage-vote.ts", find: "}, ours.clock);", replace: "});" }],
+  },
+  {
+    name: "vote-behind-a-sync",
+    rule: "14",
+    why: "every removal leaves a trace in the log",
+    edits: [
+      {
+        file: "src/replication/repair/damage-vote.ts",
+        find: "passed(rowKey, winner)",
+        replace: "passed(rowKey, [])",
+      },
+    ],
+  },
+  {
+    name: "healed-without-a-pending-write",
+    rule: "14",
+    why: "a peer has only what is on its disk",
+    edits: [
+      {
+        file: "src/replication/audit/service.ts",
+        find: "replica === undefined || replica.rows.isDurable",
+        replace: "replica === undefined || replica.isHeld",
+      },
+    ],
+  },
 ];

@@ -216,8 +216,8 @@ export const MERGING: readonly Mutant[] = [
       },
       {
         file: "src/replication/catch-up/anti-entropy.ts",
-        find: "sources.set(message.partition, { isInDoubt: message.isInDoubt });",
-        replace: "sources.set(message.partition, { isInDoubt: false });",
+        find: "sources.set(message.partition, { isInDoubt: message.isInDoubt, layoutVersion });",
+        replace: "sources.set(message.partition, { isInDoubt: false, layoutVersion });",
       },
     ],
   },
@@ -624,6 +624,42 @@ export const MERGING: readonly Mutant[] = [
         file: "src/replication/deltas/receiver.ts",
         find: "    if (replica.rows.isFrozen) return;\n",
         replace: "",
+      },
+    ],
+  },
+  {
+    name: "announced-before-its-flush",
+    rule: "8",
+    why: "a row is no orphan once it is announced",
+    edits: [
+      {
+        file: "src/replica/ahead-rows.ts",
+        find: "        done(isComplete ? sweep : undefined);\n      });",
+        replace: "      });\n      done(isComplete ? sweep : undefined);",
+      },
+    ],
+  },
+  {
+    name: "closed-beside-a-pending-delta",
+    rule: "8",
+    why: "the durable clock has all dots of a removed member",
+    edits: [
+      {
+        file: "src/replica/ahead-rows.ts",
+        find: "this.#rows.isDurable ? done(sweep) : this.#commit.whenDurable(() => done(sweep))",
+        replace: "done(sweep)",
+      },
+    ],
+  },
+  {
+    name: "floor-above-the-durable-clock",
+    rule: "6",
+    why: "the floor of a log is below its clock",
+    edits: [
+      {
+        file: "src/replica/catch-up-source.ts",
+        find: "replica.floor.meet(replica.durableClock)",
+        replace: "replica.floor.copy()",
       },
     ],
   },

@@ -723,18 +723,6 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
-    name: "copy-goes-to-one-replica",
-    rule: "15",
-    why: "any replica can take the place of the home of a copy",
-    edits: [
-      {
-        file: "src/replication/hints/fallback.ts",
-        find: "if (this.#lacking(key).length === 0) this.#delivered(key);",
-        replace: "this.#delivered(key);",
-      },
-    ],
-  },
-  {
     name: "left-out-entries-untold",
     rule: "25",
     why: "the receiver of a copy sees the damage of a log by itself",
@@ -850,74 +838,39 @@ export const MOVING: readonly Mutant[] = [
     edits: [{ file: "src/node/held-partitions.ts", find: "this.onReopened?.(partition);", replace: "" }],
   },
   {
-    name: "copies-starve-behind-a-moved-one",
-    rule: "15",
-    why: "all copies for one home wait for the same node",
+    name: "survey-before-its-layout",
+    rule: "25",
+    why: "only reads of rows need the layout of their asker",
     edits: [
       {
-        file: "src/replication/hints/fallback.ts",
-        find: "if (lacking.includes(home)) return;",
-        replace: "if (!this.#takers.has(key)) return;",
+        file: "src/replication/replicator.ts",
+        find: "return this.#earlyReads.receive(from, message);",
+        replace:
+          'return message.type === "changes-request" ? this.watches.serve(from, message) : this.#earlyReads.receive(from, message);',
       },
     ],
   },
   {
-    name: "announced-before-its-flush",
-    rule: "8",
-    why: "a row is no orphan once it is announced",
+    name: "heard-before-a-removal",
+    rule: "25",
+    why: "a peer that tells of no doubt has all its writes",
     edits: [
       {
-        file: "src/replica/ahead-rows.ts",
-        find: "        done(isComplete ? sweep : undefined);\n      });",
-        replace: "      });\n      done(isComplete ? sweep : undefined);",
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "told.layoutVersion < (",
+        replace: "told.layoutVersion < -(",
       },
     ],
   },
   {
-    name: "closed-beside-a-pending-delta",
-    rule: "8",
-    why: "the durable clock has all dots of a removed member",
+    name: "doubt-outlasts-a-removal",
+    rule: "25",
+    why: "a peer that was heard stays heard",
     edits: [
       {
-        file: "src/replica/ahead-rows.ts",
-        find: "this.#rows.isDurable ? done(sweep) : this.#commit.whenDurable(() => done(sweep))",
-        replace: "done(sweep)",
-      },
-    ],
-  },
-  {
-    name: "floor-above-the-durable-clock",
-    rule: "6",
-    why: "the floor of a log is below its clock",
-    edits: [
-      {
-        file: "src/replica/catch-up-source.ts",
-        find: "replica.floor.meet(replica.durableClock)",
-        replace: "replica.floor.copy()",
-      },
-    ],
-  },
-  {
-    name: "vote-undoes-a-pending-delete",
-    rule: "repair",
-    why: "every removal is in the durable clock",
-    edits: [
-      {
-        file: "src/replication/repair/damage-vote.ts",
-        find: "vote.clock, replica.clock)",
-        replace: "vote.clock)",
-      },
-    ],
-  },
-  {
-    name: "users-told-before-their-flush",
-    rule: "users",
-    why: "a node has the users that it has in memory",
-    edits: [
-      {
-        file: "src/replication/gossip/access-gossip.ts",
-        find: "commit.isDurable(this.#lastBatch)",
-        replace: "this.#lastBatch >= 0",
+        file: "src/replication/catch-up/anti-entropy.ts",
+        find: "if (partitionsInDoubt().length === 0) return;",
+        replace: "if (partitionsInDoubt().length >= 0) return;",
       },
     ],
   },

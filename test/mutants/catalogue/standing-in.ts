@@ -181,4 +181,28 @@ export const STANDING_IN: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "copy-goes-to-one-replica",
+    rule: "15",
+    why: "any replica can take the place of the home of a copy",
+    edits: [
+      {
+        file: "src/replication/hints/fallback.ts",
+        find: "if (this.#lacking(key).length === 0) this.#delivered(key);",
+        replace: "this.#delivered(key);",
+      },
+    ],
+  },
+  {
+    name: "copies-starve-behind-a-moved-one",
+    rule: "15",
+    why: "all copies for one home wait for the same node",
+    edits: [
+      {
+        file: "src/replication/hints/fallback.ts",
+        find: "if (lacking.includes(home)) return;",
+        replace: "if (!this.#takers.has(key)) return;",
+      },
+    ],
+  },
 ];
