@@ -68,7 +68,7 @@ function putBack(stage: FaultStage, node: RunningNode, copy: DiskCopy, what: "di
 
 /** Whether the node has voted since the copy was taken, on a version of the layout that some node does not have yet. */
 function hasOpenVoteSince(stage: FaultStage, { host }: RunningNode, { snapshot }: DiskCopy): boolean {
-  return [...votesOn(host.disk)].some(
+  return [...votesOn(host.disk, true)].some(
     ({ key, record, version }) =>
       snapshot.bytes.get(key)?.equals(record) !== true &&
       stage.nodes.some(({ api }) => api.layout.version < version),

@@ -10,14 +10,22 @@ interface DiskVote {
   readonly version: number;
 }
 
-/** Promises and damaged records are left out, because no layout comes of them. */
-export function* votesOn(disk: { peek(key: StoreKey): Buffer | undefined }): Generator<DiskVote> {
+/**
+ * Promises and damaged records are left out, because no layout comes of them.
+ *
+ * @param withReplaced whether a promise stands for the vote on the version before, whose record it may have replaced
+ */
+export function* votesOn(
+  disk: { peek(key: StoreKey): Buffer | undefined },
+  withReplaced = false,
+): Generator<DiskVote> {
   for (const key of VOTE_KEYS) {
     const record = disk.peek(key);
     if (record === undefined) continue;
     try {
       const { layout, version } = openVote(key, record);
       if (layout.length > 0) yield { key, record, version };
+      else if (withReplaced) yield { key, record, version: version - 1 };
     } catch (error) {
       if (!(error instanceof RecordDamagedError)) throw error;
     }
