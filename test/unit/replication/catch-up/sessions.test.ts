@@ -62,7 +62,7 @@ function filling() {
     clockGossip: { sendToAllPeers: () => undefined } as unknown as ClockGossip,
     room: { isLow: false },
     stability: {} as Stability,
-    views: {} as Views,
+    views: { layoutVersionUnder: () => 1 } as unknown as Views,
   });
   /** The source tells its clock of a partition, of which node 2 lacks a dot. */
   const tell = (partition: number): void => {
