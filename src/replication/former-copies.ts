@@ -4,7 +4,7 @@
  * gives it the partition, or under a later one, counts for levels, handovers, sessions and the quarantine.
  */
 import { filledAnew, type Layout } from "../topology/index.js";
-import type { AntiEntropy } from "./catch-up/anti-entropy.js";
+import type { Sources } from "./catch-up/sources.js";
 import type { PeerClocks } from "./deltas/acks.js";
 import type { Environment } from "./environment.js";
 import type { DownPeers } from "./hints/down-peers.js";
@@ -16,9 +16,9 @@ import type { WriteCoordinator } from "./writes/write-coordinator.js";
 const LAYOUTS_TO_RETURN = 2;
 
 interface Parts {
-  readonly antiEntropy: Pick<AntiEntropy, "forgetSource">;
   readonly downPeers: Pick<DownPeers, "save">;
   readonly peerClocks: PeerClocks;
+  readonly sources: Pick<Sources, "forget">;
   readonly statements: Statements;
   readonly views: Pick<Views, "layoutVersionUnder">;
   readonly writes: Pick<WriteCoordinator, "withdraw">;
@@ -84,14 +84,14 @@ export class FormerCopies {
   }
 
   #forget(peer: number, partition: number, version: number): void {
-    const { antiEntropy, peerClocks, statements, views, writes } = this.#parts;
+    const { peerClocks, sources, statements, views, writes } = this.#parts;
     this.#noteFilled(peer, partition, version);
     const told = statements.get(peer, partition);
     if (told === undefined || views.layoutVersionUnder(peer, told.view) < version) {
       peerClocks.forget(partition, peer);
       statements.forget(peer, partition);
       // Otherwise, a peer in doubt would seem to have said that it holds nothing.
-      antiEntropy.forgetSource(peer, partition);
+      sources.forget(partition, peer);
     }
     writes.withdraw(peer, partition, peerClocks.get(partition, peer).get(this.#environment.actor));
   }

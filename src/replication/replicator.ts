@@ -153,7 +153,7 @@ export class Replicator {
     this.deltaSender = deltaSender;
     this.#acks = new AckSender(environment);
     this.catchUp = new CatchUp(environment, settings, {
-      isInDoubt: (partition, peer) => this.#antiEntropy.isInDoubt(partition, peer),
+      isInDoubt: (partition, peer) => this.#antiEntropy.sources.isInDoubt(partition, peer),
       isHealing: (partition) => this.#rowRepair.isHealing(partition),
       adopted: (replica, source, isAllOfSource) => this.#adopted(replica, source, isAllOfSource),
       refused: (replica, source) => this.#antiEntropy.refused(replica, source),
@@ -215,7 +215,7 @@ export class Replicator {
       landed: (delta) => this.#landed(delta),
     });
     this.#rowRepair = new RowRepair(environment, this.#views, {
-      isInDoubt: (partition, peer) => this.#antiEntropy.isInDoubt(partition, peer),
+      isInDoubt: (partition, peer) => this.#antiEntropy.sources.isInDoubt(partition, peer),
       scrub: (partition) => this.#scrubber.request(partition),
     });
     this.#votes = new DamageVotes(environment);
@@ -268,9 +268,9 @@ export class Replicator {
     this.reclaimer = new ExpiryReclaimer(environment, deltaSender, this.#statements);
     this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);
     this.#formerCopies = new FormerCopies(environment, {
-      antiEntropy: this.#antiEntropy,
       downPeers: this.downPeers,
       peerClocks: this.peerClocks,
+      sources: this.#antiEntropy.sources,
       statements: this.#statements,
       views: this.#views,
       writes: this.#writes,

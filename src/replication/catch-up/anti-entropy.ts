@@ -22,6 +22,7 @@ import { MissedWrites } from "./missed-writes.js";
 import { RecentFailures } from "./recent-failures.js";
 import { RegionTurns } from "./region-turns.js";
 import { SharedBacklog } from "./shared-backlog.js";
+import { Sources } from "./sources.js";
 
 /** Each partition is looked at once in a round. */
 const ROUND_MS = 2_000;
@@ -35,12 +36,6 @@ const GAP_GRACE_MS = 150;
 /** A replica that lacks more dots than this has a backlog. */
 const GAP_DOTS_MAX = 64;
 
-/** What a peer has said with its last clock of a partition. */
-interface Source {
-  readonly isInDoubt: boolean;
-  readonly layoutVersion: number;
-}
-
 interface AntiEntropyParts {
   readonly peerClocks: PeerClocks;
   readonly catchUp: CatchUp;
@@ -53,6 +48,7 @@ interface AntiEntropyParts {
 }
 
 export class AntiEntropy {
+  readonly sources: Sources;
   readonly turns: RegionTurns;
   readonly missed: MissedWrites;
   readonly #environment: Environment;
@@ -62,15 +58,11 @@ export class AntiEntropy {
   readonly #room: Pick<DiskRoom, "isLow">;
   readonly #stability: Stability;
   readonly #views: Views;
-  /** The last layout that this node has begun to store. */
-  #stored: Layout | undefined;
   readonly #doubts: DoubtResolver;
   readonly #backlog: SharedBacklog;
   readonly #failures: RecentFailures;
   /** The partitions whose clocks are to be told before their turn. */
   #untold: readonly number[] = [];
-  /** Whether each peer that told us its clock is a source; by partition. Cleared when its link goes down. */
-  readonly #sources = new Map<number, Map<number, Source>>();
   /** By partition, the dots before which some are missing. */
   readonly #gaps = new Map<number, { readonly beyond: VersionVector; readonly timer: Timer }>();
   /** Sources that refused since the last round, by partition. */
@@ -99,15 +91,16 @@ export class AntiEntropy {
     this.#room = parts.room;
     this.#stability = parts.stability;
     this.#views = parts.views;
+    this.sources = new Sources(environment, parts.peerClocks, parts.views);
     this.#doubts = new DoubtResolver(environment, parts.mayHaveLostLayouts);
     this.#failures = new RecentFailures(environment, (peer) =>
       // A clock shows only what is durable.
       environment.commit.whenDurable(() => this.#tell(environment.view.partitionsOf(peer))),
     );
-    this.turns = new RegionTurns(environment, (partition, member) => this.#isSource(partition, member));
+    this.turns = new RegionTurns(environment, (partition, member) => this.sources.has(partition, member));
     this.#backlog = new SharedBacklog(environment, {
       remoteSessions: () => this.#catchUp.remoteSessions,
-      isSource: (partition, member) => this.#isSource(partition, member),
+      isSource: (partition, member) => this.sources.has(partition, member),
     });
     this.missed = new MissedWrites(environment, {
       isFetching: (partition) => this.#isFetching(partition),
@@ -137,17 +130,12 @@ export class AntiEntropy {
     return missing.reduce((sum, dots) => sum + dots, 0) > GAP_DOTS_MAX ? missing.length : 0;
   }
 
-  /** Whether the peer last said that its replica is in doubt; false before its first clock. */
-  isInDoubt(partition: number, peer: number): boolean {
-    return this.#sources.get(peer)?.get(partition)?.isInDoubt === true;
-  }
-
   /** Whether the replica knows a peer from which it may copy the partition, and has not begun to. */
   awaitsCopy(replica: PartitionReplica): boolean {
     if (!this.#catchUp.awaitsFirstCatchUp(replica)) return false;
     const { partition } = replica;
     const hasData = (peer: number): boolean =>
-      this.#isSource(partition, peer) && this.#peerClocks.get(partition, peer).size > 0;
+      this.sources.has(partition, peer) && this.#peerClocks.get(partition, peer).size > 0;
     return this.#environment
       .replicaPeers(partition)
       .others.some((peer) => hasData(peer) && this.#catchUp.mayCopy(replica, peer));
@@ -158,25 +146,10 @@ export class AntiEntropy {
     return this.#room.isLow && this.#environment.view.isNewcomer(partition, this.#environment.self.number);
   }
 
-  #isSource(partition: number, peer: number): boolean {
-    return this.#sources.get(peer)?.get(partition)?.isInDoubt === false && !this.#isOutdated(partition, peer);
-  }
-
-  /**
-   * Whether a replica in doubt has to wait for the next clock of a peer, because its last one is from before a removal. The peer may have taken
-   * the place of the dead member, and falls into doubt only when it learns of that. Without moves, no member takes a place in this way.
-   */
-  #isOutdated(partition: number, peer: number): boolean {
-    const { isManaged, removed } = this.#stored ?? this.#environment.view.layout;
-    if (isManaged !== true || this.#environment.replica(partition)?.doubt === undefined) return false;
-    const told = this.#sources.get(peer)?.get(partition);
-    return told?.isInDoubt === false && told.layoutVersion < (removed?.at(-1)?.layoutVersion ?? 0);
-  }
-
   /** A doubt begins anew if this layout puts a peer in the place of a dead member, because that peer may count as heard already. */
   layoutStored(next: Layout): void {
     const { partitionsInDoubt, replica, view } = this.#environment;
-    this.#stored = next;
+    this.sources.layoutStored(next);
     if (partitionsInDoubt().length === 0) return;
     const taken = next.members.flatMap(({ number }) => takenOverEarly(view.layout, next, number));
     for (const partition of new Set(taken))
@@ -202,8 +175,7 @@ export class AntiEntropy {
     for (const partition of opened) {
       this.#doubts.opened(partition);
       this.turns.reset(partition);
-      // A peer that told a former copy that it holds nothing may have acknowledged writes since.
-      for (const sources of this.#sources.values()) sources.delete(partition);
+      this.sources.opened(partition);
     }
     this.#timer?.cancel();
     // The round goes on where it was: while partitions move, layouts follow each other faster than rounds.
@@ -257,13 +229,8 @@ export class AntiEntropy {
     this.#clockGossip.peerUp(peer);
   }
 
-  /** The peer is no source of the partition until it tells its clock again. */
-  forgetSource(peer: number, partition: number): void {
-    this.#sources.get(peer)?.delete(partition);
-  }
-
   peerDown(peer: number): void {
-    this.#sources.delete(peer);
+    this.sources.peerDown(peer);
     this.#failures.note(peer);
   }
 
@@ -296,7 +263,7 @@ export class AntiEntropy {
       this.#markHeard(
         replica,
         source,
-        this.isInDoubt(replica.partition, source) ? "is-in-doubt" : "caught-up",
+        this.sources.isInDoubt(replica.partition, source) ? "is-in-doubt" : "caught-up",
       );
     if (!this.#awaitingLayout.has(replica.partition)) this.#hearAgain(replica.partition);
   }
@@ -365,7 +332,7 @@ export class AntiEntropy {
     // Also where the partition is moving, and one of the two does not hold it yet: our next write comes after what we heard.
     this.#environment.hlc.observe(message.hlc);
     if (replica === undefined || !this.#environment.view.isReplica(message.partition, from)) return;
-    const isNew = this.#remember(from, message);
+    const isNew = this.sources.note(from, message);
     this.missed.told(from, message.partition, message.clock);
     this.#backlog.noteClock(replica, from, message.clock);
     this.#doubts.noteOwing(replica, from, message, () => this.#clockGossip.sendToAllPeers(replica.partition));
@@ -388,7 +355,7 @@ export class AntiEntropy {
    */
   #markEmpty(replica: PartitionReplica, from: number): void {
     if (this.#isLayoutConfirmed) return this.#markHeard(replica, from, "holds-nothing");
-    if (!this.#views.isLayoutConfirmed((peer) => this.#isEstablished(peer))) return;
+    if (!this.#views.isLayoutConfirmed((peer) => this.sources.isEstablished(peer))) return;
     this.#isLayoutConfirmed = true;
     for (const partition of this.#held) this.#markEmptyPeers(partition);
   }
@@ -397,7 +364,7 @@ export class AntiEntropy {
     const replica = this.#environment.replica(partition);
     if (replica?.doubt === undefined) return;
     for (const member of this.#environment.replicaPeers(partition).others)
-      if (this.isInDoubt(partition, member) && this.#peerClocks.get(partition, member).size === 0)
+      if (this.sources.isInDoubt(partition, member) && this.#peerClocks.get(partition, member).size === 0)
         this.#markEmpty(replica, member);
   }
 
@@ -409,23 +376,9 @@ export class AntiEntropy {
     const { clock, partition } = replica;
     const { others } = this.#environment.replicaPeers(partition);
     const hasNoMore = (member: number): boolean =>
-      this.isInDoubt(partition, member) && clock.includes(this.#peerClocks.get(partition, member));
+      this.sources.isInDoubt(partition, member) && clock.includes(this.#peerClocks.get(partition, member));
     if (clock.size > 0 && others.every(hasNoMore))
       for (const member of others) this.#markEmpty(replica, member);
-  }
-
-  /** Whether a replica of the peer is in no doubt: it is of a cluster that serves. */
-  #isEstablished(peer: number): boolean {
-    return [...(this.#sources.get(peer)?.values() ?? [])].some(({ isInDoubt }) => !isInDoubt);
-  }
-
-  #remember(from: number, message: ClockMessage): boolean {
-    const sources = this.#sources.get(from) ?? new Map();
-    this.#sources.set(from, sources);
-    const isNew = !sources.has(message.partition);
-    const layoutVersion = this.#views.layoutVersionUnder(from, message.view);
-    sources.set(message.partition, { isInDoubt: message.isInDoubt, layoutVersion });
-    return isNew;
   }
 
   #markHeard(
@@ -434,7 +387,7 @@ export class AntiEntropy {
     how: "caught-up" | "holds-nothing" | "is-in-doubt",
   ): void {
     if (this.#awaitsLayout(replica)) return this.#hearAfterLayout(replica.partition);
-    if (this.#isOutdated(replica.partition, member)) return;
+    if (this.sources.isOutdated(replica.partition, member)) return;
     this.#doubts.markHeard(replica, member, how, () => this.#clockGossip.sendToAllPeers(replica.partition));
     // The member gives its rows once it hears that this replica takes some.
     if (replica.doubt !== undefined && this.#doubts.isOwing(replica.partition, member))
@@ -469,7 +422,7 @@ export class AntiEntropy {
     source: number,
     clock = this.#peerClocks.get(replica.partition, source),
   ): void {
-    if (!this.#isSource(replica.partition, source)) return;
+    if (!this.sources.has(replica.partition, source)) return;
     if (replica.clock.includes(clock) && !this.#doubts.needsToHear(replica, source)) return;
     this.#start(replica, source, clock);
   }
@@ -504,7 +457,7 @@ export class AntiEntropy {
   #fetchFromDoubtful(replica: PartitionReplica): void {
     const { partition } = replica;
     for (const member of this.#environment.replicaPeers(partition).others) {
-      if (replica.doubt === undefined || !this.isInDoubt(partition, member)) continue;
+      if (replica.doubt === undefined || !this.sources.isInDoubt(partition, member)) continue;
       const clock = this.#peerClocks.get(partition, member);
       if (!replica.clock.includes(clock)) {
         if (!this.hasRefused(partition, member)) return this.#start(replica, member, clock);
@@ -536,7 +489,7 @@ export class AntiEntropy {
     const worth = (member: number): number =>
       isUnfilled(replica.doubt) ? gain(member) / (1 + this.#catchUp.sessionsFrom(member)) : gain(member);
     const sources = others
-      .filter((member) => this.#isSource(partition, member))
+      .filter((member) => this.sources.has(partition, member))
       .filter((member) => gain(member) > 0 || this.#doubts.needsToHear(replica, member))
       .filter((member) => !this.hasRefused(partition, member))
       .sort((a, b) => Number(local.includes(b)) - Number(local.includes(a)) || worth(b) - worth(a));
@@ -575,8 +528,8 @@ export class AntiEntropy {
     this.#stability.advance(replica);
     this.#catchUp.dropIfOutdated(
       replica,
-      (target) => this.#mayBeReached(partition, target),
-      (target) => this.#hasSource(partition, target),
+      (target) => this.sources.anyMayReach(partition, target),
+      (target) => this.sources.anyReaches(partition, target),
     );
     if (this.#catchUp.hasLeftovers(partition) && (this.#room.isLow || !this.#mayFindSource(replica)))
       this.#catchUp.discardLeftovers(replica, () => this.#hearAgain(partition));
@@ -597,28 +550,9 @@ export class AntiEntropy {
   #mayFindSource(replica: PartitionReplica): boolean {
     const { partition } = replica;
     const isAwaited = (peer: number): boolean =>
-      !this.isInDoubt(partition, peer) && this.#doubts.needsToHear(replica, peer);
+      !this.sources.isInDoubt(partition, peer) && this.#doubts.needsToHear(replica, peer);
     const { others } = this.#environment.replicaPeers(partition);
-    return others.some((peer) => this.#isSource(partition, peer) || isAwaited(peer));
-  }
-
-  #hasSource(partition: number, target: VersionVector): boolean {
-    return this.#environment
-      .replicaPeers(partition)
-      .others.some(
-        (peer) => this.#isSource(partition, peer) && this.#peerClocks.get(partition, peer).reaches(target),
-      );
-  }
-
-  /** A peer that has told no clock over its present link may have anything. */
-  #mayBeReached(partition: number, target: VersionVector): boolean {
-    return this.#environment
-      .replicaPeers(partition)
-      .others.some(
-        (peer) =>
-          this.#sources.get(peer)?.has(partition) !== true ||
-          this.#peerClocks.get(partition, peer).reaches(target),
-      );
+    return others.some((peer) => this.sources.has(partition, peer) || isAwaited(peer));
   }
 
   get #held(): readonly number[] {

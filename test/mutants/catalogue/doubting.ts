@@ -414,7 +414,7 @@ export const DOUBTING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/anti-entropy.ts",
-        find: "    this.#catchUp.dropIfOutdated(\n      replica,\n      (target) => this.#mayBeReached(partition, target),\n      (target) => this.#hasSource(partition, target),\n    );\n",
+        find: "    this.#catchUp.dropIfOutdated(\n      replica,\n      (target) => this.sources.anyMayReach(partition, target),\n      (target) => this.sources.anyReaches(partition, target),\n    );\n",
         replace: "",
       },
     ],

@@ -215,9 +215,9 @@ export const MERGING: readonly Mutant[] = [
         replace: "void isAskerInDoubt;",
       },
       {
-        file: "src/replication/catch-up/anti-entropy.ts",
-        find: "sources.set(message.partition, { isInDoubt: message.isInDoubt, layoutVersion });",
-        replace: "sources.set(message.partition, { isInDoubt: false, layoutVersion });",
+        file: "src/replication/catch-up/sources.ts",
+        find: "told.set(partition, { isInDoubt,",
+        replace: "told.set(partition, { isInDoubt: isInDoubt && false,",
       },
     ],
   },

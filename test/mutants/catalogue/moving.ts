@@ -826,7 +826,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/anti-entropy.ts",
-        find: "      for (const sources of this.#sources.values()) sources.delete(partition);\n",
+        find: "      this.sources.opened(partition);\n",
         replace: "",
       },
     ],
@@ -856,9 +856,9 @@ export const MOVING: readonly Mutant[] = [
     why: "a peer that tells of no doubt has all its writes",
     edits: [
       {
-        file: "src/replication/catch-up/anti-entropy.ts",
-        find: "told.layoutVersion < (",
-        replace: "told.layoutVersion < -(",
+        file: "src/replication/catch-up/sources.ts",
+        find: "told.layoutVersion < this",
+        replace: "told.layoutVersion < -this",
       },
     ],
   },

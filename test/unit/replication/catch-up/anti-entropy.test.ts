@@ -330,9 +330,9 @@ describe("the clock of a peer", () => {
     const { antiEntropy, tell } = deciding();
     tell(2, 1, { isInDoubt: true });
     tell(3, 1);
-    expect([2, 3, 4].map((peer) => antiEntropy.isInDoubt(0, peer))).toEqual([true, false, false]);
+    expect([2, 3, 4].map((peer) => antiEntropy.sources.isInDoubt(0, peer))).toEqual([true, false, false]);
     antiEntropy.peerDown(2);
-    expect(antiEntropy.isInDoubt(0, 2)).toBe(false);
+    expect(antiEntropy.sources.isInDoubt(0, 2)).toBe(false);
   });
 
   it("that waits for room begins its catch-up once, as soon as a session has ended", () => {
