@@ -199,6 +199,7 @@ export class Simulation {
     this.#stage.calm();
     this.#keeper.startAll();
     this.#watchMembers();
+    this.#stage.runAftermath();
     const tell = (text: string): void => this.#tell(text);
     const disturb = () => this.#stage.disturbRest();
     const isTimeKept = this.#isTimeKept;

@@ -31,6 +31,7 @@ export class Stage implements FaultStage {
   readonly #endWatches = new Set<EndWatch>();
   readonly #fired = new Set<string>();
   readonly #batches = new Map<number, number>();
+  readonly #aftermath: { readonly forMs: number; readonly task: () => void }[] = [];
   readonly #atRest: (() => StillBroken | undefined)[] = [];
   readonly #underWay: (() => boolean)[] = [];
   #isCalm = false;
@@ -93,6 +94,17 @@ export class Stage implements FaultStage {
 
   watchEnds(watch: EndWatch): () => void {
     return added(this.#endWatches, watch);
+  }
+
+  inAftermath(forMs: number, task: () => void): void {
+    this.#aftermath.push({ forMs, task });
+  }
+
+  /** Runs the faults that have waited for the others to stop, until they are over. */
+  runAftermath(): void {
+    if (this.#aftermath.length === 0) return;
+    for (const { task } of this.#aftermath) task();
+    this.#cluster.runFor(Math.max(...this.#aftermath.map(({ forMs }) => forMs)));
   }
 
   atRest(task: () => StillBroken | undefined): void {
