@@ -154,6 +154,8 @@ export interface NodeStatus {
   readonly partitionsUnconfirmed?: number;
   /** The partitions that vote, but still fetch a backlog that their region has. They acknowledge no later writes of its authors. */
   readonly partitionsWithBacklog?: number;
+  /** Only while the node is to leave: the members that still have to take the copies of sloppy writes that it keeps. */
+  readonly copyRecipients?: readonly string[];
   /** Partitions that have had their first catch-up, and have not heard enough other replicas to vote. */
   readonly partitionsInDoubt?: readonly number[];
   /** What it is fetching of what it lacks, in doubt or merely behind. */

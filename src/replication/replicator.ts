@@ -358,6 +358,11 @@ export class Replicator {
     return this.downPeers.report((member) => this.copies.countFor(member));
   }
 
+  /** See `Fallback`. */
+  copyRecipients(): number[] {
+    return this.#fallback.recipients();
+  }
+
   /** @param stored what the store has of when this node ended: of its peers, and of catch-ups under way */
   start(stored: {
     readonly peers: ReadonlyMap<number, PeerRecord>;

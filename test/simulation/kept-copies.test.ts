@@ -190,3 +190,21 @@ it("a copy whose new replicas are away does not hold up the other copies for its
   expect(kept.length).toBeGreaterThan(0);
   expect(kept.map((key) => cluster.values("eu-2", key, ONE))).toEqual(kept.map(() => ["mine"]));
 });
+
+it("a fallback that is to leave tells for which new replica it waits", () => {
+  const stage = begin();
+  const { cluster } = stage;
+  writeSloppily(stage);
+  moveAndWait(cluster, "eu-2", { "eu-2": 0, "eu-3": 0, "eu-4": 1, "eu-5": 1 });
+  cluster.runFor(10_000);
+  cluster.healAll();
+  cluster.isolate("eu-5");
+  cluster.runFor(20_000);
+  apply(cluster, "eu-4", { leaving: ["eu-7"] });
+  cluster.runFor(10_000);
+  const { api, ends } = cluster.node("eu-7");
+  expect(api.status().copyRecipients).toEqual(["eu-5"]);
+  expect(ends).toEqual([]);
+  cluster.healAll();
+  cluster.waitUntil("it has left", () => ends.length > 0, 60_000);
+});

@@ -193,6 +193,7 @@ it("a node without data leaves once the copies that it keeps are home, and has l
   expect(change(cluster, "eu-1", { kind: "apply", version: undefined })).toMatchObject({ kind: "changed" });
   cluster.runFor(10_000);
   expect(cluster.node("eu-1").api.layout.members).toHaveLength(4);
+  expect(cluster.node("eu-4").api.status().copyRecipients).toEqual([home]);
   cluster.start(cluster.node(home ?? ""));
   const { ends } = cluster.node("eu-4");
   cluster.waitUntil("it has left", () => ends.length > 0, 60_000);

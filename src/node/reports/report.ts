@@ -82,6 +82,7 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
     partitionsInDoubt: filled,
     partitionsUnconfirmed: node.replicator.countPartitionsUnconfirmed(),
     partitionsWithBacklog: node.replicator.countPartitionsWithBacklog(),
+    ...copyRecipientsOf(node),
     catchUp: node.replicator.catchUp.report(),
     ...(node.replicator.auditAgeMs === undefined ? {} : { auditAgeMs: node.replicator.auditAgeMs }),
     purgeBlockers: named(node, node.replicator.stability.purgeBlockers),
@@ -224,6 +225,11 @@ function diskProblemOf({ replicas, replicator }: StartedNode): string {
   if (full.length === 0) return "";
   const names = [...new Set(full)].sort().join(", ");
   return `${full.length} of ${replicas.size} partitions take no values, because a disk is nearly full: ${names}; deletes and reads go on`;
+}
+
+function copyRecipientsOf({ replicator, self, view }: StartedNode): Pick<NodeStatus, "copyRecipients"> {
+  if (view.layout.leaving?.includes(self.number) !== true) return {};
+  return { copyRecipients: replicator.copyRecipients().flatMap((member) => view.memberByNumber(member)?.nodeId ?? []) };
 }
 
 function named(

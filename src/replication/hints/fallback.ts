@@ -34,6 +34,8 @@ const ANSWER_MS_MAX = 600_000;
 const JOINED_AT_ONCE = 200;
 /** Copies that it looks at in one turn. All of them may wait for a replica that is away. */
 const LOOKED_AT_ONCE = 2_000;
+/** Copies for each home that it looks at for a report. Those that can be delivered soon make room for those that wait. */
+const REPORTED_MAX = 200;
 
 interface UnderWay {
   callId: number;
@@ -83,6 +85,19 @@ export class Fallback {
 
   peerUp(peer: number): void {
     this.#handHome(peer);
+  }
+
+  /** The members that are still to get the next copies. After a move, these are not their homes. */
+  recipients(): number[] {
+    const members = new Set<number>();
+    for (const home of this.#copies.homes) {
+      let left = REPORTED_MAX;
+      for (const key of this.#copies.keysFor(home)) {
+        if (left-- === 0) break;
+        for (const member of this.#lacking(key)) members.add(member);
+      }
+    }
+    return [...members];
   }
 
   take(from: number, { id, home, delta }: HoldRequest): void {

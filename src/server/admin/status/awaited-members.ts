@@ -11,10 +11,13 @@ export function awaitedIds(
   const { leaving = [], members } = view.layout;
   const idOf = (member: number): string => view.memberByNumber(member)?.nodeId ?? "";
   const awaited = awaitedMembers(view, (member) => alive.has(idOf(member)));
-  const owed = new Set(
-    leaving.flatMap((member) => reports.get(idOf(member))?.copiesHeld.map(({ nodeId }) => nodeId) ?? []),
-  );
+  const owed = new Set(leaving.flatMap((member) => recipientsIn(reports.get(idOf(member)))));
   return members
     .filter(({ nodeId, number }) => awaited.has(number) || (owed.has(nodeId) && !alive.has(nodeId)))
     .map(({ nodeId }) => nodeId);
+}
+
+/** A member of an earlier version tells only the homes of its copies. */
+function recipientsIn(report: MemberReport | undefined): readonly string[] {
+  return report?.copyRecipients ?? report?.copiesHeld.map(({ nodeId }) => nodeId) ?? [];
 }

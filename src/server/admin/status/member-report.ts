@@ -45,6 +45,8 @@ const REPORT = z.object({
     .array(z.object({ nodeId: z.string(), count: amount }))
     .max(1_000)
     .catch([]),
+  /** See `NodeStatus`. Undefined also if its version does not tell. */
+  copyRecipients: z.array(z.string()).max(1_000).optional().catch(undefined),
   deletesBlockedMs: amount,
   auditAgeMs: amount,
   clockOffsetMs: z.number().catch(0),
@@ -136,6 +138,7 @@ export function describeSelf({
     hintsPending: hints.reduce((sum, { pending }) => sum + pending, 0),
     oldestHintMs: Math.max(0, ...hints.map(({ oldestAgeMs }) => oldestAgeMs)),
     copiesHeld: hints.flatMap(({ copiesHeld: count, nodeId }) => (count === 0 ? [] : [{ nodeId, count }])),
+    copyRecipients: status.copyRecipients?.slice(),
     deletesBlockedMs: Math.max(0, ...status.purgeBlockers.map(({ blockingMs }) => blockingMs)),
     auditAgeMs: status.auditAgeMs ?? 0,
     clockOffsetMs: -medianOf([0, ...clockOffsetsOf(node.layout, status.peers)]),

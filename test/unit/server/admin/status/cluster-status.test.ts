@@ -231,6 +231,13 @@ describe("the state of a cluster", () => {
     expect([stalled(["eu-4"], "eu-1"), stalled([], "eu-5")]).toEqual([[], []]);
   });
 
+  it("names the recipients of sloppy writes whose partition has moved, and not their former home", () => {
+    const keeper = { copiesHeld: [{ nodeId: "eu-4", count: 80 }], copyRecipients: ["eu-1", "eu-2"] };
+    const { risks } = statusOf({ ...layoutOf({ eu: 5 }), leaving: [5] }, ["eu-2", "eu-4"], { "eu-5": keeper });
+    const stalled = risks.find(({ kind }) => kind === "RISK_KIND_MOVE_STALLED");
+    expect(stalled?.message.match(/eu-\d/g)).toEqual(["eu-2"]);
+  });
+
   it("counts the spare copies of a partition that moves in each set that a quorum needs", () => {
     const place = { region: "eu", zone: "z", host: "h", nodeId: "eu-4" };
     const at = { clientAddress: "h:1", peerAddress: "h:2", adminAddress: "h:3" };
