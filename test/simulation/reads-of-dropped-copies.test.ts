@@ -112,6 +112,23 @@ it("an operator is not told that a replica lacks a key because it was dropped du
   expect(state).toBe("refused");
 });
 
+it("a partition that is dropped during the search for buckets does not count as searched", () => {
+  const wiring = begin();
+  const { cluster } = wiring;
+  cluster.put("eu-1", "k", "v");
+  cluster.put("eu-1", "k", "v", { type: "multi" });
+  fillNewcomer(wiring);
+  const { api, host } = cluster.node("eu-4");
+  const answers: unknown[] = [];
+  const release = host.disk.hang("scans");
+  api.bucketContents(10_000, (_error, found) => answers.push(found));
+  abort(wiring);
+  cluster.runFor(2_000);
+  release();
+  cluster.runFor(2_000);
+  expect(answers).toMatchObject([{ partitionsUnsearched: 1 }]);
+});
+
 describe("a newcomer replaces a dead member, and is still storing the abort of its earlier move", () => {
   const [spare, lagging, other, dead] = ["eu-1", "eu-2", "eu-3", "eu-4"];
 

@@ -97,3 +97,97 @@ it("a damaged row does not give up a write that waits for the disk of a peer", (
   cluster.runFor(30_000);
   expect(eu(1, 2, 3).map((id) => cluster.values(id, "k", ONE))).toEqual([["kept"], ["kept"], ["kept"]]);
 });
+
+it("a vote on a lost row does not undo a delete that a catch-up by log has brought", () => {
+  let pages = 0;
+  const { cluster, connect, delay, split, until } = wired({
+    ...THREE,
+    settings: { ...SETTINGS, catchUpPageBytes: 200 },
+    onMessage: (_from, to, message) => {
+      if (to === "eu-2" && message.type === "catch-up-page" && message.body.kind === "log") pages++;
+    },
+  });
+  cluster.put("eu-1", "gone", "deleted", ALL);
+  split(eu(1));
+  cluster.runFor(10_000);
+  expect(cluster.delete("eu-1", "gone", ONE).kind).toBe("written");
+  for (let row = 0; row < 20; row++) cluster.put("eu-1", `k${row}`, "v".repeat(200), ONE);
+  pages = 0;
+  delay("eu-1", "eu-2", 100);
+  connect("eu-1", "eu-2");
+  until("the catch-up has passed the row", () => pages > 3);
+  expect(
+    cluster.node("eu-2").host.disk.loseRecord((key) => isRow(key) && key.includes("gone")),
+  ).toBeDefined();
+  cluster.get("eu-2", "gone", QUORUM);
+  cluster.runFor(30_000);
+  cluster.healAll();
+  cluster.runFor(10_000);
+  expect(cluster.values("eu-1", "gone", ALL)).toEqual([]);
+});
+
+it.each([
+  ["the last page", 0],
+  ["an earlier page", 5],
+])(
+  "a damaged row does not give up a delete in %s that a peer without the value is storing",
+  (_page, later) => {
+    const register = { consistency: { level: "ONE" } } as const;
+    const { cluster, connect, delay, split, untilSent } = wired({
+      ...THREE,
+      settings: { ...SETTINGS, catchUpPageBytes: 200 },
+    });
+    split(eu(2));
+    cluster.runFor(5_000);
+    cluster.put("eu-1", "gone", "deleted");
+    split(eu(1));
+    cluster.runFor(5_000);
+    expect(cluster.delete("eu-1", "gone", register).kind).toBe("written");
+    for (let row = 0; row < later; row++) cluster.put("eu-1", `k${row}`, "v".repeat(200), register);
+    const node = cluster.node("eu-1");
+    cluster.kill(node);
+    cluster.start(node);
+    delay("eu-1", "eu-2", 50);
+    cluster.runFor(5_000);
+    connect("eu-1", "eu-2");
+    untilSent("eu-1 eu-2 catch-up-page");
+    // eu-2 stores the new incarnation of eu-1 before the page arrives.
+    cluster.runFor(40);
+    const release = cluster.node("eu-2").host.disk.hang("writes");
+    node.host.disk.flipBits((key) => isRow(key) && key.includes("gone"));
+    cluster.get("eu-1", "gone", register);
+    connect("eu-1", "eu-3");
+    cluster.runFor(15_000);
+    release();
+    cluster.healAll();
+    cluster.runFor(30_000);
+    expect(eu(1, 2, 3).map((id) => cluster.held(id, "gone"))).toEqual([[], [], []]);
+  },
+);
+
+it("a damaged row does not give up a write that a fallback hands home between two answers", () => {
+  const { cluster, connect, delay, split, untilSent } = wired({
+    ...THREE,
+    nodesPerRegion: 4,
+    settings: SETTINGS,
+  });
+  const [fallback, author, home, slow] = ["eu-1", "eu-2", "eu-3", "eu-4"];
+  expect(cluster.replicasOf("k")).toEqual([author, home, slow]);
+  split([home, slow]);
+  cluster.runFor(5_000);
+  expect(cluster.put(author, "k", "kept", { isSloppy: true })).toMatchObject({ fallbackAcks: 1 });
+  const node = cluster.node(author);
+  cluster.kill(node);
+  node.host.disk.flipBits(isRow);
+  cluster.start(node);
+  connect(author, home, slow);
+  connect(fallback, slow);
+  cluster.runFor(10_000);
+  // The fallback releases its copy while the question is on its way to the slow replica.
+  delay(author, slow, 1_900);
+  cluster.runFor(4_000);
+  untilSent(`${home} ${author} audit-rows-reply`);
+  connect(fallback, home);
+  cluster.runFor(30_000);
+  expect(cluster.values(author, "k", { consistency: { level: "ALL" } })).toEqual(["kept"]);
+});
