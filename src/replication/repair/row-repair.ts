@@ -54,6 +54,8 @@ interface Patient {
   readonly foundAtMs: number;
   /** Others that gave their state in this round. */
   heard: number;
+  /** The version of the view that all members had when this round began, or 0 if they did not agree. */
+  askedUnder: number;
   /** Rounds in which all did, and dots of present actors were missing. */
   inVain: number;
   patienceMs: number;
@@ -128,7 +130,7 @@ export class RowRepair {
       return false;
     }
     const foundAtMs = this.#environment.clock.monotonicMs();
-    const patient = { replica, rowKey, foundAtMs, heard: 0, inVain: 0, patienceMs: ROUND_MS };
+    const patient = { replica, rowKey, foundAtMs, heard: 0, askedUnder: 0, inVain: 0, patienceMs: ROUND_MS };
     this.#patients.set(name, patient);
     this.#waiting.add(patient);
     this.#askNext();
@@ -217,6 +219,7 @@ export class RowRepair {
     const { replica, rowKey } = patient;
     const { others } = replicaPeers(replica.partition);
     patient.heard = 0;
+    patient.askedUnder = this.#views.isAgreedOn(replica.partition) ? this.#views.version : 0;
     // Whoever met the damage may still be working on the row.
     if (others.length === 0) return timers.endOfTurn(() => this.#allHeard(patient));
     const alive = others.filter((member) => liveness.isAlive(member));
@@ -257,6 +260,8 @@ export class RowRepair {
     const { replica, rowKey } = patient;
     const missing = replica.rows.missingOf(rowKey);
     if (missing === undefined || !this.#views.isAgreedOn(replica.partition)) return;
+    // Under an earlier view, a write may have reached a replica after its answer, or a node that was not asked.
+    if (patient.askedUnder !== this.#views.version) return;
     const hasWaited = ++patient.inVain >= ROUNDS_IN_VAIN;
     // A member that has handed the partition over has kept none of its writes, although its incarnation goes on. If it gets the
     // partition back, it stays in doubt until this row is whole.

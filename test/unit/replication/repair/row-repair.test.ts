@@ -221,7 +221,11 @@ describe("the repair of a damaged row", () => {
     node.write(0, ["k"], "v", actor);
     node.rot("k");
     replica.rows.readStored(rowOf("k"));
-    const views: Pick<Views, "isAgreedOn" | "isPast"> = { isAgreedOn: () => isAgreed, isPast: () => isPast };
+    const views = {
+      isAgreedOn: (_partition: number) => isAgreed,
+      isPast: (_actor: Actor) => isPast,
+      version: 1,
+    };
     const repair = new RowRepair(node.environment, views as Views, {
       isInDoubt: () => isInDoubt,
       scrub: () => undefined,
@@ -230,7 +234,7 @@ describe("the repair of a damaged row", () => {
     repair.repair(replica, rowOf("k"));
     node.settle();
     return {
-      ...{ node, repair },
+      ...{ node, repair, views },
       /** Each member that was asked answers with its parts. Then the next round begins. */
       answer: (ofSecond: AuditPart[], ofThird = ofSecond): void => {
         for (const { id, to: peer } of node.take("audit-rows-request")) {
@@ -295,6 +299,18 @@ describe("the repair of a damaged row", () => {
     const { answer, isDamaged, node } = healing(options);
     for (let round = 0; round < 10; round++) answer([LACKING], ofThird);
     expect([isDamaged(), node.counts, node.failures]).toEqual([true, {}, []]);
+  });
+
+  it.each([
+    ["the members came to agree", false, 1],
+    ["the view changed", true, 2],
+  ])("asks again before it gives up a write if %s during a round", (_what, isAgreed, version) => {
+    const { answer, isDamaged, views } = healing({ isPast: true, isAgreed });
+    Object.assign(views, { isAgreedOn: () => true, version });
+    answer([LACKING]);
+    expect(isDamaged()).toBe(true);
+    answer([LACKING]);
+    expect(isDamaged()).toBe(false);
   });
 
   it("leaves the row to a full sync that has to bring it", () => {
