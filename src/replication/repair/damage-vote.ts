@@ -166,6 +166,8 @@ export class DamageVotes {
       return false;
     // What the peer showed may have been removed since, which leaves nothing in a row that was empty. The removal may not be durable yet.
     if (mayHaveTouched(replica, rowKey, vote.clock, replica.clock)) return false;
+    // A catch-up does not bring a row twice. Until the clock covers a removal that it has brought, only the lost record told of it.
+    if (replica.isPartial) return false;
     const knowing = states.filter((state) => knowsAsMuch(replica, rowKey, state));
     const shown = [row.live, vote.theirs, ...knowing.map(({ live }) => live)];
     const members = this.#votersBeside(replica.partition).length + 1;
