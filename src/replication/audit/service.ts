@@ -3,7 +3,7 @@
  * answer.
  */
 
-import { VersionVector } from "../../causality/index.js";
+import { Context, VersionVector } from "../../causality/index.js";
 import {
   type AuditCellsRequest,
   type AuditListEntry,
@@ -112,12 +112,14 @@ export class AuditService {
   #hasPendingRow(asker: Asker, part: AuditPart): boolean {
     const replica = this.#replica(asker, part.partition);
     if (replica === undefined || replica.rows.isDurable) return false;
-    const { rows, sketch } = replica;
-    return part.rows.some(
-      ({ rowKey }) =>
-        sketch.items.versionOf(rows.readPending(rowKey).live) !==
-        sketch.items.versionOf(rows.readDurable(rowKey).live),
-    );
+    const { clock, durableClock, rows, sketch } = replica;
+    return part.rows.some(({ rowKey }) => {
+      const [pending, durable] = [rows.readPending(rowKey), rows.readDurable(rowKey)];
+      if (sketch.items.versionOf(pending.live) !== sketch.items.versionOf(durable.live)) return true;
+      // The removal of a value that never came here shows only in the context of the row.
+      if (!new Context(durableClock).joined(durable.ahead).includesDotsOf(pending.ahead)) return true;
+      return mayHaveTouched(replica, rowKey, durableClock, clock);
+    });
   }
 
   /** Shows our rows as they were, and makes them good by the asker's if the clocks are equal. */
