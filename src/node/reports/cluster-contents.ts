@@ -42,10 +42,11 @@ export class ClusterContents {
   readonly #replicas: ReadonlyMap<number, PartitionReplica>;
   readonly #own = new SharedRead<Search>((done) => {
     const replicas = this.#filledReplicas();
-    const partitions = replicas.map(({ partition }) => partition);
-    bucketContents(replicas, this.#environment.view.layout.partitionCount, (error, contents) =>
-      done(error, { partitions, contents }),
-    );
+    bucketContents(replicas, this.#environment.view.layout.partitionCount, (error, contents) => {
+      // A partition that has left the node meanwhile was being emptied while it was searched.
+      const partitions = replicas.filter(({ isHeld }) => isHeld).map(({ partition }) => partition);
+      done(error, { partitions, contents });
+    });
   });
 
   constructor(

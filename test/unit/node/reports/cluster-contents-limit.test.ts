@@ -15,7 +15,10 @@ function foundWith(ownPartitions: number): FoundBuckets | undefined {
   const disk = new ListedRows();
   const replicas = Array.from({ length: PARTITIONS }, (_, partition) => {
     const rowKeys = Array.from({ length: BUCKETS_EACH }, (_, at) => keysOf(`b${partition}-${at}`, 1));
-    return [partition, { ...disk.replica(rowKeys.flat()), partition } as PartitionReplica] as const;
+    return [
+      partition,
+      { ...disk.replica(rowKeys.flat()), partition, isHeld: true } as PartitionReplica,
+    ] as const;
   });
   let hear = (_answers: Map<string, Buffer>): void => {};
   const environment = {
