@@ -83,12 +83,13 @@ it("a damaged row does not give up a write that waits for the disk of a peer", (
   const node = cluster.node("eu-1");
   cluster.kill(node);
   cluster.start(node);
-  // The flush ends after eu-2 is asked for the row, and before the answer of eu-3 arrives.
   delay("eu-1", "eu-2", 50);
   delay("eu-1", "eu-3", 300);
   cluster.runFor(10_000);
   cluster.healAll();
   until("the write is on its way to a peer", () => receiver !== "");
+  // The peer stores the new incarnation of eu-1 before the page arrives.
+  cluster.runFor(40);
   const release = cluster.node(receiver).host.disk.hang("writes");
   node.host.disk.flipBits(isRow);
   cluster.get("eu-1", "k", ONE);
