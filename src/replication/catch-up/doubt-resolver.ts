@@ -110,11 +110,12 @@ export class DoubtResolver {
   }
 
   #endIfSettled(replica: PartitionReplica, over: () => void): void {
-    const { partition } = replica;
+    const { doubt, partition } = replica;
     if (!this.#isSettled(replica)) return;
     // Whoever reads sees what is durable: until then this replica must not vote.
     this.#environment.commit.whenDurable(() => {
-      if (!this.#isSettled(replica)) return;
+      // A doubt that has changed meanwhile may be settled by rows of a later batch, and ends with that one.
+      if (replica.doubt !== doubt || !this.#isSettled(replica)) return;
       this.#heardInDoubt.delete(partition);
       replica.setDoubt(undefined);
       over();

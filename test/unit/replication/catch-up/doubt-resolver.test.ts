@@ -4,7 +4,7 @@ import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { DoubtResolver } from "../../../../src/replication/catch-up/doubt-resolver.js";
 import { Lab } from "../lab.js";
-import { ScriptedNode } from "../scripted-node.js";
+import { ScriptedNode, WRITER } from "../scripted-node.js";
 
 it("a replica whose store loses writes while its doubt ends stays in doubt until it has heard the others anew", () => {
   const lab = new Lab({ eu: 3 });
@@ -22,6 +22,26 @@ it("a replica whose store loses writes while its doubt ends stays in doubt until
   hearAll();
   lab.runFor(100);
   expect(replica.doubt).toBeUndefined();
+});
+
+it("a doubt that is renewed and settled during one flush ends only when its own rows are durable", () => {
+  const node = new ScriptedNode([[1, 2, 3]]);
+  const replica = node.replica();
+  const doubts = new DoubtResolver(node.environment, () => false);
+  const durableAtEnd: number[] = [];
+  const release = node.host.disk.hang("writes");
+  for (const key of ["first", "second"]) {
+    doubts.storeWentBack(replica);
+    node.apply(0, [key]);
+    for (const member of [2, 3])
+      doubts.markHeard(replica, member, "caught-up", () =>
+        durableAtEnd.push(replica.durableClock.get(WRITER)),
+      );
+    node.settle();
+  }
+  release();
+  node.settle();
+  expect(durableAtEnd).toEqual([2]);
 });
 
 describe("a replica in doubt", () => {
