@@ -237,10 +237,10 @@ export class CatchUp {
     });
   }
 
-  /** A session that is under way goes on, but its source does not count as heard at its end. */
+  /** A catch-up that is under way or interrupted goes on, but its source does not count as heard at its end. */
   outdate(partition: number): void {
-    const session = this.#sessions.get(partition);
-    if (session !== undefined) session.isOutdated = true;
+    const progress = this.#sessions.get(partition)?.progress ?? this.#kept.get(partition);
+    if (progress !== undefined) progress.isOutdated = true;
   }
 
   /** This node holds the partition no longer. */
@@ -360,10 +360,10 @@ export class CatchUp {
   }
 
   #adopted(session: CatchUpSession): void {
-    const { replica, source, sourceClock } = session;
+    const { progress, replica, source, sourceClock } = session;
     this.#forget(session);
     // What another source began may be less than this one has.
-    this.#hooks.adopted(replica, source, !session.isOutdated && replica.clock.includes(sourceClock));
+    this.#hooks.adopted(replica, source, !progress.isOutdated && replica.clock.includes(sourceClock));
   }
 
   #noteIfEnded(partition: number): void {

@@ -14,6 +14,11 @@ export interface Progress {
   readonly begin: VersionVector;
   rowsReceived: number;
   target: VersionVector | undefined;
+  /**
+   * The replica has to hear its peers anew since this catch-up began, so the target may lack writes that it needs. This is not stored, because
+   * all peers tell new clocks after a restart.
+   */
+  isOutdated?: true;
   position: VersionVector;
   /** The full sync of the rows, while it is under way. */
   rows: { readonly after: RowKey | undefined } | undefined;

@@ -61,8 +61,6 @@ export class CatchUpSession {
   readonly progress: Progress;
   /** What the source was known to have at the beginning. */
   readonly sourceClock: VersionVector;
-  /** The replica has to hear its peers anew since this session began, so the target may lack writes that it needs. */
-  isOutdated = false;
   /** Fires when the requested page is overdue, or when the next page is to be requested. */
   #timeout: Timer | undefined;
   /** Only a copy has it, if its source sends keys in order. */

@@ -313,6 +313,19 @@ describe("a catch-up that loses its source", () => {
     expect([events, catchUp.report()]).toEqual([["adopted a part of 3", "ended"], NO_REPORT]);
   });
 
+  it.each(["before", "after"])("does not count for a doubt that began %s the loss", (when) => {
+    const { answer, catchUp, events, start } = halfway();
+    if (when === "before") catchUp.outdate(0);
+    catchUp.peerDown(2);
+    if (when === "after") catchUp.outdate(0);
+    // The last clock of member 3 may be older than the doubt, too.
+    start(3, 10);
+    answer(logPage(4, 10, 10));
+    start(3, 10);
+    answer(logPage(10, 11, 11));
+    expect(events).toEqual(["adopted a part of 3", "ended", "adopted all of 3", "ended"]);
+  });
+
   it("begins anew with a source that has less", () => {
     const { asked, catchUp, start, stored } = halfway();
     catchUp.peerDown(2);
