@@ -107,6 +107,7 @@ export type {
   ReadRequest,
   RepairOutcome,
   RepairRequest,
+  StampRequest,
   ViewMessage,
   VoteReply,
   VoteRequest,

@@ -482,7 +482,7 @@ export interface LookupReply {
  * Before a coordinator stamps a write of a register, it asks for the present time of a replica's hybrid clock (rule
  * 24).
  */
-interface StampRequest {
+export interface StampRequest {
   readonly type: "stamp-request";
   readonly id: number;
 }

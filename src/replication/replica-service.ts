@@ -14,6 +14,7 @@ import {
   type RepairOutcome,
   type RepairRequest,
   recordDigest,
+  type StampRequest,
 } from "../codec/index.js";
 import { readForCoordinator } from "../replica/index.js";
 import type { Coordinator } from "./coordinator.js";
@@ -55,9 +56,10 @@ export class ReplicaService {
     this.#ranges = ranges;
   }
 
-  answer(from: number, read: ReadRequest | CompareRequest | RangeRequest): void {
+  answer(from: number, read: ReadRequest | CompareRequest | RangeRequest | StampRequest): void {
     if (read.type === "compare-request") this.#compare(from, read);
     else if (read.type === "read-request") this.#read(from, read);
+    else if (read.type === "stamp-request") this.#stamp(from, read.id);
     else this.#readRange(from, read);
   }
 
@@ -100,7 +102,7 @@ export class ReplicaService {
   }
 
   /** How far our hybrid clock is: above the stamp of every write that we acknowledged, but where a replica is in doubt. */
-  stamp(from: number, id: number): void {
+  #stamp(from: number, id: number): void {
     const { hlc, links } = this.#environment;
     const inDoubt = this.#environment.partitionsInDoubt();
     links.answer(from, links.generationOf(from), { type: "stamp-reply", id, hlc: hlc.last, inDoubt });

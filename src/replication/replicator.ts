@@ -657,6 +657,7 @@ export class Replicator {
       case "compare-request":
       case "range-request":
       case "changes-request":
+      case "stamp-request":
         return this.#earlyReads.receive(from, message);
       case "repair-request":
         return this.#service.repair(from, message);
@@ -667,8 +668,6 @@ export class Replicator {
         return this.#service.forward(from, message.id, message.body);
       case "drain-request":
         return this.drainNotices.receive(from, message.id);
-      case "stamp-request":
-        return this.#service.stamp(from, message.id);
       case "hold-request":
         return this.#fallback.take(from, message);
       case "audit-reply":

@@ -2,14 +2,21 @@
  * Holds the reads of peers whose layout this node has not got yet (rule 25). That layout may have put one of its replicas in the place of a dead
  * member. Such a replica may lack acknowledged writes, and falls into doubt only when the layout comes. A refusal would fail reads in ordinary moves.
  */
-import type { ChangesRequest, CompareRequest, RangeRequest, ReadRequest } from "../../codec/index.js";
+import type {
+  ChangesRequest,
+  CompareRequest,
+  RangeRequest,
+  ReadRequest,
+  StampRequest,
+} from "../../codec/index.js";
 import type { Fill } from "../bounds.js";
 import type { LayoutFence } from "../links/layout-fence.js";
 
 /** Further reads get no answer, so their coordinators turn to other replicas. */
 const HELD_MAX = 4_096;
 
-type PeerRead = ReadRequest | CompareRequest | RangeRequest | ChangesRequest;
+/** A request for a stamp counts as a read, because its answer vouches for all acknowledged writes, too (rule 24). */
+type PeerRead = ReadRequest | CompareRequest | RangeRequest | ChangesRequest | StampRequest;
 
 export class EarlyReads {
   readonly #fence: Pick<LayoutFence, "lacksLayoutOf">;
