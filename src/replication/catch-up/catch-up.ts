@@ -192,7 +192,8 @@ export class CatchUp {
     if (this.hasLeftovers(replica.partition) && !this.mayCopy(replica, source))
       return this.discardLeftovers(replica);
     const progress = this.#resumable(replica, sourceClock);
-    const start = { id: ++this.#lastId, replica, source, progress, sourceClock };
+    const wasSourceInDoubt = this.#hooks.isInDoubt(replica.partition, source);
+    const start = { id: ++this.#lastId, replica, source, progress, sourceClock, wasSourceInDoubt };
     const session = new CatchUpSession(this.#environment, this.#owner, start);
     this.#sessions.set(replica.partition, session);
     this.#environment.counters.add("catch_up_sessions");
@@ -362,8 +363,11 @@ export class CatchUp {
   #adopted(session: CatchUpSession): void {
     const { progress, replica, source, sourceClock } = session;
     this.#forget(session);
+    // The target lacks the writes by which the source has ended its own doubt meanwhile.
+    const hasRecovered = session.wasSourceInDoubt && !this.#hooks.isInDoubt(replica.partition, source);
+    const isCurrent = !progress.isOutdated && !hasRecovered;
     // What another source began may be less than this one has.
-    this.#hooks.adopted(replica, source, !progress.isOutdated && replica.clock.includes(sourceClock));
+    this.#hooks.adopted(replica, source, isCurrent && replica.clock.includes(sourceClock));
   }
 
   #noteIfEnded(partition: number): void {

@@ -50,6 +50,7 @@ interface SessionStart {
   readonly source: number;
   readonly progress: Progress;
   readonly sourceClock: VersionVector;
+  readonly wasSourceInDoubt: boolean;
 }
 
 export class CatchUpSession {
@@ -61,6 +62,8 @@ export class CatchUpSession {
   readonly progress: Progress;
   /** What the source was known to have at the beginning. */
   readonly sourceClock: VersionVector;
+  /** Whether the source was in doubt when it told that clock. */
+  readonly wasSourceInDoubt: boolean;
   /** Fires when the requested page is overdue, or when the next page is to be requested. */
   #timeout: Timer | undefined;
   /** Only a copy has it, if its source sends keys in order. */
@@ -75,6 +78,7 @@ export class CatchUpSession {
     this.source = start.source;
     this.progress = start.progress;
     this.sourceClock = start.sourceClock.copy();
+    this.wasSourceInDoubt = start.wasSourceInDoubt;
   }
 
   get hasEnded(): boolean {
