@@ -88,9 +88,10 @@ export class PartitionSnapshot {
     this.#stored = stored;
     this.#forgotten = forgotten;
     this.record = record && openUnlessDamaged(partitionKey(partition), record, readPartition);
-    // The log may be trimmed already by a batch that is not on the disk yet.
-    for (const [actor, counter] of this.record === undefined ? [] : floor.entries())
-      if (!this.record?.floor.isClosed(actor)) this.record?.floor.raise(actor, counter);
+    // The log may be trimmed already by a batch that is not on the disk yet. That batch may also forget an actor, or adopt a floor
+    // above the stored clock.
+    for (const [actor, last] of this.record?.clock.entries() ?? [])
+      this.record?.floor.raise(actor, Math.min(last, floor.get(actor)));
   }
 
   /** Reads a page of the rows in a range that have a record, in order, and tells whether the range has no more. */

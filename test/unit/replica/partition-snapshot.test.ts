@@ -2,9 +2,11 @@ import { describe, expect, it } from "vitest";
 import { VersionVector } from "../../../src/causality/index.js";
 import { openRecord, type RowKey, readRequestRecord, type StoredEntry } from "../../../src/codec/index.js";
 import type { PartitionSnapshot, SnapshotRow } from "../../../src/replica/index.js";
+import { walkLog } from "../../../src/replica/log-walk.js";
 import { type PageLimits, withKnobs } from "../../../src/runtime/index.js";
 import { logKey, requestKey, rowStoreKey } from "../../../src/storage/index.js";
 import { B, C, clockOf, dot } from "../crdt/row-builders.js";
+import { copyAll } from "./replica-copy.js";
 import { PARTITION, ReplicaFixture, rowKeyOf } from "./replica-fixture.js";
 import { answerOf, idOf, replicaOf, snapshotOf } from "./replica-probes.js";
 
@@ -81,6 +83,29 @@ describe("a snapshot of a replica", () => {
     const f = withRows();
     f.replica.trimLog(clockOf([f.actor, 2]));
     expect(snapshotOf(f).record?.floor.entries()).toEqual([[f.actor, 2]]);
+  });
+
+  it("has the floor of such a trim if its actor was forgotten since, so that a copy takes no entry for lost", () => {
+    const [f, copy] = [withRows(), replicaOf(2)];
+    f.replica.closeActors(1, 1);
+    f.settle();
+    f.replica.trimLog(clockOf([f.actor, 3]));
+    f.replica.forgetActors(1, 1);
+    copyAll(f, copy);
+    expect(walkLog(copy.replica, new VersionVector(), copy.replica.clock, () => true)).toBe("below-floor");
+    expect(copy.replica.log.hasLostRequests).toBe(false);
+  });
+
+  it("has no floor above its clock while the end of a full sync waits for the disk, so that a copy serves later writes", () => {
+    const [f, author, copy] = [withRows(), replicaOf(2), replicaOf(3)];
+    const [first, second] = [author.put(K1), author.put(K2)];
+    f.replica.apply(first);
+    f.settle();
+    f.replica.adopt(author.replica.clock, author.replica.clock);
+    copyAll(f, copy);
+    const position = copy.replica.clock.copy();
+    expect(copy.replica.apply(second)).toBe("applied");
+    expect(walkLog(copy.replica, position, copy.replica.clock, () => true)).toBe("all-taken");
   });
 
   it("names the last dot of each actor that is beyond a position, unless the log is trimmed beyond it", () => {
