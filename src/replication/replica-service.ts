@@ -123,6 +123,8 @@ export class ReplicaService {
       return reply("later");
     replica.join(request.rowKey, request.state);
     replica.rows.repaired++;
+    // A fallback or a former replica drops its copy after the reply.
+    if (!this.#environment.view.isVoter(request.partition, from)) commit.flushSoon();
     // The node may have given up the replica meanwhile, and with it the row.
     commit.whenDurable(() => reply(replica.isHeld ? "done" : "later"));
   }

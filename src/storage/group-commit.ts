@@ -211,6 +211,13 @@ export class GroupCommit {
     this.put(key, value);
   }
 
+  /** The batch of this turn is flushed under every policy, and all earlier ones with it. It is for old writes that another node is about to drop. */
+  flushSoon(): void {
+    if (this.#settings.fsync === "always") return;
+    this.#isFlushDue = true;
+    this.touch();
+  }
+
   /**
    * Removes all keys of some ranges that nobody reads or writes any more, and calls back once that is durable. There is no call if
    * the disk fails first. A crash may leave a part of them.

@@ -298,6 +298,10 @@ export class CatchUpSession {
   }
 
   #adopt(target: VersionVector, forgotten: VersionVector | undefined): void {
+    const { commit, view } = this.#environment;
+    // A former replica drops its copy once it has heard of this clock.
+    const move = view.layout.moves?.find(({ partition }) => partition === this.replica.partition);
+    if (move?.step === "leave") commit.flushSoon();
     this.replica.adopt(target, this.progress.floor, forgotten);
     this.#owner.adopted(this);
   }
