@@ -45,3 +45,15 @@ it("a catch-up ends no doubt if its source was in doubt when it began", () => {
   cluster.runFor(10_000);
   expect(cluster.values(ASKER, "k")).toEqual(["new"]);
 });
+
+it("two empty replicas that have counted each other get the write once its holder is back", () => {
+  const { cluster, connect } = afterLosses();
+  connect(ASKER, SOURCE, ...LAGGING);
+  connect(SOURCE, ...LAGGING);
+  cluster.runFor(30_000);
+  // This is an exception of docs/consistency.md.
+  expect(cluster.values(ASKER, "k")).toEqual(["old"]);
+  cluster.healAll();
+  cluster.converge();
+  expect(cluster.held(ASKER, "k")).toEqual(["new"]);
+});

@@ -229,7 +229,11 @@ function diskProblemOf({ replicas, replicator }: StartedNode): string {
 
 function copyRecipientsOf({ replicator, self, view }: StartedNode): Pick<NodeStatus, "copyRecipients"> {
   if (view.layout.leaving?.includes(self.number) !== true) return {};
-  return { copyRecipients: replicator.copyRecipients().flatMap((member) => view.memberByNumber(member)?.nodeId ?? []) };
+  return {
+    copyRecipients: replicator
+      .copyRecipients()
+      .flatMap((member) => view.memberByNumber(member)?.nodeId ?? []),
+  };
 }
 
 function named(

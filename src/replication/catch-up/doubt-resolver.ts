@@ -2,7 +2,7 @@
  * Ends the doubt of replicas (see `Doubt`): it remembers which members a replica has heard, and decides when they are
  * enough. Members that are in doubt themselves count only once all others were heard, because then no member is left
  * that could know more. Otherwise replicas that fell into doubt together, as after a power cut of the whole cluster,
- * would wait for each other for ever.
+ * would wait for each other for ever. A member that holds nothing counts at once; docs/consistency.md says what that costs.
  */
 import type { VersionVector } from "../../causality/index.js";
 import type { ClockMessage } from "../../codec/index.js";

@@ -56,7 +56,8 @@ export const HANG_FAULTS: readonly FaultKind[] = [
   {
     name: "writes-stutter",
     family: "disk",
-    summary: "after all other faults, a disk ends one write every seven seconds, and its process may then be killed",
+    summary:
+      "after all other faults, a disk ends one write every seven seconds, and its process may then be killed",
     forMs: [7_000, 60_000],
     inject: stutterInAftermath,
   },

@@ -203,6 +203,59 @@ export const AUDITING: readonly Mutant[] = [
         find: "passed(rowKey, winner)",
         replace: "passed(rowKey, [])",
       },
+      {
+        file: "src/replication/repair/damage-vote.ts",
+        find: "if (replica.isPartial) return false;",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "loss-accepted-across-views",
+    rule: "12",
+    why: "only the last answer needs an agreed view",
+    edits: [
+      {
+        file: "src/replication/repair/row-repair.ts",
+        find: "if (patient.askedUnder !== this.#views.version) return;",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "vote-during-a-catch-up",
+    rule: "14",
+    why: "the clock covers every removal that has come",
+    edits: [
+      {
+        file: "src/replication/repair/damage-vote.ts",
+        find: "if (replica.isPartial) return false;",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "healed-without-a-pending-delete",
+    rule: "12",
+    why: "a pending delete changes what a row shows",
+    edits: [
+      {
+        file: "src/replication/audit/service.ts",
+        find: "rowKey, durableClock, clock)",
+        replace: "rowKey, clock, clock)",
+      },
+    ],
+  },
+  {
+    name: "healed-without-a-pending-context",
+    rule: "12",
+    why: "a pending repair changes what a row shows",
+    edits: [
+      {
+        file: "src/replication/audit/service.ts",
+        find: "includesDotsOf(pending.ahead)",
+        replace: "includesDotsOf(durable.ahead)",
+      },
     ],
   },
   {

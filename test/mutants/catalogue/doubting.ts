@@ -198,6 +198,54 @@ export const DOUBTING: readonly Mutant[] = [
     ],
   },
   {
+    name: "renewed-doubt-ends-early",
+    rule: "13",
+    why: "one flush is as good as the next",
+    edits: [
+      {
+        file: "src/replication/catch-up/doubt-resolver.ts",
+        find: "replica.doubt !== doubt",
+        replace: "doubt === undefined",
+      },
+    ],
+  },
+  {
+    name: "interrupted-catch-up-counts",
+    rule: "13",
+    why: "only a running catch-up can be outdated",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "?.progress ?? this.#kept.get(partition);\n    if (progress !== undefined) progress.isO",
+        replace: "?.progress;\n    if (progress !== undefined) progress.isO",
+      },
+    ],
+  },
+  {
+    name: "recovered-source-counts",
+    rule: "13",
+    why: "a source that is sound at the end was sound all along",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: "= session.wasSourceInDoubt &&",
+        replace: "= source < 0 &&",
+      },
+    ],
+  },
+  {
+    name: "stamp-before-its-layout",
+    rule: "24",
+    why: "a request for a stamp reads no row",
+    edits: [
+      {
+        file: "src/replication/reads/early-reads.ts",
+        find: "if (!this.#fence.lacksLayoutOf(from))",
+        replace: 'if (read.type === "stamp-request" || !this.#fence.lacksLayoutOf(from))',
+      },
+    ],
+  },
+  {
     name: "settled-before-its-rows",
     rule: "13",
     why: "a replica remembers who owes it rows",

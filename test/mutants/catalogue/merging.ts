@@ -628,6 +628,42 @@ export const MERGING: readonly Mutant[] = [
     ],
   },
   {
+    name: "copy-handed-home-unflushed",
+    rule: "15",
+    why: "the reply of the home means that it has the write",
+    edits: [
+      { file: "src/replication/replica-service.ts", find: "commit.flushSoon();", replace: "void commit;" },
+    ],
+  },
+  {
+    name: "partition-handed-over-unflushed",
+    rule: "25",
+    why: "a clock that was told is on the disk",
+    edits: [
+      { file: "src/replication/catch-up/session.ts", find: "commit.flushSoon();", replace: "void commit;" },
+    ],
+  },
+  {
+    name: "snapshot-floor-beside-its-clock",
+    rule: "25",
+    why: "the pending floor fits the stored clock",
+    edits: [
+      {
+        file: "src/replica/partition-snapshot.ts",
+        find: "Math.min(last, floor.get(actor))",
+        replace: "last && floor.counterOf(actor)",
+      },
+    ],
+  },
+  {
+    name: "dropped-partition-searched",
+    rule: "25",
+    why: "a partition stays while it is searched",
+    edits: [
+      { file: "src/node/reports/cluster-contents.ts", find: ".filter(({ isHeld }) => isHeld)", replace: "" },
+    ],
+  },
+  {
     name: "announced-before-its-flush",
     rule: "8",
     why: "a row is no orphan once it is announced",

@@ -233,7 +233,9 @@ describe("the state of a cluster", () => {
 
   it("names the recipients of sloppy writes whose partition has moved, and not their former home", () => {
     const keeper = { copiesHeld: [{ nodeId: "eu-4", count: 80 }], copyRecipients: ["eu-1", "eu-2"] };
-    const { risks } = statusOf({ ...layoutOf({ eu: 5 }), leaving: [5] }, ["eu-2", "eu-4"], { "eu-5": keeper });
+    const { risks } = statusOf({ ...layoutOf({ eu: 5 }), leaving: [5] }, ["eu-2", "eu-4"], {
+      "eu-5": keeper,
+    });
     const stalled = risks.find(({ kind }) => kind === "RISK_KIND_MOVE_STALLED");
     expect(stalled?.message.match(/eu-\d/g)).toEqual(["eu-2"]);
   });
