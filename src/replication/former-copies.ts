@@ -16,7 +16,7 @@ import type { WriteCoordinator } from "./writes/write-coordinator.js";
 const LAYOUTS_TO_RETURN = 2;
 
 interface Parts {
-  readonly downPeers: Pick<DownPeers, "save">;
+  readonly downPeers: Pick<DownPeers, "clocksForgotten">;
   readonly peerClocks: PeerClocks;
   readonly sources: Pick<Sources, "forget">;
   readonly statements: Statements;
@@ -65,7 +65,8 @@ export class FormerCopies {
       for (const partition of view.partitionsSharedBy(self.number, member))
         filled.push({ member, partition });
     for (const { member, partition } of filled) this.#forget(member, partition, next.version);
-    this.#parts.downPeers.save(new Set(filled.map(({ member }) => member)));
+    for (const peer of new Set(filled.map(({ member }) => member)))
+      this.#parts.downPeers.clocksForgotten(peer);
   }
 
   /**

@@ -161,9 +161,13 @@ export class DownPeers {
     this.#environment.commit.put(peerKey(member), undefined);
   }
 
-  /** Stores what is known of these peers in the batch of this turn. */
-  save(members: Iterable<number>): void {
-    for (const member of members) this.#save(member);
+  /**
+   * This node has forgotten clocks of a peer because of a layout. That is stored in the batch of this turn. The hints stay pending, because the
+   * peer need not have lost anything, and the log is still kept for it.
+   */
+  clocksForgotten(member: number): void {
+    this.#away.get(member)?.known.clear();
+    this.#save(member);
   }
 
   /** @param copiesHeld how many copies of sloppy writes this node keeps for a member */
@@ -365,7 +369,7 @@ export class DownPeers {
   }
 
   #saveChanged(): void {
-    this.save(this.#peerClocks.takeChanged());
+    for (const member of this.#peerClocks.takeChanged()) this.#save(member);
   }
 
   #sharedWith(member: number): readonly number[] {

@@ -385,6 +385,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "partition-handed-over-unflushed": { file: "test/simulation/unflushed-handovers.test.ts" },
   "snapshot-floor-beside-its-clock": { file: "test/unit/replica/partition-snapshot.test.ts" },
   "dropped-partition-searched": { file: "test/simulation/reads-of-dropped-copies.test.ts" },
+  "hints-dropped-with-a-clock": { file: "test/unit/replication/hints/down-peers.test.ts" },
   "held-answers-starve": { file: "test/simulation/full-queues.test.ts" },
   "held-beyond-the-deadline": { file: "test/simulation/full-queues.test.ts" },
   "full-link-leads-to-another-region": { file: "test/simulation/full-queues.test.ts" },

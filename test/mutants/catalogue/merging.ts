@@ -664,6 +664,18 @@ export const MERGING: readonly Mutant[] = [
     ],
   },
   {
+    name: "hints-dropped-with-a-clock",
+    rule: "25",
+    why: "a peer without a known clock has lost its store",
+    edits: [
+      {
+        file: "src/replication/hints/down-peers.ts",
+        find: "this.#away.get(member)?.known.clear();",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "announced-before-its-flush",
     rule: "8",
     why: "a row is no orphan once it is announced",

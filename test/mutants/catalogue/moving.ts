@@ -664,8 +664,8 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/former-copies.ts",
-        find: "this.#parts.downPeers.save(new Set(filled.map(({ member }) => member)));",
-        replace: "",
+        find: "this.#parts.downPeers.clocksForgotten(peer);",
+        replace: "void peer;",
       },
     ],
   },

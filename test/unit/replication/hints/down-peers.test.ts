@@ -204,6 +204,14 @@ describe("a peer that returns", () => {
     expect(hints()).toMatchObject({ created: 10, dropped: 7, pending: 3 });
   });
 
+  it("keeps its hints if only this node has forgotten its clock", () => {
+    const { hints, peerClocks, peers, stored } = withSevenHints();
+    peerClocks.forget(0, 2);
+    peers.clocksForgotten(2);
+    expect(hints()).toMatchObject({ dropped: 0, pending: 7 });
+    expect(stored()?.counters).toEqual([0, 0]);
+  });
+
   it("has the hints of all its absences summed up", () => {
     const { hints, holds, lose, node } = withSevenHints();
     for (const counter of [10, 12]) {
