@@ -34,7 +34,7 @@ const ANSWER_MS_MAX = 600_000;
 const JOINED_AT_ONCE = 200;
 /** Copies that it looks at in one turn. All of them may wait for a replica that is away. */
 const LOOKED_AT_ONCE = 2_000;
-/** Copies for each home that it looks at for a report. Those that can be delivered soon make room for those that wait. */
+/** A report looks at this many copies for each home. That is enough, because soon only the copies are left that wait for an absent member. */
 const REPORTED_MAX = 200;
 
 interface UnderWay {
@@ -87,7 +87,7 @@ export class Fallback {
     this.#handHome(peer);
   }
 
-  /** The members that are still to get the next copies. After a move, these are not their homes. */
+  /** The members that are still to get the next copies. After a move, these need not be their homes. */
   recipients(): number[] {
     const members = new Set<number>();
     for (const home of this.#copies.homes) {

@@ -88,7 +88,7 @@ export interface FaultStage {
   watchEnds(watch: (node: RunningNode, end: NodeEnd | Error) => void): () => void;
   /** The number of batches that a node has written. */
   batchesOf(node: RunningNode): number;
-  /** Runs `task` when all other faults stop. What it begins must be over after `forMs`, when the time for coming to rest starts to run. */
+  /** Runs `task` when all other faults stop. Its effects must end within `forMs`. The deadline for convergence counts from then. */
   inAftermath(forMs: number, task: () => void): void;
   /**
    * Runs `task` after faults have stopped and the cluster has come to rest. The cluster must repair the damage before
