@@ -35,8 +35,11 @@ export function inspectRows(node: StartedNode, done: RowsInspected): void {
     const replica = error === undefined ? queue.shift() : undefined;
     if (replica === undefined) return done(error, error === undefined ? inspected : []);
     const found = emptyInspection(replica.partition);
-    inspected.push(found);
-    new ReplicaInspection(replica, found, next).start();
+    new ReplicaInspection(replica, found, (failure) => {
+      // A partition that has left the node meanwhile was being emptied while it was read.
+      if (replica.isHeld) inspected.push(found);
+      next(failure);
+    }).start();
   };
   next();
 }

@@ -81,6 +81,18 @@ describe("an inspection of rows", () => {
   it("tells of each partition, in their order", () =>
     expect(rowsOf(...pair())).toEqual([undefined, [{ ...NOTHING, partition: 2 }, NOTHING]]));
 
+  it("leaves out a partition that the node gives up meanwhile", () => {
+    const [high, low] = pair();
+    high.put(register("a"));
+    high.settle();
+    const done = vi.fn();
+    inspectRows(nodeOf(high, low), done);
+    high.replica.giveUp();
+    high.replica.copy.discard(() => undefined);
+    high.settle();
+    expect(done.mock.calls).toEqual([[undefined, [{ ...NOTHING, partition: 2 }]]]);
+  });
+
   it("counts tombstones, rows that expire, and the entries of the log", () => {
     const fixture = new ReplicaFixture();
     for (const name of ["a", "b", "c"]) fixture.put(register(name));
