@@ -176,6 +176,7 @@ export class DamageVotes {
     const winner = winnerOf(shown, members, (live) => items.versionOf(live));
     if (items.versionOf(winner) === before) return false;
     // A full sync leaves no trace of a removal in a row that has no record, and does not come back to the row.
+    // The replica does not count as partial if the source has forgotten the actors of all dots that it lacks.
     if ((replica.rows.sync?.passed(rowKey, winner) ?? []).length > 0) return false;
     replica.restore(rowKey, winner);
     this.#environment.counters.add("rows_repaired");

@@ -203,11 +203,6 @@ export const AUDITING: readonly Mutant[] = [
         find: "passed(rowKey, winner)",
         replace: "passed(rowKey, [])",
       },
-      {
-        file: "src/replication/repair/damage-vote.ts",
-        find: "if (replica.isPartial) return false;",
-        replace: "",
-      },
     ],
   },
   {

@@ -371,7 +371,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "heard-before-a-removal": { file: "test/simulation/first-round-trip.test.ts" },
   "doubt-outlasts-a-removal": { file: "test/simulation/first-round-trip.test.ts" },
   "vote-by-a-later-clock": { file: "test/simulation/stalled-repairs.test.ts" },
-  "vote-behind-a-sync": { file: "test/simulation/stalled-repairs.test.ts" },
+  "vote-behind-a-sync": { file: "test/unit/replication/catch-up/catch-up.test.ts" },
   "healed-without-a-pending-write": { file: "test/simulation/stalled-repairs.test.ts" },
   "loss-accepted-across-views": { file: "test/simulation/stalled-repairs.test.ts" },
   "vote-during-a-catch-up": { file: "test/simulation/stalled-repairs.test.ts" },

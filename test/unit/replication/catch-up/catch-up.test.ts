@@ -15,6 +15,7 @@ import { DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
 import { CatchUp } from "../../../../src/replication/catch-up/catch-up.js";
 import { type CatchUpRecord, catchUpKey, openCatchUp } from "../../../../src/replication/catch-up/record.js";
+import { DamageVotes } from "../../../../src/replication/repair/damage-vote.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
@@ -22,6 +23,7 @@ import {
   alike,
   clockAt,
   deltaOf,
+  INCARNATION,
   keysUpTo,
   rowOf,
   ScriptedNode,
@@ -736,4 +738,23 @@ it.each(["its peer stays away", "the node ends"])("a copy that the node serves i
     node.runFor(121_000);
   }
   expect(node.host.armedTimers).toBe(0);
+});
+
+it("a vote does not undo a delete that a full sync has passed, if the source has forgotten its actor", () => {
+  const { answer, catchUp, node } = receiving();
+  const replica = node.replica();
+  node.write(0, ["a"]);
+  node.lose(0, ["a"]);
+  const done = vi.fn();
+  const theirs = shownRow("a", 1).live;
+  new DamageVotes(node.environment).hold({ replica, rowKey: rowOf("a"), peer: 3, theirs, done });
+  // Member 2 shows that the stores of the others went back, to a time before the delete.
+  replica.setDoubt(newDoubt("regressed"));
+  const closed = new VersionVector();
+  closed.close(2, INCARNATION);
+  catchUp.start(replica, 2, closed);
+  answer(BELOW_FLOOR);
+  answer({ kind: "rows", target: closed, clock: closed, floor: closed, rows: [], upTo: rowOf("b") });
+  node.environment.calls.peerDown(2);
+  expect([done.mock.calls, node.present(0, ["a"])]).toEqual([[[false]], []]);
 });
