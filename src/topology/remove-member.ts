@@ -192,9 +192,9 @@ function begunAnew(moves: readonly Move[], since: number): Move[] {
 }
 
 /**
- * The replica sets with another member in the place of the one that is gone. It is one to which the partition moves, because that one
- * may have the data. Otherwise it is the one with the fewest partitions for its capacity, on another host and in another zone than the
- * rest, as far as there is one. All others keep what they have.
+ * The replica sets with another member in the place of the one that is gone. Another host than those of the rest comes first, because two
+ * copies on one host may be a quorum. Then it is one to which the partition moves, because that one may have the data. Otherwise it is the
+ * one with the fewest partitions for its capacity, in another zone than the rest, as far as there is one. All others keep what they have.
  */
 function replaced(
   { moves, replicaSets }: { readonly moves: Layout["moves"]; readonly replicaSets: Layout["replicaSets"] },
@@ -210,8 +210,8 @@ function replaced(
     const present = neighbours.filter(({ number }) => set.includes(number));
     const next = nextSets.get(partition) ?? [];
     const cost = ({ capacity = 1, host, number, zone }: Member): number =>
-      (next.length > 0 && !next.includes(number) ? 4 * SHARED_PLACE : 0) +
-      (present.some((each) => each.host === host) ? 2 * SHARED_PLACE : 0) +
+      (present.some((each) => each.host === host) ? 4 * SHARED_PLACE : 0) +
+      (next.length > 0 && !next.includes(number) ? 2 * SHARED_PLACE : 0) +
       (present.some((each) => each.zone === zone) ? SHARED_PLACE : 0) +
       (loads.get(number) ?? 0) / capacity;
     const [best] = neighbours

@@ -20,7 +20,7 @@ import {
   successorFault,
   withMember,
 } from "../../../src/topology/index.js";
-import { anyCluster, members } from "./clusters.js";
+import { anyCluster, coresOf, member, members } from "./clusters.js";
 
 function layoutOf(nodes: readonly Member[], replicasPerRegion = 3, partitionCount = 32): Layout {
   return createLayout({ clusterId: "test", partitionCount, replicasPerRegion, members: nodes });
@@ -241,4 +241,17 @@ describe("giving members up", () => {
       expect(giveUpMembers(copying, ["n1"]).members.map(({ capacity }) => capacity)).toEqual([1, 1, 0, 0, 0]);
     }
   });
+});
+
+/** Each of these hosts has two cores. */
+function hostsNamed(...hosts: string[]): Member[] {
+  return hosts.flatMap((host) => coresOf(host, 2)).map((place, at) => member(at + 1, place));
+}
+
+it("keeps the copies on different hosts if a host is lost while partitions move between the cores of another one", () => {
+  const capacities = new Map([["a-core-1", 3]]);
+  const moving = applyChange(stageChange(layoutOf(hostsNamed("a", "b", "c", "d")), { capacities }));
+  const lost = ["d-core-1", "d-core-2"];
+  for (const after of [lost.reduce(removeMember, moving), giveUpMembers(moving, lost)])
+    expect(after.replicaSets.filter((set) => countOf(after, set, "eu", "host") < 3)).toEqual([]);
 });
