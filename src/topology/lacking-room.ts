@@ -1,6 +1,6 @@
 /** Whether the data that nodes are to get fits on their disks. The nodes on the cores of one host share a disk. */
 import { groupBy } from "./group-by.js";
-import { hostIdOf } from "./layout-steps.js";
+import { hostIdOf } from "./machines.js";
 
 interface Receiver {
   readonly nodeId: string;

@@ -7,6 +7,7 @@ import { readMembers } from "./check-layout.js";
 import type { Layout, Member, Move, StagedChange } from "./layout.js";
 import { LayoutError } from "./layout-error.js";
 import { readCapacity, readMaxMbps, readReplicasPerRegion } from "./layout-fields.js";
+import { hostIdOf } from "./machines.js";
 import { placeReplicas } from "./placement.js";
 import { hasTakenOver, turnedBack, withFormerCapacities } from "./remove-member.js";
 
@@ -28,11 +29,6 @@ interface LayoutPlan {
   readonly replicasPerRegion: number;
   /** The partitions that get other replicas. */
   readonly moves: readonly Pick<Move, "partition" | "replicas">[];
-}
-
-/** The name of the host if the node runs on one of its cores, as `web` for `web-core-2`. Otherwise the node's own id. */
-export function hostIdOf(nodeId: string): string {
-  return nodeId.replace(/-core-\d+$/, "");
 }
 
 /** A free id, as a cluster of its own would name its nodes. The node `eu-1-core-2` also takes `eu-1`, which is the name of its host. */

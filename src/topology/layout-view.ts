@@ -7,7 +7,7 @@ import { nextMemberNumber } from "./build-layout.js";
 import { groupBy } from "./group-by.js";
 import type { Layout, Member, Move, RemovedMember } from "./layout.js";
 import { LayoutError } from "./layout-error.js";
-import { hostIdOf } from "./layout-steps.js";
+import { machineKeyOf } from "./machines.js";
 import { partitionOf } from "./partition.js";
 import { tieBreak } from "./tie-break.js";
 
@@ -58,8 +58,7 @@ export class LayoutView {
     this.#membersById = new Map(members.map((member) => [member.nodeId, member]));
     this.#membersByRegion = groupBy(members, (member) => member.region);
     this.regions = [...this.#membersByRegion.keys()].sort();
-    // Both have to match: nodes on loopback all have the same `host`, and nodes on different hosts may be named like cores.
-    this.machines = [...groupBy(members, ({ host, nodeId }) => `${hostIdOf(nodeId)} ${host}`).values()];
+    this.machines = [...groupBy(members, machineKeyOf).values()];
     this.#machinesByMember = new Map(
       this.machines.flatMap((machine) => machine.map(({ number }) => [number, machine] as const)),
     );

@@ -6,6 +6,7 @@ import { MEMBER_NUMBER_MAX } from "../causality/index.js";
 import { nextMemberNumber, successor } from "./build-layout.js";
 import type { Layout, Member, Move, StagedChange } from "./layout.js";
 import { LayoutError } from "./layout-error.js";
+import { machineKeyOf } from "./machines.js";
 import { tieBreak } from "./tie-break.js";
 
 /**
@@ -16,7 +17,8 @@ import { tieBreak } from "./tie-break.js";
 export function removeMember(previous: Layout, nodeId: string): Layout {
   const leaving = memberNamed(previous, nodeId);
   if (isBystander(previous, leaving)) return withoutBystander(previous, leaving);
-  const prepared = withLastCopies(withUsefulFormer(previous, [leaving]), [leaving]);
+  const lost = lostWith(previous, leaving);
+  const prepared = withLastCopies(withUsefulFormer(previous, lost), lost);
   const others = withFormerCapacities(prepared.members, prepared.former).filter(
     ({ number, region }) => number !== leaving.number && region === leaving.region,
   );
@@ -28,6 +30,17 @@ export function removeMember(previous: Layout, nodeId: string): Layout {
       `${nodeId} is the last member of region ${leaving.region}; if the region is lost, give it up with "atoll admin layout remove-region ${leaving.region} --lost"`,
     );
   return withoutMember(prepared, leaving);
+}
+
+/**
+ * The cores of a dead host are removed in turn, and the first removal ends the change that is under way. So it has to keep what the later
+ * ones need of that change. The other cores are counted on only if nobody else in the region takes data.
+ */
+function lostWith({ members }: Layout, gone: Member): readonly Member[] {
+  const neighbours = members.filter(({ region }) => region === gone.region);
+  const cores = neighbours.filter((member) => machineKeyOf(member) === machineKeyOf(gone));
+  const hasHeir = neighbours.some((member) => member.capacity !== 0 && !cores.includes(member));
+  return hasHeir ? cores : [gone];
 }
 
 /** Whether a member holds no replica, and gets none. It may still have to hand over what only it has. */

@@ -255,3 +255,41 @@ it("keeps the copies on different hosts if a host is lost while partitions move 
   for (const after of [lost.reduce(removeMember, moving), giveUpMembers(moving, lost)])
     expect(after.replicaSets.filter((set) => countOf(after, set, "eu", "host") < 3)).toEqual([]);
 });
+
+describe("removing the cores of a host in turn, while its data moves to a new host", () => {
+  const lost = ["old-core-1", "old-core-2"];
+  const movingBeside = (others: readonly Member[]): Layout => {
+    const cores = hostsNamed("old", "new").map((each) => ({
+      ...each,
+      capacity: each.host === "old" ? 1 : 0,
+    }));
+    const capacities = new Map(["new-core-1", "new-core-2"].map((nodeId) => [nodeId, 1]));
+    return applyChange(stageChange(layoutOf([...cores, ...others], 1), { capacities, leaving: lost }));
+  };
+
+  it.each([
+    ["it was the only host", []],
+    ["another host stays", members(1, {}, 5)],
+  ])("keeps the last copies of the partitions of all its cores if %s", (_what, others) => {
+    let layout = movingBeside(others);
+    const { moves = [], replicaSets } = layout;
+    const orphaned = moves.filter(({ partition }) => replicaSets[partition]?.every((number) => number <= 2));
+    for (const nodeId of lost) {
+      layout = removeMember(layout, nodeId);
+      const view = new LayoutView(decodeLayout(encodeLayout(layout)));
+      for (const { partition, replicas } of orphaned)
+        expect(view.replicaSet(partition)).toEqual(expect.arrayContaining([...replicas]));
+    }
+  });
+
+  it("does not take the last core for the last member of its region", () => {
+    const after = lost.reduce(removeMember, movingBeside(members(1, { region: "us" }, 5)));
+    expect(new Set(after.replicaSets.flat())).toEqual(new Set([3, 4, 5]));
+  });
+
+  it("lets the other core take over if the region has no other host", () => {
+    const before = layoutOf([...hostsNamed("old"), ...members(1, { region: "us" }, 5)], 1);
+    const after = removeMember(applyChange(stageChange(before, { leaving: lost })), "old-core-1");
+    expect(new Set(after.replicaSets.flat())).toEqual(new Set([2, 5]));
+  });
+});
