@@ -8,6 +8,7 @@ import type {
   PlannedFlow,
   PlannedMember,
 } from "../../client/index.js";
+import { machineKeyOf } from "../../topology/index.js";
 import { type Column, counted, duration, fieldLines, sizeText, tableLines, wholeNumber } from "../table.js";
 import { isMoving } from "./layout-outcome.js";
 
@@ -156,17 +157,24 @@ function riskText({ members, plan, replicasPerRegion }: LayoutReport): string {
     const next = nodes.filter(({ nodeId, partitions }) => (planned.get(nodeId) ?? partitions) > 0);
     return {
       name,
-      before: Math.min(replicasPerRegion, holders.length),
-      after: Math.min(plan.replicasPerRegion, next.length),
+      before: Math.min(replicasPerRegion, disksOf(holders)),
+      after: Math.min(plan.replicasPerRegion, disksOf(next)),
+      hasCores: disksOf(next) < next.length,
     };
   });
   const copies = (time: "before" | "after"): number => regions.reduce((sum, region) => sum + region[time], 0);
   if (copies("after") === 1 && copies("before") > 1)
     return 'one copy of the data is left, and the loss of a disk loses data. Run "atoll admin repair --full" at each node that stays first, while damage can still heal';
   const tight = regions.filter(({ after, before }) => before >= 3 && after > 0 && after < 3);
+  const lost = tight.some(({ hasCores }) => hasCores) ? "host" : "node";
   return tight.length === 0
     ? ""
-    : `the loss of one node leaves partitions without a quorum in ${tight.map(({ name }) => name).join(", ")}`;
+    : `the loss of one ${lost} leaves partitions without a quorum in ${tight.map(({ name }) => name).join(", ")}`;
+}
+
+/** The cores of a host share a disk, so their copies count as one. */
+function disksOf(members: readonly LayoutMember[]): number {
+  return new Set(members.map(machineKeyOf)).size;
 }
 
 /** A plan that cannot be applied tells no number of copies. */

@@ -301,6 +301,27 @@ it.each([
   expect(linesOf(layout).filter((line) => line.startsWith("less safe"))).toEqual(lines);
 });
 
+/** Each node becomes a host with two cores. */
+function withCores({ members, plan, ...rest }: typeof LAYOUT): typeof LAYOUT {
+  const split = <Node extends { nodeId: string }>(node: Node): Node[] =>
+    [1, 2].map((core) => ({ ...node, nodeId: `${node.nodeId}-core-${core}` }));
+  return {
+    ...rest,
+    members: members.flatMap(split),
+    plan: plan && { ...plan, members: plan.members.flatMap(split) },
+  };
+}
+
+it.each([
+  ["one host", ["eu-1"], [ONE_COPY]],
+  ["two hosts", ["eu-1", "eu-2"], [NO_SPARE.replace("node", "host")]],
+  ["three hosts", ["eu-1", "eu-2", "eu-3"], []],
+])("counts the copies on the cores of a host as one in a plan that leaves %s", (_left, staying, lines) => {
+  expect(linesOf(withCores(shrunk(0, staying))).filter((line) => line.startsWith("less safe"))).toEqual(
+    lines,
+  );
+});
+
 it("names no version to apply while a move makes new ones", () => {
   const lines = linesOf({ ...shrunk(0, ["eu-1"]), moving: { copy: 1, both: 0, leave: 0 } });
   expect(lines).toContain(
