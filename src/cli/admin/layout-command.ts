@@ -8,6 +8,7 @@ import { failureOf, withAnyAdmin } from "../client-session.js";
 import { CommandFailure, EXIT, failed, printDocument, usageError } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
+import { counted } from "../table.js";
 import { failUnconfirmedFirst, type RemovalOptions, removeDead } from "./dead-removal.js";
 import { type AskedNode, askedNode, isMember, layoutElsewhere } from "./layout-departure.js";
 import { adding, checkNames, nodesNamed, replacing } from "./layout-edits.js";
@@ -419,6 +420,7 @@ async function moved(
   const { movePollMs } = await import("../../../cluster/index.js");
   let total = 0;
   let last: LayoutReport | undefined;
+  let moves = planned?.moves;
   let wait = { text: "", sinceMs: 0, isTold: false };
   let isHeldUp = false;
   const begunAtMs = performance.now();
@@ -426,6 +428,7 @@ async function moved(
   for (let failures = 0; ; await pause(movePollMs(performance.now() - begunAtMs))) {
     try {
       last = notOlder(await describe(admin, options), last?.version ?? version);
+      moves ??= last.moves;
       const awaited = awaitedText(last);
       // The others stop talking to a node that has left, so in its last moments it may take them for dead.
       isHeldUp = awaited !== "" && awaited === wait.text && hearsEnough(last);
@@ -446,7 +449,10 @@ async function moved(
       // A partition has taken over two of its three steps when its next replicas serve alone.
       const done = total - copy - both - leave + both / 3 + (2 * leave) / 3;
       bar.update(Math.floor(done), total === 0 ? 1 : done / total);
-      if (!isUnderWay(last)) return { layout: last };
+      if (!isUnderWay(last)) {
+        await checkArrival(admin, options, moves, last);
+        return { layout: last };
+      }
       if (process.stderr.isTTY !== true && performance.now() - lineAtMs >= PROGRESS_LINE_MS) {
         lineAtMs = performance.now();
         const seconds = Math.round((lineAtMs - begunAtMs) / 1_000);
@@ -458,6 +464,25 @@ async function moved(
       if (++failures > FAILURES_MAX) return await lastOf({ asked, isHeldUp, last, planned }, options, error);
     }
   }
+}
+
+/** Nodes that exchange partitions have as many after an abort as after the move. Only the replica sets tell the two apart. */
+async function checkArrival(
+  admin: AdminClient,
+  { timeout: timeoutMs }: EndpointOptions,
+  moves: LayoutReport["moves"],
+  { version }: LayoutReport,
+): Promise<void> {
+  if (moves.length === 0) return;
+  const sets = await admin.replicaSets(version, { timeoutMs }).catch((error: unknown): string[][] => {
+    // The node may just have left the cluster.
+    if (error instanceof AtollError) return [];
+    throw error;
+  });
+  const stayed = moves.filter(({ from, partition }) =>
+    from.some((nodeId) => sets[partition]?.includes(nodeId)),
+  );
+  if (stayed.length > 0) throw notAsPlanned([`${counted(stayed.length, "partition")} did not move`]);
 }
 
 function isLeavingIn({ members }: LayoutReport, asked: AskedNode): boolean {

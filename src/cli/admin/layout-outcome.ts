@@ -4,6 +4,8 @@ import type { LayoutPlan, LayoutReport } from "../../client/index.js";
 /** What a change is to come to. A plan says that, and so does the layout itself while the change is under way. */
 export interface LayoutGoal {
   readonly replicasPerRegion: number;
+  /** A plan does not tell them. */
+  readonly moves?: LayoutReport["moves"];
   readonly members: readonly Pick<LayoutPlan["members"][number], "capacity" | "isLeaving" | "nodeId">[];
 }
 

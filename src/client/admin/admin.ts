@@ -258,11 +258,24 @@ export class AdminClient implements AsyncDisposable {
 
   /** @internal The result has the client address of each member, by its id. */
   async addresses(options: AdminCallOptions = {}): Promise<ReadonlyMap<string, string>> {
+    const layout = await this.#clientLayout(options);
+    return new Map(layout?.members.map(({ clientAddress, nodeId }) => [nodeId, clientAddress]));
+  }
+
+  /** @internal The result has the ids of the replicas of each partition. It is empty unless the node has the layout of this version. */
+  async replicaSets(version: number, options: AdminCallOptions = {}): Promise<string[][]> {
+    const layout = await this.#clientLayout(options);
+    if (!layout || Number(layout.version) !== version) return [];
+    const ids = new Map(layout.members.map(({ nodeId, number }) => [number, nodeId]));
+    return layout.replicaSets.map(({ members }) => members.flatMap((number) => ids.get(number) ?? []));
+  }
+
+  async #clientLayout(options: AdminCallOptions): Promise<kv.GetLayoutResponse__Output["layout"]> {
     const { path, requestSerialize, responseDeserialize } = kvService.GetLayout;
     const { layout } = await this.#call<kv.GetLayoutResponse__Output>(options, (callOptions, done) =>
       this.#stub.makeUnaryRequest(path, requestSerialize, responseDeserialize, {}, callOptions, done),
     );
-    return new Map(layout?.members.map(({ clientAddress, nodeId }) => [nodeId, clientAddress]));
+    return layout;
   }
 
   /** Closes the connection. Idempotent. */

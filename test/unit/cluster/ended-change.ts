@@ -3,6 +3,7 @@ import { Server, ServerCredentials, type ServiceError, type sendUnaryData, statu
 import { onTestFinished } from "vitest";
 import { describeLayout, layoutRequestOf } from "../../../src/server/admin/layout-calls.js";
 import type { MemberReport } from "../../../src/server/admin/status/member-report.js";
+import { encodeLayout } from "../../../src/server/requests/reply-encoding.js";
 import {
   advanceMoves,
   applyChange,
@@ -38,12 +39,16 @@ export function nodeThatGoesThrough(
   heard: (looks: number) => readonly string[] = () => [],
 ): Promise<string> {
   let looks = 0;
-  return nodeWithLayout("n1", () => {
+  let layout: Layout | undefined;
+  const describe = () => {
     const peers = heard(looks).map((nodeId) => ({ nodeId, isAlive: true }));
-    const layout = layouts[Math.min(looks++, layouts.length - 1)];
+    layout = layouts[Math.min(looks++, layouts.length - 1)];
     if (layout === undefined) throw new Error("no layout was given");
     return describeLayout({ layout, status: () => ({ peers }) as never }, "n1", new Map());
-  });
+  };
+  return nodeWithLayout("n1", describe, undefined, undefined, () =>
+    layout === undefined ? {} : encodeLayout(layout),
+  );
 }
 
 /** Of a cluster that takes plans and applies none. @param asked gets what it is asked for */
@@ -229,7 +234,13 @@ export function nodeThatFallsSilent(
   const { address, waitsFor = [] } = others;
   const describe = () => (answers-- <= 0 ? undefined : { ...leaving(), waitsFor });
   const listed = address === undefined ? [] : [{ nodeId: "n2", clientAddress: address }];
-  return nodeWithLayout(nodeId, describe, undefined, () => 4, listed);
+  return nodeWithLayout(
+    nodeId,
+    describe,
+    undefined,
+    () => 4,
+    () => ({ members: listed }),
+  );
 }
 
 /** This is n2 of that cluster, or a node with the same id in the cluster that is named. */
@@ -249,13 +260,13 @@ async function nodeWithLayout(
   describe: () => admin.DescribeLayoutResponse | undefined,
   refusalOf: (change: admin.ChangeLayoutRequest__Output) => Partial<ServiceError> | null = () => null,
   versionAfter = (): number => 5,
-  members: kv.Member[] = [],
+  forClients = (): kv.Layout => ({}),
   remove: (nodeId: string) => Partial<ServiceError> | null = () => ({ code: status.UNIMPLEMENTED }),
 ): Promise<string> {
   const server = new Server();
   server.addService(kvService, {
     GetLayout: (_call: unknown, done: sendUnaryData<kv.GetLayoutResponse>) =>
-      done(null, { layout: { members } }),
+      done(null, { layout: forClients() }),
   });
   server.addService(adminService, {
     GetStatus: (_call: unknown, done: sendUnaryData<admin.GetStatusResponse>) =>

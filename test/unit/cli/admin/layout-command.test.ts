@@ -337,6 +337,21 @@ describe("layout wait", () => {
       });
     });
 
+    it("fails if it is aborted, although each node was to keep its number of partitions", async () => {
+      const [one = []] = FOUR.replicaSets;
+      const other = FOUR.replicaSets.findIndex((set) => set.some((number) => !one.includes(number)));
+      const moves = [
+        { partition: 0, step: "copy", since: 2, replicas: FOUR.replicaSets[other] ?? [] },
+        { partition: other, step: "copy", since: 2, replicas: one },
+      ] as const;
+      const swapping = { ...FOUR, version: 2, moves };
+      await expect(waited(swapping, abortChange(swapping))).rejects.toMatchObject({
+        exitCode: 1,
+        message: expect.stringContaining("2 partitions did not move"),
+      });
+      expect(await waited(swapping, next(next(next(swapping))))).toMatchObject({ moves: [] });
+    });
+
     it.each([
       ["it goes through all steps", [copying, both, leaving, next(leaving)]],
       ["an abort comes too late to undo anything", [leaving, next(abortChange(leaving))]],
