@@ -468,4 +468,10 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "reopening-makes-a-store": { file: "test/unit/runtime/node/store-place.test.ts" },
   "deleted-store-takes-writes": { file: "test/unit/runtime/node/store-place.test.ts" },
   "older-layout-ends-the-wait": { file: "test/unit/cli/admin/layout-command.test.ts" },
+  "heir-on-a-shared-host": { file: "test/unit/topology/remove-member.test.ts" },
+  "dead-cores-are-heirs": { file: "test/unit/topology/remove-member.test.ts" },
+  "cores-hide-a-removal": { file: "test/unit/server/admin/status/cluster-status.test.ts" },
+  "plan-counts-cores": { file: "test/unit/cli/admin/layout-text.test.ts" },
+  "abort-with-equal-counts": { file: "test/unit/cli/admin/layout-command.test.ts" },
+  "dropped-partition-is-inspected": { file: "test/unit/node/reports/inspection.test.ts" },
 };

@@ -1995,4 +1995,40 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "plan-counts-cores",
+    rule: "layouts",
+    why: "each node of a plan has a disk of its own",
+    edits: [
+      {
+        file: "src/cli/admin/layout-text.ts",
+        find: "new Set(members.map(machineKeyOf)).size",
+        replace: "members.map(machineKeyOf).length",
+      },
+    ],
+  },
+  {
+    name: "abort-with-equal-counts",
+    rule: "layouts",
+    why: "an abort changes how many partitions a node has",
+    edits: [
+      {
+        file: "src/cli/admin/layout-command.ts",
+        find: "stayed.length > 0",
+        replace: "stayed.length < 0",
+      },
+    ],
+  },
+  {
+    name: "dropped-partition-is-inspected",
+    rule: "layouts",
+    why: "a partition stays while its rows are read",
+    edits: [
+      {
+        file: "src/node/reports/inspection.ts",
+        find: "if (replica.isHeld) inspected.push(found);",
+        replace: "inspected.push(found);",
+      },
+    ],
+  },
 ];

@@ -359,4 +359,40 @@ export const REMOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "heir-on-a-shared-host",
+    rule: "layouts",
+    why: "the next replica is the best heir, whatever its host",
+    edits: [
+      {
+        file: "src/topology/remove-member.ts",
+        find: "? 4 * SHARED_PLACE",
+        replace: "? SHARED_PLACE",
+      },
+    ],
+  },
+  {
+    name: "dead-cores-are-heirs",
+    rule: "layouts",
+    why: "the other cores of a dead host will take over",
+    edits: [
+      {
+        file: "src/topology/remove-member.ts",
+        find: "return hasHeir ? cores : [gone];",
+        replace: "return hasHeir ? [gone] : [gone];",
+      },
+    ],
+  },
+  {
+    name: "cores-hide-a-removal",
+    rule: "layouts",
+    why: "three replicas are three copies",
+    edits: [
+      {
+        file: "src/server/admin/status/cluster-status.ts",
+        find: "Math.min(least, disksOf(view, set))",
+        replace: "Math.min(least, set.length)",
+      },
+    ],
+  },
 ];

@@ -3,7 +3,14 @@
  * at what these tell of themselves.
  */
 
-import { hasTakenOver, type Layout, type LayoutView, type Member, viewOf } from "../../../topology/index.js";
+import {
+  hasTakenOver,
+  hostIdOf,
+  type Layout,
+  type LayoutView,
+  type Member,
+  viewOf,
+} from "../../../topology/index.js";
 import { authorityWarning } from "../../config/certificate-faults.js";
 import { awaitedIds } from "./awaited-members.js";
 import { backlogRisks, survivorRisks } from "./catch-up-risks.js";
@@ -144,10 +151,12 @@ function withoutVote(report: MemberReport | undefined): readonly number[] {
   return report === undefined ? [] : [...report.partitionsEmpty, ...report.partitionsInDoubt];
 }
 
-/**
- * Keys are lost with their last copy, wherever that is. What a node is still being filled with is no copy yet. The cores of a host share
- * a disk, so their copies count as one.
- */
+/** The cores of a host share a disk, so their copies count as one. */
+function disksOf(view: LayoutView, members: readonly number[]): number {
+  return new Set(members.map((member) => view.machineOf(member))).size;
+}
+
+/** Keys are lost with their last copy, wherever that is. What a node is still being filled with is no copy yet. */
 function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
   const { members, partitionCount } = view.layout;
   const here = new Map(
@@ -155,15 +164,16 @@ function copyRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
       .filter(({ nodeId }) => alive.has(nodeId))
       .map(({ nodeId, number }) => [number, new Set(reports.get(nodeId)?.partitionsEmpty)]),
   );
-  const disksOf = (some: readonly number[]): number =>
-    new Set(some.map((member) => view.machineOf(member))).size;
   let [none, one, isMeantSo] = [0, 0, true];
   for (let partition = 0; partition < partitionCount; partition++) {
     const replicas = view.replicaSet(partition).filter((member) => view.isVoter(partition, member));
-    const left = disksOf(replicas.filter((member) => here.get(member)?.has(partition) === false));
+    const left = disksOf(
+      view,
+      replicas.filter((member) => here.get(member)?.has(partition) === false),
+    );
     if (left === 0) none++;
     if (left === 1) one++;
-    if (left === 1 && disksOf(replicas) > 1) isMeantSo = false;
+    if (left === 1 && disksOf(view, replicas) > 1) isMeantSo = false;
   }
   const advice =
     here.size === members.length
@@ -210,7 +220,7 @@ function moreCopies(
   const newcomer = apart.find(({ region }) => region === holding[0]?.region) ?? apart[0];
   const hosts = hostsOf(newcomer === undefined ? holding : [...holding, newcomer]);
   const steps = [
-    ...(newcomer === undefined ? [] : [`add ${newcomer.nodeId}`]),
+    ...(newcomer === undefined ? [] : [`add ${hostIdOf(newcomer.nodeId)}`]),
     ...(hosts > replicasPerRegion ? [`replicas ${Math.min(hosts, COPIES_ADVISED)}`] : []),
   ];
   if (steps.length === 0) return "Add nodes on other hosts, or keep backups";
@@ -266,13 +276,10 @@ function quorumRisks(
  */
 function removalRisks({ partitions, partitionsShort, region }: RegionCopies, view: LayoutView): Risk[] {
   const { members, partitionCount, removed = [], replicasPerRegion } = view.layout;
-  const hasLost = removed.some(({ nodeId }) => nodeId.replace(/-\d+$/, "") === region);
+  const hasLost = removed.some(({ nodeId }) => hostIdOf(nodeId).replace(/-\d+$/, "") === region);
   if (partitions === 0 || partitionsShort > 0 || !hasTakenOver(view.layout)) return [];
-  const counts = Array.from(
-    { length: partitionCount },
-    (_, partition) => view.replicasIn(partition, region).length,
-  );
-  const fewest = counts.reduce((least, count) => Math.min(least, count));
+  const sets = Array.from({ length: partitionCount }, (_, partition) => view.replicasIn(partition, region));
+  const fewest = sets.reduce((least, set) => Math.min(least, set.length), Infinity);
   const able = members.filter((member) => member.region === region && member.capacity !== 0).length;
   if (fewest === 0 && able === 0)
     return [
@@ -290,12 +297,14 @@ function removalRisks({ partitions, partitionsShort, region }: RegionCopies, vie
         message: `${region}: data has ${fewest} of ${replicasPerRegion} copies, as after a change that was aborted: plan \`atoll admin layout replicas ${replicasPerRegion}\`, and apply it`,
       },
     ];
-  if (!hasLost || fewest < 2 || fewest >= replicasPerRegion) return [];
+  if (!hasLost) return [];
+  const disks = sets.reduce((least, set) => Math.min(least, disksOf(view, set)), fewest);
+  if (disks < 2 || disks >= replicasPerRegion) return [];
   return [
     {
       kind: "RISK_KIND_NO_SPARE",
       region,
-      message: `${region}: data has ${fewest} of ${replicasPerRegion} copies since a node was removed, and the loss of another one may stop writes at LOCAL_QUORUM: add a node, or plan \`atoll admin layout replicas ${fewest}\` if that is meant`,
+      message: `${region}: data has ${disks} of ${replicasPerRegion} copies since a node was removed, and the loss of another one may stop writes at LOCAL_QUORUM: add a node, or plan \`atoll admin layout replicas ${disks}\` if that is meant`,
     },
   ];
 }

@@ -355,6 +355,22 @@ describe("the state of a cluster", () => {
       ]);
     });
 
+    it("counts two copies once one of three hosts was removed, although the cores keep three", () => {
+      const removed = ["eu-3-core-1", "eu-3-core-2"].reduce(
+        removeMember,
+        coresOf(["eu-1", "eu-2", "eu-3"], 3),
+      );
+      expect(removed.replicaSets[0]).toHaveLength(3);
+      expect(statusOf(removed).risks).toEqual(statusOf(removeMember(layoutOf({ eu: 3 }), "eu-3")).risks);
+    });
+
+    it("advises to add a waiting host as a whole", () => {
+      const both = coresOf(["h1", "h2"], 1);
+      const members = both.members.map((each) => (each.host === "h2" ? { ...each, capacity: 0 } : each));
+      const { risks } = statusOf(createLayout({ ...both, members }));
+      expect(risks[0]?.message).toContain('"atoll admin layout add h2"');
+    });
+
     it("judges a sole host as a sole node", () => {
       expect(statusOf(coresOf(["h1"], 1)).risks).toEqual(statusOf(layoutOf({ eu: 1 })).risks);
     });
