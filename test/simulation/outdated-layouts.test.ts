@@ -150,3 +150,36 @@ it.each([getOf("k"), putOf("k", "new")])(
     expect(cluster.waitFor(pending).kind).not.toBe("failed");
   },
 );
+
+it("a write does not count a peer that had a later layout and comes back emptied", () => {
+  const added = ["us-1", "us-2", "us-3", "ap-1", "ap-2", "ap-3"];
+  const { cluster, connect, delay, split, untilSent } = begin({
+    seed: 1,
+    regions: ["eu", "us", "ap"],
+    nodesPerRegion: 3,
+    waiting: added,
+  });
+  move(cluster, "eu-1", Object.fromEntries(added.map((each) => [each, 1])));
+  cluster.runFor(20);
+  cluster.isolate("eu-1");
+  cluster.runFor(60_000);
+  const [slow, peer] = [cluster.node("eu-1"), cluster.node("eu-2")];
+  expect(peer.api.layout.moves).toBeUndefined();
+
+  // The write reaches both disks. The disk of eu-1 then stands still with the later layout.
+  split(["eu-1", "eu-2"]);
+  delay("eu-1", "eu-2", 50);
+  connect("eu-1", "eu-2");
+  untilSent("eu-1 eu-2 view");
+  const pending = cluster.begin("eu-1", write("counter", ""), { ...QUORUM, timeoutMs: 10_000 });
+  cluster.runFor(25);
+  slow.host.disk.slowFactor = 10_000;
+  cluster.runFor(100);
+  cluster.kill(peer);
+  cluster.wipe(peer);
+  cluster.start(peer);
+  const outcome = cluster.waitFor(pending);
+  slow.host.disk.slowFactor = 1;
+  expect(shown(cluster, "us-1", "counter", QUORUM.consistency)).toBe("");
+  expect(outcome).toMatchObject({ kind: "failed" });
+});

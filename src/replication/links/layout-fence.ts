@@ -7,10 +7,15 @@ export class LayoutFence {
   readonly #present: () => number;
   /** By member, the version by which it goes, as it has said last. */
   readonly #versions = new Map<number, number>();
-  /** The latest of them. */
+  /** The latest of them, and at least `#proven`. */
   #latest = 0;
   /** The version of the last layout that this node has begun to store. */
   #stored = 0;
+  /**
+   * A peer has gone by at least this version, and this node has begun to store such a layout. That stays true if the peer comes back without
+   * its disk, and operations may have counted its answers.
+   */
+  #proven = 0;
   #waiting = new Set<() => void>();
 
   /** @param present the version of the layout that this node goes by */
@@ -20,7 +25,9 @@ export class LayoutFence {
 
   /** A peer goes by this version. Returns true if this node has to get that layout first. */
   note(peer: number, version: number): boolean {
-    if (this.#versions.get(peer) !== version) {
+    const before = this.#versions.get(peer);
+    if (before !== version) {
+      this.#proven = Math.max(this.#proven, Math.min(before ?? 0, this.#stored));
       this.#versions.set(peer, version);
       this.#compare();
     }
@@ -81,7 +88,7 @@ export class LayoutFence {
   }
 
   #compare(): void {
-    this.#latest = Math.max(0, ...this.#versions.values());
+    this.#latest = Math.max(this.#proven, ...this.#versions.values());
     if (this.isBehind) return;
     const tasks = this.#waiting;
     this.#waiting = new Set();

@@ -59,3 +59,15 @@ it("goes on by its own layout once a lost member's word is forgotten", () => {
   fence.forget(1);
   expect([fence.isBehind, done]).toEqual([false, ["by the present layout"]]);
 });
+
+it("waits for the layout on its way to the disk, and for no later one, when a member takes its word back", () => {
+  let present = 2;
+  const fence = new LayoutFence(() => present);
+  fence.note(1, 9);
+  fence.layoutStored(5);
+  fence.correct(1, 1);
+  expect(fence.isBehind).toBe(true);
+  present = 5;
+  fence.layoutChanged([1]);
+  expect(fence.isBehind).toBe(false);
+});
