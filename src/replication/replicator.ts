@@ -547,6 +547,7 @@ export class Replicator {
   }
 
   peerUp(peer: number): void {
+    this.#writes.peerUp(peer);
     this.witness.peerUp(peer);
     this.#antiEntropy.peerUp(peer);
     this.#fallback.peerUp(peer);

@@ -27,6 +27,8 @@ interface PartitionWrites {
 
 export class PendingWrites {
   readonly #partitions = new Map<number, PartitionWrites>();
+  /** By peer, the incarnation of its last link. */
+  readonly #incarnations = new Map<number, number>();
 
   get size(): number {
     let size = 0;
@@ -92,6 +94,16 @@ export class PendingWrites {
     if (writes === undefined || known === undefined || known.counter <= held) return;
     known.counter = held;
     for (const { item, number } of writes.waiting.entries()) if (number > held) item.tracker.withdraw(member);
+  }
+
+  /**
+   * A peer that has restarted may have lost its disk, and may be filled again without a write that is not durable here yet. So its
+   * acknowledgements count no more. The clocks with which its link begins acknowledge anew what it still has.
+   */
+  peerUp(peer: number, incarnation: number): void {
+    if (this.#incarnations.get(peer) === incarnation) return;
+    this.#incarnations.set(peer, incarnation);
+    for (const partition of this.#partitions.keys()) this.withdraw(partition, peer, 0);
   }
 
   #of(partition: number): PartitionWrites {

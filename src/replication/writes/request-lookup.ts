@@ -70,6 +70,8 @@ export class RequestLookup {
   #view: LayoutView;
   /** The replicas that hold the dot. */
   #tracker: QuorumTracker;
+  /** By peer, the incarnation that has said that it holds the dot. A later one may have lost its disk, and is asked again. */
+  readonly #holders = new Map<number, number>();
   #found: Found | undefined;
   /** Whether the answer of this node waits for its disk. */
   #isFlushing = false;
@@ -141,6 +143,12 @@ export class RequestLookup {
     if (found === "nothing-to-do") return this.#end({ kind: "nothing-to-do", member: peer });
     this.#found ??= found;
     this.#tracker.succeed(peer);
+    this.#holders.set(peer, this.#environment.liveness.incarnationOf(peer));
+  }
+
+  #forgetRestarted(): void {
+    for (const [peer, incarnation] of this.#holders)
+      if (incarnation < this.#environment.liveness.incarnationOf(peer)) this.#tracker.withdraw(peer);
   }
 
   #tickLater(): void {
@@ -168,6 +176,7 @@ export class RequestLookup {
 
   /** Ends the lookup if the answers so far are enough. */
   #conclude(): void {
+    this.#forgetRestarted();
     if (this.#done === undefined || this.#isFlushing) return;
     const { fence, self } = this.#environment;
     if (!this.#followLayout()) return this.#beginAnew();

@@ -194,6 +194,11 @@ export class WriteCoordinator {
     this.#pending.withdraw(partition, member, held);
   }
 
+  /** See `PendingWrites`. */
+  peerUp(peer: number): void {
+    this.#pending.peerUp(peer, this.#environment.liveness.incarnationOf(peer));
+  }
+
   #lookUp(asked: Write, requestId: string): void {
     const over = this.#fences.retries.begin(requestId);
     const write: Write = {

@@ -1,0 +1,41 @@
+/** A replica acknowledges a write and restarts, while the disk of the coordinator still works on that write. */
+import { describe, expect, it } from "vitest";
+import { ALL, shown, write } from "./lasting.js";
+import { wired } from "./wiring.js";
+
+describe.each(["write", "retry"] as const)("a %s", (attempt) => {
+  /** Only eu-2 has the second add on its disk, and is killed. */
+  function begin() {
+    const { cluster, split } = wired({ seed: 1, regions: ["eu"], nodesPerRegion: 3 });
+    const [slow, peer] = [cluster.node("eu-1"), cluster.node("eu-2")];
+    const add = write("counter", "");
+    cluster.execute(slow, add, { consistency: ALL });
+    split(["eu-3"]);
+    cluster.runFor(10_000);
+    slow.host.disk.slowFactor = 3_000;
+    const options = { requestId: "ab".repeat(16), timeoutMs: 30_000 };
+    if (attempt === "retry") cluster.execute(slow, add, { ...options, timeoutMs: 100 });
+    const pending = cluster.begin("eu-1", add, { ...options, isRetry: attempt === "retry" });
+    cluster.runFor(100);
+    slow.host.disk.slowFactor = 1;
+    expect(shown(cluster, "eu-2", "counter")).toBe("2");
+    cluster.kill(peer);
+    return { cluster, peer, pending };
+  }
+
+  it("does not count a replica that was emptied since its answer", () => {
+    const { cluster, peer, pending } = begin();
+    cluster.wipe(peer);
+    cluster.healAll();
+    cluster.start(peer);
+    expect(cluster.waitFor(pending).kind).toBe("written");
+    cluster.isolate("eu-1");
+    expect(shown(cluster, "eu-3", "counter", { level: "QUORUM" })).toBe("2");
+  });
+
+  it("counts a replica that comes back with its disk", () => {
+    const { cluster, peer, pending } = begin();
+    cluster.start(peer);
+    expect(cluster.waitFor(pending).kind).toBe("written");
+  });
+});
