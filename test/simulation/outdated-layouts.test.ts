@@ -64,34 +64,43 @@ describe("a doubt does not end", () => {
   });
 });
 
-it("a backup does not count a peer whose later layout was forgotten", () => {
-  const shape = { regions: ["eu", "us"], nodesPerRegion: 4, waiting: ["eu-4", "us-4"] };
-  const { cluster, connect, split, untilSent } = begin({ seed: 1, ...shape });
-  split(["eu-1", "us-1"]);
-  cluster.runFor(15_000);
-  moveAndWait(cluster, "eu-2", { "eu-1": 0, "eu-4": 1 });
-  cluster.runFor(5_000);
-  cluster.isolate("eu-2");
-  cluster.runFor(10_000);
-  expect(cluster.put("eu-3", "k", "new").kind).toBe("written");
+it.each(["was forgotten", "went with its disk"])(
+  "a backup does not count a peer whose later layout %s",
+  (fate) => {
+    const shape = { regions: ["eu", "us"], nodesPerRegion: 4, waiting: ["eu-4", "us-4"] };
+    const { clog, cluster, connect, split, untilSent } = begin({ seed: 1, ...shape });
+    split(["eu-1", "us-1"]);
+    cluster.runFor(15_000);
+    moveAndWait(cluster, "eu-2", { "eu-1": 0, "eu-4": 1 });
+    cluster.runFor(5_000);
+    cluster.isolate("eu-2");
+    cluster.runFor(10_000);
+    expect(cluster.put("eu-3", "k", "new").kind).toBe("written");
 
-  const { api, host } = cluster.node("eu-1");
-  host.disk.slowFactor = 200;
-  connect("eu-1", "eu-2");
-  untilSent("eu-2 eu-1 layout");
-  let read: PartitionReadHandle | Failure | undefined;
-  api.readPartition(
-    { partition: 0, since: undefined, bucket: undefined, prefix: Buffer.alloc(0) },
-    (begun) => {
-      read = begun;
-    },
-  );
-  cluster.runFor(10);
-  cluster.kill(cluster.node("eu-2"));
-  cluster.waitUntil("the backup is answered", () => read !== undefined);
-  host.disk.slowFactor = 1;
-  expect(read).toMatchObject({ kind: "failed", reason: "NOT_READY" });
-});
+    const { api, host } = cluster.node("eu-1");
+    host.disk.slowFactor = fate === "was forgotten" ? 200 : 3_000;
+    connect("eu-1", "eu-2");
+    untilSent("eu-2 eu-1 layout");
+    let read: PartitionReadHandle | Failure | undefined;
+    api.readPartition(
+      { partition: 0, since: undefined, bucket: undefined, prefix: Buffer.alloc(0) },
+      (begun) => {
+        read = begun;
+      },
+    );
+    cluster.runFor(10);
+    const peer = cluster.node("eu-2");
+    cluster.kill(peer);
+    if (fate === "went with its disk") {
+      clog("eu-1", "us-1", 1_500);
+      cluster.wipe(peer);
+      cluster.start(peer);
+    }
+    cluster.waitUntil("the backup is answered", () => read !== undefined);
+    host.disk.slowFactor = 1;
+    expect(read).toMatchObject({ kind: "failed", reason: "NOT_READY" });
+  },
+);
 
 it("a counter is not reclaimed by a survey of the old replica set", () => {
   const waiting = ["ap-1", "ap-2", "ap-3"];
