@@ -677,4 +677,28 @@ export const DOUBTING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "emptied-peer-still-counts",
+    rule: "1",
+    why: "a peer that has acknowledged a write has it for good",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "    this.#writes.peerUp(peer);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "emptied-peer-counts-for-a-retry",
+    rule: "1",
+    why: "a peer that has found a request has its write for good",
+    edits: [
+      {
+        file: "src/replication/writes/request-lookup.ts",
+        find: "    this.#forgetRestarted();\n",
+        replace: "    void this.#forgetRestarted;\n",
+      },
+    ],
+  },
 ];

@@ -2031,4 +2031,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "fence-lifted-by-an-emptied-peer",
+    rule: "25",
+    why: "a peer that names an earlier layout was wrong about the later one",
+    edits: [
+      {
+        file: "src/replication/links/layout-fence.ts",
+        find: "Math.max(this.#proven, ...",
+        replace: "Math.max(0, ...",
+      },
+    ],
+  },
 ];
