@@ -39,6 +39,21 @@ it("waits longer for a layout of many partitions, and fetches it from one node",
   expect([nodes[0]?.isAvoided, cluster.node("eu-2").received]).toEqual([false, []]);
 });
 
+it("gets the layout from another host if the first one is away with more cores than there are attempts", async () => {
+  const cluster = await FakeCluster.start({ eu: 2 });
+  const [away, alive] = [cluster.node("eu-1"), cluster.node("eu-2")];
+  away.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "NOT_READY" };
+  const terms = { security: credentials.createInsecure(), pipelineTo: undefined };
+  const nodes = [away, alive].flatMap(({ address, nodeId }) =>
+    Array.from({ length: 16 }, (_, at) => new NodeHandle(`${nodeId}-core-${at + 1}`, "eu", address, terms)),
+  );
+  for (const node of nodes) onTestFinished(() => node.close());
+  const budget = new RetryBudget(RETRY_BUDGET_LIMITS, 0);
+  const source = new LayoutSource([away.address], terms, budget, new AbortController().signal);
+  expect(await source.newerLayout(nodes, { clusterId: cluster.clusterId, version: 0n })).toBeDefined();
+  expect(await source.layoutInTurn(nodes, cluster.clusterId)).toBeDefined();
+});
+
 describe("an endpoint that is a balancer", () => {
   /** Timers run only when the test says so. */
   function fetchFrom(address: string): ReturnType<typeof fetchFirstLayout> {
