@@ -1,5 +1,6 @@
 /** The state of the whole cluster as people read it: one line that says whether it is safe, then why not, then each region. */
 import type { ClusterStatus, MemberStatus, NodeStatus, RegionStatus, Risk } from "../../client/index.js";
+import { hostIdOf } from "../../topology/index.js";
 import { type Column, duration, fieldLines, tableLines, wholeNumber } from "../table.js";
 
 const COLUMNS: readonly Column[] = [
@@ -141,11 +142,15 @@ function upkeepLines(members: readonly MemberStatus[]): string[] {
 
 /** Nodes that have written nothing of late have no figure. A disk that stands still is among the risks. */
 function diskFields(members: readonly MemberStatus[]): [string, string][] {
-  const [slowest, next] = members
+  const [slowest, ...rest] = members
     .filter(({ commitMs }) => commitMs > 0)
     .sort((one, other) => other.commitMs - one.commitMs);
   if (slowest === undefined) return [];
-  const compared = next === undefined ? "" : `, at most ${duration(next.commitMs)} at the others`;
+  // The cores of a host share a disk, so they are slow together.
+  const apart = rest.filter(({ nodeId }) => hostIdOf(nodeId) !== hostIdOf(slowest.nodeId));
+  const [next] = apart;
+  const others = apart.length < rest.length ? "other hosts" : "the others";
+  const compared = next === undefined ? "" : `, at most ${duration(next.commitMs)} at ${others}`;
   return [["disk write", `${duration(slowest.commitMs)} at the slowest node (${slowest.nodeId})${compared}`]];
 }
 

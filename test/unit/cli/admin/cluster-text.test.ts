@@ -52,6 +52,15 @@ it("names the node with the slowest disk, among those that have written of late"
   expect(upkeepOf(slow, idle)[2]).toBe("disk write   850 ms at the slowest node (eu-2)");
 });
 
+it("compares the slowest disk with those of other hosts, and not with itself at another core", () => {
+  const cores = [member("eu-1-core-1", { commitMs: 850 }), member("eu-1-core-2", { commitMs: 840 })];
+  const slowest = "disk write   850 ms at the slowest node (eu-1-core-1)";
+  expect(upkeepOf(...cores, member("eu-2-core-1", { commitMs: 40 }))[2]).toBe(
+    `${slowest}, at most 40 ms at other hosts`,
+  );
+  expect(upkeepOf(...cores)[2]).toBe(slowest);
+});
+
 it("says nothing of hints and audits where no node has another one", () => {
   expect(upkeepOf(member("eu-1", { auditAgeMs: 0 }))).toEqual([]);
   expect(upkeepOf(member("eu-1", { version: "" }), member("eu-2", { version: "" }))).toEqual([]);
