@@ -6,7 +6,7 @@ import {
   type LayoutMember,
   type LayoutReport,
 } from "../../client/index.js";
-import { groupBy, withBytesLacking } from "../../topology/index.js";
+import { groupBy, machineKeyOf, withBytesLacking } from "../../topology/index.js";
 import type { EndpointOptions } from "../client-options.js";
 import { confirmRemoval, requireTerminal } from "../confirm-removal.js";
 import { nodesNamed } from "./layout-edits.js";
@@ -99,7 +99,8 @@ function warningOfRoom(
 
 /**
  * Estimates how many partitions each node gets, because no node tells the layout after a removal beforehand. Each partition goes to the node
- * of the region that has the fewest for its capacity. Where each zone has one copy, it stays in its zone.
+ * of the region that has the fewest for its capacity. Where each zone has one copy, it stays in its zone. A host whose cores have
+ * all partitions between them gets more only if no other host can take them.
  */
 function partitionsTakenOver(layout: LayoutReport, gone: readonly string[]): ReadonlyMap<string, number> {
   const { members, moves, partitionCount, replicasPerRegion } = layout;
@@ -118,8 +119,12 @@ function partitionsTakenOver(layout: LayoutReport, gone: readonly string[]): Rea
     const ofZone = staying.filter(({ zone }) => zone === dead.zone);
     const zones = new Set(staying.map(({ zone }) => zone));
     const takers = zones.size === replicasPerRegion && ofZone.length > 0 ? ofZone : staying;
+    const hosts = [...groupBy(takers, machineKeyOf).values()];
     for (let left = heldBy(dead); left > 0; left--) {
-      const [next] = takers
+      const lacking = hosts.filter(
+        (cores) => cores.reduce((sum, core) => sum + heldBy(core), 0) < partitionCount,
+      );
+      const [next] = (lacking.length > 0 ? lacking.flat() : takers)
         .filter((member) => heldBy(member) < partitionCount)
         .sort((a, b) => heldBy(a) / a.capacity - heldBy(b) / b.capacity);
       if (next !== undefined) taken.set(next.nodeId, (taken.get(next.nodeId) ?? 0) + 1);

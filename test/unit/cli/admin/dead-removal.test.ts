@@ -128,3 +128,19 @@ it("warns of a host whose disk has room for what each of its cores gets, and not
     "removed",
   ]);
 });
+
+it("expects the other hosts to take over if the cores of one have all partitions between them", async () => {
+  const cores = Object.fromEntries([1, 2, 3, 4].map((core) => [`a-core-${core}`, ["", 4, 50] as const]));
+  expect(await removalAmong({ ...cores, b: ["", 11, 1], c: ["", 11, 50], dead: ["", 10, 0] })).toEqual([
+    expect.stringMatching(/^warning: b is to get about 5.0 GiB, [^;]*$/),
+    "removed",
+  ]);
+});
+
+it("expects second copies on the hosts that are left if each has all partitions", async () => {
+  const cores = { "a-core-1": ["", 8, 1], "a-core-2": ["", 8, 1] } as const;
+  expect(await removalAmong({ ...cores, b: ["", 16, 0], dead: ["", 16, 0] })).toEqual([
+    expect.stringMatching(/^warning: a-core-1 is to get about 8.0 GiB, /),
+    "removed",
+  ]);
+});
