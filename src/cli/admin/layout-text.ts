@@ -8,7 +8,7 @@ import type {
   PlannedFlow,
   PlannedMember,
 } from "../../client/index.js";
-import { machineKeyOf } from "../../topology/index.js";
+import { hostIdOf, machineKeyOf } from "../../topology/index.js";
 import { type Column, counted, duration, fieldLines, sizeText, tableLines, wholeNumber } from "../table.js";
 import { isMoving } from "./layout-outcome.js";
 
@@ -305,10 +305,17 @@ function ifDead(members: LayoutReport["members"], away: readonly string[]): stri
   const lost = members.find(({ nodeId, region }) => away.includes(nodeId) && !alive.has(region));
   const unheard = members.filter(({ isAlive }) => !isAlive).map(({ nodeId }) => nodeId);
   const isMinority = 2 * unheard.length > members.length;
-  const nodes = isMinority ? `${unheard.join(" ")} --lost` : away.length === 1 ? away[0] : "NODE";
+  const nodes = isMinority ? `${unheard.join(" ")} --lost` : nameToRemove(members, away);
   const command =
     lost === undefined ? `remove-member ${nodes}` : `layout remove-region ${lost.region} --lost`;
   return isMinority
     ? `this node hears no majority, so ask another one, or start them again; if all are gone for good: atoll admin ${command}`
     : `start it again, or read its log, which may tell of a full disk; if it is gone for good: atoll admin ${command}`;
+}
+
+/** A dead host is removed as a whole. The partitions of a single core might go to its other cores, which are dead, too. */
+function nameToRemove(members: LayoutReport["members"], away: readonly string[]): string {
+  const running = new Set(members.filter(({ isAlive }) => isAlive).map(({ nodeId }) => hostIdOf(nodeId)));
+  const [name, ...more] = new Set(away.map((id) => (running.has(hostIdOf(id)) ? id : hostIdOf(id))));
+  return name === undefined || more.length > 0 ? "NODE" : name;
 }

@@ -148,6 +148,22 @@ it("says for whom a move waits, and why", () => {
 });
 
 it.each([
+  [["web-core-1"], false, "web"],
+  [["web-core-1", "web-core-2"], false, "web"],
+  [["web-core-1"], true, "web-core-1"],
+])(
+  "if a move waits for %j, and the second core is alive: %s, offers to remove %s",
+  (waitsFor, isAlive, name) => {
+    const states = { "eu-1": true, "eu-2": true, "eu-3": true, "web-core-1": false, "web-core-2": isAlive };
+    const members = Object.entries(states).map(([nodeId, state]) => ({
+      ...{ ...MEMBER, isAlive: state },
+      ...{ nodeId, host: "h", capacity: 1, partitions: 256, dataBytes: 0 },
+    }));
+    expect(linesOf({ members, waitsFor })).toContainEqual(expect.stringContaining(`remove-member ${name})`));
+  },
+);
+
+it.each([
   ["an abort if a node is away that only copies", 3, "copy", /remove-member eu-4; .* layout abort\)$/],
   ["no abort if that node serves already", 3, "both", /remove-member eu-4\)$/],
   [
