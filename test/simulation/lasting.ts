@@ -14,7 +14,7 @@ const MEMBER = Buffer.from("m");
 const LEAF = [Buffer.from("leaf")];
 
 /** One key of each type: writes there put `text`, or count 1, enable, or add a member; of a map they assign a leaf. */
-function addressOf(type: TypeName): KeyAddress {
+export function addressOf(type: TypeName): KeyAddress {
   return { type: DataType[type], bucket: "b", key: Buffer.from("k") };
 }
 

@@ -1,6 +1,6 @@
 /** A replica acknowledges a write and restarts, while the disk of the coordinator still works on that write. */
 import { describe, expect, it } from "vitest";
-import { ALL, shown, write } from "./lasting.js";
+import { ALL, addressOf, shown, write } from "./lasting.js";
 import { wired } from "./wiring.js";
 
 describe.each(["write", "retry"] as const)("a %s", (attempt) => {
@@ -38,4 +38,26 @@ describe.each(["write", "retry"] as const)("a %s", (attempt) => {
     cluster.start(peer);
     expect(cluster.waitFor(pending).kind).toBe("written");
   });
+});
+
+it("a read that repairs its own replica does not count one that was emptied since its answer", () => {
+  const { cluster, split } = wired({ seed: 1, regions: ["eu"], nodesPerRegion: 3 });
+  const [slow, peer] = [cluster.node("eu-1"), cluster.node("eu-2")];
+  const add = write("counter", "");
+  cluster.execute(slow, add, { consistency: ALL });
+  split(["eu-3"]);
+  cluster.runFor(10_000);
+  slow.host.disk.slowFactor = 3_000;
+  cluster.execute(slow, add, { timeoutMs: 100 });
+  slow.host.disk.slowFactor = 1;
+  const get = { kind: "get", address: addressOf("counter"), element: [] } as const;
+  const pending = cluster.begin("eu-1", get, { timeoutMs: 30_000 });
+  cluster.runFor(100);
+  cluster.kill(peer);
+  cluster.wipe(peer);
+  cluster.healAll();
+  cluster.start(peer);
+  expect(cluster.waitFor(pending)).toMatchObject({ kind: "counter", value: 2n });
+  cluster.isolate("eu-1");
+  expect(shown(cluster, "eu-3", "counter", { level: "QUORUM" })).toBe("2");
 });

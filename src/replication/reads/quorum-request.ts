@@ -162,7 +162,10 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
       const wasSatisfied = this.#tracker.isSatisfied;
       this.#tracker.succeed(member);
       if (this.#state === "over" || wasSatisfied || !this.#tracker.isSatisfied) return;
-      if (this.#isOutdated) this.#fail(LAYOUT_CHANGED);
+      if (this.#isOutdated) return this.#fail(LAYOUT_CHANGED);
+      // A holder may have lost its disk during the repair, and may have been filled again before another disk had the state.
+      const mayHaveLostIt = this.#isOfThePast();
+      if (mayHaveLostIt) this.#fail(REPLICA_RESTARTED);
       else done();
     };
     const involved = new Set(this.#given().map(({ member }) => member));
