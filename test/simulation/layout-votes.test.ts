@@ -4,6 +4,7 @@ import type { LayoutOutcome, LayoutRequest } from "../../src/node/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import { layoutHash } from "../../src/topology/index.js";
 import { change } from "./moving.js";
+import { wired } from "./wiring.js";
 
 const SHAPE = { regions: ["eu"], nodesPerRegion: 5, partitions: 2 } as const;
 
@@ -378,4 +379,36 @@ it("operators in two regions who overtake each other all get a definite answer",
     cluster.stopAll();
   }
   expect([...kinds]).toEqual(["changed"]);
+});
+
+it("a ballot does not count the promise of a member that was emptied since", () => {
+  const { clog, cluster, connect, until, untilSent } = wired({ seed: 1, ...SHAPE });
+  // Attempts in vain raise the ballot of eu-1 above those of the others.
+  cluster.isolate("eu-1");
+  cluster.runFor(5_000);
+  expect(change(cluster, "eu-1", planning("eu-3", 7)).kind).toBe("failed");
+  connect("eu-1", "eu-2", "eu-3");
+  cluster.runFor(5_000);
+
+  // Only eu-2 promises. It then recalls its votes from the three who have not heard of that ballot.
+  clog("eu-1", "eu-3", 900);
+  const first = ask(cluster, "eu-1", planning("eu-3", 7));
+  cluster.runFor(20);
+  clog("eu-1", "eu-2", 880);
+  clog("eu-2", "eu-1", 880);
+  const emptied = cluster.node("eu-2");
+  cluster.kill(emptied);
+  cluster.wipe(emptied);
+  cluster.start(emptied);
+  untilSent("eu-3 eu-2 vote-reply", "eu-4 eu-2 vote-reply", "eu-5 eu-2 vote-reply");
+  cluster.runFor(5);
+
+  // eu-5 wins a lower ballot, and can tell nobody of it.
+  cluster.cut("eu-5", "eu-3");
+  const second = ask(cluster, "eu-5", planning("eu-4", 9));
+  for (const _ of ["promises", "votes"]) untilSent("eu-2 eu-5 vote-reply", "eu-4 eu-5 vote-reply");
+  for (const voter of ["eu-2", "eu-4"]) clog("eu-5", voter, 10_000);
+  until("both are answered", () => first.outcome !== undefined && second.outcome !== undefined);
+  expect(second.outcome).toMatchObject({ kind: "changed", layout: { version: 2 } });
+  expect(first.outcome).toMatchObject({ kind: "changed", layout: { version: 3 } });
 });

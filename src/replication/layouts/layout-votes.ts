@@ -362,7 +362,7 @@ export class LayoutVotes {
     done: (granted: readonly Answer[] | undefined) => void,
     isEnough: (granted: readonly Answer[]) => boolean = () => true,
   ): void {
-    const { calls, self, timers, view } = this.#environment;
+    const { calls, liveness, self, timers, view } = this.#environment;
     const present = this.#voter.isNear(question.version) ? view.layout : undefined;
     const { emptied, voters } = proposal;
     const isQuorum = (members: readonly number[]): boolean =>
@@ -374,13 +374,18 @@ export class LayoutVotes {
     // Beside an emptied member, a ballot is also won if every other voter grants it or has forgotten its votes.
     let mayBeUnanimous = emptied !== undefined;
     const leftoverVotes: Answer[] = [];
+    // A member that has restarted since its promise may have lost it, and recalled its votes from others who had not promised yet.
+    // One of those is needed here, too, and tells of the new incarnation before it answers.
+    const promisedIn = new Map<number, number>();
+    const mayLackPromise = (): boolean =>
+      [...promisedIn].some(([member, incarnation]) => incarnation < liveness.incarnationOf(member));
     let isOver = false;
     const end = (isWon: boolean): void => {
       if (isOver) return;
       isOver = true;
       timer.cancel();
       for (const id of asked) calls.cancel(id);
-      done(isWon ? [...granted, ...leftoverVotes] : undefined);
+      done(isWon && !mayLackPromise() ? [...granted, ...leftoverVotes] : undefined);
     };
     const timer = timers.after(ANSWER_MS * this.#patience, () => {
       for (const member of open) this.#notAgreed.add(member);
@@ -393,6 +398,7 @@ export class LayoutVotes {
       if (reply?.isGranted === true) {
         granted.push(reply);
         agreed.push(member);
+        if (question.layout.length === 0) promisedIn.set(member, liveness.incarnationOf(member));
       } else if (reply !== undefined) this.#notAgreed.add(member);
       // Other refusals tell of a higher ballot, or of another layout.
       if (
