@@ -230,4 +230,40 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "layout-asked-of-one-host",
+    rule: "layouts",
+    why: "nodes fail one by one",
+    edits: [
+      {
+        file: "src/client/routing/layout-source.ts",
+        find: "hostIdOf(nodeId)).values()",
+        replace: "hostIdOf(nodeId) && nodeId).values()",
+      },
+    ],
+  },
+  {
+    name: "departure-asked-of-one-host",
+    rule: "layouts",
+    why: "one of eight members will answer",
+    edits: [
+      {
+        file: "src/cli/admin/layout-departure.ts",
+        find: " || left.turn - right.turn",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "disk-compared-with-itself",
+    rule: "layouts",
+    why: "each node has a disk of its own",
+    edits: [
+      {
+        file: "src/cli/admin/cluster-text.ts",
+        find: "const [next] = apart;",
+        replace: "const [next] = rest;",
+      },
+    ],
+  },
 ];

@@ -477,4 +477,11 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "emptied-peer-still-counts": { file: "test/simulation/lost-acknowledgements.test.ts" },
   "emptied-peer-counts-for-a-retry": { file: "test/simulation/lost-acknowledgements.test.ts" },
   "fence-lifted-by-an-emptied-peer": { file: "test/simulation/outdated-layouts.test.ts" },
+  "emptied-holder-counts-for-a-repair": { file: "test/simulation/lost-acknowledgements.test.ts" },
+  "lost-promise-counts": { file: "test/simulation/layout-votes.test.ts" },
+  "layout-asked-of-one-host": { file: "test/unit/client/routing/layout-source.test.ts" },
+  "departure-asked-of-one-host": { file: "test/unit/cli/admin/layout-departure.test.ts" },
+  "disk-compared-with-itself": { file: "test/unit/cli/admin/cluster-text.test.ts" },
+  "full-host-takes-over": { file: "test/unit/cli/admin/dead-removal.test.ts" },
+  "one-core-is-advised": { file: "test/unit/cli/admin/layout-text.test.ts" },
 };

@@ -2043,4 +2043,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "lost-promise-counts",
+    rule: "layouts",
+    why: "a promise holds until the ballot ends",
+    edits: [
+      {
+        file: "src/replication/layouts/layout-votes.ts",
+        find: "isWon && !mayLackPromise()",
+        replace: "isWon && (true || !mayLackPromise())",
+      },
+    ],
+  },
 ];

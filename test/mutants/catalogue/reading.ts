@@ -737,4 +737,16 @@ export const READING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "emptied-holder-counts-for-a-repair",
+    rule: "16",
+    why: "a replica that has answered with a row keeps it",
+    edits: [
+      {
+        file: "src/replication/reads/quorum-request.ts",
+        find: "const mayHaveLostIt = this.#isOfThePast();",
+        replace: "const mayHaveLostIt = false;",
+      },
+    ],
+  },
 ];

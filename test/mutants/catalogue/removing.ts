@@ -395,4 +395,28 @@ export const REMOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "full-host-takes-over",
+    rule: "layouts",
+    why: "any core can take a partition over",
+    edits: [
+      {
+        file: "src/cli/admin/dead-removal.ts",
+        find: "lacking.length > 0 ?",
+        replace: "lacking.length < 0 ?",
+      },
+    ],
+  },
+  {
+    name: "one-core-is-advised",
+    rule: "layouts",
+    why: "only the awaited member has to be removed",
+    edits: [
+      {
+        file: "src/cli/admin/layout-text.ts",
+        find: "? id : hostIdOf(id)",
+        replace: "? id : id",
+      },
+    ],
+  },
 ];
