@@ -205,9 +205,9 @@ function begunAnew(moves: readonly Move[], since: number): Move[] {
 }
 
 /**
- * The replica sets with another member in the place of the one that is gone. Another host than those of the rest comes first, because two
+ * The replica sets with another member in the place of the one that is gone. The host with the fewest copies comes first, because the
  * copies on one host may be a quorum. Then it is one to which the partition moves, because that one may have the data. Otherwise it is the
- * one with the fewest partitions for its capacity, in another zone than the rest, as far as there is one. All others keep what they have.
+ * one with the fewest partitions for its capacity, in a zone with the fewest copies. All others keep what they have.
  */
 function replaced(
   { moves, replicaSets }: { readonly moves: Layout["moves"]; readonly replicaSets: Layout["replicaSets"] },
@@ -223,9 +223,9 @@ function replaced(
     const present = neighbours.filter(({ number }) => set.includes(number));
     const next = nextSets.get(partition) ?? [];
     const cost = ({ capacity = 1, host, number, zone }: Member): number =>
-      (present.some((each) => each.host === host) ? 4 * SHARED_PLACE : 0) +
+      present.reduce((sum, each) => sum + (each.host === host ? 4 * SHARED_PLACE : 0), 0) +
       (next.length > 0 && !next.includes(number) ? 2 * SHARED_PLACE : 0) +
-      (present.some((each) => each.zone === zone) ? SHARED_PLACE : 0) +
+      present.reduce((sum, each) => sum + (each.zone === zone ? SHARED_PLACE / present.length : 0), 0) +
       (loads.get(number) ?? 0) / capacity;
     const [best] = neighbours
       .filter((member) => member.capacity !== 0 && !present.includes(member))
@@ -236,7 +236,7 @@ function replaced(
   });
 }
 
-/** Counts for more than any load. */
+/** This counts for more than any load, even when it is divided among the 15 other copies that a region can have. */
 const SHARED_PLACE = 1e6;
 
 /** Capacities as they were before the change that is under way. What a member still holds, it keeps. */

@@ -293,3 +293,13 @@ describe("removing the cores of a host in turn, while its data moves to a new ho
     expect(new Set(after.replicaSets.flat())).toEqual(new Set([2, 5]));
   });
 });
+
+it.each(["host", "zone"] as const)("puts no quorum of five copies into one %s of three", (key) => {
+  const nodes = ["a", "b", "c"].flatMap((name, at) => members(3, { [key]: name, capacity: 1 }, 1 + 3 * at));
+  for (const set of removeMember(layoutOf(nodes, 5), "n1").replicaSets) {
+    const counts = ["a", "b", "c"].map(
+      (name) => nodes.filter((node) => node[key] === name && set.includes(node.number)).length,
+    );
+    expect(counts.sort()).toEqual([1, 2, 2]);
+  }
+});
