@@ -34,12 +34,13 @@ export function removeMember(previous: Layout, nodeId: string): Layout {
 
 /**
  * The cores of a dead host are removed in turn, and the first removal ends the change that is under way. So it has to keep what the later
- * ones need of that change. The other cores are counted on only if nobody else in the region takes data.
+ * ones need of that change. The other cores are counted on only if nobody else in the region takes data, or did before the change.
  */
-function lostWith({ members }: Layout, gone: Member): readonly Member[] {
+function lostWith({ former, members }: Layout, gone: Member): readonly Member[] {
   const neighbours = members.filter(({ region }) => region === gone.region);
   const cores = neighbours.filter((member) => machineKeyOf(member) === machineKeyOf(gone));
-  const hasHeir = neighbours.some((member) => member.capacity !== 0 && !cores.includes(member));
+  const others = neighbours.filter((member) => !cores.includes(member));
+  const hasHeir = [...others, ...withFormerCapacities(others, former)].some(({ capacity }) => capacity !== 0);
   return hasHeir ? cores : [gone];
 }
 

@@ -303,3 +303,12 @@ it.each(["host", "zone"] as const)("puts no quorum of five copies into one %s of
     expect(counts.sort()).toEqual([1, 2, 2]);
   }
 });
+
+it("keeps the last copies of all cores of a dead host while its whole region moves to another one", () => {
+  const old = hostsNamed("a", "b");
+  const before = layoutOf([...old, member(5, { region: "us", capacity: 0 })], 1);
+  const edit = { capacities: new Map([["n5", 1]]), leaving: old.map(({ nodeId }) => nodeId) };
+  const after = ["a-core-1", "a-core-2"].reduce(removeMember, applyChange(stageChange(before, edit)));
+  for (const [partition, set] of before.replicaSets.entries())
+    if (set.every((number) => number <= 2)) expect(new LayoutView(after).replicaSet(partition)).toContain(5);
+});
