@@ -25,11 +25,29 @@ export function removeMember(previous: Layout, nodeId: string): Layout {
   const isHeldByOthers = previous.replicaSets.every(
     (set) => !set.includes(leaving.number) || others.some(({ number }) => set.includes(number)),
   );
-  if (!isHeldByOthers && others.every(({ capacity }) => capacity === 0))
-    throw new LayoutError(
-      `${nodeId} is the last member of region ${leaving.region}; if the region is lost, give it up with "atoll admin layout remove-region ${leaving.region} --lost"`,
-    );
-  return withoutMember(prepared, leaving);
+  if (isHeldByOthers || others.some(({ capacity }) => capacity !== 0))
+    return withoutMember(prepared, leaving);
+  const heirs = holdersAmong(previous, others);
+  if (heirs.length > 0) return withoutMember(withCapacityFor(prepared, heirs), leaving);
+  throw new LayoutError(
+    `${nodeId} is the last member of region ${leaving.region}; if the region is lost, give it up with "atoll admin layout remove-region ${leaving.region} --lost"`,
+  );
+}
+
+/** Those that have data. After an abort, they may have no capacity all the same. */
+function holdersAmong({ moves = [], replicaSets }: Layout, members: readonly Member[]): readonly Member[] {
+  const holders = new Set([...replicaSets.flat(), ...moves.flatMap(({ replicas }) => replicas)]);
+  return members.filter(({ number }) => holders.has(number));
+}
+
+/** These members will have a capacity of 1 once the removal has restored the former capacities. */
+function withCapacityFor(layout: Layout, heirs: readonly Member[]): Layout {
+  const { former } = layout;
+  const capacities = new Map([
+    ...(former?.capacities ?? []),
+    ...heirs.map(({ number }) => [number, 1] as const),
+  ]);
+  return { ...layout, former: { leaving: [], ...former, capacities: [...capacities] } };
 }
 
 /**
@@ -159,13 +177,8 @@ function withLastCopies(layout: Layout, lost: readonly Member[]): Layout {
   const isNeededIn = (region: string): boolean =>
     able.size === 0 || (!able.has(region) && lost.some((member) => member.region === region));
   const needed = staying.filter(({ number, region }) => keepers.has(number) && isNeededIn(region));
-  const capacities = new Map([
-    ...(former?.capacities ?? []),
-    ...needed.map(({ number }) => [number, 1] as const),
-  ]);
   return {
-    ...layout,
-    former: { leaving: [], ...former, capacities: [...capacities] },
+    ...withCapacityFor(layout, needed),
     moves: moves.map((move) => (orphaned.has(move) ? { ...move, step: "leave", since: version + 1 } : move)),
   };
 }

@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
+  abortChange,
   advanceMoves,
   applyChange,
   createLayout,
@@ -311,4 +312,12 @@ it("keeps the last copies of all cores of a dead host while its whole region mov
   const after = ["a-core-1", "a-core-2"].reduce(removeMember, applyChange(stageChange(before, edit)));
   for (const [partition, set] of before.replicaSets.entries())
     if (set.every((number) => number <= 2)) expect(new LayoutView(after).replicaSet(partition)).toContain(5);
+});
+
+it("lets a node take over that an abort has left with data and without capacity", () => {
+  const before = layoutOf([member(1), member(2, { capacity: 0 }), member(3, { region: "us" })], 1);
+  let layout = applyChange(stageChange(before, { capacities: new Map([["n2", 1]]), leaving: ["n1"] }));
+  for (let step = 0; step < 2; step++)
+    layout = advanceMoves(layout, ({ partition }) => partition === 0) ?? layout;
+  for (const set of removeMember(abortChange(layout), "n1").replicaSets) expect(set).toEqual([2, 3]);
 });
