@@ -6,7 +6,7 @@ import { MEMBER_NUMBER_MAX } from "../causality/index.js";
 import { nextMemberNumber, successor } from "./build-layout.js";
 import type { Layout, Member, Move, StagedChange } from "./layout.js";
 import { LayoutError } from "./layout-error.js";
-import { machineKeyOf } from "./machines.js";
+import { hostIdOf, machineKeyOf } from "./machines.js";
 import { tieBreak } from "./tie-break.js";
 
 /**
@@ -29,8 +29,13 @@ export function removeMember(previous: Layout, nodeId: string): Layout {
     return withoutMember(prepared, leaving);
   const heirs = holdersAmong(previous, others);
   if (heirs.length > 0) return withoutMember(withCapacityFor(prepared, heirs), leaving);
+  const [waiting] = others.filter((member) => machineKeyOf(member) !== machineKeyOf(leaving));
+  const otherWay =
+    waiting === undefined
+      ? ""
+      : ` that has data; to keep the region, first plan "atoll admin layout add ${hostIdOf(waiting.nodeId)}" and apply it`;
   throw new LayoutError(
-    `${nodeId} is the last member of region ${leaving.region}; if the region is lost, give it up with "atoll admin layout remove-region ${leaving.region} --lost"`,
+    `${nodeId} is the last member of region ${leaving.region}${otherWay}; if the region is lost, give it up with "atoll admin layout remove-region ${leaving.region} --lost"`,
   );
 }
 

@@ -321,3 +321,10 @@ it("lets a node take over that an abort has left with data and without capacity"
     layout = advanceMoves(layout, ({ partition }) => partition === 0) ?? layout;
   for (const set of removeMember(abortChange(layout), "n1").replicaSets) expect(set).toEqual([2, 3]);
 });
+
+it("tells how a node that waits can take over from the last one with data", () => {
+  const before = layoutOf([member(1), member(2, { capacity: 0 }), member(3, { region: "us" })]);
+  expect(() => removeMember(before, "n1")).toThrow('first plan "atoll admin layout add n2"');
+  const moving = applyChange(stageChange(before, { capacities: new Map([["n2", 1]]) }));
+  for (const set of removeMember(moving, "n1").replicaSets) expect(set).toEqual([2, 3]);
+});
