@@ -107,9 +107,15 @@ export const EPOCH_NUMBERS = 256;
 export function giveUpMembers(previous: Layout, nodeIds: readonly string[]): Layout {
   const version = previous.version + EPOCH_VERSIONS;
   const lost = nodeIds.map((nodeId) => memberNamed(previous, nodeId));
+  const prepared = withLastCopies(withUsefulFormer(previous, lost), lost);
+  const staying = withFormerCapacities(
+    previous.members.filter((member) => !lost.includes(member)),
+    prepared.former,
+  );
+  const heirs = staying.every(({ capacity }) => capacity === 0) ? holdersAmong(previous, staying) : [];
   const left = lost.reduce<Layout>(
     (layout, { nodeId }) => withoutMember(layout, memberNamed(layout, nodeId), previous.moves),
-    { ...withLastCopies(withUsefulFormer(previous, lost), lost), isManaged: true },
+    { ...withCapacityFor(prepared, heirs), isManaged: true },
   );
   const next = nextReplicas(previous.moves);
   const replicaSets = left.replicaSets.map((set, partition) =>

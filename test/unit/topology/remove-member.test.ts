@@ -328,3 +328,9 @@ it("tells how a node that waits can take over from the last one with data", () =
   const moving = applyChange(stageChange(before, { capacities: new Map([["n2", 1]]) }));
   for (const set of removeMember(moving, "n1").replicaSets) expect(set).toEqual([2, 3]);
 });
+
+it("gives up the last member with capacity if another one has all data", () => {
+  const before = layoutOf([member(1), member(2, { capacity: 0 })], 2, 2);
+  const after = giveUpMembers({ ...before, replicaSets: before.replicaSets.map(() => [1, 2]) }, ["n1"]);
+  expect(after).toMatchObject({ members: [{ capacity: 1 }], replicaSets: [[2], [2]] });
+});
