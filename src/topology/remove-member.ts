@@ -57,13 +57,17 @@ function withCapacityFor(layout: Layout, heirs: readonly Member[]): Layout {
 
 /**
  * The cores of a dead host are removed in turn, and the first removal ends the change that is under way. So it has to keep what the later
- * ones need of that change. The other cores are counted on only if nobody else in the region takes data, or did before the change.
+ * ones need of that change. The other cores are counted on only if nobody else in the region has data or capacity, or had capacity
+ * before the change.
  */
-function lostWith({ former, members }: Layout, gone: Member): readonly Member[] {
+function lostWith(layout: Layout, gone: Member): readonly Member[] {
+  const { former, members } = layout;
   const neighbours = members.filter(({ region }) => region === gone.region);
   const cores = neighbours.filter((member) => machineKeyOf(member) === machineKeyOf(gone));
   const others = neighbours.filter((member) => !cores.includes(member));
-  const hasHeir = [...others, ...withFormerCapacities(others, former)].some(({ capacity }) => capacity !== 0);
+  const hasHeir =
+    holdersAmong(layout, others).length > 0 ||
+    [...others, ...withFormerCapacities(others, former)].some(({ capacity }) => capacity !== 0);
   return hasHeir ? cores : [gone];
 }
 

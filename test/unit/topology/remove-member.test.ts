@@ -334,3 +334,11 @@ it("gives up the last member with capacity if another one has all data", () => {
   const after = giveUpMembers({ ...before, replicaSets: before.replicaSets.map(() => [1, 2]) }, ["n1"]);
   expect(after).toMatchObject({ members: [{ capacity: 1 }], replicaSets: [[2], [2]] });
 });
+
+it("keeps the last copies of all cores of a dead host if its only heir has data and no capacity", () => {
+  const idle = [member(3, { capacity: 0 }), member(4, { region: "us", capacity: 0 })];
+  const aborted = { ...layoutOf([...hostsNamed("a"), ...idle], 1, 4), replicaSets: [[1], [2], [3], [3]] };
+  const moving = applyChange(stageChange(aborted, { capacities: new Map([["n4", 1]]) }));
+  const after = ["a-core-1", "a-core-2"].reduce(removeMember, moving);
+  for (const partition of [0, 1]) expect(new LayoutView(after).replicaSet(partition)).toContain(4);
+});
