@@ -307,11 +307,13 @@ it.each(["host", "zone"] as const)("puts no quorum of five copies into one %s of
 
 it("keeps the last copies of all cores of a dead host while its whole region moves to another one", () => {
   const old = hostsNamed("a", "b");
-  const before = layoutOf([...old, member(5, { region: "us", capacity: 0 })], 1);
+  const before = {
+    ...layoutOf([...old, member(5, { region: "us", capacity: 0 })], 1, 2),
+    replicaSets: [[1], [2]],
+  };
   const edit = { capacities: new Map([["n5", 1]]), leaving: old.map(({ nodeId }) => nodeId) };
   const after = ["a-core-1", "a-core-2"].reduce(removeMember, applyChange(stageChange(before, edit)));
-  for (const [partition, set] of before.replicaSets.entries())
-    if (set.every((number) => number <= 2)) expect(new LayoutView(after).replicaSet(partition)).toContain(5);
+  for (const partition of [0, 1]) expect(new LayoutView(after).replicaSet(partition)).toContain(5);
 });
 
 it("lets a node take over that an abort has left with data and without capacity", () => {
