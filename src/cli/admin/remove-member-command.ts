@@ -6,6 +6,7 @@ import {
   AtollError,
   type LayoutReport,
 } from "../../client/index.js";
+import { hostIdOf } from "../../topology/index.js";
 import { addEndpointOptions, LAYOUT_TIMEOUT_MS, ONE_NODE, singleEndpointOf } from "../client-options.js";
 import { withAdmin } from "../client-session.js";
 import { printDocument, usageError } from "../failure.js";
@@ -70,16 +71,19 @@ function checkHost({ members, moves }: LayoutReport, host: string, nodeIds: read
     .filter((nodeId) => nodeIds.includes(nodeId));
   const holdsData = cores.reduce((sum, { partitions }) => sum + partitions, 0) > passing.length;
   const region = cores[0]?.region;
-  const hasHeir = members.some(
-    (member) =>
-      member.region === region &&
-      !cores.includes(member) &&
-      (member.capacity > 0 || member.partitions > 0 || member.isLeaving),
+  const others = members.filter((member) => member.region === region && !cores.includes(member));
+  const hasHeir = others.some(
+    ({ capacity, isLeaving, partitions }) => capacity > 0 || partitions > 0 || isLeaving,
   );
-  if (holdsData && !hasHeir)
-    throw refused(
-      `${host} is the last host with data in region ${region}; if the region is lost, give it up with "atoll admin layout remove-region ${region} --lost"`,
-    );
+  if (!holdsData || hasHeir) return;
+  const waiting = others.find(({ isAlive }) => isAlive);
+  const otherWay =
+    waiting === undefined
+      ? ""
+      : `; to keep the region, first plan "atoll admin layout add ${hostIdOf(waiting.nodeId)}" and apply it`;
+  throw refused(
+    `${host} is the last host with data in region ${region}${otherWay}; if the region is lost, give it up with "atoll admin layout remove-region ${region} --lost"`,
+  );
 }
 
 function refused(why: string): AtollError {

@@ -484,4 +484,9 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "disk-compared-with-itself": { file: "test/unit/cli/admin/cluster-text.test.ts" },
   "full-host-takes-over": { file: "test/unit/cli/admin/dead-removal.test.ts" },
   "one-core-is-advised": { file: "test/unit/cli/admin/layout-text.test.ts" },
+  "any-shared-host-will-do": { file: "test/unit/topology/remove-member.test.ts" },
+  "emptied-region-has-no-heir": { file: "test/unit/topology/remove-member.test.ts" },
+  "holder-without-capacity-is-no-heir": { file: "test/unit/topology/remove-member.test.ts" },
+  "survivors-need-capacity": { file: "test/unit/topology/remove-member.test.ts" },
+  "cores-need-an-heir-with-capacity": { file: "test/unit/topology/remove-member.test.ts" },
 };

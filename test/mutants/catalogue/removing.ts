@@ -419,4 +419,64 @@ export const REMOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "any-shared-host-will-do",
+    rule: "layouts",
+    why: "a host with two copies is no worse than a host with one",
+    edits: [
+      {
+        file: "src/topology/remove-member.ts",
+        find: "sum + (each.host",
+        replace: "sum || (each.host",
+      },
+    ],
+  },
+  {
+    name: "emptied-region-has-no-heir",
+    rule: "layouts",
+    why: "a node that is being emptied takes nothing over",
+    edits: [
+      {
+        file: "src/topology/remove-member.ts",
+        find: "...withFormerCapacities(others, former)",
+        replace: "...withFormerCapacities([], former)",
+      },
+    ],
+  },
+  {
+    name: "holder-without-capacity-is-no-heir",
+    rule: "layouts",
+    why: "a node without capacity has no data",
+    edits: [
+      {
+        file: "src/topology/remove-member.ts",
+        find: "if (heirs.length > 0)",
+        replace: "if (heirs.length < 0)",
+      },
+    ],
+  },
+  {
+    name: "survivors-need-capacity",
+    rule: "layouts",
+    why: "the data is lost with the last node that has capacity",
+    edits: [
+      {
+        file: "src/topology/remove-member.ts",
+        find: "? holdersAmong(previous, staying)",
+        replace: "? []",
+      },
+    ],
+  },
+  {
+    name: "cores-need-an-heir-with-capacity",
+    rule: "layouts",
+    why: "only a node with capacity can follow a dead host",
+    edits: [
+      {
+        file: "src/topology/remove-member.ts",
+        find: "holdersAmong(layout, others).length > 0",
+        replace: "false",
+      },
+    ],
+  },
 ];

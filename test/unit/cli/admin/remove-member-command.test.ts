@@ -27,6 +27,7 @@ async function removeHost(members: readonly (typeof EU)[], refused?: string) {
 it.each([
   ["is the last of its region", [FIRST, SECOND], "remove-region us --lost"],
   ["leaves only a node that waits", [FIRST, SECOND, { ...NEIGHBOUR, ...EMPTY }], "remove-region us --lost"],
+  ["a waiting node could replace", [FIRST, SECOND, { ...NEIGHBOUR, ...EMPTY }], "layout add n2"],
   ["has a core that is alive", [FIRST, { ...SECOND, isAlive: true }, NEIGHBOUR], "web-core-2 is alive"],
 ])("removes no core of a host that %s", async (_name, members, words) => {
   expect(await removeHost(members)).toMatchObject({
