@@ -1,4 +1,5 @@
 /** A seed decides a plan, and each part of it on its own: a change in one leaves the luck of the others alone. */
+import { deepStrictEqual } from "node:assert";
 import { describe, expect, it } from "vitest";
 import { drawPlan } from "../../../src/simulator/draw-plan.js";
 import { FAULTS } from "../../../src/simulator/faults/catalogue.js";
@@ -6,6 +7,7 @@ import { type Action, isFault, type Plan } from "../../../src/simulator/plan/pla
 import { hasSingleCopy } from "../../../src/simulator/plan/shape.js";
 
 const SEEDS = Array.from({ length: 200 }, (_, i) => i + 1);
+const PLANS = SEEDS.map((seed) => drawPlan(seed));
 
 function faultsBut(plan: Plan, name: string): Action[] {
   return plan.actions.filter((action) => isFault(action) && action.fault !== name);
@@ -29,19 +31,22 @@ describe("a plan", () => {
       expect(quiet).toMatchObject(rest);
       // Some faults need limits of their own.
       expect(Object.keys(knobs)).toEqual(expect.arrayContaining(Object.keys(quiet.knobs)));
-      expect(quiet.actions).toEqual(actions.filter((action) => !isFault(action)));
+      deepStrictEqual(
+        quiet.actions,
+        actions.filter((action) => !isFault(action)),
+      );
     }
   });
 
   it("has the same faults of the other kinds when a kind is added", () => {
     const added = "crash";
     const without = FAULTS.filter(({ name }) => name !== added);
-    for (const seed of SEEDS)
-      expect(faultsBut(drawPlan(seed, without), added)).toEqual(faultsBut(drawPlan(seed), added));
+    for (const plan of PLANS)
+      expect(faultsBut(drawPlan(plan.seed, without), added)).toEqual(faultsBut(plan, added));
   });
 
   it("turns a random subset of the kinds on: none, few, and many", () => {
-    const swarms = SEEDS.map((seed) => drawPlan(seed).swarm);
+    const swarms = PLANS.map(({ swarm }) => swarm);
     const sizes = swarms.map(({ length }) => length);
     expect(Math.min(...sizes)).toBeLessThan(2);
     expect(Math.max(...sizes)).toBeGreaterThan(10);
@@ -51,7 +56,7 @@ describe("a plan", () => {
   });
 
   it("has writes that ask for their order where their level takes several regions, and others that do not", () => {
-    const calls = SEEDS.flatMap((seed) => drawPlan(seed).actions).filter((action) => !isFault(action));
+    const calls = PLANS.flatMap(({ actions }) => actions).filter((action) => !isFault(action));
     const puts = calls.filter(({ kind }) => kind === "put");
     const ordered = puts.filter(({ isOrdered }) => isOrdered === true);
     expect(new Set(ordered.map(({ level }) => level))).toEqual(
@@ -64,8 +69,7 @@ describe("a plan", () => {
   it("lets no disk but the victim's lose anything", () => {
     const destructive = new Set(FAULTS.filter((kind) => kind.isDestructive === true).map(({ name }) => name));
     expect(destructive.size).toBeGreaterThan(5);
-    for (const seed of SEEDS) {
-      const { actions, victim } = drawPlan(seed);
+    for (const { actions, victim } of PLANS) {
       for (const action of actions)
         if (isFault(action) && destructive.has(action.fault)) expect(action.node).toBe(victim);
     }
@@ -73,7 +77,7 @@ describe("a plan", () => {
 
   it("begins now and then with a single copy, and then lets no disk lose anything", () => {
     const destructive = FAULTS.filter((kind) => kind.isDestructive === true).map(({ name }) => name);
-    const single = SEEDS.map((seed) => drawPlan(seed)).filter(hasSingleCopy);
+    const single = PLANS.filter(hasSingleCopy);
     expect(single.length).toBeGreaterThan(2);
     for (const { settings, swarm } of single)
       expect([settings.fsync, swarm.filter((name) => destructive.includes(name))]).toEqual(["always", []]);
