@@ -55,6 +55,11 @@ export class SimulatedNetwork implements NetworkPort {
     return new SimulatedTransport(number, this, process);
   }
 
+  /** The incarnation of `peer` with which the node `number` has a link, as that node sees it. */
+  linkedIncarnation(number: number, peer: number): number | undefined {
+    return this.#pluggedIn.get(number)?.helloOf(peer)?.incarnation;
+  }
+
   /** Stops what is sent from a to b, or between both, until it is healed. */
   cut(a: number, b: number, direction: CutDirection = "both"): void {
     this.#path(a, b).cut();

@@ -64,6 +64,12 @@ export class SimulatedTransport implements Transport {
     this.#dialMissing();
   }
 
+  /** The Hello of the peer while the link with it is up. The process that has sent it may have ended since. */
+  helloOf(peer: number): PeerHello | undefined {
+    const end = this.#links.get(peer);
+    return end?.state === "up" ? end.hello : undefined;
+  }
+
   setPeers(peers: readonly PeerAddress[]): void {
     this.#peers = peers;
     for (const number of [...this.#links.keys()]) {

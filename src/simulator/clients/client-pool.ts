@@ -66,7 +66,7 @@ export class ClientPool {
     this.#disks = disks;
     this.#random = random;
     this.#sessions = new ClientSessions(disks.clocks);
-    const checks = new WriteChecks(disks, (actor) => cluster.isRunning(actor));
+    const checks = new WriteChecks(disks, cluster);
     this.#calls = new ClientCalls(cluster, history, requestIdWindowMs, checks, tell);
     this.#lifetimes = new LifetimeClients(this.#calls, history, () => this.#requestId());
     this.#listed = new ListedClients(this.#calls, history, () => this.#requestId());

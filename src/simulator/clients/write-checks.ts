@@ -1,7 +1,8 @@
 /** Checks that apply whenever a client is told that something was written, of any type. */
-import { type Actor, actorMember, type Hlc } from "../../causality/index.js";
+import { actorMember, type Hlc } from "../../causality/index.js";
 import type { Outcome } from "../../replication/index.js";
 import type { LayoutView } from "../../topology/index.js";
+import type { ClusterProcesses } from "../cluster/cluster-processes.js";
 import { checkCopied } from "../invariants/copies.js";
 import { checkDurable } from "../invariants/durability.js";
 import { checkLevel } from "../invariants/levels.js";
@@ -34,13 +35,14 @@ export interface Disks {
   readonly told: ToldWatch;
 }
 
+type Processes = Pick<ClusterProcesses, "isLinked" | "isRunning">;
+
 export class WriteChecks {
   readonly #disks: Disks;
-  readonly #isRunning: (actor: Actor) => boolean;
+  readonly #processes: Processes;
 
-  /** @param isRunning whether the process of an incarnation has not ended */
-  constructor(disks: Disks, isRunning: (actor: Actor) => boolean) {
-    this.#isRunning = isRunning;
+  constructor(disks: Disks, processes: Processes) {
+    this.#processes = processes;
     this.#disks = disks;
   }
 
@@ -64,7 +66,10 @@ export class WriteChecks {
     // A retry cannot ask a removed member for the first attempt. If it finds nothing to do, its answer is not about that dot.
     const isOfRetryAlone = only === undefined && context.length === 0 && hlc !== dot.hlc;
     if (isOfRetryAlone && layouts.latest?.members.every(({ number }) => number !== author)) return;
-    checkDurable(clocks, dot.partition, dot, acksReceived);
+    // A forwarded write and a retry may have been decided elsewhere, and earlier.
+    const isLinked = (peer: number): boolean =>
+      only?.member === author && this.#processes.isLinked(author, peer);
+    checkDurable(clocks, dot.partition, dot, acksReceived, isLinked);
     checkCopied(copies, dot.partition, dot, { isSloppy, fallbackAcks });
     if (!isSloppy && only?.layout === view.layout.version) {
       const regions = [...view.replicaSetByRegion(dot.partition).values()];
@@ -78,7 +83,8 @@ export class WriteChecks {
     }
     // If the author of a forwarded write ends before it has answered, another replica answers, perhaps by the quorum of another region.
     const isTakenOver =
-      only?.member !== author && !(clocks.hasHeld(author, dot.partition, dot) && this.#isRunning(dot.actor));
+      only?.member !== author &&
+      !(clocks.hasHeld(author, dot.partition, dot) && this.#processes.isRunning(dot.actor));
     if (!isSloppy && only !== undefined && !isTakenOver && layouts.latest !== undefined)
       moves.acknowledged(
         { partition: dot.partition, dot, level, acks: acksReceived },

@@ -2,7 +2,7 @@
  * The processes of a simulated cluster. They run the same node code as in production, on virtual time, with faults of
  * nodes and of the links between them.
  */
-import { type Actor, actorIncarnation, actorMember } from "../../causality/index.js";
+import { type Actor, actorIncarnation, actorMember, actorOf } from "../../causality/index.js";
 import type { Message } from "../../codec/index.js";
 import {
   AUDIT_INTERVAL_MS,
@@ -151,6 +151,12 @@ export class ClusterProcesses {
   isRunning(actor: Actor): boolean {
     const node = this.nodes.find(({ member }) => member.number === actorMember(actor));
     return node?.isUp === true && node.api.status().incarnation === actorIncarnation(actor);
+  }
+
+  /** Whether a member has a link with the present process of a peer. */
+  isLinked(member: number, peer: number): boolean {
+    const incarnation = this.world.network.linkedIncarnation(member, peer);
+    return incarnation !== undefined && this.isRunning(actorOf(peer, incarnation));
   }
 
   inRegion(region: string): RunningNode[] {

@@ -2,9 +2,12 @@
  * Faults in which a disk hangs for many seconds while its node runs on. What the node has in memory is then rounds ahead of what it may tell
  * its peers, and the result of a scan comes when much has changed.
  */
+import { actorMember } from "../../causality/index.js";
+import { readMessagesOf } from "../../codec/index.js";
 import type { HangingWork } from "../../runtime/simulated/index.js";
 import type { PlannedFault } from "../plan/plan.js";
 import { type FaultKind, type FaultStage, nodeOf } from "./fault.js";
+import { loseDisk } from "./host-faults.js";
 
 /** This share of the nodes whose writes hang lose their power in the end. */
 const CRASH_SHARE = 0.4;
@@ -13,6 +16,14 @@ const RESTART_MS = 200;
 const STUTTER_MS = 7_000;
 /** In between, it ends the write that has waited, and no later one. */
 const BREATH_MS = 0.01;
+/** How long a fault waits for a write that suits it. */
+const ARMED_MS = 5_000;
+/** This share of the losses waits for a write of the victim's own region. */
+const NEIGHBOURS_SHARE = 0.7;
+/** A replica has acknowledged a delta by then. */
+const ACKNOWLEDGED_MS = 30;
+/** The replica has to be back before the write times out. */
+const BACK_AT_ONCE_MS = 20;
 
 function hang(stage: FaultStage, fault: PlannedFault, work: HangingWork): void {
   const node = nodeOf(stage, fault.node);
@@ -38,6 +49,42 @@ function stutterInAftermath(stage: FaultStage, fault: PlannedFault): void {
   stage.inAftermath(fault.forMs + RESTART_MS, () => stutter(fault.forMs));
 }
 
+/**
+ * A coordinator sends a delta while it flushes, and only the victim gets it. That flush hangs, and the victim loses its disk after
+ * its acknowledgement. So it is filled again from disks of which none has the write.
+ */
+function loseDiskAmidFlush(stage: FaultStage, fault: PlannedFault): void {
+  const victim = nodeOf(stage, fault.node);
+  const others = stage.nodes.filter((node) => node !== victim);
+  const neighbours = others.filter(({ member }) => member.region === victim.member.region);
+  // A delta from another region arrives after the flush of its writer, but its write may wait for further replicas.
+  const writers = neighbours.length > 0 && fault.amount < NEIGHBOURS_SHARE ? neighbours : others;
+  for (const from of writers)
+    for (const to of others)
+      stage.messageFaults.disturb(from.member.number, to.member.number, { dropDelta: 1 }, ARMED_MS);
+  const unwatch = stage.watchFrames((from, to, frame) => {
+    const writer = writers.find(({ member }) => member.number === from);
+    if (writer === undefined || to !== victim.member.number || !hasDeltaOf(from, frame)) return;
+    unwatch();
+    stage.during(fault.forMs, writer.host.disk.hang("writes"));
+    stage.later(ACKNOWLEDGED_MS, () => {
+      if (!stage.keeper.crash(victim, { loseUnsynced: false }, BACK_AT_ONCE_MS)) return;
+      loseDisk(stage, victim, BACK_AT_ONCE_MS);
+      stage.fired(fault);
+    });
+  });
+  stage.during(ARMED_MS, unwatch);
+}
+
+/** A relay also sends the deltas of others. */
+function hasDeltaOf(member: number, frame: Buffer): boolean {
+  let hasIt = false;
+  readMessagesOf(["delta"], frame, ({ delta }) => {
+    hasIt ||= actorMember(delta.actor) === member;
+  });
+  return hasIt;
+}
+
 export const HANG_FAULTS: readonly FaultKind[] = [
   {
     name: "writes-hang",
@@ -60,5 +107,14 @@ export const HANG_FAULTS: readonly FaultKind[] = [
       "after all other faults, a disk ends one write every seven seconds, and its process may then be killed",
     forMs: [7_000, 60_000],
     inject: stutterInAftermath,
+  },
+  {
+    name: "wiped-amid-a-flush",
+    family: "disk",
+    summary:
+      "a replica acknowledges a write, loses its disk and comes back, all while the flush of the coordinator hangs",
+    forMs: [300, 1_500],
+    isDestructive: true,
+    inject: loseDiskAmidFlush,
   },
 ];

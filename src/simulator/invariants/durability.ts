@@ -8,8 +8,20 @@ import type { DiskClocks } from "../ledgers/disk-clocks.js";
 import type { ToldWatch } from "../ledgers/told-watch.js";
 import { Violation } from "../violation.js";
 
-export function checkDurable(clocks: DiskClocks, partition: number, dot: Dot, acksReceived: number): void {
-  const holders = clocks.holdersOf(partition, dot);
+/**
+ * A disk that has lost the write since its acknowledgement counts only while the coordinator cannot know of that.
+ *
+ * @param isLinked whether the coordinator has a link with the present process of a member
+ */
+export function checkDurable(
+  clocks: DiskClocks,
+  partition: number,
+  dot: Dot,
+  acksReceived: number,
+  isLinked: (member: number) => boolean = () => false,
+): void {
+  const holders =
+    clocks.holdersOf(partition, dot) - clocks.formerHoldersOf(partition, dot).filter(isLinked).length;
   if (holders < acksReceived)
     throw new Violation(
       "k",

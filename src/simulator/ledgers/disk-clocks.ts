@@ -286,6 +286,16 @@ export class DiskClocks {
     return [...this.#disksOf(partition)].filter(({ clock }) => clock.covers(actor, counter)).length;
   }
 
+  /** The replicas that once had the dot on their disk, have started without it after a loss, and still lack it. */
+  formerHoldersOf(partition: number, { actor, counter }: Dot): number[] {
+    return [...this.#disksOf(partition)]
+      .filter(
+        ({ held, last, node }) =>
+          this.#lost.has(node) && held.covers(actor, counter) && last?.clock.covers(actor, counter) !== true,
+      )
+      .map(({ node }) => node);
+  }
+
   /**
    * Whether the node's clock covers the dot, and no other node ever had it. Others close the actors of a removed node, so
    * that their clocks cover even what only that node has. So the actor's own entry shows what another node had. In two cases only its

@@ -474,7 +474,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "plan-counts-cores": { file: "test/unit/cli/admin/layout-text.test.ts" },
   "abort-with-equal-counts": { file: "test/unit/cli/admin/layout-command.test.ts" },
   "dropped-partition-is-inspected": { file: "test/unit/node/reports/inspection.test.ts" },
-  "emptied-peer-still-counts": { file: "test/simulation/lost-acknowledgements.test.ts" },
   "emptied-peer-counts-for-a-retry": { file: "test/simulation/lost-acknowledgements.test.ts" },
   "fence-lifted-by-an-emptied-peer": { file: "test/simulation/outdated-layouts.test.ts" },
   "emptied-holder-counts-for-a-repair": { file: "test/simulation/lost-acknowledgements.test.ts" },

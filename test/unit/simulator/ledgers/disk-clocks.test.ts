@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { encodeRowKey, sealRecord, writePartition, writeRow } from "../../../../src/codec/index.js";
 import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
+import { checkDurable } from "../../../../src/simulator/invariants/durability.js";
 import { DiskClocks } from "../../../../src/simulator/ledgers/disk-clocks.js";
 import { partitionKey, rowStoreKey } from "../../../../src/storage/index.js";
 
@@ -50,4 +51,16 @@ it("names a replica that lacks a dot now, although it had it before its disk was
   expect(clocks.replicaWithout(0, DOT)).toBe(2);
   clocks.diskLost(2, "unseen");
   expect(clocks.replicaWithout(0, DOT)).toBeUndefined();
+});
+
+it("an emptied disk counts for a write until the coordinator has a link with its node, and again once it has the write", () => {
+  const clocks = new DiskClocks();
+  for (const node of [1, 2]) clocks.batchWritten(node, [holding(2)]);
+  clocks.diskLost(2, "wiped");
+  clocks.started(2, 1, () => undefined);
+  const check = (isLinked: boolean) => () => checkDurable(clocks, 0, DOT, 2, () => isLinked);
+  expect(check(false)).not.toThrow();
+  expect(check(true)).toThrow("has 2 acknowledgements and is on 1 disks");
+  clocks.batchWritten(2, [holding(2)]);
+  expect(check(true)).not.toThrow();
 });
