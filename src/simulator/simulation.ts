@@ -457,6 +457,7 @@ export class Simulation {
           this.#cutHints.frameDelivered(from, to, atMs);
           this.#noteFetched(from, to, frame);
         },
+        logged: (line) => this.#clocks.cuts.logged(line, (id) => this.#nodeNamed(id)?.member.number),
         batchUnconfirmed: (node, batch, atMs) => this.#clocks.batchUnconfirmed(node, batch, atMs),
         batchWritten: (node, written, isSynced, atMs) => {
           for (const { value } of written) if (value !== undefined) trace.bytes(node, node, value, atMs);

@@ -35,6 +35,8 @@ export interface WorldObserver {
   batchUnconfirmed?(node: number, batch: Batch, atMs: number): void;
   /** The store of `node` looked for so many records, or found them in a scan. */
   recordsRead?(node: number, count: number): void;
+  /** A node has logged this line. */
+  logged?(line: LogLine): void;
 }
 
 interface WorldOptions {
@@ -65,7 +67,10 @@ export class SimulatedWorld {
       latency: options.latency,
       onFrame: this.#frameWatcher(),
     });
-    this.onLog = options.onLog ?? (() => undefined);
+    this.onLog = (line) => {
+      options.onLog?.(line);
+      options.observer?.logged?.(line);
+    };
   }
 
   /** A host with an empty disk, and a process on it whose runtime is ready for a node. */

@@ -4,8 +4,11 @@ import type { WorldObserver } from "../../runtime/simulated/index.js";
 import { metaKey } from "../../storage/index.js";
 
 type Batch = Parameters<WorldObserver["batchWritten"]>[1];
+type LogLine = Parameters<NonNullable<WorldObserver["logged"]>>[0];
 
 const PEER_PREFIX = metaKey("peer/");
+/** Both warnings of dropped hints end like this. */
+const CUT_WARNING = "are dropped, and it gets a full sync on its return";
 
 export class DiskCuts {
   readonly #cuts = new Set<string>();
@@ -17,6 +20,12 @@ export class DiskCuts {
       const peer = Number(key.slice(PEER_PREFIX.length));
       if (openPeer(peer, value).absence?.isCut === true) this.#cuts.add(`${node}/${peer}`);
     }
+  }
+
+  /** If the peer returns while the disk hangs, one batch has the trimmed log and the end of the cut. Then only a warning tells of it. */
+  logged({ fields, message, node }: LogLine, numberOf: (nodeId: string) => number | undefined): void {
+    if (message.endsWith(CUT_WARNING) && "peer" in fields)
+      this.#cuts.add(`${node}/${numberOf(String(fields.peer))}`);
   }
 
   get isAnyCut(): boolean {
