@@ -35,7 +35,7 @@ import {
   shapeOf,
   trailOf,
 } from "./plan/shape.js";
-import { drawWorkload } from "./plan/workload.js";
+import { drawSloppyPuts, drawWorkload } from "./plan/workload.js";
 
 /**
  * The shares of the kinds of faults that a run turns on, on average. They stand for runs with almost none, with few,
@@ -101,6 +101,9 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
   const actions: Action[] = [
     ...withOrders(random.split("orders"), calls),
     ...(stranding === undefined ? [] : drawStranded(random.split("stranded"), shape, stranding)),
+    ...planned
+      .filter(({ fault }) => swarm.some((kind) => kind.name === fault && kind.needsCopies))
+      .flatMap((fault, i) => drawSloppyPuts(random.split(`copies/${i}`), shape, fault)),
     ...planned,
   ];
   return {

@@ -29,6 +29,8 @@ export interface FaultKind {
   readonly settings?: Partial<PlannedSettings>;
   /** Clients write at the node early in the fault, and go on at others long after it. See `drawStranded`. */
   readonly strandsWrites?: boolean;
+  /** Clients make sloppy writes while the fault lasts. See `drawSloppyPuts`. */
+  readonly needsCopies?: boolean;
   /** A run has the fault once at most, and only if it has none of these kinds. */
   readonly isAloneAmong?: readonly string[];
   /** The fault is never turned on in smaller clusters. */

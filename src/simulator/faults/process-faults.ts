@@ -261,6 +261,7 @@ export const PROCESS_FAULTS: readonly FaultKind[] = [
     forMs: [2_000, 7_000],
     nodesPerRegionMin: 2,
     needsFallback: true,
+    needsCopies: true,
     inject: dieAsFallback,
   },
 ];

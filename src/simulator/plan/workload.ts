@@ -5,7 +5,7 @@
 import type { SeededRandom } from "../../runtime/simulated/index.js";
 import { drawRetries } from "./draw-retries.js";
 import { withFarewell } from "./farewell.js";
-import { LEVELS, type Level, type PlannedOperation } from "./plan.js";
+import { LEVELS, type Level, type PlannedFault, type PlannedOperation } from "./plan.js";
 import { type Focus, nodesOf, type Shape } from "./shape.js";
 
 const READ_CHANCE = 0.35;
@@ -15,6 +15,7 @@ const RETRY_CHANCE = 0.5;
 const LINGER_CHANCE = 0.15;
 const LINGER_MS_MAX = 900;
 const SLOPPY_CHANCE = 0.5;
+const SLOPPY_PUTS = 8;
 const TIMEOUTS_MS = [300, 800, 2_000];
 /** How often a client uses another node than the one next to it. */
 const ROAM_CHANCE = 0.3;
@@ -120,6 +121,26 @@ function drawLonely(random: SeededRandom, shape: Shape, { atMs }: Focus): Planne
       isSloppy,
     };
   });
+}
+
+/** Sloppy puts during a fault. Their levels need a fallback as soon as a single replica is away. */
+export function drawSloppyPuts(
+  random: SeededRandom,
+  shape: Shape,
+  { atMs, forMs }: PlannedFault,
+): PlannedOperation[] {
+  return Array.from({ length: SLOPPY_PUTS }, () => ({
+    ...PLAIN,
+    kind: "put",
+    client: random.below(shape.clients),
+    node: random.below(nodesOf(shape)),
+    key: looseKeyOf(random, shape),
+    atMs: Math.round(atMs + random.between(0, forMs)),
+    level: shape.replicasPerRegion < 3 ? "EACH_QUORUM" : "ALL",
+    timeoutMs: 800,
+    usesContext: random.chance(CONTEXT_CHANCE),
+    isSloppy: true,
+  }));
 }
 
 function looseKeyOf(random: SeededRandom, { keys }: Shape): number {

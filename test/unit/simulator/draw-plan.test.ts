@@ -23,8 +23,10 @@ describe("a plan", () => {
     }
   });
 
-  it("has the same clients and the same cluster whatever faults there are, unless they strand writes", () => {
-    const kinds = FAULTS.filter(({ strandsWrites }) => strandsWrites !== true);
+  it("has the same clients and the same cluster whatever faults there are, unless they bring clients", () => {
+    const kinds = FAULTS.filter(
+      ({ needsCopies, strandsWrites }) => needsCopies !== true && strandsWrites !== true,
+    );
     for (const seed of SEEDS) {
       const { actions, swarm: _on, clockOffsetsMs: _clocks, knobs, ...rest } = drawPlan(seed, kinds);
       const quiet = drawPlan(seed, []);
