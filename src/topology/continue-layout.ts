@@ -17,6 +17,15 @@ type Continuation =
 /** @param listed the layout that the list describes by itself: the first one of its cluster */
 export function continueLayout(present: Layout, listed: Layout): Continuation {
   if (present.isManaged === true) return { kind: "continued", layout: readdressed(present, listed) };
+  const continuation = continueByList(present, listed);
+  if (continuation.kind !== "continued" || listed.isManaged !== true) return continuation;
+  // The member has got this layout when it joined again. What commands have changed belongs to later versions than the present one.
+  const members = continuation.layout.members.map(({ capacity: _, ...member }) => member);
+  const { replicasPerRegion } = present;
+  return { kind: "continued", layout: { ...continuation.layout, members, replicasPerRegion } };
+}
+
+function continueByList(present: Layout, listed: Layout): Continuation {
   const reused = listed.members.flatMap((member) => reuseOf(present, member));
   const members = listed.members.filter((member) => !isRemoved(present, member));
   const differences = [...reused, ...memberDifferences(present, members)];

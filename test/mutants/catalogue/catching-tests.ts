@@ -488,4 +488,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "holder-without-capacity-is-no-heir": { file: "test/unit/topology/remove-member.test.ts" },
   "survivors-need-capacity": { file: "test/unit/topology/remove-member.test.ts" },
   "cores-need-an-heir-with-capacity": { file: "test/unit/topology/remove-member.test.ts" },
+  "later-copies-in-the-first-layout": { file: "test/unit/topology/continue-layout.test.ts" },
 };

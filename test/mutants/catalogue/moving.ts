@@ -2055,4 +2055,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "later-copies-in-the-first-layout",
+    rule: "layouts",
+    why: "what a member got when it joined again describes its first layout",
+    edits: [
+      {
+        file: "src/topology/continue-layout.ts",
+        find: "listed.isManaged !== true) return continuation",
+        replace: "listed.version > 0) return continuation",
+      },
+    ],
+  },
 ];

@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
+  applyChange,
   continueLayout,
   createLayout,
   hasSameReplicaSets,
@@ -9,6 +10,7 @@ import {
   layoutDifferences,
   type Member,
   removeMember,
+  stageChange,
 } from "../../../src/topology/index.js";
 import { anyCluster, member, members } from "./clusters.js";
 
@@ -122,3 +124,14 @@ describe("other names for the same places", () => {
     expect(continued(listOf([member(1)]), next)).toEqual(next);
   });
 });
+
+it.each([
+  ["copies", { replicasPerRegion: 5 }],
+  ["capacities", { capacities: new Map([[member(1).nodeId, 2]]) }],
+])(
+  "the first layout keeps its %s at a member that has missed their change, and joins again",
+  (_name, edit) => {
+    const first = listOf([1, 2, 3].map((number) => member(number)));
+    expect(continued(first, applyChange(stageChange(first, edit)))).toEqual(first);
+  },
+);
