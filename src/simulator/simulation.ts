@@ -326,7 +326,7 @@ export class Simulation {
         regionOf: (member) => this.#nodeNumbered(member)?.member.region,
         quietUntilMs: this.#readyAtMs + quietForMs(this.#plan),
       });
-    checkPeeks(this.history, this.#budget, this.#clocks);
+    checkPeeks(this.history, this.#budget, this.#clocks.cuts);
     if (this.#isTimeKept) checkLifetimes(this.history, this.#budget, this.#epochMs);
   }
 
@@ -476,7 +476,8 @@ export class Simulation {
           this.#clocks.batchWritten(node, batch, atMs);
           for (const change of batch)
             if (dropsPartition(change)) this.#budget.handedOver(node, partitionOf(change.key), atMs);
-          this.#layouts.batchWritten(node, batch);
+          const layout = this.#layouts.batchWritten(node, batch);
+          if (layout !== undefined) this.#clocks.layoutStored(node, layout);
           this.#rows?.batchWritten(node, batch);
           this.#copies.batchWritten(node, batch);
           for (const partition of minted) {

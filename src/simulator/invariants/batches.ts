@@ -5,7 +5,7 @@
  */
 
 import type { DamageBudget } from "../ledgers/damage-budget.js";
-import type { DiskClocks } from "../ledgers/disk-clocks.js";
+import type { DiskCuts } from "../ledgers/disk-cuts.js";
 import type { BatchWrite, History } from "../ledgers/history.js";
 import { BATCH_REGISTERS, batchNameOf } from "../plan/batches.js";
 import { Violation } from "../violation.js";
@@ -35,18 +35,14 @@ export function checkBatches(history: History, final: readonly BatchAtRest[], bu
   }
 }
 
-/**
- * This is not checked if a replica may fetch all rows one by one, because a disk was lost before, or a log was
- * trimmed too early.
- */
+/** This is not checked once a replica may fetch all rows one by one, because a disk was lost or a log was cut. */
 export function checkPeeks(
   { batches, peeks }: History,
   budget: DamageBudget,
-  { trimmed }: Pick<DiskClocks, "trimmed">,
+  cuts: Pick<DiskCuts, "firstAtMs">,
 ): void {
-  if (trimmed.length > 0) return;
   for (const { atMs, batch, registers } of peeks) {
-    if (budget.hasDestroyedBy(atMs)) continue;
+    if (budget.hasDestroyedBy(atMs) || cuts.firstAtMs <= atMs) continue;
     const told = batches.find((each) => each.batch === batch);
     if (told !== undefined && registers % BATCH_REGISTERS !== 0)
       throw new Violation(

@@ -78,6 +78,8 @@ export class DiskClocks {
   readonly #learned = new Map<string, number>();
   /** Of the newest layout that any node has stored. Undefined until the first one has changed. */
   #view: LayoutView | undefined;
+  /** By node, the layout that it has stored last. */
+  readonly #layouts = new Map<number, Layout>();
   /** By partition, the nodes that were its replicas in every layout so far. */
   readonly #originals = new Map<number, readonly number[]>();
   #hasNewReplica = false;
@@ -202,6 +204,10 @@ export class DiskClocks {
   layoutChanged(layout: Layout): void {
     this.#view = viewOf(layout);
     this.placed(this.#view);
+  }
+
+  layoutStored(node: number, layout: Layout): void {
+    this.#layouts.set(node, layout);
   }
 
   /** Call it with the first layout. */
@@ -352,13 +358,16 @@ export class DiskClocks {
       .map(({ filledAtMs, held, last, node }) => ({ node, last, filledAtMs, clock: held }));
   }
 
-  /** A node that starts with the rest of a partition which is not its own leaves an empty record, so that its next start removes it. */
+  /**
+   * A node drops a copy in the batch after the layout that takes it away, or at its next start. A node that starts with the rest of a partition
+   * which is not its own leaves an empty record, so that its next start removes it.
+   */
   #isNoReplica(node: number, partition: number, last: PartitionRecord | undefined): boolean {
-    if (this.#view === undefined) return false;
+    if (this.#view === undefined || this.#view.isReplica(partition, node)) return false;
     const isMark = last?.doubt?.cause === "regressed" && last.clock.size === 0;
-    return (
-      this.#view.memberByNumber(node) === undefined || (isMark && !this.#view.isReplica(partition, node))
-    );
+    if (this.#view.memberByNumber(node) === undefined || isMark) return true;
+    const own = this.#layouts.get(node);
+    return own !== undefined && !viewOf(own).isReplica(partition, node);
   }
 
   #left(node: number, partition: number): void {

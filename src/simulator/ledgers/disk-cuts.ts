@@ -12,6 +12,7 @@ const CUT_WARNING = "are dropped, and it gets a full sync on its return";
 
 export class DiskCuts {
   readonly #cuts = new Set<string>();
+  #firstAtMs = Number.POSITIVE_INFINITY;
 
   /** Call it also for a batch that failed, because the next start may find it. */
   batchWritten(node: number, batch: Batch): void {
@@ -23,9 +24,15 @@ export class DiskCuts {
   }
 
   /** If the peer returns while the disk hangs, one batch has the trimmed log and the end of the cut. Then only a warning tells of it. */
-  logged({ fields, message, node }: LogLine, numberOf: (nodeId: string) => number | undefined): void {
-    if (message.endsWith(CUT_WARNING) && "peer" in fields)
-      this.#cuts.add(`${node}/${numberOf(String(fields.peer))}`);
+  logged({ atMs, fields, message, node }: LogLine, numberOf: (nodeId: string) => number | undefined): void {
+    if (!message.endsWith(CUT_WARNING) || !("peer" in fields)) return;
+    this.#cuts.add(`${node}/${numberOf(String(fields.peer))}`);
+    this.#firstAtMs = Math.min(this.#firstAtMs, atMs);
+  }
+
+  /** When the first log was cut. It is infinite while none was. */
+  get firstAtMs(): number {
+    return this.#firstAtMs;
   }
 
   get isAnyCut(): boolean {

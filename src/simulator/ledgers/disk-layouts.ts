@@ -47,9 +47,10 @@ export class DiskLayouts {
     return this.#wrong;
   }
 
-  batchWritten(node: number, batch: Batch): void {
+  /** Returns the layout that the batch stores, if any. */
+  batchWritten(node: number, batch: Batch): Layout | undefined {
     const record = batch.findLast(({ key }) => key === LAYOUT_KEY)?.value;
-    if (record === undefined) return;
+    if (record === undefined) return undefined;
     // Every node stores each layout, and one look at it is enough.
     if (this.#last?.record.equals(record) !== true) {
       const layout = openLayout(record);
@@ -59,6 +60,7 @@ export class DiskLayouts {
     const layout = this.#last?.layout;
     if (layout?.members.every(({ number }) => number !== node))
       this.#wrong.push(`node ${node} stores layout ${layout.version}, of which it is no member`);
+    return layout;
   }
 
   #add(node: number, layout: Layout): void {

@@ -9,7 +9,7 @@ const VICTIM = 1;
 class Story {
   readonly history = new History([]);
   readonly budget = new DamageBudget(VICTIM);
-  readonly trimmed: string[] = [];
+  readonly cuts = { firstAtMs: Number.POSITIVE_INFINITY };
 
   constructor(fate: BatchWrite["fate"], acksReceived = 2) {
     const told = { requestId: "r", session: undefined, startedAtMs: 10, endedAtMs: 20, fallbackAcks: 0 };
@@ -22,7 +22,7 @@ class Story {
 
   peek(registers: number): void {
     this.history.peeks.push({ batch: 0, registers, atMs: 30 });
-    checkPeeks(this.history, this.budget, this);
+    checkPeeks(this.history, this.budget, this.cuts);
   }
 }
 
@@ -78,7 +78,9 @@ describe("(v) a batch", () => {
     expect(() => new Story("unknown").peek(0)).not.toThrow();
     expect(() => new Story("unknown").peek(1)).toThrow("shows 1 of 3");
     const cut = new Story("unknown");
-    cut.trimmed.push("a log");
+    cut.cuts.firstAtMs = 40;
+    expect(() => cut.peek(1)).toThrow("shows 1 of 3");
+    cut.cuts.firstAtMs = 25;
     expect(() => cut.peek(1)).not.toThrow();
   });
 });
