@@ -277,7 +277,7 @@ export class Replicator {
     });
     this.#trimming = new LogTrimming(environment, this.peerClocks, this.downPeers, settings);
     this.#scrubber = new Scrubber(environment, settings.auditIntervalMs * SCRUB_INTERVALS);
-    const healers = { rowRepair: this.#rowRepair, votes: this.#votes };
+    const healers = { catchUp: this.catchUp, rowRepair: this.#rowRepair, votes: this.#votes };
     this.#audit = new Audit(environment, healers, this.#scrubber, settings.auditIntervalMs);
     environment.commit.whenSnapshotsMustEnd(() => this.#endSnapshots());
   }

@@ -1,5 +1,6 @@
 /** A row is repaired while a write to it is between a node's memory and its disk, or between its rows and its clock. */
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { CatchUpIntake } from "../../src/replication/catch-up/intake.js";
 import { eu, wired } from "./wiring.js";
 
 const THREE = { regions: ["eu"], nodesPerRegion: 3 };
@@ -67,7 +68,8 @@ it("a vote on a lost row does not undo a delete that a full sync has passed", ()
   expect(cluster.values("eu-1", "a", ALL)).toEqual([]);
 });
 
-it("a damaged row does not give up a write that waits for the disk of a peer", () => {
+/** Only eu-1 has a write of its former incarnation, and has just sent it in a page to `receiver`. */
+function withOnlyCopyOnItsWay() {
   let receiver = "";
   const { cluster, delay, split, until } = wired({
     ...THREE,
@@ -90,6 +92,11 @@ it("a damaged row does not give up a write that waits for the disk of a peer", (
   until("the write is on its way to a peer", () => receiver !== "");
   // The peer stores the new incarnation of eu-1 before the page arrives.
   cluster.runFor(40);
+  return { cluster, node, receiver };
+}
+
+it("a damaged row does not give up a write that waits for the disk of a peer", () => {
+  const { cluster, node, receiver } = withOnlyCopyOnItsWay();
   const release = cluster.node(receiver).host.disk.hang("writes");
   node.host.disk.flipBits(isRow);
   cluster.get("eu-1", "k", ONE);
@@ -191,4 +198,22 @@ it("a damaged row does not give up a write that a fallback hands home between tw
   connect(fallback, home);
   cluster.runFor(30_000);
   expect(cluster.values(author, "k", { consistency: { level: "ALL" } })).toEqual(["kept"]);
+});
+
+it("a damaged row does not give up a write whose page waits to be joined at a peer", () => {
+  const { cluster, node } = withOnlyCopyOnItsWay();
+  // Work takes no time in the simulator, so the rest of a busy intake has to be made by hand.
+  const { add } = CatchUpIntake.prototype;
+  let release = (): void => expect.unreachable("no page has come");
+  const spy = vi.spyOn(CatchUpIntake.prototype, "add");
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementationOnce(function (this: CatchUpIntake, from, page) {
+    release = () => add.call(this, from, page);
+  });
+  node.host.disk.flipBits(isRow);
+  cluster.get("eu-1", "k", ONE);
+  cluster.runFor(8_000);
+  release();
+  cluster.runFor(30_000);
+  expect(eu(1, 2, 3).map((id) => cluster.values(id, "k", ONE))).toEqual([["kept"], ["kept"], ["kept"]]);
 });

@@ -9,6 +9,7 @@
 import type { AuditRequestMessage } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
+import type { CatchUp } from "../catch-up/catch-up.js";
 import type { Environment } from "../environment.js";
 import type { DamageVotes } from "../repair/damage-vote.js";
 import type { RowRepair } from "../repair/row-repair.js";
@@ -44,7 +45,11 @@ export class Audit {
   /** @param intervalMs from one peer to the next */
   constructor(
     environment: Environment,
-    healers: { readonly rowRepair: RowRepair; readonly votes: DamageVotes },
+    healers: {
+      readonly catchUp: Pick<CatchUp, "isBringing">;
+      readonly rowRepair: RowRepair;
+      readonly votes: DamageVotes;
+    },
     scrubber: Scrubber,
     intervalMs: number,
   ) {
@@ -52,7 +57,7 @@ export class Audit {
     this.#scrubber = scrubber;
     this.#intervalMs = intervalMs;
     this.#rows = new AuditRows(environment, healers.rowRepair, healers.votes);
-    this.#service = new AuditService(environment, this.#rows);
+    this.#service = new AuditService(environment, this.#rows, healers.catchUp);
   }
 
   start(): void {

@@ -25,6 +25,7 @@ import {
   SKETCH_CELLS,
 } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
+import type { CatchUp } from "../catch-up/catch-up.js";
 import type { Environment } from "../environment.js";
 import { type AuditRows, clockDigest, type FoundRow, ROWS_BYTES_MAX, sentBytes } from "./rows.js";
 
@@ -43,11 +44,13 @@ interface Asker {
 export class AuditService {
   readonly #environment: Environment;
   readonly #rows: AuditRows;
+  readonly #catchUp: Pick<CatchUp, "isBringing">;
   #lookups = 0;
 
-  constructor(environment: Environment, rows: AuditRows) {
+  constructor(environment: Environment, rows: AuditRows, catchUp: Pick<CatchUp, "isBringing">) {
     this.#environment = environment;
     this.#rows = rows;
+    this.#catchUp = catchUp;
   }
 
   serve(from: number, request: AuditRequestMessage): void {
@@ -139,6 +142,8 @@ export class AuditService {
       const askerClock = askerClocks.get(each.replica.partition);
       // A write is under way to the asker.
       if (askerClock !== undefined && mayHaveTouched(each.replica, each.rowKey, askerClock)) continue;
+      // The page may have the last whole copy of the asker's row. Without our row, the asker gives nothing up, and asks again.
+      if (isHealing && this.#catchUp.isBringing(asker.member, each.replica.partition, each.rowKey)) continue;
       if (answer.isFull) continue;
       const row = this.#rows.snapshot(each);
       if (row === undefined && isHealing) answer.addDamaged(each);

@@ -7,7 +7,7 @@
  * its rows to the next one (`CopyAttempts`).
  */
 import type { VersionVector } from "../../causality/index.js";
-import type { CatchUpPage, CatchUpRequest } from "../../codec/index.js";
+import type { CatchUpPage, CatchUpRequest, RowKey } from "../../codec/index.js";
 import { aboveFloor, FullSync, isUnfilled, type PartitionReplica } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
@@ -151,6 +151,12 @@ export class CatchUp {
     )
       return true;
     return inDoubt.length >= most - Math.floor(most * SERVING_PART);
+  }
+
+  /** Whether a page of this peer with this row waits to be joined. */
+  isBringing(peer: number, partition: number, rowKey: RowKey): boolean {
+    const session = this.#sessions.get(partition);
+    return session?.source === peer && session.isBringing(rowKey);
   }
 
   /** How many sessions this peer is the source of. */

@@ -13,6 +13,7 @@ import {
   type CatchUpRowPage,
   CodecError,
   FEATURES,
+  type RowKey,
 } from "../../codec/index.js";
 import { aboveFloor, FullSync, type PartitionReplica } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
@@ -68,6 +69,8 @@ export class CatchUpSession {
   #timeout: Timer | undefined;
   /** Only a copy has it, if its source sends keys in order. */
   #resumption: CopyResumption | undefined;
+  /** The page that has come, until all its rows are joined. */
+  #unjoined: CatchUpLogPage | CatchUpRowPage | undefined;
   #hasEnded = false;
 
   constructor(environment: Environment, owner: SessionOwner, start: SessionStart) {
@@ -119,7 +122,13 @@ export class CatchUpSession {
   accepts(page: CatchUpPage): boolean {
     if (this.#resumption?.takes(page, this.progress.copy?.after) === false) return false;
     this.#timeout?.cancel();
+    if (page.body.kind === "log" || page.body.kind === "rows") this.#unjoined = page.body;
     return true;
+  }
+
+  /** Whether a page with this row has come, and is not joined yet. */
+  isBringing(rowKey: RowKey): boolean {
+    return this.#unjoined?.rows.some((row) => row.rowKey === rowKey) === true;
   }
 
   take(page: CatchUpPage): void {
@@ -265,7 +274,10 @@ export class CatchUpSession {
 
   /** Calls back in the turn that joins the last row. The progress is stored no sooner, so an interrupted page comes again. */
   #joinRows(rows: PageRows, done: () => void): void {
-    if (rows.joinNext()) return done();
+    if (rows.joinNext()) {
+      this.#unjoined = undefined;
+      return done();
+    }
     this.#onceDurable(() => {
       this.#joinRows(rows, done);
       this.#owner.joinedLater(this);

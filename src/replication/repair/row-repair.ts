@@ -292,7 +292,10 @@ function requestOf(partition: number, rowKey: RowKey): Omit<AuditRowsRequest, "h
   return { type: "audit-rows-request", clocks: undefined, parts, wanted: [], among: [] };
 }
 
-/** Undefined if the peer does not hold the partition yet. A peer whose row is damaged, too, shows what it has gathered, under an empty clock. */
+/**
+ * Undefined if the peer does not hold the partition yet, or has still to join a page of ours with the row. A peer whose row is damaged,
+ * too, shows what it has gathered, under an empty clock.
+ */
 function stateIn({ parts: [part] }: AuditRowsReply): RowState | undefined {
   const row = part?.rows[0];
   if (row === undefined || part?.clock === undefined) return undefined;

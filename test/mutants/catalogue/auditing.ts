@@ -265,4 +265,16 @@ export const AUDITING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "healed-without-a-waiting-page",
+    rule: "12",
+    why: "a page is joined as soon as it arrives",
+    edits: [
+      {
+        file: "src/replication/catch-up/session.ts",
+        find: "this.#unjoined = page.body;",
+        replace: "this.#unjoined = undefined;",
+      },
+    ],
+  },
 ];

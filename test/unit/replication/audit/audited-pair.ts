@@ -58,7 +58,11 @@ export class AuditedPair {
     const scrubber: Pick<Scrubber, "request"> = {
       request: (partition) => void this.scrubbed.push(partition),
     };
-    const healers = { rowRepair: rowRepair as RowRepair, votes: new DamageVotes(environment) };
+    const healers = {
+      catchUp: { isBringing: () => false },
+      rowRepair: rowRepair as RowRepair,
+      votes: new DamageVotes(environment),
+    };
     const audit = new Audit(environment, healers, scrubber as Scrubber, INTERVAL_MS);
     peer.onSend = (to, sent) => {
       if (to !== environment.self.number) return;
