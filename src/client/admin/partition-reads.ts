@@ -74,6 +74,8 @@ export class PartitionReads {
   readonly #view: ClusterView;
   readonly #terms: ReadTerms;
   readonly #stubs = new Map<string, AdminStub>();
+  /** The nodes whose latest read has timed out. A frozen node would otherwise cost a timeout for each of its partitions. */
+  readonly #silent = new WeakSet<NodeHandle>();
 
   constructor(view: ClusterView, terms: ReadTerms) {
     this.#view = view;
@@ -107,6 +109,8 @@ export class PartitionReads {
         let error = await this.#readFrom(node, request, sink, patience);
         if (isHome && error !== undefined && hasBroken(error))
           error = await this.#readFrom(node, request, sink, patience);
+        if (error?.code === "DEADLINE_EXCEEDED") this.#silent.add(node);
+        else this.#silent.delete(node);
         if (error === undefined) return;
         isHomeBusy ||= isHome && error.reason === "OVERLOADED";
         if (error.code === "CANCELLED" && patience.signal.aborted) throw error;
@@ -134,8 +138,9 @@ export class PartitionReads {
   /** Those of the own region first, by the preference of the layout: it spreads the partitions over the nodes. */
   #replicas(partition: number): readonly NodeHandle[] {
     const { home, away } = this.#view.routeTo(partition);
-    const all = [...home.replicas, ...away.flatMap(({ replicas }) => replicas)];
-    return [...all.filter((node) => !node.isAvoided), ...all.filter((node) => node.isAvoided)];
+    const groups = [home.replicas, away.flatMap(({ replicas }) => replicas)];
+    const all = groups.flatMap((nodes) => putLast(nodes, (node) => this.#silent.has(node)));
+    return putLast(all, (node) => node.isAvoided);
   }
 
   /** Why the replica did not send all; undefined: it did. @throws what the sink throws */
@@ -192,6 +197,10 @@ export class PartitionReads {
     }
     return stub;
   }
+}
+
+function putLast(nodes: readonly NodeHandle[], isLast: (node: NodeHandle) => boolean): NodeHandle[] {
+  return [...nodes.filter((node) => !isLast(node)), ...nodes.filter(isLast)];
 }
 
 const { path, requestSerialize, responseDeserialize } = adminService.ReadPartition;

@@ -749,4 +749,16 @@ export const READING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "backup-waits-for-each-partition",
+    rule: "backups",
+    why: "the view of the cluster notices a frozen node",
+    edits: [
+      {
+        file: "src/client/admin/partition-reads.ts",
+        find: "(node) => this.#silent.has(node)",
+        replace: "() => false",
+      },
+    ],
+  },
 ];
