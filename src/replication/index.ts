@@ -38,7 +38,7 @@ export {
   openFeatureLevel,
   sealFeatureLevel,
 } from "./gossip/feature-level.js";
-export type { PeerHints } from "./hints/down-peers.js";
+export { CUT_WARNINGS, type PeerHints } from "./hints/down-peers.js";
 export { type LogAge, logAgesKey, openLogAges } from "./hints/log-ages.js";
 export { openPeer, type PeerRecord, peerKey } from "./hints/peer-record.js";
 export type { Propose } from "./layouts/layout-votes.js";

@@ -455,6 +455,7 @@ export class Simulation {
           this.#doubtWatch.frameDelivered(from, to, frame);
           this.#told.frameDelivered(from, to, frame);
           this.#cutHints.frameDelivered(from, to, atMs);
+          this.#clocks.cuts.frameDelivered(frame, atMs);
           this.#noteFetched(from, to, frame);
         },
         logged: (line) => this.#clocks.cuts.logged(line, (id) => this.#nodeNamed(id)?.member.number),

@@ -28,6 +28,14 @@ const START_GRACE_MS = 10_000;
 /** Weight of the last round in the average rate of deliveries. */
 const RATE_WEIGHT = 0.3;
 
+/** What the node logs when it gives up the hints for a peer, by the cause. */
+export const CUT_WARNINGS = {
+  expired:
+    "a peer has been down for longer than the hint window; its hints are dropped, and it gets a full sync on its return",
+  dropped:
+    "hints for peers that are down exceed their budget; those of the peer that is down longest are dropped, and it gets a full sync on its return",
+};
+
 type HintSettings = Pick<ReplicationSettings, "maxHintWindowMs" | "hintBudgetBytes">;
 
 /** The hints for one peer. */
@@ -299,9 +307,7 @@ export class DownPeers {
   #cut(member: number, away: Away, why: "expired" | "dropped"): void {
     this.#environment.log.warn(
       { peer: member, awayMs: Math.round(this.#ageMs(away)), hints: away.ledger.pending },
-      why === "expired"
-        ? "a peer has been down for longer than the hint window; its hints are dropped, and it gets a full sync on its return"
-        : "hints for peers that are down exceed their budget; those of the peer that is down longest are dropped, and it gets a full sync on its return",
+      CUT_WARNINGS[why],
     );
     away.ledger.giveUp(why);
     away.record.isCut = true;

@@ -40,7 +40,8 @@ export class BatchClients {
     this.#calls.read({ planned, operation, name, session: undefined }, planned.node, (outcome) => {
       const registers = registersShown(outcome);
       if (layout === undefined || this.#clients.restingLayout() !== layout) return;
-      if (registers !== undefined) this.#history.peeks.push({ batch, registers, atMs: this.#calls.nowMs });
+      if (registers !== undefined)
+        this.#history.peeks.push({ batch, partition, registers, atMs: this.#calls.nowMs });
     });
   }
 

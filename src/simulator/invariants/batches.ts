@@ -35,14 +35,17 @@ export function checkBatches(history: History, final: readonly BatchAtRest[], bu
   }
 }
 
-/** This is not checked once a replica may fetch all rows one by one, because a disk was lost or a log was cut. */
+/**
+ * This is not checked once a disk was lost, or once a cut log has led to a full sync of the partition. A replica then fetches all rows one
+ * by one, and may pass them on to the others.
+ */
 export function checkPeeks(
   { batches, peeks }: History,
   budget: DamageBudget,
-  cuts: Pick<DiskCuts, "firstAtMs">,
+  cuts: Pick<DiskCuts, "syncedFromMs">,
 ): void {
-  for (const { atMs, batch, registers } of peeks) {
-    if (budget.hasDestroyedBy(atMs) || cuts.firstAtMs <= atMs) continue;
+  for (const { atMs, batch, partition, registers } of peeks) {
+    if (budget.hasDestroyedBy(atMs) || cuts.syncedFromMs(partition) <= atMs) continue;
     const told = batches.find((each) => each.batch === batch);
     if (told !== undefined && registers % BATCH_REGISTERS !== 0)
       throw new Violation(

@@ -1,5 +1,6 @@
 /** Records for which peers each node has ever cut its log, because their hints were too old or too many. */
-import { openPeer } from "../../replication/index.js";
+import { readMessagesOf } from "../../codec/index.js";
+import { CUT_WARNINGS, openPeer } from "../../replication/index.js";
 import type { WorldObserver } from "../../runtime/simulated/index.js";
 import { metaKey } from "../../storage/index.js";
 
@@ -7,12 +8,11 @@ type Batch = Parameters<WorldObserver["batchWritten"]>[1];
 type LogLine = Parameters<NonNullable<WorldObserver["logged"]>>[0];
 
 const PEER_PREFIX = metaKey("peer/");
-/** Both warnings of dropped hints end like this. */
-const CUT_WARNING = "are dropped, and it gets a full sync on its return";
+const WARNINGS = Object.values(CUT_WARNINGS);
 
 export class DiskCuts {
   readonly #cuts = new Set<string>();
-  #firstAtMs = Number.POSITIVE_INFINITY;
+  readonly #syncedFromMs = new Map<number, number>();
 
   /** Call it also for a batch that failed, because the next start may find it. */
   batchWritten(node: number, batch: Batch): void {
@@ -24,15 +24,21 @@ export class DiskCuts {
   }
 
   /** If the peer returns while the disk hangs, one batch has the trimmed log and the end of the cut. Then only a warning tells of it. */
-  logged({ atMs, fields, message, node }: LogLine, numberOf: (nodeId: string) => number | undefined): void {
-    if (!message.endsWith(CUT_WARNING) || !("peer" in fields)) return;
+  logged({ fields, message, node }: LogLine, numberOf: (nodeId: string) => number | undefined): void {
+    if (!WARNINGS.includes(message) || !("peer" in fields)) return;
     this.#cuts.add(`${node}/${numberOf(String(fields.peer))}`);
-    this.#firstAtMs = Math.min(this.#firstAtMs, atMs);
   }
 
-  /** When the first log was cut. It is infinite while none was. */
-  get firstAtMs(): number {
-    return this.#firstAtMs;
+  frameDelivered(frame: Buffer, atMs: number): void {
+    if (!this.isAnyCut) return;
+    readMessagesOf(["catch-up-page"], frame, ({ body, partition }) => {
+      if (body.kind === "rows" && !this.#syncedFromMs.has(partition)) this.#syncedFromMs.set(partition, atMs);
+    });
+  }
+
+  /** When a replica of the partition first got a page of a full sync after a cut. It is infinite while none has. */
+  syncedFromMs(partition: number): number {
+    return this.#syncedFromMs.get(partition) ?? Number.POSITIVE_INFINITY;
   }
 
   get isAnyCut(): boolean {

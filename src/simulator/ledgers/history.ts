@@ -157,6 +157,7 @@ export interface Revision extends Told {
 /** How many registers of a batch a single replica showed. */
 interface Peek {
   readonly batch: number;
+  readonly partition: number;
   readonly registers: number;
   readonly atMs: number;
 }

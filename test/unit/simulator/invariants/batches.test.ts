@@ -9,7 +9,8 @@ const VICTIM = 1;
 class Story {
   readonly history = new History([]);
   readonly budget = new DamageBudget(VICTIM);
-  readonly cuts = { firstAtMs: Number.POSITIVE_INFINITY };
+  /** By partition, when its full sync began. */
+  readonly syncs = new Map<number, number>();
 
   constructor(fate: BatchWrite["fate"], acksReceived = 2) {
     const told = { requestId: "r", session: undefined, startedAtMs: 10, endedAtMs: 20, fallbackAcks: 0 };
@@ -21,8 +22,10 @@ class Story {
   }
 
   peek(registers: number): void {
-    this.history.peeks.push({ batch: 0, registers, atMs: 30 });
-    checkPeeks(this.history, this.budget, this.cuts);
+    this.history.peeks.push({ batch: 0, partition: 0, registers, atMs: 30 });
+    checkPeeks(this.history, this.budget, {
+      syncedFromMs: (partition) => this.syncs.get(partition) ?? Number.POSITIVE_INFINITY,
+    });
   }
 }
 
@@ -78,9 +81,9 @@ describe("(v) a batch", () => {
     expect(() => new Story("unknown").peek(0)).not.toThrow();
     expect(() => new Story("unknown").peek(1)).toThrow("shows 1 of 3");
     const cut = new Story("unknown");
-    cut.cuts.firstAtMs = 40;
+    cut.syncs.set(0, 40).set(1, 25);
     expect(() => cut.peek(1)).toThrow("shows 1 of 3");
-    cut.cuts.firstAtMs = 25;
+    cut.syncs.set(0, 25);
     expect(() => cut.peek(1)).not.toThrow();
   });
 });
