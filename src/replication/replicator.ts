@@ -634,7 +634,8 @@ export class Replicator {
       case "moves":
         return this.moves.receive(from, message);
       case "vote-request":
-        if (this.votes.isReadable(from, message)) this.votes.serve(from, message);
+        if (this.votes.isReadable(from, message))
+          this.votes.serve(from, message, () => this.#clockGossip.ensureView(from));
         return;
       case "vote-reply":
         if (this.votes.isReadable(from, message)) this.votes.receive(from, message);

@@ -1,6 +1,7 @@
 /** There is one layout of each version, whoever asks for changes, and whoever dies in the middle of one. */
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import type { LayoutOutcome, LayoutRequest } from "../../src/node/index.js";
+import { PeerLinks } from "../../src/replication/index.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 import { layoutHash } from "../../src/topology/index.js";
 import { change } from "./moving.js";
@@ -381,34 +382,51 @@ it("operators in two regions who overtake each other all get a definite answer",
   expect([...kinds]).toEqual(["changed"]);
 });
 
-it("a ballot does not count the promise of a member that was emptied since", () => {
-  const { clog, cluster, connect, until, untilSent } = wired({ seed: 1, ...SHAPE });
-  // Attempts in vain raise the ballot of eu-1 above those of the others.
-  cluster.isolate("eu-1");
-  cluster.runFor(5_000);
-  expect(change(cluster, "eu-1", planning("eu-3", 7)).kind).toBe("failed");
-  connect("eu-1", "eu-2", "eu-3");
-  cluster.runFor(5_000);
+/** Views for this member find the queue full, until the returned function is called. */
+function refuseViewsTo(member: number): () => void {
+  const { send } = PeerLinks.prototype;
+  const spy = vi.spyOn(PeerLinks.prototype, "send");
+  spy.mockImplementation(function (this: PeerLinks, peer, message, encoded) {
+    return !(peer === member && message.type === "view") && send.call(this, peer, message, encoded);
+  });
+  const restore = (): void => spy.mockRestore();
+  onTestFinished(restore);
+  return restore;
+}
 
-  // Only eu-2 promises. It then recalls its votes from the three who have not heard of that ballot.
-  clog("eu-1", "eu-3", 900);
-  const first = ask(cluster, "eu-1", planning("eu-3", 7));
-  cluster.runFor(20);
-  clog("eu-1", "eu-2", 880);
-  clog("eu-2", "eu-1", 880);
-  const emptied = cluster.node("eu-2");
-  cluster.kill(emptied);
-  cluster.wipe(emptied);
-  cluster.start(emptied);
-  untilSent("eu-3 eu-2 vote-reply", "eu-4 eu-2 vote-reply", "eu-5 eu-2 vote-reply");
-  cluster.runFor(5);
+it.each(["free", "full"])(
+  "a ballot counts no promise of a member emptied since, with a %s queue",
+  (queue) => {
+    const { clog, cluster, connect, until, untilSent } = wired({ seed: 1, ...SHAPE });
+    // Attempts in vain raise the ballot of eu-1 above those of the others.
+    cluster.isolate("eu-1");
+    cluster.runFor(5_000);
+    expect(change(cluster, "eu-1", planning("eu-3", 7)).kind).toBe("failed");
+    connect("eu-1", "eu-2", "eu-3");
+    cluster.runFor(5_000);
 
-  // eu-5 wins a lower ballot, and can tell nobody of it.
-  cluster.cut("eu-5", "eu-3");
-  const second = ask(cluster, "eu-5", planning("eu-4", 9));
-  for (const _ of ["promises", "votes"]) untilSent("eu-2 eu-5 vote-reply", "eu-4 eu-5 vote-reply");
-  for (const voter of ["eu-2", "eu-4"]) clog("eu-5", voter, 10_000);
-  until("both are answered", () => first.outcome !== undefined && second.outcome !== undefined);
-  expect(second.outcome).toMatchObject({ kind: "changed", layout: { version: 2 } });
-  expect(first.outcome).toMatchObject({ kind: "changed", layout: { version: 3 } });
-});
+    // Only eu-2 promises. It then recalls its votes from the three who have not heard of that ballot.
+    clog("eu-1", "eu-3", 900);
+    const first = ask(cluster, "eu-1", planning("eu-3", 7));
+    cluster.runFor(20);
+    clog("eu-1", "eu-2", 880);
+    clog("eu-2", "eu-1", 880);
+    const emptied = cluster.node("eu-2");
+    const restore = queue === "full" ? refuseViewsTo(cluster.node("eu-1").member.number) : undefined;
+    cluster.kill(emptied);
+    cluster.wipe(emptied);
+    cluster.start(emptied);
+    untilSent("eu-3 eu-2 vote-reply", "eu-4 eu-2 vote-reply", "eu-5 eu-2 vote-reply");
+    cluster.runFor(5);
+    restore?.();
+
+    // eu-5 wins a lower ballot, and can tell nobody of it.
+    cluster.cut("eu-5", "eu-3");
+    const second = ask(cluster, "eu-5", planning("eu-4", 9));
+    for (const _ of ["promises", "votes"]) untilSent("eu-2 eu-5 vote-reply", "eu-4 eu-5 vote-reply");
+    for (const voter of ["eu-2", "eu-4"]) clog("eu-5", voter, 10_000);
+    until("both are answered", () => first.outcome !== undefined && second.outcome !== undefined);
+    expect(second.outcome).toMatchObject({ kind: "changed", layout: { version: 2 } });
+    expect(first.outcome).toMatchObject({ kind: "changed", layout: { version: 3 } });
+  },
+);

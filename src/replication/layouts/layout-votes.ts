@@ -184,12 +184,15 @@ export class LayoutVotes {
     this.#environment.calls.reply(from, reply);
   }
 
-  serve(from: number, request: VoteRequest): void {
+  /** @param ensureView sends the proposer this member's view if it lacks it, and returns false if that is not possible now */
+  serve(from: number, request: VoteRequest, ensureView: () => boolean = () => true): void {
     const { links } = this.#environment;
     const generation = links.generationOf(from);
-    this.#voter.take(request, (reply) =>
-      links.answer(from, generation, { type: "vote-reply", id: request.id, ...reply }),
-    );
+    this.#voter.take(request, (reply) => {
+      // The proposer has to hear of restarts before it counts a promise, and a full queue may have refused the view that tells of them.
+      if (reply.isGranted && !ensureView()) return;
+      links.answer(from, generation, { type: "vote-reply", id: request.id, ...reply });
+    });
   }
 
   /** How many times as long as usual a ballot waits for answers, and the next one waits after it. */
