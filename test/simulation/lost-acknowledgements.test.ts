@@ -61,3 +61,29 @@ it("a read that repairs its own replica does not count one that was emptied sinc
   cluster.isolate("eu-1");
   expect(shown(cluster, "eu-3", "counter", { level: "QUORUM" })).toBe("2");
 });
+
+it("a page that needs no repair does not count a replica that was emptied since its answer", () => {
+  const { cluster, split } = wired({ seed: 1, regions: ["eu"], nodesPerRegion: 3 });
+  const [slow, peer] = [cluster.node("eu-1"), cluster.node("eu-2")];
+  cluster.execute(slow, write("map", "old"), { consistency: ALL });
+  split(["eu-3"]);
+  cluster.runFor(10_000);
+  slow.host.disk.slowFactor = 3_000;
+  cluster.execute(slow, write("map", "new"), { timeoutMs: 100 });
+
+  // The disk of eu-1 answers only after it has the write, so both pages are the same.
+  slow.host.disk.slowFactor = 50_000;
+  const list = { kind: "list", address: addressOf("map"), path: [], after: undefined, limit: 10 } as const;
+  const pending = cluster.begin("eu-1", list, { timeoutMs: 30_000 });
+  cluster.runFor(100);
+  slow.host.disk.slowFactor = 1;
+  cluster.kill(peer);
+  cluster.wipe(peer);
+  cluster.healAll();
+  cluster.start(peer);
+  cluster.runFor(1_500);
+  cluster.isolate("eu-1");
+  const outcome = cluster.waitFor(pending);
+  expect(shown(cluster, "eu-3", "map", { level: "QUORUM" })).toBe("old");
+  expect(outcome).toMatchObject({ kind: "failed" });
+});

@@ -376,6 +376,9 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
     if (!this.#tracker.isSatisfied) return;
     if (!this.#isOfSession()) return this.#askNext();
     if (this.#isOutdated) return this.#fail(LAYOUT_CHANGED);
+    // Equal answers need no repair, but a member may have lost its disk before the last one to answer had the state.
+    const mayLackAnswer = this.#isOfThePast();
+    if (mayLackAnswer) return this.#fail(REPLICA_RESTARTED);
     this.#state = "handing-back";
     this.#plan.hedges.delete(this);
     this.#deadline?.cancel();

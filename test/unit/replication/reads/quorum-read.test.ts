@@ -393,3 +393,18 @@ it("a read has one outcome where a replica restarts after its answer, and anothe
     .map(({ message }) => message.type);
   expect(types.find((type) => type === "read-request" || type === "repair-request")).toBe("read-request");
 });
+
+it("a read offers its repair to no further replica once one that answered has restarted", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.loses = ({ type }, from) => type === "delta" || (type === "repair-reply" && from === 2);
+  lab.execute(1, putOf("k", "v", "multi"), ONE);
+  lab.runFor(10);
+  const { environment, sent } = lab.node(1);
+  lab.begin(1, getOf("k", "multi"), QUORUM);
+  lab.world.time.runUntil(() => sent.some(({ message }) => message.type === "repair-request"), 1_000);
+  vi.spyOn(environment.liveness, "incarnationOf").mockImplementation((member) => (member === 2 ? 99 : 0));
+  const before = sent.length;
+  lab.runFor(500);
+  const types = sent.slice(before).map(({ message }) => message.type);
+  expect(types.find((type) => type === "read-request" || type === "repair-request")).toBe("read-request");
+});
