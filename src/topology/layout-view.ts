@@ -191,13 +191,18 @@ export class LayoutView {
 
   /**
    * Members of a region that may stand in for its replicas of the partition, in that order. Each is on a machine of its own, which
-   * has no replica.
+   * has no replica. Another core of its machine takes the place of a member that is not alive.
    */
-  fallbacksIn(partition: number, region: string): number[] {
+  fallbacksIn(
+    partition: number,
+    region: string,
+    isAlive: (member: number) => boolean = () => true,
+  ): number[] {
     const taken = new Set(this.replicasIn(partition, region).map((number) => this.machineOf(number)));
     const staying = this.membersIn(region)
       .map(({ number }) => number)
       .filter((number) => this.layout.leaving?.includes(number) !== true)
+      .filter((number) => isAlive(number))
       .sort((a, b) => tieBreak(partition, a) - tieBreak(partition, b));
     const fallbacks: number[] = [];
     for (const number of staying) {

@@ -319,3 +319,20 @@ it("a sloppy delete that finds nothing tells of the fallback that keeps its rece
   expect(outcome).toMatchObject({ acksReceived: 1, fallbackAcks: 1 });
   given.cluster.stopAll();
 });
+
+it.each([1, 2])("a host takes a copy while its core %i is away", (core) => {
+  const waiting = ["eu-1-core-1", "eu-1-core-2"];
+  const cluster = SimulatedCluster.ready({
+    regions: ["eu"],
+    nodesPerRegion: 5,
+    cores: 2,
+    partitions: 1,
+    waiting,
+  });
+  onTestFinished(() => cluster.stopAll());
+  const [coordinator = "", ...away] = cluster.replicasOf("k");
+  for (const nodeId of [...away, `eu-1-core-${core}`]) cluster.isolate(nodeId);
+  cluster.runFor(5_000);
+  const outcome = cluster.execute(cluster.node(coordinator), write("register", "v"), SLOPPY);
+  expect(outcome).toMatchObject({ kind: "written", fallbackAcks: 1 });
+});

@@ -26,7 +26,7 @@ export class WriteFallbacks {
     for (const region of view.regions)
       this.#spare.set(
         region,
-        view.fallbacksIn(partition, region).filter((member) => liveness.isAlive(member)),
+        view.fallbacksIn(partition, region, (member) => liveness.isAlive(member)),
       );
     for (const member of new Set(parts.flatMap(({ members }) => members)))
       if (!liveness.isAlive(member)) this.#choose(member);
