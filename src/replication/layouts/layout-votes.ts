@@ -185,7 +185,7 @@ export class LayoutVotes {
   }
 
   /** @param ensureView sends the proposer this member's view if it lacks it, and returns false if that is not possible now */
-  serve(from: number, request: VoteRequest, ensureView: () => boolean = () => true): void {
+  serve(from: number, request: VoteRequest, ensureView: () => boolean): void {
     const { links } = this.#environment;
     const generation = links.generationOf(from);
     this.#voter.take(request, (reply) => {

@@ -491,4 +491,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "later-copies-in-the-first-layout": { file: "test/unit/topology/continue-layout.test.ts" },
   "healed-without-a-waiting-page": { file: "test/simulation/stalled-repairs.test.ts" },
   "backup-waits-for-each-partition": { file: "test/unit/client/admin/partition-reads.test.ts" },
+  "promise-overtakes-the-view": { file: "test/simulation/layout-votes.test.ts" },
+  "equal-answer-of-a-past-incarnation": { file: "test/simulation/lost-acknowledgements.test.ts" },
+  "fallback-core-is-away": { file: "test/simulation/sloppy.test.ts" },
 };

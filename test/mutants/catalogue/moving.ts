@@ -2067,4 +2067,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "promise-overtakes-the-view",
+    rule: "layouts",
+    why: "a view always finds room in the queue",
+    edits: [
+      {
+        file: "src/replication/layouts/layout-votes.ts",
+        find: "if (reply.isGranted && !ensureView()) return;",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -778,4 +778,16 @@ export const SENDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "equal-answer-of-a-past-incarnation",
+    rule: "8, 16",
+    why: "equal answers were all true at one moment",
+    edits: [
+      {
+        file: "src/replication/reads/quorum-request.ts",
+        find: "if (mayLackAnswer) return this.#fail(REPLICA_RESTARTED);",
+        replace: "",
+      },
+    ],
+  },
 ];

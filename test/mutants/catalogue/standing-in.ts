@@ -205,4 +205,16 @@ export const STANDING_IN: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "fallback-core-is-away",
+    rule: "15",
+    why: "the cores of a host are away together",
+    edits: [
+      {
+        file: "src/replication/hints/write-fallbacks.ts",
+        find: "region, (member) =>",
+        replace: "region).filter((member) =>",
+      },
+    ],
+  },
 ];

@@ -552,13 +552,17 @@ function voter(members = 3, stored: (first: Layout) => VoteRecord[] = () => []) 
     },
     /** Member 2 asks for a promise, or with a layout for a vote. */
     asked: (version: number, ballot: number, layout?: Layout): VoteReply | undefined => {
-      votes.serve(2, {
-        type: "vote-request",
-        id: 5,
-        version,
-        ballot,
-        layout: layout ? encodeLayout(layout) : NO_LAYOUT,
-      });
+      votes.serve(
+        2,
+        {
+          type: "vote-request",
+          id: 5,
+          version,
+          ballot,
+          layout: layout ? encodeLayout(layout) : NO_LAYOUT,
+        },
+        () => true,
+      );
       member.runFor(50);
       return member.take("vote-reply")[0];
     },
