@@ -74,7 +74,7 @@ export class PartitionReads {
   readonly #view: ClusterView;
   readonly #terms: ReadTerms;
   readonly #stubs = new Map<string, AdminStub>();
-  /** The nodes whose latest read has timed out. A frozen node would otherwise cost a timeout for each of its partitions. */
+  /** The nodes whose latest read has timed out. One whose disk hangs would otherwise cost a timeout for each of its partitions. */
   readonly #silent = new WeakSet<NodeHandle>();
 
   constructor(view: ClusterView, terms: ReadTerms) {
