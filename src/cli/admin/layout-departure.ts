@@ -1,7 +1,7 @@
 /** Finds out whether a node that was to leave and does not answer any more has left the cluster, or has crashed. */
 import { setTimeout as pause } from "node:timers/promises";
 import { type AdminClient, AtollError, type LayoutReport } from "../../client/index.js";
-import { groupBy, machineKeyOf } from "../../topology/index.js";
+import { hostsInTurn, machineKeyOf } from "../../topology/index.js";
 import { type EndpointOptions, endpointsOf } from "../client-options.js";
 import { withAdmin } from "../client-session.js";
 import { CommandFailure } from "../failure.js";
@@ -48,10 +48,9 @@ export async function layoutElsewhere(
   last: LayoutReport,
   options: EndpointOptions,
 ): Promise<LayoutReport | undefined> {
-  // The cores of a host fail together, so the first core of each host comes before the second one of any.
-  const staying = [...groupBy(last.members, machineKeyOf).values()]
-    .flatMap((cores) => cores.filter(({ isLeaving }) => !isLeaving).map((core, turn) => ({ ...core, turn })))
-    .toSorted((left, right) => Number(right.isAlive) - Number(left.isAlive) || left.turn - right.turn)
+  const members = last.members.filter(({ isLeaving }) => !isLeaving);
+  const staying = hostsInTurn(members, machineKeyOf)
+    .toSorted((left, right) => Number(right.isAlive) - Number(left.isAlive))
     .flatMap(({ nodeId }) => asked.addresses.get(nodeId) ?? []);
   const endpoints = [...new Set([...endpointsOf(options), ...staying.slice(0, MEMBERS_MAX)])];
   let latest: LayoutReport | undefined;

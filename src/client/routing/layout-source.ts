@@ -1,5 +1,5 @@
 /** Fetches the cluster layout: at first from the endpoints that the caller gave, later from any known node. */
-import { groupBy, hostIdOf } from "../../topology/index.js";
+import { hostIdOf, hostsInTurn } from "../../topology/index.js";
 import type { kv } from "../../wire/index.js";
 import type { ChannelTerms } from "../channels/channel.js";
 import { withTlsTold } from "../channels/tls-probe.js";
@@ -335,7 +335,7 @@ export async function askForNewer(
         const told = reply?.header?.clusterId ?? clusterId;
         done(told === clusterId ? error : strayNode(told), reply);
       }),
-    candidates: () => hostsInTurn(nodes),
+    candidates: () => hostsInTurn(nodes, ({ nodeId }) => hostIdOf(nodeId)).values(),
     isWrite: false,
     deadlineMs: performance.now() + slowness * REFRESH_TIMEOUT_MS,
     signal,
@@ -343,13 +343,6 @@ export async function askForNewer(
     limits: { roundsMax: 1, attemptsMax: REFRESH_ATTEMPTS, patienceMs: () => slowness * PATIENCE_MS },
   });
   return reply.layout ?? undefined;
-}
-
-/** Takes one node of each host before a second one of any. The cores of a host fail together, and would use up all attempts. */
-function* hostsInTurn(nodes: readonly NodeHandle[]): Generator<NodeHandle, undefined> {
-  const hosts = [...groupBy(nodes, ({ nodeId }) => hostIdOf(nodeId)).values()];
-  for (let at = 0; hosts.some((cores) => at < cores.length); at++)
-    yield* hosts.flatMap((cores) => cores[at] ?? []);
 }
 
 /** An address may have passed to another cluster. The next one is asked then. */

@@ -249,8 +249,8 @@ export const CALLING: readonly Mutant[] = [
     edits: [
       {
         file: "src/cli/admin/layout-departure.ts",
-        find: " || left.turn - right.turn",
-        replace: "",
+        find: "hostsInTurn(members, machineKeyOf)",
+        replace: "hostsInTurn(members, (member) => machineKeyOf(member) && member.nodeId)",
       },
     ],
   },
