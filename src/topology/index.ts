@@ -23,7 +23,7 @@ export {
   withMember,
 } from "./layout-steps.js";
 export { LayoutView, standInFor, viewOf } from "./layout-view.js";
-export { hostIdOf, hostsInTurn, machineKeyOf } from "./machines.js";
+export { hostIdOf, hostOfAddress, hostsInTurn, machineKeyOf } from "./machines.js";
 export { groupsOf, isMajority, meetsMajority } from "./majorities.js";
 export { filledAnew, partitionsToDoubt, takenOverEarly, withReturned } from "./missed-steps.js";
 export { partitionOf, partitionOfPrefix } from "./partition.js";

@@ -22,3 +22,8 @@ export function hostsInTurn<Node>(nodes: readonly Node[], hostOf: (node: Node) =
     .sort((left, right) => left.turn - right.turn)
     .map(({ node }) => node);
 }
+
+/** The part of `host:port` that the cores of a host have in common. */
+export function hostOfAddress(address: string): string {
+  return address.replace(/:\d+$/, "");
+}

@@ -21,6 +21,8 @@ import { cannotRead, codeOf, NodeDisk, packLayout, replaceDurably } from "../../
 import {
   decodeLayout,
   encodeLayout,
+  hostOfAddress,
+  hostsInTurn,
   type Layout,
   type Member,
   tellsOfRemoval,
@@ -321,7 +323,7 @@ async function untilTaken(
   const wrongPorts: string[] = [];
   const logged = new Map<string, string>();
   const greeted = new Set<string>();
-  let left = addresses;
+  let left = hostsInTurn(addresses, hostOfAddress);
   while (left.length > 0) {
     for (const address of left) {
       try {

@@ -203,6 +203,14 @@ it("soon passes over each address that accepts a connection and never answers, a
     .toEqual([true, true]);
 });
 
+it("asks another host before a second core of one that has not taken it in", async () => {
+  const [secondCore, otherHost] = [vi.fn(), vi.fn()];
+  const cores = [await serving(peerService, {}), await memberWith(BEFORE, secondCore)];
+  const other = (await memberWith(BEFORE, otherHost)).replace("127.0.0.1", "localhost");
+  await start(await joinedFolder(), await freeAddresses(), [...cores, other]);
+  expect([secondCore.mock.calls.length, otherHost.mock.calls.length]).toEqual([0, 1]);
+});
+
 it("gives a member that is connected more time than that for its answer", async () => {
   const onAsked = vi.fn(() => void vi.advanceTimersByTime(11_000));
   const [data, listen, member] = [
