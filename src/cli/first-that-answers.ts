@@ -1,5 +1,6 @@
 /** Chooses the node for a command that any node can answer. The command itself is sent once, because it may change something. */
 import { AtollError, type NodeState } from "../client/index.js";
+import { hostOfAddress, hostsInTurn } from "../topology/index.js";
 
 /** A node in another region needs several round trips for TLS, and then checks a password. */
 const PATIENCE_MS = 2_000;
@@ -9,6 +10,7 @@ const PATIENCE_MS = 2_000;
  * over one whose certificate is refused. Rejects if a node does not know who asks, so that a wrong password is tried only once.
  * A node that is cut off may not know new credentials, so its refusal counts only if no other node answers.
  * A node that recovers or drains refuses most commands, so it is taken only if no other node would take this one.
+ * One endpoint of each host is asked before a second one of any.
  *
  * @param ask makes a call that changes nothing
  */
@@ -22,7 +24,7 @@ export async function firstThatAnswers(
   let outOfService: string | undefined;
   /** This node could not even check the credentials. It still says more than one that is away. */
   let notReady: string | undefined;
-  for (const endpoint of endpoints) {
+  for (const endpoint of hostsInTurn(endpoints, hostOfAddress)) {
     try {
       const { state } = await ask(endpoint, PATIENCE_MS);
       if (state !== "recovering" && state !== "draining") return endpoint;

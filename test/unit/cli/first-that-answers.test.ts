@@ -73,3 +73,17 @@ it.each([
 ])("of a node that is %s and one that is %s, takes the one that is %s", async (first, second, chosen) => {
   expect(await chooseByState(first, second)).toEqual([chosen, first, second]);
 });
+
+it.each([
+  ["10.0.0.1", "10.0.0.2"],
+  ["[fd00::1]", "[fd00::2]"],
+])("does not wait for each core of the silent host %s before it asks %s", async (silent, well) => {
+  const asked: string[] = [];
+  const endpoints = [silent, well].flatMap((host) => [7400, 7403, 7406].map((port) => `${host}:${port}`));
+  await firstThatAnswers(endpoints, async (endpoint) => {
+    asked.push(endpoint);
+    if (endpoint.startsWith(well)) return { state: "ready" };
+    throw new AtollError({ code: "DEADLINE_EXCEEDED", reason: undefined, message: "" });
+  });
+  expect(asked).toEqual([`${silent}:7400`, `${well}:7400`]);
+});
