@@ -1,11 +1,12 @@
 /** Fetches the cluster layout: at first from the endpoints that the caller gave, later from any known node. */
-import { hostIdOf, hostsInTurn } from "../../topology/index.js";
+import { hostIdOf, hostOfAddress, hostsInTurn } from "../../topology/index.js";
 import type { kv } from "../../wire/index.js";
 import type { ChannelTerms } from "../channels/channel.js";
 import { withTlsTold } from "../channels/tls-probe.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { mayBeKnownElsewhere } from "../errors/attempt-failure.js";
 import { onAbort } from "../options/on-abort.js";
+import type { CallFailures } from "./candidates.js";
 import { FailoverCall, type FailoverLimits } from "./failover-call.js";
 import { NodeHandle } from "./node-handle.js";
 import { RETRY_BUDGET_LIMITS, RetryBudget } from "./retry-budget.js";
@@ -123,13 +124,13 @@ async function askWithSpares(
   }
 }
 
-/** Each endpoint is a region of its own: that one is silent says nothing about another. */
+/** Each host is a region of its own: its cores fall silent together, and that says nothing about another host. */
 function endpointHandles(
   endpoints: readonly string[],
   terms: Omit<ChannelTerms, "pipelineTo">,
 ): readonly NodeHandle[] {
   const channel = { ...terms, pipelineTo: undefined };
-  return endpoints.map((endpoint) => new NodeHandle(endpoint, endpoint, endpoint, channel));
+  return endpoints.map((endpoint) => new NodeHandle(endpoint, hostOfAddress(endpoint), endpoint, channel));
 }
 
 async function askOneOf(
@@ -147,7 +148,7 @@ async function askOneOf(
         if (error === null || explain === undefined) done(error, reply);
         else void within(options.deadlineMs, explain(error, addresses.get(calls) ?? ""), error).then(done);
       }),
-    candidates: () => nodes.values(),
+    candidates: (passed) => silentHostsLast(nodes, passed),
     isWrite: false,
     deadlineMs,
     signal,
@@ -159,6 +160,19 @@ async function askOneOf(
   });
   if (layout === null) throw new Error("the node answered without a layout");
   return { layout, region: header?.region ?? "", nodeId: header?.nodeId, by };
+}
+
+/** The order of the endpoints decides the default region. So it holds until two ports of a host have been silent. */
+function* silentHostsLast(
+  nodes: readonly NodeHandle[],
+  passed: CallFailures,
+): Generator<NodeHandle, undefined> {
+  const last: NodeHandle[] = [];
+  for (const node of nodes) {
+    if (passed.silent.includes(node.region)) last.push(node);
+    else yield node;
+  }
+  yield* last;
 }
 
 /** What is explained in time, or else the failure as it is. */

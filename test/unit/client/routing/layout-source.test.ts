@@ -54,6 +54,38 @@ it("gets the layout from another host if the first one is away with more cores t
   expect(await source.layoutInTurn(nodes, cluster.clusterId)).toBeDefined();
 });
 
+describe("endpoints that share a host", () => {
+  /** The result has the region that answers, after the client has waited for each of the silent nodes. */
+  async function regionAfter(silentCount: number, hostOfUs: string): Promise<string> {
+    const cluster = await FakeCluster.start({ eu: silentCount + 1, us: 1 });
+    const silent = Array.from({ length: silentCount }, (_, at) => cluster.node(`eu-${at + 2}`));
+    for (const node of silent) node.behaviour = { does: "keep-silent" };
+    const endpoints = [...silent, cluster.node("eu-1")].map(({ address }) => address);
+    endpoints.push(cluster.node("us-1").address.replace("127.0.0.1", hostOfUs));
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const terms = { security: channelSecurity(undefined) };
+    const fetched = fetchFirstLayout(endpoints, terms, false, 60_000, undefined);
+    for (const _ of silent) {
+      vi.advanceTimersByTime(250);
+      await new Promise(setImmediate);
+    }
+    return (await fetched).region;
+  }
+
+  it("make way for another host once two of them are silent", async () => {
+    expect(await regionAfter(2, "localhost")).toBe("us");
+  });
+
+  it("keep their order if one is silent, because it decides the region of the client", async () => {
+    expect(await regionAfter(1, "localhost")).toBe("eu");
+  });
+
+  it("are all asked if there is no other host", async () => {
+    expect(await regionAfter(2, "127.0.0.1")).toBe("eu");
+  });
+});
+
 describe("an endpoint that is a balancer", () => {
   /** Timers run only when the test says so. */
   function fetchFrom(address: string): ReturnType<typeof fetchFirstLayout> {
