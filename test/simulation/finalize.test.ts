@@ -105,6 +105,24 @@ it("an upgraded one refuses what its former version does not know, until it is f
   cluster.stopAll();
 });
 
+it("an emptied host changes no layout before another host has told it of the upgrade", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 6, cores: 2, partitions: 2 });
+  cluster.put("eu-1-core-1", "k", "v");
+  restartedBy(cluster, (node) => forget(cluster, node, FIRST_RELEASE_LACKS));
+  const [emptied, others] = [cluster.nodes.slice(0, 2), cluster.nodes.slice(2)];
+  for (const core of emptied)
+    for (const other of others) cluster.cut(core.member.nodeId, other.member.nodeId);
+  for (const core of emptied) cluster.wipe(core);
+  for (const core of emptied) cluster.start(core);
+  cluster.runFor(3_000);
+  const outcome = answerOf(cluster, (done) => {
+    cluster.node("eu-1-core-1").api.changeLayout({ kind: "stage", edit: { replicasPerRegion: 2 } }, done);
+    cluster.healAll();
+  });
+  expect(outcome).toMatchObject(NOT_FINAL);
+  cluster.stopAll();
+});
+
 it("it stays finalized after a power cut of all nodes, also where writes of clients are not flushed", () => {
   const shape = { regions: ["eu"], nodesPerRegion: 3, partitions: 2 };
   const cluster = SimulatedCluster.ready({ ...shape, settings: { fsync: "never" } });

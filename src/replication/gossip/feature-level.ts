@@ -148,8 +148,12 @@ export class FeatureLevel {
 
   get #hasHeard(): boolean {
     if (this.#level !== LEVEL_UNTOLD) return true;
-    // A node that rejoins hears the other cores of its host first, and they know as little as it does.
-    return !this.#isRejoining && (this.#theirs.size > 0 || this.#others().length === 0);
+    // The first layout lacks the members that have joined, so a node that rejoins waits for the level itself.
+    if (this.#isRejoining) return false;
+    // The other cores of its host were emptied with this node, and know as little as it does.
+    const { self, view } = this.#environment;
+    const witnesses = view.witnessesOf(self.number);
+    return witnesses.length === 0 || witnesses.some(({ number }) => this.#theirs.has(number));
   }
 
   /** Ends the way back. Refused if a member may still be of an earlier version. */
@@ -237,7 +241,7 @@ export class FeatureLevel {
 
 const NOT_HEARD = failure(
   "NOT_READY",
-  "this node has an empty disk and has not heard another member yet; nothing was done: try again, or ask another node",
+  "this node has an empty disk and has not heard another host yet; nothing was done: try again, or ask another node",
 );
 
 const NOT_FINALIZED = failure(

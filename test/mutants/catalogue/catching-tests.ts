@@ -494,4 +494,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "promise-overtakes-the-view": { file: "test/simulation/layout-votes.test.ts" },
   "equal-answer-of-a-past-incarnation": { file: "test/simulation/lost-acknowledgements.test.ts" },
   "fallback-core-is-away": { file: "test/simulation/sloppy.test.ts" },
+  "upgrade-confirmed-by-a-core": { file: "test/simulation/finalize.test.ts" },
 };

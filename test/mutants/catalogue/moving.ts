@@ -2079,4 +2079,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "upgrade-confirmed-by-a-core",
+    rule: "layouts",
+    why: "any other member would tell of an upgrade",
+    edits: [
+      {
+        file: "src/replication/gossip/feature-level.ts",
+        find: "view.witnessesOf(self.number)",
+        replace: "view.layout.members",
+      },
+    ],
+  },
 ];
