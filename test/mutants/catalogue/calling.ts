@@ -266,4 +266,40 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "join-asked-of-one-host",
+    rule: "layouts",
+    why: "each address of a list is a host of its own",
+    edits: [
+      {
+        file: "src/server/host/joining.ts",
+        find: ", hostOfAddress)",
+        replace: ", (each) => each)",
+      },
+    ],
+  },
+  {
+    name: "command-asked-of-one-host",
+    rule: "layouts",
+    why: "each address of a list is a host of its own",
+    edits: [
+      {
+        file: "src/cli/first-that-answers.ts",
+        find: ", hostOfAddress)",
+        replace: ", (each) => each)",
+      },
+    ],
+  },
+  {
+    name: "connect-waits-for-each-core",
+    rule: "layouts",
+    why: "each address of a list is a host of its own",
+    edits: [
+      {
+        file: "src/client/routing/layout-source.ts",
+        find: "(endpoint, hostOfAddress(endpoint), ",
+        replace: "(endpoint, endpoint, ",
+      },
+    ],
+  },
 ];

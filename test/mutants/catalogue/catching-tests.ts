@@ -495,4 +495,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "equal-answer-of-a-past-incarnation": { file: "test/simulation/lost-acknowledgements.test.ts" },
   "fallback-core-is-away": { file: "test/simulation/sloppy.test.ts" },
   "upgrade-confirmed-by-a-core": { file: "test/simulation/finalize.test.ts" },
+  "join-asked-of-one-host": { file: "test/unit/server/host/joining.test.ts" },
+  "command-asked-of-one-host": { file: "test/unit/cli/first-that-answers.test.ts" },
+  "connect-waits-for-each-core": { file: "test/unit/client/routing/layout-source.test.ts" },
 };
