@@ -273,9 +273,11 @@ export class Simulation {
       this.#moves.checkRefilled(member.number, api.layout, inspection.partitions);
       checkFills(member.nodeId, inspection);
       checkHintsAddUp(member.nodeId, api.hints());
-      if (this.#areClocksRight) checkNoClockBlamed(member.nodeId, api.status().peers);
-      // A removed node minds no hints. It may take long to save its writes.
-      const gone = node.isRemoved
+      const status = api.status();
+      if (this.#areClocksRight) checkNoClockBlamed(member.nodeId, status.peers);
+      // A node that stops or was removed minds no hints. It may take long to save its writes.
+      const isEnding = node.isRemoved || status.state === "DRAINING";
+      const gone = isEnding
         ? []
         : this.#cutHints.check(node, (nodeId) => this.#nodeNamed(nodeId) ?? JOINING, this.nowMs);
       // A process that stands still cannot notice that a peer has gone.
