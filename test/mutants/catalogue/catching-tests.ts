@@ -438,7 +438,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "context-of-the-other-side": fixture("context-from-the-side-that-stays"),
   "other-addresses-known-one-way": fixture("other-addresses-known-one-way"),
   "removal-waits-for-recalled-votes": { file: "test/simulation/finalize.test.ts" },
-  "one-host-makes-the-first-change": fixture("emptied-host-votes-alone"),
+  "one-host-makes-the-first-change": { file: "test/simulation/layout-votes.test.ts" },
   "outbid-recall-waits": { file: "test/simulation/layout-votes.test.ts" },
   "cores-confirm-their-own-users": { file: "test/simulation/access.test.ts" },
   "failed-node-drains": { file: "test/unit/node/create-node.test.ts" },
