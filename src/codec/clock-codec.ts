@@ -89,11 +89,7 @@ export function writeView(writer: ByteWriter, message: ViewMessage): void {
   writer.varint(message.version);
   writer.varint(message.layoutVersion);
   writer.hex(message.layoutHash);
-  writer.varint(message.incarnations.size);
-  for (const [member, incarnation] of message.incarnations) {
-    writer.member(member);
-    writer.incarnation(incarnation);
-  }
+  writeIncarnations(writer, message.incarnations);
   writer.varint(message.kept.length);
   for (const partition of message.kept) writer.varint(partition);
   writer.varint(message.releases.size);
@@ -107,13 +103,26 @@ export function readView(reader: ByteReader): ViewMessage {
   const version = reader.varint();
   const layoutVersion = reader.varint();
   const layoutHash = reader.hex(LAYOUT_HASH_BYTES);
-  const incarnations = new Map<number, number>();
-  for (let left = reader.count(INCARNATION_BYTES_MIN); left > 0; left--)
-    incarnations.set(reader.member(), reader.incarnation());
+  const incarnations = readIncarnations(reader);
   const kept: number[] = [];
   for (let left = reader.count(1); left > 0; left--) kept.push(reader.varint());
   const releases = new Map<number, number>();
   for (let left = reader.count(RELEASE_BYTES_MIN); left > 0; left--)
     releases.set(reader.member(), reader.varint());
   return { type: "view", version, layoutVersion, layoutHash, incarnations, kept, releases };
+}
+
+export function writeIncarnations(writer: ByteWriter, incarnations: ReadonlyMap<number, number>): void {
+  writer.varint(incarnations.size);
+  for (const [member, incarnation] of incarnations) {
+    writer.member(member);
+    writer.incarnation(incarnation);
+  }
+}
+
+export function readIncarnations(reader: ByteReader): Map<number, number> {
+  const incarnations = new Map<number, number>();
+  for (let left = reader.count(INCARNATION_BYTES_MIN); left > 0; left--)
+    incarnations.set(reader.member(), reader.incarnation());
+  return incarnations;
 }

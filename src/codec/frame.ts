@@ -12,7 +12,14 @@ import {
   writeChangesReply,
   writeChangesRequest,
 } from "./changes-codec.js";
-import { readClock, readView, writeClock, writeView } from "./clock-codec.js";
+import {
+  readClock,
+  readIncarnations,
+  readView,
+  writeClock,
+  writeIncarnations,
+  writeView,
+} from "./clock-codec.js";
 import { readDelta, writeDelta } from "./delta-codec.js";
 import type { AckEntry, Message, RepairOutcome } from "./messages.js";
 import { readRangeReply, readRangeRequest, writeRangeReply, writeRangeRequest } from "./range-codec.js";
@@ -44,6 +51,7 @@ export const PROTOCOL_VERSION = 5;
  * name the former replicas which a removal has brought back. Level 13 tells other members which buckets it has. Level 14 keeps
  * the context of a row with the copy of a sloppy write. Level 15 compares the leftovers of an interrupted copy with its rows. Level 16
  * forwards nothing to a peer that is about to stop. Level 17 looks for a request id without promising anything. Level 18 takes reminders of writes.
+ * Level 19 hears of restarts in the answers to its ballots.
  */
 export const FEATURES = {
   stamps: 1,
@@ -66,6 +74,7 @@ export const FEATURES = {
   drains: 16,
   peeks: 17,
   reminders: 18,
+  voteIncarnations: 19,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 
@@ -275,7 +284,8 @@ function writeBody(writer: ByteWriter, message: Message): void {
       writer.uint8(message.isGranted ? 1 : 0);
       writer.varint(message.version);
       writer.varint(message.ballot);
-      return writer.bytes(message.layout);
+      writer.bytes(message.layout);
+      return message.incarnations && writeIncarnations(writer, message.incarnations);
     case "access":
       writer.uint64(message.fingerprint);
       writer.uint8(message.isAnswerWanted ? 1 : 0);
@@ -425,6 +435,7 @@ function readBody(type: Message["type"], reader: ByteReader): Message {
         version: reader.varint(),
         ballot: readCount(reader, "ballots"),
         layout: Buffer.from(reader.bytes()),
+        ...(reader.remaining === 0 ? {} : { incarnations: readIncarnations(reader) }),
       };
     case "catch-up-request":
       return readPageRequest(reader);

@@ -198,6 +198,8 @@ export interface VoteReply {
   readonly ballot: number;
   /** The layout that the sender has voted for last. Empty if there is none, and in a refusal that tells a promise. */
   readonly layout: Buffer;
+  /** By member, the newest incarnation that the sender knows. Earlier builds tell none, and are told none. */
+  readonly incarnations?: ReadonlyMap<number, number>;
 }
 
 /** A newer layout than the receiver's. `topology` defines its encoding. */

@@ -1,5 +1,5 @@
 /** What the parts of replication share: the node's identity, replicas, links and clocks. */
-import type { Actor, HybridClock } from "../causality/index.js";
+import { type Actor, actorIncarnation, type HybridClock } from "../causality/index.js";
 import type { PartitionReplica, ReplicaPeers } from "../replica/index.js";
 import type { Clock, Log, Timers } from "../runtime/index.js";
 import type { GroupCommit } from "../storage/index.js";
@@ -69,4 +69,15 @@ export interface Environment {
   /** The partitions whose replica here is in doubt, ascending. */
   partitionsInDoubt(): readonly number[];
   replicaPeers(partition: number): ReplicaPeers;
+}
+
+/** By member, the newest incarnation that this node knows. */
+export function knownIncarnations({ actor, liveness, self, view }: Environment): Map<number, number> {
+  const incarnations = new Map<number, number>();
+  for (const { number } of view.layout.members)
+    incarnations.set(
+      number,
+      number === self.number ? actorIncarnation(actor) : liveness.incarnationOf(number),
+    );
+  return incarnations;
 }

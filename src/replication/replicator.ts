@@ -1,7 +1,7 @@
 /** Builds the parts of replication, and hands each message of a peer to the part that it is for. */
 
 import type { AccessList } from "../access/index.js";
-import { actorIncarnation, actorMember } from "../causality/index.js";
+import { actorMember } from "../causality/index.js";
 import {
   type ClockMessage,
   type Delta,
@@ -25,7 +25,7 @@ import { AckSender, PeerClocks } from "./deltas/acks.js";
 import { LagTracker } from "./deltas/lag-tracker.js";
 import { DeltaReceiver } from "./deltas/receiver.js";
 import { DeltaSender } from "./deltas/sender.js";
-import type { Environment } from "./environment.js";
+import { type Environment, knownIncarnations } from "./environment.js";
 import { FormerCopies } from "./former-copies.js";
 import { AccessGossip } from "./gossip/access-gossip.js";
 import { DiskRoom } from "./gossip/disk-room.js";
@@ -162,7 +162,7 @@ export class Replicator {
     this.#views = new Views(
       nameOf(environment.view.layout),
       environment.self.number,
-      incarnationsOf(environment),
+      knownIncarnations(environment),
     );
     this.layouts = new LayoutGossip(environment, this.#views);
     this.votes = new LayoutVotes(environment, stored.votes);
@@ -634,8 +634,7 @@ export class Replicator {
       case "moves":
         return this.moves.receive(from, message);
       case "vote-request":
-        if (this.votes.isReadable(from, message))
-          this.votes.serve(from, message, () => this.#clockGossip.ensureView(from));
+        if (this.votes.isReadable(from, message)) this.votes.serve(from, message);
         return;
       case "vote-reply":
         if (this.votes.isReadable(from, message)) this.votes.receive(from, message);
@@ -739,14 +738,4 @@ export class Replicator {
     const writer = this.#environment.view.memberByNumber(actorMember(delta.actor));
     if (writer !== undefined) this.lag.add(writer.region, delta, this.#environment.clock.wallMs());
   }
-}
-
-function incarnationsOf({ actor, liveness, self, view }: Environment): Map<number, number> {
-  const incarnations = new Map<number, number>();
-  for (const { number } of view.layout.members)
-    incarnations.set(
-      number,
-      number === self.number ? actorIncarnation(actor) : liveness.incarnationOf(number),
-    );
-  return incarnations;
 }

@@ -103,7 +103,9 @@ function samples(): Samples {
     "layout-version": [{ version: 1 }],
     moves: [{ version: 1, unfinished: [partition] }],
     "vote-request": [{ id, version: 2, ballot: 1, layout: Buffer.from('{"version":2}') }],
-    "vote-reply": [{ id, isGranted: true, version: 1, ballot: 1, layout: data }],
+    "vote-reply": [
+      { id, isGranted: true, version: 1, ballot: 1, layout: data, incarnations: new Map([[1, 1]]) },
+    ],
     "catch-up-request": [
       { ...asked, rows: { after: ROW } },
       { ...asked, rows: undefined, copy: { after: data } },

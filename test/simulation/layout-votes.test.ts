@@ -382,21 +382,22 @@ it("operators in two regions who overtake each other all get a definite answer",
   expect([...kinds]).toEqual(["changed"]);
 });
 
-/** Views for this member find the queue full, until the returned function is called. */
-function refuseViewsTo(member: number): () => void {
+/** Views for this member do not arrive, until the returned function is called. Their sender knows that only if they are refused. */
+function dropViewsTo(member: number, fate: "refused" | "lost"): () => void {
   const { send } = PeerLinks.prototype;
   const spy = vi.spyOn(PeerLinks.prototype, "send");
   spy.mockImplementation(function (this: PeerLinks, peer, message, encoded) {
-    return !(peer === member && message.type === "view") && send.call(this, peer, message, encoded);
+    if (peer === member && message.type === "view") return fate === "lost";
+    return send.call(this, peer, message, encoded);
   });
   const restore = (): void => spy.mockRestore();
   onTestFinished(restore);
   return restore;
 }
 
-it.each(["free", "full"])(
-  "a ballot counts no promise of a member emptied since, with a %s queue",
-  (queue) => {
+it.each(["delivered", "refused", "lost"] as const)(
+  "a ballot counts no promise of a member emptied since, while views are %s",
+  (fate) => {
     const { clog, cluster, connect, until, untilSent } = wired({ seed: 1, ...SHAPE });
     // Attempts in vain raise the ballot of eu-1 above those of the others.
     cluster.isolate("eu-1");
@@ -412,7 +413,7 @@ it.each(["free", "full"])(
     clog("eu-1", "eu-2", 880);
     clog("eu-2", "eu-1", 880);
     const emptied = cluster.node("eu-2");
-    const restore = queue === "full" ? refuseViewsTo(cluster.node("eu-1").member.number) : undefined;
+    const restore = fate === "delivered" ? undefined : dropViewsTo(cluster.node("eu-1").member.number, fate);
     cluster.kill(emptied);
     cluster.wipe(emptied);
     cluster.start(emptied);

@@ -19,7 +19,7 @@ import {
   type Member,
   withListedAddresses,
 } from "../../topology/index.js";
-import type { Environment } from "../environment.js";
+import { type Environment, knownIncarnations } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import { LateAnswers } from "./late-answers.js";
@@ -180,18 +180,21 @@ export class LayoutVotes {
   }
 
   receive(from: number, reply: VoteReply): void {
+    const { calls, liveness, self } = this.#environment;
     this.#lateAnswers.noteAnswer(reply.id);
-    this.#environment.calls.reply(from, reply);
+    for (const [member, incarnation] of reply.incarnations ?? [])
+      if (member !== self.number) liveness.learn(member, incarnation);
+    calls.reply(from, reply);
   }
 
-  /** @param ensureView sends the proposer this member's view if it lacks it, and returns false if that is not possible now */
-  serve(from: number, request: VoteRequest, ensureView: () => boolean): void {
-    const { links } = this.#environment;
+  /** A proposer has to hear of restarts before it counts a promise. Views tell of them, too, but may be lost. */
+  serve(from: number, request: VoteRequest): void {
+    const { links, liveness } = this.#environment;
     const generation = links.generationOf(from);
-    this.#voter.take(request, (reply) => {
-      // The proposer has to hear of restarts before it counts a promise, and a full queue may have refused the view that tells of them.
-      if (reply.isGranted && !ensureView()) return;
-      links.answer(from, generation, { type: "vote-reply", id: request.id, ...reply });
+    this.#voter.take(request, (answer) => {
+      const isTold = answer.isGranted && liveness.featuresOf(from) >= FEATURES.voteIncarnations;
+      const told = isTold ? { incarnations: knownIncarnations(this.#environment) } : {};
+      links.answer(from, generation, { type: "vote-reply", id: request.id, ...answer, ...told });
     });
   }
 
@@ -378,7 +381,7 @@ export class LayoutVotes {
     let mayBeUnanimous = emptied !== undefined;
     const leftoverVotes: Answer[] = [];
     // A member that has restarted since its promise may have lost it, and recalled its votes from others who had not promised yet.
-    // One of those is needed here, too, and tells of the new incarnation before it answers.
+    // One of those is needed here, too, and its answer tells of the new incarnation.
     const promisedIn = new Map<number, number>();
     const mayLackPromise = (): boolean =>
       [...promisedIn].some(([member, incarnation]) => incarnation < liveness.incarnationOf(member));

@@ -88,11 +88,6 @@ export class ClockGossip {
     if (this.#told.get(peer)?.get(partition)?.owesRows === true) this.#tell(peer, partition);
   }
 
-  /** Returns whether the peer gets our present view before all that is sent from now on. */
-  ensureView(peer: number): boolean {
-    return this.#tellView(peer);
-  }
-
   /** The clocks follow in the next round. */
   viewChanged(): void {
     for (const { number } of this.#environment.view.layout.members) this.#tellView(number);

@@ -2070,12 +2070,12 @@ export const MOVING: readonly Mutant[] = [
   {
     name: "promise-overtakes-the-view",
     rule: "layouts",
-    why: "a view always finds room in the queue",
+    why: "the view that tells of a restart always arrives before a promise",
     edits: [
       {
         file: "src/replication/layouts/layout-votes.ts",
-        find: "if (reply.isGranted && !ensureView()) return;",
-        replace: "",
+        find: "of reply.incarnations ?? [])",
+        replace: "of new Map<number, number>())",
       },
     ],
   },

@@ -172,7 +172,7 @@ export const REMOVING: readonly Mutant[] = [
     why: "the views of all who ever were members have to agree",
     edits: [
       {
-        file: "src/replication/replicator.ts",
+        file: "src/replication/environment.ts",
         find: "  for (const { number } of view.layout.members)\n    incarnations.set(",
         replace:
           "  const usedUpTo = Math.max(\n    view.layout.numbersUsedUpTo ?? 0,\n    ...view.layout.members.map((member) => member.number),\n  );\n  for (let number = 1; number <= usedUpTo; number++)\n    incarnations.set(",

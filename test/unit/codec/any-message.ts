@@ -110,6 +110,10 @@ const anyPart = fc.oneof(
   }),
 );
 
+const anyIncarnations = fc
+  .array(fc.tuple(anyMember, fc.nat({ max: INCARNATION_MAX })), { maxLength: 5 })
+  .map((entries) => new Map(entries));
+
 const anyReadBody = fc.oneof(
   fc.record({
     kind: fc.constant("row"),
@@ -229,14 +233,18 @@ export const MESSAGES: { readonly [T in Message["type"]]: fc.Arbitrary<Extract<M
     ballot: fc.maxSafeNat().map((ballot) => ballot % 2 ** 48),
     layout: anyBytes,
   }),
-  "vote-reply": fc.record({
-    type: fc.constant("vote-reply"),
-    id: anyVarint,
-    isGranted: fc.boolean(),
-    version: anyVarint,
-    ballot: fc.maxSafeNat().map((ballot) => ballot % 2 ** 48),
-    layout: anyBytes,
-  }),
+  "vote-reply": fc.record(
+    {
+      type: fc.constant("vote-reply"),
+      id: anyVarint,
+      isGranted: fc.boolean(),
+      version: anyVarint,
+      ballot: fc.maxSafeNat().map((ballot) => ballot % 2 ** 48),
+      layout: anyBytes,
+      incarnations: anyIncarnations,
+    },
+    { requiredKeys: ["type", "id", "isGranted", "version", "ballot", "layout"] },
+  ),
   access: fc.record({
     type: fc.constant("access"),
     fingerprint: anyWhole,
@@ -280,9 +288,7 @@ export const MESSAGES: { readonly [T in Message["type"]]: fc.Arbitrary<Extract<M
     version: anyVarint,
     layoutVersion: anyVarint,
     layoutHash: fc.stringMatching(/^[0-9a-f]{16}$/),
-    incarnations: fc
-      .array(fc.tuple(anyMember, fc.nat({ max: INCARNATION_MAX })), { maxLength: 5 })
-      .map((entries) => new Map(entries)),
+    incarnations: anyIncarnations,
     kept: fc.array(anyVarint, { maxLength: 4 }),
     releases: fc.array(fc.tuple(anyMember, anyVarint), { maxLength: 3 }).map((entries) => new Map(entries)),
   }),

@@ -552,17 +552,13 @@ function voter(members = 3, stored: (first: Layout) => VoteRecord[] = () => []) 
     },
     /** Member 2 asks for a promise, or with a layout for a vote. */
     asked: (version: number, ballot: number, layout?: Layout): VoteReply | undefined => {
-      votes.serve(
-        2,
-        {
-          type: "vote-request",
-          id: 5,
-          version,
-          ballot,
-          layout: layout ? encodeLayout(layout) : NO_LAYOUT,
-        },
-        () => true,
-      );
+      votes.serve(2, {
+        type: "vote-request",
+        id: 5,
+        version,
+        ballot,
+        layout: layout ? encodeLayout(layout) : NO_LAYOUT,
+      });
       member.runFor(50);
       return member.take("vote-reply")[0];
     },
@@ -591,6 +587,13 @@ describe("a member that is asked", () => {
     ]);
     expect(onDisk()).toEqual([{ version: 2, promised: 30, ballot: 20, layout: bytes }, undefined, undefined]);
     expect(asked(2, 30, layout)).toMatchObject({ isGranted: true, ballot: 20, layout: bytes });
+  });
+
+  it("tells the incarnations that it knows with a promise, but not to an earlier build", () => {
+    const { asked, member } = voter();
+    expect([...(asked(2, 20)?.incarnations?.keys() ?? [])]).toEqual([1, 2, 3]);
+    member.features.set(2, FEATURES.voteIncarnations - 1);
+    expect(asked(2, 30)).toEqual(expect.not.objectContaining({ incarnations: expect.anything() }));
   });
 
   it("votes on the next version and on the one that gives members up, and on no other", () => {
