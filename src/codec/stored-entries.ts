@@ -57,6 +57,12 @@ export class StoredEntries {
     return this.#keyAt(this.#lastStart);
   }
 
+  /** Whether a key lies between the first and the last one. It is a string of code units below 256. */
+  spans(key: string): boolean {
+    const bytes = Buffer.from(key, "latin1");
+    return (this.firstKey?.compare(bytes) ?? 1) <= 0 && (this.lastKey?.compare(bytes) ?? -1) >= 0;
+  }
+
   write(writer: ByteWriter): void {
     writer.varint(this.count);
     writer.raw(this.bytes);

@@ -1,5 +1,6 @@
 /** A row is repaired while a write to it is between a node's memory and its disk, or between its rows and its clock. */
 import { expect, it, onTestFinished, vi } from "vitest";
+import type { CatchUpPage } from "../../src/codec/index.js";
 import { CatchUpIntake } from "../../src/replication/catch-up/intake.js";
 import { eu, wired } from "./wiring.js";
 
@@ -10,6 +11,11 @@ const QUORUM = { type: "multi", consistency: { level: "QUORUM" } } as const;
 const ONE = { type: "multi", consistency: { level: "ONE" } } as const;
 
 const isRow = (key: Buffer): boolean => key.toString("latin1").startsWith("r");
+
+function hasRows(page: CatchUpPage["body"]): boolean {
+  if (page.kind === "copy") return isRow(page.entries.lastKey ?? Buffer.alloc(0));
+  return "rows" in page && page.rows.length > 0;
+}
 
 it("a vote on a lost row does not undo a delete that reaches the disk during the read", () => {
   let onRead = (): unknown => undefined;
@@ -69,13 +75,13 @@ it("a vote on a lost row does not undo a delete that a full sync has passed", ()
 });
 
 /** Only eu-1 has a write of its former incarnation, and has just sent it in a page to `receiver`. */
-function withOnlyCopyOnItsWay() {
+function withOnlyCopyOnItsWay(kind: "log" | "copy" = "log") {
   let receiver = "";
   const { cluster, delay, split, until } = wired({
     ...THREE,
     settings: SETTINGS,
     onMessage: (_from, to, message) => {
-      if (message.type === "catch-up-page" && message.body.kind === "log" && message.body.rows.length > 0)
+      if (message.type === "catch-up-page" && message.body.kind === kind && hasRows(message.body))
         receiver ||= to;
     },
   });
@@ -85,6 +91,12 @@ function withOnlyCopyOnItsWay() {
   const node = cluster.node("eu-1");
   cluster.kill(node);
   cluster.start(node);
+  for (const emptied of kind === "copy" ? eu(2, 3).map((id) => cluster.node(id)) : []) {
+    cluster.kill(emptied);
+    cluster.wipe(emptied);
+    cluster.start(emptied);
+  }
+  if (kind === "copy") split(eu(1));
   delay("eu-1", "eu-2", 50);
   delay("eu-1", "eu-3", 300);
   cluster.runFor(10_000);
@@ -200,8 +212,8 @@ it("a damaged row does not give up a write that a fallback hands home between tw
   expect(cluster.values(author, "k", { consistency: { level: "ALL" } })).toEqual(["kept"]);
 });
 
-it("a damaged row does not give up a write whose page waits to be joined at a peer", () => {
-  const { cluster, node } = withOnlyCopyOnItsWay();
+it.each(["log", "copy"] as const)("a damaged row gives up no write whose %s page waits at a peer", (kind) => {
+  const { cluster, node } = withOnlyCopyOnItsWay(kind);
   // Work takes no time in the simulator, so the rest of a busy intake has to be made by hand.
   const { add } = CatchUpIntake.prototype;
   let release = (): void => expect.unreachable("no page has come");

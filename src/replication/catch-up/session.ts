@@ -17,6 +17,7 @@ import {
 } from "../../codec/index.js";
 import { aboveFloor, FullSync, type PartitionReplica } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
+import { rowStoreKey } from "../../storage/index.js";
 import type { Environment } from "../environment.js";
 import { CopyResumption } from "./copy-resumption.js";
 import { AbsentRows, PageRows } from "./page-rows.js";
@@ -70,7 +71,7 @@ export class CatchUpSession {
   /** Only a copy has it, if its source sends keys in order. */
   #resumption: CopyResumption | undefined;
   /** The page that has come, until all its rows are joined. */
-  #unjoined: CatchUpLogPage | CatchUpRowPage | undefined;
+  #unjoined: CatchUpLogPage | CatchUpRowPage | CatchUpCopyPage | undefined;
   #hasEnded = false;
 
   constructor(environment: Environment, owner: SessionOwner, start: SessionStart) {
@@ -122,13 +123,15 @@ export class CatchUpSession {
   accepts(page: CatchUpPage): boolean {
     if (this.#resumption?.takes(page, this.progress.copy?.after) === false) return false;
     this.#timeout?.cancel();
-    if (page.body.kind === "log" || page.body.kind === "rows") this.#unjoined = page.body;
+    if ("target" in page.body) this.#unjoined = page.body;
     return true;
   }
 
-  /** Whether a page with this row has come, and is not joined yet. */
+  /** Whether a page that may have this row has come, and is not joined yet. */
   isBringing(rowKey: RowKey): boolean {
-    return this.#unjoined?.rows.some((row) => row.rowKey === rowKey) === true;
+    const page = this.#unjoined;
+    if (page?.kind === "copy") return page.entries.spans(rowStoreKey(this.replica.partition, rowKey));
+    return page?.rows.some((row) => row.rowKey === rowKey) === true;
   }
 
   take(page: CatchUpPage): void {
@@ -198,6 +201,7 @@ export class CatchUpSession {
   #takeCopy(page: CatchUpCopyPage, forgotten: VersionVector | undefined): void {
     const { compared, entries, floor, isLast, target } = page;
     const { progress, replica } = this;
+    this.#unjoined = undefined;
     if (progress.copy === undefined) return this.#owner.suspend(this);
     progress.target ??= target;
     progress.floor ??= floor;

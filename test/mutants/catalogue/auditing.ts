@@ -277,4 +277,16 @@ export const AUDITING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "healed-without-a-waiting-copy",
+    rule: "12",
+    why: "a replica that takes a copy has nothing that its source lacks",
+    edits: [
+      {
+        file: "src/replication/catch-up/session.ts",
+        find: "return page.entries.spans(",
+        replace: "return !page.entries.count && page.entries.spans(",
+      },
+    ],
+  },
 ];

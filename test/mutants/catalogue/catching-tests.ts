@@ -490,6 +490,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "cores-need-an-heir-with-capacity": { file: "test/unit/topology/remove-member.test.ts" },
   "later-copies-in-the-first-layout": { file: "test/unit/topology/continue-layout.test.ts" },
   "healed-without-a-waiting-page": { file: "test/simulation/stalled-repairs.test.ts" },
+  "healed-without-a-waiting-copy": { file: "test/simulation/stalled-repairs.test.ts" },
   "backup-waits-for-each-partition": { file: "test/unit/client/admin/partition-reads.test.ts" },
   "promise-overtakes-the-view": { file: "test/simulation/layout-votes.test.ts" },
   "equal-answer-of-a-past-incarnation": { file: "test/simulation/lost-acknowledgements.test.ts" },

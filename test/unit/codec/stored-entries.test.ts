@@ -45,3 +45,9 @@ it("refuses entries that are cut anywhere", () => {
   for (let end = 0; end < TWO_ENTRIES.length; end++)
     expect(() => StoredEntries.read(new ByteReader(TWO_ENTRIES, 0, end))).toThrow(CodecError);
 });
+
+it("spans the keys from its first one to its last one", () => {
+  const entries = StoredEntries.read(new ByteReader(TWO_ENTRIES));
+  expect(["", "a", "b", "bc", "bc\x00"].filter((key) => entries.spans(key))).toEqual(["a", "b", "bc"]);
+  expect(StoredEntries.of([]).spans("a")).toBe(false);
+});
