@@ -18,7 +18,7 @@ import { readAdminToken } from "./access/admin-token.js";
 import { AuditLog } from "./access/audit-log.js";
 import { RateLimits } from "./access/rate-limits.js";
 import { SignIn } from "./access/sign-in.js";
-import { Health } from "./admin/health.js";
+import { Health, startProblemIn } from "./admin/health.js";
 import { AdminHttp } from "./admin/http.js";
 import { ServerMetrics } from "./admin/metrics.js";
 import { describeSelf, encodeReport } from "./admin/status/member-report.js";
@@ -54,6 +54,11 @@ export interface AtollServerOptions {
   readonly foundingHostFolder?: string | undefined;
   /** The server calls it when its node begins to write a quarantine, which may take long. The server ends afterwards. */
   readonly onQuarantine?: (() => void) | undefined;
+  /**
+   * The first core of a host has this, and calls it for each request of `/startupz`. It resolves with the name of another core that has to be
+   * waited for and the reason, or with undefined. It never rejects.
+   */
+  readonly otherCoresProblem?: (() => Promise<string | undefined>) | undefined;
 }
 
 /** Why a server came to its end. */
@@ -179,7 +184,7 @@ export class AtollServer {
     const { onQuarantine } = options;
     const server = new AtollServer(config, layoutAt, buildNode, { certificates, log, onQuarantine });
     try {
-      await server.#open(credentials.clients, options.signal);
+      await server.#open(credentials.clients, options);
       if (config.cluster.kind === "single") await noteStore(config.dataFolder, config.dataFolder);
       tellUnlisted(config, server.#host.layout, log);
       return server;
@@ -205,6 +210,11 @@ export class AtollServer {
     return this.#host.status();
   }
 
+  /** Why `/startupz` waits for this node, or undefined if it does not. Other cores of the host do not count here. */
+  startProblem(): string | undefined {
+    return startProblemIn(this.status());
+  }
+
   /** Reads the certificate files at once, and not when it looks at them next. Never rejects. */
   async readCertificates(): Promise<void> {
     await this.#certificates?.look();
@@ -225,7 +235,10 @@ export class AtollServer {
     return this.#stopped;
   }
 
-  async #open(clientCredentials: ServerCredentials, signal: AbortSignal | undefined): Promise<void> {
+  async #open(
+    clientCredentials: ServerCredentials,
+    { otherCoresProblem, signal }: AtollServerOptions,
+  ): Promise<void> {
     const { config } = this;
     const identity = { nodeId: config.nodeId, region: regionOf(config) };
     const shared = { node: this.#host, identity, version: PACKAGE_VERSION };
@@ -257,6 +270,7 @@ export class AtollServer {
         tls: this.#certificates,
         signIn,
         console: pages.answer.bind(pages),
+        otherCoresProblem,
       },
       config.listen.admin,
     );

@@ -57,6 +57,12 @@ async function requestsOf(admin: string): Promise<number> {
   return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
 }
 
+/** The status of the answer, and its reason. */
+async function startupAt({ admin }: { readonly admin: string }): Promise<[number, string]> {
+  const answer = await fetch(`http://${admin}/startupz`);
+  return [answer.status, z.object({ reason: z.string() }).parse(await answer.json()).reason];
+}
+
 it("takes requests at any of its nodes, and has the data when it is started again", async () => {
   const { data, host, nodes } = await twoCores();
   const [first, second] = nodes;
@@ -89,8 +95,11 @@ it("takes requests at any of its nodes, and has the data when it is started agai
   expect(again.nodes.filter(({ pid }) => isAlive(pid))).toEqual([]);
 });
 
-it("ends when one of its nodes does, and says which", async () => {
+it("has started only while all its nodes have, ends when one of them does, and says which", async () => {
   const { host, nodes } = await twoCores();
+  await expect.poll(() => startupAt(nodes[0]), { timeout: 30_000 }).toEqual([200, ""]);
+  process.kill(nodes[1].pid, "SIGSTOP");
+  expect(await startupAt(nodes[0])).toEqual([503, "local-1-core-2: its process does not answer"]);
   process.kill(nodes[1].pid, "SIGKILL");
   const { code, stderr } = await host.exit();
   expect(stderr).toContain(

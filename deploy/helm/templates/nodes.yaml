@@ -90,7 +90,7 @@ spec:
             - { name: client, containerPort: 7400 }
             - { name: peer, containerPort: 7401 }
             - { name: admin, containerPort: 7402 }
-          # Holds a rolling restart until this node has caught up and votes. It never ends a node that waits for others.
+          # Holds a rolling restart until each node of this pod has caught up and votes. It never ends a node that waits for others.
           startupProbe:
             httpGet: { path: /startupz, port: admin, scheme: {{ $scheme }} }
             periodSeconds: 3

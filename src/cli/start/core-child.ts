@@ -2,6 +2,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { type CoreCommand, CoreEvent, type CoreStart } from "./core-messages.js";
+import { CORE_ANSWER_MS, CoreProbe } from "./core-probe.js";
 import { relayLines } from "./relay-lines.js";
 
 const CORE_PROCESS = new URL("./core-process.js", import.meta.url);
@@ -36,6 +37,8 @@ interface CoreEvents {
   ready(): void;
   /** It was sent a signal to stop. */
   signalled(): void;
+  /** It asks what the other cores have to be waited for. The promise never rejects. */
+  probes(): Promise<string | undefined>;
   /** Its process is gone. Once, and nothing after it. */
   ended(end: CoreEnd): void;
 }
@@ -45,6 +48,11 @@ export class CoreChild {
   readonly #child: ChildProcess;
   readonly #start: CoreStart;
   readonly #events: CoreEvents;
+  readonly #probe = new CoreProbe(
+    () => this.#send({ kind: "probe" }),
+    CORE_ANSWER_MS,
+    "its process does not answer",
+  );
   #addresses: CoreAddresses | undefined;
   /** Why it does not take requests yet; empty when it does. */
   #waitsFor = "it joins after the cores before it";
@@ -102,6 +110,11 @@ export class CoreChild {
     return this.#peers;
   }
 
+  /** Resolves with why its node has to be waited for before the next host is restarted, or with undefined. Never rejects. */
+  async startProblem(): Promise<string | undefined> {
+    return this.#waitsFor === "" ? await this.#probe.ask() : this.#waitsFor;
+  }
+
   /** Starts its node. */
   start(): void {
     this.#waitsFor = "it is starting";
@@ -133,6 +146,9 @@ export class CoreChild {
       this.#addresses = event;
       this.#events.listens();
     } else if (event.kind === "waits") this.#waitsFor = event.reason;
+    else if (event.kind === "probe")
+      void this.#events.probes().then((problem) => this.#send({ kind: "probed", problem }));
+    else if (event.kind === "probed") this.#probe.settle(event.problem);
     else if (event.kind === "signalled") this.#events.signalled();
     else if (event.kind === "saves") this.#hasBegunToSave = true;
     else if (event.kind === "failed") {
@@ -150,6 +166,8 @@ export class CoreChild {
   #over(how: string, isOrderly: boolean): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
+    // The group decides whether this end is a problem.
+    this.#probe.settle(undefined);
     const last = this.#last ?? {
       hasLeft: false,
       isMisuse: false,

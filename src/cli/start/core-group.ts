@@ -8,6 +8,8 @@
  *
  * Nodes that are new to a cluster join it one after the other. Each has to vote on the next one, and the first refusal ends the host
  * before the others have become members.
+ *
+ * The host is restarted as a unit, too. So `/startupz` of the first core also answers for the others, which the group asks for it.
  */
 import { CoreChild, type CoreEnd } from "./core-child.js";
 import type { CoreStart } from "./core-messages.js";
@@ -65,6 +67,7 @@ export class CoreGroup {
           listens: () => this.#joinAfter(id),
           ready: () => this.#lookWhetherReady(),
           signalled: () => this.stop(),
+          probes: () => this.#startProblemBeside(id),
           ended: (end) => this.#oneEnded(id, end),
         }),
     );
@@ -102,6 +105,17 @@ export class CoreGroup {
     const isWell = !this.#isStopping && this.#failure === undefined;
     if (isWell && running.length > 0 && running.every(({ waitsFor }) => waitsFor === ""))
       this.#resolveReady();
+  }
+
+  /** Names the first other core that has to be waited for, and why. One that has ended as no member does not count. */
+  async #startProblemBeside(nodeId: string): Promise<string | undefined> {
+    const others = this.running.filter(({ id }) => id !== nodeId);
+    const problems = await Promise.all(others.map((child) => child.startProblem()));
+    if (this.#failure !== undefined)
+      return `${this.#failure.nodeId}: it has failed, so this host is shutting down`;
+    if (this.#isStopping) return "this host is shutting down";
+    const at = problems.findIndex((problem) => problem !== undefined);
+    return at < 0 ? undefined : `${others[at]?.id}: ${problems[at]}`;
   }
 
   /** A stop would cut a long quarantine off, and would do so again after each start. */

@@ -1,10 +1,22 @@
 /** The messages between `atoll start --cores` and the processes of the cores. */
 import * as z from "zod";
 
+/** The first core asks the parent what `/startupz` has to wait for at the other cores, and the parent asks each of those. */
+const Probe = z.object({ kind: z.literal("probe") });
+/** This answers a probe. It has no problem if there is nothing to wait for. */
+const Probed = z.object({ kind: z.literal("probed"), problem: z.string().optional() });
+
 /** To the process. */
 export const CoreCommand = z.discriminatedUnion("kind", [
   /** See `CoreStart`. */
-  z.object({ kind: z.literal("start"), settings: z.unknown(), foundingHostFolder: z.string().optional() }),
+  z.object({
+    kind: z.literal("start"),
+    settings: z.unknown(),
+    foundingHostFolder: z.string().optional(),
+    isFirstCore: z.boolean().optional(),
+  }),
+  Probe,
+  Probed,
   z.object({ kind: z.literal("stop") }),
   /** Read the certificates again, and reach peers there from now on: by id, if not at their own addresses. */
   z.object({ kind: z.literal("reread"), peerAddresses: z.record(z.string(), z.string()) }),
@@ -12,7 +24,10 @@ export const CoreCommand = z.discriminatedUnion("kind", [
 
 export type CoreCommand = z.infer<typeof CoreCommand>;
 
-/** The settings are those of this node alone, complete and in the shape of the file. For the folder, see `AtollServerOptions`. */
+/**
+ * The settings are those of this node alone, complete and in the shape of the file. For the folder, see `AtollServerOptions`. The first
+ * core has the ports that the host was configured with.
+ */
 export type CoreStart = Omit<Extract<CoreCommand, { kind: "start" }>, "kind">;
 
 /** From the process. */
@@ -23,6 +38,8 @@ export const CoreEvent = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("waits"), reason: z.string() }),
   /** It takes requests. It is empty if it holds no partition. Its peers are the ids of all other members. */
   z.object({ kind: z.literal("ready"), isEmpty: z.boolean(), peers: z.array(z.string()) }),
+  Probe,
+  Probed,
   /** Somebody sent it a signal to stop: that is meant for the host. */
   z.object({ kind: z.literal("signalled") }),
   /** Its node was removed or is of a second history, and has begun to write its quarantine. */

@@ -8,6 +8,7 @@ import { noteCoreLeft, noteCoreStore } from "../../server/settings.js";
 import { EXIT } from "../failure.js";
 import { tuneCollector } from "./collector.js";
 import { CoreCommand, type CoreEvent, type CoreStart } from "./core-messages.js";
+import { CoreProbe, PARENT_ANSWER_MS } from "./core-probe.js";
 import { untilReady } from "./readiness.js";
 
 /** Shorter than the parent waits before it kills. */
@@ -17,11 +18,18 @@ let running: Promise<AtollServer> | undefined;
 let isStopping = false;
 /** Ends a start that waits for the store. */
 const stopping = new AbortController();
+const otherCores = new CoreProbe(
+  () => void tell({ kind: "probe" }),
+  PARENT_ANSWER_MS,
+  "the parent process of this host does not answer, so nothing is known of the other cores",
+);
 
 process.on("message", (message) => {
   const command = CoreCommand.parse(message);
   if (command.kind === "stop") void stop();
   else if (command.kind === "reread") void reread(command.peerAddresses);
+  else if (command.kind === "probe") void answerProbe();
+  else if (command.kind === "probed") otherCores.settle(command.problem);
   else void run(command);
 });
 process.once("disconnect", () => void stop());
@@ -36,7 +44,7 @@ process.on("SIGHUP", () => void reread());
 // The parent passes on what is printed here, and may be gone.
 for (const output of [process.stdout, process.stderr]) output.on("error", () => {});
 
-async function run({ foundingHostFolder, settings }: CoreStart): Promise<void> {
+async function run({ foundingHostFolder, isFirstCore, settings }: CoreStart): Promise<void> {
   // As in a node that was started by itself: what gRPC would print, errors say.
   setLogVerbosity(logVerbosity.NONE);
   try {
@@ -45,6 +53,7 @@ async function run({ foundingHostFolder, settings }: CoreStart): Promise<void> {
         foundingHostFolder,
         signal: stopping.signal,
         onQuarantine: () => void tell({ kind: "saves" }),
+        otherCoresProblem: isFirstCore === true ? () => otherCores.ask() : undefined,
       }),
     );
     const server = await running;
@@ -79,6 +88,14 @@ async function run({ foundingHostFolder, settings }: CoreStart): Promise<void> {
     await tell({ kind: "failed", message, isMisuse: error instanceof ConfigError });
   }
   process.exit(EXIT.failed);
+}
+
+async function answerProbe(): Promise<void> {
+  const server = await running?.catch(() => undefined);
+  await tell({
+    kind: "probed",
+    problem: server === undefined ? "it has not started" : server.startProblem(),
+  });
 }
 
 /** Reads the certificates again. Does nothing for a node that did not start. */

@@ -69,8 +69,14 @@ async function startGroup(config: CoresConfig): Promise<CoreGroup> {
   if (membership === "join") for (const node of nodes) await checkPorts(parseConfig(node));
   const newcomers = membership === "join" ? nodes.filter((node) => !hasCoreJoined(node)) : [];
   const foundingHostFolder = membership === "own" && clusterId === undefined ? dataFolder : undefined;
+  const firstId = config.nodes[0]?.node;
   return new CoreGroup(
-    new Map(nodes.map((settings) => [settings.node ?? "", { settings, foundingHostFolder }])),
+    new Map(
+      nodes.map((settings) => [
+        settings.node ?? "",
+        { settings, foundingHostFolder, isFirstCore: settings.node === firstId },
+      ]),
+    ),
     new Set(newcomers.map(({ node = "" }) => node)),
     (nodeId, message) => printLasting(`${nodeId}: ${message}\n`, process.stderr),
   );

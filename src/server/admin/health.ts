@@ -22,6 +22,11 @@ export function isServing(status: NodeStatus): boolean {
   return status.state === "READY" || status.state === "CATCHING_UP";
 }
 
+/** Why the next node may not be restarted yet, as far as this one is concerned. Undefined: it may. `/startupz` goes by this. */
+export function startProblemIn({ reason, startProblem, state }: NodeStatus): string | undefined {
+  return startProblem ?? (state === "READY" ? undefined : reason);
+}
+
 export class Health {
   readonly #service = new HealthService([...SERVICES, WRITES]);
   readonly #node: HostedNode;

@@ -4,7 +4,8 @@
  *     /          what this is, as JSON
  *     /livez     200 while the process answers
  *     /readyz    200 while the node takes requests, else 503 with the reason; and whether it takes writes
- *     /startupz  200 while it has also met a quorum and caught up in all its partitions, so that the next node may be restarted
+ *     /startupz  200 while it has also met a quorum and caught up in all its partitions, so that the next node may be restarted;
+ *                at the first core of a host, only while the other cores have, too
  *     /metrics   Prometheus' text format
  *     /console   the cluster on a page, for people
  *
@@ -19,6 +20,7 @@ import {
 } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { Socket } from "node:net";
+import type { NodeStatus } from "../../node/index.js";
 import type { SignIn } from "../access/sign-in.js";
 import { BindError } from "../bind-error.js";
 import { type HostPort, unmapped } from "../config/addresses.js";
@@ -27,7 +29,7 @@ import type { HostedNode } from "../host/node-host.js";
 import type { Caller } from "../requests/caller.js";
 import { isFailure } from "../requests/failure.js";
 import type { Identity } from "../requests/reply-header.js";
-import { isServing } from "./health.js";
+import { isServing, startProblemIn } from "./health.js";
 import type { ServerMetrics } from "./metrics.js";
 
 interface AdminHttpParts {
@@ -40,6 +42,8 @@ interface AdminHttpParts {
   readonly tls: Pick<Certificates, "files" | "onChange"> | undefined;
   /** Answers `/console` and what is below it. Undefined for a path that it does not have. */
   readonly console: (path: string, query: URLSearchParams, caller: Caller) => Promise<Page> | undefined;
+  /** See `AtollServerOptions`. */
+  readonly otherCoresProblem: (() => Promise<string | undefined>) | undefined;
 }
 
 /** Probes and scrapes are small and quick; whatever is not, is none. */
@@ -164,15 +168,12 @@ export class AdminHttp {
         return { code: 200, type: "text/plain; charset=utf-8", body: "ok\n" };
       case "/metrics":
         return { code: 200, type: metrics.contentType, body: await metrics.text() };
-      case "/readyz":
-      case "/startupz": {
+      case "/readyz": {
         const status = node.status();
-        const { startProblem, state, writeProblem } = status;
-        const ready =
-          path === "/readyz" ? isServing(status) : state === "READY" && startProblem === undefined;
-        const reason = path === "/readyz" ? status.reason : (startProblem ?? status.reason);
-        return json(ready ? 200 : 503, { ready, state, reason, canWrite: writeProblem === "", writeProblem });
+        return probePage(isServing(status), status.reason, status);
       }
+      case "/startupz":
+        return this.#startup();
       case "/": {
         const { peers, ...status } = node.status();
         const connected = peers.filter((peer) => peer.isConnected).length;
@@ -188,6 +189,19 @@ export class AdminHttp {
       }
     }
   }
+
+  async #startup(): Promise<Page> {
+    const { identity, node, otherCoresProblem } = this.#parts;
+    const ofOthers = await otherCoresProblem?.();
+    const status = node.status();
+    const own = startProblemIn(status);
+    if (own === undefined) return probePage(ofOthers === undefined, ofOthers ?? status.reason, status);
+    return probePage(false, otherCoresProblem === undefined ? own : `${identity.nodeId}: ${own}`, status);
+  }
+}
+
+function probePage(ready: boolean, reason: string, { state, writeProblem }: NodeStatus): Page {
+  return json(ready ? 200 : 503, { ready, state, reason, canWrite: writeProblem === "", writeProblem });
 }
 
 function json(code: number, content: object): Page {

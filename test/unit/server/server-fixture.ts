@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import type { Log } from "../../../src/runtime/index.js";
 import { parseConfig } from "../../../src/server/config/config.js";
-import { AtollServer } from "../../../src/server/server.js";
+import { AtollServer, type AtollServerOptions } from "../../../src/server/server.js";
 import {
   AdminServiceClient,
   decodeStatusDetails,
@@ -47,12 +47,13 @@ export class ServerFixture {
     settings: object = {},
     nodes = new FakeNodes(),
     log: Log = SILENT,
+    options: AtollServerOptions = {},
   ): Promise<ServerFixture> {
     const folder = await mkdtemp(join(tmpdir(), "atoll-server-"));
     try {
       const listen = { client: "127.0.0.1:0", peer: "127.0.0.1:0", admin: "127.0.0.1:0" };
       const config = parseConfig({ node: "eu-west-1", region: "eu-west", data: folder, listen, ...settings });
-      const server = await AtollServer.start(config, { log, buildNode: nodes.build });
+      const server = await AtollServer.start(config, { ...options, log, buildNode: nodes.build });
       return new ServerFixture(server, nodes, folder);
     } catch (error) {
       await rm(folder, { recursive: true });

@@ -1,7 +1,7 @@
-/** When a host stops the processes of its cores. The processes are played here. */
+/** When a host stops the processes of its cores, and what it tells its first core of the others. The processes are played here. */
 import { fork } from "node:child_process";
 import { EventEmitter } from "node:events";
-import { expect, it, onTestFinished, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { CoreGroup } from "../../../../src/cli/start/core-group.js";
 import type { CoreCommand } from "../../../../src/cli/start/core-messages.js";
 
@@ -11,10 +11,19 @@ class PlayedProcess extends EventEmitter {
   readonly connected = true;
   readonly stdout = null;
   readonly stderr = null;
+  readonly commands: CoreCommand[] = [];
   isToldToStop = false;
+  isFrozen = false;
+  startProblem: string | undefined;
 
-  send({ kind }: CoreCommand): void {
-    if (kind === "stop") this.isToldToStop = true;
+  send(command: CoreCommand): void {
+    this.commands.push(command);
+    if (command.kind === "stop") this.isToldToStop = true;
+    if (command.kind === "probe" && !this.isFrozen) queueMicrotask(() => this.answer());
+  }
+
+  answer(): void {
+    this.emit("message", { kind: "probed", problem: this.startProblem });
   }
 
   kill(): void {
@@ -54,4 +63,96 @@ it("a host that is told to stop does not wait for such a core", () => {
   group.stop();
   vi.advanceTimersByTime(30_000);
   expect(group.running).toEqual([]);
+});
+
+describe("what the first core is told of the others", () => {
+  /** All three cores take requests, but for the last one if `isLastReady` is false. */
+  function host(isLastReady = true) {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    vi.mocked(fork).mockClear();
+    const nodes = new Map(["core-1", "core-2", "core-3"].map((id) => [id, { settings: {} }]));
+    const group = new CoreGroup(nodes, new Set(), () => {});
+    const [first, second, third] = vi.mocked(fork).mock.results.map(({ value }) => value);
+    for (const core of isLastReady ? [first, second, third] : [first, second])
+      core.emit("message", { kind: "ready", isEmpty: false, peers: [] });
+    const ask = async (meanwhile = () => {}): Promise<string | undefined> => {
+      first.commands.length = 0;
+      first.emit("message", { kind: "probe" });
+      meanwhile();
+      await vi.advanceTimersByTimeAsync(1_000);
+      const answers = first.commands.filter(({ kind }: CoreCommand) => kind !== "stop");
+      expect(answers).toMatchObject([{ kind: "probed" }]);
+      return answers[0].problem;
+    };
+    return { ask, group, second, third };
+  }
+
+  it("is their state at the time of the question", async () => {
+    const { ask, third } = host();
+    expect(await ask()).toBeUndefined();
+    third.startProblem = "it catches up";
+    expect(await ask()).toBe("core-3: it catches up");
+    third.startProblem = undefined;
+    expect(await ask()).toBeUndefined();
+  });
+
+  it("names a core that does not take requests yet", async () => {
+    const { ask, third } = host(false);
+    expect(await ask()).toBe("core-3: it is starting");
+    third.emit("message", { kind: "waits", reason: "it meets the members" });
+    expect(await ask()).toBe("core-3: it meets the members");
+  });
+
+  it("names a frozen core, which is sent one question however long that lasts", async () => {
+    const { ask, second } = host();
+    expect(await ask()).toBeUndefined();
+    second.isFrozen = true;
+    second.commands.length = 0;
+    for (let asked = 0; asked < 3; asked += 1)
+      expect(await ask()).toBe("core-2: its process does not answer");
+    expect(second.commands).toEqual([{ kind: "probe" }]);
+    second.isFrozen = false;
+    second.answer();
+    expect(await ask()).toBeUndefined();
+  });
+
+  it.each([
+    ["has left", { kind: "left", message: "" }, 0],
+    ["was removed", { kind: "failed", message: "", isMisuse: false, isRemoved: true }, 1],
+  ])("leaves out a core that %s, also amid a question", async (_how, last, code) => {
+    const { ask, second } = host();
+    second.isFrozen = true;
+    const end = (): void => {
+      second.emit("message", last);
+      second.emit("close", code, null);
+    };
+    expect(await ask(end)).toBeUndefined();
+    expect(await ask()).toBeUndefined();
+  });
+
+  it("names a core that has crashed, also amid a question", async () => {
+    const { ask, second } = host();
+    expect(await ask(() => second.kill())).toBe("core-2: it has failed, so this host is shutting down");
+  });
+
+  it("names a core of a second history while the others still run", async () => {
+    const { ask, second } = host();
+    second.endAsSecondHistory();
+    expect(await ask()).toBe("core-2: it has failed, so this host is shutting down");
+  });
+
+  it("is that the host stops, if it does", async () => {
+    const { ask, group } = host();
+    expect(await ask(() => group.stop())).toBe("this host is shutting down");
+  });
+
+  it("leaves no timer behind when the host ends amid a question", async () => {
+    const { group, second } = host();
+    second.isFrozen = true;
+    vi.mocked(fork).mock.results[0]?.value.emit("message", { kind: "probe" });
+    group.kill();
+    await group.ended;
+    expect(vi.getTimerCount()).toBe(0);
+  });
 });

@@ -61,3 +61,22 @@ it("a question mark may be part of a key that the console is asked for", async (
   await fixture.http("/console/key?type=register&bucket=b&key=what?");
   expect(asked).toEqual(["what?"]);
 });
+
+it("the first core of a host waits for the others in /startupz alone, and names the core", async () => {
+  let ofOthers: string | undefined = "eu-west-2: it catches up";
+  const fixture = await ServerFixture.start({}, undefined, undefined, {
+    otherCoresProblem: async () => ofOthers,
+  });
+  onTestFinished(() => fixture.close());
+  const startup = async () => {
+    const answer = await fixture.http("/startupz");
+    return [answer.status, await answer.json()];
+  };
+  expect(await startup()).toMatchObject([503, { ready: false, state: "READY", reason: ofOthers }]);
+  for (const path of ["/livez", "/readyz"]) expect((await fixture.http(path)).status).toBe(200);
+  ofOthers = undefined;
+  expect(await startup()).toMatchObject([200, { ready: true, reason: "" }]);
+  fixture.nodes.last.startProblem = "it has met nobody";
+  expect(await startup()).toMatchObject([503, { ready: false, reason: "eu-west-1: it has met nobody" }]);
+  expect(fixture.server.startProblem()).toBe("it has met nobody");
+});
