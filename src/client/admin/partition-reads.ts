@@ -3,7 +3,7 @@
  * writes of the own one, so it serves only if the own one cannot.
  */
 import { setTimeout as pause } from "node:timers/promises";
-import type { CallOptions as GrpcCallOptions } from "@grpc/grpc-js";
+import { connectivityState, type CallOptions as GrpcCallOptions } from "@grpc/grpc-js";
 import { AdminServiceClient, type admin, adminService } from "../../wire/index.js";
 import { firstPageError, PageStream } from "../calls/page-stream.js";
 import { arrivedBytes, channelOptions, channelSecurity, closeStub, RENEWED } from "../channels/channel.js";
@@ -66,6 +66,11 @@ const PAUSE_MS_MAX = 8_000;
 const FIRST_MESSAGE_MS_MIN = 8_000;
 /** While rows keep arriving over a slow line, a message is waited for up to so many timeouts more. A new read would begin the partition anew. */
 const MORE_TIMEOUTS_MAX = 10;
+/**
+ * The system of a frozen node still accepts connections, and a handshake is given 20 seconds. A node that has not answered after this
+ * time is asked after its neighbours until it has.
+ */
+const CONNECT_MS = 1_000;
 
 type ReadTerms = Pick<ConnectOptions, "tls"> & SignInOptions;
 type AdminStub = InstanceType<typeof AdminServiceClient>;
@@ -76,6 +81,8 @@ export class PartitionReads {
   readonly #stubs = new Map<string, AdminStub>();
   /** The nodes whose latest read has timed out. One whose disk hangs would otherwise cost a timeout for each of its partitions. */
   readonly #silent = new WeakSet<NodeHandle>();
+  /** Each address has the one wait for its first connection. */
+  readonly #dialled = new Map<string, Promise<void>>();
 
   constructor(view: ClusterView, terms: ReadTerms) {
     this.#view = view;
@@ -100,6 +107,7 @@ export class PartitionReads {
     for (let round = 1; ; round += 1) {
       let mayPass = false;
       let isHomeBusy = false;
+      await Promise.all(this.#view.routeTo(partition).home.replicas.map((node) => this.#dial(node)));
       const home = this.#view.routeTo(partition).home.replicas;
       const replicas = this.#replicas(partition);
       let earlierCount = 0;
@@ -133,14 +141,23 @@ export class PartitionReads {
   close(): void {
     for (const stub of this.#stubs.values()) closeStub(stub);
     this.#stubs.clear();
+    this.#dialled.clear();
   }
 
   /** Those of the own region first, by the preference of the layout: it spreads the partitions over the nodes. */
   #replicas(partition: number): readonly NodeHandle[] {
     const { home, away } = this.#view.routeTo(partition);
     const groups = [home.replicas, away.flatMap(({ replicas }) => replicas)];
-    const all = groups.flatMap((nodes) => putLast(nodes, (node) => this.#silent.has(node)));
+    const all = groups
+      .map((nodes) => putLast(nodes, (node) => this.#silent.has(node)))
+      .flatMap((nodes) => putLast(nodes, ({ address }) => isConnecting(this.#stubs.get(address))));
     return putLast(all, (node) => node.isAvoided);
+  }
+
+  #dial({ address }: NodeHandle): Promise<void> {
+    const dialled = this.#dialled.get(address) ?? connectBriefly(this.#stub(address));
+    this.#dialled.set(address, dialled);
+    return dialled;
   }
 
   /** Why the replica did not send all; undefined: it did. @throws what the sink throws */
@@ -197,6 +214,27 @@ export class PartitionReads {
     }
     return stub;
   }
+}
+
+/** Resolves when the connection is made or has failed, or after `CONNECT_MS`. The attempt goes on then. Never rejects. */
+function connectBriefly(stub: AdminStub): Promise<void> {
+  const channel = stub.getChannel();
+  const deadlineMs = Date.now() + CONNECT_MS;
+  // This begins to connect. It is done once, because it would also revive a channel that was closed meanwhile.
+  channel.getConnectivityState(true);
+  return new Promise((resolve) => {
+    const look = (late?: Error): void => {
+      const state = channel.getConnectivityState(false);
+      const isUndecided = state === connectivityState.IDLE || state === connectivityState.CONNECTING;
+      if (isUndecided && late === undefined) channel.watchConnectivityState(state, deadlineMs, look);
+      else resolve();
+    };
+    look();
+  });
+}
+
+function isConnecting(stub: AdminStub | undefined): boolean {
+  return stub?.getChannel().getConnectivityState(false) === connectivityState.CONNECTING;
 }
 
 function putLast(nodes: readonly NodeHandle[], isLast: (node: NodeHandle) => boolean): NodeHandle[] {

@@ -1,4 +1,6 @@
 /** Which replicas a backup asks once one of them has stopped answering. */
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
 import { promisify } from "node:util";
 import { Server, ServerCredentials, type ServerWritableStream, status } from "@grpc/grpc-js";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
@@ -7,12 +9,40 @@ import type { ClusterView } from "../../../../src/client/routing/cluster-view.js
 import { type admin, adminService } from "../../../../src/wire/index.js";
 
 const TIMEOUT_MS = 5_000;
+/** This is real time, and less than the 20 seconds after which a silent handshake is given up. */
+const READ_LIMIT_MS = 15_000;
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }));
 afterEach(() => void vi.useRealTimers());
 
+/** Accepts connections as the system does for a stopped process, and passes them on to the node only after `thaw`. */
+async function heldBack(node: { address: string }): Promise<{ thaw(): void }> {
+  const port = Number(node.address.split(":")[1]);
+  let thaw = (): void => {};
+  const thawed = new Promise<void>((resolve) => {
+    thaw = resolve;
+  });
+  const sockets: Socket[] = [];
+  const keep = (socket: Socket): Socket => {
+    sockets.push(socket);
+    return socket.on("error", () => undefined);
+  };
+  const front = createServer((socket) => {
+    keep(socket);
+    void thawed.then(() => socket.pipe(keep(connect(port, "127.0.0.1"))).pipe(socket));
+  });
+  onTestFinished(() => {
+    front.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  await once(front.listen(0, "127.0.0.1"), "listening");
+  const bound = front.address();
+  node.address = `127.0.0.1:${typeof bound === "object" ? bound?.port : ""}`;
+  return { thaw };
+}
+
 /** Each partition has the replicas eu-1, eu-2 and us-1, in this order. `read` returns those that were asked. */
-async function backup() {
+async function backup(timeoutMs = TIMEOUT_MS) {
   const states: Record<string, "frozen" | "failing" | undefined> = {};
   const asked: string[] = [];
   const replica = async (nodeId: string) => {
@@ -29,8 +59,9 @@ async function backup() {
     const bind = promisify(server.bindAsync.bind(server));
     return { nodeId, address: `127.0.0.1:${await bind("127.0.0.1:0", ServerCredentials.createInsecure())}` };
   };
+  const first = await replica("eu-1");
   const route = {
-    home: { replicas: [await replica("eu-1"), await replica("eu-2")] },
+    home: { replicas: [first, await replica("eu-2")] },
     away: [{ replicas: [await replica("us-1")] }],
   };
   const view = { clusterId: "", routeTo: () => route, refresh: () => undefined };
@@ -38,10 +69,10 @@ async function backup() {
   onTestFinished(() => reads.close());
   const sink = { begin: async () => undefined, take: async () => undefined };
   const read = async (partition: number): Promise<string[]> => {
-    await reads.read(partition, {}, sink, { timeoutMs: TIMEOUT_MS, signal: new AbortController().signal });
+    await reads.read(partition, {}, sink, { timeoutMs, signal: AbortSignal.timeout(READ_LIMIT_MS) });
     return asked.splice(0);
   };
-  return { read, states };
+  return { asked, first, read, states };
 }
 
 it("waits for a frozen replica once, and not for each of its partitions", async () => {
@@ -57,5 +88,19 @@ it("asks a replica that was frozen before another region, and in its turn once i
   await read(0);
   Object.assign(states, { "eu-1": undefined, "eu-2": "failing" });
   expect(await read(1)).toEqual(["eu-2", "eu-1"]);
+  expect(await read(2)).toEqual(["eu-1"]);
+});
+
+it("asks a replica that does not answer a new connection after its neighbours, but before another region", async () => {
+  vi.useRealTimers();
+  const { asked, first, read, states } = await backup(30_000);
+  const { thaw } = await heldBack(first);
+  expect(await read(0)).toEqual(["eu-2"]);
+
+  states["eu-2"] = "failing";
+  const slow = read(1);
+  await expect.poll(() => asked, { timeout: READ_LIMIT_MS }).toEqual(["eu-2"]);
+  thaw();
+  expect(await slow).toEqual(["eu-2", "eu-1"]);
   expect(await read(2)).toEqual(["eu-1"]);
 });
