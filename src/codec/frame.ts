@@ -285,7 +285,8 @@ function writeBody(writer: ByteWriter, message: Message): void {
       writer.varint(message.version);
       writer.varint(message.ballot);
       writer.bytes(message.layout);
-      return message.incarnations && writeIncarnations(writer, message.incarnations);
+      if (message.incarnations !== undefined) writeIncarnations(writer, message.incarnations);
+      return;
     case "access":
       writer.uint64(message.fingerprint);
       writer.uint8(message.isAnswerWanted ? 1 : 0);

@@ -81,7 +81,7 @@ export class PartitionReads {
   readonly #stubs = new Map<string, AdminStub>();
   /** The nodes whose latest read has timed out. One whose disk hangs would otherwise cost a timeout for each of its partitions. */
   readonly #silent = new WeakSet<NodeHandle>();
-  /** Each address has the one wait for its first connection. */
+  /** By address, the wait for the first connection. All reads share it, so a frozen node is waited for once. */
   readonly #dialled = new Map<string, Promise<void>>();
 
   constructor(view: ClusterView, terms: ReadTerms) {

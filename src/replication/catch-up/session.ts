@@ -123,7 +123,7 @@ export class CatchUpSession {
   accepts(page: CatchUpPage): boolean {
     if (this.#resumption?.takes(page, this.progress.copy?.after) === false) return false;
     this.#timeout?.cancel();
-    if ("target" in page.body) this.#unjoined = page.body;
+    if (page.body.kind !== "refused" && page.body.kind !== "below-floor") this.#unjoined = page.body;
     return true;
   }
 
