@@ -36,14 +36,19 @@ class PlayedProcess extends EventEmitter {
   }
 }
 
-/** The first core has saved its writes and ended, the second one still saves, and the third one has heard nothing. */
-function secondHistory() {
+/** Starts a group on fake timers, and returns it with the processes of its cores. */
+function groupOf(...ids: readonly string[]) {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   vi.mocked(fork).mockClear();
-  const nodes = new Map(["quick", "slow", "unaware"].map((id) => [id, { settings: {} }]));
-  const group = new CoreGroup(nodes, new Set(), () => {});
-  const [quick, slow, unaware] = vi.mocked(fork).mock.results.map(({ value }) => value);
+  const group = new CoreGroup(new Map(ids.map((id) => [id, { settings: {} }])), new Set(), () => {});
+  return { group, cores: vi.mocked(fork).mock.results.map(({ value }) => value) };
+}
+
+/** The first core has saved its writes and ended, the second one still saves, and the third one has heard nothing. */
+function secondHistory() {
+  const { cores, group } = groupOf("quick", "slow", "unaware");
+  const [quick, slow, unaware] = cores;
   slow.emit("message", { kind: "saves" });
   quick.endAsSecondHistory();
   return { group, slow, unaware };
@@ -68,12 +73,8 @@ it("a host that is told to stop does not wait for such a core", () => {
 describe("what the first core is told of the others", () => {
   /** All three cores take requests, but for the last one if `isLastReady` is false. */
   function host(isLastReady = true) {
-    vi.useFakeTimers();
-    onTestFinished(() => void vi.useRealTimers());
-    vi.mocked(fork).mockClear();
-    const nodes = new Map(["core-1", "core-2", "core-3"].map((id) => [id, { settings: {} }]));
-    const group = new CoreGroup(nodes, new Set(), () => {});
-    const [first, second, third] = vi.mocked(fork).mock.results.map(({ value }) => value);
+    const { cores, group } = groupOf("core-1", "core-2", "core-3");
+    const [first, second, third] = cores;
     for (const core of isLastReady ? [first, second, third] : [first, second])
       core.emit("message", { kind: "ready", isEmpty: false, peers: [] });
     const ask = async (meanwhile = () => {}): Promise<string | undefined> => {
