@@ -29,7 +29,8 @@ process.stdout.on("error", (error: NodeJS.ErrnoException) => {
 // Without a reader for messages, as after a terminal was closed, a command goes on to its end: it may have nodes to stop.
 process.stderr.on("error", () => {});
 
-// A warning that a library uses an outdated function of Node.js helps nobody who runs a command.
-process.noDeprecation = true;
+// A warning that a library uses an outdated function of Node.js helps nobody who runs a command. With `--no-deprecation`, the property
+// is set already, and cannot be written.
+if (process.noDeprecation !== true) process.noDeprecation = true;
 
 process.exitCode = await runProgram(process.argv.slice(2));

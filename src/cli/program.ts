@@ -4,6 +4,7 @@
  */
 import { Command, CommanderError } from "commander";
 import { beginCommand, CommandFailure, EXIT, type ExitCode, printDocument, report } from "./failure.js";
+import { explainLoading } from "./node-options.js";
 import { packageVersion } from "./package-version.js";
 
 interface Verb {
@@ -167,7 +168,8 @@ async function buildProgram(args: readonly string[]): Promise<Command> {
       advice: "see: atoll --help",
     });
   for (const { name, summary, load } of VERBS) {
-    const command = name === asked ? await load() : new Command(name).description(summary);
+    const command =
+      name === asked ? await load().catch(explainLoading) : new Command(name).description(summary);
     program.addCommand(command.summary(summary));
   }
   obeyHouseRules(program, "atoll");

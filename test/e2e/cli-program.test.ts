@@ -1,6 +1,6 @@
 /** The grammar of the command, without a node. */
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
@@ -89,6 +89,35 @@ describe("atoll", () => {
     const start = await atoll(["start", "--config", join(ROOT, "no-such-file"), "--json"]);
     expect([start.code, failureIn(start).code]).toEqual([2, "USAGE"]);
     for (const { stderr } of [usage, cluster, start]) expect(stderr).toMatch(/^error: /);
+  });
+});
+
+describe("options of Node.js", () => {
+  const ANY_PORT = "127.0.0.1:0";
+  const PORTS = ["--client", ANY_PORT, "--peer", ANY_PORT, "--admin", ANY_PORT];
+
+  it("may switch off the warnings that the command switches off, too", async () => {
+    const { code, stderr } = await atoll(["--version"], { execArgv: ["--no-deprecation"] });
+    expect([code, stderr]).toEqual([0, ""]);
+  });
+
+  it.each([
+    ["start", "--disallow-code-generation-from-strings"],
+    ["doctor", "--disallow-code-generation-from-strings"],
+    ["start", "--jitless"],
+    ["start", "--no-addons"],
+  ])("are named if %s cannot work with them: %s", async (verb, option) => {
+    const data = join(temporaryFolder(), "data");
+    const outcome = await atoll([verb, "--data", data, ...PORTS, "--json"], { execArgv: [option] });
+    expect([outcome.code, failureIn(outcome).code]).toEqual([1, "FAILED"]);
+    expect(failureIn(outcome).message).toContain(`run Node.js without ${option}`);
+    expect(existsSync(data)).toBe(false);
+  });
+
+  it("stop no verb that works with them", async () => {
+    const execArgv = ["--no-addons", "--disallow-code-generation-from-strings"];
+    const outcome = await atoll(["cluster", "status", "--data", temporaryFolder(), "--json"], { execArgv });
+    expect(failureIn(outcome).code).toBe("NOT_FOUND");
   });
 });
 

@@ -5,6 +5,7 @@ import type { Command } from "commander";
 import type { AtollServer } from "../../server/index.js";
 import { type HostConfig, type ServerConfig, strayVariables } from "../../server/settings.js";
 import { EXIT, type ExitCode } from "../failure.js";
+import { checkNodeOptions } from "../node-options.js";
 import { stopOnSignals } from "../stop-on-signals.js";
 import { tuneCollector } from "./collector.js";
 import { handOverSignals } from "./early-signals.js";
@@ -37,6 +38,7 @@ function goOnWithoutReaders(): void {
 }
 
 async function runHost(flags: StartFlags): Promise<ExitCode> {
+  checkNodeOptions();
   const host = await readConfig(flags).catch(explainStart);
   for (const warning of warningsOf(host)) process.stderr.write(`warning: ${warning}\n`);
   const isJson = flags.json ?? false;

@@ -9,6 +9,7 @@ import {
 } from "../../server/index.js";
 import { checkCoresFolder } from "../../server/settings.js";
 import { EXIT, printDocument } from "../failure.js";
+import { checkNodeOptions } from "../node-options.js";
 import { tableLines } from "../table.js";
 import { explainStart, readConfig, type StartFlags, startFlags } from "./flags.js";
 
@@ -24,6 +25,7 @@ export function doctorCommand(): Command {
     .option("--json", "print one JSON document")
     .addHelpText("after", HELP)
     .action(async (flags: StartFlags) => {
+      checkNodeOptions();
       const host = await readConfig(flags).catch(explainStart);
       const findings = await Promise.all([
         hostFindings(host),

@@ -1,0 +1,48 @@
+/**
+ * Options of Node.js that take away something that a command needs. They are often set for a whole container, so the user may not know
+ * of them, and the errors of the libraries do not name them.
+ */
+import { type CommandFailure, failed } from "./failure.js";
+
+/** Throws what a verb has thrown while it was loaded, or else a `CommandFailure` that names the option which caused it. */
+export function explainLoading(error: unknown): never {
+  if (!("WebAssembly" in globalThis)) throw needs("WebAssembly", "without --jitless");
+  if (!mayLoadAddons())
+    throw needs("native addons", "without --no-addons, and with --allow-addons if it has --permission");
+  throw error;
+}
+
+/**
+ * Throws `CommandFailure` if no node can work in this process. gRPC generates the code that decodes its messages. Without that code, a
+ * node would open its ports, and then neither meet a peer nor answer a client.
+ */
+export function checkNodeOptions(): void {
+  if (!mayGenerateCode())
+    throw needs("to generate code from strings", "without --disallow-code-generation-from-strings");
+}
+
+function needs(what: string, wayOut: string): CommandFailure {
+  return failed(
+    `atoll needs ${what}; run Node.js ${wayOut}`,
+    "Node.js takes its options from its command line and from NODE_OPTIONS.",
+  );
+}
+
+function mayGenerateCode(): boolean {
+  try {
+    new Function("");
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Node.js refuses addons before it looks for the file, so any other error means that they are allowed. */
+function mayLoadAddons(): boolean {
+  try {
+    process.dlopen({ exports: {} }, "/no-such-addon.node");
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== "ERR_DLOPEN_DISABLED";
+  }
+}
