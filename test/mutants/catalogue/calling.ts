@@ -302,4 +302,28 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "backup-waits-for-a-handshake",
+    rule: "backups",
+    why: "a node that accepts a connection will answer",
+    edits: [
+      {
+        file: "src/client/admin/partition-reads.ts",
+        find: "=> isConnecting(this.#stubs.get(address))",
+        replace: '=> address === ""',
+      },
+    ],
+  },
+  {
+    name: "backup-does-not-dial-ahead",
+    rule: "backups",
+    why: "the first read makes the connection",
+    edits: [
+      {
+        file: "src/client/admin/partition-reads.ts",
+        find: "      await Promise.all(this.#view.routeTo(partition).home.replicas.map((node) => this.#dial(node)));\n",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -499,4 +499,10 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "join-asked-of-one-host": { file: "test/unit/server/host/joining.test.ts" },
   "command-asked-of-one-host": { file: "test/unit/cli/first-that-answers.test.ts" },
   "connect-waits-for-each-core": { file: "test/unit/client/routing/layout-source.test.ts" },
+  "probe-of-one-core": { file: "test/unit/server/admin/http.test.ts" },
+  "frozen-core-counts-as-well": { file: "test/unit/cli/start/core-group.test.ts" },
+  "probe-answered-from-memory": { file: "test/unit/cli/start/core-group.test.ts" },
+  "crashed-core-is-no-problem": { file: "test/unit/cli/start/core-group.test.ts" },
+  "backup-waits-for-a-handshake": { file: "test/unit/client/admin/partition-reads.test.ts" },
+  "backup-does-not-dial-ahead": { file: "test/unit/client/admin/partition-reads.test.ts" },
 };

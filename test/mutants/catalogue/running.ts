@@ -398,4 +398,53 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "probe-of-one-core",
+    rule: "operating",
+    why: "the first core speaks for itself at /startupz",
+    edits: [
+      {
+        file: "src/server/admin/http.ts",
+        find: "probePage(ofOthers === undefined, ",
+        replace: "probePage(true, ",
+      },
+    ],
+  },
+  {
+    name: "frozen-core-counts-as-well",
+    rule: "operating",
+    why: "a core that names no problem has none",
+    edits: [
+      {
+        file: "src/cli/start/core-probe.ts",
+        find: "resolve(this.#silence)",
+        replace: "resolve(undefined)",
+      },
+    ],
+  },
+  {
+    name: "probe-answered-from-memory",
+    rule: "operating",
+    why: "a core that was well once stays so",
+    edits: [
+      {
+        file: "src/cli/start/core-probe.ts",
+        find: "    this.#open = undefined;\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "crashed-core-is-no-problem",
+    rule: "operating",
+    why: "only cores that run can have a problem",
+    edits: [
+      {
+        file: "src/cli/start/core-group.ts",
+        find: "child.startProblem()));\n",
+        replace:
+          "child.startProblem()));\n    if (problems.every((problem) => problem === undefined)) return undefined;\n",
+      },
+    ],
+  },
 ];
