@@ -4,8 +4,8 @@
  */
 import { Command, CommanderError } from "commander";
 import { beginCommand, CommandFailure, EXIT, type ExitCode, printDocument, report } from "./failure.js";
-import { explainLoading } from "./node-options.js";
 import { packageVersion } from "./package-version.js";
+import { explainLoading, failureOfSystem } from "./surroundings.js";
 
 interface Verb {
   readonly name: string;
@@ -212,7 +212,7 @@ function tell(thrown: unknown, isJson: boolean): ExitCode {
     message: `a defect of atoll: ${error.message}`,
     advice: error.stack,
   });
-  return report(defect, isJson);
+  return report(failureOfSystem(error) ?? defect, isJson);
 }
 
 function isJsonAsked(args: readonly string[]): boolean {

@@ -121,6 +121,17 @@ describe("options of Node.js", () => {
   });
 });
 
+it.runIf(process.platform === "linux").each([
+  ["cluster status", 'cd "$2"; rmdir "$2"', "the current folder does not exist"],
+  ["doctor", 'cd "$2"; rmdir "$2"', "the current folder does not exist"],
+  ["get --help", "ulimit -v 8000000", "--disable-wasm-trap-handler"],
+])("%s names the cause, and no defect, after: %s", (verb, setting, words) => {
+  const args = ["-c", `${setting}; exec "$0" "$1" ${verb}`, process.execPath, MAIN, temporaryFolder()];
+  const { status, stderr } = spawnSync("sh", args, { encoding: "utf8" });
+  expect([status, stderr]).toEqual([1, expect.stringContaining(words)]);
+  expect(stderr).not.toContain("defect");
+});
+
 describe("loading", () => {
   it("of a client takes no server, and of a server no client", async () => {
     const get = await modulesOf("get", "k", "--endpoint", "127.0.0.1:1", "--timeout", "1");

@@ -9,7 +9,7 @@ import {
 } from "../../server/index.js";
 import { checkCoresFolder } from "../../server/settings.js";
 import { EXIT, printDocument } from "../failure.js";
-import { checkNodeOptions } from "../node-options.js";
+import { checkNodeOptions } from "../surroundings.js";
 import { tableLines } from "../table.js";
 import { explainStart, readConfig, type StartFlags, startFlags } from "./flags.js";
 

@@ -3,6 +3,7 @@ import { Command } from "commander";
 import { ConfigError, type HostConfig, loadHost } from "../../server/settings.js";
 import { failed, usageError } from "../failure.js";
 import { anyWholeNumber } from "../number-options.js";
+import { failureOfSystem } from "../surroundings.js";
 
 /** What `atoll start` and `atoll doctor` are called with. */
 export interface StartFlags {
@@ -54,7 +55,7 @@ export function startFlags(name: string): Command {
 /** Throws the failure of the command. */
 export function explainStart(error: unknown): never {
   if (error instanceof ConfigError) throw usageError(error.message);
-  throw failed(error instanceof Error ? error.message : String(error));
+  throw error instanceof Error ? (failureOfSystem(error) ?? failed(error.message)) : failed(String(error));
 }
 
 /** Rejects with `ConfigError`. */

@@ -1,6 +1,6 @@
 /**
- * Options of Node.js that take away something that a command needs. They are often set for a whole container, so the user may not know
- * of them, and the errors of the libraries do not name them.
+ * What a command needs of Node.js and of the system. Options and limits are often set for a whole container, so the user may not know of
+ * them, and the errors of the libraries do not name them.
  */
 import { type CommandFailure, failed } from "./failure.js";
 
@@ -19,6 +19,23 @@ export function explainLoading(error: unknown): never {
 export function checkNodeOptions(): void {
   if (!mayGenerateCode())
     throw needs("to generate code from strings", "without --disallow-code-generation-from-strings");
+}
+
+/** Explains an error that any step of any command can meet. Undefined: the system is not known to be its cause. */
+export function failureOfSystem(error: Error): CommandFailure | undefined {
+  const { code, syscall } = error as NodeJS.ErrnoException;
+  if (code === "ENOENT" && syscall === "uv_cwd")
+    return failed("the current folder does not exist any more; change to another one");
+  if (code === "EMFILE")
+    return failed(
+      "the process may open no more files; raise the limit (ulimit -n, or LimitNOFILE= in systemd)",
+    );
+  if (error instanceof RangeError && /^WebAssembly\..*out of memory/i.test(error.message))
+    return failed(
+      "the process may not reserve the address space that Node.js asks for WebAssembly, about 30 GiB",
+      "Lift the limit (ulimit -v, or LimitAS= in systemd), or set NODE_OPTIONS=--disable-wasm-trap-handler.",
+    );
+  return undefined;
 }
 
 function needs(what: string, wayOut: string): CommandFailure {
