@@ -1,13 +1,23 @@
 /** Backups of real clusters: under load, in increments, through pipes, and by programs that are killed. */
 import { once } from "node:events";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { PassThrough } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
+import { TarTarget } from "../../src/cli/backup/format/tar-stream.js";
 import { type AtollClient, connect } from "../../src/client/index.js";
-import { atoll, failureIn, type Outcome, SingleNode, spawnAtoll, temporaryFolder } from "./cli-fixture.js";
+import {
+  atoll,
+  collect,
+  failureIn,
+  type Outcome,
+  SingleNode,
+  spawnAtoll,
+  temporaryFolder,
+} from "./cli-fixture.js";
 import { expectSame, shownTypes, writeAllTypes } from "./support/all-types.js";
 import { until } from "./support/polling.js";
 import { TestCluster } from "./support/test-cluster.js";
@@ -187,6 +197,26 @@ test("increments bring changes and deletes, encrypted and through a pipe", async
   expect(cut).toMatchObject({ code: 1, stderr: expect.stringContaining("stdin is no whole backup") });
   expectDone(await piped.single.run(["restore", "-", ...progress], { stdin, env }));
   expectSame(await shownTypes(piped.db), wanted);
+});
+
+test("a restore ends at the first signal while its stdin is silent, and leaves no files", async () => {
+  const tar = new PassThrough();
+  const [packed, target] = [buffer(tar), new TarTarget(tar)];
+  await target.write("segment-00001.atoll", [Buffer.alloc(4 * 2 ** 20)]);
+  await target.end();
+  tar.end();
+  const firstPart = (await packed).subarray(0, 3 * 2 ** 20);
+
+  const home = folder();
+  const args = ["restore", "-", "--progress", join(folder(), "progress"), "--endpoint", "127.0.0.1:1"];
+  const restoring = spawnAtoll(args, { env: { TMPDIR: home } });
+  onTestFinished(() => void restoring.kill("SIGKILL"));
+  const [stderr, ended] = [collect(restoring.stderr), once(restoring, "close")];
+  // No pipe holds so much, so the command has begun to read when the last of it is taken.
+  await new Promise((taken) => restoring.stdin?.write(firstPart, taken));
+  restoring.kill("SIGTERM");
+  expect([await ended, stderr()]).toEqual([[1, null], "error: interrupted\n"]);
+  expect(readdirSync(home).filter((name) => name.startsWith("atoll"))).toEqual([]);
 });
 
 /** Lets a process kill itself once a file has so many lines. It may end before another one has looked. */

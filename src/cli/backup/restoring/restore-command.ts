@@ -2,6 +2,7 @@
 import { access, constants, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
+import { addAbortSignal } from "node:stream";
 import { Command } from "commander";
 import type { RowRefusal } from "../../../client/backup.js";
 import {
@@ -132,7 +133,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
   try {
     const outcome = await runLong(options.dryRun !== true, async (run) => {
       const source = new BackupFolder(unpacked ?? folder);
-      if (unpacked !== undefined) await unpackBackup(process.stdin, source);
+      if (unpacked !== undefined) await unpackBackup(addAbortSignal(run.signal, process.stdin), source);
       found = await momentIn(source, options, progress);
       const newest = found === undefined ? source : new BackupFolder(found.folder);
       const chain = await openChain(newest, key, options.base ?? []);
@@ -194,8 +195,16 @@ function progressFailure(thrown: unknown, progressFile: string): CommandFailure 
   const disk = `the disk of the progress file ${progressFile}`;
   const other = "a file on another disk with --progress FILE. If this one exists, copy it there first.";
   if (isDiskFull(thrown)) return failed(`${disk} is full`, `Make room, or name ${other}`);
-  const isReadOnly = isFileError(thrown) && thrown.code === "EROFS";
-  return isReadOnly ? failed(`${disk} is read-only`, `Name ${other}`) : undefined;
+  if (!isFileError(thrown)) return undefined;
+  if (thrown.code === "EROFS") return failed(`${disk} is read-only`, `Name ${other}`);
+  // The files of the backup may be refused, too. Those that go with the progress file begin with its name.
+  const isRefused = thrown.code === "EACCES" && String(thrown.path).startsWith(progressFile);
+  return isRefused
+    ? failed(
+        `the progress file ${progressFile} may not be written by this user`,
+        "Name another one with --progress FILE.",
+      )
+    : undefined;
 }
 
 function tellOfNoKeys({ bucket, prefix }: RestoreFlags): void {

@@ -170,15 +170,20 @@ test("--in-place names the progress file whose disk is full, and the way out", a
 });
 
 test.each([
-  ["ENOSPC", "full"],
-  ["EROFS", "read-only"],
+  ["ENOSPC", "is full"],
+  ["EROFS", "is read-only"],
+  ["EACCES", "may not be written by this user"],
 ])("a restore names the progress file that fails with %s, and the way out", async (code, state) => {
   const { session } = await withChangedSet();
   session.cluster = new FakeBackupCluster("new");
-  const refusal = Object.assign(new Error(code), { code, syscall: "write" });
+  const refusal = Object.assign(new Error(code), {
+    code,
+    syscall: "write",
+    path: session.path("sun.restore.unfinished"),
+  });
   const write = vi.spyOn(BackupFolder.prototype, "write").mockRejectedValue(refusal);
   const { stderr } = await session.run("restore", session.path("sun")).finally(() => write.mockRestore());
-  expect(stderr).toMatch(new RegExp(`progress file \\S+sun\\.restore is ${state}\n.*--progress FILE`));
+  expect(stderr).toMatch(new RegExp(`progress file \\S+sun\\.restore ${state}\n.*--progress FILE`));
 });
 
 test("--in-place deletes new keys, and empties no key whose partition takes no values", async () => {

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "commander";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { parseRestoreTime } from "../../../../../src/cli/backup/restoring/restore-time.js";
 
 /** In the time zone of this machine, whatever that is. */
@@ -37,6 +37,32 @@ test.each([
 ])("%j is none, and the error names the forms", (text) => {
   expect(() => parseRestoreTime(text, NOW_MS)).toThrow(InvalidArgumentError);
   expect(() => parseRestoreTime(text, NOW_MS)).toThrow("Use a time like 14:02, ");
+});
+
+/** Node.js heeds a change of `TZ` only in the main thread, which this is. */
+function inTimeZone(zone: string): void {
+  const before = process.env.TZ;
+  process.env.TZ = zone;
+  onTestFinished(() => {
+    if (before === undefined) delete process.env.TZ;
+    else process.env.TZ = before;
+  });
+}
+
+test("a local time is refused if Node.js misreads the time zone, and one with an offset is not", () => {
+  // No country has this offset, so it is not that of this machine, which Node.js takes instead.
+  inTimeZone("<+0317>-3:17");
+  for (const text of ["14:02", "2026-12-19 14:02"])
+    expect(() => parseRestoreTime(text, NOW_MS)).toThrow(/Give the date and the offset, as in \S+\+03:17/);
+  expect(parseRestoreTime("2026-12-19T14:02+03:17", NOW_MS)).toBe(Date.UTC(2026, 11, 19, 10, 45));
+});
+
+test.each([
+  ["JST-9", 5],
+  ["EST5", 19],
+])("a local time is taken in %s, which Node.js reads as the system does", (zone, hourInUtc) => {
+  inTimeZone(zone);
+  expect(parseRestoreTime("2026-12-18 14:02", NOW_MS)).toBe(Date.UTC(2026, 11, 18, hourInUtc, 2));
 });
 
 test("a time to come is refused", () => {
