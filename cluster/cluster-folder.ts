@@ -85,7 +85,9 @@ export class ClusterFolder {
 
   /** Removes what `cluster` put here, and the folder too unless somebody else put something there. */
   remove(cluster: ClusterFile): void {
-    for (const node of cluster.nodes) rmSync(this.node(node.id).folder, { recursive: true, force: true });
+    // Another command may look at the lock of a node meanwhile, which writes files.
+    for (const node of cluster.nodes)
+      rmSync(this.node(node.id).folder, { recursive: true, force: true, maxRetries: 3 });
     const links = this.links();
     for (const path of [links.pid, links.output, this.startLock, this.clusterFile])
       rmSync(path, { force: true });

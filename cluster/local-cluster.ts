@@ -9,7 +9,8 @@ import {
   readPresentCluster,
   replaceClusterFile,
 } from "./cluster-file.js";
-import { ClusterFolder } from "./cluster-folder.js";
+import { ClusterFolder, readPid } from "./cluster-folder.js";
+import { isDataLocked } from "./data-lock.js";
 import { directionsBetween, nodesNamed, summariseCuts } from "./fault-targets.js";
 import { type Direction, LinksControl } from "./links/index.js";
 import { endProcess, findProcess, type RunningProcess, signalProcess, waitForProcess } from "./processes.js";
@@ -234,17 +235,33 @@ export class LocalCluster {
 
   /**
    * Stops everything: nodes that do not drain within `graceMs` are killed. Removes a temporary cluster's folder, unless
-   * `keepsData`.
+   * `keepsData`. Rejects with `FAILED`, and removes nothing, if a node runs whose process cannot be found from here.
    */
   async down(options: { readonly graceMs?: number; readonly keepsData?: boolean } = {}): Promise<void> {
     this.#look();
     const graceMs = options.graceMs ?? GRACE_MS;
-    await Promise.all(this.nodes.map((node) => endProcess(this.#folder.node(node.id), graceMs)));
+    const unseen = (await Promise.all(this.nodes.map((node) => this.#end(node, graceMs)))).flat();
     const links = this.#folder.links();
     const running = await findProcess(links);
-    // The links process itself brings a cluster down when its owner is gone.
-    if (running?.pid !== process.pid) await endProcess(links, graceMs);
+    // The links process itself brings a cluster down when its owner is gone. Beside unseen nodes, it may be unseen, too.
+    if (running === undefined ? unseen.length === 0 : running.pid !== process.pid)
+      await endProcess(links, graceMs);
+    if (unseen.length > 0)
+      throw new ClusterError(
+        "FAILED",
+        `the data of ${unseen.join(", ")} is in use by a process that this command cannot find, so the cluster is not stopped, and nothing was deleted. ` +
+          "Run the command in the container in which the cluster was started, or end those processes yourself",
+      );
     if (this.#cluster.temporary && options.keepsData !== true) this.#folder.remove(this.#cluster);
+  }
+
+  /** Resolves with the id of the node if it runs unseen. Its pid file then stays, for a command that can see it. */
+  async #end({ id }: ClusterNode, graceMs: number): Promise<string[]> {
+    const files = this.#folder.node(id);
+    const isUnfound = (await findProcess(files)) === undefined && readPid(files) !== undefined;
+    if (isUnfound && (await isDataLocked(files))) return [id];
+    await endProcess(files, graceMs);
+    return [];
   }
 
   /** Another command may have added or removed nodes. */

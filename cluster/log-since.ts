@@ -6,8 +6,8 @@ import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
 
 const LINES_MAX = 15;
 const BYTES_MAX = 1024 * 1024;
-/** As `atoll start` prints errors, with `--json` and without, and as nodes log them. */
-const ERROR = /^error: |^\{"error":|^\{"level":[56]0,/;
+/** As `atoll start` prints errors, with `--json` and without, as Node.js prints those that end it, and as nodes log them. */
+const ERROR = /^error: |^\w*Error(?: \[\w+\])?: |^\{"error":|^\{"level":[56]0,/;
 
 export class LogSince {
   readonly paths: readonly string[];

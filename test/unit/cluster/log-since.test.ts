@@ -38,6 +38,15 @@ it("puts errors before all else, whichever file they are in, and keeps to fiftee
   expect(said.read().split("\n")).toEqual(lines(20, "error: again").trimEnd().split("\n").slice(-15));
 });
 
+it("keeps the error that has ended Node.js, however long its stack is", () => {
+  const said = new LogSince([output]);
+  writeFileSync(
+    output,
+    `  throw err;\nError: Cannot find module './tracing.cjs'\n${lines(20, "    at frame")}`,
+  );
+  expect(said.read()).toMatch(/^Error: Cannot find module/);
+});
+
 it("reads a log from its beginning that was emptied meanwhile", () => {
   writeFileSync(log, lines(100, "old"));
   const said = new LogSince([log]);
