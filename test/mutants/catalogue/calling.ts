@@ -326,4 +326,16 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "time-zone-as-node-reads-it",
+    rule: "backups",
+    why: "Node.js and the system agree on the local time",
+    edits: [
+      {
+        file: "src/cli/backup/restoring/restore-time.ts",
+        find: "WITH_ZONE.test(text) ?",
+        replace: 'text !== "" ?',
+      },
+    ],
+  },
 ];

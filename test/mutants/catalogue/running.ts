@@ -400,7 +400,7 @@ export const RUNNING: readonly Mutant[] = [
   },
   {
     name: "probe-of-one-core",
-    rule: "operating",
+    rule: "stops",
     why: "the first core speaks for itself at /startupz",
     edits: [
       {
@@ -412,7 +412,7 @@ export const RUNNING: readonly Mutant[] = [
   },
   {
     name: "frozen-core-counts-as-well",
-    rule: "operating",
+    rule: "stops",
     why: "a core that names no problem has none",
     edits: [
       {
@@ -424,7 +424,7 @@ export const RUNNING: readonly Mutant[] = [
   },
   {
     name: "probe-answered-from-memory",
-    rule: "operating",
+    rule: "stops",
     why: "a core that was well once stays so",
     edits: [
       {
@@ -436,7 +436,7 @@ export const RUNNING: readonly Mutant[] = [
   },
   {
     name: "crashed-core-is-no-problem",
-    rule: "operating",
+    rule: "stops",
     why: "only cores that run can have a problem",
     edits: [
       {
@@ -444,6 +444,18 @@ export const RUNNING: readonly Mutant[] = [
         find: "child.startProblem()));\n",
         replace:
           "child.startProblem()));\n    if (problems.every((problem) => problem === undefined)) return undefined;\n",
+      },
+    ],
+  },
+  {
+    name: "unseen-node-counts-as-stopped",
+    rule: "stops",
+    why: "a node whose pid is not found does not run",
+    edits: [
+      {
+        file: "cluster/local-cluster.ts",
+        find: "if (unseen.length > 0)",
+        replace: "if (unseen.length < 0)",
       },
     ],
   },
