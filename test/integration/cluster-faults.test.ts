@@ -2,7 +2,6 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { LocalCluster } from "../../cluster/index.js";
-import { FolderLock } from "../../src/runtime/node/folder-lock.js";
 import { dial, expectReached, expectStates, FakeClusters, isAlive } from "./cluster-fixture/fake-cluster.js";
 import { until } from "./links-fixture.js";
 
@@ -182,27 +181,6 @@ describe("faults", () => {
     writeFileSync(file, String(own));
     await cluster.kill("east-1");
     await until(() => !isAlive(own));
-  });
-
-  it("delete nothing while a node runs that they cannot find, as one in another container", async () => {
-    const cluster = await clusters.start({ regions: ["east"], nodesPerRegion: 2, direct: true });
-    const [file = "", data = ""] = ["node.pid", "data"].map((name) => join(cluster.dataDir, "east-1", name));
-    const [own, other] = [readFileSync(file, "utf8"), (await cluster.pid("east-2")) ?? 0];
-    // The nodes of this test keep no data, so the test holds the lock in their place.
-    const disk = new FolderLock(join(data, "lock"));
-    await disk.take();
-    writeFileSync(file, "99999999");
-    try {
-      await expect(cluster.down()).rejects.toThrow("the data of east-1 is in use");
-      expect([existsSync(data), existsSync(file)]).toEqual([true, true]);
-      await until(() => !isAlive(other));
-    } finally {
-      writeFileSync(file, own);
-      await disk.release();
-    }
-    await cluster.kill("east-1");
-    await cluster.down();
-    expect(existsSync(data)).toBe(false);
   });
 
   it("end a node that does not want to, when its time is over", async () => {

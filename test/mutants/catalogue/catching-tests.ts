@@ -506,5 +506,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "backup-waits-for-a-handshake": { file: "test/unit/client/admin/partition-reads.test.ts" },
   "backup-does-not-dial-ahead": { file: "test/unit/client/admin/partition-reads.test.ts" },
   "time-zone-as-node-reads-it": { file: "test/unit/cli/backup/restoring/restore-time.test.ts" },
-  "unseen-node-counts-as-stopped": { file: "test/integration/cluster-faults.test.ts" },
+  "unseen-node-counts-as-stopped": { file: "test/unit/cluster/local-cluster.test.ts" },
 };
