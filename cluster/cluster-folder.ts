@@ -9,6 +9,8 @@
  *     <node>/data/                      its store
  */
 import {
+  accessSync,
+  constants,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -18,7 +20,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join, resolve } from "node:path";
-import { ClusterError, messageOf } from "./cluster-error.js";
+import { ClusterError, messageOf, systemCodeOf } from "./cluster-error.js";
 import type { ClusterFile } from "./cluster-file.js";
 
 /** The files of one process. */
@@ -96,6 +98,20 @@ export class ClusterFolder {
     } catch {
       // Not empty: the rest is not ours.
     }
+  }
+}
+
+/** Throws `FAILED` for the folder of a node that another user has added, as with `sudo`. The node would pass for stopped. */
+export function checkAccess({ folder }: ProcessFiles): void {
+  try {
+    accessSync(folder, constants.X_OK);
+  } catch (error) {
+    if (systemCodeOf(error) === "EACCES")
+      throw new ClusterError(
+        "FAILED",
+        `${folder} belongs to another user: run the command as that user`,
+        error,
+      );
   }
 }
 

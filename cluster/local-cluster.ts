@@ -9,7 +9,7 @@ import {
   readPresentCluster,
   replaceClusterFile,
 } from "./cluster-file.js";
-import { ClusterFolder, readPid } from "./cluster-folder.js";
+import { ClusterFolder, checkAccess, readPid } from "./cluster-folder.js";
 import { isDataLocked } from "./data-lock.js";
 import { directionsBetween, nodesNamed, summariseCuts } from "./fault-targets.js";
 import { type Direction, LinksControl } from "./links/index.js";
@@ -129,6 +129,7 @@ export class LocalCluster {
 
   async status(): Promise<ClusterStatus> {
     this.#look();
+    for (const { id } of this.nodes) checkAccess(this.#folder.node(id));
     const nodes = Promise.all(this.nodes.map((node) => this.#nodeStatus(node)));
     const isDirect = this.#cluster.links === null;
     const links = isDirect ? "direct" : (await this.#lacksLinks()) ? "stopped" : "running";
@@ -258,6 +259,7 @@ export class LocalCluster {
   /** Resolves with the id of the node if it runs unseen. Its pid file then stays, for a command that can see it. */
   async #end({ id }: ClusterNode, graceMs: number): Promise<string[]> {
     const files = this.#folder.node(id);
+    checkAccess(files);
     const isUnfound = (await findProcess(files)) === undefined && readPid(files) !== undefined;
     if (isUnfound && (await isDataLocked(files))) return [id];
     await endProcess(files, graceMs);
@@ -289,6 +291,7 @@ export class LocalCluster {
   /** The nodes of that name that run. */
   async #running(name: string): Promise<ClusterNode[]> {
     const nodes = nodesNamed(this.#cluster, name);
+    for (const { id } of nodes) checkAccess(this.#folder.node(id));
     const processes = await Promise.all(nodes.map((node) => this.#process(node)));
     const running = nodes.filter((_node, at) => processes[at] !== undefined);
     if (running.length === 0) throw new ClusterError("UNAVAILABLE", `${name} is not running`);

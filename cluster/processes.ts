@@ -111,6 +111,12 @@ export async function signalProcess(files: ProcessFiles, signal: NodeJS.Signals)
     process.kill(running.pid, signal);
   } catch (error) {
     if (systemCodeOf(error) === "ESRCH") return false;
+    if (systemCodeOf(error) === "EPERM")
+      throw new ClusterError(
+        "FAILED",
+        `process ${running.pid} of ${files.folder} belongs to another user, and goes on: run the command as that user`,
+        error,
+      );
     throw new ClusterError("FAILED", `cannot signal process ${running.pid}: ${messageOf(error)}`, error);
   }
   return true;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ClusterError } from "./cluster-error.js";
 import { type ClusterFile, createClusterFile, readClusterFile, replaceClusterFile } from "./cluster-file.js";
-import { ClusterFolder } from "./cluster-folder.js";
+import { ClusterFolder, checkAccess } from "./cluster-folder.js";
 import { type ClusterShape, checkSameShape, planCluster, planMove } from "./cluster-plan.js";
 import { LocalCluster } from "./local-cluster.js";
 import { builtPrograms, type Programs } from "./programs.js";
@@ -50,6 +50,7 @@ export async function startCluster(options: StartOptions = {}): Promise<LocalClu
   const programs = options.programs ?? builtPrograms();
   const existing = await existingCluster(options);
   const { folder, file } = existing ?? (await createCluster(options));
+  for (const { id } of file.nodes) checkAccess(folder.node(id));
   const { readyWithinMs } = options;
   const cluster = LocalCluster.open(folder.path, programs, readyWithinMs);
   try {

@@ -3,9 +3,10 @@
  * and a way out.
  */
 import { existsSync } from "node:fs";
-import { mkdir, open, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, open, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type CommandFailure, failed } from "../failure.js";
+import { openReplacement } from "../open-replacement.js";
 import type { CertificatePair } from "./authority.js";
 
 const KEY_MODE = 0o600;
@@ -72,8 +73,8 @@ export async function writePair(
 
 /** A node that looks in between finds files that do not belong together, and looks again. */
 export async function replacePair(paths: CertificatePair, { cert, key }: CertificatePair): Promise<void> {
-  await write(`${paths.key}.new`, key, { mode: KEY_MODE });
-  await write(`${paths.cert}.new`, cert, {});
+  await writeBeside(paths.key, key, KEY_MODE);
+  await writeBeside(paths.cert, cert);
   try {
     await rename(`${paths.key}.new`, paths.key);
     await rename(`${paths.cert}.new`, paths.cert);
@@ -82,10 +83,15 @@ export async function replacePair(paths: CertificatePair, { cert, key }: Certifi
   }
 }
 
-async function write(path: string, text: string, options: { readonly mode?: number }): Promise<void> {
-  await writeFile(path, text, { ...options, flush: true }).catch((error: unknown) => {
+async function writeBeside(replaced: string, text: string, mode?: number): Promise<void> {
+  const path = `${replaced}.new`;
+  try {
+    await using file = await openReplacement(path, replaced, mode);
+    await file.writeFile(text);
+    await file.sync();
+  } catch (error) {
     throw unwritable(path, error);
-  });
+  }
 }
 
 function unwritable(path: string, error: unknown): CommandFailure {

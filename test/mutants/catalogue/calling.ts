@@ -338,4 +338,16 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "unread-generation-is-empty",
+    rule: "backups",
+    why: "a folder that gives no names has no backups",
+    edits: [
+      {
+        file: "src/cli/backup/format/backup-listing.ts",
+        find: "if (!isFileError(thrown)) throw thrown;\n    lost",
+        replace: "if (isFileError(thrown) || !(thrown instanceof Error)) return [];\n    lost",
+      },
+    ],
+  },
 ];

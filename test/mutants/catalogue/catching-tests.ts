@@ -507,4 +507,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "backup-does-not-dial-ahead": { file: "test/unit/client/admin/partition-reads.test.ts" },
   "time-zone-as-node-reads-it": { file: "test/unit/cli/backup/restoring/restore-time.test.ts" },
   "unseen-node-counts-as-stopped": { file: "test/unit/cluster/local-cluster.test.ts" },
+  "renewed-key-is-roots": { file: "test/unit/cli/certs/command.test.ts" },
+  "unread-generation-is-empty": { file: "test/unit/cli/backup/format/backup-listing.test.ts" },
 };

@@ -459,4 +459,16 @@ export const RUNNING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "renewed-key-is-roots",
+    rule: "users",
+    why: "a new file is as good as the one that it replaces",
+    edits: [
+      {
+        file: "src/cli/open-replacement.ts",
+        find: "if (before !== undefined)",
+        replace: "if (before !== undefined && mode === undefined)",
+      },
+    ],
+  },
 ];

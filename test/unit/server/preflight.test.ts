@@ -86,6 +86,28 @@ describe("a host before a node starts there", () => {
     expect(await findingsOf({})).toEqual([expect.stringContaining("mount the file system for writing")]);
   });
 
+  it.each([
+    ["CURRENT", [expect.stringMatching(/^data folder: .*CURRENT cannot be read: give /)]],
+    ["LOG.old", []],
+  ])(
+    "names a file of the store that another user has left, if a start needs it: %s",
+    async (name, findings) => {
+      const data = await folder();
+      const file = join(data, "store", name);
+      await mkdir(join(data, "store"));
+      await writeFile(file, "");
+      const access = vi.spyOn(promises, "access").mockImplementation(async (path) => {
+        if (path === file) throw Object.assign(new Error("EACCES"), { code: "EACCES" });
+      });
+      syncBuiltinESMExports();
+      onTestFinished(() => {
+        access.mockRestore();
+        syncBuiltinESMExports();
+      });
+      expect(await findingsOf({ data, cluster: { id: "c" } })).toEqual(findings);
+    },
+  );
+
   it("names a disk that has room and no inodes", async () => {
     const disk = { ...(await promises.statfs(tmpdir())), files: 200, ffree: 0 };
     const statfs = vi.spyOn(promises, "statfs").mockResolvedValue(disk);

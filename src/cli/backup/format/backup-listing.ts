@@ -45,7 +45,7 @@ export async function backupsIn(path: string): Promise<FoundBackups> {
   const followed: string[] = [];
   for (const name of names) {
     if (name === LOST_AND_FOUND) continue;
-    const inside = isGeneration(name) ? await new BackupFolder(join(path, name)).names() : undefined;
+    const inside = isGeneration(name) ? await namesInGeneration(`${path}/${name}`, lost) : undefined;
     for (const each of inside?.map((one) => `${name}/${one}`) ?? [name]) {
       const folder = `${path}/${each}`;
       const manifest = await manifestIn(folder);
@@ -67,6 +67,17 @@ export async function backupsIn(path: string): Promise<FoundBackups> {
     .filter(({ folder }) => !replaced.has(join(folder)))
     .sort((a, b) => (a.manifest.startedAt < b.manifest.startedAt ? -1 : 1));
   return { backups, lost: lost.filter(({ folder }) => !replaced.has(join(folder))), followed, unfinished };
+}
+
+/** One that cannot be read has none, and is added to `lost`. */
+async function namesInGeneration(folder: string, lost: LostBackup[]): Promise<readonly string[]> {
+  try {
+    return await new BackupFolder(folder).names();
+  } catch (thrown) {
+    if (!isFileError(thrown)) throw thrown;
+    lost.push({ folder, message: `${folder} cannot be read: ${thrown.message}` });
+    return [];
+  }
 }
 
 /**

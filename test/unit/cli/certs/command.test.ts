@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { readFileSync, statSync } from "node:fs";
+import { chmodSync, readFileSync, statSync } from "node:fs";
 import { copyFile, mkdtemp, open, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -108,6 +108,15 @@ describe("atoll certs", () => {
     const after = certificate("eu-1.example");
     expect(after.subjectAltName).toBe(before.subjectAltName);
     expect(after.fingerprint256).not.toBe(before.fingerprint256);
+  });
+
+  it("lets a group read the renewed key that could read the old one", async () => {
+    await certs("init");
+    await certs("node", "eu-1.example");
+    const key = join(folder, "eu-1.example.key");
+    chmodSync(key, 0o640);
+    await certs("renew", "eu-1.example");
+    expect(statSync(key).mode & 0o777).toBe(0o640);
   });
 
   it("makes certificates of clients, with an authority of their own, and renews them", async () => {
