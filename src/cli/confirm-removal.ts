@@ -7,10 +7,10 @@ export async function confirmRemoval(name: string): Promise<void> {
   await confirmTyped(`This cannot be undone. Type ${name} to remove it for ever: `, name);
 }
 
-/** Throws unless the person types this word. */
-export async function confirmTyped(question: string, word: string): Promise<void> {
+/** Throws unless the person types this word before `signal` aborts. */
+export async function confirmTyped(question: string, word: string, signal?: AbortSignal): Promise<void> {
   requireTerminal();
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  const terminal = createInterface({ input: process.stdin, output: process.stderr, signal });
   // Ctrl-C closes it, and leaves the question without an answer.
   const closed = new AbortController();
   terminal.once("close", () => closed.abort());

@@ -3,6 +3,9 @@ import type { EventEmitter } from "node:events";
 
 const STOP_SIGNALS = ["SIGTERM", "SIGINT"] as const;
 const EXIT_FORCED = 1;
+const SLOW_STOP_MS = 5_000;
+const SLOW_STOP =
+  "still waiting for the nodes or for the reader of the output; a second signal ends the command at once\n";
 
 /** What is needed of `process`. */
 interface SignalledProcess extends Pick<EventEmitter, "on" | "off"> {
@@ -27,6 +30,24 @@ export function stopOnSignals(target: SignalledProcess, stop: () => Promise<void
   return {
     close(): void {
       for (const name of STOP_SIGNALS) target.off(name, listener);
+    },
+  };
+}
+
+/** The same for a command that waits for the calls and the output that are under way, to say how far it has come. It tells if that takes long. */
+export function interruptOnSignals(
+  stop: () => Promise<void>,
+  target: SignalledProcess & { readonly stderr: { write(text: string): unknown } } = process,
+): { close(): void } {
+  let notice: NodeJS.Timeout | undefined;
+  const signals = stopOnSignals(target, () => {
+    notice = setTimeout(() => target.stderr.write(SLOW_STOP), SLOW_STOP_MS).unref();
+    return stop();
+  });
+  return {
+    close(): void {
+      clearTimeout(notice);
+      signals.close();
     },
   };
 }

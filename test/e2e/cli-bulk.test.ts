@@ -1,6 +1,8 @@
 /** `import` and `export` against a real node. */
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -279,6 +281,26 @@ describe("an export", () => {
     await written;
     child.kill("SIGINT");
     expect(await closed).toEqual([null, "SIGINT"]);
+  });
+
+  it("to a named pipe ends at once when it is interrupted, as to stdout", async () => {
+    const pipe = join(folder, "pipe");
+    execFileSync("mkfifo", [pipe]);
+    const child = spawnAtoll([
+      "export",
+      pipe,
+      "--keys",
+      "-",
+      "--bucket",
+      "piped",
+      "--endpoint",
+      node.endpoint,
+    ]);
+    const ended = once(child, "close");
+    // This waits until the command has opened the pipe.
+    await using _reader = await open(pipe, "r");
+    child.kill("SIGTERM");
+    expect(await ended).toEqual([null, "SIGTERM"]);
   });
 
   it("ends quietly when its reader does", async () => {

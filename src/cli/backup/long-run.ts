@@ -1,7 +1,7 @@
 /** What `backup create` and `restore` have in common: a progress bar, an end by signal, and failures of files. */
 import { CommandFailure, failed } from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
-import { stopOnSignals } from "../stop-on-signals.js";
+import { interruptOnSignals } from "../stop-on-signals.js";
 
 export interface LongRun {
   readonly signal: AbortSignal;
@@ -20,7 +20,7 @@ export async function runLong<Result>(
 ): Promise<Result> {
   const progress = ProgressBar.onStderr("rows");
   const interrupted = new AbortController();
-  const signals = stopOnSignals(process, async () => interrupted.abort());
+  const signals = interruptOnSignals(async () => interrupted.abort());
   let hasBegun = false;
   const onProgress = (rows: number, fraction?: number): void => {
     // Before the first row, nothing is done that could stay.

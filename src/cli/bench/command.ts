@@ -20,7 +20,7 @@ import { textOfFile } from "../../codec/index.js";
 import { addEndpointOptions, parseConsistency } from "../client-options.js";
 import { failureOf } from "../client-session.js";
 import { CommandFailure, EXIT, failed, printDocument, usageError } from "../failure.js";
-import { stopOnSignals } from "../stop-on-signals.js";
+import { interruptOnSignals } from "../stop-on-signals.js";
 import {
   addFault,
   addRegions,
@@ -181,7 +181,7 @@ async function run(flags: RunFlags): Promise<void> {
   if (flags.report !== undefined) await checkFolderOf(flags.report);
   const load = await loadOf(flags);
   const stop = new AbortController();
-  const signals = stopOnSignals(process, async () => stop.abort());
+  const signals = interruptOnSignals(async () => stop.abort());
   const live = new LiveLines(process.stderr);
   let observation: Observation | undefined;
   try {
@@ -189,6 +189,8 @@ async function run(flags: RunFlags): Promise<void> {
     const result = await runLoad(divide(load), live, stop.signal, observation);
     live.close();
     show(result, flags);
+    // From here on, a signal ends the process at once. No exit could, while a named pipe waits for its reader.
+    signals.close();
     const { driver, workload } = result.settings;
     if (flags.report !== undefined)
       await writePage(flags.report, [{ name: `${driver} ${workload}`, result }]);

@@ -9,8 +9,9 @@ import { addClusterOptions, BULK_TIMEOUT_MS, type ClusterOptions } from "../clie
 import { isUnavailable, withBucket } from "../client-session.js";
 import { CommandFailure, EXIT, failed, printDocument, usageError } from "../failure.js";
 import { flushFolder } from "../flush-folder.js";
+import { openReplacement } from "../open-replacement.js";
 import { ProgressBar } from "../progress-bar.js";
-import { stopOnSignals } from "../stop-on-signals.js";
+import { interruptOnSignals } from "../stop-on-signals.js";
 import { counted, wholeNumber } from "../table.js";
 import { inCommandTerms } from "./command-terms.js";
 import { formatRow } from "./json-row.js";
@@ -77,14 +78,14 @@ async function exportRows(
   const progress = ProgressBar.onStderr("rows");
   const interrupted = new AbortController();
   const { signal } = interrupted;
-  // Stdout needs no tidying: a signal ends the process at once.
-  const signals =
-    file === "-"
-      ? undefined
-      : stopOnSignals(process, async () => {
-          interrupted.abort();
-          keys?.chunks.destroy();
-        });
+  // A pipe needs no tidying: a signal ends the process at once. No exit could, while a named pipe waits for its reader.
+  const isPipe = file === "-" || (await stat(file).catch(() => undefined))?.isFIFO() === true;
+  const signals = isPipe
+    ? undefined
+    : interruptOnSignals(async () => {
+        interrupted.abort();
+        keys?.chunks.destroy();
+      });
   try {
     await withBucket(options, (bucket) => {
       const rows =
@@ -121,9 +122,9 @@ async function writeWhole(rows: AsyncIterable<string>, file: string, signal: Abo
     return await pipeline(rows, createWriteStream(path), { signal });
   const unfinished = `${path}.unfinished`;
   try {
+    const replacement = await openReplacement(unfinished, path, before?.mode);
     // Without the flush, a power cut could leave an empty file in the place of the earlier export.
-    const options = { flush: true, ...(before && { mode: before.mode }) };
-    await pipeline(rows, createWriteStream(unfinished, options), { signal });
+    await pipeline(rows, replacement.createWriteStream({ flush: true }), { signal });
     // A file that is a mount of its own has to stay.
     await rename(unfinished, path).catch(() => copyFile(unfinished, path));
     await rm(unfinished, { force: true });

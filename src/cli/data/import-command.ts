@@ -10,7 +10,7 @@ import {
 import { failureOf, withBucket } from "../client-session.js";
 import { EXIT, printDocument } from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
-import { stopOnSignals } from "../stop-on-signals.js";
+import { interruptOnSignals } from "../stop-on-signals.js";
 import { counted, wholeNumber } from "../table.js";
 import { addTtlOption, type LifetimeOptions, lifetimeOf } from "./lifetime.js";
 import { type ImportOutcome, RowImporter } from "./row-importer.js";
@@ -56,7 +56,7 @@ async function importFile(file: string, options: ImportFlags): Promise<ImportOut
   const { chunks, totalBytes } = await openLines(file);
   const progress = ProgressBar.onStderr("rows");
   const interrupted = new AbortController();
-  const signals = stopOnSignals(process, async () => {
+  const signals = interruptOnSignals(async () => {
     interrupted.abort();
     chunks.destroy();
   });

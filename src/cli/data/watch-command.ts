@@ -16,7 +16,7 @@ import { failureOf, withClient } from "../client-session.js";
 import { beginDocument } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
 import { printPaced } from "../paced-output.js";
-import { stopOnSignals } from "../stop-on-signals.js";
+import { interruptOnSignals } from "../stop-on-signals.js";
 import { showInLine, textOrBytes, toJson } from "./json-value.js";
 import { formatPath } from "./map-path-text.js";
 import { showUndecoded } from "./undecoded-value.js";
@@ -201,7 +201,7 @@ function mapFields(fields: Readonly<Record<string, unknown>>, shownOf: (value: u
 /** Lines go out as changes come, no faster than they are read. */
 async function show({ changes, watch }: Opened, flags: WatchFlags): Promise<void> {
   const isJson = flags.json === true;
-  const signals = stopOnSignals(process, () => watch.return().then(() => undefined));
+  const signals = interruptOnSignals(() => watch.return().then(() => undefined));
   const end = (): void => void watch.return();
   // The reader has closed the pipe, as `head` does.
   process.stdout.once("error", end);

@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
-import { describe, expect, it } from "vitest";
-import { stopOnSignals } from "../../../src/cli/stop-on-signals.js";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { interruptOnSignals, stopOnSignals } from "../../../src/cli/stop-on-signals.js";
 
 class FakeProcess extends EventEmitter {
   readonly exits: number[] = [];
@@ -22,6 +22,24 @@ describe("signals", () => {
     expect([stops, target.exits]).toEqual([1, []]);
     target.emit("SIGTERM");
     expect([stops, target.exits]).toEqual([1, [1]]);
+  });
+
+  it.each([
+    [1_000, []],
+    [10_000, [expect.stringContaining("a second signal ends the command")]],
+  ])("tell of a stop only if it takes long: %d ms", (tookMs, said) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const lines: string[] = [];
+    const target = Object.assign(new FakeProcess(), {
+      stderr: { write: (text: string) => lines.push(text) },
+    });
+    const signals = interruptOnSignals(async () => {}, target);
+    target.emit("SIGINT");
+    vi.advanceTimersByTime(tookMs);
+    signals.close();
+    vi.advanceTimersByTime(60_000);
+    expect(lines).toEqual(said);
   });
 
   it("are left alone again in the end", () => {

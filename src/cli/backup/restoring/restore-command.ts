@@ -276,7 +276,7 @@ async function confirmedInPlace(
   const expected = await restoreInPlace({ ...terms, isDryRun: true });
   if (expected.restored + expected.deleted === 0) return expected;
   terms.clearProgress();
-  await confirmTyped(questionText(expected, moment), "yes");
+  await confirmTyped(questionText(expected, moment), "yes", terms.signal);
   beginWriting();
   return await restoreInPlace({ ...terms, isDryRun: false });
 }

@@ -89,5 +89,6 @@ export async function follow(
   );
   const { last, moments } = outcome;
   if (isJson) printDocument({ folder, moments, last: last?.at ?? null });
-  else process.stdout.write(`${wholeNumber(moments)} moments taken, the last at ${last?.at ?? "no time"}\n`);
+  else if (last === undefined) process.stdout.write("no moment was taken\n");
+  else process.stdout.write(`${wholeNumber(moments)} moments taken, the last at ${last.at}\n`);
 }
