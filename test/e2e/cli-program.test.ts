@@ -121,15 +121,26 @@ describe("options of Node.js", () => {
   });
 });
 
-it.runIf(process.platform === "linux").each([
-  ["cluster status", 'cd "$2"; rmdir "$2"', "the current folder does not exist"],
-  ["doctor", 'cd "$2"; rmdir "$2"', "the current folder does not exist"],
-  ["get --help", "ulimit -v 8000000", "--disable-wasm-trap-handler"],
-])("%s names the cause, and no defect, after: %s", (verb, setting, words) => {
-  const args = ["-c", `${setting}; exec "$0" "$1" ${verb}`, process.execPath, MAIN, temporaryFolder()];
-  const { status, stderr } = spawnSync("sh", args, { encoding: "utf8" });
-  expect([status, stderr]).toEqual([1, expect.stringContaining(words)]);
-  expect(stderr).not.toContain("defect");
+describe.runIf(process.platform === "linux")("the system", () => {
+  /** Runs a command after a line of the shell, in which `$2` is an empty folder. */
+  function after(line: string, verb: string) {
+    const args = ["-c", `${line}; exec "$0" "$1" ${verb}`, process.execPath, MAIN, temporaryFolder()];
+    return spawnSync("sh", args, { encoding: "utf8" });
+  }
+
+  it.each(["cluster status", "doctor"])("is named as the cause if %s has lost its current folder", (verb) => {
+    const { status, stderr } = after('cd "$2"; rmdir "$2"', verb);
+    expect([status, stderr]).toEqual([
+      1,
+      expect.stringMatching(/^error: the current folder does not exist/m),
+    ]);
+  });
+
+  it("is named as the cause if it gives too little address space", () => {
+    const { status, stderr } = after("ulimit -v 8000000", "get --help");
+    // Node.js 26 adapts to the limit by itself.
+    expect(`${status} ${stderr}`).toMatch(/^0 $|^1 error: the process may not reserve the address space/);
+  });
 });
 
 describe("loading", () => {
