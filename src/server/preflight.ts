@@ -4,14 +4,21 @@
  */
 
 import { constants, existsSync } from "node:fs";
-import { access, readdir, readFile, stat, statfs } from "node:fs/promises";
+import { access, readFile, stat, statfs } from "node:fs/promises";
 import { request } from "node:http";
 import { request as requestTls } from "node:https";
 import { connect, isIP } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { types } from "node:util";
-import { codeOf, freeBytes, lacksInodes, refuseBrokenLink, withWayOut } from "../runtime/node/index.js";
+import {
+  codeOf,
+  findNeeds,
+  freeBytes,
+  lacksInodes,
+  refuseBrokenLink,
+  withWayOut,
+} from "../runtime/node/index.js";
 import { hostIdOf } from "../topology/index.js";
 import { greetTls, takesConnections } from "../wire/index.js";
 import { readAdminToken } from "./access/admin-token.js";
@@ -89,27 +96,17 @@ async function folderFinding(config: ServerConfig): Promise<Finding> {
   }
 }
 
-/** Rejects as a start would, as far as the files beside the store tell. */
+/** Rejects as a start would, as far as that can be told without opening the store. */
 async function checkFolder({ cluster, dataFolder, isRejoining }: ServerConfig): Promise<void> {
   refuseBrokenLink(resolve(dataFolder));
   await refuseCoresFolder(dataFolder);
-  await refuseForeignStore(join(dataFolder, "store"));
+  // A start by another user, as with `sudo`, may have left files that the node's user cannot read.
+  await findNeeds(join(dataFolder, "store"));
   if (cluster.kind !== "single") return;
   // A node that has joined has the id of its cluster in the layout that it was given.
   const hasJoined = existsSync(join(dataFolder, JOINED_FILE));
   if (cluster.id === undefined && !hasJoined) await checkIdFile(dataFolder);
   if (!isRejoining) await refuseLostStores(dataFolder, [dataFolder], cluster.id);
-}
-
-/** A start by another user, as with `sudo`, leaves files that the node's user may not read. LevelDB does not read its own `LOG`. */
-async function refuseForeignStore(store: string): Promise<void> {
-  const names = await readdir(store).catch((): string[] => []);
-  for (const path of [
-    store,
-    ...names.filter((name) => !name.startsWith("LOG")).map((name) => join(store, name)),
-  ])
-    if ((await access(path, constants.R_OK).catch(codeOf)) === "EACCES")
-      throw new Error(`${path} cannot be read: give the data folder with all its files to the node's user`);
 }
 
 async function diskFinding({ dataFolder, diskReserveBytes }: ServerConfig): Promise<Finding> {

@@ -87,26 +87,15 @@ describe("a host before a node starts there", () => {
   });
 
   it.each([
-    ["CURRENT", [expect.stringMatching(/^data folder: .*CURRENT cannot be read: give /)]],
+    ["CURRENT", [expect.stringMatching(/^data folder: .*CURRENT cannot be read/)]],
+    ["000003.log", [expect.stringMatching(/^data folder: .*000003.log cannot be read/)]],
     ["LOG.old", []],
-  ])(
-    "names a file of the store that another user has left, if a start needs it: %s",
-    async (name, findings) => {
-      const data = await folder();
-      const file = join(data, "store", name);
-      await mkdir(join(data, "store"));
-      await writeFile(file, "");
-      const access = vi.spyOn(promises, "access").mockImplementation(async (path) => {
-        if (path === file) throw Object.assign(new Error("EACCES"), { code: "EACCES" });
-      });
-      syncBuiltinESMExports();
-      onTestFinished(() => {
-        access.mockRestore();
-        syncBuiltinESMExports();
-      });
-      expect(await findingsOf({ data, cluster: { id: "c" } })).toEqual(findings);
-    },
-  );
+  ])("names a file of the store that cannot be read, if a start needs it: %s", async (name, findings) => {
+    const data = await folder();
+    // Unlike a file of another user, a folder in its place cannot be read by root either.
+    await mkdir(join(data, "store", name), { recursive: true });
+    expect(await findingsOf({ data, cluster: { id: "c" } })).toEqual(findings);
+  });
 
   it("names a disk that has room and no inodes", async () => {
     const disk = { ...(await promises.statfs(tmpdir())), files: 200, ffree: 0 };
