@@ -1,4 +1,4 @@
-/** Tells whether a node runs by the lock of its data folder. Unlike a pid, that lock means the same in every container that has the folder. */
+/** Looks at the lock of a data folder to tell whether its node runs. Unlike a pid, that lock means the same in every container. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

@@ -244,9 +244,10 @@ export class LocalCluster {
     const unseen = (await Promise.all(this.nodes.map((node) => this.#end(node, graceMs)))).flat();
     const links = this.#folder.links();
     const running = await findProcess(links);
-    // The links process itself brings a cluster down when its owner is gone. Beside unseen nodes, it may be unseen, too.
-    if (running === undefined ? unseen.length === 0 : running.pid !== process.pid)
-      await endProcess(links, graceMs);
+    // The links process may run where those nodes do, so its pid file has to stay, too.
+    const mayRunUnseen = running === undefined && unseen.length > 0;
+    // The links process itself brings a cluster down when its owner is gone.
+    if (running?.pid !== process.pid && !mayRunUnseen) await endProcess(links, graceMs);
     if (unseen.length > 0)
       throw new ClusterError(
         "FAILED",
@@ -256,7 +257,7 @@ export class LocalCluster {
     if (this.#cluster.temporary && options.keepsData !== true) this.#folder.remove(this.#cluster);
   }
 
-  /** Resolves with the id of the node if it runs unseen. Its pid file then stays, for a command that can see it. */
+  /** Ends a node. If it runs and its process cannot be found, this resolves with its id, and leaves its pid file to a command that finds it. */
   async #end({ id }: ClusterNode, graceMs: number): Promise<string[]> {
     const files = this.#folder.node(id);
     checkAccess(files);

@@ -34,7 +34,7 @@ export function stopOnSignals(target: SignalledProcess, stop: () => Promise<void
   };
 }
 
-/** The same for a command that waits for the calls and the output that are under way, to say how far it has come. It tells if that takes long. */
+/** Like `stopOnSignals`, for a command that first finishes the calls and the output that are under way. It prints a notice if that takes long. */
 export function interruptOnSignals(
   stop: () => Promise<void>,
   target: SignalledProcess & { readonly stderr: { write(text: string): unknown } } = process,
