@@ -20,6 +20,11 @@ const PROGRAMS = {
 };
 /** Packages that look for native code or other files in their own folder. */
 const APART = ["@grpc/reflection", "@node-rs/crc32", "level", "msgpackr-extract"];
+/**
+ * Modules that the programs load with `require`, because an `import` costs a node a tenth of the processor time of its start. Node.js 20
+ * would search the text of the packages for their exports. Later versions would load their WebSocket client with `node:http`.
+ */
+const REQUIRED = [...APART, "node:http"];
 const FOLDER = join("dist", "programs");
 const LIST = join(FOLDER, "files.json");
 
@@ -42,7 +47,7 @@ async function bundle() {
     platform: "node",
     format: "esm",
     target: "node20",
-    external: APART,
+    plugins: [loadWithRequire(REQUIRED)],
     // What packages in CommonJS ask Node.js for. Modules of ours have no such name.
     banner: {
       js: 'import { createRequire as requireFrom } from "node:module"; const require = requireFrom(import.meta.url);',
@@ -56,6 +61,25 @@ async function bundle() {
   const made = Object.keys(metafile.outputs).map((path) => basename(path));
   dropOld(made);
   writeFileSync(join(FOLDER, "LICENSES"), licensesOf(Object.keys(metafile.inputs)));
+}
+
+/**
+ * Leaves modules out of the bundle, and turns each import of them into a call of `require`.
+ * @param {readonly string[]} names
+ * @returns {import("esbuild").Plugin}
+ */
+function loadWithRequire(names) {
+  return {
+    name: "load-with-require",
+    setup(bundler) {
+      bundler.onResolve({ filter: new RegExp(`^(${names.join("|")})$`) }, ({ kind, path }) =>
+        kind === "require-call" ? { path, external: true } : { path, namespace: "required" },
+      );
+      bundler.onLoad({ filter: /./, namespace: "required" }, ({ path }) => ({
+        contents: `module.exports = require(${JSON.stringify(path)});`,
+      }));
+    },
+  };
 }
 
 /**

@@ -1,22 +1,30 @@
-// A vitest global setup: the built code that suites run must be as new as the sources.
+// Builds unless the built code is as new as all that it is made from. It is a global setup of vitest, too.
 // It checks no types, which halves its time: the `types` check reports their errors.
 import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
+const SOURCES = ["src", "cluster", "bench"];
+const SETTINGS = [join(".ci", "build.mjs"), "package-lock.json", "tsconfig.json", "tsconfig.build.json"];
+/** The build writes this file last, so one that broke off does not pass for fresh. */
+const WRITTEN_LAST = join("dist", "programs", "LICENSES");
+
 export default function setup() {
-  const changedMs = Math.max(...["src", "cluster", "bench"].map(newestMs));
-  if (newestMs("dist") > changedMs) return;
+  const changedMs = Math.max(...[...SOURCES.flatMap(filesIn), ...SETTINGS].map(writtenMs));
+  if (writtenMs(WRITTEN_LAST) > changedMs) return;
   const build = spawnSync(process.execPath, [join(".ci", "build.mjs"), "--noCheck"], { encoding: "utf8" });
   if (build.error) throw build.error;
-  if (newestMs("dist") <= changedMs) throw new Error(`nothing was built:\n${build.stdout}${build.stderr}`);
+  if (writtenMs(WRITTEN_LAST) <= changedMs) throw new Error(`nothing was built:\n${build.stdout}${build.stderr}`);
 }
 
-/** When the folder's newest file was written; 0 without any. @param {string} folder @returns {number} */
-function newestMs(folder) {
-  if (!existsSync(folder)) return 0;
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) =>
-    entry.isFile(),
-  );
-  return Math.max(0, ...files.map((entry) => statSync(join(entry.parentPath, entry.name)).mtimeMs));
+/** @param {string} folder */
+function filesIn(folder) {
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name));
+}
+
+/** Zero for a file that is not there. @param {string} file */
+function writtenMs(file) {
+  return statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }

@@ -12,11 +12,12 @@ import { join } from "node:path";
 
 const bin = (name) => join("node_modules", ".bin", name);
 
-/** @type {Check} */
-const BUILD = { name: "build", command: process.execPath, args: [join(".ci", "build.mjs"), "--noCheck"] };
+/** @type {Check} After `npm ci`, the build is fresh already. */
+const BUILD = { name: "build", command: process.execPath, args: [join(".ci", "prepare.mjs")] };
 /** @type {readonly Check[]} */
 const CHECKS = [
-  { name: "types", command: bin("tsc"), args: ["-p", ".", "--noEmit"] },
+  // The suites keep the cores busy, and several threads would each check the types that their files share.
+  { name: "types", command: bin("tsc"), args: ["-p", ".", "--noEmit", "--singleThreaded"] },
   { name: "lint and format", command: bin("biome"), args: ["check", "--error-on-warnings"] },
   { name: "proto lint", command: bin("buf"), args: ["lint"] },
   { name: "proto format", command: bin("buf"), args: ["format", "--diff", "--exit-code"] },
