@@ -14,7 +14,8 @@ export default function setup() {
   if (writtenMs(WRITTEN_LAST) > changedMs) return;
   const build = spawnSync(process.execPath, [join(".ci", "build.mjs"), "--noCheck"], { encoding: "utf8" });
   if (build.error) throw build.error;
-  if (writtenMs(WRITTEN_LAST) <= changedMs) throw new Error(`nothing was built:\n${build.stdout}${build.stderr}`);
+  if (writtenMs(WRITTEN_LAST) <= changedMs)
+    throw new Error(`nothing was built:\n${build.stdout}${build.stderr}`);
 }
 
 /** @param {string} folder */

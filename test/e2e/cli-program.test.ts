@@ -5,7 +5,7 @@ import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { atoll, failureIn, MAIN } from "./cli-fixture.js";
-import { temporaryFolder } from "./support/node-process.js";
+import { ANY_PORTS, NodeProcess, temporaryFolder } from "./support/node-process.js";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const VERBS = [
@@ -153,13 +153,24 @@ describe("loading", () => {
     expect(start.filter((path) => /^(src\/client|cluster)\//.test(path))).toEqual([]);
   });
 
-  it("of a command about a local cluster takes neither", async () => {
+  it("of a server takes neither the parser for exports of CommonJS nor the WebSocket client of Node.js", async () => {
+    const tell = 'process.on("exit", () => process._rawDebug(process.moduleLoadList.join("\\n")))';
+    const node = new NodeProcess(ANY_PORTS, {
+      NODE_OPTIONS: `--import data:text/javascript,${encodeURIComponent(tell)}`,
+    });
+    await node.started();
+    const { stderr } = await node.stop();
+    expect(stderr).toMatch(/^NativeModule http$/m);
+    expect(stderr).not.toMatch(/cjs-module-lexer|undici/);
+  });
+
+  it("of a command about a local cluster takes neither client nor server", async () => {
     const paths = await modulesOf("cluster", "status", "--data", join(ROOT, "no-such-folder"));
     expect(paths.filter((path) => path.startsWith("cluster/"))).not.toEqual([]);
     expect(paths.filter((path) => /^src\/(client|server)\/|@grpc/.test(path))).toEqual([]);
   });
 
-  it("of the version and the help takes neither", async () => {
+  it("of the version and the help takes neither client nor server", async () => {
     for (const flag of ["--version", "--help"]) {
       const paths = await modulesOf(flag);
       expect(paths.filter((path) => !/^(src\/cli|node_modules\/commander)\//.test(path))).toEqual([]);

@@ -31,9 +31,10 @@ export function unpackSnappy(packed: Buffer): Buffer {
   return unpacked;
 }
 
-/** Byte by byte: a copy may begin so near that it repeats itself. Answers where it ends. */
+/** Copies byte by byte, because a copy may begin so near that it repeats itself. Returns where it ends. */
 function repeat(unpacked: Buffer, at: number, length: number, back: number): number {
   const end = at + length;
-  for (let to = at; to < end; to++) unpacked.writeUInt8(unpacked.readUInt8(to - back), to);
+  if (back > at || end > unpacked.length) throw new RangeError("a copy reaches out of the block");
+  for (let to = at; to < end; to++) unpacked[to] = unpacked[to - back] ?? 0;
   return end;
 }

@@ -15,7 +15,16 @@ const WORDS_BEFORE_REGEX = new Set(
 );
 const MARKS_BEFORE_REGEX = "(,=:[!&|?{};+-*%<>~^";
 
+/** Several rules ask for the mask of each file. */
+const masks = new Map<string, CodeMask>();
+
 export function maskCode(text: string): CodeMask {
+  const mask = masks.get(text) ?? maskAnew(text);
+  masks.set(text, mask);
+  return mask;
+}
+
+function maskAnew(text: string): CodeMask {
   const withoutComments = text.split("");
   const codeOnly = text.split("");
   /** For each template literal that is open around us: the depth of braces inside its `${`. */
