@@ -1,8 +1,11 @@
 /** Handles SIGINT and SIGTERM: the first stops in order, the second at once. */
 import type { EventEmitter } from "node:events";
+import { constants } from "node:os";
 
 const STOP_SIGNALS = ["SIGTERM", "SIGINT"] as const;
 const EXIT_FORCED = 1;
+/** Shells report the end by a signal as this plus its number. */
+const EXIT_BY_SIGNAL = 128;
 const SLOW_STOP_MS = 5_000;
 const SLOW_STOP =
   "still waiting for the nodes or for the reader of the output; a second signal ends the command at once\n";
@@ -50,4 +53,20 @@ export function interruptOnSignals(
       signals.close();
     },
   };
+}
+
+/** For a command that has nothing to finish: the first signal ends it as usual, after `tell` has said what goes on without it. */
+export function tellOnSignals(tell: () => void): { close(): void } {
+  const close = (): void => {
+    for (const name of STOP_SIGNALS) process.off(name, listener);
+  };
+  const listener = (signal: NodeJS.Signals): void => {
+    close();
+    tell();
+    process.kill(process.pid, signal);
+    // The first process of a container ignores a signal that it does not handle.
+    process.exit(EXIT_BY_SIGNAL + constants.signals[signal]);
+  };
+  for (const name of STOP_SIGNALS) process.on(name, listener);
+  return { close };
 }

@@ -1,7 +1,8 @@
 /** The commands of `atoll admin layout` at real nodes, and what they tell of a move. */
-import { expect, it } from "vitest";
+import { once } from "node:events";
+import { expect, it, onTestFinished } from "vitest";
 import type { LayoutReport } from "../../src/client/index.js";
-import { atoll } from "./cli-fixture.js";
+import { atoll, collect, spawnAtoll } from "./cli-fixture.js";
 import { until } from "./support/polling.js";
 import { TestCluster } from "./support/test-cluster.js";
 
@@ -21,6 +22,17 @@ function operatorAt(cluster: TestCluster, nodeId: string) {
     json: async (...words: string[]): Promise<LayoutReport> => JSON.parse(await text(...words, "--json")),
     metrics: async (): Promise<string> => await (await fetch(`http://${admin}/metrics`)).text(),
   };
+}
+
+/** Runs `layout wait` until it names the node that it waits for, and presses Ctrl-C. */
+async function interruptedWait(endpoint: string): Promise<{ signal: unknown; stderr: string }> {
+  const command = spawnAtoll(["admin", "layout", "wait", "--endpoint", endpoint]);
+  onTestFinished(() => void command.kill("SIGKILL"));
+  const [closed, stderr] = [once(command, "close"), collect(command.stderr)];
+  await until("the command waits", () => (stderr().includes("waits for") ? undefined : stderr()));
+  command.kill("SIGINT");
+  const [, signal] = await closed;
+  return { signal, stderr: stderr() };
 }
 
 it("changes the number of copies, and tells how far that is while a node is away", async () => {
@@ -47,6 +59,10 @@ it("changes the number of copies, and tells how far that is while a node is away
     },
     90_000,
   );
+  expect(await interruptedWait(cluster.local.node("eu-2").client)).toEqual({
+    signal: "SIGINT",
+    stderr: expect.stringContaining("interrupted: only the waiting has ended, not the move."),
+  });
   const { moves, progress } = await second.json();
   const done = 16 - moves.length;
   expect(done).toBeGreaterThan(0);

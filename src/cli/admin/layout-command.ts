@@ -8,6 +8,7 @@ import { failureOf, withAnyAdmin } from "../client-session.js";
 import { CommandFailure, EXIT, failed, printDocument, usageError } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
 import { ProgressBar } from "../progress-bar.js";
+import { tellOnSignals } from "../stop-on-signals.js";
 import { counted } from "../table.js";
 import { failUnconfirmedFirst, type RemovalOptions, removeDead } from "./dead-removal.js";
 import { type AskedNode, askedNode, isMember, layoutElsewhere } from "./layout-departure.js";
@@ -56,6 +57,8 @@ none, the command waits up to --timeout for it to hear more, and then exits with
 With --json: the layout, as "atoll admin layout --json" prints it.`;
 
 const GOES_ON = "The change that was applied goes on. To end it, run `atoll admin layout abort`.";
+const ONLY_WAIT_ENDED =
+  "interrupted: only the waiting has ended, not the move. `atoll admin layout wait` follows it again, and `atoll admin layout abort` ends it";
 const HAS_LEFT =
   "the node that was asked has left the cluster; to see the layout, run `atoll admin layout` with the address of a node that stays";
 const MAY_HAVE_LEFT =
@@ -388,12 +391,18 @@ async function follow(
     const { farewell, layout } = await withAnyAdmin(options, async (admin): Promise<LastLook> => {
       const asked = await askedNode(admin, options);
       const begun = await begin(admin);
+      const signals = tellOnSignals(() => {
+        bar.clear();
+        process.stderr.write(`${ONLY_WAIT_ENDED}\n`);
+      });
       try {
         return options.wait === false
           ? { layout: await describe(admin, options) }
           : await moved(admin, options, bar, { asked, ...begun });
       } catch (error) {
         throw begun.isOwn ? failureAfter(`the move has begun, by layout ${begun.version}`, error) : error;
+      } finally {
+        signals.close();
       }
     });
     bar.clear();
@@ -408,7 +417,6 @@ async function follow(
 /**
  * Resolves once all has moved as `planned`, and the members that were to leave are gone. Throws `CommandFailure` if nothing
  * moves any more and that is not so: after a success, somebody may switch off the machine of a node that was to be emptied.
- * Ctrl-C ends the waiting, and not the move.
  */
 async function moved(
   admin: AdminClient,
