@@ -8,13 +8,13 @@ import {
   type RoutingOptions,
 } from "../client-options.js";
 import { withBackupClient } from "../client-session.js";
-import { EXIT, failed, printDocument, usageError } from "../failure.js";
+import { EXIT, printDocument, usageError } from "../failure.js";
 import { packageVersion } from "../package-version.js";
 import { counted, duration, sizeText } from "../table.js";
 import { forgottenParts, lackLines, unheardText } from "./backup-gaps.js";
 import { backupLines, listLines, momentLine, summaryOf, unheardBy } from "./backup-text.js";
 import { BackupFolder } from "./format/backup-files.js";
-import { backupsIn, type ListedBackup } from "./format/backup-listing.js";
+import { backupsIn, type ListedBackup, noBackupIn } from "./format/backup-listing.js";
 import { newKeyText, readKeyFile } from "./format/key-file.js";
 import { openBackup, type Selection } from "./format/manifest.js";
 import { momentsOf, rangeOf, unheardIn } from "./format/moments.js";
@@ -241,13 +241,14 @@ function tellOfUnfinished(folders: readonly string[]): void {
 }
 
 async function list(path: string, options: LookFlags): Promise<void> {
-  const { backups, followed, lost, unfinished } = await backupsIn(path);
+  const found = await backupsIn(path);
+  const { backups, followed, lost, unfinished } = found;
   tellOfUnfinished(unfinished);
   for (const { message } of lost) process.stderr.write(`left out: ${message}\n`);
   for (const folder of followed)
     process.stderr.write(`left out: ${folder} is kept current; see: atoll backup list ${folder}\n`);
   const [first] = backups;
-  if (first === undefined) throw failed(`${path} holds no backup, and no folder with one`);
+  if (first === undefined) throw noBackupIn(path, found);
   const moments = rangeOf(backups);
   if (options.json === true) {
     printDocument({ backups: backups.map(listedDocument), moments: moments ?? null });

@@ -3,7 +3,7 @@ import { join, relative } from "node:path";
 import { summaryOf } from "./backup-text.js";
 import { missingBase } from "./format/backup-chain.js";
 import { BackupFolder } from "./format/backup-files.js";
-import { backupsIn } from "./format/backup-listing.js";
+import { backupsIn, noBackupIn } from "./format/backup-listing.js";
 import { MANIFEST, type Manifest, type OpenBackup, openBackup } from "./format/manifest.js";
 import { contentFault } from "./format/segment-reading.js";
 import type { LongRun } from "./long-run.js";
@@ -49,8 +49,11 @@ export async function verifyBackups(
     file: nameOf(folder, MANIFEST),
     message,
   }));
-  // Of a folder without any backup, `openBackup` says what is wrong.
-  if (folders.length + lost.length === 0) folders.push(path);
+  if (folders.length + lost.length === 0) {
+    if (found?.isFollowed) throw noBackupIn(path, found);
+    // Of any other folder without a backup, `openBackup` says what is wrong.
+    folders.push(path);
+  }
   for (const [at, folder] of folders.entries()) {
     const files = new BackupFolder(folder);
     // A backup that is kept current merges its parts meanwhile.

@@ -15,10 +15,12 @@ export interface ListedBackup {
   readonly moments: readonly BackupMoment[];
 }
 
-/** A backup whose manifest is damaged or missing: nobody can tell what it holds. */
+/** A backup whose manifest is damaged, missing or unreadable: nobody can tell what it holds. */
 interface LostBackup {
   readonly folder: string;
   readonly message: string;
+  /** The file system has refused to read it, so it may well be whole. */
+  readonly isUnreadable?: true;
 }
 
 interface FoundBackups {
@@ -29,14 +31,18 @@ interface FoundBackups {
   readonly followed: readonly string[];
   /** Folders with a backup that is under way, or was interrupted. Those of a backup that is kept current are left out. */
   readonly unfinished: readonly string[];
+  /** The folder itself is that of a backup that is kept current. */
+  readonly isFollowed: boolean;
 }
 
 /** File systems make it beside the backups, and only their administrator may read it. */
 const LOST_AND_FOUND = "lost+found";
+const COPY_AGAIN = "Copy it again from where the backup is kept.";
+const CHECK_ACCESS = "It may well be whole: see to it that its disk works and that this user may read it.";
 
 export async function backupsIn(path: string): Promise<FoundBackups> {
   const names = await new BackupFolder(path).names();
-  const none = { backups: [], lost: [], followed: [], unfinished: [] };
+  const none = { backups: [], lost: [], followed: [], unfinished: [], isFollowed: false };
   if (names.includes(MANIFEST))
     return { ...none, backups: [listed(path, await peekManifest(new BackupFolder(path)))] };
   const unfinished = names.includes(PROGRESS) ? [path] : [];
@@ -49,7 +55,7 @@ export async function backupsIn(path: string): Promise<FoundBackups> {
     for (const each of inside?.map((one) => `${name}/${one}`) ?? [name]) {
       const folder = `${path}/${each}`;
       const manifest = await manifestIn(folder);
-      if (typeof manifest === "string") lost.push({ folder, message: manifest });
+      if (manifest !== undefined && "message" in manifest) lost.push(manifest);
       else if (manifest !== undefined) found.push(listed(folder, manifest));
       else if (inside === undefined) {
         const files = await new BackupFolder(folder).names().catch((): string[] => []);
@@ -66,7 +72,21 @@ export async function backupsIn(path: string): Promise<FoundBackups> {
   const backups = found
     .filter(({ folder }) => !replaced.has(join(folder)))
     .sort((a, b) => (a.manifest.startedAt < b.manifest.startedAt ? -1 : 1));
-  return { backups, lost: lost.filter(({ folder }) => !replaced.has(join(folder))), followed, unfinished };
+  const missed = lost.filter(({ folder }) => !replaced.has(join(folder)));
+  return { backups, lost: missed, followed, unfinished, isFollowed: names.some(isGeneration) };
+}
+
+/** The failure of a command that has found no backup in a folder. */
+export function noBackupIn(path: string, { isFollowed, lost }: FoundBackups): CommandFailure {
+  if (!isFollowed || lost.length > 0) return failed(`${path} holds no backup, and no folder with one`);
+  return failed(
+    `${path} is kept current, and its first backup is not whole yet`,
+    "`atoll backup create --follow` still takes it, or was interrupted: run that command again, unless it is under way.",
+  );
+}
+
+function unreadable(folder: string, cause: Error): LostBackup {
+  return { folder, message: `${folder} cannot be read: ${cause.message}`, isUnreadable: true };
 }
 
 /** One that cannot be read has none, and is added to `lost`. */
@@ -75,7 +95,7 @@ async function namesInGeneration(folder: string, lost: LostBackup[]): Promise<re
     return await new BackupFolder(folder).names();
   } catch (thrown) {
     if (!isFileError(thrown)) throw thrown;
-    lost.push({ folder, message: `${folder} cannot be read: ${thrown.message}` });
+    lost.push(unreadable(folder, thrown));
     return [];
   }
 }
@@ -85,16 +105,17 @@ async function namesInGeneration(folder: string, lost: LostBackup[]): Promise<re
  * @throws CommandFailure when there are none, when one cannot be read, or when they are not of the same keys
  */
 export async function datedBackupsIn(path: string): Promise<readonly ListedBackup[]> {
-  const { backups, lost } = await backupsIn(path);
+  const found = await backupsIn(path);
+  const { backups, lost } = found;
   const [first] = backups;
   const [unread] = lost;
   // It may have the very moment that is asked for.
   if (unread !== undefined)
     throw failed(
       `${unread.message}, so nobody can tell which moments it has`,
-      `Copy it again from where the backup is kept. If it is lost, move ${unread.folder} to another place: the others are looked up then.`,
+      `${unread.isUnreadable ? CHECK_ACCESS : COPY_AGAIN} If it is lost, move ${unread.folder} to another place: the others are looked up then.`,
     );
-  if (first === undefined) throw failed(`${path} holds no backup, and no folder with one`);
+  if (first === undefined) throw noBackupIn(path, found);
   const stranger = strangerIn(backups);
   if (stranger !== undefined)
     throw failed(
@@ -119,25 +140,26 @@ function listed(folder: string, manifest: Manifest): ListedBackup {
   return { folder, manifest: rest, moments: momentsOf(manifest) };
 }
 
-/** A text says why a backup has none that can be read. Undefined: there is no backup, or none yet, or none any more. */
-async function manifestIn(path: string): Promise<Manifest | string | undefined> {
+/** Resolves to undefined if the folder has no backup, or none yet, or none any more. */
+async function manifestIn(path: string): Promise<Manifest | LostBackup | undefined> {
   const files = new BackupFolder(path);
   try {
     const names = await files.names();
     if (names.includes(MANIFEST)) return await peekManifest(files);
     const isBegun = names.some((name) => name === PROGRESS || isUnfinished(name));
     const isBackup = names.some((name) => name.startsWith("segment-"));
-    return isBackup && !isBegun ? `${path} has parts of a backup, and its ${MANIFEST} is missing` : undefined;
+    if (!isBackup || isBegun) return undefined;
+    return { folder: path, message: `${path} has parts of a backup, and its ${MANIFEST} is missing` };
   } catch (thrown) {
     if (isFileError(thrown)) {
       const isFolder = await stat(path)
         .then((found) => found.isDirectory())
         .catch(() => false);
-      return isFolder ? `${path} cannot be read: ${thrown.message}` : undefined;
+      return isFolder ? unreadable(path, thrown) : undefined;
     }
     if (!(thrown instanceof CommandFailure)) throw thrown;
     // It is a file, or somebody has removed the backup meanwhile.
     const isThere = (await files.size(MANIFEST).catch(() => undefined)) !== undefined;
-    return isThere ? thrown.message : undefined;
+    return isThere ? { folder: path, message: thrown.message } : undefined;
   }
 }

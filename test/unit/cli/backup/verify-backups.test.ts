@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { BackupFolder } from "../../../../src/cli/backup/format/backup-files.js";
 import { datedBackupsIn } from "../../../../src/cli/backup/format/backup-listing.js";
+import { PROGRESS } from "../../../../src/cli/backup/format/manifest.js";
 import { type BackupBase, createBackup } from "../../../../src/cli/backup/taking/create-backup.js";
 import { verifyBackups } from "../../../../src/cli/backup/verify-backups.js";
 import { FakeBackupCluster, register } from "./fake-backup-cluster.js";
@@ -133,4 +134,14 @@ test("a backup that is verified by itself needs no other", async () => {
   expect((await verifyBackups(monday, undefined, RUN)).damaged).toMatchObject([
     { file: "segment-00001.atoll" },
   ]);
+});
+
+test("a backup that is kept current, and was interrupted before it was first whole, is named as such", async () => {
+  const live = join(await daily(), "live");
+  const first = join(live, "from-20261220T140230000Z", "full");
+  mkdirSync(first, { recursive: true });
+  writeFileSync(join(first, PROGRESS), "");
+  const message = `${live} is kept current, and its first backup is not whole yet`;
+  await expect(verifyBackups(live, undefined, RUN)).rejects.toThrow(message);
+  await expect(datedBackupsIn(live)).rejects.toThrow(message);
 });

@@ -14,6 +14,9 @@ test("a generation that this user may not read is named", async () => {
   onTestFinished(() => names.mockRestore());
   const folder = `live/${generation}`;
   const message = `${folder} cannot be read: EACCES: permission denied`;
-  expect((await backupsIn("live")).lost).toEqual([{ folder, message }]);
-  await expect(datedBackupsIn("live")).rejects.toThrow(message);
+  expect((await backupsIn("live")).lost).toEqual([{ folder, message, isUnreadable: true }]);
+  await expect(datedBackupsIn("live")).rejects.toMatchObject({
+    message: expect.stringContaining(message),
+    text: expect.stringContaining("It may well be whole"),
+  });
 });
