@@ -9,10 +9,15 @@ export const HEARTBEAT_MS = 500;
 export const FAILURE_TIMEOUT_MS = 3_000;
 /** A link on which bytes arrive is kept for so long without a heartbeat. At 2 Mbit/s, the longest batch takes nine minutes. */
 export const FRAME_TIMEOUT_MS = 600_000;
+/** A link flaps once it has ended in silence so many times, with no more than `FLAP_MS` from one time to the next. */
+const FLAPS_MIN = 3;
+const FLAP_MS = 20_000;
 
 export interface PeerHealth {
   readonly isLinked: boolean;
   readonly isAlive: boolean;
+  /** See `FailureDetector.isFlapping`. */
+  readonly isFlapping: boolean;
   /** Milliseconds since it was heard; 0 when it never was. */
   readonly silentMs: number;
   readonly roundTripMs: number;
@@ -37,6 +42,11 @@ interface Peer {
    */
   heldUpUntilMs: number;
   readonly filter: ClockFilter;
+  /** When we sent the last heartbeat that the peer has echoed, or when the link was made. */
+  echoedMs: number;
+  /** How many links have ended in silence, in either direction, each soon after the one before, and when the last one did. */
+  flaps: number;
+  flappedAtMs: number;
 }
 
 /** Before the first measurement a peer is taken to be so far away. */
@@ -59,12 +69,19 @@ export class FailureDetector {
       receivedAtMs: nowMs,
       heldUpUntilMs: 0,
       filter,
+      echoedMs: nowMs,
+      flaps: known?.flaps ?? 0,
+      flappedAtMs: known?.flappedAtMs ?? 0,
     });
   }
 
-  linkDown(peer: number): void {
+  linkDown(peer: number, nowMs: number): void {
     const known = this.#peers.get(peer);
-    if (known !== undefined) known.isLinked = false;
+    if (known?.isLinked !== true) return;
+    known.isLinked = false;
+    if (!isSilent(known, nowMs) && nowMs - known.echoedMs <= FAILURE_TIMEOUT_MS) return;
+    known.flaps = nowMs - known.flappedAtMs <= FLAP_MS ? known.flaps + 1 : 1;
+    known.flappedAtMs = nowMs;
   }
 
   /** @param nowMs monotonic; @param wallMs our wall clock at the same moment */
@@ -77,6 +94,7 @@ export class FailureDetector {
     peer.heardAtMs = nowMs;
     peer.hearsUs = message.isHeard;
     peer.sentMs = message.sentMs;
+    peer.echoedMs = Math.max(peer.echoedMs, message.echoMs);
     if (message.echoMs === 0 || message.echoMs < peer.heldUpUntilMs) return;
     const roundTripMs = Math.max(0, nowMs - message.echoMs - message.echoDelayMs);
     peer.filter.add({ roundTripMs, offsetMs: message.wallMs + roundTripMs / 2 - nowMs }, wallMs - nowMs);
@@ -119,6 +137,15 @@ export class FailureDetector {
     return known !== undefined && isAlive(known, nowMs);
   }
 
+  /**
+   * Whether one link after the other is made and then falls silent. On a path that loses large packets, handshakes pass and writes do
+   * not. The peer then counts as alive most of the time, and yet no write gets through.
+   */
+  isFlapping(peer: number, nowMs: number): boolean {
+    const known = this.#peers.get(peer);
+    return known !== undefined && known.flaps >= FLAPS_MIN && nowMs - known.flappedAtMs <= FLAP_MS;
+  }
+
   /** See `PeerHealth`. Of the first of the members that is alive and was measured; undefined if there is none. */
   clockOffsetMs(
     members: readonly { readonly number: number }[],
@@ -144,6 +171,7 @@ export class FailureDetector {
     return {
       isLinked: known?.isLinked === true,
       isAlive: this.isAlive(peer, nowMs),
+      isFlapping: this.isFlapping(peer, nowMs),
       silentMs: known === undefined ? 0 : nowMs - known.heardAtMs,
       roundTripMs: this.roundTripMs(peer),
       clockOffsetMs: best === undefined ? undefined : best.offsetMs + nowMs - wallMs,

@@ -156,6 +156,10 @@ export class Membership {
     return member === this.#settings.self.number || this.#detector.isAlive(member, this.#nowMs());
   }
 
+  isFlapping(member: number): boolean {
+    return this.#detector.isFlapping(member, this.#nowMs());
+  }
+
   roundTripMs(member: number): number {
     return member === this.#settings.self.number ? 0 : this.#detector.roundTripMs(member);
   }
@@ -250,7 +254,7 @@ export class Membership {
 
   linkDown(peer: number): void {
     if (!this.#links.isUp(peer)) return;
-    this.#detector.linkDown(peer);
+    this.#detector.linkDown(peer, this.#nowMs());
     this.#links.down(peer);
     this.#runtime.log.info({ peer }, "link down");
     this.#events.peerDown(peer);

@@ -116,6 +116,8 @@ export interface PeerStatus {
   readonly region: string;
   readonly isConnected: boolean;
   readonly isAlive: boolean;
+  /** One link after the other has fallen silent. */
+  readonly isFlapping: boolean;
   readonly incarnation: number;
   readonly roundTripMs: number;
   readonly lastHeardMs: number;

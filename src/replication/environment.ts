@@ -15,6 +15,8 @@ import type { LiveLoad } from "./operations/live-load.js";
 interface Liveness {
   /** Whether the member was heard within the failure timeout and hears us. Always true for this node. */
   isAlive(member: number): boolean;
+  /** Whether links with the member fall silent one after the other. It may count as alive while none of its writes arrive. */
+  isFlapping(member: number): boolean;
   /** For how long nothing was heard of a member that is not alive, since the start at most. Otherwise 0. */
   silentMs(member: number): number;
   /** Tells how long ago a member was last heard. Unlike `silentMs`, it does so for a member that is alive, too. */

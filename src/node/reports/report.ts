@@ -103,6 +103,7 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
         region,
         isConnected: health.isLinked,
         isAlive: health.isAlive,
+        isFlapping: health.isFlapping,
         incarnation: node.membership.incarnationOf(number),
         roundTripMs: health.roundTripMs,
         lastHeardMs: health.silentMs,

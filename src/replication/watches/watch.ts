@@ -224,7 +224,9 @@ export class Watch {
     const { liveness, self, view } = this.#environment;
     return view.levelSets(partition).every((set) => {
       const replicas = set.get(self.region) ?? [];
-      const reached = replicas.filter((member) => member === self.number || liveness.isAlive(member));
+      const reached = replicas.filter(
+        (member) => member === self.number || (liveness.isAlive(member) && !liveness.isFlapping(member)),
+      );
       return reached.length * 2 >= replicas.length;
     });
   }

@@ -326,6 +326,12 @@ export class MetricsRegistry {
     );
     this.#perPeer(
       Gauge,
+      "atoll_peer_flapping",
+      "1 when links with the peer fall silent again and again.",
+      (peer) => (peer.isFlapping ? 1 : 0),
+    );
+    this.#perPeer(
+      Gauge,
       "atoll_peer_same_host",
       "1 when the peer runs on another core of this host.",
       (peer) => (hostIdOf(peer.nodeId) === hostIdOf(this.#counts.nodeId) ? 1 : 0),

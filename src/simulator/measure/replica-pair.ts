@@ -228,6 +228,7 @@ export class ReplicaPair {
       calls: new Calls(links),
       liveness: {
         isAlive: () => true,
+        isFlapping: () => false,
         health: () => ({ silentMs: 0 }),
         silentMs: () => 0,
         isDiscovering: false,

@@ -508,5 +508,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "time-zone-as-node-reads-it": { file: "test/unit/cli/backup/restoring/restore-time.test.ts" },
   "unseen-node-counts-as-stopped": { file: "test/unit/cluster/local-cluster.test.ts" },
   "renewed-key-is-roots": { file: "test/unit/cli/certs/command.test.ts" },
+  "watch-stays-on-flapping-links": { file: "test/simulation/watch-failover.test.ts" },
+  "only-the-receiver-sees-flaps": { file: "test/unit/membership/failure-detector.test.ts" },
   "unread-generation-is-empty": { file: "test/unit/cli/backup/format/backup-listing.test.ts" },
 };

@@ -641,6 +641,26 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
+    name: "watch-stays-on-flapping-links",
+    rule: "20",
+    why: "a peer whose link is new sends its writes",
+    edits: [
+      { file: "src/replication/watches/watch.ts", find: " && !liveness.isFlapping(member)", replace: "" },
+    ],
+  },
+  {
+    name: "only-the-receiver-sees-flaps",
+    rule: "20",
+    why: "a node that hears its peer is heard by it",
+    edits: [
+      {
+        file: "src/membership/failure-detector.ts",
+        find: " && nowMs - known.echoedMs <= FAILURE_TIMEOUT_MS",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "watch-steps-back-while-cut-off",
     rule: "20",
     why: "a node that reaches few replicas of its region knows what the region has",

@@ -25,6 +25,38 @@ describe("the failure detector", () => {
     expect(detector.silent(3_001 + FAILURE_TIMEOUT_MS)).toEqual([PEER]);
   });
 
+  it.each([
+    ["flaps after three links that fell silent one after the other", [3_500, 3_500, 3_500], true],
+    ["does not flap after two of them", [3_500, 3_500], false],
+    ["does not flap if the links were closed while the peer was heard", [1_000, 1_000, 1_000], false],
+    ["does not flap if much time lay between them", [3_500, 3_500, 21_000], false],
+  ])("says that a peer %s", (_, lives, isFlapping) => {
+    const detector = new FailureDetector();
+    let nowMs = 0;
+    for (const lifeMs of lives) {
+      detector.linkUp(PEER, nowMs);
+      nowMs += lifeMs;
+      detector.linkDown(PEER, nowMs);
+    }
+    detector.linkUp(PEER, nowMs);
+    expect(detector.health(PEER, nowMs, 0)).toMatchObject({ isAlive: true, isFlapping });
+    expect(detector.isFlapping(PEER, nowMs + 20_000)).toBe(isFlapping);
+    expect(detector.isFlapping(PEER, nowMs + 20_001)).toBe(false);
+  });
+
+  it.each([true, false])(
+    "tells by the echoes whether the peer has heard us on its last links: %s",
+    (hasHeard) => {
+      const detector = new FailureDetector();
+      for (const upMs of [0, 4_000, 8_000]) {
+        detector.linkUp(PEER, upMs);
+        detector.heartbeat(PEER, heartbeat({ echoMs: upMs + (hasHeard ? 3_000 : 10) }), upMs + 3_400, 0);
+        detector.linkDown(PEER, upMs + 3_500);
+      }
+      expect(detector.isFlapping(PEER, 12_000)).toBe(!hasHeard);
+    },
+  );
+
   it("does not count on a peer that does not hear us, nor on one whose link is down", () => {
     const detector = new FailureDetector();
     detector.linkUp(PEER, 0);
@@ -33,7 +65,7 @@ describe("the failure detector", () => {
     expect(detector.health(PEER, 150, 0)).toMatchObject({ isLinked: true, isAlive: false, silentMs: 50 });
     detector.heartbeat(PEER, heartbeat(), 200, 200);
     expect(detector.isAlive(PEER, 200)).toBe(true);
-    detector.linkDown(PEER);
+    detector.linkDown(PEER, 200);
     expect(detector.isAlive(PEER, 200)).toBe(false);
     // A peer without a link is no reason to close one.
     expect(detector.silent(100_000)).toEqual([]);
@@ -86,6 +118,7 @@ describe("the failure detector", () => {
     expect(detector.health(9, 50, 0)).toEqual({
       isLinked: false,
       isAlive: false,
+      isFlapping: false,
       silentMs: 0,
       roundTripMs: 100,
       clockOffsetMs: undefined,
@@ -116,7 +149,7 @@ describe("the failure detector", () => {
       const detector = new FailureDetector();
       detector.linkUp(PEER, 0);
       detector.heartbeat(PEER, heartbeat({ echoMs: 960, wallMs: 980 }), 1_000, 1_000);
-      detector.linkDown(PEER);
+      detector.linkDown(PEER, 1_000);
       detector.linkUp(PEER, 100_000);
       detector.heartbeat(PEER, heartbeat({ echoMs: 0, wallMs: 99_980 + times.setByMs }), 100_000, 100_000);
       expect(detector.clockOffsetMs([{ number: PEER }], 100_000, 100_000)).toBe(times.offsetMs);

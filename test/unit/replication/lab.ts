@@ -241,6 +241,7 @@ export class Lab {
       calls: new Calls(links),
       liveness: {
         isAlive: (member) => !this.dead.has(member),
+        isFlapping: () => false,
         health: () => ({ silentMs: 0 }),
         silentMs: (member) => (this.dead.has(member) ? Number.POSITIVE_INFINITY : 0),
         isDiscovering: false,

@@ -292,6 +292,7 @@ export class ScriptedNode {
       calls: new Calls(links),
       liveness: {
         isAlive: (member) => !this.dead.has(member),
+        isFlapping: () => false,
         health: () => ({ silentMs: 0 }),
         silentMs: (member) => (this.dead.has(member) ? Number.POSITIVE_INFINITY : 0),
         isComparingClocks: false,

@@ -238,6 +238,7 @@ export class FakeNode implements NodeApi {
           queueBytes: 2_048,
           sentBytes: 4_096,
           savedBytes: 0,
+          isFlapping: false,
           clockOffsetMs: -1.5,
           problem: "",
         },

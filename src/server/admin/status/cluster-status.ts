@@ -15,7 +15,7 @@ import { authorityWarning } from "../../config/certificate-faults.js";
 import { awaitedIds } from "./awaited-members.js";
 import { backlogRisks, survivorRisks } from "./catch-up-risks.js";
 import { healingRisks, lossRisks } from "./damage-risks.js";
-import { linkRisks, silenceRisks, trustRisks } from "./link-risks.js";
+import { flapRisks, linkRisks, silenceRisks, trustRisks } from "./link-risks.js";
 import type { MemberReport } from "./member-report.js";
 import type { ClusterParts, Risk } from "./risk.js";
 import { signInRisks } from "./sign-in-risks.js";
@@ -70,6 +70,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...layout.members.flatMap((member) => memberRisks(member, view, parts)),
       ...trustRisks(parts),
       ...delayRisks(holding, parts),
+      ...flapRisks(parts),
       ...linkRisks(parts),
       ...silenceRisks(parts),
       ...moveRisks(view, parts),

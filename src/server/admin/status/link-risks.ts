@@ -36,14 +36,22 @@ export function linkRisks({ alive, layout, reports }: ClusterParts): Risk[] {
   const ids = layout.members.map(({ nodeId }) => nodeId).filter((nodeId) => alive.has(nodeId));
   const heard = new Map([...reports].map(([nodeId, report]) => [nodeId, new Set(report.hears)]));
   const hears = (one: string, other: string): boolean | undefined => heard.get(one)?.has(other);
-  const pairs = ids.flatMap((one, at) =>
-    ids.slice(at + 1).flatMap((other) => {
-      const told = [hears(one, other), hears(other, one)];
-      return told.includes(false) && !told.includes(true) ? [`${one} and ${other}`] : [];
-    }),
-  );
+  const pairs = pairsOf(ids, (one, other) => {
+    const told = [hears(one, other), hears(other, one)];
+    return told.includes(false) && !told.includes(true);
+  });
   if (pairs.length === 0) return [];
   const message = `no link between ${someOf(pairs)}, though these nodes run: restart no other node now; "atoll admin status" at one of them says why`;
+  return [{ kind: "RISK_KIND_NO_LINK", message }];
+}
+
+/** Each new link makes the peer count as alive for some seconds, and writes that never arrive are in no figure of lag. */
+export function flapRisks({ layout, reports }: ClusterParts): Risk[] {
+  const ids = layout.members.map(({ nodeId }) => nodeId);
+  const flaps = (one: string, other: string): boolean => reports.get(one)?.flapping.includes(other) === true;
+  const pairs = pairsOf(ids, (one, other) => flaps(one, other) || flaps(other, one));
+  if (pairs.length === 0) return [];
+  const message = `links between ${someOf(pairs)} fall silent again and again, so writes may not pass: look for a network that loses large packets (MTU), or for a node that stalls`;
   return [{ kind: "RISK_KIND_NO_LINK", message }];
 }
 
@@ -53,6 +61,13 @@ export function silenceRisks({ alive, silent }: ClusterParts): Risk[] {
   if (ids.length === 0) return [];
   const message = `no answer in time from ${someOf(ids)}, so the state of the copies there is not known: stop no other node, and ask again`;
   return [{ kind: "RISK_KIND_NO_REPORT", message }];
+}
+
+/** Names each pair of members for which `holds` is true. */
+function pairsOf(ids: readonly string[], holds: (one: string, other: string) => boolean): string[] {
+  return ids.flatMap((one, at) =>
+    ids.slice(at + 1).flatMap((other) => (holds(one, other) ? [`${one} and ${other}`] : [])),
+  );
 }
 
 function someOf(names: readonly string[]): string {

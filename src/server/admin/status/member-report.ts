@@ -78,6 +78,8 @@ const REPORT = z.object({
   lacksJwtKeys: z.boolean().catch(false),
   /** The ids of members that it hears: some may be cut off from whoever asks. */
   hears: z.array(z.string()).max(1_000).catch([]),
+  /** The ids of members whose links with it fall silent, one after the other. */
+  flapping: z.array(z.string()).max(1_000).catch([]),
   /** How late the writes of each region arrived in the last minute, at most. */
   delays: z
     .array(z.object({ region: z.string(), delayMs: amount, silentMs: amount }))
@@ -154,6 +156,7 @@ export function describeSelf({
     lacksJwtKeys,
     ...traffic,
     hears: status.peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : [])),
+    flapping: status.peers.flatMap(({ isFlapping, nodeId }) => (isFlapping ? [nodeId] : [])),
     delays: delaysOf(node, region),
   };
 }

@@ -172,6 +172,7 @@ function nodeIn(condition: Condition): StartedNode {
       silentMs: (number: number) => 20 + number,
       health: (number: number) => ({
         ...{ isLinked: true, isAlive: isAlive(number), roundTripMs: 30 + number, silentMs: 40 + number },
+        isFlapping: number === 2,
         clockOffsetMs: isAlive(number) ? 50 + number : undefined,
       }),
     },
@@ -222,7 +223,12 @@ describe("the status of a node", () => {
     const peer = (number: number, region: string) => ({
       ...{ nodeId: `n${number}`, region, isConnected: true, isAlive: true, incarnation: 10 + number },
       ...{ roundTripMs: 30 + number, lastHeardMs: 40 + number, clockOffsetMs: 50 + number, problem: "" },
-      ...{ queueBytes: 60 + number, sentBytes: 70 + number, savedBytes: 80 + number },
+      ...{
+        queueBytes: 60 + number,
+        sentBytes: 70 + number,
+        savedBytes: 80 + number,
+        isFlapping: number === 2,
+      },
     });
     expect(statusOf(nodeIn({ away: [4], auditAgeMs: 77 }), false)).toEqual({
       ...{

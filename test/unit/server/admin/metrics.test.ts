@@ -28,6 +28,7 @@ it("shows counters from the start, and labels under names that no scrape overwri
     "atoll_access_list_in_use_bytes 2",
     'atoll_replication_lag_seconds_bucket{le="0.025",from_region="us-east",to_region="eu-west"} 2',
     'atoll_replication_lag_seconds_count{from_region="us-east",to_region="eu-west"} 10',
+    'atoll_peer_flapping{peer="us-east-1",region="us-east",peer_region="us-east"} 0',
     'atoll_peer_alive{peer="us-east-1",region="us-east",peer_region="us-east"} 1',
   ])
     expect(lines).toContain(line);

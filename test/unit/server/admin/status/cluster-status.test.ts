@@ -79,6 +79,15 @@ describe("the state of a cluster", () => {
     ]);
   });
 
+  it("names links that flap, although their nodes hear each other at the moment", () => {
+    expect(statusOf(layoutOf({ eu: 3 }), [], { "eu-2": { flapping: ["eu-1"] } }).risks).toMatchObject([
+      {
+        kind: "RISK_KIND_NO_LINK",
+        message: expect.stringMatching(/^links between eu-1 and eu-2 fall silent.*MTU/),
+      },
+    ]);
+  });
+
   it("names a node that was forgotten in a change of the authority, while its links are still open", () => {
     const renewed = { issuers: ["next"], authorities: ["next"] };
     const forgotten = { issuers: ["old"], authorities: ["old", "next"] };
