@@ -1,5 +1,5 @@
 /** Ports that cannot be opened. The error says which of the three ports it was, and what to do. */
-import { createServer } from "node:net";
+import { createServer, isIP } from "node:net";
 import { formatHostPort, type HostPort } from "./config/addresses.js";
 import type { ListenerName, ServerConfig } from "./config/server-config.js";
 
@@ -8,9 +8,8 @@ export class BindError extends Error {
   override readonly name = "BindError";
 
   constructor(listener: ListenerName, address: HostPort, cause: unknown) {
-    const message = cause instanceof Error ? cause.message : String(cause);
     const where = `listen.${listener}: cannot listen on ${formatHostPort(address)}`;
-    super(`${where}: ${explain(message, listener, address)}`, { cause });
+    super(`${where}: ${explain(cause, listener, address)}`, { cause });
   }
 }
 
@@ -31,12 +30,20 @@ export async function checkPorts({ listen }: Pick<ServerConfig, "listen">): Prom
   }
 }
 
-function explain(message: string, listener: ListenerName, { host, port }: HostPort): string {
+function explain(cause: unknown, listener: ListenerName, { host, port }: HostPort): string {
+  const message = cause instanceof Error ? cause.message : String(cause);
   if (message.includes("EADDRINUSE")) {
     return `port ${port} is in use by another process; stop it, or choose another port with --${listener}`;
   }
   if (message.includes("EACCES")) return `this user may not use port ${port}`;
-  if (message.includes("EADDRNOTAVAIL")) return `${host} is no address of this machine`;
+  if (message.includes("EADDRNOTAVAIL")) {
+    // A name may have several addresses, of which only the first is tried.
+    const tried =
+      isIP(host) === 0 && cause instanceof Error && "address" in cause ? cause.address : undefined;
+    return typeof tried === "string"
+      ? `${host} stands for ${tried}, which is no address of this machine; name an address that it has`
+      : `${host} is no address of this machine`;
+  }
   if (message.includes("EMFILE")) return "this process has too many open files; let it open more (ulimit -n)";
   return message;
 }
