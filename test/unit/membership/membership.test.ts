@@ -166,7 +166,7 @@ describe("heartbeats", () => {
   it("measure the way to a peer and its clock", () => {
     const { membership } = new MembershipFixture().measure(70);
     const health = { isLinked: true, isAlive: true, silentMs: 1, roundTripMs: 20, clockOffsetMs: 70 };
-    expect(membership.health(2)).toEqual(health);
+    expect(membership.health(2)).toEqual({ ...health, isFlapping: false });
     expect(membership.roundTripMs(2)).toBe(20);
   });
 
