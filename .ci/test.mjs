@@ -12,8 +12,8 @@ import { join } from "node:path";
 
 const bin = (name) => join("node_modules", ".bin", name);
 
-/** @type {Check} After `npm ci`, the build is fresh already. */
-const BUILD = { name: "build", command: process.execPath, args: [join(".ci", "prepare.mjs")] };
+/** @type {Check} The build of `npm ci` goes on after errors of the compiler, so this one has to report them. */
+const BUILD = { name: "build", command: process.execPath, args: [join(".ci", "build.mjs"), "--noCheck"] };
 /** @type {readonly Check[]} */
 const CHECKS = [
   // The suites keep the cores busy, and several threads would each check the types that their files share.
