@@ -58,13 +58,14 @@ async function bundle() {
     metafile: true,
     logLevel: "warning",
   });
+  refuseLateCommonJs(metafile);
   const made = Object.keys(metafile.outputs).map((path) => basename(path));
   dropOld(made);
   writeFileSync(join(FOLDER, "LICENSES"), licensesOf(Object.keys(metafile.inputs)));
 }
 
 /**
- * Leaves modules out of the bundle, and turns each import of them into a call of `require`.
+ * Leaves modules out of the bundle, and turns each static import of them into a call of `require`.
  * @param {readonly string[]} names
  * @returns {import("esbuild").Plugin}
  */
@@ -73,13 +74,26 @@ function loadWithRequire(names) {
     name: "load-with-require",
     setup(bundler) {
       bundler.onResolve({ filter: new RegExp(`^(${names.join("|")})$`) }, ({ kind, path }) =>
-        kind === "require-call" ? { path, external: true } : { path, namespace: "required" },
+        kind === "import-statement" ? { path, namespace: "required" } : { path, external: true },
       );
       bundler.onLoad({ filter: /./, namespace: "required" }, ({ path }) => ({
         contents: `module.exports = require(${JSON.stringify(path)});`,
       }));
     },
   };
+}
+
+/**
+ * In a bundle, `import()` of a module in CommonJS gives a default export alone. The compiled sources would work, and the programs would not.
+ * @param {import("esbuild").Metafile} metafile
+ */
+function refuseLateCommonJs({ inputs }) {
+  for (const [file, { imports }] of Object.entries(inputs))
+    for (const { kind, path } of imports)
+      if (kind === "dynamic-import" && inputs[path]?.format === "cjs" && !file.includes("node_modules"))
+        throw new Error(
+          `${file} loads ${path} with import(), which gives no named exports: add its package to APART`,
+        );
 }
 
 /**

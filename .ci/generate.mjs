@@ -2,16 +2,37 @@
 // so that no program parses them when it starts, and for reflection. With --check it writes nothing and fails when what is there is not
 // what the protos say.
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 
 // The very one that reads the descriptors again when a program starts.
 const protobuf = createRequire(createRequire(import.meta.url).resolve("@grpc/proto-loader"))("protobufjs");
 
 const target = "src/wire/generated";
 const protos = ["atoll/kv/v1/kv.proto", "atoll/peer/v1/peer.proto", "atoll/admin/v1/admin.proto"];
+
+/** Reflection also declares what nodes use of two public schemas, so that tools can ask for health and read the reason of an error. */
+const STANDARD_PROTOS = {
+  "grpc/health/v1/health.proto": `syntax = "proto3";
+    package grpc.health.v1;
+    service Health {
+      rpc Check(HealthCheckRequest) returns (HealthCheckResponse);
+      rpc List(HealthListRequest) returns (HealthListResponse);
+      rpc Watch(HealthCheckRequest) returns (stream HealthCheckResponse);
+    }
+    message HealthCheckRequest { string service = 1; }
+    message HealthCheckResponse {
+      enum ServingStatus { UNKNOWN = 0; SERVING = 1; NOT_SERVING = 2; SERVICE_UNKNOWN = 3; }
+      ServingStatus status = 1;
+    }
+    message HealthListRequest {}
+    message HealthListResponse { map<string, HealthCheckResponse> statuses = 1; }`,
+  "google/rpc/error_details.proto": `syntax = "proto3";
+    package google.rpc;
+    message ErrorInfo { string reason = 1; string domain = 2; map<string, string> metadata = 3; }`,
+};
 
 /** @param {string} outDir */
 function generate(outDir) {
@@ -77,11 +98,7 @@ function dropUnused(root, proto) {
  */
 function writeReflection(outDir) {
   const paths = protos.filter((proto) => !proto.includes("/peer/")).flatMap((proto) => ["--path", proto]);
-  const set = execFileSync(
-    join("..", "node_modules", ".bin", "buf"),
-    ["build", "--as-file-descriptor-set", "--output", "-", ...paths],
-    { cwd: "proto" },
-  );
+  const set = Buffer.concat([descriptorSet("proto", paths), standardDescriptorSet()]);
   // A FileDescriptorSet is nothing but its files, each in a field 1.
   const files = [];
   for (const reader = protobuf.Reader.create(set); reader.pos < reader.len; ) {
@@ -94,6 +111,25 @@ function writeReflection(outDir) {
   }
   const text = `/** Clients' protos with their comments: a FileDescriptorProto each, in base64. */\nexport const fileDescriptors = [\n${files.map((file) => `\`\n${file}\`,\n`).join("")}];\n`;
   writeFileSync(join(outDir, "file-descriptors.ts"), text);
+}
+
+/** @param {string} cwd @param {readonly string[]} options */
+function descriptorSet(cwd, options) {
+  const buf = resolve("node_modules", ".bin", "buf");
+  return execFileSync(buf, ["build", "--as-file-descriptor-set", "--output", "-", ...options], { cwd });
+}
+
+function standardDescriptorSet() {
+  const folder = mkdtempSync(join(tmpdir(), "atoll-protos-"));
+  try {
+    for (const [path, text] of Object.entries(STANDARD_PROTOS)) {
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      writeFileSync(join(folder, path), text);
+    }
+    return descriptorSet(folder, ["--exclude-source-info"]);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
 }
 
 /** @param {string} dir @returns {Record<string, string>} */

@@ -109,6 +109,13 @@ describe("reflection, when it is asked for", () => {
     const text = await reflected(proto.bytes(7, "*"));
     expect(text).toContain("atoll.kv.v1.KvService");
     expect(text).toContain("atoll.admin.v1.AdminService");
+    expect(text).toContain("grpc.health.v1.Health");
+  });
+
+  it("describes the details of errors", async () => {
+    expect(await reflected(proto.bytes(4, "google.rpc.ErrorInfo"))).toContain(
+      ".google.rpc.ErrorInfo.MetadataEntry",
+    );
   });
 
   it("describes the protos as they are written, with the names that other languages ask for", async () => {
