@@ -5,7 +5,7 @@ import { SimulatedCluster } from "../../src/simulator/index.js";
 import { Outage } from "./outage.js";
 import { seedsIn } from "./steady-clients.js";
 
-const SEEDS = seedsIn(process.env.OUTAGE_SEEDS ?? "1..13");
+const SEEDS = seedsIn(process.env.OUTAGE_SEEDS ?? "1..14");
 
 it.each(SEEDS)("no call fails while one link, node or region fails (seed %i)", (seed) => {
   const outage = new Outage(seed);

@@ -3,6 +3,7 @@
  * can do without it. So no call at the other nodes may fail, not even one that is under way when the fault begins or ends. What has failed
  * gets calls until shortly before, and again as soon as the fault is over.
  */
+import type { ConsistencyLevel } from "../../src/replication/operations/consistency.js";
 import { SeededRandom } from "../../src/runtime/simulated/seeded-random.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import { BULK_SETTINGS, fillWithBulk } from "./bulk.js";
@@ -13,11 +14,12 @@ import { oneOf, SteadyClients } from "./steady-clients.js";
 const TIMEOUT_MS = 5_000;
 const SAFE_WITHIN_SECONDS = 600;
 const REGIONS = ["eu", "us", "ap"];
-const LEVELS = ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM"] as const;
+const LOCAL_LEVELS = ["LOCAL_ONE", "LOCAL_QUORUM"] as const;
 const REFUSALS = ["NOT_READY", "QUORUM_UNAVAILABLE", "SESSION_BEHIND"];
 
 interface Scene {
   readonly cluster: SimulatedCluster;
+  readonly random: SeededRandom;
   readonly victim: RunningNode;
   /** The other end of a link that fails. Clients go on asking it. */
   readonly peer: RunningNode;
@@ -94,9 +96,34 @@ const FAULTS = {
     last();
     for (const node of nodes) cluster.start(node);
   },
+  "wrong MTU": ({ cluster, last, random, victim }) => {
+    const { network } = cluster.world;
+    const bytesMax = random.between(80, 400);
+    const ways = oneOf(random, [["to"], ["from"], ["to", "from"]]);
+    const self = victim.member.number;
+    const limits = cluster.nodes
+      .filter((node) => node !== victim)
+      .flatMap(({ member: { number } }) =>
+        ways.map((way) =>
+          way === "to"
+            ? network.loseLargePackets(number, self, bytesMax)
+            : network.loseLargePackets(self, number, bytesMax),
+        ),
+      );
+    // Links need several rounds to count as flapping.
+    last();
+    last();
+    for (const limit of limits) limit.lift();
+  },
 } satisfies Record<string, (scene: Scene) => void>;
 
 type Fault = keyof typeof FAULTS;
+
+function levelsDespite(fault: Fault): readonly ConsistencyLevel[] {
+  // Until its links have fallen silent once, such a node may hold up the writes that it should relay.
+  if (fault === "wrong MTU") return LOCAL_LEVELS;
+  return [...LOCAL_LEVELS, "QUORUM", ...(fault.startsWith("region") ? [] : (["EACH_QUORUM"] as const))];
+}
 
 export class Outage {
   readonly cluster: SimulatedCluster;
@@ -127,14 +154,20 @@ export class Outage {
     const lastsMs = random.between(100, hasBulk ? 40_000 : 10_000);
     this.#next = hasBulk ? cluster.inRegion(victim.member.region).find((node) => node !== victim) : undefined;
     this.cluster = cluster;
-    this.#scene = { cluster, victim, peer: oneOf(random, others), last: () => cluster.runFor(lastsMs) };
+    this.#scene = {
+      cluster,
+      random,
+      victim,
+      peer: oneOf(random, others),
+      last: () => cluster.runFor(lastsMs),
+    };
     this.clients = new SteadyClients({
       cluster,
       random,
       hasBulk,
       timeoutMs: TIMEOUT_MS,
       isImpatient: false,
-      levels: isRegional ? LEVELS : [...LEVELS, "EACH_QUORUM"],
+      levels: levelsDespite(this.fault),
       // The SDK asks replicas. A write that another node has forwarded to the victim would be in doubt.
       nodesFor: (key) =>
         (key === undefined

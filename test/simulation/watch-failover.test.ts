@@ -128,19 +128,20 @@ it("a watch ends at a node without a replica, if the one that it follows is cut 
   cluster.stopAll();
 });
 
-it("a watch ends at a node whose links are made again and again, and carry nothing", () => {
+it("a watch ends at a node whose links are made again and again, and carry no write", () => {
   const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1 });
   const reader = new WatchReader(cluster);
   reader.begin("eu-1");
-  const peers = () => cluster.node("eu-1").api.status().peers;
-  for (let round = 0; round < 8 && reader.failure === undefined; round++) {
-    cluster.isolate("eu-1");
-    cluster.waitUntil("the links are closed", () => peers().every(({ isConnected }) => !isConnected));
-    cluster.healAll();
-    cluster.waitUntil("new links are made", () => peers().every(({ isAlive }) => isAlive));
-    cluster.runFor(1_000);
-  }
+  const { api, member } = cluster.node("eu-1");
+  const limits = ["eu-2", "eu-3"].map((from) =>
+    cluster.world.network.loseLargePackets(cluster.node(from).member.number, member.number, 1_400),
+  );
+  cluster.put("eu-2", "k", "x".repeat(2_000));
+  cluster.waitUntil("the watch ends", () => reader.failure !== undefined);
   expect(reader.failure).toMatchObject({ message: expect.stringContaining("too few") });
-  cluster.waitUntil("the links count as steady", () => peers().every(({ isFlapping }) => !isFlapping));
+  for (const limit of limits) limit.lift();
+  cluster.waitUntil("the links count as steady", () =>
+    api.status().peers.every(({ isFlapping }) => !isFlapping),
+  );
   cluster.stopAll();
 });

@@ -18,6 +18,15 @@ export interface Latency {
   readonly jitterMs: number;
 }
 
+/** The length above which a path loses messages. */
+export interface PacketLimit {
+  readonly bytesMax: number;
+  /** Whether a message was too long so far. */
+  hasStalled: boolean;
+  /** Ends the limit. What has waited on a link that still stands arrives. */
+  lift(): void;
+}
+
 /** How long TCP waits before it sends a packet again, doubled with each time that the packet is lost. */
 const RETRANSMIT_MS = 200;
 const RETRANSMITS_MAX = 6;
@@ -35,6 +44,7 @@ export class NetworkPath {
   readonly #losses = new Set<{ readonly probability: number }>();
   #cutSinceMs: number | undefined;
   #clogs = 0;
+  readonly #limits = new Set<PacketLimit>();
 
   constructor(time: VirtualTime, random: SeededRandom, latency: Latency) {
     this.time = time;
@@ -44,6 +54,14 @@ export class NetworkPath {
 
   get isBlocked(): boolean {
     return this.#cutSinceMs !== undefined || this.#clogs > 0;
+  }
+
+  /** Whether a message of this length gets through, once the path is not blocked. */
+  carries(bytes: number): boolean {
+    if (this.#limits.size === 0) return true;
+    const exceeded = [...this.#limits].filter(({ bytesMax }) => bytes > bytesMax);
+    for (const limit of exceeded) limit.hasStalled = true;
+    return exceeded.length === 0;
   }
 
   /** Of virtual time; undefined while it is not cut. */
@@ -67,6 +85,17 @@ export class NetworkPath {
     const loss = { probability };
     this.#losses.add(loss);
     this.time.schedule(forMs, () => this.#losses.delete(loss));
+  }
+
+  /** A longer message is lost each time that it is sent. It stalls its lane, and other lanes go on. */
+  loseLargePackets(bytesMax: number): PacketLimit {
+    const lift = (): void => {
+      this.#limits.delete(limit);
+      this.#wake();
+    };
+    const limit = { bytesMax, hasStalled: false, lift };
+    this.#limits.add(limit);
+    return limit;
   }
 
   cut(): void {
@@ -149,9 +178,13 @@ export class Lane<Content> {
     this.#arrive = arrive;
   }
 
-  /** Bytes that wait because the path is blocked. */
+  /** Whether the path is blocked, or does not carry what is next. */
+  get isStalled(): boolean {
+    return this.#path.isBlocked || !this.#path.carries(this.#underWay[0]?.bytes ?? 0);
+  }
+
   get stalledBytes(): number {
-    return this.#path.isBlocked ? this.#bytes : 0;
+    return this.isStalled ? this.#bytes : 0;
   }
 
   send(content: Content, bytes: number): void {
@@ -166,9 +199,10 @@ export class Lane<Content> {
     this.wake();
   }
 
-  /** Loses a suffix of what is under way, of any length. */
+  /** Loses a suffix of what is under way, of any length. A message that is too long for the path is always among the lost. */
   loseSuffix(): void {
-    this.#underWay.length = this.#path.random.below(this.#underWay.length + 1);
+    const tooLong = this.#underWay.findIndex(({ bytes }) => !this.#path.carries(bytes));
+    this.#underWay.length = this.#path.random.below((tooLong < 0 ? this.#underWay.length : tooLong) + 1);
     this.#bytes = this.#underWay.reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
@@ -181,14 +215,14 @@ export class Lane<Content> {
     }
   }
 
-  /** Goes on delivering, unless the path is blocked. */
+  /** Goes on delivering, unless the lane is stalled. */
   wake(): void {
     const next = this.#underWay[0];
     if (next === undefined) {
       this.#path.noteBusy(this, false);
       return;
     }
-    if (this.#isArmed || this.#path.isBlocked) {
+    if (this.#isArmed || this.isStalled) {
       return;
     }
     this.#isArmed = true;
@@ -199,7 +233,7 @@ export class Lane<Content> {
   #deliver(): void {
     this.#isArmed = false;
     const head = this.#underWay[0];
-    if (head === undefined || this.#path.isBlocked || head.dueMs > this.#path.time.nowMs) {
+    if (head === undefined || this.isStalled || head.dueMs > this.#path.time.nowMs) {
       this.wake();
       return;
     }

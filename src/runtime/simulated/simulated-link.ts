@@ -50,7 +50,7 @@ export class LinkEnd implements LineUser {
   }
 
   get isBlocked(): boolean {
-    return this.#route.path.isBlocked;
+    return this.#lane.isStalled;
   }
 
   get stalledBytes(): number {

@@ -5,7 +5,7 @@
  * link. That reset does not cross the cut either. No link comes up while either direction between the two is cut,
  * because the handshake needs both. After healing, what stalled on a link that still stands arrives, in order.
  */
-import { type Latency, NetworkPath } from "./network-path.js";
+import { type Latency, NetworkPath, type PacketLimit } from "./network-path.js";
 import type { SeededRandom } from "./seeded-random.js";
 import { type LinkEnd, type LinkMessage, makeLink } from "./simulated-link.js";
 import type { SimulatedTimers } from "./simulated-timers.js";
@@ -98,6 +98,11 @@ export class SimulatedNetwork implements NetworkPort {
   /** For a while each packet from a to b is lost with this probability. TCP sends it again: what follows waits for it. */
   losePackets(a: number, b: number, probability: number, forMs: number): void {
     this.#path(a, b).losePackets(probability, forMs);
+  }
+
+  /** Stops long frames from a to b, as a wrong MTU does. What follows such a frame on its link waits, and handshakes pass. */
+  loseLargePackets(a: number, b: number, bytesMax: number): PacketLimit {
+    return this.#path(a, b).loseLargePackets(bytesMax);
   }
 
   /** Breaks the link between the two: each direction loses a suffix of what is under way, and both are told. */

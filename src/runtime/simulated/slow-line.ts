@@ -8,7 +8,7 @@ const TICK_MS = 20;
 
 /** The end of a link that sends over the line. */
 export interface LineUser {
-  /** Nothing gets through while its path is cut. */
+  /** Nothing gets through while its lane is stalled. */
   readonly isBlocked: boolean;
   /** The line adds what it carries, so that the other end can tell that a long frame is arriving. */
   carriedBytes: number;

@@ -10,6 +10,8 @@ type Direction = "both" | "a-to-b";
 const DELAY_MS_MAX = 1_000;
 /** The narrowest line carries less than the heartbeats and clocks of a small cluster, and the widest is full only during bursts. */
 const LINE_BYTES_PER_SECOND = { least: 300, most: 30_000 };
+/** The lowest limit lets little but heartbeats pass. The highest stops only pages and bursts. */
+const PACKET_BYTES = { least: 60, most: 1_500 };
 
 function cut(
   stage: FaultStage,
@@ -90,6 +92,22 @@ function congest(stage: FaultStage, fault: PlannedFault): void {
   if (fault.forMs % 2 === 0) narrow(other.region, one.region);
 }
 
+/** The fault befalls what is sent to a node, what it sends, or both. */
+function loseLargePackets(stage: FaultStage, fault: PlannedFault): void {
+  const { least, most } = PACKET_BYTES;
+  const bytesMax = least * (most / least) ** fault.amount;
+  const out = pairsWith(stage, nodeOf(stage, fault.node));
+  const back = out.map(([a, b]): [RunningNode, RunningNode] => [b, a]);
+  const pairs = [out, back, [...out, ...back]][fault.peer % 3] ?? [];
+  for (const [{ member: from }, { member: to }] of pairs) {
+    const limit = stage.network.loseLargePackets(from.number, to.number, bytesMax);
+    stage.during(fault.forMs, () => {
+      if (limit.hasStalled) stage.fired(fault);
+      limit.lift();
+    });
+  }
+}
+
 export const NETWORK_FAULTS: readonly FaultKind[] = [
   {
     name: "message-drop",
@@ -147,6 +165,14 @@ export const NETWORK_FAULTS: readonly FaultKind[] = [
       ifLinked(stage, fault, (from, to) =>
         stage.network.losePackets(from, to, 0.1 + fault.amount * 0.6, fault.forMs),
       ),
+  },
+  {
+    name: "large-packets-lost",
+    family: "network",
+    summary: "a wrong MTU stalls each link of a node at its first long frame, and new links are made",
+    // This is long enough for links to count as flapping.
+    forMs: [4_000, 25_000],
+    inject: loseLargePackets,
   },
   {
     name: "message-delay",

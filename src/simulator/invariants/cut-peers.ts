@@ -9,7 +9,14 @@ import { Violation } from "../violation.js";
 /** Much more than the failure timeout and two heartbeats. */
 const NOTICED_WITHIN_MS = 6_000;
 /** With these faults, messages from before the cut may arrive long after it. */
-const DELAYING_FAULTS = [...STALLING_FAULTS, "packet-loss", "link-clog", "line-congested", "message-delay"];
+const DELAYING_FAULTS = [
+  ...STALLING_FAULTS,
+  "packet-loss",
+  "large-packets-lost",
+  "link-clog",
+  "line-congested",
+  "message-delay",
+];
 
 /** What is observed of a node. */
 interface Watched {

@@ -210,6 +210,32 @@ describe("a network fault", () => {
     expect(afterMs(100)).toEqual({ a: [], b: ["1: one", "1: two"] });
   });
 
+  test("stalls a link at a frame that is too long, until the limit ends", () => {
+    const limit = world.network.loseLargePackets(1, 2, 5);
+    a.send(2, "short");
+    expect(afterMs(100).b).toEqual(["1: short"]);
+    expect(limit.hasStalled).toBe(false);
+    a.send(2, "too long");
+    a.send(2, "next");
+    b.send(1, "long, the other way");
+    expect(afterMs(5_000)).toEqual({ a: ["2: long, the other way"], b: [] });
+    expect([limit.hasStalled, a.host.runtime.transport.queuedBytes(2)]).toEqual([true, 12]);
+    limit.lift();
+    expect(afterMs(100).b).toEqual(["1: too long", "1: next"]);
+  });
+
+  test("makes a new link in the place of one that a long frame has stalled", () => {
+    for (let seed = 0; seed < 10; seed++) {
+      begin(seed);
+      world.network.loseLargePackets(1, 2, 5);
+      a.send(2, "too long");
+      a.host.runtime.transport.reset(2, "silence");
+      expect(afterMs(1_000).b).toEqual(["down 1", "up 1.1"]);
+      a.send(2, "short");
+      expect(afterMs(100).b).toEqual(["1: short"]);
+    }
+  });
+
   test("drops a link with a suffix of what is under way, and tells both", () => {
     const lengths = new Set<number>();
     for (let seed = 0; seed < 20; seed++) {
