@@ -66,6 +66,14 @@ groups:
         annotations:
           summary: "no node reaches {{ $labels.peer }}"
           runbook: docs/alerts.md#atollpeeraway
+      - alert: AtollLinksFlap
+        # Each new link counts as alive for some seconds, so AtollPeerAway and AtollRegionCutOff never begin.
+        expr: count by (instance) (atoll_peer_flapping == 1) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} links of {{ $labels.instance }} fall silent again and again"
+          runbook: docs/alerts.md#atolllinksflap
       - alert: AtollRegionCutOff
         # Not of a region and itself: a node may be the only one that is left there. Nor of regions that hold no data.
         expr: >-

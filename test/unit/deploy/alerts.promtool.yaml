@@ -42,6 +42,16 @@ tests:
         exp_samples:
           - { labels: '{region="eu",peer_region="us"}', value: 1 }
           - { labels: '{region="eu",peer_region="af"}', value: 1 }
+  - name: links that flap raise an alert although the peer is often alive, and three stalls in a row do not
+    interval: 1m
+    input_series:
+      - { series: 'atoll_peer_flapping{instance="a",peer="b"}', values: 1x10 }
+      - { series: 'atoll_peer_flapping{instance="a",peer="c"}', values: 1x10 }
+      - { series: 'atoll_peer_flapping{instance="b",peer="c"}', values: 0 0 0 1 0x6 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{ labels: '{alertname="AtollLinksFlap",instance="a"}', value: 1 }]
   - name: a move that stands still raises an alert, although one node has not heard of it
     interval: 1m
     input_series:

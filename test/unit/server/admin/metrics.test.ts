@@ -41,11 +41,11 @@ it("shows counters from the start, and labels under names that no scrape overwri
   expect(calls.map(({ mock }) => mock.calls.length)).toEqual([1, 0]);
 });
 
-it("tells which peers are cores of its own host", async () => {
+it("tells which peers are cores of its own host, and which links flap", async () => {
   const node = new FakeNode(fakeLayout(), 0, () => undefined);
   const status = node.status();
   const peers = ["web-core-2", "web-2-core-1", "db"].flatMap((nodeId) =>
-    status.peers.map((peer) => ({ ...peer, nodeId })),
+    status.peers.map((peer) => ({ ...peer, nodeId, isFlapping: nodeId === "db" })),
   );
   node.status = () => ({ ...status, peers });
   const metrics = new ServerMetrics(hosted(node), {
@@ -55,7 +55,9 @@ it("tells which peers are cores of its own host", async () => {
     disk: { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, state: "well" } },
   });
   onTestFinished(() => metrics.close());
-  const series = (await metrics.text()).matchAll(/^atoll_peer_same_host\{peer="([^"]+)".* (\d)$/gm);
+  const text = await metrics.text();
+  expect(text.match(/(?<=^atoll_peer_flapping\{peer=")[^"]+(?=".* 1$)/gm)).toEqual(["db"]);
+  const series = text.matchAll(/^atoll_peer_same_host\{peer="([^"]+)".* (\d)$/gm);
   expect([...series].map(([, peer, value]) => `${peer} ${value}`)).toEqual([
     "web-core-2 1",
     "web-2-core-1 0",
