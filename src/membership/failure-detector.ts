@@ -80,7 +80,7 @@ export class FailureDetector {
     if (known?.isLinked !== true) return;
     known.isLinked = false;
     if (!isSilent(known, nowMs) && nowMs - known.echoedMs <= FAILURE_TIMEOUT_MS) return;
-    known.flaps = nowMs - known.flappedAtMs <= FLAP_MS ? known.flaps + 1 : 1;
+    known.flaps = recentFlaps(known, nowMs) + 1;
     known.flappedAtMs = nowMs;
   }
 
@@ -142,8 +142,12 @@ export class FailureDetector {
    * not. The peer then counts as alive most of the time, and yet no write gets through.
    */
   isFlapping(peer: number, nowMs: number): boolean {
-    const known = this.#peers.get(peer);
-    return known !== undefined && known.flaps >= FLAPS_MIN && nowMs - known.flappedAtMs <= FLAP_MS;
+    return recentFlaps(this.#peers.get(peer), nowMs) >= FLAPS_MIN;
+  }
+
+  /** Whether a link has lately ended in silence. That is too little to give the peer up, and enough to prefer another one. */
+  hasFlapped(peer: number, nowMs: number): boolean {
+    return recentFlaps(this.#peers.get(peer), nowMs) > 0;
   }
 
   /** See `PeerHealth`. Of the first of the members that is alive and was measured; undefined if there is none. */
@@ -177,6 +181,10 @@ export class FailureDetector {
       clockOffsetMs: best === undefined ? undefined : best.offsetMs + nowMs - wallMs,
     };
   }
+}
+
+function recentFlaps(peer: Peer | undefined, nowMs: number): number {
+  return peer !== undefined && nowMs - peer.flappedAtMs <= FLAP_MS ? peer.flaps : 0;
 }
 
 function isAlive(peer: Peer, nowMs: number): boolean {

@@ -160,6 +160,10 @@ export class Membership {
     return this.#detector.isFlapping(member, this.#nowMs());
   }
 
+  hasFlapped(member: number): boolean {
+    return this.#detector.hasFlapped(member, this.#nowMs());
+  }
+
   roundTripMs(member: number): number {
     return member === this.#settings.self.number ? 0 : this.#detector.roundTripMs(member);
   }

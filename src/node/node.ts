@@ -267,8 +267,9 @@ export class StartedNode {
     this.#dialPeers();
   }
 
+  /** The wall clock, corrected if it is known to be wrong. */
   get wallMs(): number {
-    return this.#runtime.clock.wallMs();
+    return this.membership.expiryNowMs();
   }
 
   /** See `Clock`. */

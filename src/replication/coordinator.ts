@@ -415,14 +415,19 @@ export class Coordinator {
     refusal: Failure | undefined,
   ): number[] {
     const { liveness, self, view } = this.#environment;
-    // A replica that has missed a heartbeat is asked after its neighbours. If it has failed, a write that was forwarded to it is in doubt.
+    // A replica that has missed a heartbeat, or whose link has flapped, is asked after its neighbours. If it has failed, a write that was forwarded to it is in doubt.
     const isSilent = (member: number): boolean => liveness.health(member).silentMs > SILENT_MS;
     const silentLast = (a: number, b: number): number => Number(isSilent(a)) - Number(isSilent(b));
+    const flappedLast = (a: number, b: number): number =>
+      Number(liveness.hasFlapped(a)) - Number(liveness.hasFlapped(b));
     const alive = (members: readonly number[]): number[] =>
       members
         .filter((member) => member !== self.number && liveness.isAlive(member))
         .filter((member) => view.isVoter(partition, member))
-        .sort((a, b) => silentLast(a, b) || liveness.roundTripMs(a) - liveness.roundTripMs(b));
+        .sort(
+          (a, b) =>
+            silentLast(a, b) || flappedLast(a, b) || liveness.roundTripMs(a) - liveness.roundTripMs(b),
+        );
     const local = view.replicasIn(partition, self.region);
     const remote = view.replicaSet(partition).filter((member) => !local.includes(member));
     const candidates = [...alive(local), ...alive(remote)];

@@ -17,6 +17,8 @@ interface Liveness {
   isAlive(member: number): boolean;
   /** Whether links with the member fall silent one after the other. It may count as alive while none of its writes arrive. */
   isFlapping(member: number): boolean;
+  /** Whether a link with the member has lately fallen silent. The next one may do the same, so other members are chosen first. */
+  hasFlapped(member: number): boolean;
   /** For how long nothing was heard of a member that is not alive, since the start at most. Otherwise 0. */
   silentMs(member: number): number;
   /** Tells how long ago a member was last heard. Unlike `silentMs`, it does so for a member that is alive, too. */

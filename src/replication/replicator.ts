@@ -736,6 +736,7 @@ export class Replicator {
 
   #landed(delta: Delta): void {
     const writer = this.#environment.view.memberByNumber(actorMember(delta.actor));
-    if (writer !== undefined) this.lag.add(writer.region, delta, this.#environment.clock.wallMs());
+    // A clock that is known to be wrong would make every write look late.
+    if (writer !== undefined) this.lag.add(writer.region, delta, this.#environment.liveness.expiryNowMs());
   }
 }

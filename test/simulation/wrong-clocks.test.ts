@@ -303,3 +303,14 @@ describe("behind a line that is full in one direction", () => {
     for (const offsetMs of offsetsMs(cluster)) expect(Math.abs(offsetMs + byMs)).toBeLessThan(50);
   });
 });
+
+it("writes do not count as late at a node whose clock is known to be ahead", () => {
+  const cluster = clusterOf();
+  cluster.runFor(2_000);
+  cluster.node("eu-1").host.clock.step(HOUR_MS);
+  cluster.put("us-1", "k", "v", ALL);
+  cluster.runFor(100);
+  const [fromUs] = cluster.node("eu-1").api.lag().regions;
+  expect(fromUs?.count).toBe(1);
+  expect(fromUs?.maxMs).toBeLessThan(1_000);
+});

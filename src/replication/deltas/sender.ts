@@ -94,13 +94,19 @@ export class DeltaSender {
   }
 
   /**
-   * The relay among the replicas of another region. It is the first live one in the order of the layout, so deltas keep one path. A replica that
-   * is about to stop comes last, because it would not pass on the deltas that are on their way when it ends.
+   * The relay among the replicas of another region. It is the first live one in the order of the layout, so deltas keep one path. A replica whose
+   * link has flapped comes after the others, because its neighbours would wait for all that the link loses. One that is about to stop comes last,
+   * because it would not pass on the deltas that are on their way when it ends.
    */
   relayAmong(members: readonly number[]): number | undefined {
     const { liveness } = this.#environment;
-    for (const member of members) if (liveness.isAlive(member) && !this.#isDraining(member)) return member;
-    return members.find((member) => liveness.isAlive(member));
+    let flapped: number | undefined;
+    for (const member of members) {
+      if (!liveness.isAlive(member) || this.#isDraining(member)) continue;
+      if (!liveness.hasFlapped(member)) return member;
+      flapped ??= member;
+    }
+    return flapped ?? members.find((member) => liveness.isAlive(member));
   }
 
   /** If the queue to the relay is full, the next replica takes its place. */

@@ -229,6 +229,7 @@ export class ReplicaPair {
       liveness: {
         isAlive: () => true,
         isFlapping: () => false,
+        hasFlapped: () => false,
         health: () => ({ silentMs: 0 }),
         silentMs: () => 0,
         isDiscovering: false,

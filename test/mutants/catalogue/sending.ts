@@ -186,13 +186,37 @@ export const SENDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "relay-that-flaps",
+    rule: "4",
+    why: "a replica whose link is new gets what is sent to it",
+    edits: [
+      {
+        file: "src/replication/deltas/sender.ts",
+        find: "if (!liveness.hasFlapped(member)) return member;",
+        replace: "if (liveness.isAlive(member)) return member;",
+      },
+    ],
+  },
+  {
+    name: "forwarded-over-a-flapping-link",
+    rule: "17",
+    why: "the nearest replica that is heard is the best coordinator",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "|| flappedLast(a, b) ||",
+        replace: "|| 0 * flappedLast(a, b) ||",
+      },
+    ],
+  },
+  {
     name: "relay-that-stops",
     rule: "4",
     why: "a node that has given notice is alive, and so can relay",
     edits: [
       {
         file: "src/replication/deltas/sender.ts",
-        find: " && !this.#isDraining(member)",
+        find: " || this.#isDraining(member)",
         replace: "",
       },
     ],

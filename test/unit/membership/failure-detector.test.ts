@@ -44,6 +44,15 @@ describe("the failure detector", () => {
     expect(detector.isFlapping(PEER, nowMs + 20_001)).toBe(false);
   });
 
+  it("remembers a single link that fell silent for twenty seconds", () => {
+    const detector = new FailureDetector();
+    detector.linkUp(PEER, 0);
+    expect(detector.hasFlapped(PEER, 3_500)).toBe(false);
+    detector.linkDown(PEER, 3_500);
+    detector.linkUp(PEER, 3_600);
+    expect([23_500, 23_501].map((nowMs) => detector.hasFlapped(PEER, nowMs))).toEqual([true, false]);
+  });
+
   it.each([true, false])(
     "tells by the echoes whether the peer has heard us on its last links: %s",
     (hasHeard) => {

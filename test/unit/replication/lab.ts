@@ -242,6 +242,7 @@ export class Lab {
       liveness: {
         isAlive: (member) => !this.dead.has(member),
         isFlapping: () => false,
+        hasFlapped: () => false,
         health: () => ({ silentMs: 0 }),
         silentMs: (member) => (this.dead.has(member) ? Number.POSITIVE_INFINITY : 0),
         isDiscovering: false,

@@ -293,6 +293,7 @@ export class ScriptedNode {
       liveness: {
         isAlive: (member) => !this.dead.has(member),
         isFlapping: () => false,
+        hasFlapped: () => false,
         health: () => ({ silentMs: 0 }),
         silentMs: (member) => (this.dead.has(member) ? Number.POSITIVE_INFINITY : 0),
         isComparingClocks: false,
