@@ -61,6 +61,16 @@ function fileFailure(error: FileError, state: string | undefined): CommandFailur
   const where = typeof path === "string" ? ` of ${path}` : "";
   if (isDiskFull(error))
     return failed(`the disk${where} is full`, ["Make room.", state ?? []].flat().join(" "));
+  if (code === "EACCES")
+    return failed(
+      message,
+      [
+        "If another user such as root has run the command here, give its files back with chown -R.",
+        state ?? [],
+      ]
+        .flat()
+        .join(" "),
+    );
   if (code === "EPIPE") return failed("the reader of the backup has ended before all was sent");
   return failed(message, state);
 }

@@ -34,7 +34,7 @@ import {
   type InPlaceRefusal,
   restoreInPlace,
 } from "./restore-in-place.js";
-import { momentText, questionText, unheardLines } from "./restore-text.js";
+import { momentText, questionText, spreadLines, unheardLines } from "./restore-text.js";
 import { parseRestoreTime } from "./restore-time.js";
 import { RowSelection, type SelectionOptions } from "./row-selection.js";
 
@@ -47,7 +47,7 @@ you restore something else from the same backup before that, give it another fil
 With --in-place, a restore also writes where data is, into the cluster that the backup is of: keys that have changed since get their
 old state back, and keys that are new are deleted, of the --bucket and --prefix that you name or of all. Stop what writes to them
 first. All other keys stay as they are. In a terminal, the command says how many keys it would change, and asks.
-With --at, the last moment at or before that time is restored: all writes that were acknowledged before that moment, and none made
+With --at, the last moment at or before that time is restored: all writes that were acknowledged before it was begun, and none made
 after TIME. Moments are as far apart as the backups are, or as \`atoll backup create --follow\` takes them: stderr names the one that
 was found before anything is changed. Of a folder that the command keeps current, the last moment is restored without --at.
 With - the backup is read from stdin; it is kept in the folder for temporary files (TMPDIR) until it is restored.
@@ -59,6 +59,8 @@ when the region is back.`;
 /** So often, a long restore says that it still reads the backup. */
 const READING_MS = 600_000;
 
+const DELETED =
+  "The restore had begun, so some keys that the backup lacks may be deleted already. The same command does the rest.";
 const EMPTIED =
   "The restore had begun before this error, so some keys may be emptied. They get their old state only when you run the same command again.";
 
@@ -123,12 +125,13 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
   };
   let found: FoundMoment | undefined;
   const reading = await noteReading(folder);
-  let [isDone, isWritten, isEmptying] = [false, false, false];
+  let [isDone, isWritten] = [false, false];
+  let aftermath: string | undefined;
   const beginWriting = (): void => {
     isWritten = true;
   };
-  const onEmptying = (): void => {
-    isEmptying = true;
+  const onDeleting = (keys: "new" | "changed"): void => {
+    aftermath = keys === "changed" ? EMPTIED : (aftermath ?? DELETED);
   };
   try {
     const outcome = await runLong(options.dryRun !== true, async (run) => {
@@ -149,12 +152,13 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
       }
       const chosen = found?.moment ?? last;
       const lacks = lackLines(chosen, unpacked === undefined ? newest.path : ".");
-      for (const line of [...lacks, ...unheardLines(chosen, options.inPlace === true)])
+      const isInPlace = options.inPlace === true;
+      for (const line of [...lacks, ...unheardLines(chosen, isInPlace), ...spreadLines(chosen, isInPlace)])
         process.stderr.write(`warning: ${line}\n`);
       const shared = { chain, momentMs, selection, progress, timeoutMs: options.timeout, ...run };
       return await withBackupClient(options, async (client) => {
         if (options.inPlace === true)
-          return await confirmedInPlace({ client, onEmptying, ...shared }, moment, options, beginWriting);
+          return await confirmedInPlace({ client, onDeleting, ...shared }, moment, options, beginWriting);
         await warnOfUnheard(options);
         return await restoreBackup({
           client,
@@ -181,7 +185,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
     const rows = outcome.written + outcome.expired + outcome.refused + outcome.damaged.length;
     if (rows === 0) tellOfNoKeys(options);
   } catch (thrown) {
-    throw isEmptying && thrown instanceof CommandFailure ? thrown.followedBy(EMPTIED) : thrown;
+    throw aftermath !== undefined && thrown instanceof CommandFailure ? thrown.followedBy(aftermath) : thrown;
   } finally {
     // What was interrupted goes on from the same files. In place, it begins anew, and is not noted.
     const isBegun = isWritten || (await progress.files.size(progress.name)) !== undefined;

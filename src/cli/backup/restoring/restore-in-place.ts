@@ -66,8 +66,8 @@ export interface InPlaceOptions {
   readonly progress: ProgressFile;
   /** Finds out what differs, and changes nothing. */
   readonly isDryRun: boolean;
-  /** Is called whenever keys are about to be deleted in order to be written again. */
-  readonly onEmptying?: () => void;
+  /** Is called whenever keys are about to be deleted: new ones for good, or changed ones in order to be written again. */
+  readonly onDeleting?: (keys: "new" | "changed") => void;
   /** Default: 100,000. */
   readonly keysInMemory?: number;
   /** Of one partition. With more, its backups are read several times. Default: 200,000. */
@@ -349,7 +349,7 @@ class InPlace {
    * @param old all keys of the backup in this pass
    */
   async #deleteNew(partition: number, pass: KeyPass, old: ReadonlyMap<string, KeyState>): Promise<number> {
-    const { client, timeoutMs } = this.#options;
+    const { client, onDeleting, timeoutMs } = this.#options;
     let deleted = 0;
     let lastNew: string | undefined;
     let found: AddressedKey[] = [];
@@ -357,7 +357,9 @@ class InPlace {
       const keys = found;
       found = [];
       deleted += keys.length;
-      if (keys.length > 0) await client.deleteKeys(keys, { timeoutMs, signal: this.#signal });
+      if (keys.length === 0) return;
+      onDeleting?.("new");
+      await client.deleteKeys(keys, { timeoutMs, signal: this.#signal });
     };
     const take = (row: PartitionRow): void => {
       const name = this.#contentIn(pass, row)?.name;
@@ -370,7 +372,7 @@ class InPlace {
   }
 
   async #writeBefore(plan: PartitionPlan, keys: ReadonlyMap<string, KeyState>): Promise<void> {
-    const { client, onEmptying, selection, signal, timeoutMs } = this.#options;
+    const { client, onDeleting, selection, signal, timeoutMs } = this.#options;
     // The failure of another partition must not come between the delete of a key and its rows.
     const patience = { timeoutMs, signal };
     const inTheWay = new Set([...keys].flatMap(([name, { now }]) => (now === 0n ? [] : name)));
@@ -390,7 +392,7 @@ class InPlace {
       const [first] = replaced;
       if (first !== undefined) {
         await client.requireRoom(first, { timeoutMs, signal: this.#signal });
-        onEmptying?.();
+        onDeleting?.("changed");
         await client.deleteKeys(replaced, patience);
       }
       const { refused, written } = await client.restore(wanted, { ...patience, isRepeated: false });

@@ -224,12 +224,27 @@ async function goOn(options: CreateOptions, source: BackupSource, lines: readonl
       `${source.path} holds the beginning of another backup: of cluster "${head.cluster.id}", or with other options`,
       "Run the same command as then to go on with it, or name another folder.",
     );
-  const safe = rest.map((entry) => SafeLine.parse(entry));
+  const safe = await withoutLost(
+    source,
+    rest.map((entry) => SafeLine.parse(entry)),
+  );
   if (safe.length > 0) options.onResumed?.(head.startedAt);
   const kept = new Set(safe.map(({ segment }) => segment?.name));
   for (const name of await source.names())
     if (name.startsWith("segment-") && !kept.has(name)) await target.remove(name);
   return { head, seal, log: await ProgressLog.begin(target, PROGRESS, seal, [head, ...safe]), safe };
+}
+
+/** Leaves out the segments that are missing or have another length by now, and the parts that have rows in them. Those are read again. */
+async function withoutLost(source: BackupSource, lines: readonly SafeLine[]): Promise<SafeLine[]> {
+  const lost = new Set<string>();
+  for (const { segment } of lines)
+    if (segment !== null && (await source.size(segment.name)) !== segment.bytes) lost.add(segment.name);
+  return lines.map((line) => ({
+    ...line,
+    segment: line.segment !== null && lost.has(line.segment.name) ? null : line.segment,
+    parts: line.parts.filter(({ part }) => !part.pieces.some(({ segment }) => lost.has(segment))),
+  }));
 }
 
 function checkBase({ base, client, key, selection }: CreateOptions): void {

@@ -33,7 +33,7 @@ import { DamagedSegment } from "../format/segment-reading.js";
 import { isDiskFull } from "../long-run.js";
 import { ChainUpkeep } from "./chain-upkeep.js";
 import { type BackupBase, type CreateOptions, createBackup } from "./create-backup.js";
-import { type Chain, chainOf, linkOf, readChain } from "./followed-chain.js";
+import { type Chain, chainOf, checkSegments, linkOf, readChain } from "./followed-chain.js";
 
 /** Of increments, and of what they are merged to: a merge has some of each in memory. */
 const SEGMENT_BYTES = 2 ** 20;
@@ -165,10 +165,12 @@ class Follower {
     return chainOf(generation, await this.#take(generation, WHOLE, undefined));
   }
 
-  /** Undefined: an increment is damaged. What there is stays as it is, and nothing more is built on it. */
+  /** Undefined: one of its backups is damaged. What there is stays as it is, and nothing more is built on it. */
   async #wholeChain(generation: string): Promise<Chain | undefined> {
     try {
-      return await readChain(this.#folder, generation, this.#options.key);
+      const chain = await readChain(this.#folder, generation, this.#options.key);
+      await checkSegments(this.#folder, chain, this.#options.key);
+      return chain;
     } catch (thrown) {
       if (!(thrown instanceof CommandFailure)) throw thrown;
       this.#options.onTrouble(`${thrown.message}. So a new whole backup is taken`);

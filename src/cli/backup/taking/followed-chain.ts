@@ -1,8 +1,10 @@
 /** A whole backup, and the increments that were built on it to keep it current. */
 
+import { failed } from "../../failure.js";
 import { type FollowedFolder, WHOLE } from "../format/followed-folder.js";
 import { type Manifest, openBackup } from "../format/manifest.js";
 import { momentsOf } from "../format/moments.js";
+import { segmentFault } from "../format/segment-reading.js";
 import type { BackupBase } from "./create-backup.js";
 import { isMergeable } from "./merge-backups.js";
 
@@ -81,4 +83,22 @@ export async function readChain(
     chain.base = { manifest: await read(last.name), folder: `../${last.name}` };
   }
   return chain;
+}
+
+/**
+ * Looks at the lengths of the segments alone. `atoll backup verify` reads them.
+ * @throws CommandFailure for a segment that is missing or cut short
+ */
+export async function checkSegments(
+  folder: FollowedFolder,
+  { generation, links }: Chain,
+  key: Buffer | undefined,
+): Promise<void> {
+  for (const { name } of links) {
+    const backup = await openBackup(folder.backup(generation, name), key);
+    for (const segment of backup.manifest.segments) {
+      const fault = await segmentFault(backup, segment);
+      if (fault !== undefined) throw failed(fault.message);
+    }
+  }
 }

@@ -245,6 +245,23 @@ describe("an interruption", () => {
     },
   );
 
+  test.each(["missing", "cut short"])(
+    "of a backup: what a segment held that is %s by now is read again",
+    async (state) => {
+      const old = filled(16);
+      const files = new MemoryFiles();
+      old.before = failingAt(30, "read");
+      await expect(createBackup(options(old, files))).rejects.toThrow("killed");
+      old.before = () => {};
+      expect(files.files.delete("segment-00001.atoll")).toBe(true);
+      if (state === "cut short") await files.write("segment-00001.atoll", [Buffer.alloc(3)]);
+      await createBackup(options(old, files));
+      const fresh = new FakeBackupCluster("new");
+      await restoreBackup(restoring(fresh, [await openBackup(files, undefined)]));
+      expect(fresh.rows()).toEqual(old.rows());
+    },
+  );
+
   test("of a backup before any segment is full: each run keeps its partitions, so that short runs come to an end", async () => {
     const old = filled(16);
     const files = new MemoryFiles();

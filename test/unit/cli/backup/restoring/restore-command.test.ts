@@ -201,6 +201,14 @@ test("--in-place goes on beside a full disk that has none of the keys to bring b
   expect([(await inPlace()).code, session.cluster.rows().length]).toEqual([0, 1]);
 });
 
+test("--in-place says that it has begun if it fails while it deletes new keys", async () => {
+  const { inPlace, session } = await withChangedSet();
+  session.cluster.before = (what) => {
+    if (what === "delete") throw failed("the cluster fails");
+  };
+  expect((await inPlace()).stderr).toMatch(/the cluster fails\n.*keys that the backup lacks may be deleted/);
+});
+
 test("--in-place says that keys may be emptied if it fails after it has begun with that", async () => {
   const { inPlace, session } = await withChangedSet();
   session.cluster.before = (what) => {

@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { momentText, questionText } from "../../../../../src/cli/backup/restoring/restore-text.js";
+import {
+  momentText,
+  questionText,
+  spreadLines,
+} from "../../../../../src/cli/backup/restoring/restore-text.js";
 
 const AT = "2026-12-20T14:01:30.000Z";
 
@@ -17,4 +21,14 @@ test("whoever is asked reads which moment comes back, and what is lost for it", 
   expect(question).toBe(
     `12,000 keys get the state back that they had at ${AT}, 30.0 s before the time that you named, and 3 are deleted. What they hold now is lost. Type yes to go on: `,
   );
+});
+
+test.each([
+  ["2026-12-20T14:01:25.000Z", []],
+  [
+    "2026-12-20T09:01:30.000Z",
+    [expect.stringMatching(/read 5.0 h before the last, at 2026-12-20T09:01:30.000Z.*undoes such writes/)],
+  ],
+])("a warning names the first read of a backup, if that was long before its last: %s", (readAt, lines) => {
+  expect(spreadLines({ startedAt: readAt, readAt, at: AT }, true)).toEqual(lines);
 });

@@ -324,6 +324,20 @@ test("a damaged increment keeps nobody from going on: a new whole backup is take
     expect(await restoredAt(folder, Date.parse(at)), at).toEqual(rows);
 });
 
+test("nothing more is built on a backup whose segment is cut short", async () => {
+  const folder = newFolder();
+  const changing = new Changing();
+  await changing.follow(folder, (taken) => taken === 2);
+  const [generation = ""] = readdirSync(folder);
+  writeFileSync(join(folder, generation, "whole", "segment-00001.atoll"), "");
+  const { troubles } = await changing.follow(folder, (taken) => taken === 1);
+  expect(troubles).toEqual([
+    expect.stringMatching(/segment-00001.atoll is damaged.*a new whole backup is taken/),
+  ]);
+  const [at = "", rows] = [...changing.states].at(-1) ?? [];
+  expect(await restoredAt(folder, Date.parse(at))).toEqual(rows);
+});
+
 test("a program that was killed with its first file does not block the next one", async () => {
   const folder = newFolder();
   const whole = join(folder, "from-20261220T000000000Z", "whole");
