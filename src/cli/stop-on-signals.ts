@@ -6,6 +6,8 @@ const STOP_SIGNALS = ["SIGTERM", "SIGINT"] as const;
 const EXIT_FORCED = 1;
 /** Shells report the end by a signal as this plus its number. */
 const EXIT_BY_SIGNAL = 128;
+/** `timeout` sends its signal to the command and then to its process group. So the same signal within this time counts once. */
+const ECHO_MS = 250;
 const SLOW_STOP_MS = 5_000;
 const SLOW_STOP =
   "still waiting for the nodes or for the reader of the output; a second signal ends the command at once\n";
@@ -20,14 +22,12 @@ interface SignalledProcess extends Pick<EventEmitter, "on" | "off"> {
  * its own errors: a rejection is taken for the end of a start that failed.
  */
 export function stopOnSignals(target: SignalledProcess, stop: () => Promise<void>): { close(): void } {
-  let isStopping = false;
-  const listener = (): void => {
-    if (isStopping) {
-      target.exit(EXIT_FORCED);
-      return;
-    }
-    isStopping = true;
-    stop().catch(() => {});
+  let first: { readonly signal: NodeJS.Signals; readonly atMs: number } | undefined;
+  const listener = (signal: NodeJS.Signals): void => {
+    if (first === undefined) {
+      stop().catch(() => {});
+      first = { signal, atMs: performance.now() };
+    } else if (signal !== first.signal || performance.now() - first.atMs > ECHO_MS) target.exit(EXIT_FORCED);
   };
   for (const name of STOP_SIGNALS) target.on(name, listener);
   return {

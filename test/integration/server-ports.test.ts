@@ -233,6 +233,14 @@ describe("the admin port", () => {
     expect([head.status, await head.text()]).toEqual([200, ""]);
   });
 
+  it("answers OPTIONS like GET, at the probes alone", async () => {
+    const codes = async () =>
+      Promise.all(["/readyz", "/metrics"].map(async (path) => (await fixture.http(path, "OPTIONS")).status));
+    expect(await codes()).toEqual([200, 405]);
+    fixture.nodes.last.state = "JOINING";
+    expect(await codes()).toEqual([503, 405]);
+  });
+
   it("cuts off headers without end", async () => {
     const [host, port] = fixture.server.addresses.admin.split(":");
     const socket = connect(Number(port), host);

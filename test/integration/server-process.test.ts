@@ -127,7 +127,8 @@ describe("atoll start", () => {
   it("goes on when nobody reads any more what it says", async () => {
     const folder = await folders.make();
     const config = join(folder, "node.yaml");
-    await writeFile(config, "region: eu\n");
+    // The program loads the package for reflection only when it is asked for.
+    await writeFile(config, "region: eu\nreflection: true\n");
     const node = new Started(["--config", config, "--data", join(folder, "data"), "--json", ...ANY_PORTS]);
     const { endpoint } = await node.document();
     node.closePipes();

@@ -26,7 +26,8 @@ The file is UTF-8 or UTF-16. If two lines have the same key, the later one wins;
 imported is left out: the first 20 are reported with their numbers, and the exit code is 1.
 With --if-absent, a key that has a value keeps it, so only the first line of a key is imported. A multi also gets the lines of that key
 that follow directly, as siblings. A key that was deleted has no value.
-With --json: {rows, failed, seconds, rowsPerSecond, errors: [{line, message}], stoppedAtLine}, and with --if-absent also skipped.`;
+With --json: {rows, failed, seconds, rowsPerSecond, errors: [{line, message}], stoppedAtLine}, and with --if-absent also skipped. After an interruption,
+stoppedAtLine is the last line that was imported or reported as failed.`;
 
 const SIBLINGS_LEFT =
   "The last keys may lack siblings. Another run would add all siblings again, and with --if-absent none of those that are missing: " +

@@ -4,7 +4,7 @@ import type { kv } from "../../wire/index.js";
 import type { ChannelTerms } from "../channels/channel.js";
 import { withTlsTold } from "../channels/tls-probe.js";
 import { AtollError } from "../errors/atoll-error.js";
-import { mayBeKnownElsewhere } from "../errors/attempt-failure.js";
+import { attemptFailure, mayBeKnownElsewhere } from "../errors/attempt-failure.js";
 import { onAbort } from "../options/on-abort.js";
 import type { CallFailures } from "./candidates.js";
 import { FailoverCall, type FailoverLimits } from "./failover-call.js";
@@ -58,9 +58,12 @@ export async function fetchFirstLayout(
     await checkOneCluster(nodes, first, deadlineMs, signal);
     return first;
   } catch (thrown) {
-    const { code, reason, message, metadata } = AtollError.from(thrown);
+    const error = AtollError.from(thrown);
+    const { code, reason, message, metadata } = error;
+    // grpc-js calls some broken connections INTERNAL, which the SDK keeps for defects.
+    const isBroken = code === "INTERNAL" && attemptFailure(error).scope === "node";
     throw new AtollError({
-      code,
+      code: isBroken ? "UNAVAILABLE" : code,
       reason,
       message: `not connected${endpoints.length === 1 ? "" : ` to any of ${endpoints.join(", ")}`}, so nothing was sent: ${message}`,
       metadata,

@@ -144,10 +144,12 @@ export class AdminHttp {
     const [asked = "/", ...queries] = (request.url ?? "/").split("?");
     const path = asked.startsWith("/console/") ? "/console" : PATHS.find((known) => known === asked);
     if (path === undefined) return json(404, { error: "not found", paths: PATHS });
-    if (request.method !== "GET" && request.method !== "HEAD") {
+    const probe = PROBES.find((known) => known === path);
+    // HAProxy checks health with OPTIONS unless it is told otherwise.
+    const isCheck = probe !== undefined && request.method === "OPTIONS";
+    if (request.method !== "GET" && request.method !== "HEAD" && !isCheck) {
       return json(405, { error: `${request.method} is not allowed; use GET` });
     }
-    const probe = PROBES.find((known) => known === path);
     if (probe !== undefined) return this.#known(probe);
     const caller = await this.#parts.signIn.callerOf({
       authorization: request.headers.authorization,

@@ -292,7 +292,7 @@ export const settingsSchema = z.strictObject({
   max_clock_drift_ms: whole(1, HIGHEST_TIMER_MS)
     .optional()
     .describe(
-      "How far the clock may be from the median of at least three nodes. A node beyond it takes no writes (`CLOCK_DRIFT`). Values with a time to live may end this much too early or too late.",
+      "How far the clock may be from the median of at least three nodes. A node beyond it coordinates no writes: it forwards them to another replica, or answers `CLOCK_DRIFT`. Values with a time to live may end this much too early or too late.",
     ),
   request_id_window_ms: whole(LEAST_REQUEST_ID_WINDOW_MS, HIGHEST_TIMER_MS)
     .optional()

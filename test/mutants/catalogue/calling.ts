@@ -350,4 +350,60 @@ export const CALLING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "echo-of-a-signal-is-second",
+    rule: "signals",
+    why: "each signal comes from a person",
+    edits: [
+      { file: "src/cli/stop-on-signals.ts", find: "first.atMs > ECHO_MS", replace: "first.atMs > -ECHO_MS" },
+    ],
+  },
+  {
+    name: "noted-segment-is-there",
+    rule: "backups",
+    why: "a segment that the progress file names is still on the disk",
+    edits: [
+      {
+        file: "src/cli/backup/taking/create-backup.ts",
+        find: "lost.add(segment.name)",
+        replace: "lost.delete(segment.name)",
+      },
+    ],
+  },
+  {
+    name: "followed-without-its-segments",
+    rule: "backups",
+    why: "a chain whose manifests can be read is whole",
+    edits: [
+      {
+        file: "src/cli/backup/taking/followed-chain.ts",
+        find: "if (fault !== undefined) throw",
+        replace: 'if (fault?.path === "") throw',
+      },
+    ],
+  },
+  {
+    name: "new-keys-go-unmentioned",
+    rule: "backups",
+    why: "a restore in place has begun when it writes its first row",
+    edits: [
+      {
+        file: "src/cli/backup/restoring/restore-in-place.ts",
+        find: 'onDeleting?.("new");',
+        replace: "void onDeleting;",
+      },
+    ],
+  },
+  {
+    name: "lag-by-a-wrong-clock",
+    rule: "21",
+    why: "lag is the own time minus the stamp",
+    edits: [
+      {
+        file: "src/replication/replicator.ts",
+        find: "delta, this.#environment.liveness.expiryNowMs());",
+        replace: "delta, this.#environment.clock.wallMs());",
+      },
+    ],
+  },
 ];

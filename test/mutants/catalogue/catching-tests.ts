@@ -509,6 +509,13 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "unseen-node-counts-as-stopped": { file: "test/unit/cluster/local-cluster.test.ts" },
   "renewed-key-is-roots": { file: "test/unit/cli/certs/command.test.ts" },
   "watch-stays-on-flapping-links": { file: "test/simulation/watch-failover.test.ts" },
+  "relay-that-flaps": { file: "test/simulation/wrong-mtu.test.ts" },
+  "forwarded-over-a-flapping-link": { file: "test/simulation/wrong-mtu.test.ts" },
   "only-the-receiver-sees-flaps": { file: "test/unit/membership/failure-detector.test.ts" },
   "unread-generation-is-empty": { file: "test/unit/cli/backup/format/backup-listing.test.ts" },
+  "echo-of-a-signal-is-second": { file: "test/unit/cli/stop-on-signals.test.ts" },
+  "noted-segment-is-there": { file: "test/unit/cli/backup/backup-roundtrip.test.ts" },
+  "followed-without-its-segments": { file: "test/unit/cli/backup/taking/follow-cluster.test.ts" },
+  "new-keys-go-unmentioned": { file: "test/unit/cli/backup/restoring/restore-command.test.ts" },
+  "lag-by-a-wrong-clock": { file: "test/simulation/wrong-clocks.test.ts" },
 };

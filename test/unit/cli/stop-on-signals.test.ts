@@ -10,19 +10,29 @@ class FakeProcess extends EventEmitter {
 }
 
 describe("signals", () => {
-  it.each(["SIGTERM", "SIGINT"])("%s stops in order, and whatever comes second exits at once", (first) => {
-    const target = new FakeProcess();
-    let stops = 0;
-    const never = new Promise<void>(() => {});
-    stopOnSignals(target, () => {
-      stops += 1;
-      return never;
-    });
-    target.emit(first);
-    expect([stops, target.exits]).toEqual([1, []]);
-    target.emit("SIGTERM");
-    expect([stops, target.exits]).toEqual([1, [1]]);
-  });
+  it.each([
+    ["SIGTERM", 300, [1]],
+    ["SIGINT", 0, [1]],
+    ["SIGTERM", 5, []],
+  ])(
+    "%s stops in order, and SIGTERM %i ms later exits at once, unless it is an echo",
+    (first, laterMs, exits) => {
+      vi.useFakeTimers({ toFake: ["performance"] });
+      onTestFinished(() => void vi.useRealTimers());
+      const target = new FakeProcess();
+      let stops = 0;
+      const never = new Promise<void>(() => {});
+      stopOnSignals(target, () => {
+        stops += 1;
+        return never;
+      });
+      target.emit(first, first);
+      expect([stops, target.exits]).toEqual([1, []]);
+      vi.advanceTimersByTime(laterMs);
+      target.emit("SIGTERM", "SIGTERM");
+      expect([stops, target.exits]).toEqual([1, exits]);
+    },
+  );
 
   it.each([
     [1_000, []],

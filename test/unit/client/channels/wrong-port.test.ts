@@ -1,6 +1,6 @@
 /** What a client is told that was given the address of something else, and not a word of gRPC's own. */
 import { createServer as createHttpServer } from "node:http";
-import { createServer as createHttp2Server } from "node:http2";
+import { constants, createServer as createHttp2Server } from "node:http2";
 import { createServer, type Server } from "node:net";
 import { Server as GrpcServer, ServerCredentials } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -70,6 +70,17 @@ const PLACES: readonly (readonly [string, () => Promise<string>, (address: strin
     (address) => `${address} announced an answer of `,
   ],
 ];
+
+it("a connection that ends with an error of HTTP/2 is no defect of AtollDB", async () => {
+  const server = createHttp2Server();
+  server.on("stream", (stream) =>
+    stream.on("error", () => undefined).close(constants.NGHTTP2_INTERNAL_ERROR),
+  );
+  const { code } = await failureOf(
+    connect({ endpoints: [await listening(server)], connectTimeoutMs: 1_500 }),
+  );
+  expect(code).toBe("UNAVAILABLE");
+});
 
 describe("the address of", () => {
   it.each(PLACES)("%s is told as such by connect, and nothing was sent", async (_name, open, account) => {
