@@ -516,6 +516,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "echo-of-a-signal-is-second": { file: "test/unit/cli/stop-on-signals.test.ts" },
   "noted-segment-is-there": { file: "test/unit/cli/backup/backup-roundtrip.test.ts" },
   "followed-without-its-segments": { file: "test/unit/cli/backup/taking/follow-cluster.test.ts" },
-  "new-keys-go-unmentioned": { file: "test/unit/cli/backup/restoring/restore-command.test.ts" },
+  "new-keys-go-unmentioned": { file: "test/unit/cli/backup/restoring/restore-in-place.test.ts" },
   "lag-by-a-wrong-clock": { file: "test/simulation/wrong-clocks.test.ts" },
 };

@@ -349,3 +349,10 @@ test.each([true, false])(
     });
   },
 );
+
+test("the caller hears of new keys that are deleted, and then of changed ones", async () => {
+  const { chain, cluster } = await withMistake();
+  const heard = new Set<string>();
+  await inPlace(cluster, chain, {}, { onDeleting: (keys) => void heard.add(keys) });
+  expect([...heard]).toEqual(["new", "changed"]);
+});
