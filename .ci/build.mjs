@@ -92,7 +92,7 @@ function refuseLateCommonJs({ inputs }) {
     for (const { kind, path } of imports)
       if (kind === "dynamic-import" && inputs[path]?.format === "cjs" && !file.includes("node_modules"))
         throw new Error(
-          `${file} loads ${path} with import(), which gives no named exports: add its package to APART`,
+          `${file} loads ${path} with import(), which gives no named exports: add that name to APART`,
         );
 }
 

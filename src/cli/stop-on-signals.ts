@@ -21,7 +21,11 @@ interface SignalledProcess extends Pick<EventEmitter, "on" | "off"> {
  * Calls `stop` on the first signal, and exits with 1 on the second, whatever `stop` still waits for. `stop` reports
  * its own errors: a rejection is taken for the end of a start that failed.
  */
-export function stopOnSignals(target: SignalledProcess, stop: () => Promise<void>): { close(): void } {
+export function stopOnSignals(
+  target: SignalledProcess,
+  stop: () => Promise<void>,
+  names: readonly NodeJS.Signals[] = STOP_SIGNALS,
+): { close(): void } {
   let first: { readonly signal: NodeJS.Signals; readonly atMs: number } | undefined;
   const listener = (signal: NodeJS.Signals): void => {
     if (first === undefined) {
@@ -29,10 +33,10 @@ export function stopOnSignals(target: SignalledProcess, stop: () => Promise<void
       first = { signal, atMs: performance.now() };
     } else if (signal !== first.signal || performance.now() - first.atMs > ECHO_MS) target.exit(EXIT_FORCED);
   };
-  for (const name of STOP_SIGNALS) target.on(name, listener);
+  for (const name of names) target.on(name, listener);
   return {
     close(): void {
-      for (const name of STOP_SIGNALS) target.off(name, listener);
+      for (const name of names) target.off(name, listener);
     },
   };
 }

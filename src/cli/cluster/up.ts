@@ -11,6 +11,7 @@ import {
   startCluster,
 } from "../../../cluster/index.js";
 import { printDocument } from "../failure.js";
+import { stopOnSignals } from "../stop-on-signals.js";
 import { clusterDocument, clusterTable } from "./report.js";
 
 const WATCH_MS = 1000;
@@ -128,11 +129,11 @@ function whatNext(cluster: LocalCluster, options: UpOptions): string {
 class StopSignals {
   readonly #first = new AbortController();
   readonly #second = new AbortController();
-  readonly #listener = () => (this.#first.signal.aborted ? this.#second : this.#first).abort();
-
-  constructor() {
-    for (const name of STOP_SIGNALS) process.on(name, this.#listener);
-  }
+  readonly #signals = stopOnSignals(
+    { on: process.on.bind(process), off: process.off.bind(process), exit: () => this.#second.abort() },
+    async () => this.#first.abort(),
+    STOP_SIGNALS,
+  );
 
   get first(): AbortSignal {
     return this.#first.signal;
@@ -143,6 +144,6 @@ class StopSignals {
   }
 
   close(): void {
-    for (const name of STOP_SIGNALS) process.off(name, this.#listener);
+    this.#signals.close();
   }
 }

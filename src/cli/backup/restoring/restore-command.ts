@@ -47,7 +47,7 @@ you restore something else from the same backup before that, give it another fil
 With --in-place, a restore also writes where data is, into the cluster that the backup is of: keys that have changed since get their
 old state back, and keys that are new are deleted, of the --bucket and --prefix that you name or of all. Stop what writes to them
 first. All other keys stay as they are. In a terminal, the command says how many keys it would change, and asks.
-With --at, the last moment at or before that time is restored: all writes that were acknowledged before it was begun, and none made
+With --at, the last moment at or before that time is restored: all writes that were acknowledged before the moment was begun, and none made
 after TIME. Moments are as far apart as the backups are, or as \`atoll backup create --follow\` takes them: stderr names the one that
 was found before anything is changed. Of a folder that the command keeps current, the last moment is restored without --at.
 With - the backup is read from stdin; it is kept in the folder for temporary files (TMPDIR) until it is restored.
@@ -59,10 +59,9 @@ when the region is back.`;
 /** So often, a long restore says that it still reads the backup. */
 const READING_MS = 600_000;
 
-const DELETED =
-  "The restore had begun, so some keys that the backup lacks may be deleted already. The same command does the rest.";
+const DELETED = "The restore had begun, so some keys that the backup lacks may be deleted already.";
 const EMPTIED =
-  "The restore had begun before this error, so some keys may be emptied. They get their old state only when you run the same command again.";
+  "The restore had begun before this error, so some keys may be emptied. They get their old state only when it is finished.";
 
 interface RestoreFlags extends RoutingOptions, SelectionOptions {
   readonly at?: number;
@@ -127,6 +126,7 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
   const reading = await noteReading(folder);
   let [isDone, isWritten] = [false, false];
   let aftermath: string | undefined;
+  let again = "run the same command again";
   const beginWriting = (): void => {
     isWritten = true;
   };
@@ -145,8 +145,10 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
       const at = found?.moment.at ?? last?.at ?? "";
       const moment = momentText(at, options.at);
       if (found !== undefined || options.inPlace === true) {
-        const again = options.inPlace === true && options.at === undefined && found !== undefined;
-        const advice = again ? ` To go on after an interruption, add --at ${at}` : "";
+        // The next run would take the newest moment, which may hold what this one has left half done.
+        const needsAt = options.inPlace === true && options.at === undefined && found !== undefined;
+        if (needsAt) again = `run the command again with --at ${at}`;
+        const advice = needsAt ? ` To go on after an interruption, add --at ${at}` : "";
         const does = options.dryRun === true ? "Compares the cluster with" : "Restores";
         process.stderr.write(`${does} ${moment}.${advice}\n`);
       }
@@ -185,7 +187,9 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
     const rows = outcome.written + outcome.expired + outcome.refused + outcome.damaged.length;
     if (rows === 0) tellOfNoKeys(options);
   } catch (thrown) {
-    throw aftermath !== undefined && thrown instanceof CommandFailure ? thrown.followedBy(aftermath) : thrown;
+    throw aftermath !== undefined && thrown instanceof CommandFailure
+      ? thrown.followedBy(`${aftermath} To finish it, ${again}.`)
+      : thrown;
   } finally {
     // What was interrupted goes on from the same files. In place, it begins anew, and is not noted.
     const isBegun = isWritten || (await progress.files.size(progress.name)) !== undefined;

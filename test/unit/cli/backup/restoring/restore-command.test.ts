@@ -209,6 +209,18 @@ test("--in-place says that it has begun if it fails while it deletes new keys", 
   expect((await inPlace()).stderr).toMatch(/the cluster fails\n.*keys that the backup lacks may be deleted/);
 });
 
+test("--in-place from a followed backup names the moment with which it is to be run again", async () => {
+  const session = new FakeSession();
+  const live = session.path("live");
+  const at = await takeMoment(session.cluster, live);
+  session.cluster.write(register("new", "1"));
+  session.cluster.before = (what) => {
+    if (what === "delete") throw failed("the cluster fails");
+  };
+  const { stderr } = await session.run("restore", live, "--in-place", "--yes");
+  expect(stderr).toContain(`To finish it, run the command again with --at ${at}.`);
+});
+
 test("--in-place says that keys may be emptied if it fails after it has begun with that", async () => {
   const { inPlace, session } = await withChangedSet();
   session.cluster.before = (what) => {
