@@ -68,8 +68,9 @@ groups:
           runbook: docs/alerts.md#atollpeeraway
       - alert: AtollLinksFlap
         # Each new link counts as alive for some seconds, so AtollPeerAway and AtollRegionCutOff never begin.
-        expr: count by (instance) (atoll_peer_flapping == 1) > 0
-        for: 2m
+        # A link that other nodes avoid may look steady for some seconds between two flaps.
+        expr: count by (instance) (max_over_time(atoll_peer_flapping[1m]) == 1) > 0
+        for: 3m
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} links of {{ $labels.instance }} fall silent again and again"

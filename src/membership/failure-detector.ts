@@ -9,9 +9,12 @@ export const HEARTBEAT_MS = 500;
 export const FAILURE_TIMEOUT_MS = 3_000;
 /** A link on which bytes arrive is kept for so long without a heartbeat. At 2 Mbit/s, the longest batch takes nine minutes. */
 export const FRAME_TIMEOUT_MS = 600_000;
-/** A link flaps once it has ended in silence so many times, with no more than `FLAP_MS` from one time to the next. */
+/** A link counts as flapping once it has ended in silence so many times. Each time is a flap. */
 const FLAPS_MIN = 3;
+/** A flap has its effects for this long. */
 const FLAP_MS = 20_000;
+/** Flaps add up unless they are further apart than this. It exceeds `FLAP_MS`, because a link that is avoided may not flap until it is used again. */
+const FLAPS_APART_MS = 60_000;
 
 export interface PeerHealth {
   readonly isLinked: boolean;
@@ -80,7 +83,7 @@ export class FailureDetector {
     if (known?.isLinked !== true) return;
     known.isLinked = false;
     if (!isSilent(known, nowMs) && nowMs - known.echoedMs <= FAILURE_TIMEOUT_MS) return;
-    known.flaps = recentFlaps(known, nowMs) + 1;
+    known.flaps = nowMs - known.flappedAtMs <= FLAPS_APART_MS ? known.flaps + 1 : 1;
     known.flappedAtMs = nowMs;
   }
 

@@ -415,11 +415,13 @@ export class Coordinator {
     refusal: Failure | undefined,
   ): number[] {
     const { liveness, self, view } = this.#environment;
-    // A replica that has missed a heartbeat, or whose link has flapped, is asked after its neighbours. If it has failed, a write that was forwarded to it is in doubt.
+    const local = view.replicasIn(partition, self.region);
+    // A replica that has missed a heartbeat is asked after its neighbours. If it has failed, a write that was forwarded to it is in doubt.
     const isSilent = (member: number): boolean => liveness.health(member).silentMs > SILENT_MS;
     const silentLast = (a: number, b: number): number => Number(isSilent(a)) - Number(isSilent(b));
-    const flappedLast = (a: number, b: number): number =>
-      Number(liveness.hasFlapped(a)) - Number(liveness.hasFlapped(b));
+    // So is one of this region whose link has flapped. Among remote ones, a short cut would send requests to a region that is further away.
+    const hasFlapped = (member: number): boolean => local.includes(member) && liveness.hasFlapped(member);
+    const flappedLast = (a: number, b: number): number => Number(hasFlapped(a)) - Number(hasFlapped(b));
     const alive = (members: readonly number[]): number[] =>
       members
         .filter((member) => member !== self.number && liveness.isAlive(member))
@@ -428,7 +430,6 @@ export class Coordinator {
           (a, b) =>
             silentLast(a, b) || flappedLast(a, b) || liveness.roundTripMs(a) - liveness.roundTripMs(b),
         );
-    const local = view.replicasIn(partition, self.region);
     const remote = view.replicaSet(partition).filter((member) => !local.includes(member));
     const candidates = [...alive(local), ...alive(remote)];
     if (session === undefined) return candidates;

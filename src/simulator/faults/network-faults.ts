@@ -170,7 +170,7 @@ export const NETWORK_FAULTS: readonly FaultKind[] = [
     name: "large-packets-lost",
     family: "network",
     summary: "a wrong MTU stalls each link of a node at its first long frame, and new links are made",
-    // This is long enough for links to count as flapping.
+    // The longer ones are enough for links to count as flapping.
     forMs: [4_000, 25_000],
     inject: loseLargePackets,
   },

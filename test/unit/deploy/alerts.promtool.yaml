@@ -43,14 +43,13 @@ tests:
           - { labels: '{region="eu",peer_region="us"}', value: 1 }
           - { labels: '{region="eu",peer_region="af"}', value: 1 }
   - name: links that flap raise an alert although the peer is often alive, and three stalls in a row do not
-    interval: 1m
+    interval: 30s
     input_series:
-      - { series: 'atoll_peer_flapping{instance="a",peer="b"}', values: 1x10 }
-      - { series: 'atoll_peer_flapping{instance="a",peer="c"}', values: 1x10 }
-      - { series: 'atoll_peer_flapping{instance="b",peer="c"}', values: 0 0 0 1 0x6 }
+      - { series: 'atoll_peer_flapping{instance="a",peer="b"}', values: 1 1 1 1 0 1x7 }
+      - { series: 'atoll_peer_flapping{instance="b",peer="c"}', values: 0 1 0x10 }
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
-        eval_time: 3m
+        eval_time: 4m
         exp_samples: [{ labels: '{alertname="AtollLinksFlap",instance="a"}', value: 1 }]
   - name: a move that stands still raises an alert, although one node has not heard of it
     interval: 1m

@@ -29,7 +29,8 @@ describe("the failure detector", () => {
     ["flaps after three links that fell silent one after the other", [3_500, 3_500, 3_500], true],
     ["does not flap after two of them", [3_500, 3_500], false],
     ["does not flap if the links were closed while the peer was heard", [1_000, 1_000, 1_000], false],
-    ["does not flap if much time lay between them", [3_500, 3_500, 21_000], false],
+    ["flaps also if it was avoided for a while after each", [3_500, 24_000, 24_000], true],
+    ["does not flap if much time lay between them", [3_500, 3_500, 61_000], false],
   ])("says that a peer %s", (_, lives, isFlapping) => {
     const detector = new FailureDetector();
     let nowMs = 0;
