@@ -72,7 +72,7 @@ async function checkWhole(cluster: LocalCluster): Promise<void> {
   throw new ClusterError(
     "UNAVAILABLE",
     `a drill begins with a whole cluster, but ${problems.join(", ")}.\n` +
-      `atoll cluster start, resume and heal bring everything back.`,
+      `atoll cluster start, resume and heal bring everything back. For a node that is no member any more, run atoll cluster remove.`,
   );
 }
 

@@ -17,7 +17,7 @@ interface DemoFlags {
 export function demoCommand(programs?: Programs): Command {
   return new Command("demo")
     .description("start three regions, write on both sides of a cut, and watch them converge")
-    .option("--rows <N>", "import only the N largest places of the data set", anyWholeNumber)
+    .option("--rows <N>", "import only the N largest places of the data set, at least 50", anyWholeNumber)
     .option("--keep", "leave the cluster running, and print where")
     .option(
       "--port <N>",

@@ -58,11 +58,10 @@ export function watchCommand(): Command {
     .option("--key <KEY>", "only this key")
     .option("--since <TOKEN>", "resume an earlier watch of the same keys")
     .addOption(
-      new Option("--as <NAME>", "take part in the subscription of this name, or begin it").conflicts([
-        "prefix",
-        "key",
-        "since",
-      ]),
+      new Option(
+        "--as <NAME>",
+        "take part in the subscription of this name, or begin it; not with --prefix, --key or --since",
+      ).conflicts(["prefix", "key", "since"]),
     )
     .option(
       "--existing",

@@ -53,7 +53,7 @@ export function simCommand(): Command {
     .option("--jobs <J>", "processes at a time (default: the number of cores)", wholeNumberIn(1, 999))
     .option("--stop-at-first", "stop at the first violation")
     .option("--no-shrink", "do not shrink a failing run to its smallest schedule")
-    .option("--write-fixture <FILE>", "write the smallest schedule to a file")
+    .option("--write-fixture <FILE>", "if a promise breaks, write the smallest schedule to a file")
     .option("--trace", "print the event log; with one seed or fixture")
     .option("--json", "print one JSON document")
     .addHelpText("after", SIM_HELP)

@@ -90,7 +90,7 @@ export class Watches {
     const { counters, timers } = this.#environment;
     const count = plan.partitions.length;
     if (this.#ended !== undefined) return this.#ended;
-    if (this.#partitions + count > this.#partitionsMax) return this.#full();
+    if (this.#partitions + count > this.#partitionsMax) return this.#full(count);
     const watch = new Watch(this.#environment, this.#source, plan, {
       began: () => listener.began(),
       changed: (changes) => {
@@ -144,10 +144,10 @@ export class Watches {
     this.#timer = undefined;
   }
 
-  #full(): Failure {
+  #full(count: number): Failure {
     return failure(
       "OVERLOADED",
-      `watches follow ${this.#partitions} partitions, and this node takes at most ${this.#partitionsMax}; nothing was done: watch at another node, or one {tag} instead of a bucket`,
+      `watches follow ${this.#partitions} partitions, this one needs ${count} more, and this node takes at most ${this.#partitionsMax} (limits.watched_partitions); nothing was done: watch at another node, or one {tag} instead of a bucket`,
     );
   }
 }

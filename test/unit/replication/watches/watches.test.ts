@@ -22,7 +22,7 @@ function watching() {
   const listener = { began: vi.fn(), changed: vi.fn(), failed: vi.fn() };
   const begin = (): WatchHandle => {
     const handle = watches.begin(PLAN, listener);
-    if ("kind" in handle) throw new Error(handle.reason);
+    if ("kind" in handle) throw new Error(`${handle.reason}: ${handle.message}`);
     return handle;
   };
   return { lab, watches, listener, begin };
@@ -32,7 +32,7 @@ it("refuses a watch beyond its bound, and has room for one more when one is clos
   const { begin, watches } = watching();
   const first = begin();
   begin();
-  expect(begin).toThrow("OVERLOADED");
+  expect(begin).toThrow(/OVERLOADED.*follow 2 partitions, this one needs 1 more.*limits.watched_partitions/);
   first.close();
   first.close();
   expect([watches.open, watches.fills().watched_partitions]).toEqual([1, { size: 1, max: 2 }]);
