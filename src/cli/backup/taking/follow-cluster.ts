@@ -33,7 +33,7 @@ import { DamagedSegment } from "../format/segment-reading.js";
 import { isDiskFull } from "../long-run.js";
 import { ChainUpkeep } from "./chain-upkeep.js";
 import { type BackupBase, type CreateOptions, createBackup } from "./create-backup.js";
-import { type Chain, chainOf, checkSegments, linkOf, readChain } from "./followed-chain.js";
+import { type Chain, chainOf, checkSegmentLengths, linkOf, readChain } from "./followed-chain.js";
 
 /** Of increments, and of what they are merged to: a merge has some of each in memory. */
 const SEGMENT_BYTES = 2 ** 20;
@@ -169,7 +169,7 @@ class Follower {
   async #wholeChain(generation: string): Promise<Chain | undefined> {
     try {
       const chain = await readChain(this.#folder, generation, this.#options.key);
-      await checkSegments(this.#folder, chain, this.#options.key);
+      await checkSegmentLengths(this.#folder, chain, this.#options.key);
       return chain;
     } catch (thrown) {
       if (!(thrown instanceof CommandFailure)) throw thrown;

@@ -89,7 +89,7 @@ export async function readChain(
  * Looks at the lengths of the segments alone. `atoll backup verify` reads them.
  * @throws CommandFailure for a segment that is missing or cut short
  */
-export async function checkSegments(
+export async function checkSegmentLengths(
   folder: FollowedFolder,
   { generation, links }: Chain,
   key: Buffer | undefined,
