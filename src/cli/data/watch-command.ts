@@ -104,8 +104,8 @@ interface Feed<Item> extends AsyncIterable<Item>, Acknowledged {
   ready(): Promise<void>;
   return(): Promise<unknown>;
   readonly token?: string | undefined;
-  readonly cutSinceMs?: number | undefined;
-  readonly cutBy?: AtollError | undefined;
+  readonly cutSinceMs: number | undefined;
+  readonly cutBy: AtollError | undefined;
 }
 
 type Follow = <Shown extends object>(bucket: Keyed<Shown>) => Feed<Change<Shown, Uint8Array> & Acknowledged>;

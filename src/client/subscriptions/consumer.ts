@@ -22,6 +22,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import {
   type AnyChange,
   mayPass,
+  type Outage,
   type Progress,
   ShareFeed,
   type ShareWatch,
@@ -72,6 +73,8 @@ export class Consumer<Item extends AnyChange> {
   #leaseEndsMs = Number.NEGATIVE_INFINITY;
   #keptAtMs = Number.NEGATIVE_INFINITY;
   #round: Promise<void> = Promise.resolve();
+  /** Undefined if the latest round has succeeded. */
+  #roundOutage: Outage | undefined = { sinceMs: Date.now(), error: undefined };
   #timer: NodeJS.Timeout | undefined;
   readonly #ending = new AbortController();
   #failure: AtollError | undefined;
@@ -96,6 +99,15 @@ export class Consumer<Item extends AnyChange> {
   /** Whether a change that it has handed out is not acknowledged. */
   get isAtWork(): boolean {
     return [...this.#followed.values()].some(({ feed }) => feed.isAtWork);
+  }
+
+  /** The longest outage of its rounds and of its shares. Each of them stops some changes. */
+  get outage(): Outage | undefined {
+    const outages = [...this.#followed.values()].map(({ feed }) => feed.outage);
+    const [longest] = [this.#roundOutage, ...outages]
+      .filter((outage) => outage !== undefined)
+      .sort((a, b) => a.sinceMs - b.sinceMs);
+    return longest;
   }
 
   /**
@@ -186,9 +198,11 @@ export class Consumer<Item extends AnyChange> {
   #schedule(): void {
     if (this.#isOver) return;
     this.#timer = setTimeout(() => {
+      const startedMs = Date.now();
       this.#round = this.#runRound()
         .catch((thrown: unknown) => {
           const error = AtollError.from(thrown);
+          this.#roundOutage = { sinceMs: this.#roundOutage?.sinceMs ?? startedMs, error };
           if (!mayPass(error)) this.end(error);
         })
         .finally(() => this.#schedule());
@@ -211,6 +225,7 @@ export class Consumer<Item extends AnyChange> {
     }
     await this.#shareOut(stored.state, stored.contexts);
     this.#leaseEndsMs = startedAtMs + LEASE_MS;
+    this.#roundOutage = undefined;
     this.#wake();
   }
 

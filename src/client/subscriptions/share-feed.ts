@@ -14,7 +14,10 @@ import { LEASE_MS } from "./subscription-store.js";
 export type AnyChange = Pick<ChangeOf<Key>, "hlc" | "initial">;
 
 /** What is used of a watch of the share. */
-export type ShareWatch<Item> = Pick<Watch<Item>, "cutSinceMs" | "next" | "ready" | "return" | "token"> & {
+export type ShareWatch<Item> = Pick<
+  Watch<Item>,
+  "cutBy" | "cutSinceMs" | "next" | "ready" | "return" | "token"
+> & {
   readonly bookmark: Bookmark;
 };
 
@@ -31,6 +34,14 @@ export interface Progress {
   /** Since when there are changes that may not be acknowledged, in milliseconds since 1970. */
   readonly oldestMs?: number | undefined;
   readonly resyncs: number;
+}
+
+/** A time in which changes cannot be delivered. */
+export interface Outage {
+  /** In milliseconds since 1970. */
+  readonly sinceMs: number;
+  /** The latest failure. Undefined until an attempt has failed. */
+  readonly error: AtollError | undefined;
 }
 
 /** A change that was read and is not handed out yet. */
@@ -84,6 +95,8 @@ export class ShareFeed<Item extends AnyChange> {
   #resyncs: number;
   /** Since when no node serves the share, or existing values are delivered. Undefined if neither is so. */
   #behindSinceMs: number | undefined;
+  /** Of watches that have failed. It is over once a later watch is served. */
+  #failures: Outage | undefined;
 
   /** @param start how far the share's last consumer was */
   constructor(
@@ -107,6 +120,15 @@ export class ShareFeed<Item extends AnyChange> {
       oldestMs: Number.isFinite(sinceMs) ? sinceMs : undefined,
       resyncs: this.#resyncs,
     };
+  }
+
+  /** Undefined while a node serves the share, and once the share is being given back. */
+  get outage(): Outage | undefined {
+    if (this.#state !== "following") return undefined;
+    if (this.#watch === undefined) return this.#failures;
+    const { cutBy, cutSinceMs } = this.#watch;
+    if (cutSinceMs === undefined) return undefined;
+    return { sinceMs: this.#failures?.sinceMs ?? cutSinceMs, error: cutBy ?? this.#failures?.error };
   }
 
   /** Changes that are not acknowledged, with the one that was read ahead. */
@@ -167,6 +189,7 @@ export class ShareFeed<Item extends AnyChange> {
 
   #noteDelay(token: string | undefined): void {
     const isServed = this.#watch !== undefined && this.#watch.cutSinceMs === undefined;
+    if (isServed) this.#failures = undefined;
     if (isServed && token !== undefined && decodeStart(token).existing === undefined)
       this.#behindSinceMs = undefined;
     else this.#behindSinceMs ??= this.#watch?.cutSinceMs ?? Date.now();
@@ -199,6 +222,7 @@ export class ShareFeed<Item extends AnyChange> {
 
   #failed(error: AtollError): void {
     const token = this.#watch?.token;
+    this.#failures = { sinceMs: this.outage?.sinceMs ?? Date.now(), error };
     this.#watch = undefined;
     if (error.reason !== "RESYNC" && mayPass(error)) {
       // No change is on its way any more, and the next watch need not repeat what this one has delivered.

@@ -115,6 +115,19 @@ export class Subscription<Item extends AnyChange>
     return this.#begun;
   }
 
+  /**
+   * Since when the consumer cannot read some of its changes, or cannot store its position, in milliseconds since 1970. Undefined while it can
+   * do both. The consumer keeps trying, so this is how a program can tell a quiet bucket from a cluster that is out of reach.
+   */
+  get cutSinceMs(): number | undefined {
+    return this.#consumer.outage?.sinceMs;
+  }
+
+  /** The latest failure of that outage. Undefined while there is no outage, and until an attempt has failed. */
+  get cutBy(): AtollError | undefined {
+    return this.#consumer.outage?.error;
+  }
+
   next(): Promise<IteratorResult<Delivered<Item>, undefined>> {
     return this.#items.next();
   }

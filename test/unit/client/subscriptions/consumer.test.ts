@@ -168,7 +168,9 @@ class Log {
       return { done: true, value: undefined };
     };
     return {
-      cutSinceMs: undefined,
+      // A watch counts as cut off until a node has served it.
+      cutSinceMs: this.failure === undefined ? undefined : Date.now(),
+      cutBy: undefined,
       get token() {
         return tokenOf(passed);
       },
@@ -417,6 +419,24 @@ describe("a consumer", () => {
     expect(new Set(first.names)).toEqual(new Set(["a1", "a2", "a3"]));
     expect(store.shares.get(0)?.value).toMatchObject({ oldestMs: undefined, resyncs: 0 });
     await leave(first);
+  });
+
+  it.each(["store", "watches"])("says since when and why its %s failed, until that is over", async (part) => {
+    const reader = await join(store);
+    await pass(5_000);
+    expect(reader.consumer.outage).toBeUndefined();
+    const failedAtMs = Date.now();
+    store.isDown = part === "store";
+    if (part === "watches") log.failure = store.outage;
+    log.write(0, "a1");
+    await pass(30_000);
+    expect(reader.consumer.outage?.error).toBe(store.outage);
+    expect(Math.abs(Number(reader.consumer.outage?.sinceMs) - failedAtMs)).toBeLessThanOrEqual(2_000);
+    store.isDown = false;
+    log.failure = undefined;
+    await pass(2_000);
+    expect(reader.consumer.outage).toBeUndefined();
+    await leave(reader);
   });
 
   it.each([
