@@ -17,6 +17,7 @@ import { endProcess, findProcess, type RunningProcess, signalProcess, waitForPro
 import { builtPrograms, type Programs } from "./programs.js";
 import { probeNode } from "./readiness.js";
 import { roundTripMs } from "./regions.js";
+import { removedMembers } from "./removed-members.js";
 import { otherPortsFor, startFailure } from "./start-errors.js";
 import { holdingLock } from "./start-lock.js";
 import { startProcesses } from "./start-processes.js";
@@ -45,6 +46,8 @@ export interface ClusterStatus {
   readonly links: "running" | "stopped" | "direct";
   /** Directions between nodes that are cut. */
   readonly cut: readonly Direction[];
+  /** The ids of stopped nodes that the running ones know to be no members any more. */
+  readonly removed: readonly string[];
 }
 
 /**
@@ -130,11 +133,12 @@ export class LocalCluster {
   async status(): Promise<ClusterStatus> {
     this.#look();
     for (const { id } of this.nodes) checkAccess(this.#folder.node(id));
-    const nodes = Promise.all(this.nodes.map((node) => this.#nodeStatus(node)));
+    const probed = Promise.all(this.nodes.map((node) => this.#nodeStatus(node)));
     const isDirect = this.#cluster.links === null;
     const links = isDirect ? "direct" : (await this.#lacksLinks()) ? "stopped" : "running";
     const cut = links === "running" ? await this.#control().cuts() : [];
-    return { nodes: await nodes, links, cut };
+    const nodes = await probed;
+    return { nodes, links, cut, removed: await removedAmong(nodes) };
   }
 
   /** The cuts of a status in few words: `eu-west <-> us-east`, `eu-west-1 --> us-east`. */
@@ -319,4 +323,12 @@ export class LocalCluster {
       "this cluster was started with --direct: it has no links that could be cut. Start one without --direct.",
     );
   }
+}
+
+/** A removed node would otherwise look like one that can be started again. */
+async function removedAmong(nodes: readonly NodeStatus[]): Promise<string[]> {
+  const stopped = nodes.filter(({ state }) => state === "stopped");
+  if (stopped.length === 0) return [];
+  const removed = await removedMembers(nodes.filter(({ state }) => state === "ready"));
+  return stopped.map(({ id }) => id).filter((id) => removed.has(id));
 }

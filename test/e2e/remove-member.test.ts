@@ -68,6 +68,8 @@ it("removes a dead member, refuses it when it is back, and saves what only it ha
     `${GONE} was removed from the cluster by layout 2. The other members refused it, so it has stopped.`,
   );
   expect(await cluster.local.pid(GONE)).toBeUndefined();
+  const status = await atoll(["cluster", "status", "--data", cluster.local.dataDir]);
+  expect(status.stdout.match(/^.* is no member any more/gm)).toEqual([`${GONE} is no member any more`]);
   const twice = await remove(GONE, "--yes");
   expect([twice.code, twice.stderr]).toEqual([1, expect.stringContaining(`${GONE} was removed by layout 2`)]);
   const again = await atoll(["admin", "quarantine", "list", "--json", ...data]);

@@ -48,13 +48,14 @@ export function clusterCommand(programs?: Programs): Command {
       run(options, () => clusterUp(options, DEFAULT_DATA, (error) => fail(options, error), programs)),
     );
 
-  verb(command, "status", "show its nodes and what is cut").action((options: CommonOptions) =>
-    run(options, async () => {
-      const cluster = open(options);
-      const status = await cluster.status();
-      if (options.json) printDocument(clusterDocument(cluster, status));
-      else print(clusterTable(cluster, status));
-    }),
+  verb(command, "status", "show its nodes, which of them are no members any more, and what is cut").action(
+    (options: CommonOptions) =>
+      run(options, async () => {
+        const cluster = open(options);
+        const status = await cluster.status();
+        if (options.json) printDocument(clusterDocument(cluster, status));
+        else print(clusterTable(cluster, status));
+      }),
   );
 
   verb(command, "down", "stop it; without --data at `up`, its data goes too").action(

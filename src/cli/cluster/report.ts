@@ -23,6 +23,7 @@ export function clusterDocument(cluster: LocalCluster, status: ClusterStatus): o
     allowsDrills: cluster.allowsDrills,
     links: status.links,
     cut: status.cut,
+    removed: status.removed,
   };
 }
 
@@ -38,12 +39,16 @@ export function clusterTable(cluster: LocalCluster, status: ClusterStatus): stri
   ]);
   const table = tableLines(COLUMNS, rows);
   const cuts = cluster.describeCuts(status.cut).map((cut) => `cut: ${cut}`);
+  const removed = status.removed.map(
+    (id) =>
+      `${id} is no member any more; \`atoll cluster remove ${id}\` deletes its folder, with any writes that only it has`,
+  );
   const broken =
     status.links === "stopped"
       ? ["the links process does not run: no node reaches another until `cluster start NODE` brings it back"]
       : [];
   const drills = cluster.allowsDrills ? ["`atoll drill` may take parts of it away"] : [];
-  return [...table, ...drills, ...cuts, ...broken].join("\n");
+  return [...table, ...drills, ...cuts, ...removed, ...broken].join("\n");
 }
 
 function nodeDocument(node: NodeStatus): object {
