@@ -19,6 +19,9 @@ import type { Keyed } from "./types/keyed.js";
 export class AtollClient extends Buckets implements AsyncDisposable {
   readonly #view: ClusterView;
   readonly #dispatcher: Dispatcher;
+  /** Work on subscriptions that takes several calls. The dispatcher would refuse the later ones once it closes. */
+  readonly #unfinished = new Set<Promise<unknown>>();
+  #closed: Promise<void> | undefined;
 
   /** @internal Use `connect`. */
   constructor(view: ClusterView, dispatcher: Dispatcher) {
@@ -67,7 +70,8 @@ export class AtollClient extends Buckets implements AsyncDisposable {
         "bucket",
         `the bucket is ${given(bucket)}: give its handle, like db.register("orders")`,
       );
-    const place = { db: this, name, bucket, partitionCount: this.#view.partitionCount };
+    const beforeClose = (work: Promise<void>) => this.#beforeClose(work);
+    const place = { db: this, name, bucket, partitionCount: this.#view.partitionCount, beforeClose };
     return asksForBytes(options, SUBSCRIBE_OPTIONS)
       ? new Subscription(place, options, (watch) => bucket.watch({ ...watch, keys: "bytes" }))
       : new Subscription(place, options, (watch) => bucket.watch(watch));
@@ -75,7 +79,7 @@ export class AtollClient extends Buckets implements AsyncDisposable {
 
   /** Lists the subscriptions of the cluster by name, as this region knows them. */
   subscriptions(): Promise<SubscriptionInfo[]> {
-    return listSubscriptions(this);
+    return this.#beforeClose(listSubscriptions(this));
   }
 
   /**
@@ -83,7 +87,7 @@ export class AtollClient extends Buckets implements AsyncDisposable {
    * @throws AtollError INVALID_ARGUMENT for a wrong name
    */
   deleteSubscription(name: string): Promise<boolean> {
-    return removeSubscription(this, name);
+    return this.#beforeClose(removeSubscription(this, name));
   }
 
   /**
@@ -95,9 +99,19 @@ export class AtollClient extends Buckets implements AsyncDisposable {
     return dropBucket(this, bucket, deleted);
   }
 
-  /** Refuses further calls, waits for those under way, and closes the connections. Idempotent. */
+  /**
+   * Refuses further calls, waits for those under way, and closes the connections. It ends scans, watches, subscriptions and
+   * `dropBucket` with an error. Consumers that are leaving store their positions first. Idempotent.
+   */
   close(): Promise<void> {
-    return this.#dispatcher.close();
+    const close = () => this.#dispatcher.close();
+    this.#closed ??= this.#unfinished.size === 0 ? close() : Promise.allSettled(this.#unfinished).then(close);
+    return this.#closed;
+  }
+
+  #beforeClose<Result>(work: Promise<Result>): Promise<Result> {
+    this.#unfinished.add(work);
+    return work.finally(() => this.#unfinished.delete(work));
   }
 
   /** `close`, for `await using`. */

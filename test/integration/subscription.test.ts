@@ -217,3 +217,17 @@ describe("a subscription", () => {
     });
   });
 });
+
+it("a client that closes finishes its work on subscriptions first", async () => {
+  const another = () => connect({ endpoints: [server.addresses.client], timeoutMs: 20_000 });
+  const consuming = await another();
+  const abort = new AbortController();
+  await consuming.subscribe("index", consuming.register("orders"), { signal: abort.signal }).ready();
+  abort.abort();
+  await consuming.close();
+  expect(await db.subscriptions()).toMatchObject([{ name: "index", consumers: 0 }]);
+
+  const deleting = await another();
+  const [isDeleted] = await Promise.all([deleting.deleteSubscription("index"), deleting.close()]);
+  expect([isDeleted, await db.subscriptions()]).toEqual([true, []]);
+});

@@ -204,6 +204,8 @@ export class AdminClient implements AsyncDisposable {
       throw signal?.aborted ? AtollError.cancelled(signal.reason) : await this.#told(thrown);
     } finally {
       unheed?.();
+      // If `onProgress` has thrown, the node would go on with the repair.
+      call.cancel();
     }
   }
 

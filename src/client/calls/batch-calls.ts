@@ -8,7 +8,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import { given } from "../options/given.js";
 import { CALL_OPTIONS, checkOptions, PUT_MANY_OPTIONS } from "../options/option-names.js";
 import { type CallOptions, checkTtl, type Lifetime, type RequestOptions } from "../options/settings.js";
-import { type AddressedKey, type Key, keyBytes, listOf } from "../values/key.js";
+import { type AddressedKey, type Key, keptKey, keyBytes, listOf } from "../values/key.js";
 import { derivedRequestId, newRequestId } from "../values/request-id.js";
 import { type Codec, type EncodedValue, encodeValue } from "../values/value-codec.js";
 import { valueWritten, wireTtl, wireValue } from "../values/values.js";
@@ -53,7 +53,9 @@ export async function getMany(
   options: CallOptions,
 ): Promise<(kv.GetResponse__Output | AtollError)[]> {
   checkOptions(options, CALL_OPTIONS);
-  return calls.dispatcher.operation(calls.terms(options), (terms) => readMany(calls, keys, terms));
+  return calls.dispatcher.operation(calls.terms(options), (terms) =>
+    readMany(calls, keys.map(keptKey), terms),
+  );
 }
 
 async function readMany(
@@ -100,6 +102,7 @@ export async function putMany<T>(
   for (const entry of listed)
     if (typeof entry !== "object" || entry === null)
       throw AtollError.invalid("entries", `an entry is ${given(entry)}: give { key, value }`);
+  const keys = listed.map(({ key }) => key);
   const terms = calls.terms(options);
   const ttlMs = wireTtl(checkTtl(options));
   const replies = await runPrepared(
@@ -113,11 +116,7 @@ export async function putMany<T>(
         writeMethod(terms, ({ put }) => put),
       ),
   );
-  return pairResults(
-    listed.map(({ key }) => key),
-    replies,
-    (_key, reply) => putResult(valueWritten(reply)),
-  );
+  return pairResults(keys, replies, (_key, reply) => putResult(valueWritten(reply)));
 }
 
 /**

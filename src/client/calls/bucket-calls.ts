@@ -5,6 +5,7 @@
 import type { kv } from "../../wire/index.js";
 import { type CallTerms, readOptions, writeOptions } from "../connection/call-terms.js";
 import type { AttemptCall, AttemptCallback, AttemptOptions, NodeCalls } from "../connection/node-calls.js";
+import { AtollError } from "../errors/atoll-error.js";
 import {
   CALL_OPTIONS,
   checkOptions,
@@ -26,7 +27,7 @@ import {
 } from "../options/settings.js";
 import type { ReplyWithHeader } from "../routing/dispatched-call.js";
 import type { Dispatcher } from "../routing/dispatcher.js";
-import { type AddressedKey, checkBucket, type Key, type KeyType, keyBytes } from "../values/key.js";
+import { type AddressedKey, checkBucket, type Key, type KeyType, keptKey, keyBytes } from "../values/key.js";
 import { derivedRequestId, newRequestId } from "../values/request-id.js";
 import { SessionState } from "../values/session-state.js";
 import { type Codec, encodeValue, isAutoCodec } from "../values/value-codec.js";
@@ -114,6 +115,31 @@ export class BucketCalls {
       yield page.elements;
       pageToken = page.nextPageToken;
     } while (pageToken.length > 0);
+  }
+
+  /**
+   * Decodes the elements of a set or a map one by one. Key and options count as they are now, although nothing is read before
+   * the first element is asked for.
+   */
+  elements<Item>(
+    key: Key,
+    options: PageOptions,
+    decode: (element: kv.Element__Output, key: Key) => Item,
+  ): AsyncGenerator<Item, void, undefined> {
+    const isObject = typeof options === "object" && options !== null;
+    return this.#elements(keptKey(key), isObject ? { ...options } : options, decode);
+  }
+
+  async *#elements<Item>(
+    key: Key,
+    options: PageOptions,
+    decode: (element: kv.Element__Output, key: Key) => Item,
+  ): AsyncGenerator<Item, void, undefined> {
+    for await (const page of this.pages(key, [], options))
+      for (const element of page) {
+        if (options.signal?.aborted === true) throw AtollError.cancelled(options.signal.reason);
+        yield decode(element, key);
+      }
   }
 
   /** Gives all pages to `take`, in one operation. */

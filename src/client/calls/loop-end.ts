@@ -1,4 +1,5 @@
 /** Ends a scan or a watch: when its loop is left, or when the signal of its caller fires. */
+import { AtollError } from "../errors/atoll-error.js";
 import { onAbort } from "../options/on-abort.js";
 
 /**
@@ -46,6 +47,14 @@ export class LoopEnd {
   leave(): void {
     this.#isLeft = true;
     this.#controller.abort();
+  }
+
+  /**
+   * Call it before each item of a page, because the work on a whole page may take long.
+   * @throws AtollError CANCELLED if the signal of the caller has fired
+   */
+  throwIfAborted(): void {
+    if (this.#callers?.aborted === true) throw AtollError.cancelled(this.#callers.reason);
   }
 
   /** Waits for what `work` does, which has to end with `signal`. */

@@ -3,7 +3,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import { given, givenText } from "../options/given.js";
 import { checkOptions, type OptionNames, optionNames } from "../options/option-names.js";
 import { checkPageSize, type PageOptions } from "../options/settings.js";
-import { boundBytes, type Key } from "../values/key.js";
+import { boundBytes, type Key, keptKey } from "../values/key.js";
 import { decodeText } from "../values/utf8.js";
 import { plainBytes } from "../values/value-codec.js";
 import type { BucketCalls } from "./bucket-calls.js";
@@ -90,7 +90,7 @@ export class Scan<Row> implements AsyncIterableIterator<Row, undefined, void>, A
   ) {
     this.#given = options.pageToken;
     this.#end = new LoopEnd(options.signal);
-    this.#rows = this.#read(calls, options, isKeysOnly, read);
+    this.#rows = this.#read(calls, keptOptions(options), isKeysOnly, read);
   }
 
   /**
@@ -146,6 +146,7 @@ export class Scan<Row> implements AsyncIterableIterator<Row, undefined, void>, A
     try {
       for await (const { rows, nextPageToken } of this.#end.each(pages)) {
         for (const row of rows) {
+          this.#end.throwIfAborted();
           this.#reached = () => tokens.encode(row.key);
           yield read(row);
         }
@@ -161,6 +162,12 @@ export class Scan<Row> implements AsyncIterableIterator<Row, undefined, void>, A
     this.#reached = undefined;
     this.#given = null;
   }
+}
+
+/** A scan looks at its options only when its first row is asked for. The caller may have changed them by then. */
+function keptOptions(options: ScanOptions): ScanOptions {
+  const { end = "", prefix = "", start = "" } = options;
+  return { ...options, end: keptKey(end), prefix: keptKey(prefix), start: keptKey(start) };
 }
 
 /** Turns the bytes of a key into what the caller gets. */

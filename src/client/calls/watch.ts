@@ -158,7 +158,7 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
   }
 
   /**
-   * The token with which another watch of the same keys continues; pass it as `since`. It covers a change once the loop
+   * The token with which another watch of the same keys continues; pass it as `since`. It covers a change, or an existing value, once the loop
    * asks for the next one, or calls `ack`. If the loop was left before it had read all existing values, the next watch
    * delivers the rest of them first, and then the changes. Undefined until the watch has begun.
    */
@@ -250,8 +250,13 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
       await this.ready();
       if (this.#existing !== undefined) {
         for await (const { change, upTo } of this.#end.each(this.#existing)) {
-          this.#givenUpTo = upTo;
-          yield read(change);
+          this.#end.throwIfAborted();
+          const item = read(change);
+          this.#pass = () => {
+            this.#givenUpTo = upTo;
+          };
+          yield item;
+          this.ack();
         }
         await this.#turnToChanges();
       }
@@ -263,6 +268,7 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
         };
         if (changes.length === 0) passReply();
         for (const [at, change] of changes.entries()) {
+          this.#end.throwIfAborted();
           const item = read(change);
           this.#pass = () => {
             const step = steps[at];

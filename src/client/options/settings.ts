@@ -212,7 +212,7 @@ export function checkEndpoints(endpoints: readonly string[]): readonly string[] 
     );
   }
   for (const endpoint of endpoints) checkEndpoint(endpoint);
-  return endpoints;
+  return [...endpoints];
 }
 
 const HOST_AND_PORT = /^(\[[0-9a-fA-F:.]+\]|[^\s:/[\]]+):([0-9]{1,5})$/;

@@ -116,7 +116,7 @@ export class Consumer<Item extends AnyChange> {
    * @throws AtollError INVALID_ARGUMENT if the subscription follows another bucket, DATA_LOSS if its row cannot be read
    */
   async join(withExisting: boolean): Promise<void> {
-    if (this.#failure !== undefined) throw this.#failure;
+    if (this.#isOver) throw this.#failure ?? AtollError.cancelled(this.#ending.signal.reason);
     await this.#findOrMake(withExisting);
     try {
       await this.#runRound();

@@ -71,7 +71,9 @@ const PASSING: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /** What nodes answer to a token of another cluster, as after a restore, and to one that was damaged. */
-const TOKEN_REFUSED: ReadonlySet<ErrorCode> = new Set(["FAILED_PRECONDITION", "INVALID_ARGUMENT"]);
+function isTokenRefused({ code, reason }: AtollError): boolean {
+  return reason === "WRONG_CLUSTER" || code === "INVALID_ARGUMENT";
+}
 
 export function mayPass(error: AtollError): boolean {
   // A new watch reads the existing values in a session. The next one fails with RESYNC if its position is the cause.
@@ -208,12 +210,10 @@ export class ShareFeed<Item extends AnyChange> {
 
   async #pull(watch: ShareWatch<Item>): Promise<void> {
     try {
-      const { bookmark } = watch;
       const { done, value } = await watch.next();
       if (done === true || this.#state === "ended") return;
-      // A token covers an existing value at once, and a change only when the next one is asked for.
-      const before = value.initial ? bookmark : watch.bookmark;
-      this.#next = { item: value, writtenMs: writtenMs(value), before };
+      // The watch covers this change only when the next one is asked for.
+      this.#next = { item: value, writtenMs: writtenMs(value), before: watch.bookmark };
       this.#events.ready();
     } catch (thrown) {
       if (this.#state !== "ended") this.#failed(AtollError.from(thrown));
@@ -229,7 +229,7 @@ export class ShareFeed<Item extends AnyChange> {
       if (token !== undefined) this.#acknowledgements.reached(token);
       return;
     }
-    if (error.reason === "RESYNC" || (this.#hasToken && TOKEN_REFUSED.has(error.code))) {
+    if (error.reason === "RESYNC" || (this.#hasToken && isTokenRefused(error))) {
       this.#resyncs += 1;
       this.#acknowledgements.beginAnew();
       if (this.#state === "following") this.#begin();

@@ -54,6 +54,8 @@ interface Place {
   readonly name: string;
   readonly bucket: Pick<Keyed, "bucket" | "type">;
   readonly partitionCount: number;
+  /** Lets `close` of the client wait for this work, and returns it. */
+  readonly beforeClose: (work: Promise<void>) => Promise<void>;
 }
 
 /**
@@ -74,6 +76,7 @@ export class Subscription<Item extends AnyChange>
 {
   readonly #consumer: Consumer<Item>;
   readonly #withExisting: boolean;
+  readonly #beforeClose: Place["beforeClose"];
   readonly #items: AsyncGenerator<Delivered<Item>, undefined, void>;
   #begun: Promise<void> | undefined;
   #left: Promise<void> | undefined;
@@ -84,7 +87,7 @@ export class Subscription<Item extends AnyChange>
    * @throws AtollError INVALID_ARGUMENT for a wrong name
    */
   constructor(
-    { bucket, db, name, partitionCount }: Place,
+    { beforeClose, bucket, db, name, partitionCount }: Place,
     { signal, withExisting = false }: SubscribeOptions,
     open: OpenWatch<Item>,
   ) {
@@ -95,6 +98,7 @@ export class Subscription<Item extends AnyChange>
     };
     this.#consumer = new Consumer(name, new SubscriptionStore(db, name), target, open);
     this.#withExisting = withExisting;
+    this.#beforeClose = beforeClose;
     this.#items = this.#read();
     if (signal === undefined) return;
     const abort = (): void => {
@@ -111,7 +115,11 @@ export class Subscription<Item extends AnyChange>
    * @throws AtollError INVALID_ARGUMENT if the subscription follows another bucket
    */
   ready(): Promise<void> {
-    this.#begun ??= this.#consumer.join(this.#withExisting);
+    this.#begun ??= this.#consumer.join(this.#withExisting).catch((thrown: unknown) => {
+      // No loop may follow, and the signal would keep this subscription in memory.
+      this.#ignoreSignal();
+      throw thrown;
+    });
     return this.#begun;
   }
 
@@ -146,9 +154,8 @@ export class Subscription<Item extends AnyChange>
     // The generator alone would wait for the next change first.
     batches.return = async (value) => {
       this.#consumer.end();
-      const ended = await end(value);
       // A generator that has not begun does not run its `finally`.
-      await this.#leave();
+      const [ended] = await Promise.all([end(value), this.#leave()]);
       return ended;
     };
     return batches;
@@ -157,8 +164,7 @@ export class Subscription<Item extends AnyChange>
   /** Ends this consumer, and saves its position. A `next` that is waiting then resolves without a change. */
   async return(): Promise<IteratorResult<Delivered<Item>, undefined>> {
     this.#consumer.end();
-    const ended = await this.#items.return(undefined);
-    await this.#leave();
+    const [ended] = await Promise.all([this.#items.return(undefined), this.#leave()]);
     return ended;
   }
 
@@ -221,7 +227,7 @@ export class Subscription<Item extends AnyChange>
   }
 
   #leave(): Promise<void> {
-    this.#left ??= this.#finish();
+    this.#left ??= this.#beforeClose(this.#finish());
     return this.#left;
   }
 

@@ -148,10 +148,10 @@ export class AtollMap<Value, Cursor> extends Keyed<MapShown> {
    * Reads all leaves of one key in the order of their paths, and each member of its sets. It includes what the schema
    * does not name. Pages are fetched as they are used. Values are decoded by the encoding that is stored with them.
    */
-  async *entries(key: Key, options: PageOptions = {}): AsyncGenerator<MapEntry, void, undefined> {
-    const location = this.#location(key);
-    for await (const page of this.#calls.pages(key, [], options))
-      for (const element of page) yield entryOf({ ...location, path: element.path }, element);
+  entries(key: Key, options: PageOptions = {}): AsyncGenerator<MapEntry, void, undefined> {
+    return this.#calls.elements(key, options, (element, of) =>
+      entryOf({ ...this.#location(of), path: element.path }, element),
+    );
   }
 
   /** Removes everything at and below one place: `remove(key, (map) => map.address)`. */

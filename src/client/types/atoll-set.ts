@@ -76,10 +76,11 @@ export class AtollSet<Member extends Key = string> extends Keyed<SetShown<Member
    * Reads the members in the order of their bytes. Pages are fetched as they are used. This is no snapshot: changes in
    * the meantime may be included or not.
    */
-  async *members(key: Key, options: PageOptions = {}): AsyncGenerator<Member, void, undefined> {
-    const location = { bucket: this.bucket, key };
-    for await (const page of this.#calls.pages(key, [], options))
-      for (const { member } of page) yield this.#codec.decode(member, location);
+  members(key: Key, options: PageOptions = {}): AsyncGenerator<Member, void, undefined> {
+    const { bucket } = this;
+    return this.#calls.elements(key, options, ({ member }, of) =>
+      this.#codec.decode(member, { bucket, key: of }),
+    );
   }
 
   /** Removes all members that the node of this call knows. A very large set is cleared in steps. */

@@ -46,7 +46,8 @@ interface PreparedWrite {
 export function writesOf(build: (to: BatchWrites) => readonly Write[]): readonly Write[] {
   const isMade = (write: unknown): boolean => typeof write === "object" && write !== null && WRITE in write;
   const writes = typeof build === "function" ? build(new BatchWrites()) : undefined;
-  if (Array.isArray(writes) && writes.every(isMade)) return writes;
+  // The results are paired with this list later, when the caller may have gone on to use its own.
+  if (Array.isArray(writes) && writes.every(isMade)) return [...writes];
   throw AtollError.invalid(
     "build",
     'the callback of a batch must return a list of writes: (to) => [to.counter("views").add("home")]',

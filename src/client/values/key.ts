@@ -48,6 +48,11 @@ export function keyBytes(key: Key, what: "key" | "member" | "path" | ScanBound =
   throw AtollError.invalid(what, `the ${what} is ${given(key)}: use a string or a Uint8Array`);
 }
 
+/** For a key that is checked or sent later, when the caller may have gone on to use its array. */
+export function keptKey(key: Key): Key {
+  return types.isUint8Array(key) ? Buffer.from(key) : key;
+}
+
 /**
  * A bound of a range of keys. An empty one is no bound, as on the wire.
  * @throws AtollError INVALID_ARGUMENT

@@ -29,12 +29,24 @@ export const CALLING: readonly Mutant[] = [
   {
     name: "position-covers-what-is-ahead",
     rule: "watches",
-    why: "the token of a watch covers no value that the program has not got",
+    why: "the token of a watch covers no existing value whose work may not be done",
+    edits: [
+      {
+        file: "src/client/calls/watch.ts",
+        find: "this.#pass = () => {\n            this.#givenUpTo = upTo;\n          };",
+        replace: "this.#givenUpTo = upTo;",
+      },
+    ],
+  },
+  {
+    name: "closed-client-refuses-the-token",
+    rule: "watches",
+    why: "only nodes refuse the position of a subscription",
     edits: [
       {
         file: "src/client/subscriptions/share-feed.ts",
-        find: "value.initial ? bookmark : watch.bookmark",
-        replace: "watch.bookmark",
+        find: 'reason === "WRONG_CLUSTER" || code === "INVALID_ARGUMENT"',
+        replace: 'code === "FAILED_PRECONDITION" || code === "INVALID_ARGUMENT"',
       },
     ],
   },

@@ -254,11 +254,34 @@ describe("a watch", () => {
       expect(first.token).toBeUndefined();
       await first.ready();
       await take(first, given);
+      first.ack();
       await first.return();
       await using next = bucket.watch({ since: first.token });
       expect(await take(next, rest.length)).toEqual(rest);
       expect(node.watched.at(-1)?.resumeToken.toString()).toBe("t0");
     }
+  });
+
+  it("gives the existing value at which its loop has thrown again", async () => {
+    const { cluster, bucket } = await clusterOf(1);
+    cluster.node("eu-1").watches = [{ replies: [token("t0")] }, { replies: [token("t0")] }];
+    for (const key of ["k1", "k2", "k3"]) await bucket.put(key, "v");
+    const first = bucket.watch({ withExisting: true });
+    await take(first, 2);
+    await first.return();
+    await using next = bucket.watch({ since: first.token });
+    expect(await take(next, 1)).toEqual(["k2"]);
+  });
+
+  it.each([false, true])("ends amid a page when its signal fires, withExisting: %s", async (withExisting) => {
+    const { cluster, bucket } = await clusterOf(1);
+    for (const key of ["k1", "k2"]) await bucket.put(key, "v");
+    cluster.node("eu-1").watches = [{ replies: [token("t0"), changes(change("k1", 1), change("k2", 2))] }];
+    const abort = new AbortController();
+    const watch = bucket.watch({ withExisting, signal: abort.signal });
+    await take(watch, 1);
+    abort.abort();
+    await expect(watch.next()).rejects.toMatchObject({ code: "CANCELLED" });
   });
 
   it("shows no change after what exists that a node has read before it", async () => {
@@ -303,6 +326,7 @@ describe("a watch", () => {
       const watch = bucket.watch(since === undefined ? { withExisting: true } : { since });
       for (let left = 4; left > 0 && seen.at(-1) !== "last"; left--)
         seen.push((await watch.next()).value?.member ?? "");
+      watch.ack();
       await watch.return();
       since = watch.token;
     }

@@ -131,7 +131,7 @@ class Log {
     for (const wake of this.#waiting.splice(0)) wake();
   }
 
-  /** As a watch does it, its token passes an existing value at once, and a change only when the next one is asked for. */
+  /** As a watch does it, its token passes a change only when the next one is asked for. */
   readonly watch = (options: {
     readonly share?: { readonly index: number };
     readonly since?: string | undefined;
@@ -158,7 +158,6 @@ class Log {
       if (isOver || value === undefined) return { done: true, value: undefined };
       at += 1;
       given += 1;
-      if (withExisting) passed = at;
       return { done: false, value: { ...value, initial: isWhole } };
     };
     const end = async (): Promise<IteratorResult<Item, undefined>> => {
@@ -490,6 +489,15 @@ describe("a consumer", () => {
     await pass(5_000);
     expect(second.failure).toMatchObject({ reason: "WRONG_CLUSTER" });
     await leave(second);
+  });
+
+  it("keeps its position if the bucket is that of a closed client", async () => {
+    await leave(await join(store));
+    log.failure = new AtollError({ code: "FAILED_PRECONDITION", reason: undefined, message: "it is closed" });
+    const second = await join(store);
+    await leave(second);
+    expect(second.failure).toBe(log.failure);
+    expect(store.shares.get(0)?.value).toMatchObject({ resyncs: 0, token: tokenOf(0) });
   });
 
   it("fails if the row of its subscription is there and cannot be read, and says which it is", async () => {

@@ -1,4 +1,5 @@
 /** What a loop over a subscription is told, with the rows of the subscription in memory. */
+import { getEventListeners } from "node:events";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { AtollError, type SubscribeOptions } from "../../../../src/client/index.js";
 import { Consumer } from "../../../../src/client/subscriptions/consumer.js";
@@ -81,6 +82,22 @@ describe("a loop over a subscription", () => {
     });
     expect(await feed.next()).toEqual({ done: true, value: undefined });
   });
+});
+
+it("a subscription that was left does not begin", async () => {
+  const feed = await subscription();
+  await feed.return();
+  await expect(feed.ready()).rejects.toMatchObject({ code: "CANCELLED" });
+  expect(SubscriptionStore.prototype.read).not.toHaveBeenCalled();
+});
+
+it("a subscription that could not begin leaves no listener on its signal", async () => {
+  vi.spyOn(SubscriptionStore.prototype, "putConsumer").mockRejectedValue(NOT_ALLOWED);
+  const { signal } = new AbortController();
+  const feed = await subscription({ signal });
+  expect(getEventListeners(signal, "abort")).toHaveLength(1);
+  await expect(feed.ready()).rejects.toBe(NOT_ALLOWED);
+  expect(getEventListeners(signal, "abort")).toEqual([]);
 });
 
 it("a subscription to the name of a bucket is refused, as programs without types may ask for it", async () => {
