@@ -113,6 +113,7 @@ export type {
   VoteRequest,
 } from "./messages.js";
 export { BUCKETS_MAX } from "./messages.js";
+export { MSGPACK_DEPTH_MAX, msgpackFault } from "./msgpack-shape.js";
 export { beginPipelineFrame, PipelineItems, PipelineVersionError } from "./pipeline-frame.js";
 export {
   LEVELS,

@@ -7,7 +7,7 @@ import type { kv } from "../wire/index.js";
 import type { Present } from "./host/node-host.js";
 import type { Limits } from "./limits.js";
 import { pipelineCall } from "./pipeline/call.js";
-import { type Call, decodeCall } from "./requests/call.js";
+import { type Call, decodeCall, partitionsProblem } from "./requests/call.js";
 import type { SessionNode } from "./requests/call-session.js";
 import { callerOf } from "./requests/caller.js";
 import { isFailure } from "./requests/failure.js";
@@ -48,7 +48,9 @@ export function kvServiceHandlers(parts: KvServiceParts): kv.KvServiceHandlers {
   const callOf = (
     stream: ServerWritableStream<{ options: kv.RequestOptions__Output | null }, unknown>,
     remainingMs: number,
-  ): Call | Failure => decodeCall(stream.request.options, remainingMs, node, limits, callerOf(stream));
+  ): Call | Failure =>
+    partitionsProblem(node.layout) ??
+    decodeCall(stream.request.options, remainingMs, node, limits, callerOf(stream));
   return {
     Get: unary("Get", methods.Get),
     Put: unary("Put", methods.Put),

@@ -43,6 +43,7 @@ it("keeps values, keys and secrets out of the log, at its most talkative level",
   }
   const wrong = connect({ endpoints: [client], user: "ann", password: `${password}!` });
   await expect(wrong).rejects.toThrow("wrong");
+  await expect(connect({ endpoints: [client], user: token, password: "-" })).rejects.toThrow("wrong");
   await expect(connect({ endpoints: [client] })).rejects.toThrow("who you are");
   await server.stop();
   const log = await readFile(file, "utf8");

@@ -67,6 +67,9 @@ async function tracedSpans(work: () => Promise<void>): Promise<Traced> {
   const spans = exporter.getFinishedSpans();
   expect(new Set(spans.map((span) => span.spanContext().traceId)).size).toBe(1);
   expect(JSON.stringify(spans.map(({ attributes }) => attributes))).not.toMatch(/ann|secret/);
+  const ofNodes = spans.filter(({ name }) => /^(coordinate (put|get)|flush|replica)/.test(name));
+  // Receivers of Zipkin's format take only whole microseconds.
+  expect(ofNodes.filter(({ startTime: [, nanoseconds] }) => nanoseconds % 1_000 !== 0)).toEqual([]);
   const parentOf = (child: ReadableSpan | undefined): string | undefined =>
     spans.find((span) => span.spanContext().spanId === child?.parentSpanContext?.spanId)?.name;
   return {

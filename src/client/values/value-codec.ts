@@ -3,9 +3,9 @@
 import { Buffer } from "node:buffer";
 import { types } from "node:util";
 import { Packr } from "msgpackr";
+import { msgpackFault } from "../../codec/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { type KeyLocation, locationMetadata, locationText } from "./key.js";
-import { msgpackFault } from "./msgpack-shape.js";
 import { decodeText } from "./utf8.js";
 import { packable } from "./value-shape.js";
 

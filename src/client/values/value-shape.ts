@@ -5,7 +5,7 @@
  * deeper than what can be read.
  */
 import { types } from "node:util";
-import { DEPTH_MAX } from "./msgpack-shape.js";
+import { MSGPACK_DEPTH_MAX } from "../../codec/index.js";
 import { isWellFormed } from "./utf8.js";
 
 interface Part {
@@ -40,7 +40,8 @@ function valueFault(whole: unknown, found: { isForeign: boolean }): string | und
       if (types.isDate(value) || types.isUint8Array(value)) continue;
       if (!isPlainElsewhere(value)) return `${path} is ${nameOf(value)}; ${KEEPS}`;
     }
-    if (depth >= DEPTH_MAX) return `it is nested deeper than ${DEPTH_MAX}, or contains itself`;
+    if (depth >= MSGPACK_DEPTH_MAX)
+      return `it is nested deeper than ${MSGPACK_DEPTH_MAX}, or contains itself`;
     for (const [name, inner] of Object.entries(value)) {
       if (name === "__proto__")
         return `${path} has a field named __proto__, which no object can be read back with`;

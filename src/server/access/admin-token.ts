@@ -50,7 +50,8 @@ export class AdminToken {
     const hash = await this.#read();
     if (hash === undefined) return SECRETS_UNREADABLE;
     if (!isEqual(shown, hash)) return undefined;
-    return { ...ADMINISTRATOR, refusal: () => this.#refusalOf(shown) };
+    const refusal = (): Failure | undefined => this.#refusalOf(shown);
+    return { ...ADMINISTRATOR, signInProblem: refusal, refusal };
   }
 
   #refusalOf(shown: string): Failure | undefined {

@@ -70,7 +70,7 @@ export class JsonWebTokens {
       });
       const user = payload[userClaim];
       if (typeof user !== "string") return { fault: `its claim ${userClaim} is no text` };
-      return { user, endsAtMs: (payload.exp ?? 0) * 1_000 };
+      return { user, endsAtMs: ((payload.exp ?? 0) + CLOCK_TOLERANCE_S) * 1_000 };
     } catch (error) {
       // Claims are looked at only after the signature.
       if (error instanceof errors.JWTExpired) return { fault: "it has expired" };

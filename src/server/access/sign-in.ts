@@ -171,15 +171,17 @@ export class SignIn {
     const user = list.user(name);
     const hash = user?.passwordHash;
     const password = text.slice(colon + 1);
-    const who = `${name} ${credentials.address}`;
+    // A name may be as long as a header, and is remembered after a failure.
+    const who = `${sha256(name)} ${credentials.address}`;
     const attempt = { who, password, hash, listVersion: list.version };
     // A password that was right before costs nothing to check, and whoever guesses must not keep its user out.
     const isRight =
       this.#passwords.isKnown(password, hash) ||
       (await this.#attempts.run(who, () => this.#isRight(attempt)));
     if (typeof isRight === "object") return isRight;
+    // A name that no user has stays out of the log, because it may be a token or a password in the wrong field.
     if (user === undefined || hash === undefined || !isRight)
-      return this.#notInList(this.#refused(name, credentials));
+      return this.#notInList(this.#refused(user?.name, credentials));
     this.#failures.succeeded(who);
     return this.#signedIn(user, { kind: "password", hash });
   }
@@ -200,10 +202,12 @@ export class SignIn {
   }
 
   #maybeUser(name: string): Caller {
-    return new CertificateCaller(this.#anybody, () => {
-      const user = this.#parts.node.present.access?.user(name);
+    const { node } = this.#parts;
+    const findUser = (): Caller | undefined => {
+      const user = node.present.access?.user(name);
       return user && this.#signedIn(user, { kind: "certificate" });
-    });
+    };
+    return new CertificateCaller(this.#anybody, findUser, node);
   }
 
   #signedIn(user: User, proof: Proof): Caller {

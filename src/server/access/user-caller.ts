@@ -56,15 +56,19 @@ export class UserCaller implements Caller {
     return this.#proof.kind === "token" || this.#proof.kind === "jwt";
   }
 
-  refusal(verb: Verb, scope: Scope): Failure | undefined {
+  signInProblem(): Failure | undefined {
     const { absence, access: list } = this.#node.present;
     if (list === undefined) return absence ?? USERS_UNKNOWN;
     if (list !== this.#list || list.version !== this.#version) this.#look(list);
     if (this.#rights === undefined) return this.hasToken ? TOKEN_WITHDRAWN : SIGNED_OUT;
     if (this.#endsAtMs <= Date.now()) return TOKEN_EXPIRED;
-    const keyRefusal = this.#proof.kind === "jwt" ? this.#proof.keyRefusal() : undefined;
-    if (keyRefusal !== undefined) return keyRefusal;
-    if (this.#rights.allow(verb, scope)) return undefined;
+    return this.#proof.kind === "jwt" ? this.#proof.keyRefusal() : undefined;
+  }
+
+  refusal(verb: Verb, scope: Scope): Failure | undefined {
+    const problem = this.signInProblem();
+    if (problem !== undefined) return problem;
+    if (this.#rights?.allow(verb, scope) === true) return undefined;
     this.#audit.refused(this.user, verb, scope);
     return notAllowed(this.user, verb, scope);
   }

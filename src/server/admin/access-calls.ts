@@ -6,6 +6,7 @@ import {
   type AccessToken,
   EVERYTHING,
   endOfToken,
+  HeldRights,
   type Right,
   rightText,
   tokenIdOf,
@@ -28,6 +29,8 @@ const NAME = /^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$/;
 const PASSWORD_CHARACTERS = { least: 8, most: 256 };
 const NOTE_CHARACTERS_MAX = 200;
 const TOKEN_DAYS = { usual: 90, most: 3_650 };
+/** Far fewer than may wait to sign in, because hashes take their turns among the checks of passwords. */
+const HASHES_MAX = 32;
 const DAY_MS = 24 * 3_600_000;
 const ID_BYTES = 6;
 const SECRET_BYTES = 32;
@@ -75,6 +78,33 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
       node.present.changeAccess(made, changed, deadlineMs - performance.now());
     };
   };
+  /** The users whose new passwords wait for their hashes. */
+  const hashing = new Set<string>();
+  /**
+   * Without a password, the user has none.
+   * @param refusal is asked again after the hash, because an administrator may have shut the caller out meanwhile
+   */
+  const hashed = (
+    { password, user }: { readonly password: string; readonly user: string },
+    refusal: () => Failure | undefined,
+    answer: (failure: Failure) => void,
+    done: (hash: string | undefined) => void,
+  ): void => {
+    const problem = refusal() ?? passwordProblem(password);
+    if (problem !== undefined) return answer(problem);
+    if (password === "") return done(undefined);
+    if (hashing.has(user) || hashing.size >= HASHES_MAX) return answer(HASHES_WAIT);
+    hashing.add(user);
+    hashPassword(password)
+      .finally(() => hashing.delete(user))
+      .then(
+        (hash) => {
+          const late = refusal();
+          return late === undefined ? done(hash) : answer(late);
+        },
+        (error: unknown) => answer(internalFailure(error)),
+      );
+  };
   const changeRight =
     (kind: "grant" | "revoke"): AccessCalls["GrantRight"] =>
     (request, remainingMs, answer, caller) => {
@@ -98,7 +128,7 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
     ListUsers: (_request, _remainingMs, answer, caller) => {
       const { absence, access } = node.present;
       if (access === undefined) return answer(absence ?? USERS_UNKNOWN);
-      const seesAll = caller.refusal("admin", EVERYTHING) === undefined;
+      const seesAll = administers(caller, access);
       const users = access.users().filter(({ name }) => seesAll || name === caller.user);
       answer({
         users: users.map((user) => ({
@@ -112,16 +142,16 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
     AddUser: ({ name, password }, remainingMs, answer, caller) => {
       if (!NAME.test(name)) return answer(badRequest("name", "must be 1 to 64 of A-Z a-z 0-9 . _ @ -"));
       const change = changeFor(caller, remainingMs);
-      hashed(password, answer, (passwordHash) => {
+      const refusal = () => caller.refusal("admin", EVERYTHING);
+      hashed({ password, user: name }, refusal, answer, (passwordHash) => {
         const id = randomBytes(ID_BYTES).toString("hex");
         change({ kind: "add-user", user: { name, id, passwordHash } }, { of: name }, answer);
       });
     },
     SetPassword: ({ password, user }, remainingMs, answer, caller) => {
-      const refusal = refusalToChange(user, caller);
-      if (refusal !== undefined) return answer(refusal);
       const change = changeFor(caller, remainingMs);
-      hashed(password, answer, (passwordHash) =>
+      const refusal = () => refusalToChange(user, caller);
+      hashed({ password, user }, refusal, answer, (passwordHash) =>
         change({ kind: "set-password", user, passwordHash }, { of: user }, answer),
       );
     },
@@ -150,7 +180,7 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
     },
     RemoveToken: ({ id }, remainingMs, answer, caller) => {
       const refusal = isOwnToken(node.present.access, id, caller)
-        ? undefined
+        ? caller.signInProblem()
         : caller.refusal("admin", EVERYTHING);
       if (refusal !== undefined) return answer(refusal);
       changeFor(caller, remainingMs)({ kind: "remove-token", id }, { token: id }, answer);
@@ -160,7 +190,7 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
 
 /** Users change how they sign in themselves; but a token that has leaked must end, so it makes no other one. */
 function refusalToChange(user: string, caller: Caller): Failure | undefined {
-  if (user === caller.user && !caller.hasToken) return undefined;
+  if (user === caller.user && !caller.hasToken) return caller.signInProblem();
   const refusal = caller.refusal("admin", EVERYTHING);
   return user === caller.user && refusal?.reason === "NOT_ALLOWED" ? TOKENS_MAKE_NONE : refusal;
 }
@@ -175,18 +205,23 @@ function isOwnToken(list: AccessList | undefined, id: string, { user }: Caller):
   return owner !== undefined && user !== undefined && list?.user(user)?.id === owner;
 }
 
-/** Without a password, the user has none. */
-function hashed(
-  password: string,
-  answer: (failure: Failure) => void,
-  done: (hash: string | undefined) => void,
-): void {
-  const { least, most } = PASSWORD_CHARACTERS;
-  if (password === "") return done(undefined);
-  if (password.length < least || password.length > most)
-    return answer(badRequest("password", `must have ${least} to ${most} characters`));
-  hashPassword(password).then(done, (error: unknown) => answer(internalFailure(error)));
+/** It asks the list first, because the caller would write a refusal into the audit log. */
+function administers(caller: Caller, list: AccessList): boolean {
+  const user = caller.user === undefined ? undefined : list.user(caller.user);
+  if (user !== undefined && !new HeldRights(list.rightsOf(user)).allow("admin", EVERYTHING)) return false;
+  return caller.refusal("admin", EVERYTHING) === undefined;
 }
+
+function passwordProblem({ length }: string): Failure | undefined {
+  const { least, most } = PASSWORD_CHARACTERS;
+  if (length === 0 || (length >= least && length <= most)) return undefined;
+  return badRequest("password", `must have ${least} to ${most} characters`);
+}
+
+const HASHES_WAIT = failure(
+  "OVERLOADED",
+  "another password of this user, or those of many users, are being set; nothing was done: try again in a second",
+);
 
 function rightOf(given: admin.Right__Output | null): Right | Failure {
   const verb = given === null ? undefined : VERB_OF[given.verb];

@@ -5,6 +5,7 @@ import type { NodeApi, NotedConflict } from "../../node/index.js";
 import type { Failure } from "../../replication/index.js";
 import type { admin } from "../../wire/index.js";
 import { bucketProblem } from "../requests/address-decoding.js";
+import type { Caller } from "../requests/caller.js";
 import { badRequest } from "../requests/failure.js";
 
 const PAGE_SIZE_DEFAULT = 100;
@@ -21,9 +22,13 @@ const ENCODINGS: Readonly<Record<ValueEncoding, string>> = {
 export function listConflicts(
   node: Pick<NodeApi, "conflicts">,
   { bucket, isValuesShown, pageSize, pageToken, prefix }: admin.ListConflictsRequest__Output,
+  caller: Caller,
 ): admin.ListConflictsResponse | Failure {
   const problem = bucket === "" ? undefined : bucketProblem(bucket, "bucket");
   if (problem !== undefined) return problem;
+  // A refusal quotes the name of the bucket, so that name has to be checked first.
+  const refusal = caller.refusal("admin", { bucket, prefix });
+  if (refusal !== undefined) return refusal;
   if (pageSize > PAGE_SIZE_MAX) return badRequest("page_size", `${pageSize}; the limit is ${PAGE_SIZE_MAX}`);
   if (pageToken !== "" && !TOKEN.test(pageToken))
     return badRequest("page_token", "is not one of a list of conflicts");

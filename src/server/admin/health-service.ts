@@ -12,6 +12,7 @@ import {
   type HealthListResponse,
   healthService,
   type ServingStatus,
+  statusMessage,
 } from "../../wire/index.js";
 
 export class HealthService {
@@ -37,7 +38,10 @@ export class HealthService {
     const found = this.#statuses.get(request.service);
     if (found !== undefined) answer(null, { status: found });
     else
-      answer({ code: status.NOT_FOUND, details: `there is no service ${JSON.stringify(request.service)}` });
+      answer({
+        code: status.NOT_FOUND,
+        details: statusMessage(`there is no service ${JSON.stringify(request.service)}`),
+      });
   };
 
   readonly #watch: handleServerStreamingCall<HealthCheckRequest, HealthCheckResponse> = (watch) => {

@@ -17,7 +17,7 @@ import type { AuditLog } from "../access/audit-log.js";
 import type { HostedNode } from "../host/node-host.js";
 import type { Limits } from "../limits.js";
 import { bucketProblem } from "../requests/address-decoding.js";
-import { clusterProblem } from "../requests/call.js";
+import { clusterProblem, partitionsProblem } from "../requests/call.js";
 import { callerOf } from "../requests/caller.js";
 import { badRequest, isFailure } from "../requests/failure.js";
 import { clusterMark, decodePositions } from "../requests/position-token.js";
@@ -139,7 +139,7 @@ function decodePlan(
   { layout }: Pick<HostedNode, "layout">,
   limits: Pick<Limits, "keyBytes">,
 ): PartitionReadPlan | Failure {
-  const stray = clusterProblem(clusterId, layout);
+  const stray = partitionsProblem(layout) ?? clusterProblem(clusterId, layout);
   if (stray !== undefined) return stray;
   if (partition >= layout.partitionCount)
     return badRequest("partition", `${partition}; the cluster has ${layout.partitionCount}, from 0 on`);

@@ -134,8 +134,7 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
     ),
     ListConflicts: unary<admin.ListConflictsRequest__Output, admin.ListConflictsResponse>(
       "ListConflicts",
-      (request, _remainingMs, answer, caller) =>
-        answer(caller.refusal("admin", request) ?? listConflicts(node.present, request)),
+      (request, _remainingMs, answer, caller) => answer(listConflicts(node.present, request, caller)),
     ),
     RemoveMember: changing<admin.RemoveMemberRequest__Output, admin.RemoveMemberResponse>(
       "RemoveMember",

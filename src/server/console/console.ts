@@ -6,6 +6,7 @@ import { DataType } from "../../crdt/index.js";
 import type { Page } from "../admin/http.js";
 import { askCluster } from "../admin/status/cluster-reports.js";
 import type { HostedNode } from "../host/node-host.js";
+import { bucketProblem } from "../requests/address-decoding.js";
 import { type Caller, refusalOf } from "../requests/caller.js";
 import { isFailure } from "../requests/failure.js";
 import { clusterView } from "./cluster-view.js";
@@ -65,6 +66,8 @@ export class Console {
     const [type, bucket, key] = [TYPES.get(query.get("type") ?? ""), query.get("bucket"), query.get("key")];
     if (type === undefined || !bucket || !key)
       return page(html`<p class="bad">Name a type, a bucket and a key.</p>`.text, {}, 400);
+    const problem = bucketProblem(bucket, "bucket");
+    if (problem !== undefined) return page(html`<p class="bad">${problem.message}</p>`.text, {}, 400);
     const address = { type, bucket, key: Buffer.from(key) };
     const refusal = refusalOf(caller, { kind: "get", address, element: [] });
     if (refusal !== undefined) return page(html`<p class="bad">${refusal.message}</p>`.text, {}, 403);

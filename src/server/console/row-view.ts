@@ -1,6 +1,7 @@
 /** What one replica has in one row, as HTML: each value with the time and the name of its write. */
 import { unpack } from "msgpackr";
 import { actorIncarnation, actorMember, hlcWallMs } from "../../causality/index.js";
+import { msgpackFault } from "../../codec/index.js";
 import { DataType, type LiveDot, type Reading, readingOf, ValueEncoding } from "../../crdt/index.js";
 import { type Html, html } from "./html.js";
 
@@ -71,8 +72,9 @@ function shownText(text: string | undefined, data: Buffer): string {
     : shown;
 }
 
-/** Undefined for bytes that are none. */
+/** Undefined for bytes that are no standard MessagePack. With the decoder's extensions, a few bytes could keep the node busy for minutes. */
 function unpacked(data: Buffer): string | undefined {
+  if (msgpackFault(data) !== undefined) return undefined;
   try {
     return JSON.stringify(unpack(data), (_name, value: unknown) =>
       typeof value === "bigint" ? String(value) : value,

@@ -68,6 +68,14 @@ export function clusterProblem(asked: string, { clusterId, version }: Layout): F
   );
 }
 
+/**
+ * Nobody knows the number of partitions before the first node has started. A stream that chose its partitions then would miss the others
+ * once the node serves it.
+ */
+export function partitionsProblem({ version }: Layout): Failure | undefined {
+  return version === 0 ? notStarted() : undefined;
+}
+
 /** Hands an operation to the node, inside the session of its call, if the caller may do that. */
 export function run(
   node: Pick<NodeApi, "execute">,

@@ -24,13 +24,15 @@ export interface Caller {
   readonly hasToken: boolean;
   /** Undefined where users have no limits. */
   readonly meter: Meter | undefined;
+  /** Why what the caller has signed in with does not count at present. Undefined if it does. */
+  signInProblem(): Failure | undefined;
   /** Why a request is refused. Undefined if it may be served. */
   refusal(verb: Verb, scope: Scope): Failure | undefined;
 }
 
 /** May do everything: a client where nobody has to sign in, or the administrator of the configuration. */
 export function trustedCaller(user: string | undefined, meter?: Meter): Caller {
-  return { user, hasToken: false, meter, refusal: () => undefined };
+  return { user, hasToken: false, meter, signInProblem: () => undefined, refusal: () => undefined };
 }
 
 /** Why the caller may not do this, or not now. */

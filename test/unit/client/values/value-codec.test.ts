@@ -2,8 +2,8 @@ import fc from "fast-check";
 import { pack } from "msgpackr";
 import { describe, expect, it } from "vitest";
 import type { Codec } from "../../../../src/client/index.js";
-import { DEPTH_MAX, msgpackFault } from "../../../../src/client/values/msgpack-shape.js";
 import { autoCodec, decodeValue, encodeValue } from "../../../../src/client/values/value-codec.js";
+import { MSGPACK_DEPTH_MAX, msgpackFault } from "../../../../src/codec/index.js";
 import { FakeCluster } from "../fake-cluster.js";
 
 const auto = autoCodec<unknown>();
@@ -74,13 +74,13 @@ describe("the codec of a bucket that names none", () => {
     ["an invalid date", new Date(Number.NaN)],
     ["a lone surrogate", "a\ud800"],
     ["a cycle", cycle()],
-    ["too deep a value", nested(DEPTH_MAX + 1)],
+    ["too deep a value", nested(MSGPACK_DEPTH_MAX + 1)],
   ])("refuses %s with INVALID_ARGUMENT", (_what, bad) => {
     expect(() => encodeValue(auto, bad, "b")).toThrow(expect.objectContaining({ code: "INVALID_ARGUMENT" }));
   });
 
   it("takes a value as deep as it can read", () => {
-    const deep = nested(DEPTH_MAX);
+    const deep = nested(MSGPACK_DEPTH_MAX);
     expect(auto.decode(auto.encode(deep))).toEqual(deep);
   });
 });

@@ -58,6 +58,25 @@ it("wait while the node has users that it has not confirmed, unless they show no
   expect(callerOf()).not.toHaveProperty("reason");
 });
 
+it("wait on a stream that is open, too, if the next node of the server has such users", async () => {
+  const present = { access: undefined, hasOldUsers: false, mayLackUsers: false };
+  const signIn = new SignIn({
+    config: { isRequired: false, adminTokenFile: undefined, jwt: undefined },
+    nodeId: "eu-1",
+    node: { present },
+    audit: new AuditLog(SILENT),
+    limits: new RateLimits({ operations: undefined, bytes: undefined }),
+  });
+  const ann = await signIn.callerOf({
+    authorization: undefined,
+    certificateName: "ann",
+    address: "10.0.0.1",
+  });
+  if (isFailure(ann)) throw new Error(ann.message);
+  present.hasOldUsers = true;
+  expect(ann.refusal("write", KEYS)).toMatchObject({ reason: "NOT_READY" });
+});
+
 it("are not refused for a header that was meant for a proxy, as long as nobody could sign in", async () => {
   const access = new AccessList();
   const config = { isRequired: false, adminTokenFile: undefined, jwt: undefined };

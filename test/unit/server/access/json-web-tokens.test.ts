@@ -89,7 +89,8 @@ describe("a token of an issuer", () => {
     const { tokens } = await checking(await written(ofAnotherKind, await generateKeyPair("ES256"), ours));
     expect(await tokens.userOf(await tokenOf())).toMatchObject({
       user: "ann",
-      endsAtMs: (NOW_S + 3_600) * 1_000,
+      // The leeway of five seconds holds for a caller that is signed in, too.
+      endsAtMs: (NOW_S + 3_605) * 1_000,
     });
     expect(await tokens.userOf(await tokenOf({}, others))).toEqual(UNSIGNED);
   });

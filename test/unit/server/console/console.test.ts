@@ -1,8 +1,9 @@
 import { runInNewContext } from "node:vm";
+import { Packr } from "msgpackr";
 import { describe, expect, it } from "vitest";
 import { actorOf, hlcAt } from "../../../../src/causality/index.js";
 import { encodeRowKey, mapElement, type RowKey } from "../../../../src/codec/index.js";
-import { DataType, type LiveDot } from "../../../../src/crdt/index.js";
+import { DataType, type LiveDot, ValueEncoding } from "../../../../src/crdt/index.js";
 import type { ReplicaCopy } from "../../../../src/node/index.js";
 import { describeSelf, encodeReport } from "../../../../src/server/admin/status/member-report.js";
 import { Console } from "../../../../src/server/console/console.js";
@@ -58,6 +59,18 @@ function openConsole(copies: readonly ReplicaCopy[] = [], showsKeysToUsersOnly =
 }
 
 describe("the console", () => {
+  it("shows MessagePack that points into itself as bytes, and takes no name that a bucket cannot have", async () => {
+    const shared = ["twice"];
+    const data = new Packr({ structuredClone: true }).pack([shared, shared]);
+    const written = dot("");
+    const packed = { ...written, payload: { ...written.payload, encoding: ValueEncoding.msgpack, data } };
+    const open = openConsole([
+      { nodeId: "eu-1", region: "eu", state: "read", rows: new Map([[ROW, [packed]]]) },
+    ]);
+    expect((await open("/console/key", "type=register&bucket=b&key=k")).body).toContain(data.toString("hex"));
+    expect((await open("/console/key", `type=register&bucket=${"b".repeat(65)}&key=k`)).code).toBe(400);
+  });
+
   it("is a page that may load nothing, with a script that the policy knows", async () => {
     const { body, headers, type } = await openConsole()("/console");
     expect(type).toMatch(/^text\/html/);

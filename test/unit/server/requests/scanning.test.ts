@@ -66,6 +66,12 @@ async function partitionsRead(prefix: string): Promise<number[]> {
 }
 
 describe("a scan", () => {
+  it("is refused before the node knows its partitions, also if it names no cluster", async () => {
+    const node = new FakeNode({ ...fakeLayout(), version: 0, partitionCount: 1 }, 0, () => undefined);
+    const stream = (await serve(node)).scan({ type: "DATA_TYPE_REGISTER", bucket: BUCKET });
+    await expect(stream.toArray()).rejects.toThrow("this node is starting");
+  });
+
   it("reads all partitions, and with a whole {tag} in its prefix the one that has all such keys", async () => {
     const { partitionCount } = fakeLayout();
     const all = Array.from({ length: partitionCount }, (_, partition) => partition);

@@ -2,10 +2,10 @@
  * Checks MessagePack before it is decoded. A stored value may come from anyone who can reach the cluster, and the
  * decoder trusts its input: it recurses without a limit, and some of its extensions define classes, point into other
  * values or compile readers. So a value is walked once, without recursion, and refused unless it is one whole value, no
- * deeper than `DEPTH_MAX`, of standard MessagePack: the only extensions are timestamps and the encoder's own
+ * deeper than `MSGPACK_DEPTH_MAX`, of standard MessagePack: the only extensions are timestamps and the encoder's own
  * `undefined` and large integers.
  */
-export const DEPTH_MAX = 128;
+export const MSGPACK_DEPTH_MAX = 128;
 
 const EXTENSION_TIMESTAMP = 0xff;
 const EXTENSION_UNDEFINED = 0x00;
@@ -80,7 +80,7 @@ export function msgpackFault(data: Uint8Array): string | undefined {
       const children = (form.values + length) * form.each;
       // Each value takes a byte at least, so a lying length is refused before anything is allocated for it.
       if (children > data.length - at) return "it ends in the middle of an array or map";
-      if (open.length > DEPTH_MAX) return `it is nested deeper than ${DEPTH_MAX}`;
+      if (open.length > MSGPACK_DEPTH_MAX) return `it is nested deeper than ${MSGPACK_DEPTH_MAX}`;
       open.push(children);
       continue;
     }
