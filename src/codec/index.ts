@@ -112,7 +112,7 @@ export type {
   VoteReply,
   VoteRequest,
 } from "./messages.js";
-export { BUCKETS_MAX } from "./messages.js";
+export { BUCKETS_MAX, SIBLING_BYTES_MAX } from "./messages.js";
 export { MSGPACK_DEPTH_MAX, msgpackFault } from "./msgpack-shape.js";
 export { beginPipelineFrame, PipelineItems, PipelineVersionError } from "./pipeline-frame.js";
 export {

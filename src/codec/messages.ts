@@ -556,6 +556,9 @@ interface DrainReply {
 /** A search for buckets ends with this many, each type counted by itself. Nodes and the CLI know by this length that a list was cut off. */
 export const BUCKETS_MAX = 10_000;
 
+/** A put leaves no more than this in all siblings of a key together, because they are sent in one message. */
+export const SIBLING_BYTES_MAX = 3 * 1024 * 1024;
+
 /** Asks a member which buckets it has. It answers with a report. */
 interface ContentsRequest {
   readonly type: "contents-request";

@@ -1,4 +1,5 @@
 /** `atoll admin init`, `whoami`, `user` and `token`: who may use the cluster, and what for. */
+
 import { randomBytes } from "node:crypto";
 import { Command, InvalidArgumentError } from "commander";
 import type { AccessAdmin, AccessChanged, Right, User, Verb } from "../../client/index.js";
@@ -6,6 +7,7 @@ import { ANY_NODE, addEndpointOptions, type EndpointOptions } from "../client-op
 import { withAnyAdmin } from "../client-session.js";
 import { failed, printDocument } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
+import { parseOnlyPrefix } from "../scope-options.js";
 import { tableLines } from "../table.js";
 
 const VERBS: readonly Verb[] = ["read", "write", "admin"];
@@ -142,7 +144,7 @@ export function userCommand(): Command {
       .argument("<NAME>", "the user")
       .argument("<VERB>", "read, write or admin", parseVerb)
       .option("--bucket <B>", "only for this bucket")
-      .option("--prefix <TEXT>", "only for its keys that begin with this")
+      .option("--prefix <TEXT>", "only for its keys that begin with this", parseOnlyPrefix)
       .addHelpText("after", rightHelp(kind))
       .action((name: string, asked: Verb, options: RightOptions) =>
         change(options, async (access) => {

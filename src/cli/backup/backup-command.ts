@@ -1,4 +1,5 @@
 /** `atoll backup`: makes backups of a running cluster, and looks into them. */
+
 import { isAbsolute, relative, resolve } from "node:path";
 import { Command, Option } from "commander";
 import {
@@ -10,6 +11,7 @@ import {
 import { withBackupClient } from "../client-session.js";
 import { EXIT, printDocument, usageError } from "../failure.js";
 import { packageVersion } from "../package-version.js";
+import { parseOnlyBucket } from "../scope-options.js";
 import { counted, duration, sizeText } from "../table.js";
 import { forgottenParts, lackLines, unheardText } from "./backup-gaps.js";
 import { backupLines, listLines, momentLine, summaryOf, unheardBy } from "./backup-text.js";
@@ -117,7 +119,7 @@ function createCommand(): Command {
     .summary("back up a running cluster")
     .argument("<DIR>", "a folder that is empty or does not exist; - is stdout")
     .option("--since <DIR>", "an earlier backup: take only what changed since then")
-    .option("--bucket <B>", "only this bucket")
+    .option("--bucket <B>", "only this bucket", parseOnlyBucket)
     .option("--prefix <P>", "only keys that begin with this")
     .addOption(KEY_FILE)
     .addHelpText("after", CREATE_HELP);

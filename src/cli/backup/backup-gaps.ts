@@ -95,10 +95,10 @@ export function lackLines(moment: BackupMoment | undefined, path: string): reado
   return (moment?.lacks ?? []).map(({ at, folder, isUnsure = false }) => {
     const name = isFollowed ? `moment ${at}` : `backup ${join(path, folder)} (${at})`;
     const advice = isFollowed
-      ? `Restore them with --at ${at}, or copy the folder, before --keep is over`
-      : "Keep that backup, and restore them from it";
+      ? `restore them with --at ${at}, or copy the folder, before --keep is over`
+      : "keep that backup, and restore them from it";
     const end = isFollowed ? "--keep is over and the backup is renewed" : "you take a backup without --since";
-    return `the earlier ${name} ${isUnsure ? "may have" : "has"} writes that this one lacks: the replicas that were read afterwards were behind it, as after the loss of a region. ${advice}. Restored writes are new ones, so this warning stays until ${end}`;
+    return `the earlier ${name} ${isUnsure ? "may have" : "has"} writes that this one lacks: the replicas that were read afterwards were behind it, as after the loss of a region. If that region is only cut off and comes back, there is nothing to do. If it is lost: ${advice}. Restored writes are new ones, so this warning stays until ${end}`;
   });
 }
 

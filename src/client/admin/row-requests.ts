@@ -1,4 +1,5 @@
 /** Makes the writes that put rows of a backup back. Pure: rows in, items of a batch out. */
+import { SIBLING_BYTES_MAX } from "../../codec/index.js";
 import type { admin, kv } from "../../wire/index.js";
 import { ITEM_OVERHEAD_BYTES } from "../calls/batch-calls.js";
 import { AtollError } from "../errors/atoll-error.js";
@@ -119,7 +120,8 @@ function writesOf(given: RowToRestore, nowMs: number): Joined | { writes: RowWri
         const ttlMs = ttlOf(value.expiresAtMs, nowMs);
         return ttlMs === undefined ? [] : putOf(given, address, { value, ttlMs, place });
       });
-      return writes.length === 0 ? undefined : { writes };
+      // A row has its newest sibling first. That one is written last, so that it gets the highest stamp again.
+      return writes.length === 0 ? undefined : { writes: writes.reverse() };
     }
     case "DATA_TYPE_COUNTER":
       return countOf(given, address, { path: [], counter: row.counter, expiresAtMs: row.expiresAtMs }, nowMs);
@@ -231,11 +233,19 @@ function ttlOf(expiresAtMs: string, nowMs: number): string | undefined {
   return leftMs > 0 ? String(leftMs) : undefined;
 }
 
-/** Why a node refuses to add the count of the row at once, as a restore has to. Undefined: it takes the row. */
-export function countRefusal({
+/** Why every cluster refuses the writes that would put the row back, whatever its settings are. Undefined: it may take them. */
+export function foreseenRefusal({
   counter,
   element,
-}: Pick<admin.PartitionRow__Output, "counter" | "element">): AtollError | undefined {
+  values,
+}: Pick<admin.PartitionRow__Output, "counter" | "element" | "values">): AtollError | undefined {
+  // Regions that were apart may each have put siblings up to the limit.
+  if (values.length > 1 && values.reduce((bytes, { data }) => bytes + data.length, 0) > SIBLING_BYTES_MAX)
+    return new AtollError({
+      code: "FAILED_PRECONDITION",
+      reason: "TOO_MANY_SIBLINGS",
+      message: `siblings of more than ${SIBLING_BYTES_MAX} bytes together cannot be brought back by puts`,
+    });
   if (Number.isSafeInteger(Number(element?.counter ?? counter))) return undefined;
   return new AtollError({
     code: "OUT_OF_RANGE",

@@ -113,6 +113,8 @@ async function writeInRounds(
     let failure: AtollError | undefined;
     const failed: RowWrite[] = [];
     for (const { error, write } of await writeAll(dispatcher, terms, pending, inDoubt)) {
+      // This says nothing about the row. The restore stops, and can go on with other credentials or rights.
+      if (error.code === "UNAUTHENTICATED" || error.code === "PERMISSION_DENIED") throw error;
       if (mayPass(error)) {
         if (error.maybeApplied) inDoubt.add(write);
         if (failure === undefined || isOverLimit(failure)) failure = error;

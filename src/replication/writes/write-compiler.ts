@@ -13,7 +13,7 @@ import {
   hlcWallMs,
   INCARNATION_MAX,
 } from "../../causality/index.js";
-import { CodecError, decodeToken, encodeRowKey, type RowKey } from "../../codec/index.js";
+import { CodecError, decodeToken, encodeRowKey, type RowKey, SIBLING_BYTES_MAX } from "../../codec/index.js";
 import {
   compileDelete,
   compileEdit,
@@ -46,8 +46,6 @@ export interface RowIntent {
  */
 const TOKEN_AHEAD_MAX_MS = 60 * 60 * 1000;
 const NOTHING: Covers = { covers: () => false };
-/** The limit for all siblings of a key together, because they are sent in one message. */
-const SIBLING_BYTES_MAX = 3 * 1024 * 1024;
 
 const OTHER_SIDE = failure(
   "NOT_READY",

@@ -22,15 +22,17 @@ export async function openChain(
   // What was merged is removed soon, and the merged backup has its id: so all of them are looked into first.
   if (isGeneration(basename(dirname(resolve(folder.path)))))
     for (const path of await besides(folder.path)) await learnId(path, known);
+  const others = async (): Promise<readonly string[]> => [...bases, ...(await besides(folder.path))];
+  /** The partitions of which a backup of the chain has all rows. */
+  const whole = new Set<number>();
   let next: BackupFolder | undefined = folder;
   while (next !== undefined) {
     const backup = await openBackup(next, key);
     chain.push(backup);
     const { parts, since } = backup.manifest;
-    const isWhole = since === null || parts.every(({ partition }) => partsOf(chain, partition) !== undefined);
-    next = isWhole
-      ? undefined
-      : await findBackup(since, next.path, [...bases, ...(await besides(folder.path))], known);
+    for (const { holds, partition } of parts) if (holds === "full") whole.add(partition);
+    const isWhole = since === null || parts.every(({ partition }) => whole.has(partition));
+    next = isWhole ? undefined : await findBackup(since, next.path, others, known);
   }
   return chain;
 }
@@ -45,8 +47,7 @@ export async function missingBase(
 ): Promise<string | undefined> {
   if (since === null || known.has(since.id) || parts.every(({ holds }) => holds === "full")) return undefined;
   try {
-    const others = await besides(source.path);
-    await findBackup(since, source.path, others, { ids: new Map(), replaced: new Set() });
+    await findBackup(since, source.path, () => besides(source.path), { ids: new Map(), replaced: new Set() });
     return undefined;
   } catch (thrown) {
     if (thrown instanceof CommandFailure) return thrown.message;
@@ -80,16 +81,19 @@ interface KnownFolders {
   readonly replaced: Set<string>;
 }
 
+/** @param others is asked only if the backup is not where it was, because a long chain has many neighbours */
 async function findBackup(
   { folder, id }: { readonly folder: string; readonly id: string },
   from: string,
-  others: readonly string[],
+  others: () => Promise<readonly string[]>,
   known: KnownFolders,
 ): Promise<BackupFolder> {
-  for (const path of [resolve(from, folder), ...others]) {
+  const isAt = async (path: string): Promise<boolean> => {
     await learnId(path, known);
-    if (known.ids.get(path) === id && !known.replaced.has(path)) return new BackupFolder(path);
-  }
+    return known.ids.get(path) === id && !known.replaced.has(path);
+  };
+  if (await isAt(resolve(from, folder))) return new BackupFolder(resolve(from, folder));
+  for (const path of await others()) if (await isAt(path)) return new BackupFolder(path);
   throw failed(
     `${from} builds on the backup ${id}, which was in ${folder} and is not there`,
     "Put it beside this one, or name its folder with --base.",

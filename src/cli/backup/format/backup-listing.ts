@@ -3,9 +3,16 @@ import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { CommandFailure, failed } from "../../failure.js";
 import { isFileError } from "../long-run.js";
-import { BackupFolder, isUnfinished } from "./backup-files.js";
+import { BackupFolder } from "./backup-files.js";
 import { isGeneration } from "./followed-folder.js";
-import { type BackupMoment, MANIFEST, type Manifest, PROGRESS, peekManifest } from "./manifest.js";
+import {
+  type BackupMoment,
+  hasLostManifest,
+  MANIFEST,
+  type Manifest,
+  PROGRESS,
+  peekManifest,
+} from "./manifest.js";
 import { momentsOf } from "./moments.js";
 
 /** What a list shows of a backup. There may be hundreds, so the parts are left out. */
@@ -146,9 +153,7 @@ async function manifestIn(path: string): Promise<Manifest | LostBackup | undefin
   try {
     const names = await files.names();
     if (names.includes(MANIFEST)) return await peekManifest(files);
-    const isBegun = names.some((name) => name === PROGRESS || isUnfinished(name));
-    const isBackup = names.some((name) => name.startsWith("segment-"));
-    if (!isBackup || isBegun) return undefined;
+    if (!hasLostManifest(names)) return undefined;
     return { folder: path, message: `${path} has parts of a backup, and its ${MANIFEST} is missing` };
   } catch (thrown) {
     if (isFileError(thrown)) {

@@ -11,11 +11,11 @@
  * Everything in there is a backup that `verify`, `list` and `restore` take by itself, and only what has a manifest is one: so
  * what a killed program leaves behind is never taken for a part of it.
  */
-import { rename, rm, stat } from "node:fs/promises";
+import { realpath, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { failed } from "../../failure.js";
 import { BackupFolder } from "./backup-files.js";
-import { MANIFEST, type Manifest } from "./manifest.js";
+import { hasLostManifest, MANIFEST, type Manifest } from "./manifest.js";
 
 /** Says who keeps the backup current. */
 export const FOLLOW_LOG = "follow.jsonl";
@@ -72,6 +72,18 @@ export class FollowedFolder {
     return found.sort();
   }
 
+  /** The backups of a generation that were finished, and whose manifests are gone. */
+  async withoutManifests(generation: string): Promise<readonly string[]> {
+    const found: string[] = [];
+    for (const name of await new BackupFolder(join(this.path, generation)).names())
+      if (
+        (name === WHOLE || INCREMENT.test(name)) &&
+        hasLostManifest(await this.backup(generation, name).names())
+      )
+        found.push(name);
+    return found;
+  }
+
   backup(generation: string, name: string): BackupFolder {
     return new BackupFolder(join(this.path, generation, name));
   }
@@ -91,13 +103,16 @@ export class FollowedFolder {
     return `moments-${compact(new Date(startedAt))}-${count}`;
   }
 
-  /** What a program that was killed had begun to make or to remove. An unfinished whole backup goes on. */
+  /** What a program that was killed had begun to make or to remove. An unfinished whole backup goes on, and a lost manifest can be copied back. */
   async removeLeftovers(): Promise<void> {
     for (const name of await this.files.names()) if (REMOVED.test(name)) await this.#remove(name);
     for (const generation of await this.generations()) {
-      const whole = new Set(await this.backups(generation));
+      const kept = new Set([
+        ...(await this.backups(generation)),
+        ...(await this.withoutManifests(generation)),
+      ]);
       for (const name of await new BackupFolder(join(this.path, generation)).names())
-        if (INCREMENT.test(name) && !whole.has(name)) await this.#remove(join(generation, name));
+        if (INCREMENT.test(name) && !kept.has(name)) await this.#remove(join(generation, name));
     }
   }
 
@@ -122,7 +137,7 @@ export class FollowedFolder {
 
   /** A restore from it is under way, or was interrupted not long ago: it finds its files by their names. */
   async isBeingRestored(): Promise<boolean> {
-    const path = resolve(this.path);
+    const path = await realpath(this.path).catch(() => resolve(this.path));
     const folders = [dirname(path), path, ...(await this.generations()).map((name) => join(path, name))];
     for (const folder of folders)
       for (const name of await new BackupFolder(folder).names()) {

@@ -1,7 +1,7 @@
 /** The manifest of a backup: what it consists of and what it covers. docs/formats.md describes it. */
 import * as z from "zod";
-import { failed } from "../../failure.js";
-import type { BackupSource } from "./backup-files.js";
+import { CommandFailure, EXIT, failed } from "../../failure.js";
+import { type BackupSource, isUnfinished } from "./backup-files.js";
 import { BackupSeal, CIPHER, keyIdOf, peekDocument } from "./backup-seal.js";
 
 export const MANIFEST = "manifest.json";
@@ -138,7 +138,7 @@ export async function openBackup(source: BackupSource, key: Buffer | undefined):
   const seal = sealFor(text, source.path, key);
   const manifest = Manifest.safeParse(seal.openDocument(text));
   if (manifest.success) return { source, seal, manifest: manifest.data };
-  throw damaged(source.path);
+  throw new DamagedManifest(source.path);
 }
 
 /** What the manifest says, for a list. Of an encrypted one, nobody has checked whether it is true. */
@@ -150,7 +150,7 @@ export async function peekManifest(source: BackupSource): Promise<Manifest> {
   checkFormat(body, source.path);
   const manifest = Manifest.safeParse(body);
   if (manifest.success) return manifest.data;
-  throw damaged(source.path);
+  throw new DamagedManifest(source.path);
 }
 
 async function readManifest(source: BackupSource): Promise<string> {
@@ -170,7 +170,7 @@ async function readManifest(source: BackupSource): Promise<string> {
 
 function checkFormat(body: unknown, path: string): z.infer<typeof Peeked> {
   const peeked = Peeked.safeParse(body);
-  if (!peeked.success) throw damaged(path);
+  if (!peeked.success) throw new DamagedManifest(path);
   if (peeked.data.format > FORMAT)
     throw failed(
       `the backup in ${path} has format ${peeked.data.format}, and this version reads up to ${FORMAT}`,
@@ -185,7 +185,7 @@ export function sealFor(text: string, path: string, key: Buffer | undefined): Ba
   if (encryption === null && key !== undefined)
     throw failed(
       `the backup in ${path} is not encrypted, and so nobody can tell who made it`,
-      "If that is right, leave out --key-file.",
+      "If that is right, leave out --key-file. For an encrypted backup, begin a whole one in a new folder.",
     );
   if (encryption !== null && key === undefined)
     throw failed(`the backup in ${path} is encrypted with key ${encryption.keyId}: name it with --key-file`);
@@ -196,11 +196,21 @@ export function sealFor(text: string, path: string, key: Buffer | undefined): Ba
   return new BackupSeal(id, key);
 }
 
-function damaged(path: string): Error {
-  return failed(
-    `the ${MANIFEST} of ${path} is damaged, or somebody has changed it`,
-    "Copy it again from where the backup is kept.",
-  );
+export class DamagedManifest extends CommandFailure {
+  constructor(path: string) {
+    super({
+      exitCode: EXIT.failed,
+      code: "FAILED",
+      message: `the ${MANIFEST} of ${path} is damaged, or somebody has changed it`,
+      advice: "Copy it again from where the backup is kept.",
+    });
+  }
+}
+
+/** Whether the files of a folder are those of a backup that was finished, without its manifest. One that is being made or removed has a mark. */
+export function hasLostManifest(names: readonly string[]): boolean {
+  const isMarked = names.some((name) => name === MANIFEST || name === PROGRESS || isUnfinished(name));
+  return !isMarked && names.some((name) => name.startsWith("segment-"));
 }
 
 /** What a backup has of a partition. */

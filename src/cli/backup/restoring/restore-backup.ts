@@ -173,6 +173,12 @@ async function beginOrGoOn(options: RestoreOptions): Promise<Run> {
   const noted = (await readLog(progress.files, progress.name)) ?? [];
   const [first, ...rest] = await readEntries(noted, seal, progress.files, progress.name);
   const head = HeadLine.safeParse(first).data;
+  // The head and its owner come first, and only the last line can have been cut off.
+  if (head?.backups.includes(newest) === true && noted.length > rest.length + 3)
+    throw failed(
+      `${file} is damaged, so nobody can tell which counters and siblings are restored already`,
+      "Drop the restored buckets, and remove that file: the restore then begins anew.",
+    );
   const isSame =
     head?.clusterId === fresh.clusterId &&
     head.selection === fresh.selection &&
@@ -301,7 +307,14 @@ class Restore {
   /** Takes note of the rows that a piece names, and writes none. */
   async #learn(step: Step, seen: RowIdentities | undefined): Promise<void> {
     const piece = await this.#read(step);
-    if (piece instanceof DamagedSegment) return;
+    if (piece instanceof DamagedSegment) {
+      if (this.#damaged.has(piece.path)) return;
+      // Nobody could tell which older rows its rows have replaced, and their counts would be added on top.
+      throw failed(
+        `${piece.message}, and rows of it are restored already, so it cannot be left out`,
+        "Copy it again from where the backup is kept. Or drop the restored buckets and remove the progress file: the restore then begins anew.",
+      );
+    }
     for (const { bytes } of this.#batches(piece, step, seen)) bytesDone(bytes);
   }
 

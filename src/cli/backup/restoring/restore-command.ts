@@ -1,5 +1,6 @@
 /** `atoll restore`: puts a backup into a cluster. */
-import { access, constants, mkdtemp, rm } from "node:fs/promises";
+
+import { access, constants, mkdtemp, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { addAbortSignal } from "node:stream";
@@ -16,6 +17,7 @@ import { confirmTyped } from "../../confirm-removal.js";
 import { inCommandTerms } from "../../data/command-terms.js";
 import { textOrBytes } from "../../data/json-value.js";
 import { CommandFailure, EXIT, failed, printDocument, usageError } from "../../failure.js";
+import { parseOnlyBucket } from "../../scope-options.js";
 import { counted, duration, wholeNumber } from "../../table.js";
 import { KEY_FILE } from "../backup-command.js";
 import { lackLines, unheardNow, unheardText } from "../backup-gaps.js";
@@ -83,9 +85,9 @@ export function restoreCommand(): Command {
       'go back to this time: 14:02, "2026-12-20 14:02:30" or 2026-12-20T14:02:30Z; DIR may be a folder of several backups',
       (text) => parseRestoreTime(text),
     )
-    .option("--bucket <B>", "only this bucket")
+    .option("--bucket <B>", "only this bucket", parseOnlyBucket)
     .option("--prefix <P>", "only keys that begin with this")
-    .option("--as-bucket <C>", "restore the bucket under this name")
+    .option("--as-bucket <C>", "restore the bucket under this name", parseOnlyBucket)
     .option("--as-prefix <Q>", "replace the beginning of the keys with this")
     .option(
       "--base <DIR>",
@@ -255,7 +257,8 @@ async function progressOfStdin(): Promise<string> {
  */
 async function noteReading(folder: string): Promise<{ end(isDone: boolean): Promise<void> } | undefined> {
   if (folder === "-") return undefined;
-  const path = resolve(folder);
+  // The command that keeps it current looks beside the folder itself, and not beside a link to it.
+  const path = await realpath(folder).catch(() => resolve(folder));
   const isFollowed =
     isGeneration(basename(dirname(path))) || (await new BackupFolder(path).names()).some(isGeneration);
   if (!isFollowed) return undefined;

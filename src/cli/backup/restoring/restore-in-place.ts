@@ -20,7 +20,7 @@ import type {
   RowRefusal,
   RowToRestore,
 } from "../../../client/backup.js";
-import { countRefusal, decodeRows, splitFrame } from "../../../client/backup.js";
+import { decodeRows, foreseenRefusal, splitFrame } from "../../../client/backup.js";
 import { SUBSCRIPTION_BUCKET } from "../../../codec/index.js";
 import { failed } from "../../failure.js";
 import { BackupSeal } from "../format/backup-seal.js";
@@ -276,7 +276,7 @@ class InPlace {
           const state = keys.get(name) ?? { now: 0n, before: 0n };
           state.before += found?.content ?? 0n;
           keys.set(name, state);
-          const error = found && countRefusal(row);
+          const error = found && foreseenRefusal(row);
           if (error !== undefined) refusals.set(name, { ...addressOf(row), rows: 1, error });
         }
       }
@@ -333,7 +333,8 @@ class InPlace {
       },
       take: async (frame) => {
         for (const batch of splitFrame(frame, BATCH_ROWS, BATCH_BYTES)) {
-          for (const row of decodeRows(batch)) take(row);
+          // What is not in the backup is deleted, so both sides have to go by the same selection.
+          for (const row of decodeRows(batch)) if (selection.take(row) !== undefined) take(row);
           await batchTaken();
         }
         bytesDone(frame.length);

@@ -23,12 +23,15 @@ export class RowSelection {
   readonly prefix: Buffer;
   readonly #asPrefix: Buffer;
 
-  /** @throws CommandFailure for a new name without an old one */
+  /** @throws CommandFailure for a new name without an old one, and for an empty prefix that is not replaced */
   constructor({ asBucket, asPrefix, bucket, prefix }: SelectionOptions) {
     if (asBucket !== undefined && bucket === undefined)
       throw usageError("--as-bucket says how the bucket of --bucket is to be called: name that, too");
     if (asPrefix !== undefined && prefix === undefined)
       throw usageError("--as-prefix says what replaces the beginning in --prefix: name that, too");
+    // It may come from a variable that is not set. In place, all keys would lose what was written since.
+    if (prefix === "" && asPrefix === undefined)
+      throw usageError("--prefix is empty: for all keys, leave it out");
     this.bucket = bucket;
     this.#asBucket = asBucket;
     this.prefix = Buffer.from(prefix ?? "");

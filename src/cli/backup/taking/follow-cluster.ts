@@ -26,7 +26,13 @@ import {
 import { BackupSeal, keyIdOf } from "../format/backup-seal.js";
 import { FOLLOW_LOG, FollowedFolder, WHOLE } from "../format/followed-folder.js";
 import { lockLog, refuseOwned } from "../format/log-lock.js";
-import { type BackupMoment, type Manifest, openBackup } from "../format/manifest.js";
+import {
+  type BackupMoment,
+  DamagedManifest,
+  MANIFEST,
+  type Manifest,
+  openBackup,
+} from "../format/manifest.js";
 import { momentsOf, unheardIn } from "../format/moments.js";
 import { ProgressLog } from "../format/progress-log.js";
 import { DamagedSegment } from "../format/segment-reading.js";
@@ -150,19 +156,41 @@ class Follower {
   /** The newest chain that has a whole backup, or a new one. */
   async #firstChain(): Promise<Chain> {
     const generations = await this.#folder.generations();
+    let isDamaged = false;
     for (const generation of generations.toReversed()) {
-      if (!(await this.#folder.backups(generation)).includes(WHOLE)) continue;
-      const { manifest } = await openBackup(this.#folder.backup(generation, WHOLE), this.#options.key);
-      this.#refuseOther(manifest);
-      const chain = await this.#wholeChain(generation);
+      const whole = await this.#wholeOf(generation);
+      isDamaged ||= whole === "damaged";
+      if (typeof whole === "string") continue;
+      // Behind a damaged one, an older chain can still tell whose folder this is.
+      this.#refuseOther(whole);
+      const chain = isDamaged ? undefined : await this.#wholeChain(generation);
       if (chain === undefined) break;
       this.#last = momentsOf(chain.base.manifest).at(-1);
       return chain;
     }
     const newest = generations.at(-1);
-    const isBegun = newest !== undefined && !(await this.#folder.backups(newest)).includes(WHOLE);
+    const isBegun = newest !== undefined && !(await this.#hasFinishedWhole(newest));
     const generation = isBegun ? newest : this.#folder.newGeneration(new Date());
     return chainOf(generation, await this.#take(generation, WHOLE, undefined));
+  }
+
+  async #hasFinishedWhole(generation: string): Promise<boolean> {
+    const found = [await this.#folder.backups(generation), await this.#folder.withoutManifests(generation)];
+    return found.flat().includes(WHOLE);
+  }
+
+  /** @throws CommandFailure if the key does not fit */
+  async #wholeOf(generation: string): Promise<Manifest | "unfinished" | "damaged"> {
+    if (!(await this.#hasFinishedWhole(generation))) return "unfinished";
+    const files = this.#folder.backup(generation, WHOLE);
+    try {
+      return (await openBackup(files, this.#options.key)).manifest;
+    } catch (thrown) {
+      const isLost = (await files.size(MANIFEST)) === undefined;
+      if (!(thrown instanceof CommandFailure && (isLost || thrown instanceof DamagedManifest))) throw thrown;
+      this.#options.onTrouble(`${thrown.message}. So a new whole backup is taken`);
+      return "damaged";
+    }
   }
 
   /** Undefined: one of its backups is damaged. What there is stays as it is, and nothing more is built on it. */

@@ -2,7 +2,7 @@
 
 import { failed } from "../../failure.js";
 import { type FollowedFolder, WHOLE } from "../format/followed-folder.js";
-import { type Manifest, openBackup } from "../format/manifest.js";
+import { MANIFEST, type Manifest, openBackup } from "../format/manifest.js";
 import { momentsOf } from "../format/moments.js";
 import { segmentFault } from "../format/segment-reading.js";
 import type { BackupBase } from "./create-backup.js";
@@ -55,7 +55,10 @@ function endOf(manifest: Manifest): number {
   return Date.parse(momentsOf(manifest).at(-1)?.at ?? "");
 }
 
-/** The chain as it is on the disk: from the whole backup on, each that builds on the one before. */
+/**
+ * The chain as it is on the disk: from the whole backup on, each that builds on the one before.
+ * @throws CommandFailure if one of its backups is damaged or missing
+ */
 export async function readChain(
   folder: FollowedFolder,
   generation: string,
@@ -82,6 +85,13 @@ export async function readChain(
     chain.links.push(last);
     chain.base = { manifest: await read(last.name), folder: `../${last.name}` };
   }
+  const lost = (await folder.withoutManifests(generation)).find((name) => !replaced.has(name));
+  if (lost !== undefined)
+    throw failed(`the ${MANIFEST} of ${folder.backup(generation, lost).path} is missing`);
+  const reached = new Set(chain.links);
+  const orphan = left.find((link) => !reached.has(link));
+  if (orphan !== undefined)
+    throw failed(`${folder.backup(generation, orphan.name).path} builds on a backup that is missing`);
   return chain;
 }
 

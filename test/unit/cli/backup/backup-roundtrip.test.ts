@@ -190,6 +190,39 @@ describe("increments", () => {
     },
   );
 
+  /** A restore of counters that have all changed in an increment, stopped once some of them are written. */
+  async function stoppedRestore() {
+    const old = new FakeBackupCluster("old");
+    const [first, second] = [new MemoryFiles("one"), new MemoryFiles("two")];
+    const keys = Array.from({ length: 40 }, (_, number) => `c${number}`);
+    old.write(...keys.map((key) => counter(key, 5)));
+    const full = await createBackup(options(old, first));
+    old.write(...keys.map((key) => counter(key, 10)));
+    await createBackup(options(old, second, { base: { manifest: full, folder: "../one" } }));
+    const chain = await Promise.all([second, first].map((files) => openBackup(files, undefined)));
+    const terms = restoring(new FakeBackupCluster("new"), chain);
+    const home = new MemoryFiles("home");
+    const again = { ...terms, progress: { ...terms.progress, files: home } };
+    const kept = [...first.files].map(([name, file]) => [name, Buffer.from(file)] as const);
+    for (const { name } of full.segments) first.damage(name);
+    await expect(restoreBackup(again)).rejects.toThrow("is damaged");
+    for (const [name, file] of kept) first.files.set(name, file);
+    return { again, home, second };
+  }
+
+  test("cannot be left out once rows of them are restored, because older counts would be added", async () => {
+    const { again, second } = await stoppedRestore();
+    for (const name of second.files.keys()) if (name.startsWith("segment-")) second.damage(name);
+    await expect(restoreBackup({ ...again, isDamageSkipped: true })).rejects.toThrow("cannot be left out");
+  });
+
+  test("are not restored further by a progress file that is damaged before its last line", async () => {
+    const { again, home } = await stoppedRestore();
+    const lines = String(home.files.get("backup.restore")).split("\n");
+    home.files.set("backup.restore", Buffer.from(lines.toSpliced(2, 0, "{").join("\n")));
+    await expect(restoreBackup(again)).rejects.toThrow("backup.restore is damaged");
+  });
+
   test("need nothing older than rows that were taken whole", async () => {
     const { chain, old } = await chained(true);
     expect(chain[1]?.manifest.parts.every(({ holds }) => holds === "full")).toBe(true);

@@ -49,6 +49,17 @@ test("a row that has lost some of its siblings counts as refused, and once", asy
   expect(outcome.refused).toHaveLength(1);
 });
 
+test("a right that is lacking ends the restore, and does not count as a refusal of the row", async () => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  cluster
+    .node("eu-1")
+    .itemErrors.set("u1", { code: 7, message: "no right", reason: "ERROR_REASON_NOT_ALLOWED" });
+  const client = await connectBackup({ endpoints: cluster.nodes.map(({ address }) => address) });
+  onTestFinished(() => client.close());
+  const rows = [{ row: decoded(register("u1", "Ada")), name: "0" }];
+  await expect(client.restore(rows, { ...PATIENCE, isRepeated: false })).rejects.toThrow("no right");
+});
+
 /** Takes some writes a second, and refuses the others. */
 class RateLimit extends Map<string, kv.ItemError> {
   readonly #perSecond: number;

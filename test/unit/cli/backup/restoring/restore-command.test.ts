@@ -1,4 +1,5 @@
 /** Which moment `atoll restore` chooses, what it says, and how it exits. */
+import { symlinkSync } from "node:fs";
 import { expect, test, vi } from "vitest";
 import { BackupFolder } from "../../../../../src/cli/backup/format/backup-files.js";
 import { BackupSeal } from "../../../../../src/cli/backup/format/backup-seal.js";
@@ -58,6 +59,29 @@ test("an interrupted restore goes on at its moment, although the backup has late
 
   session.cluster = new FakeBackupCluster("newer");
   expect((await session.run("restore", live)).stderr).toBe(`Restores ${later}.\n`);
+});
+
+test.each(["--bucket", "--prefix"])("--in-place with an empty %s touches nothing", async (flag) => {
+  const session = new FakeSession();
+  session.cluster.write(register("a", "1"));
+  await takeMoment(session.cluster, session.path("live"));
+  session.cluster.write(register("new", "1"));
+  const rows = session.cluster.rows();
+  const { code } = await session.run("restore", session.path("live"), "--in-place", "--yes", flag, "");
+  expect([code, session.cluster.rows()]).toEqual([2, rows]);
+});
+
+test("a restore through a link keeps the follower from removing its files", async () => {
+  const session = new FakeSession();
+  session.cluster.write(register("a", "1"));
+  await takeMoment(session.cluster, session.path("live"));
+  symlinkSync(session.path("live"), session.path("newest"));
+  session.cluster = new FakeBackupCluster("new");
+  session.cluster.before = () => {
+    throw AtollError.invalid("row", "the cluster fails");
+  };
+  await session.run("restore", session.path("newest"));
+  expect(await new FollowedFolder(session.path("live")).isBeingRestored()).toBe(true);
 });
 
 test.each(["--yes", "--dry-run"])("--in-place %s exits with 4 while a region is not heard", async (flag) => {

@@ -298,6 +298,7 @@ test("a first backup that was interrupted goes on, and what a killed program lef
   const torn = join(folder, generation, "moment-20990101T000000000Z");
   mkdirSync(torn);
   writeFileSync(join(torn, "segment-00001.atoll"), "half of it");
+  writeFileSync(join(torn, "progress.jsonl"), "");
   mkdirSync(join(folder, `removed-${generation}`));
   await changing.follow(folder, (taken) => taken === 3);
   expect(existsSync(torn)).toBe(false);
@@ -306,22 +307,38 @@ test("a first backup that was interrupted goes on, and what a killed program lef
     expect(await restoredAt(folder, Date.parse(at)), at).toEqual(rows);
 });
 
-test("a damaged increment keeps nobody from going on: a new whole backup is taken", async () => {
+test.each([
+  ["moment", "damaged"],
+  ["moment", "lost"],
+  ["whole", "damaged"],
+  ["whole", "lost"],
+])("a %s whose manifest is %s stays as it is, and a new whole backup is taken", async (kind, harm) => {
   const folder = newFolder();
   const changing = new Changing();
   await changing.follow(folder, (taken) => taken === 2);
   const [generation = ""] = readdirSync(folder);
-  const [increment = ""] = readdirSync(join(folder, generation)).filter((name) => name !== "whole");
-  const manifest = join(folder, generation, increment, "manifest.json");
+  const name = readdirSync(join(folder, generation)).findLast((each) => each.startsWith(kind)) ?? "";
+  const manifest = join(folder, generation, name, "manifest.json");
   const kept = readFileSync(manifest);
-  writeFileSync(manifest, "{");
+  if (harm === "lost") rmSync(manifest);
+  else writeFileSync(manifest, "{");
   const { troubles } = await changing.follow(folder, (taken) => taken === 2);
-  expect(troubles).toEqual([expect.stringContaining(`${increment} is damaged`)]);
+  expect(troubles).toEqual([expect.stringMatching(`${name} .*a new whole backup is taken`)]);
   // Once it is copied back, no moment is lost.
   writeFileSync(manifest, kept);
   expect(changing.states.size).toBe(4);
   for (const [at, rows] of changing.states)
     expect(await restoredAt(folder, Date.parse(at)), at).toEqual(rows);
+});
+
+test("nothing more is built on a chain that lacks an increment", async () => {
+  const folder = newFolder();
+  const changing = new Changing();
+  await changing.follow(folder, (taken) => taken === 2);
+  const [generation = ""] = readdirSync(folder);
+  rmSync(join(folder, generation, readdirSync(join(folder, generation))[0] ?? ""), { recursive: true });
+  const { troubles } = await changing.follow(folder, (taken) => taken === 1);
+  expect(troubles).toEqual([expect.stringContaining("builds on a backup that is missing")]);
 });
 
 test("nothing more is built on a backup whose segment is cut short", async () => {
