@@ -111,7 +111,7 @@ export function addBucketOptions(command: Command, timeoutMs = DEFAULT_TIMEOUT_M
 export function addRoutingOptions(command: Command, timeoutMs = DEFAULT_TIMEOUT_MS): Command {
   addRegionOption(command).option(
     "--consistency <C>",
-    `${CONSISTENCY_LEVELS.join(", ")}, or a number of replicas (default: that of the bucket, and else LOCAL_QUORUM)`,
+    `${CONSISTENCY_LEVELS.join(", ")}, or a number of replicas (default: LOCAL_QUORUM, or for keys that are named the level of the bucket)`,
     parseConsistency,
   );
   return addEndpointOptions(command, timeoutMs);

@@ -217,7 +217,7 @@ const ADVICE: Partial<Record<ErrorReason, string>> = {
   QUORUM_TIMEOUT: "Give it more time with --timeout, or ask for a lower --consistency.",
   NOT_READY: "Try again in a moment, or name another node with --endpoint.",
   DRAINING: "Name another node with --endpoint.",
-  OVERLOADED: "Try again with less load.",
+  OVERLOADED: "Try again later, or with less load.",
   STORAGE_FAILED: "The node's log tells what its disk said.",
   ROW_DAMAGED:
     "It heals from the other replicas, or is given up if none has it: try again, or ask for a higher --consistency.",

@@ -141,9 +141,14 @@ const EXIT_CODES = `
 Exit codes: 0 ok, 1 failed, 2 usage, 3 not found, 4 unavailable.
 With --json there is one JSON document on stdout; messages go to stderr.`;
 
+/** Node.js puts that character in the place of all bytes of an argument that are no UTF-8. */
+const NOT_UTF8 =
+  "warning: an argument has the character U+FFFD. If it was given in another encoding than UTF-8, different keys and values become the same\n";
+
 /** Runs the command line; resolves with the exit code. Never rejects. */
 export async function runProgram(args: readonly string[]): Promise<ExitCode> {
   beginCommand();
+  if (args.some((arg) => arg.includes("\ufffd"))) process.stderr.write(NOT_UTF8);
   try {
     const program = await buildProgram(args);
     await program.parseAsync(args, { from: "user" });
@@ -158,6 +163,8 @@ async function buildProgram(args: readonly string[]): Promise<Command> {
   const program = new Command("atoll")
     .description("AtollDB: write anywhere, converge everywhere.")
     .version(packageVersion(), "-V, --version", "print the version")
+    // Otherwise any value or password that begins with -V would print the version, and the command would do nothing and exit with 0.
+    .enablePositionalOptions(!endsWithVersion(args))
     .addHelpText("after", EXIT_CODES);
   const asked = askedVerb(args);
   if (args[0] === "help" && asked !== undefined && VERBS.every(({ name }) => name !== asked))
@@ -187,6 +194,11 @@ export async function wholeProgram(): Promise<Command> {
 function askedVerb(args: readonly string[]): string | undefined {
   const [first, second] = args.filter((arg) => !arg.startsWith("-"));
   return first === "help" ? second : first;
+}
+
+/** As in `atoll start --version`, which the first release has answered. */
+function endsWithVersion(args: readonly string[]): boolean {
+  return /^(?:-V|--version)$/.test(args.at(-1) ?? "") && args.at(-2)?.startsWith("-") !== true;
 }
 
 /** What commander hands on only to the commands that it makes itself. */

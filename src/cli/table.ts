@@ -8,7 +8,7 @@ export interface Column {
 /** The lines of a table, without spaces at their ends. A row may be shorter than the columns. */
 export function tableLines(columns: readonly Column[], rows: readonly (readonly string[])[]): string[] {
   const widths = columns.map(({ title }, at) =>
-    Math.max(title.length, ...rows.map((row) => row[at]?.length ?? 0)),
+    rows.reduce((width, row) => Math.max(width, row[at]?.length ?? 0), title.length),
   );
   const line = (cells: readonly string[]): string =>
     columns

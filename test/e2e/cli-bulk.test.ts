@@ -1,7 +1,7 @@
 /** `import` and `export` against a real node. */
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -270,6 +270,20 @@ describe("an export", () => {
     child.kill("SIGINT");
     expect([(await closed)[0], stderr()]).toEqual([1, "error: interrupted\n"]);
     expect([readFileSync(to, "utf8"), existsSync(`${to}.unfinished`)]).toEqual(["of yesterday\n", false]);
+  });
+
+  it("does not put the unfinished file of a later one in its place", async () => {
+    const to = file("overtaken", ["of yesterday"]);
+    const child = spawnAtoll(["export", to, "--keys", "-", "--bucket", "out"], {
+      env: { ATOLL_ENDPOINT: node.endpoint },
+    });
+    const stderr = collect(child.stderr);
+    const closed = once(child, "close");
+    await until(async () => existsSync(`${to}.unfinished`));
+    renameSync(file("later", ["half"]), `${to}.unfinished`);
+    child.stdin?.end();
+    expect([(await closed)[0], stderr()]).toEqual([1, expect.stringContaining("another export")]);
+    expect([readFileSync(to, "utf8"), existsSync(`${to}.unfinished`)]).toEqual(["of yesterday\n", true]);
   });
 
   it("to stdout ends at once when it is interrupted", async () => {

@@ -183,6 +183,7 @@ describe("the quarantines of nodes that were removed together", () => {
   it("are known to be incomplete where a node has not finished saving", async () => {
     const one = folderWith("one", "multi", "0 k 1 x");
     writeFileSync(join(one, "quarantine.partial"), "");
+    expect((await atoll(["admin", "quarantine", "list", "--json", "--data", one])).code).toBe(1);
     expect(await exported("multi", one)).toEqual({
       rows: ["k=x"],
       stderr: expect.stringContaining(`${one}: the node has not finished saving its writes`),

@@ -1,7 +1,7 @@
 /** `atoll admin init`, `whoami`, `user` and `token`: who may use the cluster, and what for. */
 
 import { randomBytes } from "node:crypto";
-import { Command, InvalidArgumentError } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import type { AccessAdmin, AccessChanged, Right, User, Verb } from "../../client/index.js";
 import { ANY_NODE, addEndpointOptions, type EndpointOptions } from "../client-options.js";
 import { withAnyAdmin } from "../client-session.js";
@@ -224,7 +224,11 @@ function withPassword(command: Command): Command {
       "the password (default $ATOLL_NEW_PASSWORD, else a random one, which is printed)",
       parseNewPassword,
     )
-    .option("--without-password", "none: the user signs in with a token or a certificate")
+    .addOption(
+      new Option("--without-password", "none: the user signs in with a token or a certificate").conflicts(
+        "newPassword",
+      ),
+    )
     .addHelpText("after", "\nWith --json: {nodesLacking}, and password if it was drawn.");
 }
 

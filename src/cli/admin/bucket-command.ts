@@ -243,10 +243,16 @@ export function bucketsText(buckets: readonly BucketInfo[]): string {
   return tableLines(COLUMNS, rows).join("\n");
 }
 
+/** A setting is shown in a rounded form only if that is the same. */
+function exactDuration(ms: number): string {
+  if (ms < 60_000) return ms < 1_000 || ms % 100 === 0 ? duration(ms) : `${ms} ms`;
+  return ms % (ms < 3_600_000 ? 60_000 : 360_000) === 0 ? duration(ms) : `${ms / 1_000} s`;
+}
+
 function settingsText({ conflictLog, consistency, order, siblings, ttlMs }: BucketSettings): string {
   const onOff = (value: boolean): string => (value ? "on" : "off");
   const parts = [
-    ...(ttlMs === undefined ? [] : [`ttl ${ttlMs === "never" ? ttlMs : duration(ttlMs)}`]),
+    ...(ttlMs === undefined ? [] : [`ttl ${ttlMs === "never" ? ttlMs : exactDuration(ttlMs)}`]),
     ...(order === undefined ? [] : [`order ${onOff(order)}`]),
     ...(consistency === undefined ? [] : [consistency]),
     ...(siblings === undefined ? [] : [`${siblings} siblings`]),

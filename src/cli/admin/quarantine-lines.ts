@@ -6,7 +6,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import * as z from "zod";
 import { openLines, textLines } from "../data/text-lines.js";
-import { failed } from "../failure.js";
+import { EXIT, failed } from "../failure.js";
 
 const NAME = /^quarantine(?:-(\d{1,9}))?\.jsonl$/;
 /** The node is saving its writes, or has failed to. */
@@ -76,10 +76,12 @@ async function filesIn(folder: string): Promise<readonly string[]> {
   } catch (error) {
     throw failed(`cannot read ${folder}: ${error instanceof Error ? error.message : String(error)}`);
   }
-  if (names.includes(PARTIAL))
+  if (names.includes(PARTIAL)) {
+    process.exitCode = EXIT.failed;
     process.stderr.write(
-      `${folder}: the node has not finished saving its writes, so some may be in its store alone. Keep the folder; if the node has ended, make room and start it again\n`,
+      `${folder}: the node has not finished saving its writes, so some may be in its store alone. Keep the folder; if the node has ended, start it again, with room on its disk\n`,
     );
+  }
   const numbered = names.flatMap((name) => {
     const match = NAME.exec(name);
     return match === null ? [] : [{ name, number: Number(match[1] ?? 1) }];

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "commander";
-import { type CommandFailure, failed, printDocument } from "../failure.js";
+import { type CommandFailure, failed, printDocument, usageError } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
 import {
   authorityOf,
@@ -124,6 +124,7 @@ async function makeNode(names: readonly string[], { days, dir, json }: CertsOpti
 }
 
 async function makeClient(name: string, { days, dir, json }: CertsOptions): Promise<void> {
+  checkClientName(name);
   await makeFolder(dir);
   const authority = pathsOf(dir, CLIENT_AUTHORITY);
   if (!existsSync(authority.cert))
@@ -141,6 +142,14 @@ async function makeClient(name: string, { days, dir, json }: CertsOptions): Prom
   );
 }
 
+/** The library that signs reads a name as a distinguished one, and would make a certificate for "admin" of "admin+ci". */
+function checkClientName(name: string): void {
+  if (name === "" || name !== name.trim() || /[,+="\\<>;#]/.test(name))
+    throw usageError(
+      `${JSON.stringify(name)} cannot be the name of a client: like that of a user, it may have A-Z a-z 0-9 . _ @ -`,
+    );
+}
+
 async function renew(name: string, { days, dir, json }: CertsOptions): Promise<void> {
   const paths = pathsOf(dir, fileNameOf(name));
   const text = await read(paths.cert, '"atoll certs node" and "atoll certs client" make new ones');
@@ -152,7 +161,13 @@ async function renew(name: string, { days, dir, json }: CertsOptions): Promise<v
       'to change an authority, make a second one ("atoll certs init --dir OTHER"), and let nodes and clients trust both ' +
         "for a while: put both certificates into the file that they have as ca",
     );
+  if (old.keyUsage === undefined)
+    throw failed(
+      `${paths.cert} does not say whether it is of a node or of a client, so it was not made by "atoll certs"`,
+      'renew it where it was made, or move its files away and make new ones with "atoll certs node" or "atoll certs client"',
+    );
   if (!isOfNode(old)) {
+    checkClientName(commonNameOf(old));
     const authority = await readAuthority(dir, CLIENT_AUTHORITY, days);
     await replacePair(paths, await makeClientCertificate(authority, commonNameOf(old), days));
     return tellClient(dir, paths, json);

@@ -1,6 +1,6 @@
 /** `atoll export`: writes a bucket, or selected keys, to a file of JSON lines that `import` can read. */
 import { createWriteStream } from "node:fs";
-import { access, constants, copyFile, realpath, rename, rm, stat } from "node:fs/promises";
+import { access, constants, copyFile, lstat, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { Command } from "commander";
@@ -15,7 +15,7 @@ import { interruptOnSignals } from "../stop-on-signals.js";
 import { counted, wholeNumber } from "../table.js";
 import { inCommandTerms } from "./command-terms.js";
 import { formatRow } from "./json-row.js";
-import { textOrBytes } from "./json-value.js";
+import { showInLine, textOrBytes } from "./json-value.js";
 import { LineProblems } from "./line-problems.js";
 import { type LineSource, openLines, type TextLine, textLines } from "./text-lines.js";
 import type { ValueBucket, ValueRead } from "./value-bucket.js";
@@ -30,7 +30,7 @@ const KEY_BYTES_MAX = 65_535;
 
 const EXPORT_HELP = `
 Each line is {"key": …, "value": …}, as "import" reads it; a multi gives one line for each of its values. Without --keys, all
-keys of the bucket are exported in order. Keys that are not UTF-8 cannot be written this way and count as failed. Keys from
+keys of the bucket that are of --type are exported in order. Keys that are not UTF-8 cannot be written this way and count as failed. Keys from
 --keys that do not exist, with or without the blanks around them, are skipped and counted. Expiry times are not exported:
 imported values expire as "import --ttl" says, else by the default of the bucket. A value that the default codec of the SDK has not
 written, such as JSON, also has the fields "encoding" and, if needed, "data", with which "import" stores the same bytes.
@@ -106,11 +106,12 @@ async function exportRows(
 }
 
 /**
- * An export that fails leaves the file of the one before as it was. Pipes and devices are written to at once, and so is a file in a folder
- * where no other may be made.
+ * An export that fails leaves the file of the one before as it was. Pipes and devices are written to at once, and so are a file in a folder
+ * where no other may be made, and a link to a file that does not exist yet.
  */
 async function writeWhole(rows: AsyncIterable<string>, file: string, signal: AbortSignal): Promise<void> {
   const path = await realpath(file).catch(() => file);
+  const isLoose = (await lstat(path).catch(() => undefined))?.isSymbolicLink() === true;
   const before = await stat(path).catch(() => undefined);
   const mayWrite = (what: string): Promise<boolean> =>
     access(what, constants.W_OK).then(
@@ -118,19 +119,23 @@ async function writeWhole(rows: AsyncIterable<string>, file: string, signal: Abo
       () => false,
     );
   const isReplaceable = (await mayWrite(dirname(path))) && (before === undefined || (await mayWrite(path)));
-  if (before?.isFile() === false || !isReplaceable)
+  if (before?.isFile() === false || isLoose || !isReplaceable)
     return await pipeline(rows, createWriteStream(path), { signal });
   const unfinished = `${path}.unfinished`;
+  // A later export takes that name over, also from one that was killed.
+  const replacement = await openReplacement(unfinished, path, before?.mode);
+  const { ino } = await replacement.stat();
+  const isOurs = async (): Promise<boolean> => (await stat(unfinished).catch(() => undefined))?.ino === ino;
   try {
-    const replacement = await openReplacement(unfinished, path, before?.mode);
     // Without the flush, a power cut could leave an empty file in the place of the earlier export.
     await pipeline(rows, replacement.createWriteStream({ flush: true }), { signal });
+    if (!(await isOurs())) throw new Error("another export to this file has begun meanwhile");
     // A file that is a mount of its own has to stay.
     await rename(unfinished, path).catch(() => copyFile(unfinished, path));
     await rm(unfinished, { force: true });
     await flushFolder(dirname(path));
   } catch (error) {
-    await rm(unfinished, { force: true });
+    if (await isOurs()) await rm(unfinished, { force: true });
     throw error;
   }
 }
@@ -148,10 +153,7 @@ async function* scannedLines(
       unreadable(`the key 0x${Buffer.from(key).toString("hex")} is not UTF-8`);
       continue;
     }
-    for (const value of values) {
-      counts.rows += 1;
-      yield formatRow({ key, value });
-    }
+    yield* linesOf(key, values, counts, counts.rows + 1);
     progress.update(counts.rows, undefined);
   }
 }
@@ -175,14 +177,25 @@ async function* rowLines(
         continue;
       }
       if (read.result.values.length === 0) counts.missing += 1;
-      for (const value of read.result.values) {
-        counts.rows += 1;
-        yield formatRow({ key, value });
-      }
+      yield* linesOf(key, read.result.values, counts, number);
     }
     const endBytes = batch.at(-1)?.endBytes ?? 0;
     progress.update(counts.rows, totalBytes === undefined ? undefined : endBytes / totalBytes);
   }
+}
+
+/** A value that cannot be written, such as JSON that is nested thousands deep, counts as failed at that line. */
+function linesOf(key: string, values: readonly unknown[], counts: ExportCounts, line: number): string[] {
+  return values.flatMap((value) => {
+    try {
+      const row = formatRow({ key, value });
+      counts.rows += 1;
+      return row;
+    } catch (error) {
+      counts.problems.add(line, `the value of ${showInLine(key)} cannot be written: ${String(error)}`);
+      return [];
+    }
+  });
 }
 
 interface ListedKey {

@@ -25,7 +25,8 @@ would otherwise be stored differently. If you change such a value, its "data" is
 The file is UTF-8 or UTF-16. If two lines have the same key, the later one wins; a multi keeps both. A line that cannot be
 imported is left out: the first 20 are reported with their numbers, and the exit code is 1.
 With --if-absent, a key that has a value keeps it, so only the first line of a key is imported. A multi also gets the lines of that key
-that follow directly, as siblings. A key that was deleted has no value.
+that follow within 4,096 keys, as siblings. A key that was deleted has no value. If an import of a multi was killed, its last keys may lack
+siblings, which another run with --if-absent does not add.
 With --json: {rows, failed, seconds, rowsPerSecond, errors: [{line, message}], stoppedAtLine}, and with --if-absent also skipped. After an interruption,
 stoppedAtLine is the last line that was imported or reported as failed.`;
 

@@ -46,7 +46,8 @@ export function toJson(value: unknown): JsonValue {
 
 function objectToJson(value: object): JsonValue {
   if (value instanceof Uint8Array) return { $bytes: Buffer.from(value).toString("base64") };
-  if (value instanceof Date) return { $date: value.toISOString() };
+  // Another program may have stored a time beyond what a date can hold.
+  if (value instanceof Date) return Number.isNaN(value.getTime()) ? null : { $date: value.toISOString() };
   if (Array.isArray(value)) return value.map(toJson);
   const object = Object.fromEntries(Object.entries(value).map(([name, field]) => [name, toJson(field)]));
   return markOf(object) === undefined ? object : { $literal: object };
@@ -93,16 +94,23 @@ function unmarked(mark: string, text: string): unknown {
     case "$bytes":
       return parseBase64(text);
     case "$bigint":
-      return /^-?\d{1,4096}$/.test(text) ? BigInt(text) : undefined;
-    case "$date": {
-      const date = new Date(text);
-      return Number.isNaN(date.getTime()) ? undefined : date;
-    }
+      // The default codec holds 4,096 bytes.
+      return /^-?\d{1,9864}$/.test(text) ? BigInt(text) : undefined;
+    case "$date":
+      return parseDate(text);
     case "$number":
       return UNSAYABLE_NUMBERS.get(text);
     default:
       return undefined;
   }
+}
+
+/** `Date` alone would take "2024-02-30" for a day in March, and "order 12" for one in 2001. */
+function parseDate(text: string): Date | undefined {
+  const date = new Date(text);
+  if (Number.isNaN(date.getTime()) || !/\d{4}/.test(text)) return undefined;
+  const [day] = /^\d{4}-\d\d-\d\d/.exec(text) ?? [];
+  return day === undefined || new Date(day).toJSON()?.startsWith(day) ? date : undefined;
 }
 
 /** Undefined for what is not base64 in full: Node's own decoder skips over what it does not know. */

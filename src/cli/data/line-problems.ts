@@ -1,4 +1,4 @@
-/** Collects the errors in an input file: it counts all of them and keeps the first twenty for display. */
+/** Collects the errors in an input file: it counts all of them and keeps those of the first twenty lines for display. */
 
 interface LineProblem {
   /** From 1. */
@@ -9,6 +9,7 @@ interface LineProblem {
 const KEPT_MAX = 20;
 
 export class LineProblems {
+  /** In the order of the lines. */
   readonly kept: LineProblem[] = [];
   #count = 0;
 
@@ -18,15 +19,16 @@ export class LineProblems {
 
   add(line: number, message: string): void {
     this.#count += 1;
-    if (this.kept.length < KEPT_MAX) this.kept.push({ line, message });
+    // The cluster may refuse a line after later ones could not be parsed.
+    this.kept.splice(this.kept.findLastIndex((each) => each.line <= line) + 1, 0, { line, message });
+    this.kept.splice(KEPT_MAX);
   }
 
-  /** For stderr, in the order of the lines. */
+  /** For stderr. */
   lines(): string[] {
-    const sorted = this.kept.toSorted((left, right) => left.line - right.line);
-    const more = this.#count - sorted.length;
+    const more = this.#count - this.kept.length;
     return [
-      ...sorted.map(({ line, message }) => `line ${line}: ${message}`),
+      ...this.kept.map(({ line, message }) => `line ${line}: ${message}`),
       ...(more > 0 ? [`and ${more} more`] : []),
     ];
   }

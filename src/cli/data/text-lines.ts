@@ -1,8 +1,10 @@
 /** Reads lines from files of any size in pieces, with a limit on the length of one line. */
 import { once } from "node:events";
-import { createReadStream } from "node:fs";
+import { createReadStream, open } from "node:fs";
 import { stat } from "node:fs/promises";
+import { Socket } from "node:net";
 import type { Readable } from "node:stream";
+import { promisify } from "node:util";
 import { TextFileConverter } from "../../codec/index.js";
 import { failed } from "../failure.js";
 
@@ -37,6 +39,11 @@ export async function openLines(file: string): Promise<LineSource> {
   try {
     const found = await stat(file);
     if (found.isDirectory()) throw new Error("it is a folder");
+    // A read of a file that waits for a silent writer cannot be ended, not even by an exit. That of a socket can.
+    if (found.isFIFO()) {
+      const fd = await promisify(open)(file, "r");
+      return { chunks: new Socket({ fd, readable: true, writable: false }), totalBytes: undefined };
+    }
     const chunks = createReadStream(file);
     // Nobody reads it before the cluster is connected, so nobody else would hear that it cannot be opened.
     await once(chunks, "open");

@@ -81,6 +81,9 @@ async function readBytes(file: string, stdin: Stdin): Promise<Uint8Array> {
   const chunks: Buffer[] = [];
   let size = 0;
   try {
+    // Node.js reads a folder at stdin as nothing.
+    if (isStdin && stdin.fd !== undefined && fstatSync(stdin.fd).isDirectory())
+      throw new Error("stdin is a folder");
     for await (const chunk of isStdin ? stdin : createReadStream(file)) {
       chunks.push(chunk);
       size += chunk.length;

@@ -179,7 +179,7 @@ const WIRE_VERBS = { read: "VERB_READ", write: "VERB_WRITE", admin: "VERB_ADMIN"
 
 const RIGHT_FIELDS = optionNames<Right>({ verb: true, bucket: true, prefix: true });
 
-/** @throws AtollError INVALID_ARGUMENT for an unknown field, or a bucket that is undefined or empty: the right would hold for all buckets */
+/** @throws AtollError INVALID_ARGUMENT for an unknown field, or a bucket or prefix that is undefined or empty: the right would hold for all */
 function wireRight(right: Right): admin.Right {
   checkOptions(right, RIGHT_FIELDS);
   const { bucket = "", prefix = new Uint8Array(), verb } = right;
@@ -187,6 +187,11 @@ function wireRight(right: Right): admin.Right {
     throw AtollError.invalid(
       "bucket",
       "the bucket has no name: give one, or leave it out for a right to all buckets",
+    );
+  if ("prefix" in right && prefix.length === 0)
+    throw AtollError.invalid(
+      "prefix",
+      "the prefix is empty: give one, or leave it out for a right to all keys",
     );
   return { verb: WIRE_VERBS[verb], bucket, prefix: Buffer.from(prefix) };
 }

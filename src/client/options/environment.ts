@@ -67,7 +67,8 @@ function signInOf(chosen: ChosenCluster, { password, token, user }: SignInOption
     if (named.token !== undefined) return { token: named.token };
     if (named.user !== undefined && secret !== undefined) return { user: named.user, password: secret };
   }
-  return {};
+  // `connect` refuses a password without a user.
+  return password === undefined ? {} : { password };
 }
 
 /** What stands in for an option: a variable of the environment, or what the file says. */

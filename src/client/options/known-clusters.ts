@@ -25,6 +25,8 @@ const FILE_NAME = join("atoll", "config.yaml");
 
 /** @throws AtollError INVALID_ARGUMENT if the file cannot be used, or does not have the name */
 export function clusterNamed(asked: string | undefined): ChosenCluster {
+  // It may come from a variable that is not set, and the current cluster may be another one than was meant.
+  if (asked === "") throw refused("the name of the cluster is empty: give one, or leave it out");
   const name = asked ?? variable("ATOLL_CLUSTER");
   const file = fileOfUser();
   if (file === undefined || !existsSync(file)) {
@@ -64,20 +66,36 @@ interface Content {
 }
 
 function read(file: string): Content {
-  let content: unknown;
+  let text: string;
   try {
-    // Loaded only here, because most programs have no such file.
-    const { parse }: { parse: (text: string) => unknown } = createRequire(import.meta.url)("yaml");
-    content = parse(readFileSync(file, "utf8"));
+    text = readFileSync(file, "utf8");
   } catch (error) {
     throw refused(`${file} cannot be read: ${error instanceof Error ? error.message : String(error)}`);
   }
-  const { clusters, current, ...others } = fieldsOf(content, file, "the file");
+  const { clusters, current, ...others } = fieldsOf(parsed(text, file), file, "the file");
   const [stray] = Object.keys(others);
   if (stray !== undefined) throw refused(`${file}: ${stray}: unknown; there are current and clusters`);
   if (current !== undefined && typeof current !== "string") throw refused(`${file}: current: is no name`);
   const named = Object.entries(fieldsOf(clusters, file, "clusters"));
   return { current, clusters: new Map(named.map(([name, given]) => [name, clusterOf(given, file, name)])) };
+}
+
+/** The messages of the parser quote the text, which has passwords. So an error names only the place. */
+function parsed(text: string, file: string): unknown {
+  // Loaded only here, because most programs have no such file.
+  const yaml: typeof import("yaml") = createRequire(import.meta.url)("yaml");
+  const document = yaml.parseDocument(text, { logLevel: "silent" });
+  const advice = "check the indentation, and put a value with special characters in quotes";
+  const [problem] = [...document.errors, ...document.warnings];
+  if (problem !== undefined)
+    throw refused(
+      `${file} cannot be read: line ${problem.linePos?.[0].line} is no valid YAML (${problem.code}); ${advice}`,
+    );
+  try {
+    return document.toJS();
+  } catch {
+    throw refused(`${file} cannot be read: a value that begins with * names no anchor; ${advice}`);
+  }
 }
 
 function clusterOf(given: unknown, file: string, name: string): KnownCluster {

@@ -369,7 +369,7 @@ export const settingsSchema = z.strictObject({
       file: path
         .optional()
         .describe(
-          "A file for the log, one JSON object a line. The node keeps it open, so rotate it by copying (`copytruncate` of logrotate). Without it, the log goes to stderr, and is lost once that is closed. A reader of stderr that hangs stops the node as soon as the pipe is full, so give a file if yours may.",
+          "A file for the log, one JSON object a line. The node keeps it open, so rotate it by copying (`copytruncate` of logrotate). If it cannot be written, the node says so on stderr and goes on. Without it, the log goes to stderr, and is lost once that is closed. A reader of stderr that hangs stops the node as soon as the pipe is full, so give a file if yours may.",
         ),
       slow_ms: whole(0, HIGHEST_TIMER_MS)
         .optional()

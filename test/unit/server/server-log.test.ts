@@ -68,3 +68,9 @@ it("writes each line at once, with the name that the node has by then", async ()
     msg: "a warning",
   });
 });
+
+it("names its setting if its file cannot be opened", () => {
+  expect(() => openLog(() => "eu-west-1", { level: "info", slowFromMs: 0, file: tmpdir() })).toThrow(
+    "log.file: ",
+  );
+});

@@ -3,6 +3,7 @@ import { chmodSync, readFileSync, statSync } from "node:fs";
 import { copyFile, mkdtemp, open, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { generate } from "selfsigned";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { makeAuthority } from "../../../../src/cli/certs/authority.js";
 import { runProgram } from "../../../../src/cli/program.js";
@@ -35,6 +36,25 @@ function certificate(name: string): X509Certificate {
 }
 
 describe("atoll certs", () => {
+  it.each(["admin+ci@example.com", "a,O=b", ""])(
+    "makes no certificate that names somebody else than %j",
+    async (name) => {
+      expect([(await certs("client", name)).code, await readdir(folder)]).toEqual([2, []]);
+    },
+  );
+
+  it("renews no certificate that does not say what it is for", async () => {
+    const made = await generate([{ name: "commonName", value: "n1" }], {
+      keyType: "ec",
+      extensions: [{ name: "basicConstraints", cA: false }],
+    });
+    await writeFile(join(folder, "n1.crt"), made.cert);
+    expect(await certs("renew", "n1")).toMatchObject({
+      code: 1,
+      err: expect.stringContaining("does not say whether"),
+    });
+  });
+
   it("makes an authority, and certificates of nodes that it has signed", async () => {
     expect((await certs("init")).code).toBe(0);
     const made = await certs("node", "eu-1.example", "10.0.0.1", "::1", "--days", "30");

@@ -32,6 +32,8 @@ describe("values as JSON", () => {
     expect(toJson(Uint8Array.of(1, 2, 255))).toEqual({ $bytes: "AQL/" });
     expect(toJson(new Uint8Array(0))).toEqual({ $bytes: "" });
     expect(toJson(12345678901234567890n)).toEqual({ $bigint: "12345678901234567890" });
+    expect(toJson(new Date(Number.NaN))).toBeNull();
+    expect(fromJson(toJson(2n ** 32_767n - 1n))).toBe(2n ** 32_767n - 1n);
     expect(toJson(new Date(0))).toEqual({ $date: "1970-01-01T00:00:00.000Z" });
     expect(toJson([Number.NaN, -0])).toEqual([{ $number: "NaN" }, { $number: "-0" }]);
     expect(toJson({ $bytes: "AQ==" })).toEqual({ $literal: { $bytes: "AQ==" } });
@@ -55,6 +57,8 @@ describe("values as JSON", () => {
     [{ $bytes: 1 }, "$bytes does not hold base64"],
     [{ $bigint: "1.5" }, "$bigint does not hold a decimal integer"],
     [{ $date: "tomorrow" }, "$date does not hold an ISO 8601 date"],
+    [{ $date: "2024-02-30" }, "$date does not hold an ISO 8601 date"],
+    [{ $date: "order 12" }, "$date does not hold an ISO 8601 date"],
     [{ $number: "1" }, "$number does not hold NaN, Infinity, -Infinity or -0"],
     [{ $literal: 1 }, "$literal does not hold an object"],
   ])("refuse %j", (json, message) => {

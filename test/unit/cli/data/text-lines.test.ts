@@ -1,10 +1,12 @@
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { openLines, type TextLine, textLines } from "../../../../src/cli/data/text-lines.js";
 
 async function* pieces(bytes: Uint8Array, sizes: readonly number[]): AsyncGenerator<Uint8Array> {
@@ -98,4 +100,16 @@ describe("a file that cannot be opened", () => {
       rmSync(folder, { recursive: true, force: true });
     }
   });
+});
+
+it("a named pipe can be closed while its writer is silent", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "atoll-lines-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const pipe = join(folder, "pipe");
+  execFileSync("mkfifo", [pipe]);
+  await using writer = await open(pipe, "r+");
+  const { chunks } = await openLines(pipe);
+  await writer.write("one\n");
+  expect(String((await once(chunks, "data"))[0])).toBe("one\n");
+  await once(chunks.destroy(), "close");
 });

@@ -24,6 +24,19 @@ async function write(text: string): Promise<void> {
 }
 
 describe("the cluster that the environment names", () => {
+  it("is not the current one for an empty name", async () => {
+    await write("current: prod\nclusters:\n  prod: { endpoint: prod.example:7400 }\n");
+    expect(() => clusterFromEnvironment({ cluster: "" })).toThrow("is empty");
+  });
+
+  it.each(["@s3cret", "!s3cret x", "*s3cret"])(
+    "is refused without quoting the password %s",
+    async (password) => {
+      await write(`clusters:\n  prod:\n    password: ${password}\n`);
+      expect(() => clusterFromEnvironment()).toThrow(/^(?!.*s3cret).*in quotes$/s);
+    },
+  );
+
   it("is one on this machine where nothing is said", () => {
     expect(clusterFromEnvironment()).toEqual({ endpoints: ["127.0.0.1:7400"] });
     expect(() => clusterFromEnvironment({ cluster: "prod" })).toThrow("there is no file");
