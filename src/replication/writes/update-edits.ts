@@ -14,6 +14,12 @@ import type { Action, Change, Failure, KeyAddress, KeyWrite, Ttl } from "../oper
 
 /** The most rows that an update may name. */
 const ROWS_MAX = 1_000;
+/** Where a write clears or is a batch, only its rows tell how many it changes. It may name this many. */
+const NAMED_ROWS_MAX = 10_000;
+/** Of all row keys of a write that names more than `ROWS_MAX`, those that it repeats included. */
+const NAMED_BYTES_MAX = 16 * 2 ** 20;
+
+type RowAction = Exclude<Action, { kind: "clear" }>;
 
 const CLEAR: readonly Change[] = [{ path: [], action: { kind: "clear" } }];
 
@@ -48,18 +54,37 @@ function hasElements({ type }: KeyAddress): boolean {
   return type === DataType.set || type === DataType.map;
 }
 
-/** Refuses an update that names too many rows before any of them is read. */
-export function tooManyRows(address: KeyAddress, changes: readonly Change[]): Failure | undefined {
-  const named = changes.reduce(
-    (sum, { action }) => sum + ("members" in action ? action.members.length : 1),
-    0,
-  );
-  // What it clears besides may be any number.
-  if (named <= ROWS_MAX || changes.some(({ action }) => action.kind === "clear")) return undefined;
-  const rowKeys = new Set(
-    changes.flatMap(({ action, path }) => (action.kind === "clear" ? [] : rowsOf(address, path, action))),
-  );
-  return rowKeys.size > ROWS_MAX ? tooMany(rowKeys.size) : undefined;
+/**
+ * Refuses a write that names too many rows before any of them is read. Each row key repeats key and path, so a request of a few
+ * megabytes can name gigabytes of them. They are therefore made one at a time, and only until a bound is passed.
+ */
+export function tooManyRows(writes: readonly KeyWrite[]): Failure | undefined {
+  let named = 0;
+  let isClearing = false;
+  for (const write of writes)
+    if (write.kind === "update")
+      for (const { action } of write.changes) {
+        named += "members" in action ? action.members.length : 1;
+        isClearing ||= action.kind === "clear";
+      }
+  if (named <= ROWS_MAX) return undefined;
+  const most = isClearing || writes.length > 1 ? NAMED_ROWS_MAX : ROWS_MAX;
+  const rowKeys = new Set<RowKey>();
+  let bytes = 0;
+  for (const rowKey of namedRows(writes)) {
+    bytes += rowKey.length;
+    if (rowKeys.add(rowKey).size > most || bytes > NAMED_BYTES_MAX)
+      return badRequest("operations", `name ${named} rows, more than ${ROWS_MAX}; send them in parts`);
+  }
+  return undefined;
+}
+
+function* namedRows(writes: readonly KeyWrite[]): Generator<RowKey> {
+  for (const write of writes)
+    if (write.kind === "update")
+      for (const { action, path } of write.changes)
+        if (action.kind !== "clear")
+          for (const member of membersOf(action)) yield rowOf(write.address, path, action, member);
 }
 
 function tooMany(rows: number): Failure {
@@ -89,11 +114,7 @@ export function editsOf(
   return edits.size > ROWS_MAX + cleared.length ? tooMany(edits.size) : edits;
 }
 
-function editOf(
-  action: Exclude<Action, { kind: "clear" }>,
-  expiresAtMs: number,
-  before: RowEdit | undefined,
-): RowEdit {
+function editOf(action: RowAction, expiresAtMs: number, before: RowEdit | undefined): RowEdit {
   switch (action.kind) {
     case "increment": {
       const isCounted = before?.kind === "increment";
@@ -158,15 +179,22 @@ function problemOf(type: DataType, path: readonly Buffer[], action: Action): str
 }
 
 /** The rows that one change names. */
-export function rowsOf(
+export function rowsOf(address: KeyAddress, path: readonly Buffer[], action: RowAction): RowKey[] {
+  return membersOf(action).map((member) => rowOf(address, path, action, member));
+}
+
+/** Every action but that on members names one row. */
+function membersOf(action: RowAction): readonly (Buffer | undefined)[] {
+  return "members" in action ? action.members : [undefined];
+}
+
+function rowOf(
   { type, bucket, key }: KeyAddress,
   path: readonly Buffer[],
-  action: Exclude<Action, { kind: "clear" }>,
-): RowKey[] {
-  const members = "members" in action ? action.members : [undefined];
-  return members.map((member) => {
-    if (type === DataType.map)
-      return encodeRowKey(type, bucket, key, mapElement({ path, type: LEAF_TYPES[action.kind], member }));
-    return encodeRowKey(type, bucket, key, member === undefined ? [] : [member]);
-  });
+  action: RowAction,
+  member: Buffer | undefined,
+): RowKey {
+  if (type === DataType.map)
+    return encodeRowKey(type, bucket, key, mapElement({ path, type: LEAF_TYPES[action.kind], member }));
+  return encodeRowKey(type, bucket, key, member === undefined ? [] : [member]);
 }

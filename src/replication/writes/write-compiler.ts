@@ -52,6 +52,11 @@ const OTHER_SIDE = failure(
   "the context was read at a node for which this one, or one of its peers, is no member any more; nothing was written: use another node, or read the key again if the context is of another cluster",
 );
 
+const NEVER_WRITTEN = badRequest(
+  "context",
+  "names a write that was never made, so it is damaged or of another cluster; read again",
+);
+
 interface CompilerEnvironment {
   readonly actor: Actor;
   readonly clock: Clock;
@@ -180,6 +185,7 @@ export class WriteCompiler {
     if (token === "malformed")
       return badRequest("context", "was not returned by a read of this key; leave it empty or read again");
     if (token !== undefined && this.#isOfOtherSide(token)) return OTHER_SIDE;
+    if (token?.live.some((dot) => this.#isStillToCome(dot, clock)) === true) return NEVER_WRITTEN;
     const { hlc } = this.#environment;
     if (token !== undefined && token.hlc > hlc.last) {
       if (hlcWallMs(token.hlc) > this.#environment.clock.wallMs() + TOKEN_AHEAD_MAX_MS)
@@ -207,6 +213,13 @@ export class WriteCompiler {
     const isRemoved = (last: Actor): boolean =>
       actorIncarnation(last) === INCARNATION_MAX && view.memberByNumber(actorMember(last)) !== undefined;
     return vector.isClosed(actor) || vector.lastClosed.some(isRemoved);
+  }
+
+  /** Whether the dot is one that this member has yet to make. The row would count it as replaced, and lose the write that gets it. */
+  #isStillToCome({ actor, counter }: Dot, clock: Covers): boolean {
+    const own = this.#environment.actor;
+    if (actor === own) return !clock.covers(actor, counter);
+    return actorMember(actor) === actorMember(own) && actorIncarnation(actor) > actorIncarnation(own);
   }
 
   /** When the value expires. The coordinator's clock decides this once, so it is the same for all readers. */

@@ -285,7 +285,11 @@ export class WriteCoordinator {
     if (unvouched !== undefined) return write.done(unvouched);
     const { operation } = write;
     const refusal =
-      operation.kind === "update" ? tooManyRows(operation.address, operation.changes) : undefined;
+      operation.kind === "update"
+        ? tooManyRows([operation])
+        : operation.kind === "batch"
+          ? tooManyRows(operation.writes)
+          : undefined;
     if (refusal !== undefined) return this.#refuse(write, refusal);
     // An ordered write waits until this node's stamps are above those of all writes acknowledged before (rule 24).
     const waitsForStamps = this.#isOrdered(write) && this.#stamps.ask(write);

@@ -215,7 +215,26 @@ it.each([
   [1_001, "BAD_REQUEST"],
 ])("counts a row that is named twice as one, so %i different rows give the refusal %s", (count, reason) => {
   const change: Change = { path: [], action: { kind: "add-members", members: membersOf(count) } };
-  expect(tooManyRows(keyOf(DataType.set), [change, change])?.reason).toBe(reason);
+  expect(
+    tooManyRows([{ kind: "update", address: keyOf(DataType.set), changes: [change, change] }])?.reason,
+  ).toBe(reason);
+});
+
+it("bounds the rows that a write names also where it clears, is a batch, or repeats long ones", () => {
+  const update = (members: readonly Buffer[], more: readonly Change[] = [], key = "k") =>
+    ({
+      kind: "update",
+      address: { type: DataType.set, bucket: "b", key: Buffer.from(key) },
+      changes: [...more, { path: [], action: { kind: "add-members", members } }],
+    }) as const;
+  const clear: Change = { path: [], action: { kind: "clear" } };
+  const batchOf = (count: number) =>
+    Array.from({ length: count }, (_, at) => update(membersOf(1_000), [], `k${at}`));
+  const allowed = [[update(membersOf(2_000), [clear])], batchOf(10)];
+  for (const writes of allowed) expect(tooManyRows(writes)).toBeUndefined();
+  const repeated = update(Array(5_000).fill(Buffer.from("m")), [], "k".repeat(4_096));
+  for (const writes of [[update(membersOf(10_001), [clear])], batchOf(11), [repeated]])
+    expect(tooManyRows(writes)?.reason).toBe("BAD_REQUEST");
 });
 
 it.each([DataType.register, DataType.multi])(

@@ -1,6 +1,6 @@
 /** Writes that are refused for what they say, or for the row that they meet. */
 import { expect, it } from "vitest";
-import { Context, hlcAt } from "../../../../src/causality/index.js";
+import { actorIncarnation, actorOf, Context, type Dot, hlcAt } from "../../../../src/causality/index.js";
 import { encodeRowKey, encodeToken } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import type { KeyWrite } from "../../../../src/replication/index.js";
@@ -28,6 +28,19 @@ it.each<[string, string, KeyWrite]>([
   const lab = new Lab({ eu: 1 });
   expect(lab.execute(1, put)).toMatchObject({ reason: "BAD_REQUEST", metadata: { field } });
   expect(lab.node(1).replica.clock.size).toBe(0);
+});
+
+it("refuses a context with a write that its node is still to make, which would be lost", () => {
+  const lab = new Lab({ eu: 1 });
+  const { actor } = lab.node(1).environment;
+  const withDot = (dot: Dot) => {
+    const context = encodeToken(registerRow("k"), { context: new Context(), hlc: hlcAt(0), live: [dot] });
+    return verdictOf(lab.execute(1, { ...PUT, context }));
+  };
+  lab.execute(1, PUT);
+  expect(withDot({ actor, counter: 2 })).toBe("BAD_REQUEST");
+  expect(withDot({ actor: actorOf(1, actorIncarnation(actor) + 1), counter: 1 })).toBe("BAD_REQUEST");
+  expect(withDot({ actor, counter: 1 })).toBe("written");
 });
 
 it("stamps above a context that is a little ahead, and refuses one that is a day ahead", () => {
