@@ -223,6 +223,8 @@ export class StartedNode {
       adopted: (layout) => this.#adopted(layout),
     });
     if (isRepaired || opened.hasLostBatches) soleCopies.noteDamage();
+    // Every other member hears of such a loss from its peers.
+    else if (opened.isEmptied && this.view.layout.members.length === 1) soleCopies.noteLoss();
     this.history = this.#buildHistoryCheck(opened, soleCopies);
     this.layoutDoubt = new LayoutDoubt(this.#shared, this);
     this.links.listen({

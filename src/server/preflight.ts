@@ -40,6 +40,7 @@ import type { ServerConfig } from "./config/server-config.js";
 import { readTlsFiles, type TlsFiles } from "./config/tls.js";
 import { answersHealthCheck } from "./host/admin-port.js";
 import { diskStateOf } from "./host/disk-watch.js";
+import { unclaimedText } from "./host/founding.js";
 
 export interface Finding {
   readonly subject: "data folder" | "disk" | "ports" | "certificate" | "sign-in" | "members" | "clock";
@@ -101,11 +102,22 @@ async function checkFolder({ cluster, dataFolder, isRejoining }: ServerConfig): 
   refuseBrokenLink(resolve(dataFolder));
   await refuseCoresFolder(dataFolder);
   // A start by another user, as with `sudo`, may have left files that the node's user cannot read.
-  await findNeeds(join(dataFolder, "store"));
+  const [missing] = (await findNeeds(join(dataFolder, "store"))).missing;
+  // With one of these, the start goes on without the file, or may find it elsewhere.
+  const isSettled = ["accept-missing", "repair-due", join("store", "lost")].some((name) =>
+    existsSync(join(dataFolder, name)),
+  );
+  if (missing !== undefined && !isSettled)
+    throw new Error(
+      `${join(dataFolder, "store", missing)} is missing: put it back, or else a start says how to go on without it`,
+    );
   if (cluster.kind !== "single") return;
   // A node that has joined has the id of its cluster in the layout that it was given.
   const hasJoined = existsSync(join(dataFolder, JOINED_FILE));
-  if (cluster.id === undefined && !hasJoined) await checkIdFile(dataFolder);
+  if (cluster.id === undefined && !hasJoined) {
+    await checkIdFile(dataFolder);
+    await unclaimedText(dataFolder);
+  }
   if (!isRejoining) await refuseLostStores(dataFolder, [dataFolder], cluster.id);
 }
 

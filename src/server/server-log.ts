@@ -1,5 +1,6 @@
 /** The server's log: JSON lines to stderr or to a file. Stdout is left for results. */
 import { writeSync } from "node:fs";
+import { resolve } from "node:path";
 import { destination, pino } from "pino";
 import type { Log } from "../runtime/index.js";
 import { ConfigError } from "./config/layers.js";
@@ -29,7 +30,8 @@ export function openLog(nodeId: () => string, { level, file }: ServerConfig["log
 function openFile(file: string): Target {
   let target: Target;
   try {
-    target = destination({ ...OPTIONS, dest: file, mkdir: true });
+    // Pino would take a name of digits for a file descriptor.
+    target = destination({ ...OPTIONS, dest: resolve(file), mkdir: true });
   } catch (error) {
     throw new ConfigError([
       `log.file: cannot be opened: ${error instanceof Error ? error.message : String(error)}`,

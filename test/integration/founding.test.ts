@@ -1,5 +1,5 @@
 /** A member that has lost its disk, and is started as if it were a cluster of its own. */
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -44,6 +44,10 @@ it("ends when the former members dial it, and waits for a decision", async () =>
   await stop(first);
   await rm(join(folder, "first"), { recursive: true });
 
+  // A start that failed a day ago has drawn an id, and nobody could dial the node since.
+  await mkdir(join(folder, "first"));
+  await writeFile(join(folder, "first", "cluster-id"), "cluster-drawn\n");
+  await writeFile(join(folder, "first", "founding"), `${Date.now() - 86_400_000}\n`);
   const founder = await start(config);
   const end = await founder.ended;
   expect(end).toMatchObject({

@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import type * as Yaml from "yaml";
 import { AtollError } from "../errors/atoll-error.js";
 
 const TEXTS = ["region", "ca", "cert", "cert_key", "user", "password", "token"] as const;
@@ -83,7 +84,7 @@ function read(file: string): Content {
 /** The messages of the parser quote the text, which has passwords. So an error names only the place. */
 function parsed(text: string, file: string): unknown {
   // Loaded only here, because most programs have no such file.
-  const yaml: typeof import("yaml") = createRequire(import.meta.url)("yaml");
+  const yaml: typeof Yaml = createRequire(import.meta.url)("yaml");
   const document = yaml.parseDocument(text, { logLevel: "silent" });
   const advice = "check the indentation, and put a value with special characters in quotes";
   const [problem] = [...document.errors, ...document.warnings];

@@ -83,6 +83,8 @@ export interface OpenedStore extends StoredEntries, StoredWitness {
   readonly salvagedIn: number;
   /** The store lacks batches that it had, although none of its files was found damaged. */
   readonly hasLostBatches: boolean;
+  /** The store is new, and the mark beside it says that there was one with data. */
+  readonly isEmptied: boolean;
   /** No node has used the store before. */
   readonly isNew: boolean;
   readonly hlc: Hlc;
@@ -294,6 +296,7 @@ function prepare(runtime: Runtime, plan: FormedPlan, store: Store, hasHoles: boo
     batches: progress.batches,
     salvagedIn: hasHoles ? incarnation : (mark?.salvagedIn ?? 0),
     hasLostBatches: hasRegressed && mark !== undefined,
+    isEmptied: found === undefined && (mark?.batches ?? 0) > 0,
     isNew: found === undefined,
     hlc: progress.hlc,
     access: readAccess(runtime, store),

@@ -263,7 +263,7 @@ export class NodeDisk implements Disk {
     return new StoreError(
       "IO",
       `${join(this.#storeFolder, name)} is missing${others}; nothing was changed: put back what is missing, and start again. ` +
-        `If it is lost for good, make an empty file ${this.#acceptance}: the node then goes on without it, and gets from its ` +
+        `If it is lost for good, or nothing was removed and so the store's MANIFEST is damaged, make an empty file ${this.#acceptance}: the node then goes on without it, and gets from its ` +
         "peers what they have",
     );
   }

@@ -22,7 +22,8 @@ export async function readAdminToken(path: string): Promise<string> {
   try {
     text = (await readFile(path, "utf8")).trim();
   } catch (error) {
-    const cause = error instanceof Error ? error.message : String(error);
+    // The path is left out, because it may be the token itself.
+    const cause = error instanceof Error ? error.message.replace(/, \w+ '.*/s, "") : String(error);
     throw new ConfigError([`admin_token_file: cannot be read: ${cause}`]);
   }
   if (text.length >= CHARACTERS_MIN && !/\s|^atoll_/.test(text)) return text;

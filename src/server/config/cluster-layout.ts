@@ -67,9 +67,7 @@ export async function refuseLostStores(
   nodeFolders: readonly string[],
   configuredId: string | undefined,
 ): Promise<void> {
-  // The folder of a single node has a mark even if an earlier version has made it.
-  const hadStore = [HAD_STORE_FILE, "mark"].some((name) => existsSync(join(folder, name)));
-  if (!hadStore || nodeFolders.some(hasStore)) return;
+  if (!hadStore(folder) || nodeFolders.some(hasStore)) return;
   refuseJoined(folder);
   if (nodeFolders.every((each) => existsSync(join(each, REJOIN_FILE)))) return;
   const bytes = await readFile(join(folder, ID_FILE)).catch(() => undefined);
@@ -81,11 +79,27 @@ export async function refuseLostStores(
   );
 }
 
+/** The folder of a single node has a mark even if an earlier version has made it. */
+function hadStore(folder: string): boolean {
+  return [HAD_STORE_FILE, "mark"].some((name) => existsSync(join(folder, name)));
+}
+
+/**
+ * Whether every start on the folder has failed before a node ran, as when a port was in use.
+ * @param folder the data folder of a single node, or that of a host with cores
+ */
+export function hasNeverRun(folder: string): boolean {
+  return !hadStore(folder) && !hasStore(folder) && !hasStore(join(folder, "core-1"));
+}
+
+/** These may be in the folder of a store that is gone, or on a new volume. */
+const NO_DATA = /^(?:LOCK|LOG|LOG\.old|lost\+found|\..*)$/;
+
 /** A store that cannot be looked at counts, because the node says what is wrong with it. */
 export function hasStore(nodeFolder: string): boolean {
   const store = join(nodeFolder, "store");
   try {
-    return readdirSync(store).length > 0;
+    return readdirSync(store).some((name) => !NO_DATA.test(name));
   } catch {
     return existsSync(store);
   }
@@ -162,8 +176,9 @@ function createIdFile(dataFolder: string, id: string, isFounding: boolean): bool
   }
 }
 
-/** The id that a cluster of one node has kept in this folder. Undefined if there is none. */
+/** The id that a cluster of one node has kept in this folder. Undefined if there is none, or if a start that failed has only drawn it. */
 export async function clusterIdInFolder(dataFolder: string): Promise<string | undefined> {
+  if (existsSync(join(dataFolder, FOUNDING_FILE)) && hasNeverRun(dataFolder)) return undefined;
   return existsSync(join(dataFolder, ID_FILE)) ? await keptClusterId(dataFolder) : undefined;
 }
 

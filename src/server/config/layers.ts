@@ -51,7 +51,8 @@ function parseJson(text: string, file: string): unknown {
 async function parseYaml(text: string, file: string): Promise<unknown> {
   // The parser is loaded only when it is needed, because loading it takes time at each start.
   const { parseDocument } = await import("./yaml-document.js");
-  const document = parseDocument(text);
+  // Names of buckets are keys here. Read as numbers, 007 would become 7, and give its settings to another bucket.
+  const document = parseDocument(text, { stringKeys: true });
   if (document.errors.length > 0) {
     const lines = text.split("\n");
     const problems = document.errors.map((error) => `${file}: ${yamlProblem(error, lines)}`);

@@ -52,6 +52,8 @@ const path = z
   .string()
   .overwrite(meantPath)
   .min(1, "must not be empty")
+  // The failure to open such a path would quote a private key.
+  .refine((text) => !text.includes("-----BEGIN"), "must name a file, and not be its content")
   .refine(
     (text) => !text.includes("\uFFFD") || existsSync(text),
     "has a character that cannot be read: write it in UTF-8",

@@ -9,7 +9,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Log, PeerHello } from "../../runtime/index.js";
 import type { Layout } from "../../topology/index.js";
-import { FOUNDING_FILE } from "../config/cluster-layout.js";
+import { FOUNDING_FILE, hasNeverRun } from "../config/cluster-layout.js";
 import type { ServerConfig } from "../config/server-config.js";
 
 /**
@@ -36,10 +36,21 @@ export async function claimCheck(
   if (!isAlone && hostFolder === undefined) return () => undefined;
   const founders = cluster.kind === "members" ? cluster.members.length : 1;
   const file = join(hostFolder ?? dataFolder, FOUNDING_FILE);
-  const explain = (claimant: string): string => reasonOf(claimant, file, hostFolder);
-  const text = await readFile(file, "utf8").catch(() => "");
-  if (text.startsWith(CLAIMED)) throw new Error(explain(text.slice(CLAIMED.length).trim()));
-  const foundedAtMs = Number.parseInt(text, 10);
+  const note = (line: string): void => {
+    const partial = join(dataFolder, `${FOUNDING_FILE}.partial`);
+    try {
+      writeFileSync(partial, `${line}\n`, { flush: true });
+      renameSync(partial, file);
+    } catch (error) {
+      log.error({ file, error: String(error) }, "the state of the founding could not be written");
+    }
+  };
+  let foundedAtMs = Number.parseInt(await unclaimedText(dataFolder, hostFolder), 10);
+  // No member could dial the node during starts that failed, so the time counts from this one.
+  if (!Number.isNaN(foundedAtMs) && hasNeverRun(hostFolder ?? dataFolder)) {
+    foundedAtMs = Date.now();
+    note(String(foundedAtMs));
+  }
   const isFounding = (): boolean => {
     const ageMs = Date.now() - foundedAtMs;
     return ageMs >= 0 && ageMs < FOUNDING_MS;
@@ -48,15 +59,18 @@ export async function claimCheck(
     if (clusterId === layout.clusterId || !isFounding()) return undefined;
     if (layout.members.some(({ number }) => number > founders)) return undefined;
     const claimant = `${clusterId} (${nodeId})`;
-    try {
-      const partial = join(dataFolder, `${FOUNDING_FILE}.partial`);
-      writeFileSync(partial, `${CLAIMED}${claimant}\n`, { flush: true });
-      renameSync(partial, file);
-    } catch (error) {
-      log.error({ file, error: String(error) }, "the claim of another cluster could not be written");
-    }
-    return explain(claimant);
+    note(`${CLAIMED}${claimant}`);
+    return reasonOf(claimant, file, hostFolder);
   };
+}
+
+/** What the founding file says; empty without one. Rejects if another cluster has claimed the node. It only reads. */
+export async function unclaimedText(dataFolder: string, hostFolder?: string): Promise<string> {
+  const file = join(hostFolder ?? dataFolder, FOUNDING_FILE);
+  const text = await readFile(file, "utf8").catch(() => "");
+  if (text.startsWith(CLAIMED))
+    throw new Error(reasonOf(text.slice(CLAIMED.length).trim(), file, hostFolder));
+  return text;
 }
 
 /** @param claimant the id of the other cluster, and that of its node in brackets */

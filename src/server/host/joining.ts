@@ -124,6 +124,10 @@ export async function joinCluster(
   const kept = await keptLayout(file);
   const known = kept?.joined;
   if (known !== undefined) checkName(config, known, "");
+  if (known !== undefined && (cluster.id ?? known.layout.clusterId) !== known.layout.clusterId)
+    throw new Error(
+      `${config.dataFolder} is a data folder of cluster ${known.layout.clusterId}, and not of ${cluster.id}; nothing was changed: correct cluster.id or --data`,
+    );
   const unmoved = known !== undefined && mayStartWith(known, config) ? known : undefined;
   if (unmoved !== undefined && kept?.isInDoubt === false) return unmoved;
   // The node tells what is wrong with its store when it opens it.
@@ -478,7 +482,9 @@ function layoutAt(
   adminToken: string | undefined,
 ): Promise<kv.GetLayoutResponse__Output> {
   const metadata = new Metadata();
-  if (adminToken !== undefined) metadata.set("authorization", `Bearer ${adminToken}`);
+  // gRPC takes only ASCII, and its error would quote the token.
+  if (adminToken !== undefined && /^[!-~]+$/.test(adminToken))
+    metadata.set("authorization", `Bearer ${adminToken}`);
   const client = new KvServiceClient(address, new HandshakeLimit(credentials), CHANNEL_OPTIONS);
   return new Promise<kv.GetLayoutResponse__Output>((resolve, reject) => {
     client.getLayout({}, metadata, { deadline: Date.now() + ANSWER_MS }, (error, response) => {

@@ -8,6 +8,7 @@ import { COMPARING } from "./comparing.js";
 import { DELETING } from "./deleting.js";
 import { DOUBTING } from "./doubting.js";
 import { EXPIRING } from "./expiring.js";
+import { GUARDING } from "./guarding.js";
 import { MERGING } from "./merging.js";
 import { MOVING } from "./moving.js";
 import { READING } from "./reading.js";
@@ -36,4 +37,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...MOVING,
   ...RUNNING,
   ...CALLING,
+  ...GUARDING,
 ];

@@ -193,6 +193,20 @@ describe("a node that starts", () => {
     expect(f.node.counters.get("sole_copies_damaged")).toBe(1);
   });
 
+  it.each([
+    [1_000, 1],
+    [0, 0],
+  ])("alone, with an empty store and a mark of %i batches, counts %i lost copies", (batches, count) => {
+    const folder = new FolderFixture();
+    folder.runtime.disk.mark.write(
+      encodeMark({ incarnation: 1, batches, salvagedIn: 0, wasStoppedCleanly: true }),
+    );
+    const f = new StartedFixture(undefined, folder);
+    folder.world.time.runFor(2_000);
+    f.stop();
+    expect(f.node.counters.get("sole_copies_damaged")).toBe(count);
+  });
+
   it("counts a repair of its store in the life that salvages it, and in no other", () => {
     const folder = new FolderFixture();
     const repairs = (): number => {

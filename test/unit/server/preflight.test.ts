@@ -125,6 +125,18 @@ describe("a host before a node starts there", () => {
     expect(await findingsOf({ data })).toContainEqual(expect.stringContaining("add --rejoin shop"));
   });
 
+  it("names a missing file of the store, unless its loss is accepted, and a claim of another cluster", async () => {
+    const data = await folder();
+    await mkdir(join(data, "store"));
+    await writeFile(join(data, "store", "CURRENT"), "MANIFEST-000004\n");
+    await writeFile(join(data, "cluster-id"), "shop");
+    expect(await findingsOf({ data })).toEqual([expect.stringContaining("MANIFEST-000004 is missing")]);
+    await writeFile(join(data, "accept-missing"), "");
+    expect(await findingsOf({ data })).toEqual([]);
+    await writeFile(join(data, "founding"), "claimed by cluster other (eu-2)\n");
+    expect(await findingsOf({ data })).toEqual([expect.stringContaining("a node of cluster other")]);
+  });
+
   it("names a folder that has joined and lost its store, and not one that has its store", async () => {
     const data = await folder();
     for (const name of ["joined-layout", "had-store"]) await writeFile(join(data, name), "");

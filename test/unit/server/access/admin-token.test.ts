@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { AdminToken } from "../../../../src/server/access/admin-token.js";
+import { AdminToken, readAdminToken } from "../../../../src/server/access/admin-token.js";
 import type { Caller } from "../../../../src/server/requests/caller.js";
 import { isFailure } from "../../../../src/server/requests/failure.js";
 
@@ -45,4 +45,8 @@ it("holds for who is signed in with it as long as it is in the file", async () =
   expect(secretsUnreadable).toHaveBeenCalled();
   await writeFile(path, SECOND);
   await becomes(second, undefined);
+});
+
+it("is not quoted if it is given in the place of its file", async () => {
+  await expect(readAdminToken(FIRST)).rejects.toThrow(/cannot be read: ENOENT: no such file or directory$/);
 });

@@ -2,7 +2,12 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import { clusterIdOf, keptRejoining, noteStore } from "../../../../src/server/config/cluster-layout.js";
+import {
+  clusterIdInFolder,
+  clusterIdOf,
+  keptRejoining,
+  noteStore,
+} from "../../../../src/server/config/cluster-layout.js";
 import { parseConfig } from "../../../../src/server/config/config.js";
 import { TemporaryFolders } from "../temporary-folders.js";
 
@@ -56,4 +61,19 @@ it("a first start that ended before the store was opened goes on", async () => {
   const first = await start(data);
   await noteStore(data, data);
   expect(await start(data)).toEqual(first);
+});
+
+it("what a new volume or LevelDB's logs leave in the folder of the store is no store", async () => {
+  const { data, id } = await used();
+  await rm(join(data, "store", "CURRENT"));
+  await mkdir(join(data, "store", "lost+found"));
+  await writeFile(join(data, "store", "LOG"), "");
+  await expect(start(data)).rejects.toThrow(`add --rejoin ${id}, `);
+});
+
+it("an id that a failed start has drawn does not keep the node from joining", async () => {
+  const failed = await folders.make();
+  await start(failed);
+  const { data, id } = await used();
+  expect([await clusterIdInFolder(failed), await clusterIdInFolder(data)]).toEqual([undefined, id]);
 });

@@ -372,6 +372,25 @@ describe("sources", () => {
     expect(config.limits).toMatchObject({ keyBytes: 20, siblings: 3, valueBytes: 1048576 });
   });
 
+  it("keep names of buckets that look like numbers", async () => {
+    const path = await file(
+      "numbers.yaml",
+      "buckets: {2024.10: {conflict_log: true}, 007: {conflict_log: true}}\n",
+    );
+    expect((await loadConfig({ file: path })).conflictLog.buckets).toEqual(new Set(["2024.10", "007"]));
+  });
+
+  it("do not quote a key that is given in the place of its file", async () => {
+    const environment = {
+      ATOLL_TLS_CERT: "c",
+      ATOLL_TLS_CA: "a",
+      ATOLL_TLS_KEY: "-----BEGIN KEY-----\nsecret",
+    };
+    expect(await problemsOfLoading({ environment })).toEqual([
+      "ATOLL_TLS_KEY: must name a file, and not be its content",
+    ]);
+  });
+
   it("add to the sections tls and jwt of the file, which must be complete together", async () => {
     const path = await file(
       "tls.yaml",

@@ -72,6 +72,18 @@ function memberWith(layout: Layout, onAsked = (): void => undefined): Promise<st
   return serving(peerService, handlers);
 }
 
+it("a node that has joined does not start with the id of another cluster", async () => {
+  const config = parseConfig({
+    data: await joinedFolder(),
+    region: "eu",
+    join: "127.0.0.1:1",
+    cluster: { id: "other" },
+  });
+  if (config.cluster.kind !== "join") throw new Error("it joins no cluster");
+  const showing = { credentials: credentials.createInsecure(), adminToken: undefined, certificateFaults: [] };
+  await expect(joinCluster(config, config.cluster, showing, SILENT)).rejects.toThrow("and not of other");
+});
+
 /** The data folder of n2, which joined the cluster of `BEFORE`. */
 async function joinedFolder(): Promise<string> {
   const data = await folders.make();

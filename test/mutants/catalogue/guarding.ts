@@ -1,0 +1,113 @@
+/** Guards against odd input and against accidents of operators, left out. The simulator draws neither, so tests catch them. */
+import type { Mutant } from "../mutant.js";
+
+export const GUARDING: readonly Mutant[] = [
+  {
+    name: "scan-before-the-layout",
+    rule: "scans",
+    why: "a scan chooses its partitions only once the node knows their number",
+    edits: [
+      {
+        file: "src/server/requests/call.ts",
+        find: "return version === 0 ? notStarted() : undefined;",
+        replace: "return version < 0 ? notStarted() : undefined;",
+      },
+    ],
+  },
+  {
+    name: "certificate-is-anybody-after-a-restart",
+    rule: "users",
+    why: "a stream with a certificate waits until the next node knows its users",
+    edits: [
+      {
+        file: "src/server/access/certificate-caller.ts",
+        find: "return hasOldUsers ? USERS_UNKNOWN : absence;",
+        replace: "return hasOldUsers ? undefined : absence;",
+      },
+    ],
+  },
+  {
+    name: "password-set-after-its-reset",
+    rule: "users",
+    why: "a caller is checked again once its new password is hashed",
+    edits: [
+      {
+        file: "src/server/admin/access-calls.ts",
+        find: "return late === undefined ? done(hash) : answer(late);",
+        replace: "return done(hash);",
+      },
+    ],
+  },
+  {
+    name: "context-names-a-future-dot",
+    rule: "3",
+    why: "a write replaces no dot that its node has yet to make",
+    edits: [
+      {
+        file: "src/replication/writes/write-compiler.ts",
+        find: "if (actor === own) return !clock.covers(actor, counter);",
+        replace: "if (actor === own) return false;",
+      },
+    ],
+  },
+  {
+    name: "clear-lifts-the-bound-of-rows",
+    rule: "23",
+    why: "an update with a clear names a bounded number of rows, too",
+    edits: [
+      {
+        file: "src/replication/writes/update-edits.ts",
+        find: "if (named <= ROWS_MAX) return undefined;",
+        replace: "if (named <= ROWS_MAX || isClearing) return undefined;",
+      },
+    ],
+  },
+  {
+    name: "lost-manifest-is-a-leftover",
+    rule: "backups",
+    why: "a backup that has lost its manifest keeps its segments",
+    edits: [
+      {
+        file: "src/cli/backup/format/followed-folder.ts",
+        find: "...(await this.withoutManifests(generation)),",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "restored-increment-is-left-out",
+    rule: "backups",
+    why: "an increment whose rows are restored cannot be left out",
+    edits: [
+      {
+        file: "src/cli/backup/restoring/restore-backup.ts",
+        find: "if (this.#damaged.has(piece.path)) return;",
+        replace: 'if (!this.#damaged.has("")) return;',
+      },
+    ],
+  },
+  {
+    name: "bucket-named-by-a-number",
+    rule: "settings",
+    why: "the name of a bucket in the file stays text",
+    edits: [
+      {
+        file: "src/server/config/layers.ts",
+        find: "parseDocument(text, { stringKeys: true })",
+        replace: "parseDocument(text)",
+      },
+    ],
+  },
+  {
+    name: "leftovers-are-a-store",
+    rule: "26",
+    why: "a folder with no file of a store has lost its data",
+    edits: [
+      {
+        file: "src/server/config/cluster-layout.ts",
+        find: "readdirSync(store).some((name) => !NO_DATA.test(name))",
+        replace: "readdirSync(store).length > 0",
+      },
+    ],
+  },
+];
