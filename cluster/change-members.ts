@@ -42,6 +42,8 @@ export async function addNodes(
   const present = readPresentCluster(folder.clusterFile);
   const { staying } = await runningApart(folder, present, []);
   await checkNoOtherChange(staying.client, signal);
+  // Without the links, the new nodes would be in the file, and never get their data.
+  if (present.links !== null) await new LinksControl(endpointOf(present.links.control)).cuts();
   const isTaken = (id: string): boolean => existsSync(folder.node(id).folder);
   const { added, cluster } = await holdingLock(folder.startLock, async () => {
     const grown = await planGrowth(readPresentCluster(folder.clusterFile), growth, isTaken);

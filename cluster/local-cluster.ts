@@ -146,6 +146,17 @@ export class LocalCluster {
     return summariseCuts(this.#cluster, cut);
   }
 
+  /** Rejects with `UNAVAILABLE` if nothing of it runs. Another cluster may have its ports by then, and must not be taken for it. */
+  async checkRuns(): Promise<void> {
+    if (await this.isRunning()) return;
+    // The processes of another container cannot be seen, but their locks can.
+    for (const { id } of this.nodes) if (await isDataLocked(this.#folder.node(id))) return;
+    throw new ClusterError(
+      "UNAVAILABLE",
+      `the cluster does not run; start it first: atoll cluster up --data ${this.dataDir}`,
+    );
+  }
+
   /** Whether any process of it runs. */
   async isRunning(): Promise<boolean> {
     const all = [this.#folder.links(), ...this.nodes.map((node) => this.#folder.node(node.id))];
@@ -223,7 +234,9 @@ export class LocalCluster {
    */
   async partition(from: string, to?: string, options: { readonly oneWay?: boolean } = {}): Promise<void> {
     const directions = directionsBetween(this.#cluster, from, to, options.oneWay ?? false);
-    await this.#control().cut(directions);
+    const control = this.#control();
+    await this.checkRuns();
+    await control.cut(directions);
   }
 
   /** Throws what `partition` and `heal` would reject with before they ask the links anything. */
@@ -235,7 +248,9 @@ export class LocalCluster {
   /** Heals what lies between two names, or between one and everybody else, or everything. */
   async heal(from?: string, to?: string): Promise<void> {
     const directions = from === undefined ? undefined : directionsBetween(this.#cluster, from, to, false);
-    await this.#control().heal(directions);
+    const control = this.#control();
+    await this.checkRuns();
+    await control.heal(directions);
   }
 
   /**

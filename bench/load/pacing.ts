@@ -71,6 +71,7 @@ class OpenLoop {
   readonly #perform: Perform;
   /** The number of operations that will begin. */
   readonly #total: number;
+  readonly #ofWarmUp: number;
   #begun = 0;
   #inFlight = 0;
   #timer: NodeJS.Timeout | undefined;
@@ -82,10 +83,8 @@ class OpenLoop {
     this.#span = span;
     this.#perform = perform;
     const { endMs, measureFromMs, operations, startMs } = span;
-    this.#total = Math.min(
-      this.#dueWithin(measureFromMs - startMs) + operations,
-      this.#dueWithin(endMs - startMs),
-    );
+    this.#ofWarmUp = this.#dueWithin(measureFromMs - startMs);
+    this.#total = Math.min(this.#ofWarmUp + operations, this.#dueWithin(endMs - startMs));
   }
 
   /**
@@ -117,6 +116,8 @@ class OpenLoop {
   #beginDue(): void {
     clearTimeout(this.#timer);
     const nowMs = performance.now();
+    // What is left of the warm-up is dropped. It would take the measured time, and not be counted.
+    if (nowMs >= this.#span.measureFromMs + LATE_MS_MAX) this.#begun = Math.max(this.#begun, this.#ofWarmUp);
     while (!this.#isOver(nowMs) && this.#inFlight < this.#concurrency) {
       const dueMs = this.#dueMs();
       if (dueMs > nowMs) {

@@ -198,6 +198,8 @@ export function signInOf(options: EndpointOptions): SignInOptions {
 }
 
 async function readPem(path: string, source: string): Promise<Buffer> {
+  // The failure to open such a path would quote a private key.
+  if (path.includes("-----BEGIN")) throw failed(`${source}: it has to name a file, and not be its content`);
   try {
     return await readFile(path);
   } catch (error) {

@@ -164,7 +164,7 @@ async function buildProgram(args: readonly string[]): Promise<Command> {
     .description("AtollDB: write anywhere, converge everywhere.")
     .version(packageVersion(), "-V, --version", "print the version")
     // Otherwise any value or password that begins with -V would print the version, and the command would do nothing and exit with 0.
-    .enablePositionalOptions(!endsWithVersion(args))
+    .enablePositionalOptions(!asksForVersion(args))
     .addHelpText("after", EXIT_CODES);
   const asked = askedVerb(args);
   if (args[0] === "help" && asked !== undefined && VERBS.every(({ name }) => name !== asked))
@@ -196,9 +196,9 @@ function askedVerb(args: readonly string[]): string | undefined {
   return first === "help" ? second : first;
 }
 
-/** As in `atoll start --version`, which the first release has answered. */
-function endsWithVersion(args: readonly string[]): boolean {
-  return /^(?:-V|--version)$/.test(args.at(-1) ?? "") && args.at(-2)?.startsWith("-") !== true;
+/** The first release has answered the flag behind a verb, too. With a value behind it, it is a mistaken option of that verb. */
+function asksForVersion(args: readonly string[]): boolean {
+  return args.some((arg, at) => /^(?:-V|--version)$/.test(arg) && (args[at + 1] ?? "-").startsWith("-"));
 }
 
 /** What commander hands on only to the commands that it makes itself. */

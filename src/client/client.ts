@@ -101,7 +101,8 @@ export class AtollClient extends Buckets implements AsyncDisposable {
 
   /**
    * Refuses further calls, waits for those under way, and closes the connections. It ends scans, watches, subscriptions and
-   * `dropBucket` with an error. Consumers that are leaving store their positions first. Idempotent.
+   * `dropBucket` with an error. Before all that, consumers that are leaving store their positions, and calls about
+   * subscriptions end. Idempotent.
    */
   close(): Promise<void> {
     const close = () => this.#dispatcher.close();

@@ -3,11 +3,11 @@
  * exactly once, and all are answered when the node ends.
  */
 import {
-  bytesOfWrite,
   type Failure,
   type FailureReason,
   type Fill,
   failure,
+  heldBytesOfWrite,
   isWrite,
   type Operation,
   type Outcome,
@@ -62,7 +62,7 @@ export class OperationsInFlight {
 
   /** The returned function answers, the first time that it is called. */
   begin(operation: Operation, done: (outcome: Outcome) => void): (outcome: Outcome) => void {
-    const ticket: Ticket = { isWrite: isWrite(operation), writeBytes: bytesOfWrite(operation), done };
+    const ticket: Ticket = { isWrite: isWrite(operation), writeBytes: heldBytesOfWrite(operation), done };
     const link = this.#tickets.add(ticket);
     this.#writeBytes += ticket.writeBytes;
     return (outcome) => {

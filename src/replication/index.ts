@@ -73,7 +73,7 @@ export {
   type Ttl,
 } from "./operations/operation.js";
 export { type Wait, Waits } from "./operations/waits.js";
-export { bytesOfWrite } from "./operations/write-size.js";
+export { bytesOfWrite, heldBytesOfWrite } from "./operations/write-size.js";
 export { Scan, type ScanPage } from "./reads/scan.js";
 export { DamageVotes } from "./repair/damage-vote.js";
 export { RowLog } from "./repair/row-log.js";

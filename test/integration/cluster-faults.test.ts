@@ -41,6 +41,8 @@ describe("starting", () => {
     const links = Number(readFileSync(join(cluster.dataDir, "links.pid"), "utf8"));
     await cluster.down();
     await until(() => ![...nodes.map((node) => node.pid ?? 0), links].some(isAlive));
+    // Another cluster may have the port of its links by now.
+    await expect(cluster.heal()).rejects.toThrow("the cluster does not run");
     expect(existsSync(cluster.dataDir)).toBe(false);
   });
 

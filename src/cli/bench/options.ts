@@ -78,6 +78,11 @@ export async function loadOf(flags: RunFlags): Promise<WholeLoad> {
     );
   if (flags.seconds !== undefined && flags.operations !== undefined)
     throw usageError("--seconds and --operations exclude each other");
+  const ignored = (["tls", "ca", "cert", "user", "password", "token"] as const).find(
+    (name) => flags[name] !== undefined,
+  );
+  if (ignored !== undefined && !isAtoll(flags) && driver.name !== "null")
+    throw usageError(`the driver ${driver.name} knows neither TLS nor signing in: leave out --${ignored}`);
   const processes = flags.processes ?? flags.region?.length ?? 1;
   if (processes > PROCESSES_MAX) throw usageError(`--processes is at most ${PROCESSES_MAX}`);
   if (processes < (flags.region?.length ?? 1))
@@ -122,6 +127,7 @@ export async function observationOf(
   if (faults.length > 0 && cluster === undefined)
     throw usageError("--at injects faults into a local cluster: name its folder with --data");
   for (const fault of faults) if (cluster !== undefined) checkPlanned(fault, cluster, length);
+  await cluster?.checkRuns();
   if (!isAtoll(flags)) return undefined;
   // Several clients may be in one region, and one writer there is enough.
   const isFirst = (region: string, at: number): boolean =>

@@ -234,13 +234,13 @@ function ttlOf(expiresAtMs: string, nowMs: number): string | undefined {
 }
 
 /** Why every cluster refuses the writes that would put the row back, whatever its settings are. Undefined: it may take them. */
-export function foreseenRefusal({
-  counter,
-  element,
-  values,
-}: Pick<admin.PartitionRow__Output, "counter" | "element" | "values">): AtollError | undefined {
+export function foreseenRefusal(
+  { counter, element, values }: Pick<admin.PartitionRow__Output, "counter" | "element" | "values">,
+  nowMs: number,
+): AtollError | undefined {
+  const siblings = values.filter(({ expiresAtMs }) => ttlOf(expiresAtMs, nowMs) !== undefined);
   // Regions that were apart may each have put siblings up to the limit.
-  if (values.length > 1 && values.reduce((bytes, { data }) => bytes + data.length, 0) > SIBLING_BYTES_MAX)
+  if (siblings.length > 1 && siblings.reduce((bytes, { data }) => bytes + data.length, 0) > SIBLING_BYTES_MAX)
     return new AtollError({
       code: "FAILED_PRECONDITION",
       reason: "TOO_MANY_SIBLINGS",

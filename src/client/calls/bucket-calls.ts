@@ -9,6 +9,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import {
   CALL_OPTIONS,
   checkOptions,
+  keptOptions,
   LASTING_OPTIONS,
   PAGE_OPTIONS,
   PUT_OPTIONS,
@@ -127,7 +128,7 @@ export class BucketCalls {
     decode: (element: kv.Element__Output, key: Key) => Item,
   ): AsyncGenerator<Item, void, undefined> {
     const isObject = typeof options === "object" && options !== null;
-    return this.#elements(keptKey(key), isObject ? { ...options } : options, decode);
+    return this.#elements(keptKey(key), isObject ? keptOptions(options, PAGE_OPTIONS) : options, decode);
   }
 
   async *#elements<Item>(

@@ -1,7 +1,7 @@
 import type { kv } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { given, givenText } from "../options/given.js";
-import { checkOptions, type OptionNames, optionNames } from "../options/option-names.js";
+import { checkOptions, keptOptions, type OptionNames, optionNames } from "../options/option-names.js";
 import { checkPageSize, type PageOptions } from "../options/settings.js";
 import { boundBytes, type Key, keptKey } from "../values/key.js";
 import { decodeText } from "../values/utf8.js";
@@ -90,7 +90,7 @@ export class Scan<Row> implements AsyncIterableIterator<Row, undefined, void>, A
   ) {
     this.#given = options.pageToken;
     this.#end = new LoopEnd(options.signal);
-    this.#rows = this.#read(calls, keptOptions(options), isKeysOnly, read);
+    this.#rows = this.#read(calls, asOfNow(options), isKeysOnly, read);
   }
 
   /**
@@ -165,9 +165,14 @@ export class Scan<Row> implements AsyncIterableIterator<Row, undefined, void>, A
 }
 
 /** A scan looks at its options only when its first row is asked for. The caller may have changed them by then. */
-function keptOptions(options: ScanOptions): ScanOptions {
+function asOfNow(options: ScanOptions): ScanOptions {
   const { end = "", prefix = "", start = "" } = options;
-  return { ...options, end: keptKey(end), prefix: keptKey(prefix), start: keptKey(start) };
+  return {
+    ...keptOptions(options, SCAN_OPTIONS),
+    end: keptKey(end),
+    prefix: keptKey(prefix),
+    start: keptKey(start),
+  };
 }
 
 /** Turns the bytes of a key into what the caller gets. */

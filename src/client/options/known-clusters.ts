@@ -6,7 +6,6 @@ import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import type * as Yaml from "yaml";
 import { AtollError } from "../errors/atoll-error.js";
 
 const TEXTS = ["region", "ca", "cert", "cert_key", "user", "password", "token"] as const;
@@ -75,17 +74,31 @@ function read(file: string): Content {
   }
   const { clusters, current, ...others } = fieldsOf(parsed(text, file), file, "the file");
   const [stray] = Object.keys(others);
-  if (stray !== undefined) throw refused(`${file}: ${stray}: unknown; there are current and clusters`);
+  if (stray !== undefined)
+    throw refused(`${file}: ${quotable(stray)}: unknown; there are current and clusters`);
   if (current !== undefined && typeof current !== "string") throw refused(`${file}: current: is no name`);
   const named = Object.entries(fieldsOf(clusters, file, "clusters"));
   return { current, clusters: new Map(named.map(([name, given]) => [name, clusterOf(given, file, name)])) };
 }
 
+/** What is used of the package `yaml`. */
+interface YamlParser {
+  parseDocument(
+    text: string,
+    options: object,
+  ): Record<"errors" | "warnings", YamlProblem[]> & { toJS(): unknown };
+}
+
+interface YamlProblem {
+  readonly code: string;
+  readonly linePos?: readonly [{ readonly line: number }];
+}
+
 /** The messages of the parser quote the text, which has passwords. So an error names only the place. */
 function parsed(text: string, file: string): unknown {
   // Loaded only here, because most programs have no such file.
-  const yaml: typeof Yaml = createRequire(import.meta.url)("yaml");
-  const document = yaml.parseDocument(text, { logLevel: "silent" });
+  const yaml: YamlParser = createRequire(import.meta.url)("yaml");
+  const document = yaml.parseDocument(text, { logLevel: "error", stringKeys: true });
   const advice = "check the indentation, and put a value with special characters in quotes";
   const [problem] = [...document.errors, ...document.warnings];
   if (problem !== undefined)
@@ -106,10 +119,17 @@ function clusterOf(given: unknown, file: string, name: string): KnownCluster {
   if (!isEndpoint) throw refused(`${file}: ${place}.endpoint: is neither an address nor a list of them`);
   for (const [key, value] of Object.entries(texts)) {
     if (!TEXTS.some((known) => known === key))
-      throw refused(`${file}: ${place}: ${key} is unknown; there are endpoint, ${TEXTS.join(", ")}`);
+      throw refused(
+        `${file}: ${place}: ${quotable(key)} is unknown; there are endpoint, ${TEXTS.join(", ")}`,
+      );
     if (!isText(value)) throw refused(`${file}: ${place}.${key}: is no text`);
   }
   return { ...texts, ...(endpoint === undefined ? {} : { endpoint }) };
+}
+
+/** After a slip in the syntax, a password may stand where a key does. */
+function quotable(key: string): string {
+  return /^[a-z_-]{1,12}$/.test(key) ? key : "a key";
 }
 
 function isText(value: unknown): value is string {

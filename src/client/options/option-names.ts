@@ -64,6 +64,13 @@ export function checkOptions(
   }
 }
 
+/** A copy of the known options, those that are inherited included. For a call that looks at them later. */
+export function keptOptions<Options extends object>(options: Options, known: OptionNames): Options {
+  const kept = { ...options };
+  for (const name of known.keys()) if (name in options) Reflect.set(kept, name, Reflect.get(options, name));
+  return kept;
+}
+
 function checkKind(name: string, kind: "boolean" | "signal", value: unknown): void {
   if (kind === "boolean" ? typeof value === "boolean" : isSignal(value)) return;
   const wanted = kind === "boolean" ? "use true or false" : "use that of an AbortController";

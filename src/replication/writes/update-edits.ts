@@ -14,10 +14,11 @@ import type { Action, Change, Failure, KeyAddress, KeyWrite, Ttl } from "../oper
 
 /** The most rows that an update may name. */
 const ROWS_MAX = 1_000;
-/** Where a write clears or is a batch, only its rows tell how many it changes. It may name this many. */
-const NAMED_ROWS_MAX = 10_000;
+/** Rows that an update clears do not count, and only a read tells which these are. No update that is allowed names this many. */
+const ROWS_BESIDE_CLEAR_MAX = 10_000;
 /** Of all row keys of a write that names more than `ROWS_MAX`, those that it repeats included. */
 const NAMED_BYTES_MAX = 16 * 2 ** 20;
+const ROW_OVERHEAD_BYTES = 64;
 
 type RowAction = Exclude<Action, { kind: "clear" }>;
 
@@ -59,32 +60,35 @@ function hasElements({ type }: KeyAddress): boolean {
  * megabytes can name gigabytes of them. They are therefore made one at a time, and only until a bound is passed.
  */
 export function tooManyRows(writes: readonly KeyWrite[]): Failure | undefined {
-  let named = 0;
-  let isClearing = false;
-  for (const write of writes)
-    if (write.kind === "update")
-      for (const { action } of write.changes) {
-        named += "members" in action ? action.members.length : 1;
-        isClearing ||= action.kind === "clear";
-      }
+  const updates = writes.filter((write) => write.kind === "update");
+  const named = updates.reduce((sum, { changes }) => sum + countNamed(changes), 0);
   if (named <= ROWS_MAX) return undefined;
-  const most = isClearing || writes.length > 1 ? NAMED_ROWS_MAX : ROWS_MAX;
-  const rowKeys = new Set<RowKey>();
   let bytes = 0;
-  for (const rowKey of namedRows(writes)) {
-    bytes += rowKey.length;
-    if (rowKeys.add(rowKey).size > most || bytes > NAMED_BYTES_MAX)
-      return badRequest("operations", `name ${named} rows, more than ${ROWS_MAX}; send them in parts`);
+  for (const { address, changes } of updates) {
+    const most = changes.some(({ action }) => action.kind === "clear") ? ROWS_BESIDE_CLEAR_MAX : ROWS_MAX;
+    const rowKeys = new Set<RowKey>();
+    for (const rowKey of namedRows(address, changes)) {
+      if (rowKeys.add(rowKey).size > most) return tooMany(countNamed(changes));
+      bytes += rowKey.length + ROW_OVERHEAD_BYTES;
+      if (bytes > NAMED_BYTES_MAX)
+        return badRequest(
+          "operations",
+          `name ${named} rows, which take more than ${NAMED_BYTES_MAX} bytes; send them in parts`,
+        );
+    }
   }
   return undefined;
 }
 
-function* namedRows(writes: readonly KeyWrite[]): Generator<RowKey> {
-  for (const write of writes)
-    if (write.kind === "update")
-      for (const { action, path } of write.changes)
-        if (action.kind !== "clear")
-          for (const member of membersOf(action)) yield rowOf(write.address, path, action, member);
+/** A row that is named twice counts twice. */
+function countNamed(changes: readonly Change[]): number {
+  return changes.reduce((sum, { action }) => sum + ("members" in action ? action.members.length : 1), 0);
+}
+
+function* namedRows(address: KeyAddress, changes: readonly Change[]): Generator<RowKey> {
+  for (const { action, path } of changes)
+    if (action.kind !== "clear")
+      for (const member of membersOf(action)) yield rowOf(address, path, action, member);
 }
 
 function tooMany(rows: number): Failure {

@@ -57,8 +57,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/update-edits.ts",
-        find: "if (named <= ROWS_MAX) return undefined;",
-        replace: "if (named <= ROWS_MAX || isClearing) return undefined;",
+        find: "? ROWS_BESIDE_CLEAR_MAX :",
+        replace: "? ROWS_BESIDE_CLEAR_MAX * 1_000 :",
       },
     ],
   },
@@ -93,8 +93,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/server/config/layers.ts",
-        find: "parseDocument(text, { stringKeys: true })",
-        replace: "parseDocument(text)",
+        find: "keepKeysAsText(document);",
+        replace: "",
       },
     ],
   },

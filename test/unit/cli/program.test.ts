@@ -15,8 +15,8 @@ it("names the verb that there is no help for", async () => {
 
 it.each([
   [["certs", "client", "-Very"], EXIT.usage],
-  [["certs", "client", "--days", "-V"], EXIT.usage],
-  [["certs", "--version"], EXIT.ok],
+  [["certs", "init", "--version", "2"], EXIT.usage],
+  [["certs", "init", "--version", "--json"], EXIT.ok],
   [["-V"], EXIT.ok],
 ])("prints the version only if it is asked for: %s", async (args, code) => {
   vi.spyOn(process.stderr, "write").mockReturnValue(true);

@@ -18,6 +18,8 @@ export async function readKeyFile(file: string): Promise<Buffer> {
   try {
     text = (await readFile(file, "latin1")).trim();
   } catch (error) {
+    if (HEX.test(file) || (BASE64.test(file) && file.endsWith("=")))
+      throw failed("--key-file: it has to name a file that holds the key, and not be the key");
     throw failed(`--key-file: cannot read it: ${error instanceof Error ? error.message : String(error)}`);
   }
   if (HEX.test(text)) return Buffer.from(text, "hex");

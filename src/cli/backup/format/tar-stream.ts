@@ -1,4 +1,5 @@
 /** A backup as one stream, for pipes: its files as a tar, the manifest last. */
+import { posix } from "node:path";
 import { Readable, type Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createTarDecoder, createTarPacker } from "modern-tar";
@@ -56,6 +57,7 @@ export class TarTarget implements BackupTarget {
  */
 export async function unpackBackup(input: Readable, target: BackupTarget): Promise<void> {
   let isWhole = false;
+  let folder: string | undefined;
   try {
     const entries = Readable.toWeb(input).pipeThrough(createTarDecoder({ strict: true }));
     for await (const { body, header } of entries) {
@@ -65,6 +67,10 @@ export async function unpackBackup(input: Readable, target: BackupTarget): Promi
         await body.cancel();
         continue;
       }
+      // Later files would take the place of earlier ones, and the last backup of the stream would be restored.
+      folder ??= posix.dirname(posix.normalize(header.name));
+      if (posix.dirname(posix.normalize(header.name)) !== folder || (isWhole && name === MANIFEST))
+        throw new Error("it holds several backups");
       const pieces: Buffer[] = [];
       for await (const piece of body) pieces.push(Buffer.from(piece));
       await target.write(name, pieces);

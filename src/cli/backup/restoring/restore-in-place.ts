@@ -276,7 +276,7 @@ class InPlace {
           const state = keys.get(name) ?? { now: 0n, before: 0n };
           state.before += found?.content ?? 0n;
           keys.set(name, state);
-          const error = found && foreseenRefusal(row);
+          const error = found && foreseenRefusal(row, pass.nowMs);
           if (error !== undefined) refusals.set(name, { ...addressOf(row), rows: 1, error });
         }
       }

@@ -16,7 +16,7 @@ const [HOURS, MINUTES, SECONDS] = [24, 60, 60];
 export function parseRestoreTime(text: string, nowMs = Date.now()): number {
   const atMs = TIME_OF_DAY.test(text) ? lastTimeOfDay(text, nowMs) : dateAndTime(text);
   if (Number.isNaN(atMs)) throw new InvalidArgumentError(FORMS);
-  const offset = WITH_ZONE.test(text) ? undefined : misreadOffset();
+  const offset = WITH_ZONE.test(text) ? undefined : misreadOffset(atMs);
   if (offset !== undefined)
     throw new InvalidArgumentError(
       `Node.js does not understand the time zone TZ=${process.env.TZ}. Give the date and the offset, as in 2026-12-20T14:02:30${offset}, or set TZ to a name like Europe/Berlin.`,

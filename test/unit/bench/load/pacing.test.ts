@@ -73,6 +73,18 @@ describe("an open loop", () => {
     expect(store.latencies.count).toBeLessThan(110);
   });
 
+  it("does not spend the measured time on what the warm-up has left", async () => {
+    const span = spanOf({ measureFromMs: performance.now() + 5_000 });
+    let measured = 0;
+    const perform = async (dueMs: number): Promise<boolean> => {
+      await new Promise((resolve) => setTimeout(resolve, 100));
+      if (dueMs >= span.measureFromMs) measured++;
+      return true;
+    };
+    const unstarted = await run({ concurrency: 1, perSecond: 1_000 }, { perform }, span);
+    expect([measured, unstarted]).toEqual([50, 4_950]);
+  });
+
   it("begins what was due since the last tick before the end: that says nothing about the store", async () => {
     let begun = 0;
     const perform = async (): Promise<boolean> => {

@@ -37,6 +37,9 @@ describe("the options of a load", () => {
     );
     await expect(loadOf(flagsOf({ operations: 1, processes: 2 }))).rejects.toThrow("at least one for each");
     await expect(loadOf(flagsOf({ data: "x" }))).rejects.toThrow("exclude each other");
+    await expect(loadOf(flagsOf({ driver: driverOf("redis"), tls: true }))).rejects.toThrow(
+      "leave out --tls",
+    );
     expect(() => workload("z")).toThrow("Use one of a, b, c");
   });
 

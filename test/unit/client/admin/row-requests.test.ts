@@ -28,7 +28,7 @@ test("the newest sibling is written last", () => {
 
 test("siblings are known to be refused if they are too large together, and a single value is not", () => {
   const part = Buffer.alloc(2 ** 20);
-  expect(foreseenRefusal(multiOf(part, part, part))).toBeUndefined();
-  expect(foreseenRefusal(multiOf(part, part, part, Buffer.of(1)))?.reason).toBe("TOO_MANY_SIBLINGS");
-  expect(foreseenRefusal(multiOf(Buffer.alloc(2 ** 22)))).toBeUndefined();
+  expect(foreseenRefusal(multiOf(part, part, part), 0)).toBeUndefined();
+  expect(foreseenRefusal(multiOf(part, part, part, Buffer.of(1)), 0)?.reason).toBe("TOO_MANY_SIBLINGS");
+  expect(foreseenRefusal(multiOf(Buffer.alloc(2 ** 22)), 0)).toBeUndefined();
 });

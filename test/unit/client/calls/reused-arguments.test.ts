@@ -54,6 +54,7 @@ describe("what the caller changes after a call", () => {
     options.prefix.write("b");
     options.limit = 1;
     expect(await all(keys)).toEqual(["a1", "a2"]);
+    expect(await all(bucket.keys(Object.create({ limit: 1, reverse: true })))).toEqual(["b1"]);
   });
 
   it("does not name another set", async () => {

@@ -299,7 +299,7 @@ it("refuses too many rows before it reads any of them", () => {
   const before = sent.length;
   expect(lab.execute(1, remove, QUORUM)).toMatchObject({
     reason: "BAD_REQUEST",
-    message: expect.stringContaining("name 20000 rows"),
+    message: expect.stringContaining("change 20000 rows"),
   });
   expect(sent).toHaveLength(before);
 });

@@ -230,10 +230,10 @@ it("bounds the rows that a write names also where it clears, is a batch, or repe
   const clear: Change = { path: [], action: { kind: "clear" } };
   const batchOf = (count: number) =>
     Array.from({ length: count }, (_, at) => update(membersOf(1_000), [], `k${at}`));
-  const allowed = [[update(membersOf(2_000), [clear])], batchOf(10)];
+  const allowed = [[update(membersOf(2_000), [clear])], batchOf(100)];
   for (const writes of allowed) expect(tooManyRows(writes)).toBeUndefined();
   const repeated = update(Array(5_000).fill(Buffer.from("m")), [], "k".repeat(4_096));
-  for (const writes of [[update(membersOf(10_001), [clear])], batchOf(11), [repeated]])
+  for (const writes of [[update(membersOf(10_001), [clear])], batchOf(300), [repeated]])
     expect(tooManyRows(writes)?.reason).toBe("BAD_REQUEST");
 });
 

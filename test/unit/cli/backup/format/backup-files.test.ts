@@ -77,6 +77,10 @@ test("a stream brings the same files", async () => {
 test.each([
   ["is cut off", async () => (await packed(FILES)).subarray(0, 2 ** 20)],
   ["lacks its manifest", () => packed({ "segment-00001.atoll": Buffer.from("x") })],
+  [
+    "holds two",
+    () => packed({ "one/manifest.json": Buffer.from("1"), "two/manifest.json": Buffer.from("2") }),
+  ],
   ["is no tar", async () => Buffer.alloc(2_000, "no tar ")],
   ["is empty", async () => Buffer.alloc(0)],
 ])("a stream that %s is refused", async (_fault, bytes) => {

@@ -57,6 +57,11 @@ test("a local time is refused if Node.js misreads the time zone, and one with an
   expect(parseRestoreTime("2026-12-19T14:02+03:17", NOW_MS)).toBe(Date.UTC(2026, 11, 19, 10, 45));
 });
 
+test("a local time is refused if Node.js misreads only the summer time that it is in", () => {
+  inTimeZone("GMT0BST,M3.5.0/1,M10.5.0");
+  expect(() => parseRestoreTime("2026-10-20 14:02", NOW_MS)).toThrow("+01:00");
+});
+
 test.each([
   ["JST-9", 5],
   ["EST5", 19],
