@@ -79,10 +79,14 @@ function readActor(reader: ByteReader): Actor {
 
 function readDots(reader: ByteReader, actors: readonly Actor[]): VersionVector {
   const dots = new VersionVector();
+  let last = Number.NEGATIVE_INFINITY;
   for (let left = reader.count(DOT_BYTES_MIN); left > 0; left--) {
     const actor = actors[reader.varint()];
     const counter = reader.varint();
     if (actor === undefined || counter === 0) throw new CodecError("the session token names no dot");
+    // In any other order, a long token would take seconds to read.
+    if (actor <= last) throw new CodecError("the session token has its dots out of order");
+    last = actor;
     dots.raise(actor, counter);
   }
   return dots;

@@ -77,8 +77,12 @@ export function decodeWatch(bytes: Buffer): Map<number, WatchPosition> {
 
 function readDots(reader: ByteReader, actors: readonly Actor[]): VersionVector {
   const dots = new VersionVector();
+  let last = Number.NEGATIVE_INFINITY;
   for (let left = reader.count(DOT_BYTES_MIN); left > 0; left--) {
     const actor = readActor(reader, actors);
+    // In any other order, a long token would take seconds to read.
+    if (actor <= last) throw new CodecError("the token has its dots out of order");
+    last = actor;
     dots.raise(actor, reader.varint());
   }
   return dots;

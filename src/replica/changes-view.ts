@@ -107,7 +107,9 @@ class ChangesPage {
 
   #take(actor: Actor, counter: number, { rowKey, hlc }: LogEntry): boolean {
     const { hasRows, range } = this.#question;
-    if (this.#entries >= this.#pageEntries || this.#bytes >= this.#pageBytes) return false;
+    if (this.#entries >= this.#pageEntries) return false;
+    // A page that is full still takes further dots of its rows. Otherwise a large row would come again for each of them.
+    if (this.#bytes >= this.#pageBytes && !this.#rows.has(rowKey)) return false;
     this.#entries++;
     if (rowKey < range.from || rowKey >= range.to || isReceipt(rowKey)) return true;
     const known = this.#rows.get(rowKey);

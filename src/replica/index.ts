@@ -20,7 +20,7 @@ export { FullSync } from "./full-sync.js";
 export { DotJournal, type JournalRecord, type StoredJournal } from "./log/dot-journal.js";
 export type { StoredLog } from "./log/dot-log.js";
 export type { JournaledDot, LogChunk } from "./log/log-contents.js";
-export { lossIn } from "./log/partition-log.js";
+export { lossIn, rowsOfRequest } from "./log/partition-log.js";
 export { PartitionReplica, type StoredReplica } from "./partition-replica.js";
 export { PartitionSketch } from "./partition-sketch.js";
 export type { PartitionSnapshot, SnapshotRow } from "./partition-snapshot.js";

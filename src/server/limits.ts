@@ -58,6 +58,8 @@ export const MESSAGE_OVERHEAD_BYTES = 64 * 1_024;
 export const PIPELINE_FRAME_BYTES = 256 * 1_024;
 
 const MEBIBYTE = 2 ** 20;
+/** Pages of scans and watches, and the siblings that a bucket allows, do not shrink with the limits. */
+const REPLY_BYTES_MIN = 64 * MEBIBYTE;
 
 /**
  * A connection takes no further calls while more bytes of replies wait for its client. A client that reads slowly reaches this, and
@@ -74,11 +76,13 @@ export function grpcServerOptions(limits: Limits): ServerOptions {
     "grpc.max_receive_message_length": limits.messageBytes,
     // The largest reply is a multi with every sibling at the value limit. It must stay readable: reading it is the
     // only way to resolve it. Batches keep themselves within the message limit. On a pipeline, others may come before it.
-    "grpc.max_send_message_length":
+    "grpc.max_send_message_length": Math.max(
+      REPLY_BYTES_MIN,
       limits.siblings * limits.valueBytes +
-      limits.messageBytes +
-      MESSAGE_OVERHEAD_BYTES +
-      PIPELINE_FRAME_BYTES,
+        limits.messageBytes +
+        MESSAGE_OVERHEAD_BYTES +
+        PIPELINE_FRAME_BYTES,
+    ),
     "grpc.max_concurrent_streams": limits.streamsPerConnection,
     // Session memory has no limit, because Node.js miscounts it. `access/unread-replies.ts` bounds what a connection holds.
     // A client whose machine vanished says nothing: pings find that out and free what its calls hold.

@@ -3,10 +3,11 @@
  * those that changed nothing. Each answer has the context for the client's next put, and what its session has seen since (rule 19).
  */
 import { type Actor, actorMember, Context, type Hlc, VersionVector } from "../../causality/index.js";
-import { type Delta, encodeRowKey, encodeWriteToken, type RowKey } from "../../codec/index.js";
+import { type Delta, encodeRowKey, encodeWriteToken, namesOfRow, type RowKey } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
+import { rowsOfRequest } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
-import { beginsAnew, REPEAT_INTERRUPTED, writeTimeout } from "../operations/failures.js";
+import { badRequest, beginsAnew, REPEAT_INTERRUPTED, writeTimeout } from "../operations/failures.js";
 import type { Failure, Outcome, WriteOperation } from "../operations/operation.js";
 import { requiredCount } from "../operations/quorum.js";
 import type { Pulled, PulledRows } from "../reads/level-pull.js";
@@ -108,6 +109,7 @@ export class WriteAnswers {
 
   /** Answers a write that an earlier attempt has done. A session must also see what others had removed before it. */
   endAsBefore(write: Write, minted: Minted, replicas: number): void {
+    if (isOfOtherKey(write, minted)) return write.done(ID_OF_OTHER_KEY);
     const end = (seenAtLevel?: VersionVector): void =>
       write.done(this.written({ ...write, seenAtLevel }, minted, [], { replicas, fallbacks: 0 }));
     if (write.options.session === undefined) return end();
@@ -135,6 +137,24 @@ export class WriteAnswers {
       done();
     });
   }
+}
+
+const ID_OF_OTHER_KEY = badRequest(
+  "options.request_id",
+  "was used for a write of another key; nothing was written: give each write an id of its own",
+);
+
+/**
+ * Whether the earlier write with this request id was of none of the keys of this one, which must then not count as done. Ids are looked up
+ * by partition, and a user who may write one key can choose any id. False if this replica does not have the earlier write.
+ */
+function isOfOtherKey({ operation, options, replica }: Write, minted: Minted): boolean {
+  const [rowKey] = rowsOfRequest(replica.log, minted, options.requestId ?? "");
+  if (rowKey === undefined) return false;
+  const { bucket, key } = namesOfRow(rowKey);
+  return !writesOf(operation).some(
+    ({ address }) => address.bucket === bucket && address.key.toString("latin1") === key,
+  );
 }
 
 /**

@@ -31,6 +31,10 @@ const NOTE_CHARACTERS_MAX = 200;
 const TOKEN_DAYS = { usual: 90, most: 3_650 };
 /** Far fewer than may wait to sign in, because hashes take their turns among the checks of passwords. */
 const HASHES_MAX = 32;
+/** Of a user who makes its own. The list of users is bounded, and one user must not be able to fill it. */
+const OWN_TOKENS_MAX = 100;
+/** A right that was revoked keeps its room in that list. */
+const PREFIX_BYTES_MAX = 4_096;
 const DAY_MS = 24 * 3_600_000;
 const ID_BYTES = 6;
 const SECRET_BYTES = 32;
@@ -110,6 +114,10 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
     (request, remainingMs, answer, caller) => {
       const right = rightOf(request.right);
       if (isFailure(right)) return answer(right);
+      if (kind === "grant" && right.prefix.length > PREFIX_BYTES_MAX)
+        return answer(
+          badRequest("right.prefix", `${right.prefix.length} bytes; the limit is ${PREFIX_BYTES_MAX}`),
+        );
       // Who administers a bucket, or a part of it, may say who else uses it.
       const refusal = caller.refusal("admin", right);
       if (refusal !== undefined) return answer(refusal);
@@ -162,6 +170,7 @@ export function accessCalls({ audit, isSignInRequired, node }: AccessCallParts):
     CreateToken: ({ days, note, user }, remainingMs, answer, caller) => {
       const refusal = refusalToChange(user, caller);
       if (refusal !== undefined) return answer(refusal);
+      if (hasAllOwnTokens(node.present.access, caller)) return answer(ENOUGH_TOKENS);
       if (days > TOKEN_DAYS.most)
         return answer(badRequest("days", `${days}; the limit is ${TOKEN_DAYS.most}`));
       if (note.length > NOTE_CHARACTERS_MAX)
@@ -198,6 +207,17 @@ function refusalToChange(user: string, caller: Caller): Failure | undefined {
 const TOKENS_MAKE_NONE = failure(
   "NOT_ALLOWED",
   "who signs in with a token can change neither passwords nor tokens; nothing was done: sign in with a password or a certificate, or ask an administrator",
+);
+
+function hasAllOwnTokens(list: AccessList | undefined, caller: Caller): boolean {
+  const user = caller.user === undefined ? undefined : list?.user(caller.user);
+  if (list === undefined || user === undefined || administers(caller, list)) return false;
+  return list.tokensOf(user).filter(({ id }) => endOfToken(id) > Date.now()).length >= OWN_TOKENS_MAX;
+}
+
+const ENOUGH_TOKENS = failure(
+  "NOT_ALLOWED",
+  `a user makes up to ${OWN_TOKENS_MAX} tokens for itself; nothing was done: remove some, or ask an administrator`,
 );
 
 function isOwnToken(list: AccessList | undefined, id: string, { user }: Caller): boolean {

@@ -171,7 +171,11 @@ export function layoutRequestOf(request: admin.ChangeLayoutRequest__Output): Lay
         );
       return {
         kind: "stage",
-        edit: { capacities: given, leaving, ...(replicasPerRegion === 0 ? {} : { replicasPerRegion }) },
+        edit: {
+          capacities: given,
+          leaving: [...new Set(leaving)],
+          ...(replicasPerRegion === 0 ? {} : { replicasPerRegion }),
+        },
       };
     }
     case "LAYOUT_ACTION_REVERT":

@@ -110,4 +110,16 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "request-id-of-another-key",
+    rule: "17",
+    why: "a write counts as done only by an earlier one of its key",
+    edits: [
+      {
+        file: "src/replication/writes/write-answers.ts",
+        find: "if (isOfOtherKey(write, minted)) return write.done(ID_OF_OTHER_KEY);",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -76,6 +76,15 @@ describe("a session's token", () => {
     },
   );
 
+  it("is refused with its dots out of order, which would take quadratic time to read", () => {
+    const dots = new VersionVector();
+    for (const member of [1, 2]) dots.raise(actorOf(member, 1), 7);
+    const bytes = encodeSession(new Map([[0, dots]]), 7);
+    // Before the fingerprint stand the two dots, each as the index of its actor and its counter.
+    bytes.set([1, 7, 0, 7], bytes.length - 8);
+    expect(() => decodeSession(bytes)).toThrow("out of order");
+  });
+
   it("is refused when cut short, when longer, and when hostile", () => {
     fc.assert(
       fc.property(anySession, fc.nat(), (session, cut) => {

@@ -92,6 +92,13 @@ describe("what has changed since a position", () => {
     expect(page.position.get(f.actor)).toBe(4);
   });
 
+  it("is a row that fills a page once, however often it was written", () => {
+    const f = new ReplicaFixture();
+    for (let times = 0; times < 4; times++) f.put(rowKeyOf("a"), LARGE);
+    f.settle();
+    expect(pageAt(f, NOTHING)).toMatchObject({ isMore: false, rows: [{ dots: { length: 4 } }] });
+  });
+
   it("comes in pages of bounded bytes, behind each of which the next goes on", () => {
     const f = new ReplicaFixture();
     for (const rowKey of ROW_KEYS) f.put(rowKey, LARGE);

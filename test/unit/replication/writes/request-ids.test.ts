@@ -34,6 +34,13 @@ function minted(lab: Lab): number {
 }
 
 describe("a retry with the request id of a write", () => {
+  it.each([1, 2])("is refused at node %i, and not acknowledged, if it is of another key", (number) => {
+    const lab = new Lab({ eu: 3 });
+    lab.execute(1, putOf("other", "v", "multi"), first);
+    lab.runFor(100);
+    expect([said(lab.execute(number, PUT, retry)), applied(lab)]).toEqual(["BAD_REQUEST", 0]);
+  });
+
   it("gets the first answer at the same node, and adds nothing", () => {
     const lab = new Lab({ eu: 3 });
     const written = lab.execute(1, PUT, first);

@@ -1,6 +1,6 @@
 /** Calls about users that are under way while their caller loses its password, or that come faster than they can be served. */
 import { expect, it, vi } from "vitest";
-import { type AccessChange, AccessList } from "../../../../src/access/index.js";
+import { type AccessChange, AccessList, tokenIdOf } from "../../../../src/access/index.js";
 import { AbsentNode } from "../../../../src/node/index.js";
 import { UserCaller } from "../../../../src/server/access/user-caller.js";
 import { accessCalls } from "../../../../src/server/admin/access-calls.js";
@@ -26,7 +26,7 @@ function signedIn() {
   );
   const calls = accessCalls({ node, audit, isSignInRequired: true });
   return {
-    ...{ ann, audit, calls, changeAccess, present },
+    ...{ ann, audit, calls, change, changeAccess, present },
     takePassword: () => change({ kind: "set-password", user: "ann", passwordHash: undefined }),
     setPassword: () =>
       new Promise((answer) =>
@@ -67,4 +67,20 @@ it("the audit log gets no refusal for a user who lists herself, nor a name that 
     reason: "BAD_REQUEST",
   });
   expect(audit.refused).not.toHaveBeenCalled();
+});
+
+it("one user cannot fill the list with tokens, nor with the prefix of a right", () => {
+  const { ann, calls, change } = signedIn();
+  for (let number = 0; number < 100; number++) {
+    const token = { id: tokenIdOf(Date.now() + 60_000, String(number)), note: "", secretHash: "" };
+    change({ kind: "add-token", user: "ann", token });
+  }
+  const answer = vi.fn();
+  calls.CreateToken({ user: "ann", days: 1, note: "" }, 9_000, answer, ann);
+  const right = { verb: "VERB_READ", bucket: "b", prefix: Buffer.alloc(4_097) } as const;
+  calls.GrantRight({ user: "ann", right }, 9_000, answer, ann);
+  expect(answer.mock.calls).toMatchObject([
+    [{ message: expect.stringContaining("100 tokens") }],
+    [{ reason: "BAD_REQUEST" }],
+  ]);
 });
