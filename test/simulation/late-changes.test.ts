@@ -2,10 +2,10 @@
 import { describe, expect, it, vi } from "vitest";
 import { accessCalls } from "../../src/server/admin/access-calls.js";
 import { bucketCalls } from "../../src/server/admin/bucket-calls.js";
-import type { Caller } from "../../src/server/requests/caller.js";
+import { trustedCaller } from "../../src/server/requests/caller.js";
 import { SimulatedCluster } from "../../src/simulator/index.js";
 
-const ANYBODY = { user: undefined } as Caller;
+const ANYBODY = trustedCaller(undefined);
 const TIMEOUT_MS = 5_000;
 
 type Calls = ReturnType<typeof accessCalls> & ReturnType<typeof bucketCalls>;

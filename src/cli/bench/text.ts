@@ -46,19 +46,17 @@ export function leftLines({ geo }: BenchResult): string[] {
 }
 
 /** Why a run is no success, whatever it measured; undefined: it is one. */
-export function failureText({ geo, interrupted, load, run, settings }: BenchResult): string | undefined {
+export function failureText({ interrupted, load, run, settings }: BenchResult): string | undefined {
   if (interrupted === "convergence")
     return "interrupted after the run, before all nodes were seen to hold the same";
   if (interrupted === "run" && load !== null && load.count < settings.records)
     return `interrupted when ${wholeNumber(load.count)} of ${wholeNumber(settings.records)} records were written`;
   if (interrupted === "run")
     return `interrupted after ${run.seconds.toFixed(1)}${settings.seconds === null ? "" : ` of ${settings.seconds}`} s`;
-  if (run.count === 0)
-    return run.errors > 0
-      ? `all ${wholeNumber(run.errors)} operations failed`
-      : "no operation of the measured time succeeded";
-  const fault = geo?.faults.find(({ error }) => error !== null);
-  return fault && `the fault "${fault.text}" failed, so the figures are those of a run without it`;
+  if (run.count > 0) return undefined;
+  return run.errors > 0
+    ? `all ${wholeNumber(run.errors)} operations failed`
+    : "no operation of the measured time succeeded";
 }
 
 const LAG_COLUMNS: readonly Column[] = [

@@ -60,20 +60,6 @@ describe("what a run says beside its figures", () => {
     expect(failureText({ ...whole, run: { ...run, errors: 0 } })).toContain("no operation");
     expect(failureText({ ...whole, run: { ...run, count: 1 } })).toBeUndefined();
   });
-
-  it("is that a fault could not be injected", () => {
-    const faults = [{ text: "start eu", second: 1, convergedMs: null, error: "eu is already running" }];
-    const geo = {
-      faults,
-      faultsMissed: [],
-      standing: [],
-      lag: [],
-      staleness: [],
-      peerBytes: null,
-      convergence: null,
-    };
-    expect(failureText({ ...whole, geo })).toContain('"start eu" failed');
-  });
 });
 
 describe("live lines", () => {
