@@ -108,8 +108,6 @@ class ChangesPage {
   #take(actor: Actor, counter: number, { rowKey, hlc }: LogEntry): boolean {
     const { hasRows, range } = this.#question;
     if (this.#entries >= this.#pageEntries) return false;
-    // A page that is full still takes further dots of its rows. Otherwise a large row would come again for each of them.
-    if (this.#bytes >= this.#pageBytes && !this.#rows.has(rowKey)) return false;
     this.#entries++;
     if (rowKey < range.from || rowKey >= range.to || isReceipt(rowKey)) return true;
     const known = this.#rows.get(rowKey);
@@ -118,7 +116,8 @@ class ChangesPage {
       if (hlc > known.hlc) known.hlc = hlc;
       return true;
     }
-    if (!hasRows) return false;
+    // A page that is full ends only before another row. Otherwise a large row would come again for each of its dots.
+    if (!hasRows || this.#bytes >= this.#pageBytes) return false;
     const row = this.#replica.rows.readDurable(rowKey);
     if (row.damagedAt !== undefined) {
       this.#isDamaged = true;

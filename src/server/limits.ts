@@ -69,6 +69,15 @@ export function unreadBytesMax(limits: Limits): number {
   return Math.max(64 * MEBIBYTE, 16 * limits.messageBytes);
 }
 
+/**
+ * Between nodes: a row of a `multi` with all its values, or a batch that is passed on to another node. Rows that were stored under higher
+ * limits have to travel, too. So it is never less than with the default limits, which have room for the largest value that any limits allow.
+ */
+export function longestMessage({ messageBytes, siblings, valueBytes }: Limits): number {
+  const rowBytes = Math.max(siblings * valueBytes, DEFAULT_LIMITS.siblings * DEFAULT_LIMITS.valueBytes);
+  return Math.max(messageBytes, rowBytes + MESSAGE_OVERHEAD_BYTES);
+}
+
 /** The options of the gRPC server on the client port. */
 export function grpcServerOptions(limits: Limits): ServerOptions {
   return {

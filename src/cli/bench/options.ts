@@ -82,7 +82,9 @@ export async function loadOf(flags: RunFlags): Promise<WholeLoad> {
     (name) => flags[name] !== undefined,
   );
   if (ignored !== undefined && !isAtoll(flags) && driver.name !== "null")
-    throw usageError(`the driver ${driver.name} knows neither TLS nor signing in: leave out --${ignored}`);
+    process.stderr.write(
+      `warning: the driver ${driver.name} knows neither TLS nor signing in, so --${ignored} has no effect\n`,
+    );
   const processes = flags.processes ?? flags.region?.length ?? 1;
   if (processes > PROCESSES_MAX) throw usageError(`--processes is at most ${PROCESSES_MAX}`);
   if (processes < (flags.region?.length ?? 1))

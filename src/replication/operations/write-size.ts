@@ -23,18 +23,20 @@ export function bytesOfWrite(operation: Operation): number {
 
 /** A row key is in memory in the edit, the delta, the log and the batch. */
 const ROW_KEY_COPIES = 4;
+/** An update that names more than this is refused before its row keys are made, and must not keep other writes out until then. */
+const ROW_KEY_BYTES_MAX = 16 * 2 ** 20;
 
 /** Roughly what a write holds in memory while it is in flight. Each row that an update names repeats its key and its path. */
 export function heldBytesOfWrite(operation: Operation): number {
   if (operation.kind === "batch")
     return operation.writes.reduce((sum, write) => sum + heldBytesOfWrite(write), 0);
-  let bytes = bytesOfWrite(operation);
+  let rowKeyBytes = 0;
   if (operation.kind === "update")
     for (const { action, path } of operation.changes) {
       const rows = "members" in action ? action.members.length : 1;
-      bytes += ROW_KEY_COPIES * rows * (operation.address.key.length + lengthOf(path));
+      rowKeyBytes += rows * (operation.address.key.length + lengthOf(path));
     }
-  return bytes;
+  return bytesOfWrite(operation) + ROW_KEY_COPIES * Math.min(rowKeyBytes, ROW_KEY_BYTES_MAX);
 }
 
 function bytesOfChange({ action, path }: Change): number {

@@ -179,7 +179,7 @@ export class Scan {
       merged.push(...source.rows.splice(0, count < 0 ? source.rows.length : count));
     }
     merged.sort((a, b) => this.#rowOrder(a, b));
-    this.#ready.push(...merged);
+    for (const row of merged) this.#ready.push(row);
   }
 
   /** A read ends with a large row, however far that is from the rows of other partitions. Without a bound, each partition would keep one. */

@@ -10,7 +10,16 @@ import {
 } from "../../codec/index.js";
 import { DataType, laterExpiryMs, type RowEdit } from "../../crdt/index.js";
 import { badRequest } from "../operations/failures.js";
-import type { Action, Change, Failure, KeyAddress, KeyWrite, Ttl } from "../operations/operation.js";
+import type {
+  Action,
+  Change,
+  Failure,
+  KeyAddress,
+  KeyWrite,
+  Ttl,
+  WriteOperation,
+} from "../operations/operation.js";
+import { ofItem, writesOf } from "./atomic-batch.js";
 
 /** The most rows that an update may name. */
 const ROWS_MAX = 1_000;
@@ -59,16 +68,25 @@ function hasElements({ type }: KeyAddress): boolean {
  * Refuses a write that names too many rows before any of them is read. Each row key repeats key and path, so a request of a few
  * megabytes can name gigabytes of them. They are therefore made one at a time, and only until a bound is passed.
  */
-export function tooManyRows(writes: readonly KeyWrite[]): Failure | undefined {
-  const updates = writes.filter((write) => write.kind === "update");
-  const named = updates.reduce((sum, { changes }) => sum + countNamed(changes), 0);
+export function tooManyRows(operation: WriteOperation): Failure | undefined {
+  if (operation.kind !== "update" && operation.kind !== "batch") return undefined;
+  const writes = writesOf(operation);
+  const named = writes.reduce(
+    (sum, write) => sum + (write.kind === "update" ? countNamed(write.changes) : 0),
+    0,
+  );
   if (named <= ROWS_MAX) return undefined;
   let bytes = 0;
-  for (const { address, changes } of updates) {
+  for (const [index, write] of writes.entries()) {
+    if (write.kind !== "update") continue;
+    const { address, changes } = write;
     const most = changes.some(({ action }) => action.kind === "clear") ? ROWS_BESIDE_CLEAR_MAX : ROWS_MAX;
     const rowKeys = new Set<RowKey>();
     for (const rowKey of namedRows(address, changes)) {
-      if (rowKeys.add(rowKey).size > most) return tooMany(countNamed(changes));
+      if (rowKeys.add(rowKey).size > most) {
+        const refusal = tooMany(countNamed(changes));
+        return operation.kind === "batch" ? ofItem(refusal, index) : refusal;
+      }
       bytes += rowKey.length + ROW_OVERHEAD_BYTES;
       if (bytes > NAMED_BYTES_MAX)
         return badRequest(

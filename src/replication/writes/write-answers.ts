@@ -145,15 +145,16 @@ const ID_OF_OTHER_KEY = badRequest(
 );
 
 /**
- * Whether the earlier write with this request id was of none of the keys of this one, which must then not count as done. Ids are looked up
- * by partition, and a user who may write one key can choose any id. False if this replica does not have the earlier write.
+ * Whether the earlier write with this request id was of another key, so that this one must not count as done. Ids are looked up by partition,
+ * and a user who may write one key can choose any id. False if this replica does not have the earlier write, and for a batch, whose
+ * repetition may name other keys beside its first.
  */
 function isOfOtherKey({ operation, options, replica }: Write, minted: Minted): boolean {
-  const [rowKey] = rowsOfRequest(replica.log, minted, options.requestId ?? "");
-  if (rowKey === undefined) return false;
-  const { bucket, key } = namesOfRow(rowKey);
-  return !writesOf(operation).some(
-    ({ address }) => address.bucket === bucket && address.key.toString("latin1") === key,
+  if (operation.kind === "batch") return false;
+  const { bucket, key } = operation.address;
+  const names = rowsOfRequest(replica.log, minted, options.requestId ?? "").map(namesOfRow);
+  return (
+    names.length > 0 && !names.some((each) => each.bucket === bucket && each.key === key.toString("latin1"))
   );
 }
 

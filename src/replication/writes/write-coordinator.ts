@@ -283,13 +283,7 @@ export class WriteCoordinator {
       );
     const unvouched = this.#vouching.refusal(write, write.parts);
     if (unvouched !== undefined) return write.done(unvouched);
-    const { operation } = write;
-    const refusal =
-      operation.kind === "update"
-        ? tooManyRows([operation])
-        : operation.kind === "batch"
-          ? tooManyRows(operation.writes)
-          : undefined;
+    const refusal = tooManyRows(write.operation);
     if (refusal !== undefined) return this.#refuse(write, refusal);
     // An ordered write waits until this node's stamps are above those of all writes acknowledged before (rule 24).
     const waitsForStamps = this.#isOrdered(write) && this.#stamps.ask(write);

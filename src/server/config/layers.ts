@@ -50,14 +50,13 @@ function parseJson(text: string, file: string): unknown {
 
 async function parseYaml(text: string, file: string): Promise<unknown> {
   // The parser is loaded only when it is needed, because loading it takes time at each start.
-  const { keepKeysAsText, parseDocument } = await import("./yaml-document.js");
-  const document = parseDocument(text);
+  const { parseSettings } = await import("./yaml-document.js");
+  const document = parseSettings(text);
   if (document.errors.length > 0) {
     const lines = text.split("\n");
     const problems = document.errors.map((error) => `${file}: ${yamlProblem(error, lines)}`);
     throw new ConfigError([...new Set(problems)].slice(0, YAML_PROBLEMS_MAX));
   }
-  keepKeysAsText(document);
   try {
     return document.toJS({ maxAliasCount: 100 });
   } catch (error) {

@@ -22,7 +22,7 @@ import { BindError } from "../bind-error.js";
 import { formatHostPort, type HostPort } from "../config/addresses.js";
 import type { ServerConfig } from "../config/server-config.js";
 import type { Credentials } from "../config/tls.js";
-import { type Limits, MESSAGE_OVERHEAD_BYTES } from "../limits.js";
+import { longestMessage } from "../limits.js";
 import { admission, type JoinAudit } from "./admission.js";
 import type { ClaimCheck } from "./founding.js";
 import type { BuiltNode } from "./node-life.js";
@@ -142,11 +142,6 @@ function nodeSettings(
     maxOperationsInFlight: config.limits.operationsInFlight,
     watchedPartitionsMax: config.limits.watchedPartitions,
   };
-}
-
-/** Between nodes: a row of a `multi` with all its values, or a batch that is passed on to another node. */
-function longestMessage({ messageBytes, siblings, valueBytes }: Limits): number {
-  return Math.max(messageBytes, siblings * valueBytes + MESSAGE_OVERHEAD_BYTES);
 }
 
 function closed(transport: GrpcTransport): Promise<void> {

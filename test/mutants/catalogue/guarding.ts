@@ -92,9 +92,9 @@ export const GUARDING: readonly Mutant[] = [
     why: "the name of a bucket in the file stays text",
     edits: [
       {
-        file: "src/server/config/layers.ts",
-        find: "keepKeysAsText(document);",
-        replace: "",
+        file: "src/server/config/yaml-document.ts",
+        find: "key.value = asWritten(key);",
+        replace: "asWritten(key);",
       },
     ],
   },

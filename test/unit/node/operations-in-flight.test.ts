@@ -24,6 +24,19 @@ describe("operations in flight", () => {
     expect(operations.refusalOf(GET)).toBeUndefined();
   });
 
+  it("count the key of an update once for each member, and one that is too large no more than the largest", () => {
+    const operations = new OperationsInFlight(100);
+    const add = (count: number): Operation => ({
+      kind: "update",
+      address: { ...address, type: DataType.set, key: Buffer.alloc(4_096) },
+      changes: [{ path: [], action: { kind: "add-members", members: Array(count).fill(Buffer.from("m")) } }],
+    });
+    operations.begin(add(100_000), () => undefined);
+    expect(operations.refusalOf(put(1))).toBeUndefined();
+    for (let count = 0; count < 16; count++) operations.begin(add(1_000), () => undefined);
+    expect(operations.refusalOf(put(1))).toMatchObject({ reason: "OVERLOADED" });
+  });
+
   it("are refused while writes of too many bytes are under way, but for reads", () => {
     const operations = new OperationsInFlight(10, 100);
     expect(operations.refusalOf(put(1_000))).toBeUndefined();

@@ -94,9 +94,15 @@ describe("what has changed since a position", () => {
 
   it("is a row that fills a page once, however often it was written", () => {
     const f = new ReplicaFixture();
-    for (let times = 0; times < 4; times++) f.put(rowKeyOf("a"), LARGE);
+    for (let times = 0; times < 4; times++) {
+      f.put(rowKeyOf("a"), LARGE);
+      f.put(rowKeyOf("b"), "not watched");
+    }
     f.settle();
-    expect(pageAt(f, NOTHING)).toMatchObject({ isMore: false, rows: [{ dots: { length: 4 } }] });
+    expect(pageAt(f, NOTHING, { range: rangeOf("a") })).toMatchObject({
+      isMore: false,
+      rows: [{ dots: { length: 4 } }],
+    });
   });
 
   it("comes in pages of bounded bytes, behind each of which the next goes on", () => {

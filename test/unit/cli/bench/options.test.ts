@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { DRIVERS, divide, WORKLOADS } from "../../../../bench/index.js";
 import {
   concurrency,
@@ -37,9 +37,6 @@ describe("the options of a load", () => {
     );
     await expect(loadOf(flagsOf({ operations: 1, processes: 2 }))).rejects.toThrow("at least one for each");
     await expect(loadOf(flagsOf({ data: "x" }))).rejects.toThrow("exclude each other");
-    await expect(loadOf(flagsOf({ driver: driverOf("redis"), tls: true }))).rejects.toThrow(
-      "leave out --tls",
-    );
     expect(() => workload("z")).toThrow("Use one of a, b, c");
   });
 
@@ -86,4 +83,11 @@ describe("the options of a load", () => {
   it("know every workload", () => {
     for (const { name } of WORKLOADS) expect(workload(name).name).toBe(name);
   });
+});
+
+it("warns of TLS for a driver that knows none", async () => {
+  const said = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => said.mockRestore());
+  await loadOf(flagsOf({ driver: driverOf("redis"), tls: true }));
+  expect(said.mock.calls).toEqual([[expect.stringContaining("--tls has no effect")]]);
 });

@@ -30,5 +30,8 @@ test("siblings are known to be refused if they are too large together, and a sin
   const part = Buffer.alloc(2 ** 20);
   expect(foreseenRefusal(multiOf(part, part, part), 0)).toBeUndefined();
   expect(foreseenRefusal(multiOf(part, part, part, Buffer.of(1)), 0)?.reason).toBe("TOO_MANY_SIBLINGS");
+  const four = multiOf(part, part, part, part);
+  const values = four.values.map((value, at) => (at === 0 ? { ...value, expiresAtMs: "5" } : value));
+  expect(foreseenRefusal({ ...four, values }, 9)).toBeUndefined();
   expect(foreseenRefusal(multiOf(Buffer.alloc(2 ** 22)), 0)).toBeUndefined();
 });

@@ -216,7 +216,7 @@ it.each([
 ])("counts a row that is named twice as one, so %i different rows give the refusal %s", (count, reason) => {
   const change: Change = { path: [], action: { kind: "add-members", members: membersOf(count) } };
   expect(
-    tooManyRows([{ kind: "update", address: keyOf(DataType.set), changes: [change, change] }])?.reason,
+    tooManyRows({ kind: "update", address: keyOf(DataType.set), changes: [change, change] })?.reason,
   ).toBe(reason);
 });
 
@@ -231,10 +231,12 @@ it("bounds the rows that a write names also where it clears, is a batch, or repe
   const batchOf = (count: number) =>
     Array.from({ length: count }, (_, at) => update(membersOf(1_000), [], `k${at}`));
   const allowed = [[update(membersOf(2_000), [clear])], batchOf(100)];
-  for (const writes of allowed) expect(tooManyRows(writes)).toBeUndefined();
+  for (const writes of allowed) expect(tooManyRows({ kind: "batch", writes })).toBeUndefined();
   const repeated = update(Array(5_000).fill(Buffer.from("m")), [], "k".repeat(4_096));
   for (const writes of [[update(membersOf(10_001), [clear])], batchOf(300), [repeated]])
-    expect(tooManyRows(writes)?.reason).toBe("BAD_REQUEST");
+    expect(tooManyRows({ kind: "batch", writes })?.reason).toBe("BAD_REQUEST");
+  const second = tooManyRows({ kind: "batch", writes: [update(membersOf(1)), update(membersOf(1_001))] });
+  expect(second?.metadata.field).toBe("items[1].operations");
 });
 
 it.each([DataType.register, DataType.multi])(

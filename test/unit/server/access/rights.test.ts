@@ -3,7 +3,8 @@ import { randomBytes } from "node:crypto";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { credentials, Metadata, status } from "@grpc/grpc-js";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { connectBackup } from "../../../../src/client/backup.js";
 import {
   type AdminClient,
@@ -12,6 +13,7 @@ import {
   connect,
   connectAdmin,
 } from "../../../../src/client/index.js";
+import { AdminServiceClient } from "../../../../src/wire/index.js";
 import { ServerFixture } from "../server-fixture.js";
 
 const ADMIN_TOKEN = randomBytes(20).toString("hex");
@@ -93,6 +95,15 @@ describe("a user without rights", () => {
 
   it.each(Object.entries(OF_OPERATORS))("may change nothing: %s", async (_name, call) => {
     expect(await outcomeOf(call)).toBe("PERMISSION_DENIED");
+  });
+
+  it("hears that a bucket can have no such name, so that no refusal quotes and remembers it", async () => {
+    const stub = new AdminServiceClient(fixture.server.addresses.client, credentials.createInsecure());
+    onTestFinished(() => stub.close());
+    const metadata = new Metadata();
+    metadata.set("authorization", `Basic ${btoa(`${USER.user}:${USER.password}`)}`);
+    const error = await new Promise((done) => stub.listConflicts({ bucket: "b".repeat(65) }, metadata, done));
+    expect(error).toMatchObject({ code: status.INVALID_ARGUMENT });
   });
 
   it("hears the same of keys that exist and of others", async () => {

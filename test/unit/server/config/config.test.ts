@@ -375,7 +375,7 @@ describe("sources", () => {
   it("keep names of buckets that look like numbers", async () => {
     const path = await file(
       "numbers.yaml",
-      "buckets: {2024.10: {conflict_log: true}, 007: {conflict_log: true}}\n",
+      "buckets: {2024.10: {conflict_log: true}, 007: {conflict_log: true}, 7: {}}\n",
     );
     expect((await loadConfig({ file: path })).conflictLog.buckets).toEqual(new Set(["2024.10", "007"]));
   });

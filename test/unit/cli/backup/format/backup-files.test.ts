@@ -81,6 +81,10 @@ test.each([
     "holds two",
     () => packed({ "one/manifest.json": Buffer.from("1"), "two/manifest.json": Buffer.from("2") }),
   ],
+  [
+    "mixes two",
+    () => packed({ "one/segment-00001.atoll": Buffer.from("1"), "two/manifest.json": Buffer.from("2") }),
+  ],
   ["is no tar", async () => Buffer.alloc(2_000, "no tar ")],
   ["is empty", async () => Buffer.alloc(0)],
 ])("a stream that %s is refused", async (_fault, bytes) => {

@@ -60,6 +60,8 @@ test("a local time is refused if Node.js misreads the time zone, and one with an
 test("a local time is refused if Node.js misreads only the summer time that it is in", () => {
   inTimeZone("GMT0BST,M3.5.0/1,M10.5.0");
   expect(() => parseRestoreTime("2026-10-20 14:02", NOW_MS)).toThrow("+01:00");
+  // Whatever the season of this run is, one of the two has another offset.
+  expect(() => parseRestoreTime("2026-12-01 14:02", NOW_MS)).not.toThrow("+01:00");
 });
 
 test.each([
