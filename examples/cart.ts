@@ -31,7 +31,7 @@ class Cart {
     });
   }
 
-  /** Takes away what this region sees of the line; what another one adds to it at the same time stays. */
+  /** Takes the line away. If a node adds to it at the same time, it stays, with all that this node had ever added to it. */
   async remove(article: string): Promise<void> {
     await this.#carts.remove(this.#id, (at) => at("lines", article));
   }

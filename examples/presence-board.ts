@@ -29,12 +29,15 @@ class Presence {
   }
 
   async enter(doing: string): Promise<void> {
-    const beat = () => this.#beats.put(this.#key, { doing, beat: this.#beat++ }, { ttlMs: GONE_AFTER_MS });
+    const beat = () => {
+      const put = this.#beats.put(this.#key, { doing, beat: this.#beat++ }, { ttlMs: GONE_AFTER_MS });
+      // One that fails is made up for by the next. A delete has to wait for all of them.
+      this.#last = Promise.allSettled([this.#last, put]).then(() => undefined);
+      return put;
+    };
+    clearInterval(this.#timer);
+    this.#timer = setInterval(beat, HEARTBEAT_MS);
     await beat();
-    this.#timer = setInterval(() => {
-      // One that fails is made up for by the next.
-      this.#last = beat().catch(() => undefined);
-    }, HEARTBEAT_MS);
   }
 
   /** Without a word, as a process that died. */
@@ -58,6 +61,7 @@ class Board implements AsyncDisposable {
     const prefix = `{${room}}:`;
     this.#watch = db.register<Heartbeat>("presence").watch({ prefix, withExisting: true });
     this.#following = this.#follow(prefix.length);
+    this.#following.catch((error: unknown) => console.error(`the board is no longer current: ${error}`));
   }
 
   /** In order. */

@@ -1,6 +1,6 @@
 /**
  * A rate limiter: so many requests for each caller in each window of time, counted in every region and by all of them.
- * Inside a region no more than the limit are allowed. Regions hear of each other's counts a moment later, so together they may allow more: at
+ * Inside a region no more than the limit are allowed, and fewer if requests of one caller come at the same time. Regions hear of each other's counts a moment later, so together they may allow more: at
  * most the limit in each of them, while they are cut off from each other. A limiter that asked all regions first would add
  * a round trip around the world to each request, and refuse all of them while one region is away.
  */
@@ -21,7 +21,10 @@ class RateLimiter {
     this.#windowMs = windowMs;
   }
 
-  /** Counts first and looks then: of two requests at once, one at least sees both. Who is refused has counted, too. */
+  /**
+   * Counts first and looks then: of two requests at once, one at least sees both. Who is refused has counted, too, so a burst
+   * beyond the limit may be refused as a whole. Where that is too strict, let the requests of a caller wait for each other in the process.
+   */
   async allows(caller: string, nowMs: number): Promise<boolean> {
     const key = this.#keyOf(caller, nowMs);
     // Twice as long as a window lasts: the counters of those that are over go by themselves.

@@ -28,12 +28,15 @@ class Worker {
   constructor(db: AtollClient, bucket: string, index: SearchIndex) {
     this.#feed = db.subscribe(bucket, db.register<string>(bucket), { withExisting: true });
     this.#working = this.#work(index);
+    this.#working.catch((error: unknown) => console.error(`a worker has stopped: ${error}`));
   }
 
   async #work(index: SearchIndex): Promise<void> {
-    for await (const { ack, key, value } of this.#feed) {
-      index.put(key, value);
-      ack();
+    for await (const change of this.#feed) {
+      // Reading such a value would throw, and every worker in turn would get the same change.
+      if (change.undecoded !== undefined) console.error(change.undecoded.error.message);
+      else index.put(change.key, change.value);
+      change.ack();
     }
   }
 

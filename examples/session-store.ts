@@ -1,13 +1,18 @@
 /**
  * A store for web sessions. The browser's cookie holds the session's id and a token of the store: whichever web server
  * gets the next request, in whatever region, reads what the last one wrote, or an error, but never what was there before.
- * Here the node that took the writes dies between two requests.
+ * Here the node that took the writes dies between two requests. It needs three regions, so that a majority is left without one.
+ *
+ * The session is one value. Of two requests that change it at the same time, the later one wins: keep what must not be lost in a map.
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { type AtollClient, connect } from "atolldb";
 import type { LocalCluster } from "../cluster/index.js";
 import { eventually, twoRegions } from "./eventually.js";
+
+/** Each request prolongs the session by this time. */
+const IDLE_MS = 30 * 60_000;
 
 interface WebSession {
   readonly user: string;
@@ -43,12 +48,13 @@ class WebServer {
   /** On disk in a majority of all replicas, so that it is there when a node, or a whole region, is not. */
   async #save(id: string, session: WebSession, view: ReturnType<AtollClient["session"]>): Promise<Reply> {
     const sessions = view.register<WebSession>("web-sessions");
-    const { region } = await sessions.put(id, session, { consistency: "QUORUM" });
+    const { region } = await sessions.put(id, session, { consistency: "QUORUM", ttlMs: IDLE_MS });
     return { session, region, cookie: `${id}~${view.token}` };
   }
 }
 
 export async function sessionStore(cluster: LocalCluster): Promise<void> {
+  assert(cluster.regions.length >= 3, "this example needs a cluster of three regions");
   const [home, away] = twoRegions(cluster.regions);
   await using here = await connect({ endpoints: cluster.endpoints(), region: home });
   await using there = await connect({ endpoints: cluster.endpoints(), region: away });

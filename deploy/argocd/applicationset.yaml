@@ -34,7 +34,7 @@ spec:
           values: |
             region: {{ .region }}
             found: {{ .found }}
-            join: [{{ .join | quote }}]
+            join: {{ ternary (list) (list .join) .found | toJson }}
             domain: {{ .region }}.atoll.example.com
             tls: { issuer: { name: atoll, kind: ClusterIssuer } }
             settings: { cluster: { id: shop } }

@@ -118,14 +118,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses values, because its disk is nearly full"
           runbook: docs/alerts.md#atolldisklow
+      # A node counts some damage when it starts. If its series is new then, as that of a new pod, `increase` sees no rise.
       - alert: AtollRowsDamaged
-        expr: increase(atoll_rows_damaged_total[1h]) > 0 or increase(atoll_stores_repaired_total[1h]) > 0
+        expr: increase(atoll_rows_damaged_total[1h]) > 0 or increase(atoll_stores_repaired_total[1h]) > 0 or (atoll_stores_repaired_total > 0 unless atoll_stores_repaired_total offset 1h)
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has found damaged rows or files"
           runbook: docs/alerts.md#atollrowsdamaged
       - alert: AtollRowsLost
-        expr: increase(atoll_rows_lost_total[1h]) > 0 or increase(atoll_sole_copies_damaged_total[1h]) > 0
+        expr: increase(atoll_rows_lost_total[1h]) > 0 or increase(atoll_sole_copies_damaged_total[1h]) > 0 or (atoll_sole_copies_damaged_total > 0 unless atoll_sole_copies_damaged_total offset 1h) or (atoll_rows_lost_total > 0 unless atoll_rows_lost_total offset 1h)
         labels: { severity: critical }
         annotations:
           summary: "writes were lost that only {{ $labels.instance }} had"

@@ -100,14 +100,15 @@ func run(kv kvv1.KvServiceClient) error {
 	return nil
 }
 
-// write tries again while the answer is that nothing was done, or when none came. The request id stays, so that no node
-// applies the write a second time.
+// write tries again while the answer is that nothing was done, or that the write may have been applied. The request id stays,
+// so that no node applies the write a second time. If the last attempt fails, or the deadline of all attempts has passed, the
+// write may have been applied: another call of write has a new id, and may apply it again.
 func write(call func(*kvv1.RequestOptions) error) error {
 	options := &kvv1.RequestOptions{RequestId: make([]byte, 16)}
 	rand.Read(options.RequestId)
 	for attempt := 1; ; attempt++ {
 		err := call(options)
-		if status.Code(err) != codes.Unavailable || attempt == attempts {
+		if code := status.Code(err); (code != codes.Unavailable && code != codes.Unknown) || attempt == attempts {
 			return err
 		}
 		options.IsRetry = true

@@ -24,6 +24,8 @@ KEEPALIVE = [
     ("grpc.keepalive_time_ms", 10_000),
     ("grpc.keepalive_timeout_ms", 3_000),
 ]
+# After the last two, the write may have been applied.
+REPEATED = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED, grpc.StatusCode.UNKNOWN)
 
 
 def main(endpoint):
@@ -59,20 +61,22 @@ def main(endpoint):
 
 def write(method, request):
     """Tries again while the answer is that nothing was done, or when none came. The request id stays, so that no node
-    applies the write a second time."""
-    request.options.request_id = os.urandom(16)
+    applies the write a second time. That also holds if you call this again with the same request after it has failed."""
+    request.options.is_retry = bool(request.options.request_id)
+    request.options.request_id = request.options.request_id or os.urandom(16)
     for attempt in range(1, ATTEMPTS + 1):
         try:
             return method(request, timeout=TIMEOUT_S)
         except grpc.RpcError as error:
-            if error.code() != grpc.StatusCode.UNAVAILABLE or attempt == ATTEMPTS:
+            if error.code() not in REPEATED or attempt == ATTEMPTS:
                 raise
         request.options.is_retry = True
         time.sleep(attempt * 0.1)
 
 
 def error_info(error):
-    for detail in rpc_status.from_call(error).details:
+    status = rpc_status.from_call(error)
+    for detail in status.details if status else []:
         info = error_details_pb2.ErrorInfo()
         if detail.Unpack(info) and info.domain == "atolldb":
             return info

@@ -19,7 +19,7 @@
 
 {{- define "atoll.selector" -}}
 app.kubernetes.io/name: atolldb
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{- define "atoll.labels" -}}
@@ -37,6 +37,9 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{/* The settings that all pods share. Those of the values win. */}}
 {{- define "atoll.settings" -}}
 {{- $settings := dict "region" .Values.region }}
+{{- if and .Values.found .Values.join }}
+{{- fail "found: true begins a new cluster, and join names one that exists: set only one of them" }}
+{{- end }}
 {{- if not .Values.found }}
 {{- $own := printf "%s.%s.svc:7401" (include "atoll.nodes" .) .Release.Namespace }}
 {{- $_ := set $settings "join" (prepend .Values.join $own) }}

@@ -27,7 +27,7 @@ spec:
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
+      priorityClassName: {{ . | quote }}
       {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
@@ -70,7 +70,7 @@ spec:
           args: [start, --config, /etc/atoll/settings/atoll.yaml]
           env:
             - { name: ATOLL_NODE, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            # Copies of a key stay on different hosts. A pod is one, because no two of them share a machine.
+            # Copies of a key stay on different hosts. A pod is one, because no two of them share a machine, unless spread allows it.
             - { name: ATOLL_HOST, value: $(ATOLL_NODE) }
             # Kubernetes 1.35 and later copy this label to pods. Without it, all nodes count as one zone.
             - { name: ATOLL_ZONE, valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } } }
@@ -125,11 +125,11 @@ spec:
           configMap: { name: {{ include "atoll.name" . }} }
         {{- if $tls }}
         - name: tls
-          secret: { secretName: {{ $tls }}, defaultMode: 0440 }
+          secret: { secretName: {{ $tls | quote }}, defaultMode: 0440 }
         {{- end }}
         {{- with .Values.adminTokenSecret }}
         - name: admin
-          secret: { secretName: {{ . }}, defaultMode: 0440 }
+          secret: { secretName: {{ . | quote }}, defaultMode: 0440 }
         {{- end }}
   volumeClaimTemplates:
     - metadata:
@@ -137,7 +137,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className }}
-        storageClassName: {{ . }}
+        storageClassName: {{ . | quote }}
         {{- end }}
         resources: { requests: { storage: {{ .Values.storage.size }} } }
 ---

@@ -133,3 +133,14 @@ tests:
             exp_annotations:
               summary: one Put in a hundred takes 991ms at a
               runbook: docs/alerts.md#atollrequestsslow
+  - name: a loss that a new pod has counted before its first scrape raises the alert, for an hour
+    interval: 1m
+    input_series:
+      - { series: 'atoll_sole_copies_damaged_total{instance="new"}', values: _x70 16x80 }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="AtollRowsLost",alertstate="firing"})
+        eval_time: 75m
+        exp_samples: [{ labels: "{}", value: 1 }]
+      - expr: count(ALERTS{alertname="AtollRowsLost",alertstate="firing"})
+        eval_time: 140m
+        exp_samples: []
