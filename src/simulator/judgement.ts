@@ -147,7 +147,11 @@ export class Judgement {
     // A slow client may have seen the last state of each key, and not yet all changes.
     // What was found a moment before may be healed now.
     // Replicas close a past incarnation each in its own time, and one may learn of that by a catch-up.
-    if (!isAgain && ["watch_changes", "rows_healed", "catch_up_sessions"].some(hasGrown))
+    // A client may repeat a write that was refused many seconds ago.
+    if (
+      !isAgain &&
+      ["watch_changes", "rows_healed", "catch_up_sessions", "writes_coordinated"].some(hasGrown)
+    )
       return this.#checkIdle(true);
     const audits = Math.ceil(IDLE_MS / this.#settings.auditIntervalMs) + 1;
     for (const [{ api, member }, counters] of before)
