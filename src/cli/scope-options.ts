@@ -3,9 +3,10 @@
  * The nodes would take it for all buckets or all keys, so it is refused.
  */
 import { InvalidArgumentError } from "commander";
+import { BUCKET_NAME } from "../wire/index.js";
 
 export function parseOnlyBucket(text: string): string {
-  if (/^[A-Za-z0-9._-]{1,64}$/.test(text)) return text;
+  if (BUCKET_NAME.test(text)) return text;
   throw new InvalidArgumentError("The name of a bucket has 1 to 64 characters of A-Z a-z 0-9 . _ -");
 }
 

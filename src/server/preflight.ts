@@ -16,6 +16,7 @@ import {
   findNeeds,
   freeBytes,
   lacksInodes,
+  mayStartWithoutFiles,
   refuseBrokenLink,
   withWayOut,
 } from "../runtime/node/index.js";
@@ -103,11 +104,7 @@ async function checkFolder({ cluster, dataFolder, isRejoining }: ServerConfig): 
   await refuseCoresFolder(dataFolder);
   // A start by another user, as with `sudo`, may have left files that the node's user cannot read.
   const [missing] = (await findNeeds(join(dataFolder, "store"))).missing;
-  // With one of these, the start goes on without the file, or may find it elsewhere.
-  const isSettled = ["accept-missing", "repair-due", join("store", "lost")].some((name) =>
-    existsSync(join(dataFolder, name)),
-  );
-  if (missing !== undefined && !isSettled)
+  if (missing !== undefined && !mayStartWithoutFiles(dataFolder))
     throw new Error(
       `${join(dataFolder, "store", missing)} is missing: put it back, or else a start says how to go on without it`,
     );

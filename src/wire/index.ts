@@ -1,5 +1,6 @@
 /** The wire: the services and messages of `proto/atoll`, how errors travel beside them, and what both sides word alike. */
 export type * as admin from "./admin-messages.js";
+export { BUCKET_NAME } from "./bucket-name.js";
 export { CLIENT_FEATURE_LEVEL, CLIENT_FEATURES, type ClientFeature } from "./client-features.js";
 export { describedFiles } from "./described-files.js";
 export { HandshakeLimit, UNANSWERED } from "./handshake-limit.js";

@@ -2,7 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { types } from "node:util";
-import type { kv } from "../../wire/index.js";
+import { BUCKET_NAME, type kv } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { given, givenText } from "../options/given.js";
 import { isWellFormed, textOf } from "./utf8.js";
@@ -68,8 +68,6 @@ function notEmpty(bytes: Buffer, what: string): Buffer {
   if (bytes.length > 0) return bytes;
   throw AtollError.invalid(what, `the ${what} is empty: it needs at least one byte`);
 }
-
-const BUCKET_NAME = /^[A-Za-z0-9._-]{1,64}$/;
 
 /** @throws AtollError INVALID_ARGUMENT that says what a bucket's name may be. */
 export function checkBucket(bucket: string): string {

@@ -23,8 +23,11 @@ export function bytesOfWrite(operation: Operation): number {
 
 /** A row key is in memory in the edit, the delta, the log and the batch. */
 const ROW_KEY_COPIES = 4;
-/** An update that names more than this is refused before its row keys are made, and must not keep other writes out until then. */
-const ROW_KEY_BYTES_MAX = 16 * 2 ** 20;
+/**
+ * The most bytes in the row keys of a write that names very many rows, those that it repeats included. A larger one is refused before its
+ * row keys are made, and must not keep other writes out until then.
+ */
+export const NAMED_BYTES_MAX = 16 * 2 ** 20;
 
 /** Roughly what a write holds in memory while it is in flight. Each row that an update names repeats its key and its path. */
 export function heldBytesOfWrite(operation: Operation): number {
@@ -36,7 +39,7 @@ export function heldBytesOfWrite(operation: Operation): number {
       const rows = "members" in action ? action.members.length : 1;
       rowKeyBytes += rows * (operation.address.key.length + lengthOf(path));
     }
-  return bytesOfWrite(operation) + ROW_KEY_COPIES * Math.min(rowKeyBytes, ROW_KEY_BYTES_MAX);
+  return bytesOfWrite(operation) + ROW_KEY_COPIES * Math.min(rowKeyBytes, NAMED_BYTES_MAX);
 }
 
 function bytesOfChange({ action, path }: Change): number {

@@ -19,14 +19,13 @@ import type {
   Ttl,
   WriteOperation,
 } from "../operations/operation.js";
+import { NAMED_BYTES_MAX } from "../operations/write-size.js";
 import { ofItem, writesOf } from "./atomic-batch.js";
 
 /** The most rows that an update may name. */
 const ROWS_MAX = 1_000;
 /** Rows that an update clears do not count, and only a read tells which these are. No update that is allowed names this many. */
 const ROWS_BESIDE_CLEAR_MAX = 10_000;
-/** Of all row keys of a write that names more than `ROWS_MAX`, those that it repeats included. */
-const NAMED_BYTES_MAX = 16 * 2 ** 20;
 const ROW_OVERHEAD_BYTES = 64;
 
 type RowAction = Exclude<Action, { kind: "clear" }>;

@@ -12,7 +12,7 @@ export { findNeeds } from "./level/level-needs.js";
 export { LevelStore } from "./level/level-store.js";
 export { makeFolder, refuseBrokenLink } from "./make-folder.js";
 export { NodeClock } from "./node-clock.js";
-export { NodeDisk } from "./node-disk.js";
+export { mayStartWithoutFiles, NodeDisk } from "./node-disk.js";
 export { NodeRandom } from "./node-random.js";
 export { NodeTimers } from "./node-timers.js";
 export { PauseWatchingClock } from "./pause-watching-clock.js";

@@ -34,6 +34,13 @@ import { bytesOf, filesIn } from "./store-files.js";
 import { StorePlace } from "./store-place.js";
 
 const MEBIBYTE = 1024 * 1024;
+const REPAIR_MARKER = "repair-due";
+const ACCEPTANCE = "accept-missing";
+
+/** Whether a start in this folder goes on without a file that its store lacks, or may find that file elsewhere. */
+export function mayStartWithoutFiles(folder: string): boolean {
+  return [ACCEPTANCE, REPAIR_MARKER, join("store", "lost")].some((name) => existsSync(join(folder, name)));
+}
 
 /**
  * Sized for several nodes on one machine. Rows are cached above the store, so LevelDB's own cache only has to hold its
@@ -84,9 +91,9 @@ export class NodeDisk implements Disk {
     this.#log = log;
     this.#storeFolder = join(folder, "store");
     this.#aside = join(folder, "damaged");
-    this.#repairMarker = join(folder, "repair-due");
+    this.#repairMarker = join(folder, REPAIR_MARKER);
     this.#uncheckedMarker = join(folder, "tables-unchecked");
-    this.#acceptance = join(folder, "accept-missing");
+    this.#acceptance = join(folder, ACCEPTANCE);
     this.#mark = new NodeMarkFile(join(folder, "mark"));
     this.#lock = new FolderLock(join(folder, "lock"));
   }

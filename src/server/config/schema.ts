@@ -11,13 +11,12 @@ import { existsSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import * as z from "zod";
 import { MEMBER_NUMBER_MAX } from "../../causality/index.js";
+import { BUCKET_NAME } from "../../wire/index.js";
 import { isWildcard, parseHostPort } from "./addresses.js";
 
 /** The same rules as in `topology/`. */
 const ID = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const HOST = /^[A-Za-z0-9][A-Za-z0-9._-]{0,252}$/;
-/** The same rule as in `address-decoding.ts`. */
-const BUCKET = /^[A-Za-z0-9._-]{1,64}$/;
 const HIGHEST_TIMER_MS = 2 ** 31 - 1;
 /** A client that lost its network for a while may repeat a write this much later. */
 const LEAST_REQUEST_ID_WINDOW_MS = 300_000;
@@ -358,7 +357,7 @@ export const settingsSchema = z.strictObject({
     .describe("Most that the conflict log of this node takes on disk."),
   limits: limitsSchema.optional(),
   buckets: z
-    .record(z.string().regex(BUCKET, "must be 1 to 64 of A-Z a-z 0-9 . _ -"), bucketSchema)
+    .record(z.string().regex(BUCKET_NAME, "must be 1 to 64 of A-Z a-z 0-9 . _ -"), bucketSchema)
     .optional(),
   log: z
     .strictObject({

@@ -2,10 +2,9 @@
 import { DataType } from "../../crdt/index.js";
 import type { Failure, KeyAddress } from "../../replication/index.js";
 import type { kv } from "../../wire/index.js";
+import { BUCKET_NAME } from "../../wire/index.js";
 import type { Limits } from "../limits.js";
 import { badRequest } from "./failure.js";
-
-const BUCKET = /^[A-Za-z0-9._-]{1,64}$/;
 
 /** Types of the wire to types of the store. */
 export const TYPES: ReadonlyMap<unknown, DataType> = new Map<unknown, DataType>([
@@ -18,7 +17,7 @@ export const TYPES: ReadonlyMap<unknown, DataType> = new Map<unknown, DataType>(
 ]);
 
 export function bucketProblem(bucket: string, field: string): Failure | undefined {
-  return BUCKET.test(bucket)
+  return BUCKET_NAME.test(bucket)
     ? undefined
     : badRequest(field, "must be 1 to 64 characters of A-Z a-z 0-9 . _ -");
 }
@@ -45,7 +44,7 @@ export function addressProblem(
   field: string,
   limits: Limits,
 ): Failure | undefined {
-  if (bucket !== goodBucket && !BUCKET.test(bucket)) return bucketProblem(bucket, `${field}.bucket`);
+  if (bucket !== goodBucket && !BUCKET_NAME.test(bucket)) return bucketProblem(bucket, `${field}.bucket`);
   goodBucket = bucket;
   if (key.length > 0 && key.length <= limits.keyBytes) return undefined;
   if (key.length === 0) return badRequest(`${field}.key`, "must not be empty");
