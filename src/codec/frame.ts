@@ -75,6 +75,7 @@ export const FEATURES = {
   peeks: 17,
   reminders: 18,
   voteIncarnations: 19,
+  markedContexts: 20,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 

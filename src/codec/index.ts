@@ -129,7 +129,7 @@ export {
 } from "./pipeline-messages.js";
 export { writeReply } from "./pipeline-replies.js";
 export { writeRequest } from "./pipeline-requests.js";
-export { decodeToken, encodeToken, encodeWriteToken } from "./read-token.js";
+export { type ContextMark, decodeToken, encodeToken, encodeWriteToken } from "./read-token.js";
 export {
   type Doubt,
   type LogEntry,

@@ -7,7 +7,13 @@
  * incarnation. So there is no half-broken state to repair in place.
  */
 import { type Actor, actorOf, HybridClock } from "../causality/index.js";
-import { FEATURE_LEVEL, FEATURES, type Message, PROTOCOL_VERSION } from "../codec/index.js";
+import {
+  clusterFingerprint,
+  FEATURE_LEVEL,
+  FEATURES,
+  type Message,
+  PROTOCOL_VERSION,
+} from "../codec/index.js";
 import { isUnknownMember, Membership } from "../membership/index.js";
 import type { ReplicaPeers } from "../replica/index.js";
 import { ConflictLog, DotJournal, type PartitionReplica, SketchItems } from "../replica/index.js";
@@ -482,6 +488,7 @@ export class StartedNode {
 
   #environment({ copiesGiveWay }: NodeSettings): Environment {
     const actor: Actor = actorOf(this.self.number, this.incarnation);
+    const mark = clusterFingerprint(this.view.layout.clusterId);
     return {
       self: this.self,
       actor,
@@ -503,6 +510,7 @@ export class StartedNode {
         // With the layout on its disk, the next start would drop partitions that are not in quarantine yet.
         if (this.history.mayAdopt()) this.layoutChange.adopt(layout, durable);
       },
+      contextMark: () => (this.replicator.featureLevel.level >= FEATURES.markedContexts ? mark : undefined),
       failStorage: (message) => this.#storageFailed(new StoreError("CORRUPT", message)),
       replica: (partition) => this.replicas.get(partition),
       partitionsInDoubt: () => this.#partitions.inDoubt,

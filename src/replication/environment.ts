@@ -1,5 +1,6 @@
 /** What the parts of replication share: the node's identity, replicas, links and clocks. */
 import { type Actor, actorIncarnation, type HybridClock } from "../causality/index.js";
+import type { ContextMark } from "../codec/index.js";
 import type { PartitionReplica, ReplicaPeers } from "../replica/index.js";
 import type { Clock, Log, Timers } from "../runtime/index.js";
 import type { GroupCommit } from "../storage/index.js";
@@ -64,6 +65,8 @@ export interface Environment {
   readonly counters: Counters;
   readonly buckets: BucketPolicies;
   readonly live: LiveLoad;
+  /** The mark of the contexts that clients get. They have none until the cluster is finalized for it. */
+  contextMark(): ContextMark;
   /** The disk has lost writes that no other replica has. The node ends, and restarts under a new incarnation. */
   failStorage(message: string): void;
   /** Adopts a later layout. The node calls `durable` once it is stored and the node goes by it. */

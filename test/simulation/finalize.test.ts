@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { FEATURE_LEVEL } from "../../src/codec/index.js";
 import type { NodeApi } from "../../src/node/index.js";
-import { FEATURE_LEVEL_KEY, type FinalizeOutcome } from "../../src/replication/index.js";
+import { FEATURE_LEVEL_KEY, type FinalizeOutcome, type Outcome } from "../../src/replication/index.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import { metaKey } from "../../src/storage/index.js";
 import { EPOCH_VERSIONS } from "../../src/topology/index.js";
@@ -11,8 +11,8 @@ const PLAN = { kind: "stage", edit: { capacities: new Map([["eu-1", 2]]) } } as 
 const FINAL = { kind: "finalized", level: FEATURE_LEVEL, isRepeated: false };
 const NOT_FINAL = { kind: "failed", reason: "NOT_FINALIZED" };
 
-function answerOf<Outcome>(cluster: SimulatedCluster, ask: (done: (outcome: Outcome) => void) => void) {
-  let answer: Outcome | undefined;
+function answerOf<Answer>(cluster: SimulatedCluster, ask: (done: (outcome: Answer) => void) => void) {
+  let answer: Answer | undefined;
   ask((outcome) => {
     answer = outcome;
   });
@@ -102,6 +102,21 @@ it("an upgraded one refuses what its former version does not know, until it is f
   expect(addUser(cluster, "eu-2", "ann")).toMatchObject({ kind: "changed" });
   cluster.kill(cluster.node("eu-3"));
   expect(finalize(cluster, "eu-2")).toEqual({ ...FINAL, isRepeated: true });
+  cluster.stopAll();
+});
+
+it("contexts name their cluster from the finalization on, and those from before stay valid", () => {
+  const cluster = upgraded();
+  const contextOf = (outcome: Outcome): Buffer => ("context" in outcome ? outcome.context : Buffer.alloc(0));
+  const contexts = (): Buffer[] => [cluster.put("eu-1", "k", "v"), cluster.get("eu-2", "k")].map(contextOf);
+  const earlier = contexts();
+  // The first release reads only version 1.
+  expect(earlier.map(([version]) => version)).toEqual([1, 1]);
+  expect(finalize(cluster, "eu-1")).toEqual(FINAL);
+  const marked = contexts();
+  expect(marked.map(([version]) => version)).toEqual([2, 2]);
+  for (const context of [...earlier, ...marked])
+    expect(cluster.put("eu-3", "k", "w", { context }).kind).toBe("written");
   cluster.stopAll();
 });
 

@@ -3,6 +3,7 @@ import type { VersionVector } from "../../causality/index.js";
 import {
   afterRowKey,
   CodecError,
+  type ContextMark,
   decodeRowKey,
   encodeRowKey,
   encodeToken,
@@ -58,13 +59,14 @@ export function elementRange({
 export function pageOf(
   { rows, seen, upTo }: RangeResult,
   { nowMs, isKeysOnly, session }: { nowMs: number; isKeysOnly: boolean; session: VersionVector | undefined },
+  mark: ContextMark,
 ): Outcome {
   const shown: PageRow[] = [];
   for (const { rowKey, state } of rows) {
     const reading = readingOf(readTypeOfRow(rowKey), state.live, nowMs);
     if (!isShown(reading)) continue;
     if (isKeysOnly) shown.push({ rowKey, reading: NO_VALUES, context: NO_CONTEXT });
-    else shown.push({ rowKey, reading, context: contextOf(rowKey, reading, state, nowMs) });
+    else shown.push({ rowKey, reading, context: contextOf(rowKey, reading, state, nowMs, mark) });
   }
   return { kind: "page", rows: shown, upTo, ...(session === undefined ? {} : { seen }) };
 }
@@ -73,7 +75,13 @@ const NO_VALUES: Reading = { kind: "values", values: [] };
 const NO_CONTEXT = Buffer.alloc(0);
 
 /** The context for a put that replaces this value. Registers in a map have none, because updates change them. */
-export function contextOf(rowKey: RowKey, reading: Reading, state: RowState, nowMs: number): Buffer {
+export function contextOf(
+  rowKey: RowKey,
+  reading: Reading,
+  state: RowState,
+  nowMs: number,
+  mark: ContextMark,
+): Buffer {
   if (reading.kind !== "values" || rowKeyType(rowKey) === DataType.map) return NO_CONTEXT;
-  return encodeToken(rowKey, readToken(state, nowMs));
+  return encodeToken(rowKey, readToken(state, nowMs), mark);
 }

@@ -125,7 +125,7 @@ export class ReadCoordinator {
   /** What this node's row shows. Undefined if it is damaged. */
   #ownOutcome(read: RowRead, record: Buffer | undefined): Outcome | undefined {
     const state = ownRow(read, record);
-    return state && outcomeOfRow(read, state, this.#environment.liveness);
+    return state && outcomeOfRow(read, state, this.#environment);
   }
 
   /** See `RegisterReads`. */
@@ -137,7 +137,7 @@ export class ReadCoordinator {
     const plan = { ...usual, candidates, deadlineMs, layoutVersion };
     const shared = { latency: this.#rowLatency, votes: this.#votes };
     const quorumRead = new QuorumRead(this.#environment, shared, plan, read, (result) =>
-      done(result.kind === "failed" ? result : outcomeOfRow(read, result.state, this.#environment.liveness)),
+      done(result.kind === "failed" ? result : outcomeOfRow(read, result.state, this.#environment)),
     );
     quorumRead.run();
     return quorumRead;
@@ -223,7 +223,8 @@ export class ReadCoordinator {
       if (result.kind === "failed") return done(result);
       const isExpiring = result.rows.some(({ state }) => state.live.some(hasEnd));
       const nowMs = timeOfRead(isExpiring, liveness);
-      done(nowMs === undefined ? CLOCK_UNCHECKED : pageOf(result, { ...plan, nowMs }));
+      const mark = this.#environment.contextMark();
+      done(nowMs === undefined ? CLOCK_UNCHECKED : pageOf(result, { ...plan, nowMs }, mark));
     }).run();
   }
 

@@ -29,10 +29,10 @@ type Clocks = Pick<Environment["liveness"], "expiryNowMs" | "isComparingClocks">
 export function outcomeOfRow(
   { readType, rowKey, session, type }: RowQuery,
   { context, live }: RowState,
-  liveness: Clocks,
+  environment: Pick<Environment, "contextMark"> & { readonly liveness: Clocks },
 ): Outcome {
   const state = { live: dropLosers(type, live), context };
-  const nowMs = timeOfRead(state.live.some(hasEnd), liveness);
+  const nowMs = timeOfRead(state.live.some(hasEnd), environment.liveness);
   if (nowMs === undefined) return CLOCK_UNCHECKED;
   const reading = readingOf(readType, state.live, nowMs);
   const seen = session === undefined ? undefined : dotsSeen(context);
@@ -40,7 +40,7 @@ export function outcomeOfRow(
   const read = {
     kind: "read",
     values: reading.values,
-    context: encodeToken(rowKey, readToken(state, nowMs)),
+    context: encodeToken(rowKey, readToken(state, nowMs), environment.contextMark()),
   } as const;
   return seen === undefined ? read : { ...read, seen };
 }

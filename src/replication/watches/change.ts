@@ -1,6 +1,6 @@
 /** A change as a watch shows it: what a read of the row would return, and the dots that identify the change. */
 import { Context, type Dot, type Hlc, type VersionVector } from "../../causality/index.js";
-import { type ChangedRow, type RowKey, readTypeOfRow } from "../../codec/index.js";
+import { type ChangedRow, type ContextMark, type RowKey, readTypeOfRow } from "../../codec/index.js";
 import { isShown, type Reading, readingOf } from "../../crdt/index.js";
 import { contextOf } from "../reads/paging.js";
 
@@ -32,6 +32,7 @@ export function changesOf(
   partition: number,
   { clock, rows }: { readonly clock: VersionVector; readonly rows: readonly ChangedRow[] },
   nowMs: number,
+  mark: ContextMark,
 ): WatchChange[] {
   return rows.map(({ ahead, dots, hlc, live, rowKey }) => {
     const reading = readingOf(readTypeOfRow(rowKey), live, nowMs);
@@ -40,7 +41,7 @@ export function changesOf(
       rowKey,
       reading,
       isDeleted: !isShown(reading),
-      context: contextOf(rowKey, reading, { live, context }, nowMs),
+      context: contextOf(rowKey, reading, { live, context }, nowMs, mark),
       partition,
       dots,
       hlc,

@@ -389,7 +389,8 @@ export class Watch {
     // page out.
     if (body.rows.length > 0) {
       this.#page.bytes += bytesOf(body.rows);
-      this.#page.changes.push(...changesOf(part.partition, body, this.#environment.liveness.expiryNowMs()));
+      const { contextMark, liveness } = this.#environment;
+      this.#page.changes.push(...changesOf(part.partition, body, liveness.expiryNowMs(), contextMark()));
     }
     const { clock, self } = this.#environment;
     const isEarly = !isFirst && body.rows.length === 0 && clock.monotonicMs() < keptUntilMs;

@@ -3,7 +3,14 @@
  * those that changed nothing. Each answer has the context for the client's next put, and what its session has seen since (rule 19).
  */
 import { type Actor, actorMember, Context, type Hlc, VersionVector } from "../../causality/index.js";
-import { type Delta, encodeRowKey, encodeWriteToken, namesOfRow, type RowKey } from "../../codec/index.js";
+import {
+  type ContextMark,
+  type Delta,
+  encodeRowKey,
+  encodeWriteToken,
+  namesOfRow,
+  type RowKey,
+} from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
 import { rowsOfRequest } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
@@ -51,7 +58,7 @@ export class WriteAnswers {
     const outcome = {
       kind: "written",
       hlc: minted.hlc,
-      context: contextOf(write.operation, minted, replaced),
+      context: contextOf(write.operation, minted, replaced, this.#environment.contextMark()),
       acksReceived: acks.replicas,
       fallbackAcks: acks.fallbacks,
     } as const;
@@ -168,7 +175,12 @@ function seenBy({ seenAtLevel }: Write, { actor, counter }: Minted): VersionVect
 }
 
 /** The context for the client's next put. Only whole values have one, because only they can be replaced. */
-function contextOf(operation: WriteOperation, minted: Minted, replaced: Delta["replaced"]): Buffer {
+function contextOf(
+  operation: WriteOperation,
+  minted: Minted,
+  replaced: Delta["replaced"],
+  mark: ContextMark,
+): Buffer {
   if (operation.kind === "batch") return Buffer.alloc(0);
   const { type, bucket, key } = operation.address;
   if (type !== DataType.register && type !== DataType.multi) return Buffer.alloc(0);
@@ -177,5 +189,6 @@ function contextOf(operation: WriteOperation, minted: Minted, replaced: Delta["r
     minted,
     replaced,
     operation.kind === "put",
+    mark,
   );
 }

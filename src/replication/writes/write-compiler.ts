@@ -13,7 +13,14 @@ import {
   hlcWallMs,
   INCARNATION_MAX,
 } from "../../causality/index.js";
-import { CodecError, decodeToken, encodeRowKey, type RowKey, SIBLING_BYTES_MAX } from "../../codec/index.js";
+import {
+  CodecError,
+  clusterFingerprint,
+  decodeToken,
+  encodeRowKey,
+  type RowKey,
+  SIBLING_BYTES_MAX,
+} from "../../codec/index.js";
 import {
   compileDelete,
   compileEdit,
@@ -63,16 +70,18 @@ interface CompilerEnvironment {
   readonly hlc: HybridClock;
   readonly liveness: Pick<Environment["liveness"], "expiryNowMs">;
   readonly buckets: Pick<Environment["buckets"], "of">;
-  readonly view: Pick<Environment["view"], "memberByNumber">;
+  readonly view: Pick<Environment["view"], "layout" | "memberByNumber">;
 }
 
 export class WriteCompiler {
   readonly #environment: CompilerEnvironment;
   readonly #rowRepair: RowRepair;
+  readonly #clusterMark: number;
 
   constructor(environment: CompilerEnvironment, rowRepair: RowRepair) {
     this.#environment = environment;
     this.#rowRepair = rowRepair;
+    this.#clusterMark = clusterFingerprint(environment.view.layout.clusterId);
   }
 
   /**
@@ -183,7 +192,12 @@ export class WriteCompiler {
       return badRequest("address.type", "does not hold whole values; change it with Update");
     const token = readToken(rowKey, operation.context);
     if (token === "malformed")
-      return badRequest("context", "was not returned by a read of this key; leave it empty or read again");
+      return badRequest(
+        "context",
+        "is damaged, or was not returned by a read of this key; leave it empty or read again",
+      );
+    if (token?.mark !== undefined && token.mark !== this.#clusterMark)
+      return badRequest("context", "was read from another cluster; leave it empty or read again");
     if (token !== undefined && this.#isOfOtherSide(token)) return OTHER_SIDE;
     if (token?.live.some((dot) => this.#isStillToCome(dot, clock)) === true) return NEVER_WRITTEN;
     const { hlc } = this.#environment;
@@ -276,7 +290,10 @@ function unmet(why: string): Failure {
   return failure("CONDITION_FAILED", `${why}; nothing was written: read the key and decide again`);
 }
 
-function readToken(rowKey: RowKey, context: Buffer): ReadToken | undefined | "malformed" {
+function readToken(
+  rowKey: RowKey,
+  context: Buffer,
+): ReturnType<typeof decodeToken> | undefined | "malformed" {
   if (context.length === 0) return undefined;
   try {
     return decodeToken(rowKey, context);

@@ -251,6 +251,7 @@ export class ReplicaPair {
         throw new Error(message);
       },
       replica: (partition) => replicas[partition],
+      contextMark: () => undefined,
       partitionsInDoubt: () => [],
       replicaPeers: () => ({ others: [other], local: [] }),
     };

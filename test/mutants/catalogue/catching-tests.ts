@@ -75,6 +75,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "bucket-named-by-a-number": { file: "test/unit/server/config/config.test.ts" },
   "leftovers-are-a-store": { file: "test/unit/server/config/cluster-layout.test.ts" },
   "request-id-of-another-key": { file: "test/unit/replication/writes/request-ids.test.ts" },
+  "context-of-another-cluster": { file: "test/unit/replication/writes/write-compiler.test.ts" },
+  "contexts-marked-before-finalizing": { file: "test/simulation/finalize.test.ts" },
   "closed-client-refuses-the-token": { file: "test/unit/client/subscriptions/consumer.test.ts" },
   "share-drains-for-ever": { file: "test/unit/client/subscriptions/consumer.test.ts" },
   "changes-from-before-the-scan": { file: "test/unit/client/calls/watch.test.ts" },

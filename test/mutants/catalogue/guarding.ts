@@ -122,4 +122,28 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "context-of-another-cluster",
+    rule: "3",
+    why: "the dots of another cluster's context name other writes here",
+    edits: [
+      {
+        file: "src/replication/writes/write-compiler.ts",
+        find: "token.mark !== this.#clusterMark",
+        replace: "token.mark < 0",
+      },
+    ],
+  },
+  {
+    name: "contexts-marked-before-finalizing",
+    rule: "3",
+    why: "a node of an earlier version refuses a context with a mark",
+    edits: [
+      {
+        file: "src/node/node.ts",
+        find: "level >= FEATURES.markedContexts",
+        replace: "level >= 0",
+      },
+    ],
+  },
 ];

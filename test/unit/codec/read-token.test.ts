@@ -1,7 +1,13 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { actorOf, Context } from "../../../src/causality/index.js";
-import { CodecError, decodeToken, encodeRowKey, encodeToken } from "../../../src/codec/index.js";
+import {
+  CodecError,
+  decodeToken,
+  encodeToken as encodeMarked,
+  encodeRowKey,
+  type RowKey,
+} from "../../../src/codec/index.js";
 import { DataType, type ReadToken } from "../../../src/crdt/index.js";
 import { anyContext, anyDots, anyHlc, anyRowKey } from "./arbitraries.js";
 import { plain, weigh } from "./plain.js";
@@ -11,12 +17,17 @@ fc.configureGlobal({ seed: 3005, numRuns: 300 });
 const anyToken: fc.Arbitrary<ReadToken> = fc.record({ live: anyDots, context: anyContext, hlc: anyHlc });
 const ROW = encodeRowKey(DataType.register, "b", Buffer.from("k"));
 
-describe("a token", () => {
+describe.each([
+  ["without a mark", undefined],
+  ["with the mark of its cluster", 0xfedc_ba98],
+])("a token %s", (_, mark) => {
+  const encodeToken = (rowKey: RowKey, token: ReadToken): Buffer => encodeMarked(rowKey, token, mark);
+
   it("gives back the live dots, the context and the stamp", () => {
     fc.assert(
       fc.property(anyRowKey, anyToken, (rowKey, token) => {
         const bytes = encodeToken(rowKey, token);
-        expect(plain(decodeToken(rowKey, bytes))).toEqual(plain(token));
+        expect(plain(decodeToken(rowKey, bytes))).toEqual(plain({ ...token, mark }));
         expect(encodeToken(rowKey, decodeToken(rowKey, bytes))).toEqual(bytes);
       }),
     );
@@ -55,7 +66,7 @@ describe("a token", () => {
     for (let length = 0; length < bytes.length; length++)
       expect(() => decodeToken(ROW, bytes.subarray(0, length))).toThrow(CodecError);
     expect(() => decodeToken(ROW, Buffer.concat([bytes, Buffer.from([0])]))).toThrow(CodecError);
-    expect(() => decodeToken(ROW, Buffer.concat([Buffer.from([2]), bytes.subarray(1)]))).toThrow(CodecError);
+    expect(() => decodeToken(ROW, Buffer.concat([Buffer.from([3]), bytes.subarray(1)]))).toThrow(CodecError);
   });
 
   it("names no more values than a row can have", () => {
@@ -65,4 +76,14 @@ describe("a token", () => {
     expect(decodeToken(ROW, encode(10_000)).live).toHaveLength(10_000);
     expect(() => decodeToken(ROW, encode(10_001))).toThrow("more than 10000 values");
   });
+});
+
+it("refuses a marked token in which any one bit has changed", () => {
+  const live = [{ actor: actorOf(1, 1), counter: 7 }];
+  const bytes = encodeMarked(ROW, { live, context: new Context(), hlc: 1n }, 1);
+  for (let bit = 0; bit < 8 * bytes.length; bit++) {
+    const damaged = Buffer.from(bytes);
+    damaged.writeUInt8(bytes.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3);
+    expect(() => decodeToken(ROW, damaged)).toThrow(CodecError);
+  }
 });

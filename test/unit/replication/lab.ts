@@ -264,6 +264,7 @@ export class Lab {
         throw new Error(message);
       },
       replica: (partition) => (partition === PARTITION ? replica : undefined),
+      contextMark: () => undefined,
       partitionsInDoubt: () => (replica.doubt === undefined ? [] : [PARTITION]),
       replicaPeers: () => neighbourhood,
     };

@@ -316,6 +316,7 @@ export class ScriptedNode {
       adoptLayout: (layout) => this.adopts(layout),
       failStorage: (message) => void this.failures.push(message),
       replica: (partition) => this.replicas.get(partition),
+      contextMark: () => undefined,
       partitionsInDoubt: () =>
         [...this.replicas].flatMap(([partition, { doubt }]) => (doubt ? [partition] : [])),
       replicaPeers: (partition) => ({

@@ -1,7 +1,7 @@
 /** Writes that are refused for what they say, or for the row that they meet. */
 import { expect, it } from "vitest";
 import { actorIncarnation, actorOf, Context, type Dot, hlcAt } from "../../../../src/causality/index.js";
-import { encodeRowKey, encodeToken } from "../../../../src/codec/index.js";
+import { clusterFingerprint, encodeRowKey, encodeToken } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import type { KeyWrite } from "../../../../src/replication/index.js";
 import { Lab } from "../lab.js";
@@ -16,7 +16,7 @@ const PUT = {
 } as const;
 
 function contextAt(wallMs: number, key = "k"): Buffer {
-  return encodeToken(registerRow(key), { context: new Context(), hlc: hlcAt(wallMs), live: [] });
+  return encodeToken(registerRow(key), { context: new Context(), hlc: hlcAt(wallMs), live: [] }, undefined);
 }
 
 it.each<[string, string, KeyWrite]>([
@@ -34,13 +34,31 @@ it("refuses a context with a write that its node is still to make, which would b
   const lab = new Lab({ eu: 1 });
   const { actor } = lab.node(1).environment;
   const withDot = (dot: Dot) => {
-    const context = encodeToken(registerRow("k"), { context: new Context(), hlc: hlcAt(0), live: [dot] });
+    const context = encodeToken(
+      registerRow("k"),
+      { context: new Context(), hlc: hlcAt(0), live: [dot] },
+      undefined,
+    );
     return verdictOf(lab.execute(1, { ...PUT, context }));
   };
   lab.execute(1, PUT);
   expect(withDot({ actor, counter: 2 })).toBe("BAD_REQUEST");
   expect(withDot({ actor: actorOf(1, actorIncarnation(actor) + 1), counter: 1 })).toBe("BAD_REQUEST");
   expect(withDot({ actor, counter: 1 })).toBe("written");
+});
+
+it("refuses a context of another cluster", () => {
+  const lab = new Lab({ eu: 1 });
+  const readFrom = (clusterId: string) => {
+    const token = { context: new Context(), hlc: hlcAt(0), live: [] };
+    const context = encodeToken(registerRow("k"), token, clusterFingerprint(clusterId));
+    return lab.execute(1, { ...PUT, context });
+  };
+  expect(readFrom("another")).toMatchObject({
+    reason: "BAD_REQUEST",
+    message: expect.stringContaining("another cluster"),
+  });
+  expect(verdictOf(readFrom(lab.node(1).environment.view.layout.clusterId))).toBe("written");
 });
 
 it("stamps above a context that is a little ahead, and refuses one that is a day ahead", () => {
