@@ -14,6 +14,7 @@ import { isFailure } from "./requests/failure.js";
 import { kvMethods } from "./requests/kv-methods.js";
 import { type Identity, ReplyHeaders } from "./requests/reply-header.js";
 import { ScanTurns } from "./requests/scan-turns.js";
+import { WaitingScans } from "./requests/waiting-scans.js";
 import { scan } from "./requests/scanning.js";
 import { streamCall } from "./requests/stream-call.js";
 import {
@@ -41,7 +42,7 @@ export interface KvServiceParts {
 export function kvServiceHandlers(parts: KvServiceParts): kv.KvServiceHandlers {
   const { calls, limits, node, observe } = parts;
   const headers = new ReplyHeaders(parts.identity, node);
-  const scanParts = { ...parts, turns: new ScanTurns() };
+  const scanParts = { ...parts, turns: new ScanTurns(), waiting: new WaitingScans() };
   const methods = kvMethods({ ...parts, headers });
   const unary = <Request, Reply extends object>(method: string, work: UnaryWork<Request, Reply>) =>
     unaryCall(method, calls, observe, work);

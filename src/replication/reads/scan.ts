@@ -52,6 +52,9 @@ const ROW_BYTES_START = 256 * 1024;
 /** Rows up to this size are read without asking for their keys first. */
 const SMALL_ROW_BYTES = 64 * 1024;
 
+/** About what the objects of a row take in memory. */
+const ROW_OVERHEAD_BYTES = 256;
+
 /** Reads a page of one partition. With a limit of 0, it returns only the key of the next row, as `upTo`. */
 type ReadPage = (
   partition: number,
@@ -97,6 +100,7 @@ export class Scan {
   #hasMetLargeRows = false;
   /** Rows that are merged and not returned yet. */
   #ready: PageRow[] = [];
+  #heldBytes = 0;
 
   constructor(partitions: readonly number[], range: RowKeyRange, read: ReadPage) {
     const isNamed = partitions.length === 1;
@@ -133,6 +137,7 @@ export class Scan {
       if (isFull || isRead || (count > 0 && (isLong || !(this.#hasBegun || this.#areSmall)))) {
         this.#hasBegun = true;
         const rows = this.#ready.splice(0, count);
+        this.#heldBytes -= memoryOf(rows);
         return done({ rows, isEnd: isRead && this.#ready.length === 0 });
       }
       const upTo = count === 0 ? this.#passed : undefined;
@@ -141,6 +146,27 @@ export class Scan {
       this.#refill(limit, (failure) => (failure === undefined ? goOn() : done(failure)));
     };
     goOn();
+  }
+
+  /** About how much memory the rows take that were read and are not returned yet. */
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
+  /** Forgets the rows that were read ahead. Later pages read them again. Call it only between two pages. */
+  dropHeldRows(): void {
+    // A merged row may be of any partition.
+    const [merged] = this.#ready;
+    for (const source of this.#sources) {
+      const next = merged ?? source.rows[0];
+      if (next === undefined) continue;
+      source.rows = [];
+      source.left = fromRowKey(this.#range, next.rowKey);
+      source.isNamed = merged === undefined || this.#sources.length === 1;
+      source.upTo = undefined;
+    }
+    this.#ready = [];
+    this.#heldBytes = 0;
   }
 
   /** The rest of the last set or map may still show something, so another scan has to go on behind an earlier key. */
@@ -192,7 +218,7 @@ export class Scan {
       bytes += bytesOf(row);
       const at = bytes > WAITING_BYTES_MAX ? source.rows.indexOf(row) : -1;
       if (at < 0) continue;
-      source.rows.length = at;
+      this.#heldBytes -= memoryOf(source.rows.splice(at));
       source.left = fromRowKey(this.#range, row.rowKey);
       source.isNamed = true;
     }
@@ -276,7 +302,9 @@ export class Scan {
     // A page whose rows show nothing any more counts as one small row. Otherwise the scan would go on to read such rows
     // one by one.
     this.#rows += Math.max(1, rows.length);
-    source.rows.push(...(this.#hasElements ? firstOfEachKey(rows) : rows));
+    const kept = this.#hasElements ? firstOfEachKey(rows) : rows;
+    source.rows.push(...kept);
+    this.#heldBytes += memoryOf(kept);
     source.upTo = upTo;
     source.wasPageEmpty = rows.length === 0;
     source.left = upTo === undefined ? undefined : this.#rangeBehind(range, upTo, rows.at(-1));
@@ -315,6 +343,10 @@ function firstOfEachKey(rows: readonly PageRow[]): PageRow[] {
 
 function isLarge(row: PageRow): boolean {
   return bytesOf(row) > SMALL_ROW_BYTES;
+}
+
+function memoryOf(rows: readonly PageRow[]): number {
+  return rows.reduce((sum, row) => sum + bytesOf(row) + ROW_OVERHEAD_BYTES, 0);
 }
 
 function bytesOf({ context, reading, rowKey }: PageRow): number {

@@ -24,6 +24,7 @@ import type { ScanTurns } from "./scan-turns.js";
 import { sent } from "./sending.js";
 import { beginSpan } from "./stream-span.js";
 import type { CallsInFlight, ItemCounter } from "./unary-call.js";
+import type { WaitingScans } from "./waiting-scans.js";
 
 const PAGE_SIZE_DEFAULT = 100;
 const PAGE_SIZE_MAX = 1_000;
@@ -31,8 +32,9 @@ const PAGE_SIZE_MAX = 1_000;
 interface ScanParts {
   readonly calls: CallsInFlight;
   readonly countItems: ItemCounter;
-  /** One for all scans of the server. */
+  /** All scans of the server share these two. */
   readonly turns: ScanTurns;
+  readonly waiting: WaitingScans;
 }
 
 type ScanStream = ServerWritableStream<kv.ScanRequest__Output, kv.ScanResponse>;
@@ -44,7 +46,7 @@ export async function scan(
   limits: Limits,
   stream: ScanStream,
   call: Call,
-  { calls, countItems, turns }: ScanParts,
+  parts: ScanParts,
 ): Promise<Failure | undefined> {
   const { request } = stream;
   const range = decodeRange(request, limits);
@@ -58,6 +60,21 @@ export async function scan(
     const isKeysOnly = request.isKeysOnly || limit === 0;
     run(node, { kind: "range", partition, range: left, limit, isKeysOnly }, call, done);
   });
+  try {
+    return await sendPages(merged, headers, stream, call, parts);
+  } finally {
+    parts.waiting.remove(merged);
+  }
+}
+
+async function sendPages(
+  merged: Scan,
+  headers: ReplyHeaders,
+  stream: ScanStream,
+  call: Call,
+  { calls, countItems, turns, waiting }: ScanParts,
+): Promise<Failure | undefined> {
+  const { request } = stream;
   const pageSize = request.pageSize === 0 ? PAGE_SIZE_DEFAULT : request.pageSize;
   let left = request.limit === 0 ? Number.POSITIVE_INFINITY : request.limit;
   let token = request.pageToken;
@@ -68,9 +85,13 @@ export async function scan(
       return stream.cancelled ? undefined : ENDING;
     const wanted = Math.min(pageSize, left);
     const endSpan = beginSpan(stream.metadata, "scan", request.bucket);
-    const page = await turns.run(async () => (stream.cancelled ? GONE : nextPage(merged, wanted, call)));
+    const page = await turns.run(async () => {
+      waiting.remove(merged);
+      return stream.cancelled ? GONE : nextPage(merged, wanted, call);
+    });
     endSpan("kind" in page ? page : undefined);
     if ("kind" in page) return page;
+    waiting.add(merged);
     const rows = page.rows.map(encodeScanRow);
     // Amid the expired elements of one set or map, the last token is sent again, so that the client goes on waiting.
     token = keyBytesOf(page.rows.at(-1)?.rowKey ?? page.upTo) ?? token;

@@ -68,9 +68,10 @@ class Partitions {
   }
 }
 
-function scanAll(scan: Scan, limit: number): RowKey[] {
+/** @param dropsAt whether the scan forgets what it has read ahead after the page of this number */
+function scanAll(scan: Scan, limit: number, dropsAt = (_page: number): boolean => false): RowKey[] {
   const found: RowKey[] = [];
-  for (;;) {
+  for (let number = 0; ; number++) {
     let page: ScanPage | undefined;
     scan.next(limit, (result) => {
       if ("kind" in result) throw new Error(result.message);
@@ -78,8 +79,10 @@ function scanAll(scan: Scan, limit: number): RowKey[] {
     });
     if (page === undefined) throw new Error("a page did not come");
     found.push(...page.rows.map(({ rowKey: key }) => key));
+    if (page.isEnd) expect(scan.heldBytes).toBe(0);
     if (page.isEnd) return found;
     expect(page.rows.length > 0 || page.upTo !== undefined).toBe(true);
+    if (dropsAt(number)) scan.dropHeldRows();
   }
 }
 
@@ -94,15 +97,17 @@ const anyPartitions = fc
   );
 
 describe("a scan", () => {
-  it("returns every row that shows something once, in order, whatever the sizes of pages", () => {
+  it("returns every row that shows something once, in order, whatever the sizes of pages, and however often it drops what it has read ahead", () => {
     fc.assert(
       fc.property(
         anyPartitions,
         fc.integer({ min: 1, max: 50 }),
         fc.boolean(),
-        ([keys, homes, dead], limit, isReverse) => {
+        fc.func(fc.boolean()),
+        fc.constantFrom(10, 300_000),
+        ([keys, homes, dead], limit, isReverse, dropsAt, valueBytes) => {
           const byPartition = [0, 1, 2, 3, 4].map((home) => keys.filter((_, index) => homes[index] === home));
-          const partitions = new Partitions(byPartition, new Set(dead));
+          const partitions = new Partitions(byPartition, new Set(dead), valueBytes);
           const scan = new Scan([0, 1, 2, 3, 4], bucket(isReverse), (partition, range, rows, done) =>
             done(partitions.read(partition, range, rows)),
           );
@@ -110,7 +115,7 @@ describe("a scan", () => {
             bucket(isReverse),
             keys.filter((key) => !dead.includes(key)),
           );
-          expect(scanAll(scan, limit)).toEqual(expected);
+          expect(scanAll(scan, limit, dropsAt)).toEqual(expected);
         },
       ),
     );
@@ -127,7 +132,8 @@ describe("a scan", () => {
         fc.func(fc.boolean()),
         fc.integer({ min: 1, max: 20 }),
         fc.boolean(),
-        (sets, isDead, limit, isReverse) => {
+        fc.func(fc.boolean()),
+        (sets, isDead, limit, isReverse, dropsAt) => {
           const rows = sets.map(([key, members]) =>
             Array.from({ length: members }, (_, member) => elementKey(key, member)),
           );
@@ -139,7 +145,7 @@ describe("a scan", () => {
           );
           const shown = rows.filter((members) => members.some((row) => !dead.has(row)));
           const expected = shown.flatMap(([first]) => (first === undefined ? [] : keyOfRow(first))).sort();
-          expect(scanAll(scan, limit).map(keyOfRow)).toEqual(isReverse ? expected.reverse() : expected);
+          expect(scanAll(scan, limit, dropsAt).map(keyOfRow)).toEqual(isReverse ? expected.reverse() : expected);
         },
       ),
     );
