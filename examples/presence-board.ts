@@ -37,7 +37,10 @@ class Presence {
     };
     clearInterval(this.#timer);
     this.#timer = setInterval(beat, HEARTBEAT_MS);
-    await beat();
+    await beat().catch((error: unknown) => {
+      clearInterval(this.#timer);
+      throw error;
+    });
   }
 
   /** Without a word, as a process that died. */

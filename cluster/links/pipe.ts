@@ -120,6 +120,13 @@ export class Pipe {
       destination.end();
     } else if (destination.connecting) {
       destination.destroy();
+    } else if (
+      destination.writableEnded &&
+      !destination.writableFinished &&
+      destination.writableLength === 0
+    ) {
+      // While a socket shuts down, a reset fails and leaves its descriptor open.
+      destination.once("finish", () => destination.resetAndDestroy());
     } else {
       destination.resetAndDestroy();
     }

@@ -108,7 +108,9 @@ func write(call func(*kvv1.RequestOptions) error) error {
 	rand.Read(options.RequestId)
 	for attempt := 1; ; attempt++ {
 		err := call(options)
-		if code := status.Code(err); (code != codes.Unavailable && code != codes.Unknown) || attempt == attempts {
+		code := status.Code(err)
+		repeated := code == codes.Unavailable || code == codes.DeadlineExceeded || code == codes.Unknown
+		if !repeated || attempt == attempts {
 			return err
 		}
 		options.IsRetry = true

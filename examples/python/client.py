@@ -66,7 +66,10 @@ def write(method, request):
     request.options.request_id = request.options.request_id or os.urandom(16)
     for attempt in range(1, ATTEMPTS + 1):
         try:
-            return method(request, timeout=TIMEOUT_S)
+            reply = method(request, timeout=TIMEOUT_S)
+            # The next call with this request is a new write.
+            request.options.ClearField("request_id")
+            return reply
         except grpc.RpcError as error:
             if error.code() not in REPEATED or attempt == ATTEMPTS:
                 raise

@@ -3,7 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import * as z from "zod";
 import { textOfFile } from "../../codec/index.js";
 import { KNOBS } from "../../runtime/index.js";
-import { LEVELS, type Plan, REVISION_STEPS } from "../../simulator/index.js";
+import { FAULT_KINDS, LEVELS, type Plan, REVISION_STEPS } from "../../simulator/index.js";
 import { failed, usageError } from "../failure.js";
 
 const index = z.number().int().min(0);
@@ -93,7 +93,12 @@ const COMPOUND = z.strictObject({
 
 const FAULT = z.strictObject({
   kind: z.literal("fault"),
-  fault: z.string(),
+  fault: z
+    .string()
+    .refine(
+      (fault) => FAULT_KINDS.some(({ name }) => name === fault),
+      "is no fault that the simulator knows",
+    ),
   atMs: ms,
   node: index,
   peer: index,

@@ -4,6 +4,7 @@ import type { AdminServiceClient, admin } from "../../wire/index.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { checkOptions, optionNames } from "../options/option-names.js";
 import type { AdminCallOptions } from "./call-options.js";
+import { wholeNumber } from "./whole-number.js";
 
 /** Each includes those before it. */
 export type Verb = "read" | "write" | "admin";
@@ -118,7 +119,12 @@ export class AccessAdmin {
   }
 
   /** Gives a user another password, or none if it is empty. A user may do this for itself. */
-  setPassword(user: string, password: string, options: AdminCallOptions = {}): Promise<AccessChanged> {
+  async setPassword(user: string, password: string, options: AdminCallOptions = {}): Promise<AccessChanged> {
+    if (typeof password !== "string")
+      throw AtollError.invalid(
+        "password",
+        "the password is no string: give one, or an empty one to remove it",
+      );
     return this.#change(options, (callOptions, done) =>
       this.#stub.setPassword({ user, password }, callOptions, done),
     );
@@ -144,6 +150,7 @@ export class AccessAdmin {
   /** Makes a token, with which a program signs in as this user. A user may do this for itself. */
   async createToken(user: string, options: TokenOptions = {}): Promise<TokenCreated> {
     const { days = 0, note = "", ...callOptions } = options;
+    if (options.days !== undefined) wholeNumber("days", days, 1);
     const { info, nodesLacking, token } = await this.#call<admin.CreateTokenResponse__Output>(
       callOptions,
       (sent, done) => this.#stub.createToken({ user, days, note }, sent, done),

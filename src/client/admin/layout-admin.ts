@@ -1,11 +1,12 @@
 /** The layout as operators see and change it: who holds the data, and who is to hold it. */
 import type { ClientUnaryCall, CallOptions as GrpcCallOptions, requestCallback } from "@grpc/grpc-js";
 import type { AdminServiceClient, admin } from "../../wire/index.js";
-import { AtollError } from "../errors/atoll-error.js";
-import { given } from "../options/given.js";
+import { checkOptions, optionNames } from "../options/option-names.js";
 import { type AdminCallOptions, LAYOUT_TIMEOUT_MS } from "./call-options.js";
+import { wholeNumber } from "./whole-number.js";
 
 const MAX_MBPS = 1_000_000;
+const EDIT_FIELDS = optionNames<LayoutEdit>({ capacities: true, leaving: true, replicasPerRegion: true });
 
 const STEPS: Partial<Record<admin.MoveStep__Output, PartitionMove["step"]>> = {
   MOVE_STEP_COPY: "copy",
@@ -205,26 +206,26 @@ export class LayoutAdmin {
   }
 
   /** Adds to the plan. Nothing moves before it is applied. */
-  plan(edit: LayoutEdit, options: AdminCallOptions = {}): Promise<LayoutChanged> {
+  async plan(edit: LayoutEdit, options: AdminCallOptions = {}): Promise<LayoutChanged> {
+    checkOptions(edit, EDIT_FIELDS);
     const { capacities = {}, leaving = [], replicasPerRegion = 0 } = edit;
+    for (const [nodeId, capacity] of Object.entries(capacities))
+      wholeNumber(`capacities.${nodeId}`, capacity);
+    wholeNumber("replicasPerRegion", replicasPerRegion);
     const asked = { capacities: { ...capacities }, leaving: [...leaving], replicasPerRegion };
     return this.#change({ action: "LAYOUT_ACTION_PLAN", ...asked }, options);
   }
 
   /** Forgets the plan. */
-  revert({ version = 0, ...options }: RevertOptions = {}): Promise<LayoutChanged> {
+  async revert({ version = 0, ...options }: RevertOptions = {}): Promise<LayoutChanged> {
+    checkVersion(version);
     return this.#change({ action: "LAYOUT_ACTION_REVERT", version }, options);
   }
 
   /** Begins what is planned. Resolves when the move has begun; `describe` shows how far it is. */
   async apply({ maxMbps, version = 0, ...options }: ApplyOptions = {}): Promise<LayoutChanged> {
-    // On the wire 0 is no bound, and a fraction would be cut off.
-    if (maxMbps !== undefined && !(Number.isSafeInteger(maxMbps) && maxMbps >= 1 && maxMbps <= MAX_MBPS))
-      throw new AtollError({
-        code: "INVALID_ARGUMENT",
-        reason: undefined,
-        message: `maxMbps has to be a whole number from 1 to 1,000,000, not ${given(maxMbps)}`,
-      });
+    if (maxMbps !== undefined) wholeNumber("maxMbps", maxMbps, 1, MAX_MBPS);
+    checkVersion(version);
     return await this.#change({ action: "LAYOUT_ACTION_APPLY", maxMbps: maxMbps ?? 0, version }, options);
   }
 
@@ -249,6 +250,10 @@ export class LayoutAdmin {
     );
     return { layoutVersion: Number(layoutVersion) };
   }
+}
+
+function checkVersion(version: number): void {
+  wholeNumber("version", version, 0, Number.MAX_SAFE_INTEGER);
 }
 
 function progressOf(progress: admin.MoveProgress__Output): MoveProgress {

@@ -153,16 +153,15 @@ const ID_OF_OTHER_KEY = badRequest(
 
 /**
  * Whether the earlier write with this request id was of another key, so that this one must not count as done. Ids are looked up by partition,
- * and a user who may write one key can choose any id. False if this replica does not have the earlier write, and for a batch, whose
- * repetition may name other keys beside its first.
+ * and a user who may write one key can choose any id. One key in common is enough for a batch. False if this replica does not have the earlier write.
  */
 function isOfOtherKey({ operation, options, replica }: Write, minted: Minted): boolean {
-  if (operation.kind === "batch") return false;
-  const { bucket, key } = operation.address;
   const names = rowsOfRequest(replica.log, minted, options.requestId ?? "").map(namesOfRow);
-  return (
-    names.length > 0 && !names.some((each) => each.bucket === bucket && each.key === key.toString("latin1"))
+  // A bucket's name has no slash.
+  const own = new Set(
+    writesOf(operation).map(({ address }) => `${address.bucket}/${address.key.toString("latin1")}`),
   );
+  return names.length > 0 && !names.some(({ bucket, key }) => own.has(`${bucket}/${key}`));
 }
 
 /**

@@ -2,11 +2,12 @@ import { type Document, isScalar, parseDocument, visit } from "yaml";
 
 /** Keys stay as they are written, because names of buckets are keys. Read as a number, 007 would become 7, and give its settings to another bucket. */
 export function parseSettings(text: string): Document {
-  const document = parseDocument(text, { uniqueKeys: (a, b) => asWritten(a) === asWritten(b) });
+  const document = parseDocument(text, {
+    uniqueKeys: (a, b) => !isMerge(a) && asWritten(a) === asWritten(b),
+  });
   visit(document, {
     Pair: (_, { key }) => {
-      // A merge key is a symbol, and stays one.
-      if (isScalar(key) && typeof key.value !== "symbol") key.value = asWritten(key);
+      if (isScalar(key) && !isMerge(key)) key.value = asWritten(key);
     },
   });
   return document;
@@ -14,4 +15,9 @@ export function parseSettings(text: string): Document {
 
 function asWritten(key: unknown): unknown {
   return isScalar(key) ? (key.source ?? key.value) : key;
+}
+
+/** A merge key is a symbol, and stays one. A mapping may have several. */
+function isMerge(key: unknown): boolean {
+  return isScalar(key) && typeof key.value === "symbol";
 }

@@ -21,6 +21,13 @@ describe("a fixture", () => {
     expect(await readFixture(path)).toEqual(plan);
   });
 
+  it("is refused if it names a fault that does not exist", async () => {
+    const path = join(folder, "misspelt.json");
+    const fault = { kind: "fault", fault: "crsh", atMs: 0, node: 0, peer: 0, forMs: 0, amount: 0 };
+    writeFileSync(path, JSON.stringify({ ...BROKEN, plan: { ...drawPlan(2), actions: [fault] } }));
+    await expect(readFixture(path)).rejects.toThrow("is no fault that the simulator knows");
+  });
+
   it("is read in whatever way its JSON is laid out", async () => {
     const path = join(folder, "indented.json");
     const plan = { ...drawPlan(2), actions: [] };

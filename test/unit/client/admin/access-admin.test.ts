@@ -21,3 +21,21 @@ it.each([undefined, ""])(
     await expect(admin.access.grant("ann", right)).rejects.toThrow("the bucket has no name");
   },
 );
+
+it("refuses what the wire would turn into 0 or into nothing, which have a meaning of their own", async () => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  await using admin = connectAdmin(cluster.node("eu-1").address);
+  const calls = [
+    ["days", () => admin.access.createToken("ann", { days: 1 / 24 })],
+    ["password", () => admin.access.setPassword("ann", JSON.parse("null"))],
+    ["capacities.eu-1", () => admin.layout.plan({ capacities: { "eu-1": 0.5 } })],
+    ["replicas", () => admin.layout.plan(JSON.parse('{ "replicas": 2 }'))],
+    ["version", () => admin.layout.apply({ version: Number.NaN })],
+    ["version", () => admin.layout.revert({ version: Number.NaN })],
+  ] as const;
+  for (const [name, call] of calls)
+    await expect(call()).rejects.toMatchObject({
+      code: "INVALID_ARGUMENT",
+      message: expect.stringContaining(name),
+    });
+});

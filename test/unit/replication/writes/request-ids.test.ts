@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
-import type { OperationOptions, Outcome } from "../../../../src/replication/index.js";
+import type { KeyWrite, OperationOptions, Outcome } from "../../../../src/replication/index.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
 import { deleteOf, getOf, putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
@@ -39,6 +39,18 @@ describe("a retry with the request id of a write", () => {
     lab.execute(1, putOf("other", "v", "multi"), first);
     lab.runFor(100);
     expect([said(lab.execute(number, PUT, retry)), applied(lab)]).toEqual(["BAD_REQUEST", 0]);
+  });
+
+  it.each([
+    ["other", "BAD_REQUEST"],
+    ["b", "written"],
+  ])("is a batch of a and b after one of c and %s: %s", (key, verdict) => {
+    const lab = new Lab({ eu: 3 });
+    const batchOf = (...keys: string[]) =>
+      ({ kind: "batch", writes: keys.map((each) => putOf(each, "v") as KeyWrite) }) as const;
+    lab.execute(1, batchOf("c", key), first);
+    lab.runFor(100);
+    expect(said(lab.execute(2, batchOf("a", "b"), retry))).toBe(verdict);
   });
 
   it("gets the first answer at the same node, and adds nothing", () => {

@@ -380,6 +380,12 @@ describe("sources", () => {
     expect((await loadConfig({ file: path })).conflictLog.buckets).toEqual(new Set(["2024.10", "007"]));
   });
 
+  it("may be merged from several anchors", async () => {
+    const buckets = "  a: &a {conflict_log: true}\n  b: &b {}\n  c:\n    <<: *a\n    <<: *b\n";
+    const path = await file("merged.yaml", `%YAML 1.1\n---\nbuckets:\n${buckets}`);
+    expect((await loadConfig({ file: path })).conflictLog.buckets).toEqual(new Set(["a", "c"]));
+  });
+
   it("do not quote a key that is given in the place of its file", async () => {
     const environment = {
       ATOLL_TLS_CERT: "c",
