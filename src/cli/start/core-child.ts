@@ -75,7 +75,12 @@ export class CoreChild {
     child.on("message", (message) => this.#hear(CoreEvent.parse(message)));
     child.once("error", (error) => this.#over(error.message, false));
     // Not "exit": what it said last may still be on its way then.
-    child.once("close", (code, signal) => this.#over(signal ?? `exit code ${code}`, code === 0));
+    child.once("close", (code, signal) => {
+      // These signals end the process only while it loads its code, before it has a node.
+      const isStopped = signal === "SIGINT" || signal === "SIGTERM";
+      if (isStopped) events.signalled();
+      this.#over(signal ?? `exit code ${code}`, code === 0 || isStopped);
+    });
   }
 
   get pid(): number | undefined {

@@ -70,6 +70,15 @@ it("a host that is told to stop does not wait for such a core", () => {
   expect(group.running).toEqual([]);
 });
 
+it("a host ends well if a signal to stop reaches a core that still loads", async () => {
+  const { cores, group } = groupOf("loading", "running");
+  const [loading, running] = cores;
+  loading.emit("close", null, "SIGTERM");
+  expect(running.isToldToStop).toBe(true);
+  running.emit("close", 0, null);
+  expect(await group.ended).toBeUndefined();
+});
+
 describe("what the first core is told of the others", () => {
   /** All three cores take requests, but for the last one if `isLastReady` is false. */
   function host(isLastReady = true) {
