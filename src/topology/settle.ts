@@ -59,17 +59,37 @@ function shortestNegativeCycle(graph: ExchangeGraph): readonly Arc[] {
   /** For each number of arcs: the last vertex before the end of each walk that this arc made cheaper, or -1. */
   const lastVertices: Int32Array[] = [];
   while (lastVertices.length < size) {
-    const longer = walks.slice();
     const lastVertex = new Int32Array(size * size).fill(-1);
-    const isChanged = extendWalks(walks, arcs, longer, lastVertex, size);
+    // To close the walks takes far less time than to extend all of them.
+    const home = closeWalk(walks, arcs, lastVertex, size);
+    if (home !== undefined) return cycleThrough(home, [...lastVertices, lastVertex], graph, size);
+    const longer = walks.slice();
+    const isChanged = extendWalks({ walks, changed: lastVertices.at(-1) }, arcs, longer, lastVertex, size);
     if (!isChanged) return [];
     lastVertices.push(lastVertex);
     walks = longer;
-    for (let vertex = 0; vertex < size; vertex++) {
-      if ((walks[vertex * size + vertex] ?? 0) < 0) return cycleThrough(vertex, lastVertices, graph, size);
-    }
   }
   return [];
+}
+
+/** The first vertex to which one more arc brings a walk home at a negative cost. Notes the cheapest such arc in `lastVertex`. */
+function closeWalk(
+  walks: Float64Array,
+  arcs: Float64Array,
+  lastVertex: Int32Array,
+  size: number,
+): number | undefined {
+  for (let start = 0; start < size; start++) {
+    let least = 0;
+    for (let via = 0; via < size; via++) {
+      const cost = (walks[start * size + via] ?? 0) + (arcs[via * size + start] ?? 0);
+      if (cost >= least) continue;
+      least = cost;
+      lastVertex[start * size + start] = via;
+    }
+    if (least < 0) return start;
+  }
+  return undefined;
 }
 
 function arcCosts(graph: ExchangeGraph, pool: number, size: number): Float64Array {
@@ -82,9 +102,13 @@ function arcCosts(graph: ExchangeGraph, pool: number, size: number): Float64Arra
   return arcs;
 }
 
-/** `longer` becomes the cheapest of each walk as it is and with one arc added. Whether that changed any. */
+/**
+ * `longer` becomes the cheapest of each walk as it is and with one arc added. Whether that changed any.
+ *
+ * @param changed is -1 for the walks that the last round left as they were, and has thus extended already
+ */
 function extendWalks(
-  walks: Float64Array,
+  { changed, walks }: { readonly walks: Float64Array; readonly changed: Int32Array | undefined },
   arcs: Float64Array,
   longer: Float64Array,
   lastVertex: Int32Array,
@@ -95,7 +119,7 @@ function extendWalks(
     const row = start * size;
     for (let via = 0; via < size; via++) {
       const walk = walks[row + via] ?? Number.POSITIVE_INFINITY;
-      if (walk === Number.POSITIVE_INFINITY) continue;
+      if (walk === Number.POSITIVE_INFINITY || changed?.[row + via] === -1) continue;
       for (let end = 0; end < size; end++) {
         const cost = walk + (arcs[via * size + end] ?? Number.POSITIVE_INFINITY);
         if (cost < (longer[row + end] ?? 0)) {

@@ -34,6 +34,7 @@ export function replacing(layout: LayoutReport, old: string, next: string): Layo
   if (leaving !== undefined && coming !== undefined) {
     if (leaving.region !== coming.region)
       throw refusal(`it is in ${coming.region}, and not in ${leaving.region}`);
+    if (coming.isLeaving) throw refusal("it is leaving the cluster; `atoll admin layout abort` keeps it");
     if (coming.capacity > 0)
       throw refusal("it holds data already, and the new node has to be one that waits");
     const isRepeated = layout.plan?.members.some(({ isLeaving, nodeId }) => nodeId === old && isLeaving);

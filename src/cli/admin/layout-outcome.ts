@@ -15,7 +15,8 @@ export function differencesFrom(plan: LayoutGoal, { members, replicasPerRegion }
   const differences = plan.members.flatMap(({ capacity, isLeaving, nodeId }) => {
     const member = present.get(nodeId);
     if (isLeaving) return member === undefined ? [] : [`${nodeId} is still a member`];
-    if (member === undefined) return [`${nodeId} is no member any more`];
+    // The change does not depend on a member that was to hold nothing.
+    if (member === undefined) return capacity === 0 ? [] : [`${nodeId} is no member any more`];
     return member.capacity === capacity ? [] : [`${nodeId} has capacity ${member.capacity}, not ${capacity}`];
   });
   if (replicasPerRegion !== plan.replicasPerRegion)

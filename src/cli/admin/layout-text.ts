@@ -160,16 +160,26 @@ function riskText({ members, plan, replicasPerRegion }: LayoutReport): string {
       before: Math.min(replicasPerRegion, disksOf(holders)),
       after: Math.min(plan.replicasPerRegion, disksOf(next)),
       hasCores: disksOf(next) < next.length,
+      needsEachHost: outlivesHost(replicasPerRegion, holders) && !outlivesHost(plan.replicasPerRegion, next),
     };
   });
   const copies = (time: "before" | "after"): number => regions.reduce((sum, region) => sum + region[time], 0);
   if (copies("after") === 1 && copies("before") > 1)
     return 'one copy of the data is left, and the loss of a disk loses data. Run "atoll admin repair --full" at each node that stays first, while damage can still heal';
-  const tight = regions.filter(({ after, before }) => before >= 3 && after > 0 && after < 3);
-  const lost = tight.some(({ hasCores }) => hasCores) ? "host" : "node";
+  const tight = regions.filter(
+    ({ after, before, needsEachHost }) => after > 0 && (needsEachHost || (before >= 3 && after < 3)),
+  );
+  const lost = tight.some(({ after, hasCores }) => hasCores || after >= 3) ? "host" : "node";
   return tight.length === 0
     ? ""
     : `the loss of one ${lost} leaves partitions without a quorum in ${tight.map(({ name }) => name).join(", ")}`;
+}
+
+/** Whether a majority of the copies is left when one host is lost. Placement spreads the copies evenly over the hosts. */
+function outlivesHost(replicas: number, holders: readonly LayoutMember[]): boolean {
+  const copies = Math.min(replicas, holders.length);
+  const hosts = new Set(holders.map(({ host }) => host)).size;
+  return hosts > 0 && 2 * Math.ceil(copies / hosts) < copies;
 }
 
 /** The cores of a host share a disk, so their copies count as one. */

@@ -122,7 +122,7 @@ function describePlan(layout: Layout, reports: ReadonlyMap<string, MemberReport>
     const { members, moves, replicasPerRegion } = planOf(layout);
     const next = new Map(moves.map(({ partition, replicas }) => [partition, replicas]));
     const sets = layout.replicaSets.map((set, partition) => next.get(partition) ?? set);
-    const leaving = layout.staged?.leaving ?? [];
+    const leaving = [...(layout.leaving ?? []), ...(layout.staged?.leaving ?? [])];
     const planned = members.map(({ capacity = 1, nodeId, number }) => {
       const received = moves.filter(
         ({ partition, replicas }) =>
@@ -131,7 +131,7 @@ function describePlan(layout: Layout, reports: ReadonlyMap<string, MemberReport>
       return {
         nodeId,
         capacity,
-        isLeaving: leaving.includes(number),
+        isLeaving: capacity === 0 && leaving.includes(number),
         partitions: sets.filter((set) => set.includes(number)).length,
         partitionsReceived: received,
         bytesReceived: Math.round(received * partitionBytes),
@@ -189,7 +189,7 @@ export function layoutRequestOf(request: admin.ChangeLayoutRequest__Output): Lay
     case "LAYOUT_ACTION_ABORT":
       return { kind: "abort" };
     case "LAYOUT_ACTION_GIVE_UP":
-      if (leaving.length > 0) return { kind: "give-up", nodeIds: leaving };
+      if (leaving.length > 0) return { kind: "give-up", nodeIds: [...new Set(leaving)] };
       return failure("BAD_REQUEST", "leaving: name the members that were lost", { field: "leaving" });
     case "LAYOUT_ACTION_UNSPECIFIED":
       return failure("BAD_REQUEST", "action: say what to do with the layout", { field: "action" });

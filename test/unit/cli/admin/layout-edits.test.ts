@@ -38,6 +38,12 @@ describe("the replacement of a node", () => {
     expect(() => replacing(layoutOf(), old, next)).toThrow(why);
   });
 
+  it("by one that is leaving is refused", () => {
+    const layout = layoutOf();
+    const members = layout.members.map((member) => ({ ...member, isLeaving: member.nodeId === "eu-3" }));
+    expect(() => replacing({ ...layout, members }, "eu-1", "eu-3")).toThrow("it is leaving the cluster");
+  });
+
   it("by one that is to replace another node is refused", () => {
     expect(() => replacing(layoutOf(REPLACED), "eu-2", "eu-3")).toThrow("data is planned for it already");
   });

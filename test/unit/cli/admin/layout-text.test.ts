@@ -338,6 +338,23 @@ it.each([
   );
 });
 
+it("tells that a fourth copy on three hosts makes one of them indispensable", () => {
+  const { members, plan, ...rest } = shrunk(0, ["eu-1", "eu-2", "eu-3"], 4);
+  const withFourth = <Node extends { nodeId: string }>(
+    nodes: readonly Node[],
+    partitions: number,
+  ): Node[] => [...nodes, ...nodes.slice(0, 1).map((node) => ({ ...node, nodeId: "eu-4", partitions }))];
+  const layout = {
+    ...rest,
+    members: withFourth(
+      members.map((member) => ({ ...member, host: member.nodeId })),
+      0,
+    ),
+    plan: plan && { ...plan, members: withFourth(plan.members, 256) },
+  };
+  expect(linesOf(layout)).toContain(NO_SPARE.replace("node", "host"));
+});
+
 it("names no version to apply while a move makes new ones", () => {
   const lines = linesOf({ ...shrunk(0, ["eu-1"]), moving: { copy: 1, both: 0, leave: 0 } });
   expect(lines).toContain(

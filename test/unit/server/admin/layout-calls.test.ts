@@ -40,6 +40,23 @@ it("a node is not planned to take data and to leave at once", () => {
   expect(layoutRequestOf({ ...plan, capacities: { n1: 0, n2: 1 } })).toMatchObject({ kind: "stage" });
 });
 
+it("a lost member that is named twice is given up once", () => {
+  const request = { ...APPLY, action: "LAYOUT_ACTION_GIVE_UP", leaving: ["n1", "n1"] } satisfies typeof APPLY;
+  expect(layoutRequestOf(request)).toEqual({ kind: "give-up", nodeIds: ["n1"] });
+});
+
+it("a plan shows a member as leaving that leaves by an earlier change", () => {
+  const layout = createLayout({
+    clusterId: "test",
+    partitionCount: 4,
+    replicasPerRegion: 1,
+    members: members(2),
+  });
+  const leaving = applyChange(stageChange(layout, { leaving: ["n1"] }));
+  const { plan } = described(stageChange(leaving, { capacities: new Map([["n2", 2]]) }));
+  expect(plan?.members?.map(({ isLeaving }) => isLeaving)).toEqual([true, false]);
+});
+
 it("shows the pace while data moves", () => {
   const layout = createLayout({
     clusterId: "test",
