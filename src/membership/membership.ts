@@ -274,7 +274,8 @@ export class Membership {
     if (refusal.kind === "removed" && refusal.layoutVersion > this.#settings.view.layout.version)
       return this.#removed(peer, reason, refusal.members);
     if (refusal.kind === "other" || refusal.kind === "incarnation" || this.#isLinked()) {
-      this.#shunnedSinceMs = undefined;
+      // A peer with a complaint of its own does not refute another one that knows a second process.
+      if (this.#isLinked() || !this.mayBeDuplicate) this.#shunnedSinceMs = undefined;
       return;
     }
     this.#shunnedSinceMs ??= this.#nowMs();

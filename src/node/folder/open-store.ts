@@ -4,7 +4,13 @@
  */
 import type { AccessList } from "../../access/index.js";
 import { type Hlc, INCARNATION_MAX, incarnationAt } from "../../causality/index.js";
-import { type CodedCells, FEATURE_LEVEL, FEATURES, RecordDamagedError } from "../../codec/index.js";
+import {
+  type CodedCells,
+  FEATURE_LEVEL,
+  FEATURES,
+  openUnlessDamaged,
+  RecordDamagedError,
+} from "../../codec/index.js";
 import { INCARNATION_LEAD_MAX } from "../../membership/index.js";
 import type { StoredReplica } from "../../replica/index.js";
 import {
@@ -332,18 +338,26 @@ interface Standing {
 
 /** Whose folder it is, and where its data is. Throws `NodeStartError` when that is not as configured. */
 function standingOf(runtime: Runtime, plan: OpenPlan, store: Store, hasHoles: boolean): Standing {
-  const { found, progress, stored } = readOwnRecords(store, hasHoles);
+  // A later version may store what this one would take for damage, so the format and the level are looked at first.
+  const found = readOwn(() => readIdentity(store));
   if (found !== undefined) checkIdentity(found, identityOf({ ...plan, format: FORMAT_VERSION }));
+  refuseLaterLevel(store);
+  const { progress, stored } = readOwnRecords(store, found, hasHoles);
   const featureLevel = readFeatureLevel(runtime, store, stored, found === undefined);
-  if (featureLevel > FEATURE_LEVEL)
-    throw new NodeStartError(
-      `the cluster was finalized for a later version of AtollDB (level ${featureLevel}, and this version knows ${FEATURE_LEVEL}), and nothing was changed: start the version that the other nodes have`,
-    );
   const mark = decodeMark(runtime.disk.mark.read());
   // A first start that was cut off before its mark has written nothing else.
   const wasSalvaged = mark === undefined ? progress.batches > 0 : mark.salvagedIn > 0;
   const place = placementOf(store, plan, stored, found && { progress, wasSalvaged }, hasHoles);
   return { featureLevel, found, progress, place };
+}
+
+function refuseLaterLevel(store: Store): void {
+  const record = store.get(Buffer.from(FEATURE_LEVEL_KEY, "latin1"));
+  const level = record && openUnlessDamaged(FEATURE_LEVEL_KEY, record, (reader) => reader.varint());
+  if (level !== undefined && level > FEATURE_LEVEL)
+    throw new NodeStartError(
+      `the cluster was finalized for a later version of AtollDB (level ${level}, and this version knows ${FEATURE_LEVEL}), and nothing was changed: start the version that the other nodes have`,
+    );
 }
 
 function identityOf({ format, layout, self }: FormedPlan): Identity {
@@ -367,21 +381,20 @@ function isBehind(progress: Progress, mark: Mark | undefined): boolean {
   return mark.incarnation > progress.incarnation || mark.batches > progress.batches;
 }
 
-/** Both are written together: one without the other is damage, too, unless a repair lost it. */
+/** The identity and the progress are written together: one without the other is damage, too, unless a repair lost it. */
 function readOwnRecords(
   store: Store,
+  found: Identity | undefined,
   hasHoles: boolean,
 ): {
-  readonly found: Identity | undefined;
   readonly progress: Progress;
   readonly stored: Layout | undefined;
 } {
   return readOwn(() => {
-    const found = readIdentity(store);
     const progress = readProgress(store);
     if (!hasHoles && (found === undefined) !== (progress.incarnation === 0))
       throw new RecordDamagedError("a record is missing");
-    return { found, progress, stored: readStoredLayout(store) };
+    return { progress, stored: readStoredLayout(store) };
   });
 }
 
@@ -392,7 +405,7 @@ function readOwn<T>(read: () => T): T {
   } catch (error) {
     if (!(error instanceof RecordDamagedError || error instanceof LayoutError)) throw error;
     throw new NodeStartError(
-      `the data folder is damaged where it says whose it is and who the members are (${error.message}), and nothing was changed: start with an empty folder, and the node catches up from the others`,
+      `the data folder is damaged where it says whose it is and who the members are (${error.message}), and nothing was changed: if other nodes have its data, start with an empty folder, and the node catches up from them. Otherwise copy the folder aside, and make an empty file tables-unchecked in it: the next start then looks for damaged files, and repairs the store`,
     );
   }
 }

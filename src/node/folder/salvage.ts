@@ -22,6 +22,8 @@ import { partitionChange } from "./stored-state.js";
 
 /** Rows may be large, and a page is in memory several times while it is written. */
 const PAGE = { entries: 500, bytes: 4 * 1024 * 1024 };
+/** A node may hold tens of thousands of partitions. */
+const PARTITIONS_A_FLUSH = 256;
 
 /**
  * Calls back once all of it is durable; until then it is done again from the start by the next opening.
@@ -34,19 +36,22 @@ export function salvage(
   hasLostLogs: boolean,
   done: (error: Error | undefined) => void,
 ): void {
-  const queue = [...held];
-  const next = (error?: Error): void => {
-    const partition = error === undefined ? queue.shift() : undefined;
-    if (partition === undefined) return done(error);
+  let changes: Change[] = [];
+  const salvageFrom = (at: number): void => {
+    const partition = held[at];
+    if (partition === undefined) return done(undefined);
     // Its rows first: what says that they are to be salvaged is the clock that is still there.
     salvageRows(store, partition, undefined, (failure) => {
       if (failure !== undefined) return done(failure);
       const { key, value } = lossIn(partition);
-      const losses = hasLostLogs ? [{ key: bytesOf(key), value }] : [];
-      store.write([...emptyPartition(partition), ...losses], true, next);
+      changes.push(...emptyPartition(partition), ...(hasLostLogs ? [{ key: bytesOf(key), value }] : []));
+      const next = at + 1;
+      if (next < held.length && next % PARTITIONS_A_FLUSH !== 0) return salvageFrom(next);
+      store.write(changes, true, (error) => (error === undefined ? salvageFrom(next) : done(error)));
+      changes = [];
     });
   };
-  next();
+  salvageFrom(0);
 }
 
 /** Calls back with those of the partitions of which the store has a row. */

@@ -40,20 +40,25 @@ export class StoredLogs implements StoredJournal {
   addChunk(key: StoreKey, head: ChunkHead | undefined): void {
     const { number, partition } = addressOfChunk(key);
     const log = this.#of(partition);
-    this.last = Math.max(this.last, number);
+    this.#noteNumber(number);
     if (head === undefined) log.damaged.push(number);
     else log.chunks.push({ number, ...head });
   }
 
   /** Call it in order, and after all chunks were added. */
   addRecord(number: number, dots: readonly LoggedDot[] | undefined): void {
-    this.last = Math.max(this.last, number);
+    this.#noteNumber(number);
     if (dots === undefined) this.damaged.push(number);
     else this.records.push({ number, entries: dots.length });
     for (const dot of dots ?? []) {
       const log = this.#of(dot.partition);
       if (!isInChunk(log, number)) log.tail.push({ ...dot, record: number });
     }
+  }
+
+  /** No journal gets near the bound. Beyond it the key is damaged, and the numbers that follow could not be told apart. */
+  #noteNumber(number: number): void {
+    if (number < 2 ** 52) this.last = Math.max(this.last, number);
   }
 
   #of(partition: number): PartitionLog {

@@ -354,6 +354,17 @@ describe("a refusal of this node", () => {
     expect(f.events).toEqual([event]);
   });
 
+  it("as a second process is believed also if another peer refuses it for another reason meanwhile", () => {
+    const f = new MembershipFixture();
+    for (let second = 0; second < 20; second++) {
+      f.membership.refused(2, IN_USE);
+      f.membership.refused(3, "PROTOCOL this node speaks version 9");
+      expect(f.membership.mayBeDuplicate).toBe(true);
+      f.runFor(1_000);
+    }
+    expect(f.events).toContainEqual(["identityRefused", IN_USE]);
+  });
+
   it("is not believed while the node has a link with another peer", () => {
     const f = new MembershipFixture().link(3);
     f.membership.refused(2, IN_USE);

@@ -224,6 +224,9 @@ describe("opening a node's folder", () => {
     opened();
     write(FEATURE_LEVEL_KEY, sealFeatureLevel(FEATURE_LEVEL + 1));
     expect(refusal()).toMatch(/finalized for a later version .* nothing was changed: start the version that/);
+    write(LAYOUT_KEY, Buffer.from("as a later version stores it"));
+    expect(refusal()).toMatch(/finalized for a later version/);
+    write(LAYOUT_KEY, undefined);
     write(FEATURE_LEVEL_KEY, sealFeatureLevel(FEATURE_LEVEL));
     expect(opened().featureLevel).toBe(FEATURE_LEVEL);
   });

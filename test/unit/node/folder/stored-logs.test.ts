@@ -32,6 +32,13 @@ describe("the tail of a log", () => {
   });
 });
 
+it("the number in a damaged key does not carry the journal beyond what can be counted", () => {
+  const logs = new StoredLogs();
+  logs.addRecord(7, []);
+  logs.addRecord(2 ** 56 + 8, undefined);
+  expect(logs.last).toBe(7);
+});
+
 describe("reading the logs of a store", () => {
   it("gives each partition its chunks and its part of the journal, once", () => {
     const f = new FolderFixture().plant(
