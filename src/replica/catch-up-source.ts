@@ -164,7 +164,7 @@ function buildRowPage(
   { after, pageBytes }: { readonly after: RowKey | undefined; readonly pageBytes: number },
   done: (body: CatchUpBody) => void,
 ): void {
-  const limit = knob("catch-up-page-rows", PAGE_SCAN_ROWS);
+  const limit = replica.listing.limit(knob("catch-up-page-rows", PAGE_SCAN_ROWS), pageBytes);
   replica.rows.scan(after, limit, "durable", (error, rowKeys) => {
     if (error !== undefined) return done(refused(`the source cannot scan its rows: ${error.message}`));
     // Under the clock of a dropped copy, the receiver would take its cleared rows for removed ones.
@@ -178,6 +178,7 @@ function buildRowPage(
       rows.push({ rowKey, live: row.live, ahead: row.ahead });
       bytes += rowBytes(row) + rowKey.length;
     }
+    replica.listing.notePage(rows.length, bytes);
     const isLast = rows.length === rowKeys.length && rowKeys.length < limit;
     done({
       kind: "rows",

@@ -37,6 +37,7 @@ import { mayCoordinate, type ReplicaPeers } from "./doubt.js";
 import { reclaimOfRow, rowExpiryMs } from "./expirations.js";
 import { FetchedClock } from "./fetched-clock.js";
 import { ForgottenActors, forgottenKey, type StoredForgotten } from "./forgotten-actors.js";
+import { KeyListing } from "./key-listing.js";
 import type { DotJournal } from "./log/dot-journal.js";
 import { DotLog, type StoredLog } from "./log/dot-log.js";
 import { FormerLog } from "./log/former-log.js";
@@ -100,6 +101,7 @@ export class PartitionReplica {
   readonly log: PartitionLog;
   readonly sketch: PartitionSketch;
   readonly forgotten: ForgottenActors;
+  readonly listing = new KeyListing();
   readonly #environment: ReplicaEnvironment;
   readonly #key: StoreKey;
   readonly #clock: VersionVector;

@@ -31,7 +31,7 @@ export function scrub(replica: PartitionReplica, hooks: ScrubHooks): void {
 }
 
 function scanOn(replica: PartitionReplica, after: RowKey | undefined, hooks: ScrubHooks): void {
-  const limit = knob("scrub-page-rows", PAGE_ROWS);
+  const limit = replica.listing.limit(knob("scrub-page-rows", PAGE_ROWS), PAGE_BYTES);
   replica.rows.scan(after, limit, "pending", (error, rowKeys) => {
     if (error !== undefined) return;
     // The next copy checks the leftovers, and adds those that stay to the sketch.
@@ -55,11 +55,12 @@ function* readPage(
 ): Iterable<readonly [RowKey, readonly LiveDot[]]> {
   let bytes = 0;
   for (const rowKey of rowKeys) {
-    if (bytes >= PAGE_BYTES) return;
+    if (bytes >= PAGE_BYTES) break;
     const { live } = replica.rows.readStored(rowKey);
     read.push(rowKey);
     bytes += rowBytes({ live });
     replica.rows.expirations.ensure(rowKey, rowExpiryMs(rowKey, live));
     yield [rowKey, live];
   }
+  replica.listing.notePage(read.length, bytes);
 }

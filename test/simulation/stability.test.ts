@@ -173,3 +173,16 @@ describe("the actors of past incarnations", () => {
     cluster.stopAll();
   });
 });
+
+it("a repaired node announces large rows in batches of bounded size", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 1, partitions: 1 });
+  for (let key = 0; key < 24; key++) cluster.put("eu-1", `k${key}`, "v".repeat(1_000_000));
+  const node = cluster.node("eu-1");
+  cluster.kill(node);
+  node.host.disk.findDamage();
+  cluster.start(node);
+  cluster.waitUntil("some are announced", () => cluster.total("rows_announced") > 0, 60_000);
+  expect(cluster.total("rows_announced")).toBeLessThanOrEqual(17);
+  cluster.waitUntil("all are announced", () => cluster.total("rows_announced") === 24, 60_000);
+  cluster.stopAll();
+});

@@ -208,9 +208,7 @@ export class DotLog implements PartitionLog {
       counter <= upTo.counterOf(actor) || floor.isClosed(actor) || isOver(actor);
     const most = knob("trim-chunks", TRIMMED_CHUNKS);
     let [chunks, entries] = [0, 0];
-    for (const chunk of this.#contents.chunks.values()) {
-      // A chunk goes only as a whole.
-      if (!chunk.runs.every(({ actor, last }) => isDue(actor, last))) continue;
+    for (const chunk of this.#contents.dueChunks(isDue)) {
       if (++chunks > most) break;
       this.#removeChunk(chunk.number);
       this.#contents.removeChunk(chunk);

@@ -52,11 +52,13 @@ export class LogContents implements LogView {
   readonly #readRecord: ReadRecord;
   readonly #tail = new Map<Actor, ActorTail>();
   /** By number, oldest first. */
-  readonly #chunks = new Map<number, LogChunk>();
+  #chunks = new Map<number, LogChunk>();
   /** By actor, in order. A dot is in one chunk at most. */
   readonly #located = new Map<Actor, Located[]>();
   /** The chunk that was read last, because entries are mostly read one after the other. */
   #open: { readonly chunk: LogChunk; readonly dots: readonly LoggedDot[] | undefined } | undefined;
+  /** The numbers of the chunks in order, and whether one is too long to be sent. A copy asks for both with each page. */
+  #listing: { readonly numbers: readonly number[]; readonly hasLong: boolean } | undefined;
   #tailSize = 0;
   /** The highest number that a chunk has, or had. */
   #lastChunk = 0;
@@ -94,7 +96,8 @@ export class LogContents implements LogView {
   /** The log as it is now, without the entries of the tail that come with this journal record or a later one. */
   before(record: number, readRecord: ReadRecord): LogView {
     const copy = new LogContents(this.#partition, readRecord);
-    for (const chunk of this.#chunks.values()) copy.addChunk(chunk);
+    copy.#chunks = new Map(this.#chunks);
+    for (const [actor, located] of this.#located) copy.#located.set(actor, [...located]);
     for (const { dots } of this.#tail.values())
       for (const dot of dots) if (dot.record < record) copy.add(dot);
     copy.#end = record;
@@ -181,15 +184,22 @@ export class LogContents implements LogView {
   }
 
   chunksAfter(after = 0): Iterable<ListedChunk> | undefined {
-    const isLong = ({ runs }: LogChunk): boolean => entriesIn(runs) > SENT_ENTRIES_MAX;
-    if (this.#tailSize > SENT_ENTRIES_MAX || [...this.#chunks.values()].some(isLong)) return undefined;
-    return this.#chunksAfter(after);
+    this.#listing ??= {
+      numbers: [...this.#chunks.keys()],
+      hasLong: [...this.#chunks.values()].some(({ runs }) => entriesIn(runs) > SENT_ENTRIES_MAX),
+    };
+    if (this.#tailSize > SENT_ENTRIES_MAX || this.#listing.hasLong) return undefined;
+    return this.#chunksAfter(this.#listing.numbers, after);
   }
 
   /** The tail is the last chunk, with a number that no chunk on the disk has. */
-  *#chunksAfter(after: number): Generator<ListedChunk> {
-    for (const { number } of this.#chunks.values())
-      if (number > after) yield { key: chunkKey(this.#partition, number) };
+  *#chunksAfter(numbers: readonly number[], after: number): Generator<ListedChunk> {
+    for (
+      let at = firstWhere(numbers.length, (place) => (numbers[place] ?? 0) > after);
+      at < numbers.length;
+      at++
+    )
+      yield { key: chunkKey(this.#partition, numbers[at] ?? 0) };
     if (this.#tailSize === 0 || this.#end <= after) return;
     const key = chunkKey(this.#partition, this.#end);
     yield { key, record: sealRecord(key, (writer) => writeLoggedDots(writer, this.tailDots())) };
@@ -237,6 +247,23 @@ export class LogContents implements LogView {
     return removed;
   }
 
+  /**
+   * The chunks of which all entries are due, oldest first. It looks no further than the last run that is due, because a log may be long.
+   *
+   * @param isDue holds for the counters of an actor up to some limit
+   */
+  *dueChunks(isDue: (actor: Actor, counter: number) => boolean): Generator<LogChunk> {
+    let dueRuns = 0;
+    for (const [actor, located] of this.#located)
+      dueRuns += firstWhere(located.length, (at) => !isDue(actor, located[at]?.last ?? 0));
+    for (const chunk of this.#chunks.values()) {
+      if (dueRuns <= 0) return;
+      const due = chunk.runs.filter(({ actor, last }) => isDue(actor, last)).length;
+      dueRuns -= due;
+      if (due === chunk.runs.length) yield chunk;
+    }
+  }
+
   /** Whether the chunk is later than all that is here, and has none of the same dots. */
   canAppend({ number, runs }: LogChunk): boolean {
     if (this.#tailSize > 0 || number <= this.#lastChunk) return false;
@@ -254,6 +281,7 @@ export class LogContents implements LogView {
 
   addChunk(chunk: LogChunk): void {
     this.#chunks.set(chunk.number, chunk);
+    this.#listing = undefined;
     this.#lastChunk = Math.max(this.#lastChunk, chunk.number);
     for (const { actor, first, last } of chunk.runs) {
       const located = this.#located.get(actor) ?? [];
@@ -265,6 +293,7 @@ export class LogContents implements LogView {
 
   removeChunk(chunk: LogChunk): void {
     this.#chunks.delete(chunk.number);
+    this.#listing = undefined;
     for (const { actor, first } of chunk.runs) {
       const located = this.#located.get(actor) ?? [];
       const at = placeIn(located, first);
@@ -281,6 +310,7 @@ export class LogContents implements LogView {
   clear(): void {
     this.clearTail();
     this.#chunks.clear();
+    this.#listing = undefined;
     this.#located.clear();
   }
 

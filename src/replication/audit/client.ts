@@ -14,11 +14,16 @@ export class AuditClient {
     this.#peer = peer;
   }
 
-  /** Sends a request. `done` gets undefined if there will be no reply, and is never called before this method returns. */
+  /**
+   * Sends a request. `done` gets undefined if there will be no reply, and is never called before this method returns.
+   *
+   * @param workMs how long the peer may need beyond the usual
+   */
   request<T extends AuditReplyMessage["type"]>(
     replyType: T,
     request: (id: number) => AuditRequestMessage,
     done: (reply: Extract<AuditReplyMessage, { type: T }> | undefined) => void,
+    workMs = 0,
   ): void {
     const { calls, counters, timers } = this.#environment;
     let isReturned = false;
@@ -27,7 +32,7 @@ export class AuditClient {
       if (isReturned) done(reply);
       else timers.endOfTurn(() => done(reply));
     };
-    const timeout = replyTimeout(this.#environment, new Set([this.#peer]), TIMEOUT_MS, () => {
+    const timeout = replyTimeout(this.#environment, new Set([this.#peer]), TIMEOUT_MS + workMs, () => {
       calls.cancel(call);
       done(undefined);
     });

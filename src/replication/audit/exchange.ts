@@ -17,6 +17,8 @@ import type { AuditClient } from "./client.js";
 import { type AuditRows, type FoundRow, ROWS_BYTES_MAX, sentBytes } from "./rows.js";
 
 const ROWS_MAX = 1_000;
+/** The peer may take so many times as long as this node to search the same partitions. */
+const SEARCH_SLOWNESS = 4;
 const NOTHING_AHEAD: Context = ABSENT_ROW.ahead;
 
 /** The replicas whose rows are exchanged. */
@@ -31,6 +33,8 @@ interface ExchangeParts {
   readonly peer: number;
   readonly rows: AuditRows;
   readonly ask: AuditClient;
+  /** How long this node took to read all keys of the partitions. The peer does the same to find the wanted rows. */
+  readonly searchMs: number;
 }
 
 interface ExchangeResult {
@@ -50,6 +54,7 @@ export class AuditExchange {
   readonly #queue: FoundRow[];
   #wanted: Set<bigint>;
   #isSettled: boolean;
+  #isAskedAgain = false;
   #differing = 0;
   #repaired = 0;
 
@@ -75,7 +80,7 @@ export class AuditExchange {
 
   #next(): void {
     if (this.#queue.length === 0 && this.#wanted.size === 0) return this.#end(true);
-    const { ask, environment, rows } = this.#parts;
+    const { ask, environment, rows, searchMs } = this.#parts;
     const taken = this.#take();
     const among = this.#wanted.size === 0 ? [] : this.#group.replicas.map(({ partition }) => partition);
     const parts = this.#partsOf(taken);
@@ -91,12 +96,17 @@ export class AuditExchange {
       (reply) => {
         if (reply === undefined) return this.#end(false);
         environment.hlc.observe(reply.hlc);
-        if (!reply.isMoved) return this.#makeGood(reply, clocksSent);
+        if (!reply.isMoved) {
+          const left = crowdedOut(taken, reply);
+          this.#queue.unshift(...left);
+          return this.#makeGood(reply, clocksSent, left.length > 0);
+        }
         if (!this.#isSettled) return this.#end(false);
         this.#isSettled = false;
         this.#queue.unshift(...taken);
         this.#next();
       },
+      wanted.length === 0 ? 0 : SEARCH_SLOWNESS * searchMs,
     );
   }
 
@@ -131,7 +141,7 @@ export class AuditExchange {
     }));
   }
 
-  #makeGood(reply: AuditRowsReply, clocksSent: ReadonlyMap<number, VersionVector>): void {
+  #makeGood(reply: AuditRowsReply, clocksSent: ReadonlyMap<number, VersionVector>, isCrowded: boolean): void {
     const { peer, rows } = this.#parts;
     const wantedBefore = this.#wanted.size;
     let left = 1;
@@ -152,9 +162,15 @@ export class AuditExchange {
         rows.repair(replica, { peer, clock, row }, oneDone);
       }
     }
-    // The rest was too much for one message, or is not there any more.
-    if (this.#wanted.size === wantedBefore) this.#wanted.clear();
+    if (this.#wanted.size < wantedBefore) this.#isAskedAgain = false;
+    else if (!isCrowded) this.#noneFound();
     oneDone(false);
+  }
+
+  /** The wanted rows are not there any more, or our clock has aged while the peer searched. It remembers its search, so we ask once more. */
+  #noneFound(): void {
+    if (this.#isSettled || this.#isAskedAgain) this.#wanted.clear();
+    this.#isAskedAgain = true;
   }
 
   #end(isComplete: boolean): void {
@@ -165,4 +181,13 @@ export class AuditExchange {
       repaired: this.#repaired,
     });
   }
+}
+
+/** The rows that were asked for, and for which the reply had no room. They are always fewer than were asked for, so the exchange ends. */
+function crowdedOut(asked: readonly FoundRow[], { parts }: AuditRowsReply): FoundRow[] {
+  const rows = parts.flatMap((part) => part.rows);
+  if (rows.reduce((sum, row) => sum + sentBytes(row), 0) < ROWS_BYTES_MAX) return [];
+  const answered = new Set(rows.map(({ rowKey }) => rowKey));
+  const left = asked.filter(({ rowKey }) => !answered.has(rowKey));
+  return left.length < asked.length ? left : [];
 }

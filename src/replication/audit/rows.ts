@@ -84,6 +84,7 @@ export class AuditRows {
       versions.set(rowKey, row && replica.sketch.items.versionOf(row.live));
       if (row !== undefined) bytes += sentBytes(row);
     }
+    replica.listing.notePage(versions.size, bytes);
     return versions;
   }
 

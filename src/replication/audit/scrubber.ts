@@ -65,15 +65,17 @@ export class Scrubber {
   }
 
   #next(): void {
-    const [partition] = this.#due;
-    if (this.#running !== undefined || partition === undefined) return;
-    this.#due.delete(partition);
-    const replica = this.#environment.replica(partition);
-    if (replica === undefined) {
-      this.#noteScrubbed(partition);
-      return this.#next();
+    for (const partition of this.#due) {
+      if (this.#running !== undefined) return;
+      this.#due.delete(partition);
+      const replica = this.#environment.replica(partition);
+      if (replica === undefined) this.#noteScrubbed(partition);
+      else this.#begin(replica);
     }
-    this.#running = partition;
+  }
+
+  #begin(replica: PartitionReplica): void {
+    this.#running = replica.partition;
     scrub(replica, {
       pause: (next) => {
         const pauseMs = this.#waiting === undefined ? PAUSE_MS : PAUSE_HURRIED_MS;

@@ -1,6 +1,6 @@
 /**
- * The peer's side of an audit. It answers from its sketches and rows, keeps no state between requests, and bounds every
- * answer.
+ * The peer's side of an audit. It answers from its sketches and rows, and bounds every answer. Between requests it keeps only the
+ * result of its last search for rows.
  */
 
 import { Context, VersionVector } from "../../causality/index.js";
@@ -15,6 +15,7 @@ import {
   type AuditRowsRequest,
   type CodedCells,
   messageBytes,
+  type RowKey,
   type RowSnapshot,
 } from "../../codec/index.js";
 import {
@@ -34,6 +35,17 @@ export const FIRST_CELLS = 16;
 const LIST_ROWS = 1_000;
 /** Scans for rows by hash at a time, for all peers together. */
 const LOOKUPS_MAX = 4;
+/** The result of a search serves further requests for this long. */
+const SEARCH_LASTS_MS = 5_000;
+
+/** A search of some partitions for rows by the hashes of their keys. */
+interface Search {
+  readonly partitions: string;
+  readonly hashes: ReadonlySet<bigint>;
+  readonly found: readonly { readonly partition: number; readonly rowKey: RowKey }[];
+  /** On the monotonic clock. */
+  readonly endedAtMs: number;
+}
 
 /** The peer that asks, and the link over which its request came. */
 interface Asker {
@@ -46,6 +58,8 @@ export class AuditService {
   readonly #rows: AuditRows;
   readonly #catchUp: Pick<CatchUp, "isBringing">;
   #lookups = 0;
+  /** The last one of each asker. */
+  readonly #searches = new Map<number, Search>();
 
   constructor(environment: Environment, rows: AuditRows, catchUp: Pick<CatchUp, "isBringing">) {
     this.#environment = environment;
@@ -102,13 +116,40 @@ export class AuditService {
     // The asker gives up the writes that no replica shows, so a write that waits for our disk has to be in the answer.
     if (isForHealing(request) && request.parts.some((part) => this.#hasPendingRow(asker, part)))
       return this.#environment.commit.whenDurable(() => this.#exchange(asker, request, []));
+    if (request.wanted.length === 0) return this.#exchange(asker, request, []);
+    const known = this.#foundBefore(asker, request);
+    if (known !== undefined || this.#lookups >= LOOKUPS_MAX)
+      return this.#exchange(asker, request, known ?? []);
     const among = request.among.flatMap((partition) => this.#replica(asker, partition) ?? []);
-    if (request.wanted.length === 0 || this.#lookups >= LOOKUPS_MAX)
-      return this.#exchange(asker, request, []);
+    const hashes = new Set(request.wanted);
     this.#lookups++;
-    this.#rows.find(among, new Set(request.wanted), (found) => {
+    this.#rows.find(among, hashes, (found) => {
       this.#lookups--;
+      this.#searches.set(asker.member, {
+        partitions: request.among.join(),
+        hashes,
+        found: found.map(({ replica: { partition }, rowKey }) => ({ partition, rowKey })),
+        endedAtMs: this.#environment.clock.monotonicMs(),
+      });
       this.#exchange(asker, request, found);
+    });
+  }
+
+  /**
+   * The wanted rows, if the asker's last search has looked for all of them. A search takes long in a large partition. Meanwhile, so many writes
+   * may come that the asker's clock vouches for no row any more. It then asks again with a new clock, which must not age in the same way.
+   */
+  #foundBefore(asker: Asker, { among, wanted }: AuditRowsRequest): FoundRow[] | undefined {
+    const search = this.#searches.get(asker.member);
+    if (search?.partitions !== among.join() || !wanted.every((hash) => search.hashes.has(hash)))
+      return undefined;
+    if (this.#environment.clock.monotonicMs() - search.endedAtMs > SEARCH_LASTS_MS) return undefined;
+    const hashes = new Set(wanted);
+    return search.found.flatMap(({ partition, rowKey }) => {
+      const replica = this.#replica(asker, partition);
+      return replica !== undefined && hashes.has(replica.sketch.items.keyHash(rowKey))
+        ? [{ replica, rowKey }]
+        : [];
     });
   }
 
@@ -158,7 +199,7 @@ export class AuditService {
   #list(asker: Asker, { id, partition, after }: AuditListRequest): void {
     const replica = this.#replica(asker, partition);
     if (replica === undefined) return;
-    const limit = knob("audit-list-rows", LIST_ROWS);
+    const limit = replica.listing.limit(knob("audit-list-rows", LIST_ROWS), ROWS_BYTES_MAX);
     replica.rows.scan(after, limit, "durable", (error, rowKeys) => {
       if (error !== undefined) return;
       const versions = this.#rows.versions(replica, rowKeys);

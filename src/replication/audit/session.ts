@@ -82,6 +82,8 @@ export class AuditSession {
   #busy: readonly number[] = [];
   #unequal: readonly number[] = [];
   #repaired = 0;
+  /** How long the last search for rows by their hashes took here. */
+  #searchMs = 0;
 
   constructor(parts: SessionParts) {
     this.#parts = parts;
@@ -168,8 +170,10 @@ export class AuditSession {
 
   /** The rows with these hashes: of ours in the first set, of theirs in the second, of both where versions differ. */
   #exchange(group: AuditGroup, ours: ReadonlySet<bigint>, theirs: ReadonlySet<bigint>): void {
-    const { rows, scrub } = this.#parts;
+    const { environment, rows, scrub } = this.#parts;
+    const beganAtMs = environment.clock.monotonicMs();
     rows.find(group.replicas, new Set([...ours, ...theirs]), (found) => {
+      this.#searchMs = environment.clock.monotonicMs() - beganAtMs;
       const seen = new Set(found.map(({ replica, rowKey }) => replica.sketch.items.keyHash(rowKey)));
       const wanted = new Set([...theirs].filter((hash) => !seen.has(hash)));
       const isPhantom = [...ours].some((hash) => !seen.has(hash));
@@ -223,11 +227,17 @@ export class AuditSession {
     done: (isContradicted: boolean) => void,
   ): void {
     const { environment, peer, rows, ask } = this.#parts;
-    new AuditExchange({ environment, peer, rows, ask }, group, found, wanted, (result) => {
-      this.#repaired += result.repaired;
-      if (result.isComplete) done(result.isSettled && result.differing === 0);
-      else this.#end(false);
-    }).begin();
+    new AuditExchange(
+      { environment, peer, rows, ask, searchMs: this.#searchMs },
+      group,
+      found,
+      wanted,
+      (result) => {
+        this.#repaired += result.repaired;
+        if (result.isComplete) done(result.isSettled && result.differing === 0);
+        else this.#end(false);
+      },
+    ).begin();
   }
 
   #answered<T extends AuditReplyMessage>(reply: T | undefined, take: (reply: T) => void): void {

@@ -4,7 +4,7 @@
 import type { AuditListEntry, RowKey } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { AuditClient } from "./client.js";
-import type { AuditRows, FoundRow } from "./rows.js";
+import { type AuditRows, type FoundRow, ROWS_BYTES_MAX } from "./rows.js";
 
 const OWN_ROWS = 1_000;
 
@@ -59,7 +59,8 @@ export class AuditWalk {
     done: (found: readonly FoundRow[]) => void,
   ): void {
     const replica = this.#replica;
-    replica.rows.scan(after, OWN_ROWS, "durable", (error, rowKeys) => {
+    const limit = replica.listing.limit(OWN_ROWS, ROWS_BYTES_MAX);
+    replica.rows.scan(after, limit, "durable", (error, rowKeys) => {
       if (error !== undefined) return this.#hooks.done(false);
       const inStretch = rowKeys.filter((rowKey) => upTo === undefined || rowKey <= upTo);
       const versions = this.#rows.versions(replica, inStretch);
@@ -68,7 +69,7 @@ export class AuditWalk {
         theirs.delete(rowKey);
       }
       const last = inStretch[versions.size - 1];
-      const isLast = versions.size === inStretch.length && inStretch.length < OWN_ROWS;
+      const isLast = versions.size === inStretch.length && inStretch.length < limit;
       if (!isLast && last !== undefined) return this.#compare(theirs, last, upTo, found, done);
       done([...found, ...[...theirs.keys()].map((rowKey) => ({ replica, rowKey }))]);
     });

@@ -67,8 +67,8 @@ export class AntiEntropy {
   readonly #gaps = new Map<number, { readonly beyond: VersionVector; readonly timer: Timer }>();
   /** Sources that refused since the last round, by partition. */
   readonly #refusers = new Map<number, Set<number>>();
-  /** Partitions that have to catch up and found no room for another session. */
-  readonly #waiting = new Set<number>();
+  /** Partitions that have to catch up and found no room for another session, by whether their replicas were in doubt then. */
+  readonly #waiting = { serving: new Set<number>(), inDoubt: new Set<number>() };
   /** Partitions that lacked something when they were looked at last. */
   readonly #behind = new Set<number>();
   /** Our layout is that of a cluster which serves, or of all members. */
@@ -111,7 +111,8 @@ export class AntiEntropy {
   #isFetching(partition: number): boolean {
     return (
       this.#catchUp.isRunning(partition) ||
-      this.#waiting.has(partition) ||
+      this.#waiting.serving.has(partition) ||
+      this.#waiting.inDoubt.has(partition) ||
       this.#backlog.isDeferred(partition)
     );
   }
@@ -286,15 +287,20 @@ export class AntiEntropy {
    * after them. A partition without a source waits no longer.
    */
   startWaiting(): void {
-    const waiting = [...this.#waiting].flatMap((partition) => this.#environment.replica(partition) ?? []);
-    for (const isInDoubt of [false, true])
-      for (const replica of waiting) {
-        if ((replica.doubt !== undefined) !== isInDoubt) continue;
-        if (this.#catchUp.isFullFor(replica)) break;
-        this.#waiting.delete(replica.partition);
-        this.fetch(replica.partition);
+    for (const waiting of [this.#waiting.serving, this.#waiting.inDoubt])
+      for (const partition of waiting) {
+        const replica = this.#environment.replica(partition);
+        const isInPlace = replica !== undefined && this.#waitingLike(replica) === waiting;
+        if (isInPlace && this.#catchUp.isFullFor(replica)) break;
+        waiting.delete(partition);
+        // If its doubt has begun or ended and there is no room, this puts it among its like.
+        if (replica !== undefined) this.fetch(partition);
       }
     this.#backlog.takeBack((partition) => this.fetch(partition));
+  }
+
+  #waitingLike({ doubt }: PartitionReplica): Set<number> {
+    return doubt === undefined ? this.#waiting.serving : this.#waiting.inDoubt;
   }
 
   /** A peer has shown that this node's store has lost batches. No replica votes before it has caught up. */
@@ -436,7 +442,7 @@ export class AntiEntropy {
     const isRemote = !this.#environment.replicaPeers(replica.partition).local.includes(source);
     if (isRemote && this.#backlog.defer(replica)) return;
     if (this.#mayStandIn(replica, source, clock)) this.#catchUp.leaveSilentSource(replica.partition, clock);
-    if (this.#catchUp.isFullFor(replica)) this.#waiting.add(replica.partition);
+    if (this.#catchUp.isFullFor(replica)) this.#waitingLike(replica).add(replica.partition);
     else this.#catchUp.start(replica, source, clock);
   }
 

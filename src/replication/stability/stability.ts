@@ -56,6 +56,8 @@ interface Distance {
 const BEHIND_MS = 10_000;
 /** A step of one partition announces at most so many rows. */
 const ANNOUNCEMENTS_MAX = 100;
+/** While the batch that fills is this large, a step announces only one row. Rows may be large, and all partitions share the batch. */
+const CROWDED_BATCH_BYTES = 16 * 1024 * 1024;
 /**
  * Where a purge found many tombstones and none that may go, the next one waits: a region that comes back needs minutes to catch up,
  * and each look takes some microseconds a tombstone, in all partitions.
@@ -236,7 +238,7 @@ export class Stability {
 
   /** Announces the next rows of an examination. If this node may announce none, a later search finds them again. */
   #announce(replica: PartitionReplica, { report, toAnnounce }: Examination): void {
-    const { actor, counters, liveness, replicaPeers, self, view } = this.#environment;
+    const { actor, commit, counters, liveness, replicaPeers, self, view } = this.#environment;
     const mayAnnounce =
       view.isVoter(replica.partition, self.number) &&
       replica.mayMint(replicaPeers(replica.partition)) &&
@@ -246,15 +248,17 @@ export class Stability {
       toAnnounce.length = 0;
       return;
     }
-    const rowKeys = toAnnounce.splice(0, knob("announcements", ANNOUNCEMENTS_MAX));
-    let isAnyAnnounced = false;
-    for (const rowKey of rowKeys) {
+    let [taken, isAnyAnnounced] = [0, false];
+    for (const rowKey of toAnnounce.slice(0, knob("announcements", ANNOUNCEMENTS_MAX))) {
+      if (commit.isBehind || (isAnyAnnounced && commit.fillingBytes.size >= CROWDED_BATCH_BYTES)) break;
+      taken++;
       const delta = replica.announce(actor, rowKey, (other) => this.#views.isPast(other));
       if (delta === undefined) continue;
       isAnyAnnounced = true;
       counters.add("rows_announced");
       this.#deltaSender.sendWithBatch(delta);
     }
+    const rowKeys = toAnnounce.splice(0, taken);
     // The search has not listed all. The rows that follow are taken without another one, for as long as they need an announcement.
     if (toAnnounce.length === 0 && isAnyAnnounced && report.orphaned.length === ORPHANED_MAX)
       replica.aheadRows.list(rowKeys.at(-1), (following = []) => toAnnounce.push(...following));

@@ -146,4 +146,64 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "audit-asks-with-an-aged-clock",
+    rule: "14",
+    why: "a row that is lost from a busy partition comes back, however long the search for it takes",
+    edits: [
+      {
+        file: "src/replication/audit/exchange.ts",
+        find: "if (this.#isSettled || this.#isAskedAgain) this.#wanted",
+        replace: "this.#wanted",
+      },
+    ],
+  },
+  {
+    name: "audit-outruns-the-search",
+    rule: "14",
+    why: "the peer needs as long to search a large partition as the node did",
+    edits: [
+      {
+        file: "src/replication/audit/exchange.ts",
+        find: "SEARCH_SLOWNESS * searchMs",
+        replace: "Math.min(0, SEARCH_SLOWNESS * searchMs)",
+      },
+    ],
+  },
+  {
+    name: "announcements-fill-the-memory",
+    rule: "8",
+    why: "large rows are announced in batches of bounded size",
+    edits: [
+      {
+        file: "src/replication/stability/stability.ts",
+        find: "size >= CROWDED_BATCH_BYTES",
+        replace: "size >= 100 * CROWDED_BATCH_BYTES",
+      },
+    ],
+  },
+  {
+    name: "duplicate-excused-by-a-third",
+    rule: "2",
+    why: "a second process of a node ends, whatever other peers refuse it for",
+    edits: [
+      {
+        file: "src/membership/membership.ts",
+        find: "if (this.#isLinked() || !this.mayBeDuplicate) this.#shunned",
+        replace: "this.#shunned",
+      },
+    ],
+  },
+  {
+    name: "batch-under-the-id-of-other-keys",
+    rule: "17",
+    why: "a batch counts as done only by an earlier write of one of its keys",
+    edits: [
+      {
+        file: "src/replication/writes/write-answers.ts",
+        find: "return names.length > 0 && !names",
+        replace: 'return operation.kind !== "batch" && names.length > 0 && !names',
+      },
+    ],
+  },
 ];

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { PartitionSketch, scrub } from "../../../src/replica/index.js";
 import { withKnobs } from "../../../src/runtime/index.js";
 import { expirationKey } from "../../../src/storage/index.js";
@@ -33,6 +33,16 @@ function callsOfScrub(f: ReplicaFixture, inFirstPause: () => void = () => undefi
 describe("a scrub", () => {
   it("pauses after each full page", () => {
     expect(callsOfScrub(withRows())).toEqual(["pause", "pause", "done"]);
+  });
+
+  it("lists few keys at a time once it has met large rows", () => {
+    const f = new ReplicaFixture();
+    for (let row = 0; row < 20; row++) f.put(rowKeyOf(`k${row}`), Buffer.alloc(300_000));
+    f.settle();
+    const scans = vi.spyOn(f.commit, "scanKeys");
+    scrub(f.replica, { pause: (next) => next(), done: () => undefined });
+    f.settle();
+    expect(scans.mock.calls.map(([, limit]) => limit)).toEqual([128, ...Array(19).fill(2)]);
   });
 
   it("begins again when a row that it has passed becomes unreadable, and ends with a sketch of all rows", () => {

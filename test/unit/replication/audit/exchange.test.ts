@@ -1,10 +1,13 @@
 /** How two nodes exchange the rows that differ. */
-import { expect, it } from "vitest";
+import { afterEach, expect, it, vi } from "vitest";
+import { AuditRows } from "../../../../src/replication/audit/rows.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
 import { keysUpTo, rowOf, shownRow } from "../scripted-node.js";
 import { AuditedPair, NOTHING_FOUND } from "./audited-pair.js";
 
 const LARGE = "v".repeat(150_000);
+
+afterEach(() => vi.restoreAllMocks());
 
 function lostBy(side: "ours" | "theirs", count: number, value = "v") {
   const pair = new AuditedPair();
@@ -37,6 +40,23 @@ it("large rows that we have lost come in several messages", () => {
   const { pair } = lostBy("ours", 3, LARGE);
   expect(pair.run()).toEqual({ ...NOTHING_FOUND, unequal: [0], repaired: 3 });
   expect(rowCounts(pair.theirs.take("audit-rows-reply"))).toEqual([2, 1]);
+});
+
+it("large rows that we ask for by their keys come in several messages, too", () => {
+  const { pair } = lostBy("ours", 3, LARGE);
+  // Our search finds them, as it would if we had earlier versions of them.
+  const rows = keysUpTo(3).map((key) => ({ replica: pair.ours.replica(), rowKey: rowOf(key) }));
+  vi.spyOn(AuditRows.prototype, "find").mockImplementationOnce((_replicas, _hashes, done) => done(rows));
+  expect(pair.run()?.repaired).toBe(3);
+});
+
+it("the peer may search for lost rows as long as we did, and more", () => {
+  const { pair } = lostBy("ours", 1);
+  const { find } = AuditRows.prototype;
+  vi.spyOn(AuditRows.prototype, "find").mockImplementation(function (this: AuditRows, ...terms) {
+    pair.ours.environment.timers.after(15_000, () => find.apply(this, terms));
+  });
+  expect(pair.run()).toEqual({ ...NOTHING_FOUND, unequal: [0], repaired: 1 });
 });
 
 it("if the peer's clock has moved meanwhile, we ask again with our clock, and only we repair", () => {
@@ -82,4 +102,26 @@ it.each([
   pair[ahead].environment.hlc.observe(later);
   pair.run();
   expect(pair[behind].environment.hlc.last).toBeGreaterThanOrEqual(later);
+});
+
+it("a lost row comes back although many writes come during each search", () => {
+  const { pair } = lostBy("ours", 1);
+  const { find } = AuditRows.prototype;
+  const searches: (() => void)[] = [];
+  vi.spyOn(AuditRows.prototype, "find").mockImplementation(function (this: AuditRows, ...terms) {
+    searches.push(() => find.apply(this, terms));
+  });
+  withKnobs({ "read-touch-lookups": 1 }, () => {
+    // The clocks differ from the start.
+    pair.ours.write(0, ["early"]);
+    pair.audit.runWith(2, true, () => undefined);
+    pair.ours.runFor(100);
+    pair.theirs.write(0, ["early"]);
+    for (let round = 0; round < 5; round++) {
+      pair.ours.runFor(100);
+      pair.write(0, [`first in ${round}`, `second in ${round}`]);
+      searches.shift()?.();
+    }
+  });
+  expect(pair.ours.present(0, keysUpTo(1))).toEqual(keysUpTo(1));
 });
