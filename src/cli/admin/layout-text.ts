@@ -175,11 +175,14 @@ function riskText({ members, plan, replicasPerRegion }: LayoutReport): string {
     : `the loss of one ${lost} leaves partitions without a quorum in ${tight.map(({ name }) => name).join(", ")}`;
 }
 
-/** Whether a majority of the copies is left when one host is lost. Placement spreads the copies evenly over the hosts. */
+/** Whether a majority of the copies is left when one host is lost. Placement spreads the copies over the hosts as evenly as their nodes allow. */
 function outlivesHost(replicas: number, holders: readonly LayoutMember[]): boolean {
   const copies = Math.min(replicas, holders.length);
-  const hosts = new Set(holders.map(({ host }) => host)).size;
-  return hosts > 0 && 2 * Math.ceil(copies / hosts) < copies;
+  const nodesByHost = new Map<string, number>();
+  for (const { host } of holders) nodesByHost.set(host, (nodesByHost.get(host) ?? 0) + 1);
+  const minority = Math.ceil(copies / 2) - 1;
+  const room = [...nodesByHost.values()].reduce((sum, nodes) => sum + Math.min(minority, nodes), 0);
+  return copies > 0 && room >= copies;
 }
 
 /** The cores of a host share a disk, so their copies count as one. */

@@ -167,6 +167,8 @@ export class Scan {
     }
     this.#ready = [];
     this.#heldBytes = 0;
+    // It begins with small pages again, because it may lose these, too.
+    this.#refills = 0;
   }
 
   /** The rest of the last set or map may still show something, so another scan has to go on behind an earlier key. */

@@ -153,15 +153,16 @@ const ID_OF_OTHER_KEY = badRequest(
 
 /**
  * Whether the earlier write with this request id was of another key, so that this one must not count as done. Ids are looked up by partition,
- * and a user who may write one key can choose any id. One key in common is enough for a batch. False if this replica does not have the earlier write.
+ * and a user who may write one key can choose any id. False if this replica does not have the earlier write. Also false for a batch: its id goes
+ * with its first key, and the log does not show that key if its item changed nothing.
  */
 function isOfOtherKey({ operation, options, replica }: Write, minted: Minted): boolean {
+  if (operation.kind === "batch") return false;
+  const { bucket, key } = operation.address;
   const names = rowsOfRequest(replica.log, minted, options.requestId ?? "").map(namesOfRow);
-  // A bucket's name has no slash.
-  const own = new Set(
-    writesOf(operation).map(({ address }) => `${address.bucket}/${address.key.toString("latin1")}`),
+  return (
+    names.length > 0 && !names.some((each) => each.bucket === bucket && each.key === key.toString("latin1"))
   );
-  return names.length > 0 && !names.some(({ bucket, key }) => own.has(`${bucket}/${key}`));
 }
 
 /**

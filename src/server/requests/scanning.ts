@@ -85,10 +85,8 @@ async function sendPages(
       return stream.cancelled ? undefined : ENDING;
     const wanted = Math.min(pageSize, left);
     const endSpan = beginSpan(stream.metadata, "scan", request.bucket);
-    const page = await turns.run(async () => {
-      waiting.remove(merged);
-      return stream.cancelled ? GONE : nextPage(merged, wanted, call);
-    });
+    waiting.remove(merged);
+    const page = await turns.run(async () => (stream.cancelled ? GONE : nextPage(merged, wanted, call)));
     endSpan("kind" in page ? page : undefined);
     if ("kind" in page) return page;
     waiting.add(merged);

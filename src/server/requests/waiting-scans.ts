@@ -1,6 +1,7 @@
 /**
- * Bounds the rows that the scans of a server have read ahead, while they wait for their clients or their turns. Beyond the bound, those that
- * have waited longest forget their rows, and read them again when they go on.
+ * Bounds the rows that the scans of a server have read ahead, while they wait for their clients. Beyond the bound, those that
+ * have waited longest forget their rows, and read them again when they go on. Scans that wait for a turn do not count:
+ * the one that has waited longest is the next to read, and would lose its rows before each page.
  */
 import type { Scan } from "../../replication/index.js";
 
@@ -29,7 +30,7 @@ export class WaitingScans {
     }
   }
 
-  /** The scan begins to make a page, or has ended. */
+  /** The scan is to make its next page, or has ended. */
   remove(scan: Holding): void {
     this.#bytes -= this.#scans.get(scan) ?? 0;
     this.#scans.delete(scan);

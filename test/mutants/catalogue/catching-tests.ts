@@ -81,7 +81,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "audit-outruns-the-search": { file: "test/unit/replication/audit/exchange.test.ts" },
   "announcements-fill-the-memory": { file: "test/simulation/stability.test.ts" },
   "duplicate-excused-by-a-third": { file: "test/unit/membership/membership.test.ts" },
-  "batch-under-the-id-of-other-keys": { file: "test/unit/replication/writes/request-ids.test.ts" },
   "closed-client-refuses-the-token": { file: "test/unit/client/subscriptions/consumer.test.ts" },
   "share-drains-for-ever": { file: "test/unit/client/subscriptions/consumer.test.ts" },
   "changes-from-before-the-scan": { file: "test/unit/client/calls/watch.test.ts" },

@@ -194,16 +194,4 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
-  {
-    name: "batch-under-the-id-of-other-keys",
-    rule: "17",
-    why: "a batch counts as done only by an earlier write of one of its keys",
-    edits: [
-      {
-        file: "src/replication/writes/write-answers.ts",
-        find: "return names.length > 0 && !names",
-        replace: 'return operation.kind !== "batch" && names.length > 0 && !names',
-      },
-    ],
-  },
 ];

@@ -41,16 +41,13 @@ describe("a retry with the request id of a write", () => {
     expect([said(lab.execute(number, PUT, retry)), applied(lab)]).toEqual(["BAD_REQUEST", 0]);
   });
 
-  it.each([
-    ["other", "BAD_REQUEST"],
-    ["b", "written"],
-  ])("is a batch of a and b after one of c and %s: %s", (key, verdict) => {
+  it("counts as a repetition if it is a batch with the same first key, even if that item has changed nothing", () => {
     const lab = new Lab({ eu: 3 });
-    const batchOf = (...keys: string[]) =>
-      ({ kind: "batch", writes: keys.map((each) => putOf(each, "v") as KeyWrite) }) as const;
-    lab.execute(1, batchOf("c", key), first);
+    const batchOf = (key: string) =>
+      ({ kind: "batch", writes: [deleteOf("absent", "multi"), putOf(key, "v")] as KeyWrite[] }) as const;
+    lab.execute(1, batchOf("a"), first);
     lab.runFor(100);
-    expect(said(lab.execute(2, batchOf("a", "b"), retry))).toBe(verdict);
+    expect([said(lab.execute(2, batchOf("b"), retry)), minted(lab)]).toEqual(["written", 1]);
   });
 
   it("gets the first answer at the same node, and adds nothing", () => {
