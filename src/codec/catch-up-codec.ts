@@ -33,6 +33,7 @@ export function writePageRequest(writer: ByteWriter, message: CatchUpRequest): v
   if (message.copy !== undefined) return writeCopyRequest(writer, message.copy);
   writer.uint8(message.rows === undefined ? ASKS_FOR_LOG : ASKS_FOR_ROWS);
   if (message.rows !== undefined) writeOptionalRowKey(writer, message.rows.after);
+  if (message.scale !== undefined) writer.uint8(message.scale);
 }
 
 export function readPageRequest(reader: ByteReader): CatchUpRequest {
@@ -43,7 +44,11 @@ export function readPageRequest(reader: ByteReader): CatchUpRequest {
   const asks = reader.uint8();
   const rows = asks === ASKS_FOR_ROWS ? { after: readOptionalRowKey(reader) } : undefined;
   const copy = asks === ASKS_FOR_COPY ? readCopyRequest(reader) : undefined;
-  return { type: "catch-up-request", partition, session, target, position, rows, copy };
+  const request = { type: "catch-up-request", partition, session, target, position, rows, copy } as const;
+  if (copy !== undefined || reader.remaining === 0) return request;
+  const scale = reader.uint8();
+  if (scale < 2) throw new CodecError(`a larger page is not ${scale} times as large`);
+  return { ...request, scale };
 }
 
 function writeCopyRequest(writer: ByteWriter, { after, offer }: CopyRequest): void {

@@ -76,6 +76,8 @@ export const FEATURES = {
   reminders: 18,
   voteIncarnations: 19,
   markedContexts: 20,
+  thoroughReads: 21,
+  largerPages: 21,
 } as const;
 export const FEATURE_LEVEL = Math.max(...Object.values(FEATURES));
 

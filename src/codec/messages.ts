@@ -230,6 +230,8 @@ export interface CatchUpRequest {
    * session. Only for peers with the feature `copies`.
    */
   readonly copy?: CopyRequest | undefined;
+  /** Asks for a page of the log or of rows that is so many times as large as usual. Only for peers with the feature `largerPages`. */
+  readonly scale?: number | undefined;
 }
 
 export interface CopyRequest {
@@ -343,6 +345,8 @@ export interface CoordinatorRow {
   readonly clock: VersionVector;
   /** The digest of the live dots in the coordinator's own row. Undefined if it could not read the row. */
   readonly digest: bigint | undefined;
+  /** The replica is to search much more of its log for writes of the row. Only for peers with the feature `thoroughReads`. */
+  readonly isThorough?: boolean | undefined;
 }
 
 export interface ReadReply {
@@ -402,6 +406,8 @@ export interface RangeRequest {
   readonly limit: number;
   /** The coordinator's clock when it sent the request. `touched` in the reply refers to it. */
   readonly against: VersionVector;
+  /** See `CoordinatorRow`. */
+  readonly isThorough?: boolean | undefined;
 }
 
 export interface RangeReply {

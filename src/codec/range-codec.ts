@@ -4,6 +4,7 @@ import { CodecError } from "./bytes.js";
 import { readOptionalRowKey, readRows, writeOptionalRowKey, writeRows } from "./catch-up-codec.js";
 import { readVector, writeVector } from "./causal.js";
 import type { RangeBody, RangeReply, RangeRequest } from "./messages.js";
+import { readThorough, writeThorough } from "./read-codec.js";
 import { checkedRowKey, type RowKey } from "./row-key.js";
 
 export function writeRangeRequest(writer: ByteWriter, message: RangeRequest): void {
@@ -14,6 +15,7 @@ export function writeRangeRequest(writer: ByteWriter, message: RangeRequest): vo
   writer.uint8(message.range.isReverse ? 1 : 0);
   writer.varint(message.limit);
   writeVector(writer, message.against);
+  writeThorough(writer, message);
 }
 
 export function readRangeRequest(reader: ByteReader): RangeRequest {
@@ -29,6 +31,7 @@ export function readRangeRequest(reader: ByteReader): RangeRequest {
     },
     limit: reader.varint(),
     against: readVector(reader),
+    ...readThorough(reader),
   };
 }
 

@@ -30,6 +30,7 @@ export function writeReadRequest(writer: ByteWriter, message: ReadRequest): void
   writer.uint8(against.digest === undefined ? AGAINST_CLOCK : AGAINST_ROW);
   writeVector(writer, against.clock);
   if (against.digest !== undefined) writer.uint64(against.digest);
+  writeThorough(writer, against);
 }
 
 export function readReadRequest(reader: ByteReader): ReadRequest {
@@ -44,7 +45,18 @@ function readAskerRow(reader: ByteReader): CoordinatorRow | undefined {
   if (kind === AGAINST_NOTHING) return undefined;
   if (kind > AGAINST_ROW) throw new CodecError(`read request ${kind} is unknown`);
   const clock = readVector(reader);
-  return { clock, digest: kind === AGAINST_ROW ? reader.uint64() : undefined };
+  return { clock, digest: kind === AGAINST_ROW ? reader.uint64() : undefined, ...readThorough(reader) };
+}
+
+/** The last byte of a request. Earlier versions know none. */
+export function writeThorough(writer: ByteWriter, { isThorough }: Pick<CoordinatorRow, "isThorough">): void {
+  if (isThorough === true) writer.uint8(1);
+}
+
+export function readThorough(reader: ByteReader): Pick<CoordinatorRow, "isThorough"> | undefined {
+  if (reader.remaining === 0) return undefined;
+  if (reader.uint8() !== 1) throw new CodecError("a request ends with an unknown flag");
+  return { isThorough: true };
 }
 
 /** partition 1, length of the row key 1, digest 8 */

@@ -21,6 +21,8 @@ import { rowBytes } from "./row-bytes.js";
  * takes some milliseconds, and live requests wait that long, on the source and on the receiver.
  */
 export const CATCH_UP_PAGE_BYTES = 256 * 1024;
+/** A requester that cannot keep up may ask for pages that are so many times as large. */
+export const PAGE_SCALE_MAX = 8;
 /** A page also ends once the rows that were read and left out of it are so many times as large as a page may be. */
 const LEFT_OUT_PAGES = 16;
 const PAGE_POINTERS = 256;
@@ -32,20 +34,27 @@ const POINTER_OVERHEAD_BYTES = 40;
  */
 export const WRITE_BYTES_MAX = 5 * 1024 * 1024;
 
+interface PageSize {
+  readonly bytes: number;
+  /** It has so many times as many pointers or rows as usual. */
+  readonly scale: number;
+}
+
 /** Builds the page that a request asks for. A replica in doubt serves only replicas that are in doubt themselves. */
 export function buildPage(
   replica: PartitionReplica,
   request: CatchUpRequest,
   done: (body: CatchUpBody) => void,
   isAskerInDoubt = false,
-  pageBytes = CATCH_UP_PAGE_BYTES,
+  usualBytes = CATCH_UP_PAGE_BYTES,
 ): void {
+  const scale = Math.min(request.scale ?? 1, PAGE_SCALE_MAX);
+  const size = { bytes: scale * usualBytes, scale };
   const target = request.target ?? replica.durableClock.copy();
   if (replica.doubt !== undefined && !isAskerInDoubt) return done(refused("the source is itself in doubt"));
   if (!hasAll(replica, target)) return done(refused("the source does not cover the target"));
-  if (request.rows !== undefined)
-    buildRowPage(replica, target, { after: request.rows.after, pageBytes }, done);
-  else done(new LogPageBuilder(replica, target, request.position, pageBytes).build());
+  if (request.rows !== undefined) buildRowPage(replica, target, { after: request.rows.after, size }, done);
+  else done(new LogPageBuilder(replica, target, request.position, size).build());
 }
 
 /** Whether the replica has had every dot of a target. To have closed an actor is not enough, because its last dots may be lost. */
@@ -72,7 +81,7 @@ class LogPageBuilder {
   readonly #replica: PartitionReplica;
   readonly #target: VersionVector;
   readonly #start: VersionVector;
-  readonly #pageBytes: number;
+  readonly #size: PageSize;
   readonly #position: VersionVector;
   readonly #pointers: CatchUpPointer[] = [];
   readonly #rows = new Map<RowKey, RowSnapshot>();
@@ -81,8 +90,8 @@ class LogPageBuilder {
   #bytes = 0;
   #leftOutBytes = 0;
 
-  constructor(replica: PartitionReplica, target: VersionVector, position: VersionVector, pageBytes: number) {
-    this.#pageBytes = pageBytes;
+  constructor(replica: PartitionReplica, target: VersionVector, position: VersionVector, size: PageSize) {
+    this.#size = size;
     this.#replica = replica;
     this.#target = target;
     this.#start = position;
@@ -118,9 +127,9 @@ class LogPageBuilder {
     const isInsideWrite = (this.#pointers.at(-1)?.entry.following ?? 0) > 0;
     if (isInsideWrite) return this.#bytes >= WRITE_BYTES_MAX;
     return (
-      this.#bytes >= this.#pageBytes ||
-      this.#leftOutBytes >= LEFT_OUT_PAGES * this.#pageBytes ||
-      this.#pointers.length >= knob("catch-up-page-pointers", PAGE_POINTERS)
+      this.#bytes >= this.#size.bytes ||
+      this.#leftOutBytes >= LEFT_OUT_PAGES * this.#size.bytes ||
+      this.#pointers.length >= this.#size.scale * knob("catch-up-page-pointers", PAGE_POINTERS)
     );
   }
 
@@ -161,10 +170,10 @@ function isBefore(a: Dot, b: Dot | undefined): boolean {
 function buildRowPage(
   replica: PartitionReplica,
   target: VersionVector,
-  { after, pageBytes }: { readonly after: RowKey | undefined; readonly pageBytes: number },
+  { after, size }: { readonly after: RowKey | undefined; readonly size: PageSize },
   done: (body: CatchUpBody) => void,
 ): void {
-  const limit = replica.listing.limit(knob("catch-up-page-rows", PAGE_SCAN_ROWS), pageBytes);
+  const limit = replica.listing.limit(size.scale * knob("catch-up-page-rows", PAGE_SCAN_ROWS), size.bytes);
   replica.rows.scan(after, limit, "durable", (error, rowKeys) => {
     if (error !== undefined) return done(refused(`the source cannot scan its rows: ${error.message}`));
     // Under the clock of a dropped copy, the receiver would take its cleared rows for removed ones.
@@ -172,7 +181,7 @@ function buildRowPage(
     const rows: RowSnapshot[] = [];
     let bytes = 0;
     for (const rowKey of rowKeys) {
-      if (bytes >= pageBytes) break;
+      if (bytes >= size.bytes) break;
       const row = replica.rows.readDurable(rowKey);
       if (row.damagedAt !== undefined) return done(refused("a row of the source is damaged"));
       rows.push({ rowKey, live: row.live, ahead: row.ahead });

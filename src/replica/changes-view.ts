@@ -97,7 +97,13 @@ class ChangesPage {
 
   build(): ChangesBody {
     if (!this.#replica.forgotten.isCoveredBy(this.#position)) return { kind: "below-floor" };
-    const end = walkLog(this.#replica, this.#position, this.#clock, (...dot) => this.#take(...dot));
+    const end = walkLog(
+      this.#replica,
+      this.#position,
+      this.#clock,
+      (...dot) => this.#take(...dot),
+      "oldest-first",
+    );
     if (end === "below-floor") return { kind: "below-floor" };
     const rows = [...this.#rows.values()];
     if (this.#isDamaged && rows.length === 0) return { kind: "refused", reason: "damaged" };

@@ -1,7 +1,13 @@
 /** One replica of one partition: its clock, log and rows, and what it tells other nodes about them. */
 
 export { type AheadReport, ORPHANED_MAX } from "./ahead-rows.js";
-export { aboveFloor, buildPage, CATCH_UP_PAGE_BYTES, WRITE_BYTES_MAX } from "./catch-up-source.js";
+export {
+  aboveFloor,
+  buildPage,
+  CATCH_UP_PAGE_BYTES,
+  PAGE_SCALE_MAX,
+  WRITE_BYTES_MAX,
+} from "./catch-up-source.js";
 export { changedRows } from "./changed-rows.js";
 export { holdsAll, readChanges } from "./changes-view.js";
 export { ConflictLog, type ConflictLogSettings } from "./conflict-log.js";
@@ -25,7 +31,7 @@ export { PartitionReplica, type StoredReplica } from "./partition-replica.js";
 export { PartitionSketch } from "./partition-sketch.js";
 export type { PartitionSnapshot, SnapshotRow } from "./partition-snapshot.js";
 export { type RangeQuestion, readRange } from "./range-view.js";
-export { mayHaveTouched, readForCoordinator, touchedBeyond } from "./read-view.js";
+export { mayHaveTouched, needsThoroughLook, readForCoordinator, touchedBeyond } from "./read-view.js";
 export { rowBytes } from "./row-bytes.js";
 export type { DamageEvent } from "./row-store.js";
 export { scrub } from "./scrub.js";

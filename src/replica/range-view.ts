@@ -20,6 +20,7 @@ export interface RangeQuestion {
   readonly limit: number;
   /** The coordinator's clock. */
   readonly against: VersionVector;
+  readonly isThorough?: boolean | undefined;
 }
 
 /** Reads the rows that have live dots or an `ahead`. If one of them is damaged, the whole page is refused. */
@@ -46,10 +47,9 @@ function nameOf(replica: PartitionReplica, [next]: readonly RowKey[]): RangeBody
 
 function touchedWithin(
   replica: PartitionReplica,
-  { from, to }: RowKeyRange,
-  against: VersionVector,
+  { against, isThorough, range: { from, to } }: RangeQuestion,
 ): Set<RowKey> | undefined {
-  const touched = touchedBeyond(replica, against);
+  const touched = touchedBeyond(replica, against, { isThorough });
   if (touched !== undefined)
     for (const rowKey of touched) if (rowKey < from || rowKey >= to) touched.delete(rowKey);
   return touched;
@@ -58,7 +58,7 @@ function touchedWithin(
 /** Reads all rows at the same moment, so that one clock is valid for all of them. */
 function stretchOf(
   replica: PartitionReplica,
-  { range, against }: RangeQuestion,
+  question: RangeQuestion,
   rowKeys: readonly RowKey[],
   rowsMax: number,
 ): RangeBody {
@@ -67,7 +67,7 @@ function stretchOf(
     kind: "rows",
     clock: replica.durableClock.copy(),
     rows,
-    touched: touchedWithin(replica, range, against),
+    touched: touchedWithin(replica, question),
   } as const;
   let bytes = 0;
   for (const rowKey of rowKeys) {

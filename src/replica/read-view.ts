@@ -1,6 +1,6 @@
 /** A replica's answer to a coordinator that reads one row, from durable state only. */
 
-import type { VersionVector } from "../causality/index.js";
+import type { Dot, VersionVector } from "../causality/index.js";
 import { type CoordinatorRow, type ReadBody, type RowKey, rowDigest, rowKeyType } from "../codec/index.js";
 import { contextMatters } from "../crdt/index.js";
 import { knob } from "../runtime/index.js";
@@ -11,6 +11,14 @@ import type { PartitionReplica } from "./partition-replica.js";
  * yes.
  */
 const TOUCH_LOOKUPS_MAX = 256;
+/** The same for a thorough look, which takes some milliseconds. It is taken only where a wrong yes would cost data (rule 14). */
+const THOROUGH_LOOKUPS_MAX = 16_384;
+
+interface Look {
+  /** The part of this replica's clock to check. Default: the durable one. */
+  readonly known?: VersionVector | undefined;
+  readonly isThorough?: boolean | undefined;
+}
 
 /** Returns the whole row, or "same" if it shows what the coordinator's row does. */
 export function readForCoordinator(
@@ -25,7 +33,7 @@ export function readForCoordinator(
   if (against === undefined) return { kind: "row", live, ahead, clock, isTouchedBeyond: false };
   const isEqual = against.digest === rowDigest(rowKey, row.live);
   if (isEqual && !contextMatters(rowKeyType(rowKey))) return { kind: "same", clock };
-  const isTouchedBeyond = mayHaveTouched(replica, rowKey, against.clock);
+  const isTouchedBeyond = mayHaveTouched(replica, rowKey, against.clock, against);
   if (isEqual && row.ahead.isEmpty && !isTouchedBeyond) return { kind: "same", clock };
   return { kind: "row", live, ahead, clock, isTouchedBeyond };
 }
@@ -35,16 +43,14 @@ export function readForCoordinator(
  * the same live dots, yes means that the replicas know of different removals, and a later quorum read could go back in
  * time (rule 16). If they differ, it tells a write that the other one has not received from damage (rule 14). The
  * answer may be yes by mistake if there are too many dots to check, and is never no by mistake.
- *
- * @param known the part of this replica's clock to check
  */
 export function mayHaveTouched(
   replica: PartitionReplica,
   rowKey: RowKey,
   other: VersionVector,
-  known = replica.durableClock,
+  look?: Look,
 ): boolean {
-  return touchedBeyond(replica, other, known)?.has(rowKey) ?? true;
+  return touchedBeyond(replica, other, look)?.has(rowKey) ?? true;
 }
 
 /**
@@ -54,13 +60,12 @@ export function mayHaveTouched(
 export function touchedBeyond(
   replica: PartitionReplica,
   other: VersionVector,
-  known = replica.durableClock,
+  { isThorough, known = replica.durableClock }: Look = {},
 ): Set<RowKey> | undefined {
   const touched = new Set<RowKey>();
   // Closing an actor touches no row, so only dots need a lookup.
   const ends = known.beyond(other).dots;
-  const lookups = ends.reduce((sum, { actor, counter }) => sum + counter - other.get(actor), 0);
-  if (lookups > knob("read-touch-lookups", TOUCH_LOOKUPS_MAX)) return undefined;
+  if (dotsUpTo(ends, other) > (isThorough === true ? THOROUGH_LOOKUPS_MAX : usualLookups())) return undefined;
   for (const { actor, counter } of ends)
     for (let missing = other.get(actor) + 1; missing <= counter; missing++) {
       const entry = replica.log.read(actor, missing);
@@ -68,4 +73,18 @@ export function touchedBeyond(
       touched.add(entry.rowKey);
     }
   return touched;
+}
+
+/** Whether one of the clocks is too far beyond the other for the usual look at the log, and near enough for a thorough one. */
+export function needsThoroughLook(a: VersionVector, b: VersionVector): boolean {
+  const distances = [dotsUpTo(a.beyond(b).dots, b), dotsUpTo(b.beyond(a).dots, a)];
+  return distances.some((dots) => dots > usualLookups() && dots <= THOROUGH_LOOKUPS_MAX);
+}
+
+function usualLookups(): number {
+  return knob("read-touch-lookups", TOUCH_LOOKUPS_MAX);
+}
+
+function dotsUpTo(ends: readonly Dot[], from: VersionVector): number {
+  return ends.reduce((sum, { actor, counter }) => sum + counter - from.get(actor), 0);
 }

@@ -57,6 +57,8 @@ export class LogContents implements LogView {
   readonly #located = new Map<Actor, Located[]>();
   /** The chunk that was read last, because entries are mostly read one after the other. */
   #open: { readonly chunk: LogChunk; readonly dots: readonly LoggedDot[] | undefined } | undefined;
+  /** The place in its chunk of the entry that was read last. */
+  #readAt = -1;
   /** The numbers of the chunks in order, and whether one is too long to be sent. A copy asks for both with each page. */
   #listing: { readonly numbers: readonly number[]; readonly hasLong: boolean } | undefined;
   #tailSize = 0;
@@ -156,7 +158,10 @@ export class LogContents implements LogView {
     const inTail = dots[placeOf(dots, counter)];
     if (inTail?.counter === counter) return inTail.entry;
     const chunk = this.chunkOf(actor, counter);
-    return chunk && this.dotsOf(chunk)?.find((dot) => dot.actor === actor && dot.counter === counter)?.entry;
+    const inChunk = (chunk && this.dotsOf(chunk)) ?? [];
+    const isIt = (dot: LoggedDot | undefined): boolean => dot?.actor === actor && dot.counter === counter;
+    this.#readAt = isIt(inChunk[this.#readAt + 1]) ? this.#readAt + 1 : inChunk.findIndex(isIt);
+    return inChunk[this.#readAt]?.entry;
   }
 
   /** The chunk that has the dot. */

@@ -162,7 +162,7 @@ export class AuditService {
       if (sketch.items.versionOf(pending.live) !== sketch.items.versionOf(durable.live)) return true;
       // The removal of a value that never came here shows only in the context of the row.
       if (!new Context(durableClock).joined(durable.ahead).includesDotsOf(pending.ahead)) return true;
-      return mayHaveTouched(replica, rowKey, durableClock, clock);
+      return mayHaveTouched(replica, rowKey, durableClock, { known: clock });
     });
   }
 

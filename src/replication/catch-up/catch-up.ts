@@ -58,6 +58,8 @@ export class CatchUp {
   readonly #owner: SessionOwner = {
     hasSentPages: (source, sinceMs) => (this.#heardAtMs.get(source) ?? 0) > sinceMs,
     pauseBefore: (session) => this.#pauseBefore(session),
+    // Together, larger pages take no more of the link and of memory than the usual ones of all sessions.
+    pageScale: () => Math.min(this.#intake.pageScale, Math.floor(SESSIONS_MAX / this.#sessions.size)),
     suspend: (session) => this.#suspend(session),
     refused: (session) => this.#refused(session),
     copiedFurther: ({ replica }) => this.#copies.gotFurther(replica.partition),

@@ -52,6 +52,11 @@ export class CatchUpIntake {
   }
 
   /** See `CatchUpThrottle`. */
+  get pageScale(): number {
+    return this.#throttle.pageScale;
+  }
+
+  /** See `CatchUpThrottle`. */
   noteMissing(missing: number | undefined): void {
     this.#throttle.noteMissing(missing);
   }

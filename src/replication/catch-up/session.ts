@@ -34,6 +34,8 @@ export interface SessionOwner {
   hasSentPages(source: number, sinceMs: number): boolean;
   /** How long the session has to wait before it asks for its next page. */
   pauseBefore(session: CatchUpSession): number;
+  /** How many times as large as usual the next page may be. */
+  pageScale(): number;
   /** The session cannot go on with its source. */
   suspend(session: CatchUpSession): void;
   /** The source cannot serve this partition. */
@@ -167,7 +169,10 @@ export class CatchUpSession {
     skipHeld(progress, replica);
     this.#awaitPage();
     this.#resumption?.asked();
-    const isSent = this.#environment.links.send(this.source, {
+    const { links, liveness } = this.#environment;
+    const mayScale = progress.copy === undefined && liveness.featuresOf(this.source) >= FEATURES.largerPages;
+    const scale = mayScale ? this.#owner.pageScale() : 1;
+    const isSent = links.send(this.source, {
       type: "catch-up-request",
       partition: replica.partition,
       session: this.id,
@@ -175,6 +180,7 @@ export class CatchUpSession {
       position: progress.position,
       rows: progress.rows,
       copy: progress.copy && { after: progress.copy.after, offer: replica.copy.leftovers?.offer },
+      ...(scale > 1 ? { scale } : {}),
     });
     if (!isSent) this.interrupted();
   }

@@ -4,6 +4,7 @@
  * because it has to write the data (hints that drowned the live load: scylladb#7976, riak_kv#1039).
  */
 import type { CatchUpPage } from "../../codec/index.js";
+import { PAGE_SCALE_MAX } from "../../replica/index.js";
 import { ByteBudget } from "./byte-budget.js";
 
 /**
@@ -22,6 +23,8 @@ const USUAL_LATENESS_MS = 1.5;
 const REST_MS_MAX = 100;
 /** Part of the missing dots that may remain after each round. At this rate a catch-up ends within about ten minutes. */
 const NEARER = 0.997;
+/** More than lie between two clocks of a distant peer. */
+const ROUNDS_FOR_A_LOW = 6;
 /** The last live write counts for so long. */
 const LIVE_FOR_MS = 1_000;
 
@@ -31,12 +34,16 @@ export class CatchUpThrottle {
   #liveWrites = 0;
   #liveAtMs = Number.NEGATIVE_INFINITY;
   #rest = REST_BESIDE_LIVE;
-  /** A round ago; infinite where there is nothing to compare with. */
-  #missing = Number.POSITIVE_INFINITY;
-  #wasNoNearer = false;
+  #approach = new Approach();
+  #pageScale = 1;
 
   constructor(bytesPerSecond: number) {
     this.#bytesPerSecond = bytesPerSecond;
+  }
+
+  /** How many times as large as usual the pages should be. A session gets one page a round trip, which may be less than is written meanwhile. */
+  get pageScale(): number {
+    return this.#pageScale;
   }
 
   /** @param liveWrites how many have come to the node so far */
@@ -69,21 +76,45 @@ export class CatchUpThrottle {
   }
 
   /**
-   * Once a round of anti-entropy: who comes no nearer to the others for two rounds rests half as long from then on, for else a
-   * load that the node could well take would keep it behind for ever. One round may only have shown what more is missing.
+   * Called once a round of anti-entropy. A replica that comes no nearer to the others rests half as long from then on, and asks for pages twice as
+   * large. Otherwise a load that the node could well take would keep it behind for ever.
+   *
    * @param missing dots that others hold and no page has brought, while a catch-up is under way; 0: none is; undefined:
    * nobody can tell
    */
   noteMissing(missing: number | undefined): void {
-    const isNearer = missing === undefined || missing <= this.#missing * NEARER;
-    if (missing === 0) this.#rest = REST_BESIDE_LIVE;
-    else if (!isNearer && this.#wasNoNearer) this.#rest /= 2;
-    this.#wasNoNearer = !isNearer;
-    this.#missing = missing === undefined || missing === 0 ? Number.POSITIVE_INFINITY : missing;
+    if (missing === 0) [this.#rest, this.#pageScale] = [REST_BESIDE_LIVE, 1];
+    if (missing === undefined || missing === 0) this.#approach = new Approach();
+    else if (this.#approach.isStuckAt(missing)) {
+      this.#rest /= 2;
+      this.#pageScale = Math.min(PAGE_SCALE_MAX, 2 * this.#pageScale);
+    }
   }
 
   #isBesideLive(nowMs: number): boolean {
     return nowMs - this.#liveAtMs < LIVE_FOR_MS;
+  }
+}
+
+/** Follows the number of missing dots from round to round. */
+class Approach {
+  #last = Number.POSITIVE_INFINITY;
+  #wasNoNearer = false;
+  #least = Number.POSITIVE_INFINITY;
+  #roundsSinceLeast = 0;
+
+  /**
+   * Whether the number has not fallen for two rounds; one may only have shown what more is missing. A distant peer tells its clock only every few rounds, so the
+   * number falls between these, however far the replica drops behind. It is therefore stuck, too, if it has not reached a new low for long.
+   */
+  isStuckAt(missing: number): boolean {
+    const isNearer = missing <= this.#last * NEARER;
+    const isLeast = missing <= this.#least * NEARER;
+    this.#roundsSinceLeast = isLeast ? 0 : this.#roundsSinceLeast + 1;
+    const isStuck = (!isNearer && this.#wasNoNearer) || this.#roundsSinceLeast >= ROUNDS_FOR_A_LOW;
+    if (isLeast || isStuck) [this.#least, this.#roundsSinceLeast] = [missing, 0];
+    [this.#last, this.#wasNoNearer] = [missing, !isNearer];
+    return isStuck;
   }
 }
 

@@ -12,8 +12,14 @@ import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import type { DamageVotes } from "../repair/damage-vote.js";
 import type { LatencyWindow } from "./latency-window.js";
-import { type Given, type Question, type QuorumPlan, QuorumRequest } from "./quorum-request.js";
-import { type ReplicaRow, reconcile } from "./reconcile.js";
+import {
+  asksThoroughly,
+  type Given,
+  type Question,
+  type QuorumPlan,
+  QuorumRequest,
+} from "./quorum-request.js";
+import { needsThoroughRead, type ReplicaRow, reconcile } from "./reconcile.js";
 import type { RowQuery } from "./row-outcome.js";
 
 type Answer = Exclude<ReadBody, { kind: "refused" }>;
@@ -25,9 +31,14 @@ interface ReadRow {
   readonly answers: number;
 }
 
+interface Shared {
+  readonly latency: LatencyWindow;
+  readonly votes: DamageVotes;
+}
+
 export class QuorumRead implements Question<Answer> {
   readonly #environment: Environment;
-  readonly #votes: DamageVotes;
+  readonly #shared: Shared;
   readonly #plan: QuorumPlan;
   readonly #showing: RowQuery;
   readonly #done: (result: ReadRow | Failure) => void;
@@ -35,20 +46,22 @@ export class QuorumRead implements Question<Answer> {
   /** This node's clock when the read began. The knowledge of every replica is compared with it. */
   #reference: VersionVector | undefined;
   #own: readonly LiveDot[] | undefined;
+  /** The read that has taken the place of this one. */
+  #thorough: QuorumRead | undefined;
 
   constructor(
     environment: Environment,
-    { latency, votes }: { readonly latency: LatencyWindow; readonly votes: DamageVotes },
+    shared: Shared,
     plan: QuorumPlan,
     showing: RowQuery,
     done: (result: ReadRow | Failure) => void,
   ) {
     this.#environment = environment;
-    this.#votes = votes;
+    this.#shared = shared;
     this.#plan = plan;
     this.#showing = showing;
     this.#done = done;
-    this.#asking = new QuorumRequest(environment, latency, plan, this);
+    this.#asking = new QuorumRequest(environment, shared.latency, plan, this);
   }
 
   run(): void {
@@ -58,6 +71,7 @@ export class QuorumRead implements Question<Answer> {
   /** Ends the read without a result. */
   close(): void {
     this.#asking.close();
+    this.#thorough?.close();
   }
 
   own(take: (body: ReadBody) => void): void {
@@ -72,7 +86,11 @@ export class QuorumRead implements Question<Answer> {
     const { replica } = this.#plan;
     const { rowKey } = this.#showing;
     if (replica.doubt !== undefined) return { kind: "refused", reason: "in-doubt" };
-    const against = this.#reference && { clock: this.#reference, digest: undefined };
+    const against = this.#reference && {
+      clock: this.#reference,
+      digest: undefined,
+      isThorough: this.#plan.isThorough,
+    };
     const body = readForCoordinator(replica, rowKey, against);
     if (body.kind !== "row") return body;
     const clock = body.clock.copy();
@@ -88,6 +106,7 @@ export class QuorumRead implements Question<Answer> {
     const against = {
       clock: this.#reference,
       digest: this.#own && rowDigest(rowKey, this.#own),
+      isThorough: asksThoroughly(this.#environment, this.#plan, member),
     };
     return this.#environment.calls.call(
       member,
@@ -109,7 +128,10 @@ export class QuorumRead implements Question<Answer> {
     const [first, ...rest] = compared.map(({ answer, member }) => this.#shown(member, answer));
     if (first === undefined) return this.#finish(failure("INTERNAL", "a read was answered without a row"));
     const { state, stale, disputes } = reconcile(rowKey, [first, ...rest], contextMatters(type));
-    this.#votes.settle(this.#plan.replica, rowKey, disputes);
+    const mayBeLoss = stale.length > 0 && this.#plan.isThorough !== true;
+    if (mayBeLoss && needsThoroughRead([first, ...rest], this.#reference ?? first.clock))
+      return this.#readThoroughly();
+    this.#shared.votes.settle(this.#plan.replica, rowKey, disputes);
     for (const member of this.#asking.damaged) this.#asking.repairRow(member, rowKey, state, () => undefined);
     // A replica that answered may have restarted meanwhile, which has ended the read.
     if (this.#asking.isOver) return;
@@ -121,6 +143,13 @@ export class QuorumRead implements Question<Answer> {
       (member, taken) => this.#asking.repairRow(member, rowKey, state, taken),
       () => this.#finish(row),
     );
+  }
+
+  #readThoroughly(): void {
+    this.#asking.close();
+    const plan = { ...this.#plan, isThorough: true };
+    this.#thorough = new QuorumRead(this.#environment, this.#shared, plan, this.#showing, this.#done);
+    this.#thorough.run();
   }
 
   #shown(member: number, answer: Answer): ReplicaRow {
@@ -143,9 +172,8 @@ export class QuorumRead implements Question<Answer> {
    * Whether dots that this node knew when the read began, and that `clock` does not cover, may have touched the row.
    */
   #isTouchedSince(clock: VersionVector): boolean {
-    const { replica } = this.#plan;
-    const { rowKey } = this.#showing;
-    return mayHaveTouched(replica, rowKey, clock, this.#reference ?? replica.durableClock);
+    const { isThorough, replica } = this.#plan;
+    return mayHaveTouched(replica, this.#showing.rowKey, clock, { known: this.#reference, isThorough });
   }
 
   #finish(result: ReadRow | Failure): void {

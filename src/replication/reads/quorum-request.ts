@@ -3,7 +3,7 @@
  * refuses, and repairs those whose answer was stale. Reads of one row and of a range use it.
  */
 import type { VersionVector } from "../../causality/index.js";
-import type { RowKey } from "../../codec/index.js";
+import { FEATURES, type RowKey } from "../../codec/index.js";
 import type { RowState } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { SharedTimer, Timer, Waiting } from "../../runtime/index.js";
@@ -44,6 +44,17 @@ export interface QuorumPlan {
   /** Wakes reads whose replicas are slow. */
   readonly hedges: SharedTimer;
   readonly waits: Waits | undefined;
+  /** The read has begun anew, because a row may have been lost and not removed. See `needsThoroughRead`. */
+  readonly isThorough?: boolean;
+}
+
+/** Whether a member is to be asked for a thorough look at its log. Earlier versions know none. */
+export function asksThoroughly(
+  { liveness }: Environment,
+  { isThorough }: QuorumPlan,
+  member: number,
+): boolean {
+  return isThorough === true && liveness.featuresOf(member) >= FEATURES.thoroughReads;
 }
 
 interface Refused {

@@ -16,8 +16,8 @@ import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import type { DamageVotes } from "../repair/damage-vote.js";
 import type { LatencyWindow } from "./latency-window.js";
-import { type Given, type QuorumPlan, QuorumRequest } from "./quorum-request.js";
-import { type ReconciledRow, type ReplicaRow, reconcile } from "./reconcile.js";
+import { asksThoroughly, type Given, type QuorumPlan, QuorumRequest } from "./quorum-request.js";
+import { needsThoroughRead, type ReconciledRow, type ReplicaRow, reconcile } from "./reconcile.js";
 import type { ReplicaRanges } from "./replica-ranges.js";
 import { dotsSeen } from "./sessions.js";
 
@@ -72,7 +72,7 @@ interface RangeReadParts {
 
 export class RangeRead {
   readonly #environment: Environment;
-  readonly #votes: DamageVotes;
+  readonly #parts: RangeReadParts;
   readonly #plan: RangePlan;
   readonly #done: (result: RangeResult | Failure) => void;
   readonly #asking: QuorumRequest<Answer>;
@@ -81,25 +81,34 @@ export class RangeRead {
 
   constructor(
     environment: Environment,
-    { latency, ranges, votes }: RangeReadParts,
+    parts: RangeReadParts,
     plan: RangePlan,
     done: (result: RangeResult | Failure) => void,
   ) {
     this.#environment = environment;
-    this.#votes = votes;
+    this.#parts = parts;
     this.#plan = plan;
     this.#done = done;
-    const { limit, range, replica } = plan;
+    const { latency, ranges } = parts;
+    const { isThorough, limit, range, replica } = plan;
     const against = replica.durableClock.copy();
     this.#reference = against;
     const { partition } = replica;
     this.#asking = new QuorumRequest<Answer>(environment, latency, plan, {
-      own: (take) => ranges.read(replica, { range, limit, against }, take),
+      own: (take) => ranges.read(replica, { range, limit, against, isThorough }, take),
       ask: (member, take) =>
         environment.calls.call(
           member,
           "range-reply",
-          (id) => ({ type: "range-request", id, partition, range, limit, against }),
+          (id) => ({
+            type: "range-request",
+            id,
+            partition,
+            range,
+            limit,
+            against,
+            isThorough: asksThoroughly(environment, plan, member),
+          }),
           (reply) => take(reply?.body),
         ),
       enough: (answers) => this.#conclude(answers),
@@ -122,7 +131,9 @@ export class RangeRead {
       const [first, ...rest] = bodies.map((body) => shownIn(body, rowKey));
       if (first === undefined) return this.#finish(failure("INTERNAL", "a range was answered without rows"));
       const reconciled = reconcile(rowKey, [first, ...rest], false);
-      this.#votes.settle(this.#plan.replica, rowKey, reconciled.disputes);
+      const mayBeLoss = reconciled.stale.length > 0 && this.#plan.isThorough !== true;
+      if (mayBeLoss && needsThoroughRead([first, ...rest], this.#reference)) return this.#readThoroughly();
+      this.#parts.votes.settle(this.#plan.replica, rowKey, reconciled.disputes);
       if (reconciled.stale.length > 0) repairs.push({ rowKey, reconciled });
       rows.push({ rowKey, state: reconciled.state });
     }
@@ -134,6 +145,11 @@ export class RangeRead {
       answers: answers.length,
     };
     this.#repair(answers, repairs, () => this.#finish(stretch));
+  }
+
+  #readThoroughly(): void {
+    this.#asking.close();
+    new RangeRead(this.#environment, this.#parts, { ...this.#plan, isThorough: true }, this.#done).run();
   }
 
   /** Returns the key that comes first. A replica of an earlier version answers with the row itself. */
@@ -152,7 +168,8 @@ export class RangeRead {
 
   #body(member: number, { clock, rows, touched, upTo }: Answer): RowsBody {
     const isOurs = member === this.#environment.self.number;
-    const missed = isOurs ? NO_ROWS : touchedBeyond(this.#plan.replica, clock, this.#reference);
+    const { isThorough, replica } = this.#plan;
+    const missed = isOurs ? NO_ROWS : touchedBeyond(replica, clock, { known: this.#reference, isThorough });
     return { member, clock, upTo, touched, missed, rows: new Map(rows.map((row) => [row.rowKey, row])) };
   }
 

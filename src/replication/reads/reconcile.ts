@@ -10,6 +10,7 @@
 import { type Context, hasDot, type VersionVector } from "../../causality/index.js";
 import { type RowKey, rowDigest, rowKeyType } from "../../codec/index.js";
 import { appliedIn, joinStates, type LiveDot, type RowState, rowState, withDots } from "../../crdt/index.js";
+import { needsThoroughLook } from "../../replica/index.js";
 
 /**
  * One replica's answer for a row. Its knowledge is compared with the clock that the coordinator had when the read
@@ -53,7 +54,7 @@ export function reconcile(
   // the row.
   if (isEqual && !(comparesRemovals && shown.some(isApart)))
     return { state: rowState(first, first.clock), stale: [], disputes: [] };
-  const seen = shown.map((each): Seen => ({ ...each, context: rowState(each, each.clock).context }));
+  const seen = shown.map(withContext);
   const joined = joinStates(rowKeyType(rowKey), [rowState(first, first.clock), ...seen.slice(1)]);
   const state = withDots(joined, isEqual ? [] : unaccounted(seen));
   const digest = rowDigest(rowKey, state.live);
@@ -65,6 +66,27 @@ export function reconcile(
     stale: seen.filter(isStale).map(({ member }) => member),
     disputes: isEqual ? [] : disputesIn(seen, (each) => rowDigest(rowKey, each.live)),
   };
+}
+
+/**
+ * Whether a row has to be read again with a thorough look at the logs. A replica lacks a value and shows nothing that has replaced it,
+ * and so many writes are under way that nobody has looked whether one of them has removed it. To assume so would spread a loss.
+ *
+ * @param reference the clock that the coordinator had when the read began
+ */
+export function needsThoroughRead(shown: readonly ReplicaRow[], reference: VersionVector): boolean {
+  const seen = shown.map(withContext);
+  const hasVanished = (holder: Seen, other: Seen): boolean =>
+    holder.live.some((dot) => !dot.payload.isTombstone && lacks(other, dot)) &&
+    other.live.every(({ actor, counter }) => holder.context.covers(actor, counter));
+  return (
+    seen.some((holder) => seen.some((other) => hasVanished(holder, other))) &&
+    shown.some(({ clock }) => needsThoroughLook(clock, reference))
+  );
+}
+
+function withContext(row: ReplicaRow): Seen {
+  return { ...row, context: rowState(row, row.clock).context };
 }
 
 interface Seen extends ReplicaRow {

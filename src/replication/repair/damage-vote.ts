@@ -165,7 +165,7 @@ export class DamageVotes {
     if (row.damagedAt !== undefined || !row.ahead.isEmpty || items.versionOf(row.live) !== before)
       return false;
     // What the peer showed may have been removed since, which leaves nothing in a row that was empty. The removal may not be durable yet.
-    if (mayHaveTouched(replica, rowKey, vote.clock, replica.clock)) return false;
+    if (mayHaveTouched(replica, rowKey, vote.clock, { known: replica.clock, isThorough: true })) return false;
     // A catch-up does not bring a row twice. Until the clock covers a removal that it has brought, only the lost record told of it.
     if (replica.isPartial) return false;
     const knowing = states.filter((state) => knowsAsMuch(replica, rowKey, state));
@@ -189,7 +189,7 @@ export class DamageVotes {
 /** Neither knows of a write to the row that the other does not know of. */
 function knowsAsMuch(replica: PartitionReplica, rowKey: RowKey, { context }: RowState): boolean {
   if (!new Context(replica.durableClock).includesDotsOf(context)) return false;
-  return !mayHaveTouched(replica, rowKey, context.vector);
+  return !mayHaveTouched(replica, rowKey, context.vector, { isThorough: true });
 }
 
 /** The row that more than half of all members show; otherwise the one with the latest stamp, then the most dots. */

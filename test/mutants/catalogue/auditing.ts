@@ -182,8 +182,8 @@ export const AUDITING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/repair/damage-vote.ts",
-        find: "vote.clock, replica.clock)",
-        replace: "vote.clock)",
+        find: "{ known: replica.clock, isThorough",
+        replace: "{ isThorough",
       },
     ],
   },
@@ -236,8 +236,8 @@ export const AUDITING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/audit/service.ts",
-        find: "rowKey, durableClock, clock)",
-        replace: "rowKey, clock, clock)",
+        find: "rowKey, durableClock, { known: clock })",
+        replace: "rowKey, clock, { known: clock })",
       },
     ],
   },

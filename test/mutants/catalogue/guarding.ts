@@ -194,4 +194,64 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "busy-get-spreads-a-loss",
+    rule: "14",
+    why: "many writes under way do not show that one of them has removed the row",
+    edits: [
+      {
+        file: "src/replication/reads/quorum-read.ts",
+        find: "stale.length > 0 && this.#plan",
+        replace: "stale.length < 0 && this.#plan",
+      },
+    ],
+  },
+  {
+    name: "busy-scan-spreads-a-loss",
+    rule: "14",
+    why: "the same holds for each row of a page",
+    edits: [
+      {
+        file: "src/replication/reads/range-read.ts",
+        find: "reconciled.stale.length > 0 && this.#plan",
+        replace: "reconciled.stale.length < 0 && this.#plan",
+      },
+    ],
+  },
+  {
+    name: "busy-vote-restores-nothing",
+    rule: "14",
+    why: "a vote counts however many writes of other rows come while it is held",
+    edits: [
+      {
+        file: "src/replication/repair/damage-vote.ts",
+        find: "known: replica.clock, isThorough: true",
+        replace: "known: replica.clock",
+      },
+    ],
+  },
+  {
+    name: "watch-starves-an-actor",
+    rule: "20",
+    why: "a node that fills each page of a watch does not hide the writes of others",
+    edits: [
+      {
+        file: "src/replica/changes-view.ts",
+        find: '"oldest-first"',
+        replace: '"by-actor"',
+      },
+    ],
+  },
+  {
+    name: "pages-never-grow",
+    rule: "7",
+    why: "a distant replica catches up although more is written than one usual page a round trip",
+    edits: [
+      {
+        file: "src/replication/catch-up/throttle.ts",
+        find: "2 * this.#pageScale",
+        replace: "this.#pageScale",
+      },
+    ],
+  },
 ];

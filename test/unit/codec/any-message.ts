@@ -91,6 +91,7 @@ export const anyPageBody = fc.oneof(
 /** What a catch-up asks for: the log, rows, or stored entries. */
 const anyPart = fc.oneof(
   fc.constant({ rows: undefined, copy: undefined }),
+  fc.constant({ rows: undefined, copy: undefined, scale: 8 }),
   fc.record({
     rows: fc.record({ after: fc.option(anyRowKey, { nil: undefined }) }),
     copy: fc.constant(undefined),
@@ -317,9 +318,15 @@ export const MESSAGES: { readonly [T in Message["type"]]: fc.Arbitrary<Extract<M
     id: anyVarint,
     partition: anyVarint,
     rowKey: anyRowKey,
-    against: fc.option(fc.record({ clock: anyVector, digest: fc.option(anyHlc, { nil: undefined }) }), {
-      nil: undefined,
-    }),
+    against: fc.option(
+      fc.record(
+        { clock: anyVector, digest: fc.option(anyHlc, { nil: undefined }), isThorough: fc.constant(true) },
+        { requiredKeys: ["clock", "digest"] },
+      ),
+      {
+        nil: undefined,
+      },
+    ),
   }),
   "read-reply": fc.record({ type: fc.constant("read-reply"), id: anyVarint, body: anyReadBody }),
   "compare-request": fc.record({
@@ -328,14 +335,18 @@ export const MESSAGES: { readonly [T in Message["type"]]: fc.Arbitrary<Extract<M
     rows: fc.array(fc.record({ partition: anyVarint, rowKey: anyRowKey, digest: anyHlc }), { maxLength: 4 }),
   }),
   "compare-reply": fc.record({ type: fc.constant("compare-reply"), id: anyVarint, compared: anyBytes }),
-  "range-request": fc.record({
-    type: fc.constant("range-request"),
-    id: anyVarint,
-    partition: anyVarint,
-    range: fc.record({ from: anyRowKey, to: anyRowKey, isReverse: fc.boolean() }),
-    limit: anyVarint,
-    against: anyVector,
-  }),
+  "range-request": fc.record(
+    {
+      type: fc.constant("range-request"),
+      id: anyVarint,
+      partition: anyVarint,
+      range: fc.record({ from: anyRowKey, to: anyRowKey, isReverse: fc.boolean() }),
+      limit: anyVarint,
+      against: anyVector,
+      isThorough: fc.constant(true),
+    },
+    { requiredKeys: ["type", "id", "partition", "range", "limit", "against"] },
+  ),
   "range-reply": fc.record({ type: fc.constant("range-reply"), id: anyVarint, body: anyRangeBody }),
   "changes-request": fc.record({
     type: fc.constant("changes-request"),

@@ -66,6 +66,16 @@ describe("the throttle of catch-ups", () => {
     expect(throttle.restAfter(60_000, 1, 5)).toBe(0);
   });
 
+  it.each([
+    ["falls behind", 120, 4],
+    ["comes nearer", 40, 1],
+  ])("sees through a distant peer's rare clocks that it %s", (_what, written, scale) => {
+    const throttle = new CatchUpThrottle(RATE);
+    for (let round = 0; round < 24; round++)
+      throttle.noteMissing(1_000 - 20 * round + written * Math.floor(round / 4));
+    expect(throttle.pageScale).toBe(scale);
+  });
+
   it("rests less from round to round while it comes no nearer, and as before once all is there", () => {
     const throttle = new CatchUpThrottle(RATE);
     throttle.noteLive(0, 1);

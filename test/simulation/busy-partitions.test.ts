@@ -1,0 +1,119 @@
+/** What has to work while a partition takes more writes than one page, or one look at the log, can hold. */
+import { describe, expect, it } from "vitest";
+import { decodeRowKey } from "../../src/codec/index.js";
+import { DataType } from "../../src/crdt/index.js";
+import type { Operation } from "../../src/replication/index.js";
+import { withKnobs } from "../../src/runtime/index.js";
+import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { rangeOf } from "./watch-reader.js";
+
+const ALL = { consistency: { level: "ALL" } } as const;
+const REGISTERS = rangeOf("");
+
+/** One write of 300 rows. */
+function manyMembers(name: string): Operation {
+  const members = Array.from({ length: 300 }, (_, at) => Buffer.from(String(at)));
+  const address = { type: DataType.set, bucket: "b", key: Buffer.from(name) };
+  return { kind: "update", address, changes: [{ path: [], action: { kind: "add-members", members } }] };
+}
+
+describe("a row that one replica has lost without a trace", () => {
+  /** eu-2 has lost the row, and has 300 writes that eu-3 gets half a second later. eu-1 is cut off from eu-3. */
+  function lagging(): SimulatedCluster {
+    const settings = { rowCacheBytes: 0 };
+    const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1, settings });
+    cluster.put("eu-1", "precious", "v", ALL);
+    cluster.runFor(1_000);
+    cluster
+      .node("eu-2")
+      .host.disk.loseRecord((key) => key[0] === "r".charCodeAt(0) && key.includes("precious"));
+    cluster.world.network.clog(1, 3, 500);
+    expect(cluster.execute(cluster.node("eu-1"), manyMembers("first"), {}).kind).toBe("written");
+    return cluster;
+  }
+
+  it.each(["eu-2", "eu-3"])("is not taken for a removed one by a get at %s", (nodeId) => {
+    const cluster = lagging();
+    cluster.isolate("eu-1");
+    expect([cluster.values(nodeId, "precious"), cluster.held("eu-3", "precious")]).toEqual([["v"], ["v"]]);
+    cluster.stopAll();
+  });
+
+  it.each(["eu-2", "eu-3"])("is not taken for a removed one by a scan at %s", (nodeId) => {
+    const cluster = lagging();
+    cluster.isolate("eu-1");
+    const scan = { kind: "range", partition: 0, range: REGISTERS, limit: 10, isKeysOnly: false } as const;
+    expect(cluster.execute(cluster.node(nodeId), scan, {})).toMatchObject({ rows: { length: 1 } });
+    expect(cluster.held("eu-3", "precious")).toEqual(["v"]);
+    cluster.stopAll();
+  });
+
+  it("is restored by a vote, although many writes come while a voter is slow", () => {
+    const cluster = lagging();
+    cluster.runFor(1_000);
+    cluster.world.network.clog(3, 2, 500);
+    expect(cluster.values("eu-2", "precious")).toEqual(["v"]);
+    cluster.execute(cluster.node("eu-1"), manyMembers("second"), {});
+    cluster.runFor(600);
+    expect(cluster.held("eu-2", "precious")).toEqual(["v"]);
+    cluster.stopAll();
+  });
+});
+
+it("a removal that a replica lacks among many other writes is no loss, and the read repairs it", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1 });
+  const multi = { type: "multi" } as const;
+  cluster.put("eu-1", "k", "v", { ...ALL, ...multi });
+  cluster.world.network.clog(1, 3, 500);
+  cluster.execute(cluster.node("eu-1"), manyMembers("s"), {});
+  cluster.delete("eu-1", "k", multi);
+  cluster.isolate("eu-1");
+  expect([cluster.values("eu-3", "k", multi), cluster.held("eu-3", "k", "multi")]).toEqual([[], []]);
+  cluster.stopAll();
+});
+
+it("a watch shows the write of one node while another one fills each page", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1 });
+  const shown: string[] = [];
+  const watch = cluster.node("eu-3").api.watch(
+    { range: REGISTERS, partitions: [0], from: undefined },
+    {
+      began: () => undefined,
+      changed: (changes) => shown.push(...changes.map(({ rowKey }) => decodeRowKey(rowKey).key.toString())),
+      steppedBack: () => undefined,
+      failed: () => undefined,
+    },
+  );
+  if ("kind" in watch) throw new Error(watch.message);
+  cluster.runFor(100);
+  cluster.put("eu-2", "quiet", "v", ALL);
+  for (let page = 0; page < 4; page++) {
+    cluster.put("eu-1", "busy", "v".repeat(1_100_000), ALL);
+    watch.pull();
+    cluster.runFor(10);
+  }
+  expect(shown).toContain("quiet");
+  watch.close();
+  cluster.stopAll();
+});
+
+it("a distant replica catches up, although more is written in a round trip than a usual page holds", () => {
+  withKnobs({ "catch-up-page-pointers": 2, "early-delta-bytes": 1 }, () => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 1, partitions: 1 });
+    cluster.world.network.setLatency(1, 2, { baseMs: 100, jitterMs: 0 });
+    cluster.world.network.setLatency(2, 1, { baseMs: 100, jitterMs: 0 });
+    let written = 0;
+    const writeFor = (seconds: number): void => {
+      for (let left = 20 * seconds; left > 0; left--) {
+        cluster.begin("eu-1", putOf(`k${written++}`, "v"));
+        cluster.runFor(50);
+      }
+    };
+    cluster.cutRegions("eu", "us");
+    writeFor(5);
+    cluster.healAll();
+    writeFor(50);
+    expect(cluster.held("us-1", `k${written - 200}`)).toEqual(["v"]);
+    cluster.stopAll();
+  });
+});
