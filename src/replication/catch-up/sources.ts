@@ -21,6 +21,8 @@ export class Sources {
   readonly #views: Views;
   /** By peer and partition. */
   readonly #told = new Map<number, Map<number, Told>>();
+  /** By peer, the partitions of `#told` whose replicas are in no doubt. */
+  readonly #sure = new Map<number, Set<number>>();
   /** See `removalVersionOf`. */
   #removalVersion: number;
 
@@ -37,21 +39,27 @@ export class Sources {
     this.#told.set(peer, told);
     const isNew = !told.has(partition);
     told.set(partition, { isInDoubt, layoutVersion: this.#views.layoutVersionUnder(peer, view) });
+    const sure = this.#sure.get(peer) ?? new Set<number>();
+    this.#sure.set(peer, sure);
+    if (isInDoubt) sure.delete(partition);
+    else sure.add(partition);
     return isNew;
   }
 
   /** The peer is no source of the partition until it tells its clock again. */
   forget(partition: number, peer: number): void {
     this.#told.get(peer)?.delete(partition);
+    this.#sure.get(peer)?.delete(partition);
   }
 
   /** The partition is new to this node. A peer that told a former copy that it holds nothing may have acknowledged writes since. */
   opened(partition: number): void {
-    for (const told of this.#told.values()) told.delete(partition);
+    for (const peer of this.#told.keys()) this.forget(partition, peer);
   }
 
   peerDown(peer: number): void {
     this.#told.delete(peer);
+    this.#sure.delete(peer);
   }
 
   layoutStored(next: Layout): void {
@@ -79,7 +87,7 @@ export class Sources {
 
   /** Whether any replica of the peer is in no doubt. Such a peer belongs to a cluster that serves. */
   isEstablished(peer: number): boolean {
-    return [...(this.#told.get(peer)?.values() ?? [])].some(({ isInDoubt }) => !isInDoubt);
+    return (this.#sure.get(peer)?.size ?? 0) > 0;
   }
 
   /** Whether a source can complete a catch-up to this clock. */

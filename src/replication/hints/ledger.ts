@@ -67,9 +67,9 @@ export class HintLedger {
 
   /** What is pending, of one partition or of all, is given up. */
   giveUp(how: "expired" | "dropped", partition?: number): void {
-    for (const [number, stretches] of this.#partitions)
-      if (partition === undefined || partition === number)
-        for (const stretch of stretches.values()) this.#settle(stretch, stretch.held, how);
+    for (const number of partition === undefined ? this.#partitions.keys() : [partition])
+      for (const stretch of this.#partitions.get(number)?.values() ?? [])
+        this.#settle(stretch, stretch.held, how);
   }
 
   /** The peer has no replica of the partition any more. If it gets one again, it needs what we hold by then. */

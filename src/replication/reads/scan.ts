@@ -129,8 +129,6 @@ export class Scan {
     /** How far all partitions were read before each round. */
     const passed: RowKey[] = [];
     const goOn = (): void => {
-      this.#merge();
-      if (this.#hasMetLargeRows) this.#dropDistantRows();
       const { count, isFull } = this.#readyPage(limit);
       const isRead = this.#sources.every(({ left, rows }) => left === undefined && rows.length === 0);
       const isLong = ++refills > REFILLS_MAX || (refills > 1 && isLate());
@@ -143,7 +141,12 @@ export class Scan {
       const upTo = count === 0 ? this.#passed : undefined;
       if (upTo !== undefined && isLong) return done(this.#emptyPage(upTo, passed));
       if (upTo !== undefined) passed.push(upTo);
-      this.#refill(limit, (failure) => (failure === undefined ? goOn() : done(failure)));
+      this.#refill(limit, (failure) => {
+        this.#merge();
+        if (this.#hasMetLargeRows) this.#dropDistantRows();
+        if (failure === undefined) goOn();
+        else done(failure);
+      });
     };
     goOn();
   }
@@ -179,10 +182,18 @@ export class Scan {
 
   /** The row up to which all partitions were read. There is none where of a partition only the next row is known. */
   get #passed(): RowKey | undefined {
-    const [next] = this.#sources
-      .filter(({ left }) => left !== undefined)
-      .sort((a, b) => (a.left === undefined || b.left === undefined ? 0 : this.#order(a.left, b.left)));
+    const next = this.#hindmost;
     return next?.isNamed === true && this.#sources.length > 1 ? undefined : next?.upTo;
+  }
+
+  /** The partition whose unread keys come first. Undefined if all are read to their end. */
+  get #hindmost(): Source | undefined {
+    let hindmost: Source | undefined;
+    for (const source of this.#sources) {
+      if (source.left === undefined) continue;
+      if (hindmost?.left === undefined || this.#order(source.left, hindmost.left) < 0) hindmost = source;
+    }
+    return hindmost;
   }
 
   get #areSmall(): boolean {
@@ -200,9 +211,11 @@ export class Scan {
 
   /** Merges the rows that come before all that is still unread. */
   #merge(): void {
-    const unread = this.#sources.flatMap(({ left }) => left ?? []).sort((a, b) => this.#order(a, b))[0];
+    const unread = this.#hindmost?.left;
     const merged: PageRow[] = [];
     for (const source of this.#sources) {
+      const [first] = source.rows;
+      if (first === undefined || (unread !== undefined && !isBefore(first.rowKey, unread))) continue;
       const count = source.rows.findIndex(({ rowKey }) => unread !== undefined && !isBefore(rowKey, unread));
       merged.push(...source.rows.splice(0, count < 0 ? source.rows.length : count));
     }
@@ -257,17 +270,18 @@ export class Scan {
   }
 
   /** @param rows the most rows to read of each partition; 0 asks only for the key of its next row */
-  #readEach(sources: Source[], rows: number, done: (failure: Failure | undefined) => void): void {
-    let under = 0;
+  #readEach(sources: readonly Source[], rows: number, done: (failure: Failure | undefined) => void): void {
+    let [begun, under] = [0, 0];
     let failure: Failure | undefined;
     const before = { bytes: this.#bytes, rows: this.#rows };
     // The rows have become much larger than those before. The other partitions wait for a round that goes by the new size.
     const isOverrun = (): boolean => this.#bytes - before.bytes > 2 * READ_BYTES;
     const pump = (): void => {
-      if (isOverrun()) sources.length = 0;
+      if (isOverrun()) begun = sources.length;
       while (failure === undefined && under < WIDTH) {
-        const source = sources.shift();
+        const source = sources[begun];
         if (source?.left === undefined) break;
+        begun++;
         under++;
         const range = source.left;
         this.#read(source.partition, range, rows, (outcome) => {
@@ -278,7 +292,7 @@ export class Scan {
           pump();
         });
       }
-      if (under === 0 && (sources.length === 0 || failure !== undefined)) {
+      if (under === 0 && (begun === sources.length || failure !== undefined)) {
         under = -1;
         if (isOverrun()) [this.#bytes, this.#rows] = [this.#bytes - before.bytes, this.#rows - before.rows];
         done(failure);

@@ -30,6 +30,8 @@ const NEXT_IN_LINE_MS = 30_000;
 const PAUSE_MS = 4_000;
 /** The backlog is counted once in this many turns. */
 const COUNT_TURNS = 20;
+/** While no row expires, it looks at so many partitions a turn, on average. */
+const LOOKED_AT_A_TURN = 1_024;
 
 export class ExpiryReclaimer {
   readonly #environment: Environment;
@@ -42,6 +44,8 @@ export class ExpiryReclaimer {
   #isBusy = false;
   /** Rotates which partition comes first, so that none keeps the others waiting. */
   #turns = 0;
+  /** The turn in which it looks again whether any row expires. */
+  #looksAgainAt = 0;
   #turnRows = TURN_ROWS;
   /** Of the present turn. */
   #bytesLeft = 0;
@@ -117,12 +121,15 @@ export class ExpiryReclaimer {
     return this.#restingTurns > 0;
   }
 
-  /** Most partitions have no row that expires, and this looks at all of them ten times a second. */
+  /** Most partitions have no row that expires. A node with thousands of them does not look at all in each turn. */
   #hasAnyEnd(): boolean {
+    if (this.#turns < this.#looksAgainAt) return false;
     const { replica, self, view } = this.#environment;
-    return view
-      .partitionsOf(self.number)
-      .some((partition) => Number.isFinite(replica(partition)?.rows.expirations.soonestMs));
+    const held = view.partitionsOf(self.number);
+    if (held.some((partition) => Number.isFinite(replica(partition)?.rows.expirations.soonestMs)))
+      return true;
+    this.#looksAgainAt = this.#turns + held.length / LOOKED_AT_A_TURN;
+    return false;
   }
 
   #dueAt(nowMs: number): PartitionReplica[] {

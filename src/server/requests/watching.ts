@@ -22,8 +22,8 @@ import { beginSpan, type EndSpan } from "./stream-span.js";
  * follows one shares work with others, who repeat what came after the last token.
  */
 const PERIOD_MS = 1_000;
-/** The token of a watch of thousands of partitions, on each of which nodes of several regions write. */
-const TOKEN_BYTES_MAX = 1024 * 1024;
+/** A token may take so many bytes, or so many for each partition if that is more. Nine replicas need about 50 for each. */
+const TOKEN_BYTES = { most: 1024 * 1024, ofPartition: 128 };
 
 type WatchStream = ServerWritableStream<kv.WatchRequest__Output, kv.WatchResponse>;
 
@@ -206,8 +206,9 @@ function decodeFrom(
   layout: Layout,
 ): WatchPlan["from"] | Failure {
   if (token.length === 0) return undefined;
-  if (token.length > TOKEN_BYTES_MAX)
-    return badRequest("resume_token", `${token.length} bytes; a token has at most ${TOKEN_BYTES_MAX}`);
+  const bytesMax = Math.max(TOKEN_BYTES.most, TOKEN_BYTES.ofPartition * partitions.length);
+  if (token.length > bytesMax)
+    return badRequest("resume_token", `${token.length} bytes; a token has at most ${bytesMax}`);
   try {
     const from = decodePositions(token, layout, "resume token", "begin the watch anew");
     if (isFailure(from)) return from;

@@ -24,8 +24,8 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/reads/scan.ts",
-        find: "sort((a, b) => this.#order(a, b))[0];",
-        replace: "sort((a, b) => this.#order(b, a))[0];",
+        find: "hindmost.left) < 0)",
+        replace: "hindmost.left) > 0)",
       },
     ],
   },
