@@ -34,6 +34,7 @@ import {
   type Outcome,
   PeerLinks,
   Replicator,
+  ThoroughLooks,
   type WatchHandle,
   type WatchListener,
   type WatchPlan,
@@ -506,6 +507,7 @@ export class StartedNode {
       counters: this.counters,
       buckets: this.#buckets,
       live: new LiveLoad(this.#runtime.clock, copiesGiveWay),
+      looks: new ThoroughLooks(this.#runtime.clock),
       adoptLayout: (layout, durable) => {
         // With the layout on its disk, the next start would drop partitions that are not in quarantine yet.
         if (this.history.mayAdopt()) this.layoutChange.adopt(layout, durable);

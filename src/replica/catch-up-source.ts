@@ -125,11 +125,13 @@ class LogPageBuilder {
 
   #isFull(): boolean {
     const isInsideWrite = (this.#pointers.at(-1)?.entry.following ?? 0) > 0;
-    if (isInsideWrite) return this.#bytes >= WRITE_BYTES_MAX;
+    // In a larger page, the write may begin that much later.
+    const { bytes, scale } = this.#size;
+    if (isInsideWrite) return this.#bytes >= WRITE_BYTES_MAX + bytes - bytes / scale;
     return (
-      this.#bytes >= this.#size.bytes ||
-      this.#leftOutBytes >= LEFT_OUT_PAGES * this.#size.bytes ||
-      this.#pointers.length >= this.#size.scale * knob("catch-up-page-pointers", PAGE_POINTERS)
+      this.#bytes >= bytes ||
+      this.#leftOutBytes >= LEFT_OUT_PAGES * bytes ||
+      this.#pointers.length >= scale * knob("catch-up-page-pointers", PAGE_POINTERS)
     );
   }
 

@@ -31,7 +31,13 @@ export { PartitionReplica, type StoredReplica } from "./partition-replica.js";
 export { PartitionSketch } from "./partition-sketch.js";
 export type { PartitionSnapshot, SnapshotRow } from "./partition-snapshot.js";
 export { type RangeQuestion, readRange } from "./range-view.js";
-export { mayHaveTouched, needsThoroughLook, readForCoordinator, touchedBeyond } from "./read-view.js";
+export {
+  mayHaveTouched,
+  needsThoroughLook,
+  readForCoordinator,
+  THOROUGH_LOOKUPS_MAX,
+  touchedBeyond,
+} from "./read-view.js";
 export { rowBytes } from "./row-bytes.js";
 export type { DamageEvent } from "./row-store.js";
 export { scrub } from "./scrub.js";

@@ -10,6 +10,8 @@ import { touchedBeyond } from "./read-view.js";
  */
 const BYTES_MAX = 256 * 1024;
 const ROWS_MAX = 1_000;
+/** A page also ends with the key of a touched row that exceeds this size. */
+const TOUCHED_BYTES_MAX = 1024 * 1024;
 /** The key, lengths, stamp and dot of a row. */
 const ROW_OVERHEAD_BYTES = 40;
 
@@ -37,7 +39,7 @@ export function readRange(
     if (replica.doubt !== undefined) return done({ kind: "refused", reason: "in-doubt" });
     if (!replica.isHeld) return done({ kind: "refused", reason: "not-held" });
     if (question.limit === 0) return done(nameOf(replica, rowKeys));
-    done(stretchOf(replica, question, rowKeys, rowsMax));
+    done(withFewTouched(stretchOf(replica, question, rowKeys, rowsMax), question.range));
   });
 }
 
@@ -53,6 +55,25 @@ function touchedWithin(
   if (touched !== undefined)
     for (const rowKey of touched) if (rowKey < from || rowKey >= to) touched.delete(rowKey);
   return touched;
+}
+
+/** A thorough look may find thousands of long keys. The page then ends early, because it has to name all touched rows that it covers. */
+function withFewTouched(body: RangeBody, { isReverse }: RowKeyRange): RangeBody {
+  if (body.kind !== "rows" || body.touched === undefined) return body;
+  const rowKeys = [...body.touched];
+  if (rowKeys.reduce((sum, { length }) => sum + length, 0) <= TOUCHED_BYTES_MAX) return body;
+  const isUpTo = (rowKey: RowKey, end: RowKey | undefined): boolean =>
+    end === undefined || (isReverse ? rowKey >= end : rowKey <= end);
+  const ordered = rowKeys.filter((rowKey) => isUpTo(rowKey, body.upTo)).sort();
+  if (isReverse) ordered.reverse();
+  let bytes = 0;
+  const upTo =
+    ordered.find(({ length }) => {
+      bytes += length;
+      return bytes > TOUCHED_BYTES_MAX;
+    }) ?? body.upTo;
+  const rows = body.rows.filter(({ rowKey }) => isUpTo(rowKey, upTo));
+  return { ...body, rows, upTo, touched: new Set(ordered.filter((rowKey) => isUpTo(rowKey, upTo))) };
 }
 
 /** Reads all rows at the same moment, so that one clock is valid for all of them. */

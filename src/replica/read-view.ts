@@ -11,8 +11,8 @@ import type { PartitionReplica } from "./partition-replica.js";
  * yes.
  */
 const TOUCH_LOOKUPS_MAX = 256;
-/** The same for a thorough look, which takes some milliseconds. It is taken only where a wrong yes would cost data (rule 14). */
-const THOROUGH_LOOKUPS_MAX = 16_384;
+/** The same for a thorough look, which takes up to about 20 ms. It is for rows where a wrong yes might spread a loss (rule 14). */
+export const THOROUGH_LOOKUPS_MAX = 16_384;
 
 interface Look {
   /** The part of this replica's clock to check. Default: the durable one. */

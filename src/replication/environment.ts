@@ -11,6 +11,7 @@ import type { LayoutFence } from "./links/layout-fence.js";
 import type { PeerLinks } from "./links/peer-links.js";
 import type { BucketPolicies } from "./operations/bucket-policies.js";
 import type { LiveLoad } from "./operations/live-load.js";
+import type { ThoroughLooks } from "./operations/thorough-looks.js";
 
 /** What the node knows about which members are alive, and about time. */
 interface Liveness {
@@ -65,6 +66,7 @@ export interface Environment {
   readonly counters: Counters;
   readonly buckets: BucketPolicies;
   readonly live: LiveLoad;
+  readonly looks: ThoroughLooks;
   /** The mark of the contexts that clients get. They have none until the cluster is finalized for it. */
   contextMark(): ContextMark;
   /** The disk has lost writes that no other replica has. The node ends, and restarts under a new incarnation. */

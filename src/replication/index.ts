@@ -72,6 +72,7 @@ export {
   type StoredValue,
   type Ttl,
 } from "./operations/operation.js";
+export { ThoroughLooks } from "./operations/thorough-looks.js";
 export { type Wait, Waits } from "./operations/waits.js";
 export { bytesOfWrite, heldBytesOfWrite } from "./operations/write-size.js";
 export { Scan, type ScanPage } from "./reads/scan.js";

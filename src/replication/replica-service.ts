@@ -98,7 +98,9 @@ export class ReplicaService {
     };
     const replica = this.#environment.replica(request.partition);
     if (replica === undefined) return answer({ kind: "refused", reason: "not-held" });
-    this.#ranges.read(replica, request, answer);
+    const isThorough =
+      request.isThorough === true && this.#environment.looks.grant(replica.durableClock, request.against);
+    this.#ranges.read(replica, { ...request, isThorough }, answer);
   }
 
   /** How far our hybrid clock is: above the stamp of every write that we acknowledged, but where a replica is in doubt. */
@@ -194,7 +196,10 @@ export class ReplicaService {
     const replica = this.#environment.replica(request.partition);
     if (replica === undefined) return { kind: "refused", reason: "not-held" };
     if (replica.doubt !== undefined) return { kind: "refused", reason: "in-doubt" };
-    return readForCoordinator(replica, request.rowKey, request.against);
+    const { against, rowKey } = request;
+    const isRefused =
+      against?.isThorough === true && !this.#environment.looks.grant(replica.durableClock, against.clock);
+    return readForCoordinator(replica, rowKey, isRefused ? { ...against, isThorough: false } : against);
   }
 }
 

@@ -14,7 +14,6 @@ import { isFailure } from "./requests/failure.js";
 import { kvMethods } from "./requests/kv-methods.js";
 import { type Identity, ReplyHeaders } from "./requests/reply-header.js";
 import { ScanTurns } from "./requests/scan-turns.js";
-import { WaitingScans } from "./requests/waiting-scans.js";
 import { scan } from "./requests/scanning.js";
 import { streamCall } from "./requests/stream-call.js";
 import {
@@ -24,6 +23,7 @@ import {
   type UnaryWork,
   unaryCall,
 } from "./requests/unary-call.js";
+import { WaitingScans } from "./requests/waiting-scans.js";
 import { watch } from "./requests/watching.js";
 
 /** What the service needs of a node. */
@@ -42,7 +42,12 @@ export interface KvServiceParts {
 export function kvServiceHandlers(parts: KvServiceParts): kv.KvServiceHandlers {
   const { calls, limits, node, observe } = parts;
   const headers = new ReplyHeaders(parts.identity, node);
-  const scanParts = { ...parts, turns: new ScanTurns(), waiting: new WaitingScans() };
+  const scanParts = {
+    ...parts,
+    turns: new ScanTurns(),
+    unread: new WaitingScans("earliest"),
+    queued: new WaitingScans("latest"),
+  };
   const methods = kvMethods({ ...parts, headers });
   const unary = <Request, Reply extends object>(method: string, work: UnaryWork<Request, Reply>) =>
     unaryCall(method, calls, observe, work);

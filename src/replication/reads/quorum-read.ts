@@ -15,6 +15,7 @@ import type { LatencyWindow } from "./latency-window.js";
 import {
   asksThoroughly,
   type Given,
+  looksThoroughly,
   type Question,
   type QuorumPlan,
   QuorumRequest,
@@ -172,8 +173,10 @@ export class QuorumRead implements Question<Answer> {
    * Whether dots that this node knew when the read began, and that `clock` does not cover, may have touched the row.
    */
   #isTouchedSince(clock: VersionVector): boolean {
-    const { isThorough, replica } = this.#plan;
-    return mayHaveTouched(replica, this.#showing.rowKey, clock, { known: this.#reference, isThorough });
+    const { replica } = this.#plan;
+    const known = this.#reference ?? replica.durableClock;
+    const isThorough = looksThoroughly(this.#environment, this.#plan, known, clock);
+    return mayHaveTouched(replica, this.#showing.rowKey, clock, { known, isThorough });
   }
 
   #finish(result: ReadRow | Failure): void {

@@ -48,6 +48,16 @@ export interface QuorumPlan {
   readonly isThorough?: boolean;
 }
 
+/** Whether this node looks thoroughly at what its clock `ours` has beyond that of a member. */
+export function looksThoroughly(
+  { looks }: Environment,
+  { isThorough }: QuorumPlan,
+  ours: VersionVector,
+  theirs: VersionVector,
+): boolean {
+  return isThorough === true && looks.grant(ours, theirs);
+}
+
 /** Whether a member is to be asked for a thorough look at its log. Earlier versions know none. */
 export function asksThoroughly(
   { liveness }: Environment,

@@ -16,7 +16,13 @@ import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import type { DamageVotes } from "../repair/damage-vote.js";
 import type { LatencyWindow } from "./latency-window.js";
-import { asksThoroughly, type Given, type QuorumPlan, QuorumRequest } from "./quorum-request.js";
+import {
+  asksThoroughly,
+  type Given,
+  looksThoroughly,
+  type QuorumPlan,
+  QuorumRequest,
+} from "./quorum-request.js";
 import { needsThoroughRead, type ReconciledRow, type ReplicaRow, reconcile } from "./reconcile.js";
 import type { ReplicaRanges } from "./replica-ranges.js";
 import { dotsSeen } from "./sessions.js";
@@ -168,7 +174,8 @@ export class RangeRead {
 
   #body(member: number, { clock, rows, touched, upTo }: Answer): RowsBody {
     const isOurs = member === this.#environment.self.number;
-    const { isThorough, replica } = this.#plan;
+    const { replica } = this.#plan;
+    const isThorough = looksThoroughly(this.#environment, this.#plan, this.#reference, clock);
     const missed = isOurs ? NO_ROWS : touchedBeyond(replica, clock, { known: this.#reference, isThorough });
     return { member, clock, upTo, touched, missed, rows: new Map(rows.map((row) => [row.rowKey, row])) };
   }

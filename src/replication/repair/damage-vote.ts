@@ -165,10 +165,12 @@ export class DamageVotes {
     if (row.damagedAt !== undefined || !row.ahead.isEmpty || items.versionOf(row.live) !== before)
       return false;
     // What the peer showed may have been removed since, which leaves nothing in a row that was empty. The removal may not be durable yet.
-    if (mayHaveTouched(replica, rowKey, vote.clock, { known: replica.clock, isThorough: true })) return false;
+    const { looks } = this.#environment;
+    const isThorough = looks.grant(replica.clock, vote.clock);
+    if (mayHaveTouched(replica, rowKey, vote.clock, { known: replica.clock, isThorough })) return false;
     // A catch-up does not bring a row twice. Until the clock covers a removal that it has brought, only the lost record told of it.
     if (replica.isPartial) return false;
-    const knowing = states.filter((state) => knowsAsMuch(replica, rowKey, state));
+    const knowing = states.filter((state) => knowsAsMuch(replica, rowKey, state, looks));
     const shown = [row.live, vote.theirs, ...knowing.map(({ live }) => live)];
     const members = this.#votersBeside(replica.partition).length + 1;
     const isQuorate = shown.length * 2 > members || knowing.length === asked;
@@ -187,9 +189,16 @@ export class DamageVotes {
 }
 
 /** Neither knows of a write to the row that the other does not know of. */
-function knowsAsMuch(replica: PartitionReplica, rowKey: RowKey, { context }: RowState): boolean {
+function knowsAsMuch(
+  replica: PartitionReplica,
+  rowKey: RowKey,
+  { context }: RowState,
+  looks: Environment["looks"],
+): boolean {
   if (!new Context(replica.durableClock).includesDotsOf(context)) return false;
-  return !mayHaveTouched(replica, rowKey, context.vector, { isThorough: true });
+  return !mayHaveTouched(replica, rowKey, context.vector, {
+    isThorough: looks.grant(replica.durableClock, context.vector),
+  });
 }
 
 /** The row that more than half of all members show; otherwise the one with the latest stamp, then the most dots. */

@@ -153,8 +153,8 @@ const ID_OF_OTHER_KEY = badRequest(
 
 /**
  * Whether the earlier write with this request id was of another key, so that this one must not count as done. Ids are looked up by partition,
- * and a user who may write one key can choose any id. False if this replica does not have the earlier write. Also false for a batch: its id goes
- * with its first key, and the log does not show that key if its item changed nothing.
+ * and a user who may write one key can choose any id. False if this replica does not have the earlier write. Also false for a batch: the SDK binds its id
+ * to its first key, and the log does not show that key if its item changed nothing.
  */
 function isOfOtherKey({ operation, options, replica }: Write, minted: Minted): boolean {
   if (operation.kind === "batch") return false;

@@ -32,9 +32,11 @@ const PAGE_SIZE_MAX = 1_000;
 interface ScanParts {
   readonly calls: CallsInFlight;
   readonly countItems: ItemCounter;
-  /** All scans of the server share these two. */
+  /** All scans of the server share these three. */
   readonly turns: ScanTurns;
-  readonly waiting: WaitingScans;
+  /** The scans that wait for their clients, and those that wait for a turn. */
+  readonly unread: WaitingScans;
+  readonly queued: WaitingScans;
 }
 
 type ScanStream = ServerWritableStream<kv.ScanRequest__Output, kv.ScanResponse>;
@@ -63,7 +65,7 @@ export async function scan(
   try {
     return await sendPages(merged, headers, stream, call, parts);
   } finally {
-    parts.waiting.remove(merged);
+    parts.unread.remove(merged);
   }
 }
 
@@ -72,7 +74,7 @@ async function sendPages(
   headers: ReplyHeaders,
   stream: ScanStream,
   call: Call,
-  { calls, countItems, turns, waiting }: ScanParts,
+  { calls, countItems, queued, turns, unread }: ScanParts,
 ): Promise<Failure | undefined> {
   const { request } = stream;
   const pageSize = request.pageSize === 0 ? PAGE_SIZE_DEFAULT : request.pageSize;
@@ -85,11 +87,15 @@ async function sendPages(
       return stream.cancelled ? undefined : ENDING;
     const wanted = Math.min(pageSize, left);
     const endSpan = beginSpan(stream.metadata, "scan", request.bucket);
-    waiting.remove(merged);
-    const page = await turns.run(async () => (stream.cancelled ? GONE : nextPage(merged, wanted, call)));
+    unread.remove(merged);
+    queued.add(merged);
+    const page = await turns.run(async () => {
+      queued.remove(merged);
+      return stream.cancelled ? GONE : nextPage(merged, wanted, call);
+    });
     endSpan("kind" in page ? page : undefined);
     if ("kind" in page) return page;
-    waiting.add(merged);
+    unread.add(merged);
     const rows = page.rows.map(encodeScanRow);
     // Amid the expired elements of one set or map, the last token is sent again, so that the client goes on waiting.
     token = keyBytesOf(page.rows.at(-1)?.rowKey ?? page.upTo) ?? token;

@@ -26,6 +26,7 @@ import {
   PeerLinks,
   RowRepair,
   Scrubber,
+  ThoroughLooks,
   Views,
 } from "../../replication/index.js";
 import type { Runtime, Store } from "../../runtime/index.js";
@@ -246,6 +247,7 @@ export class ReplicaPair {
       counters,
       buckets: new BucketPolicies({ defaultTtlsMs: new Map(), maxSiblings: 100 }, new AccessList()),
       live: new LiveLoad(runtime.clock),
+      looks: new ThoroughLooks(runtime.clock),
       adoptLayout: () => undefined,
       failStorage: (message) => {
         throw new Error(message);

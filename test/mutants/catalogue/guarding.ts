@@ -225,8 +225,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/repair/damage-vote.ts",
-        find: "known: replica.clock, isThorough: true",
-        replace: "known: replica.clock",
+        find: "known: replica.clock, isThorough }",
+        replace: "known: replica.clock, isThorough: isThorough && false }",
       },
     ],
   },

@@ -33,6 +33,24 @@ function extentOf(body: RangeBody) {
 }
 
 describe("a page of a range", () => {
+  it.each([false, true])(
+    "ends early if the keys of touched rows are too long together (backwards: %s)",
+    (isReverse) => {
+      const f = withRows("be");
+      for (let row = 100; row < 400; row++) {
+        const rowKey = rowKeyOf(`c${row}`.padEnd(4_000, "-"));
+        f.put(rowKey);
+        f.remove(rowKey);
+      }
+      f.settle();
+      const body = ask(f, { range: { ...QUESTION.range, isReverse }, isThorough: true });
+      if (body.kind !== "rows") throw new Error(body.reason);
+      const touched = [...(body.touched ?? [])];
+      expect(extentOf(body)).toEqual({ rows: keysOf(isReverse ? "e" : "b"), upTo: touched.at(-1) });
+      expect(touched).toHaveLength(263);
+    },
+  );
+
   it("has the rows of the range, the clock, and those keys of the range that dots beyond the asker's clock touched", () => {
     const f = withRows("cabdfg");
     f.put(rowKeyOf("e"));

@@ -30,6 +30,7 @@ import {
   type Outcome,
   PeerLinks,
   Replicator,
+  ThoroughLooks,
 } from "../../../src/replication/index.js";
 import type { Runtime, Store, Transport } from "../../../src/runtime/index.js";
 import { type SimulatedHost, SimulatedWorld } from "../../../src/runtime/simulated/index.js";
@@ -259,6 +260,7 @@ export class Lab {
       counters,
       buckets: new BucketPolicies({ defaultTtlsMs: this.defaultTtlsMs, maxSiblings: 100 }, this.access),
       live: new LiveLoad(runtime.clock),
+      looks: new ThoroughLooks(runtime.clock),
       adoptLayout: () => undefined,
       failStorage: (message) => {
         throw new Error(message);

@@ -22,6 +22,7 @@ import {
   LayoutFence,
   LiveLoad,
   PeerLinks,
+  ThoroughLooks,
 } from "../../../src/replication/index.js";
 import type { Log, Store } from "../../../src/runtime/index.js";
 import { type SimulatedHost, SimulatedWorld } from "../../../src/runtime/simulated/index.js";
@@ -313,6 +314,7 @@ export class ScriptedNode {
       counters: new Counters(),
       buckets: new BucketPolicies({ defaultTtlsMs: new Map(), maxSiblings: 100 }, new AccessList()),
       live: new LiveLoad(clock),
+      looks: new ThoroughLooks(clock),
       adoptLayout: (layout) => this.adopts(layout),
       failStorage: (message) => void this.failures.push(message),
       replica: (partition) => this.replicas.get(partition),

@@ -11,12 +11,15 @@ function holding(heldBytes: number) {
   };
 }
 
-it("takes the rows of the scans that have waited longest, and none of a scan that reads", () => {
-  const waiting = new WaitingScans(100);
+it.each([
+  ["earliest", [40, 0, 30, 20, 50]],
+  ["latest", [40, 30, 30, 20, 0]],
+] as const)("takes the rows of the %s scan that waits, and none of a scan that reads", (loser, held) => {
+  const waiting = new WaitingScans(loser, 100);
   const scans = [40, 30, 30, 20, 50].map(holding);
   for (const [index, scan] of scans.entries()) {
     waiting.add(scan);
     if (index === 0) waiting.remove(scan);
   }
-  expect(scans.map(({ heldBytes }) => heldBytes)).toEqual([40, 0, 30, 20, 50]);
+  expect(scans.map(({ heldBytes }) => heldBytes)).toEqual(held);
 });
