@@ -4,7 +4,7 @@ import { decodeRowKey } from "../../src/codec/index.js";
 import { DataType } from "../../src/crdt/index.js";
 import type { Operation } from "../../src/replication/index.js";
 import { withKnobs } from "../../src/runtime/index.js";
-import { putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { deleteOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
 import { rangeOf } from "./watch-reader.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
@@ -116,4 +116,27 @@ it("a distant replica catches up, although more is written in a round trip than 
     expect(cluster.held("us-1", `k${written - 200}`)).toEqual(["v"]);
     cluster.stopAll();
   });
+});
+
+it("a replica that always lags purges tombstones while the writes go on", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1 });
+  // The clocks of eu-2 always tell of writes that are still on their way from eu-1.
+  cluster.world.network.setLatency(1, 3, { baseMs: 2_200, jitterMs: 0 });
+  cluster.runFor(10_000);
+  for (let key = 0; key < 150; key++) {
+    cluster.begin("eu-1", deleteOf(`k${key}`));
+    cluster.runFor(100);
+  }
+  expect(cluster.counter("eu-3", "tombstones_purged")).toBeGreaterThan(0);
+  cluster.stopAll();
+});
+
+it("nobody is blamed for expired rows while rows expire and go all the time", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 3, partitions: 1 });
+  for (let key = 0; key < 400; key++) {
+    cluster.begin("eu-1", { ...putOf(`k${key}`, "v"), ttlMs: 1_000 } as Operation);
+    cluster.runFor(50);
+  }
+  expect(cluster.nodes.flatMap(({ api }) => api.status().reclaimBlockers)).toEqual([]);
+  cluster.stopAll();
 });

@@ -54,11 +54,15 @@ export class ReclaimBacklog {
           if (expirations.soonestMs > 0 && expirations.soonestMs <= nowMs) queue.unshift(replica);
           next();
         });
-      const isHeldUp = expirations.soonestMs <= nowMs - HELD_UP_MS;
+      const isHeldUp = (): boolean => expirations.soonestMs <= nowMs - HELD_UP_MS;
       expirations.count(nowMs, ROWS_MAX - counted, (_error, count) => {
         counted += count;
-        if (count > 0 && isHeldUp) waiting.push(this.#waitsFor(replica));
-        next();
+        if (count === 0 || !isHeldUp()) return next();
+        // The time may be that of a row which another replica has removed long ago.
+        expirations.findSoonest(() => {
+          if (isHeldUp()) waiting.push(this.#waitsFor(replica));
+          next();
+        });
       });
     };
     next();

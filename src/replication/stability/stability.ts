@@ -26,7 +26,8 @@ import { knob } from "../../runtime/index.js";
 import type { DeltaSender } from "../deltas/sender.js";
 import type { Environment } from "../environment.js";
 import { Blockers } from "./blockers.js";
-import { holdsAll, type Statement, type Statements } from "./statements.js";
+import { ReachedStatements } from "./reached-statements.js";
+import type { Statement, Statements } from "./statements.js";
 import type { Views } from "./views.js";
 
 /** The dots of past actors beyond the clock that our rows hold, as of one view. */
@@ -70,6 +71,7 @@ export class Stability {
   readonly #environment: Environment;
   readonly #views: Views;
   readonly #statements: Statements;
+  readonly #reached: ReachedStatements;
   readonly #deltaSender: DeltaSender;
   readonly #examinations = new Map<number, Examination>();
   /** Most partitions of an idle cluster are here, and each is asked about every two seconds. */
@@ -88,6 +90,7 @@ export class Stability {
     this.#environment = environment;
     this.#views = views;
     this.#statements = statements;
+    this.#reached = new ReachedStatements(environment.links, views);
     this.#deltaSender = deltaSender;
     this.#waitedFor = new Blockers(environment.clock);
   }
@@ -223,12 +226,16 @@ export class Stability {
   #settled(replica: PartitionReplica): readonly Statement[] | undefined {
     if (replica.doubt !== undefined || !this.#views.isAgreedOn(replica.partition)) return undefined;
     const statements: Statement[] = [];
+    let isBehind = false;
     for (const member of this.#environment.replicaPeers(replica.partition).others) {
-      const statement = this.#statementOf(member, replica.partition);
-      if (statement === undefined || !holdsAll(replica, statement)) return undefined;
-      statements.push(statement);
+      const latest = this.#statementOf(member, replica.partition);
+      if (latest === undefined) return undefined;
+      // All peers are asked, so that the replica waits for their statements at the same time.
+      const statement = this.#reached.of(replica, member, latest);
+      if (statement === undefined) isBehind = true;
+      else statements.push(statement);
     }
-    return statements;
+    return isBehind ? undefined : statements;
   }
 
   #statementOf(member: number, partition: number): Statement | undefined {

@@ -86,6 +86,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "busy-vote-restores-nothing": { file: "test/simulation/busy-partitions.test.ts" },
   "watch-starves-an-actor": { file: "test/simulation/busy-partitions.test.ts" },
   "pages-never-grow": { file: "test/simulation/busy-partitions.test.ts" },
+  "lagging-replica-never-purges": { file: "test/simulation/busy-partitions.test.ts" },
+  "reclaimer-blamed-for-old-times": { file: "test/simulation/busy-partitions.test.ts" },
   "closed-client-refuses-the-token": { file: "test/unit/client/subscriptions/consumer.test.ts" },
   "share-drains-for-ever": { file: "test/unit/client/subscriptions/consumer.test.ts" },
   "changes-from-before-the-scan": { file: "test/unit/client/calls/watch.test.ts" },

@@ -40,8 +40,8 @@ export const DELETING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/stability.ts",
-        find: "if (statement === undefined || !holdsAll(replica, statement)) return undefined;",
-        replace: "if (statement === undefined) return undefined;",
+        find: "this.#reached.of(replica, member, latest);",
+        replace: "this.#reached.of(replica, member, latest) ?? latest;",
       },
     ],
   },

@@ -254,4 +254,28 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "lagging-replica-never-purges",
+    rule: "10",
+    why: "a replica that never holds the latest statements goes by earlier ones",
+    edits: [
+      {
+        file: "src/replication/stability/reached-statements.ts",
+        find: "if (holdsAll(replica, pursuit.awaited))",
+        replace: "if (holdsAll(replica, latest))",
+      },
+    ],
+  },
+  {
+    name: "reclaimer-blamed-for-old-times",
+    rule: "10",
+    why: "a member is named only for rows that are still there",
+    edits: [
+      {
+        file: "src/replication/stability/reclaim-backlog.ts",
+        find: "if (isHeldUp()) waiting.push",
+        replace: "waiting.push",
+      },
+    ],
+  },
 ];

@@ -684,9 +684,9 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/stability/stability.ts",
-        find: "      const statement = this.#statementOf(member, replica.partition);\n",
+        find: "      const latest = this.#statementOf(member, replica.partition);\n",
         replace:
-          "      if (!this.#environment.view.isVoter(replica.partition, member)) continue;\n      const statement = this.#statementOf(member, replica.partition);\n",
+          "      if (!this.#environment.view.isVoter(replica.partition, member)) continue;\n      const latest = this.#statementOf(member, replica.partition);\n",
       },
     ],
   },
