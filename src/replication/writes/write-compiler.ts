@@ -6,6 +6,7 @@ import {
   type Actor,
   actorIncarnation,
   actorMember,
+  Context,
   type Covers,
   type Dot,
   type HybridClock,
@@ -190,14 +191,12 @@ export class WriteCompiler {
     const { type } = operation.address;
     if (type !== DataType.register && type !== DataType.multi)
       return badRequest("address.type", "does not hold whole values; change it with Update");
-    const token = readToken(rowKey, operation.context);
+    const token = readToken(rowKey, operation.context, this.#clusterMark);
     if (token === "malformed")
       return badRequest(
         "context",
         "is damaged, or was not returned by a read of this key; leave it empty or read again",
       );
-    if (token?.mark !== undefined && token.mark !== this.#clusterMark)
-      return badRequest("context", "was read from another cluster; leave it empty or read again");
     if (token !== undefined && this.#isOfOtherSide(token)) return OTHER_SIDE;
     if (token?.live.some((dot) => this.#isStillToCome(dot, clock)) === true) return NEVER_WRITTEN;
     const { hlc } = this.#environment;
@@ -293,10 +292,14 @@ function unmet(why: string): Failure {
 function readToken(
   rowKey: RowKey,
   context: Buffer,
-): ReturnType<typeof decodeToken> | undefined | "malformed" {
+  clusterMark: number,
+): ReadToken | undefined | "malformed" {
   if (context.length === 0) return undefined;
   try {
-    return decodeToken(rowKey, context);
+    const token = decodeToken(rowKey, context);
+    if (token.mark === undefined || token.mark === clusterMark) return token;
+    // Clients keep contexts across a restore. The dots of the former cluster name other writes here, so its context has seen nothing.
+    return { live: [], context: new Context(), hlc: token.hlc };
   } catch (error) {
     if (error instanceof CodecError) return "malformed";
     throw error;

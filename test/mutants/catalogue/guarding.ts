@@ -129,8 +129,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/writes/write-compiler.ts",
-        find: "token.mark !== this.#clusterMark",
-        replace: "token.mark < 0",
+        find: "token.mark === clusterMark",
+        replace: "token.mark + clusterMark >= 0",
       },
     ],
   },

@@ -145,7 +145,9 @@ describe("a scan", () => {
           );
           const shown = rows.filter((members) => members.some((row) => !dead.has(row)));
           const expected = shown.flatMap(([first]) => (first === undefined ? [] : keyOfRow(first))).sort();
-          expect(scanAll(scan, limit, dropsAt).map(keyOfRow)).toEqual(isReverse ? expected.reverse() : expected);
+          expect(scanAll(scan, limit, dropsAt).map(keyOfRow)).toEqual(
+            isReverse ? expected.reverse() : expected,
+          );
         },
       ),
     );

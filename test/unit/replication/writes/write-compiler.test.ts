@@ -47,18 +47,17 @@ it("refuses a context with a write that its node is still to make, which would b
   expect(withDot({ actor, counter: 1 })).toBe("written");
 });
 
-it("refuses a context of another cluster", () => {
+it("takes a context of another cluster for one that has seen nothing, although it names a dot of this one", () => {
   const lab = new Lab({ eu: 1 });
-  const readFrom = (clusterId: string) => {
-    const token = { context: new Context(), hlc: hlcAt(0), live: [] };
+  const { actor, view } = lab.node(1).environment;
+  lab.execute(1, PUT);
+  const putAfterReadOf = (clusterId: string) => {
+    const live = [{ actor, counter: 1 }];
+    const token = { context: Context.ofDots(live), hlc: hlcAt(0), live };
     const context = encodeToken(registerRow("k"), token, clusterFingerprint(clusterId));
-    return lab.execute(1, { ...PUT, context });
+    return verdictOf(lab.execute(1, { ...PUT, context, condition: "unchanged" }));
   };
-  expect(readFrom("another")).toMatchObject({
-    reason: "BAD_REQUEST",
-    message: expect.stringContaining("another cluster"),
-  });
-  expect(verdictOf(readFrom(lab.node(1).environment.view.layout.clusterId))).toBe("written");
+  expect(["another", view.layout.clusterId].map(putAfterReadOf)).toEqual(["CONDITION_FAILED", "written"]);
 });
 
 it("stamps above a context that is a little ahead, and refuses one that is a day ahead", () => {
