@@ -57,7 +57,7 @@ interface Distance {
 const BEHIND_MS = 10_000;
 /** A step of one partition announces at most so many rows. */
 const ANNOUNCEMENTS_MAX = 100;
-/** While the batch that fills is this large, a step announces only one row. Rows may be large, and all partitions share the batch. */
+/** While the batch that fills is this large, a step announces only one row, and none from twice that on. Rows may be large, and all partitions share the batch. */
 const CROWDED_BATCH_BYTES = 16 * 1024 * 1024;
 /**
  * Where a purge found many tombstones and none that may go, the next one waits: a region that comes back needs minutes to catch up,
@@ -257,7 +257,7 @@ export class Stability {
     }
     let [taken, isAnyAnnounced] = [0, false];
     for (const rowKey of toAnnounce.slice(0, knob("announcements", ANNOUNCEMENTS_MAX))) {
-      if (commit.isBehind || (isAnyAnnounced && commit.fillingBytes.size >= CROWDED_BATCH_BYTES)) break;
+      if (commit.fillingBytes.size >= CROWDED_BATCH_BYTES * (isAnyAnnounced ? 1 : 2)) break;
       taken++;
       const delta = replica.announce(actor, rowKey, (other) => this.#views.isPast(other));
       if (delta === undefined) continue;
