@@ -1,6 +1,6 @@
 /** A replica's answer to a coordinator that reads one row, from durable state only. */
 
-import type { Dot, VersionVector } from "../causality/index.js";
+import type { VersionVector } from "../causality/index.js";
 import { type CoordinatorRow, type ReadBody, type RowKey, rowDigest, rowKeyType } from "../codec/index.js";
 import { contextMatters } from "../crdt/index.js";
 import { knob } from "../runtime/index.js";
@@ -65,7 +65,8 @@ export function touchedBeyond(
   const touched = new Set<RowKey>();
   // Closing an actor touches no row, so only dots need a lookup.
   const ends = known.beyond(other).dots;
-  if (dotsUpTo(ends, other) > (isThorough === true ? THOROUGH_LOOKUPS_MAX : usualLookups())) return undefined;
+  const lookups = ends.reduce((sum, { actor, counter }) => sum + counter - other.get(actor), 0);
+  if (lookups > (isThorough === true ? THOROUGH_LOOKUPS_MAX : usualLookups())) return undefined;
   for (const { actor, counter } of ends)
     for (let missing = other.get(actor) + 1; missing <= counter; missing++) {
       const entry = replica.log.read(actor, missing);
@@ -77,14 +78,10 @@ export function touchedBeyond(
 
 /** Whether one of the clocks is too far beyond the other for the usual look at the log, and near enough for a thorough one. */
 export function needsThoroughLook(a: VersionVector, b: VersionVector): boolean {
-  const distances = [dotsUpTo(a.beyond(b).dots, b), dotsUpTo(b.beyond(a).dots, a)];
+  const distances = [a.countBeyond(b), b.countBeyond(a)];
   return distances.some((dots) => dots > usualLookups() && dots <= THOROUGH_LOOKUPS_MAX);
 }
 
 function usualLookups(): number {
   return knob("read-touch-lookups", TOUCH_LOOKUPS_MAX);
-}
-
-function dotsUpTo(ends: readonly Dot[], from: VersionVector): number {
-  return ends.reduce((sum, { actor, counter }) => sum + counter - from.get(actor), 0);
 }

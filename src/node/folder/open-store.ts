@@ -4,13 +4,7 @@
  */
 import type { AccessList } from "../../access/index.js";
 import { type Hlc, INCARNATION_MAX, incarnationAt } from "../../causality/index.js";
-import {
-  type CodedCells,
-  FEATURE_LEVEL,
-  FEATURES,
-  openUnlessDamaged,
-  RecordDamagedError,
-} from "../../codec/index.js";
+import { type CodedCells, FEATURE_LEVEL, FEATURES, RecordDamagedError } from "../../codec/index.js";
 import { INCARNATION_LEAD_MAX } from "../../membership/index.js";
 import type { StoredReplica } from "../../replica/index.js";
 import {
@@ -18,6 +12,7 @@ import {
   catchUpKey,
   FEATURE_LEVEL_KEY,
   type LogAge,
+  openFeatureLevel,
   type PeerRecord,
   type StoredEntries,
   type StoredWitness,
@@ -353,8 +348,14 @@ function standingOf(runtime: Runtime, plan: OpenPlan, store: Store, hasHoles: bo
 
 function refuseLaterLevel(store: Store): void {
   const record = store.get(Buffer.from(FEATURE_LEVEL_KEY, "latin1"));
-  const level = record && openUnlessDamaged(FEATURE_LEVEL_KEY, record, (reader) => reader.varint());
-  if (level !== undefined && level > FEATURE_LEVEL)
+  let level = 0;
+  try {
+    if (record !== undefined) level = openFeatureLevel(record);
+  } catch (error) {
+    // `readFeatureLevel` reports the damage.
+    if (!(error instanceof RecordDamagedError)) throw error;
+  }
+  if (level > FEATURE_LEVEL)
     throw new NodeStartError(
       `the cluster was finalized for a later version of AtollDB (level ${level}, and this version knows ${FEATURE_LEVEL}), and nothing was changed: start the version that the other nodes have`,
     );

@@ -96,11 +96,7 @@ export class AuditExchange {
       (reply) => {
         if (reply === undefined) return this.#end(false);
         environment.hlc.observe(reply.hlc);
-        if (!reply.isMoved) {
-          const left = crowdedOut(taken, reply);
-          this.#queue.unshift(...left);
-          return this.#makeGood(reply, clocksSent, left.length > 0);
-        }
+        if (!reply.isMoved) return this.#makeGood(reply, taken, clocksSent);
         if (!this.#isSettled) return this.#end(false);
         this.#isSettled = false;
         this.#queue.unshift(...taken);
@@ -141,7 +137,13 @@ export class AuditExchange {
     }));
   }
 
-  #makeGood(reply: AuditRowsReply, clocksSent: ReadonlyMap<number, VersionVector>, isCrowded: boolean): void {
+  #makeGood(
+    reply: AuditRowsReply,
+    asked: readonly FoundRow[],
+    clocksSent: ReadonlyMap<number, VersionVector>,
+  ): void {
+    const unanswered = crowdedOut(asked, reply);
+    this.#queue.unshift(...unanswered);
     const { peer, rows } = this.#parts;
     const wantedBefore = this.#wanted.size;
     let left = 1;
@@ -163,7 +165,7 @@ export class AuditExchange {
       }
     }
     if (this.#wanted.size < wantedBefore) this.#isAskedAgain = false;
-    else if (!isCrowded) this.#noneFound();
+    else if (unanswered.length === 0) this.#noneFound();
     oneDone(false);
   }
 
