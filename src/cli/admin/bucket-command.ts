@@ -12,6 +12,7 @@ import {
   ANY_NODE,
   addEndpointOptions,
   addRoutingOptions,
+  BULK_TIMEOUT_MS,
   type EndpointOptions,
   endpointsOf,
   type RoutingOptions,
@@ -122,6 +123,7 @@ export function bucketCommand(): Command {
       .description("delete all keys of a bucket, of every type")
       .argument("<BUCKET>", "its name")
       .option("--yes", "do not ask"),
+    BULK_TIMEOUT_MS,
   ).action(drop);
   return command;
 }

@@ -39,7 +39,7 @@ export interface ValueBucket {
   get(key: Key): Promise<ValueRead>;
   getMany(keys: readonly Key[]): Promise<BatchResult<ValueRead>[]>;
   putMany(entries: readonly Entry<unknown>[], lifetime?: Lifetime): Promise<BatchResult<PutResult>[]>;
-  /** All keys in order. One whose value cannot be decoded is told of and left out; any other failure ends it. */
+  /** All keys in order, up to the last one that there is at the beginning. One whose value cannot be decoded is told of and left out; any other failure ends it. */
   scan(onUnreadable: (error: AtollError) => void): AsyncIterable<ValueRow>;
   put(key: Key, value: unknown, options?: PutOptions): Promise<PutResult>;
   delete(key: Key, options?: WriteOptions): Promise<WriteResult>;
@@ -59,7 +59,7 @@ export function openBucket(
       get: (key) => multi.get(key),
       getMany: (keys) => multi.getMany(keys),
       putMany: (entries, lifetime) => multi.putMany(entries, lifetime),
-      scan: (onUnreadable) => readable(multi.scan(ALL), onUnreadable),
+      scan: (onUnreadable) => readable(multi.scan(ALL), multi.keys(LAST), onUnreadable),
       put: (key, value, options) => multi.put(key, value, options),
       delete: (key, options) => multi.delete(key, options),
     };
@@ -73,7 +73,7 @@ export function openBucket(
       ),
     putMany: (entries, lifetime) => register.putMany(entries, lifetime),
     scan: async function* (onUnreadable) {
-      const rows = readable(register.scan(ALL), onUnreadable);
+      const rows = readable(register.scan(ALL), register.keys(LAST), onUnreadable);
       for await (const { key, value } of rows) yield { key, values: [value] };
     },
     put: (key, value, options) => register.put(key, value, options),
@@ -87,12 +87,20 @@ function readOf({ found, value, context, expiresAt, hlc }: RegisterRead<unknown>
 
 /** The most that the server gives at once. */
 const ALL = { pageSize: 1_000, keys: "bytes" } as const;
+const LAST = { reverse: true, limit: 1, keys: "bytes" } as const;
 
-async function* readable<Row extends MayBeUndecoded>(
+/** @param lastKey ends the scan. Otherwise it would follow a writer of ascending keys for as long as that one is faster. */
+async function* readable<Row extends MayBeUndecoded & { readonly key: Uint8Array }>(
   rows: AsyncIterable<Row>,
+  lastKey: AsyncIterable<Uint8Array>,
   onUnreadable: (error: AtollError) => void,
 ): AsyncGenerator<Row> {
-  for await (const row of rows)
+  let last: Uint8Array | undefined;
+  for await (const key of lastKey) last = key;
+  if (last === undefined) return;
+  for await (const row of rows) {
+    if (Buffer.compare(row.key, last) > 0) return;
     if (row.undecoded === undefined) yield row;
     else onUnreadable(row.undecoded.error);
+  }
 }

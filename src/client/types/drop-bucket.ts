@@ -28,7 +28,8 @@ export async function dropBucket(
 }
 
 function handlesOf(buckets: Buckets, name: string): Handle[] {
-  const bytes = { keys: "bytes" } as const;
+  // New keys are mostly the highest ones, as in a queue. Going up, the drop would follow their writer for as long as it writes.
+  const bytes = { keys: "bytes", reverse: true } as const;
   const [register, multi, flag] = [buckets.register(name), buckets.multi(name), buckets.flag(name)];
   const cleared = [buckets.counter(name), buckets.set(name), buckets.map(name)];
   return [

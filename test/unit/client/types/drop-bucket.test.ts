@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { FakeCluster } from "../fake-cluster.js";
 
 it("deletes the keys of a bucket of all types, and leaves other buckets alone", async () => {
@@ -32,4 +32,18 @@ it("says how many keys it had deleted when it fails", async () => {
     message: expect.stringContaining("had deleted 1 of the keys"),
   });
   await expect(db.dropBucket("b")).rejects.toMatchObject({ maybeApplied: false });
+});
+
+it("begins with the highest keys, so that it does not follow a writer of ascending ones", async () => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  const db = await cluster.connect();
+  for (const key of ["job1", "job2", "job3"]) await db.register("b").put(key, 1);
+  const deleted = vi.spyOn(Object.getPrototypeOf(db.register("b")), "delete");
+  onTestFinished(() => deleted.mockRestore());
+  await db.dropBucket("b");
+  expect(deleted.mock.calls.map(([key]) => Buffer.from(key as Uint8Array).toString())).toEqual([
+    "job3",
+    "job2",
+    "job1",
+  ]);
 });
