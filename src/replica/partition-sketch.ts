@@ -52,6 +52,8 @@ class Growing {
 }
 
 export class PartitionSketch {
+  /** A scan has found other rows on the disk than were written. The audit resets this once it has nothing left to restore. */
+  hasLostRows = false;
   readonly items: SketchItems;
   #current: Growing;
   #isReady: boolean;
@@ -130,6 +132,7 @@ export class PartitionSketch {
   endScan(): boolean {
     if (this.#scan === undefined) return false;
     const wasWrong = this.#isReady && !this.#scan.made.equals(this.#current);
+    this.hasLostRows ||= wasWrong;
     this.#current = this.#scan.made;
     this.#scan = undefined;
     this.#isReady = true;

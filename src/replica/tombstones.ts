@@ -12,6 +12,8 @@ import { type GroupCommit, rowKeyOf, tombstoneKey, tombstoneRange } from "../sto
 import type { RowStore } from "./row-store.js";
 
 const PAGE_ROWS = 256;
+/** So many pages may wait for the disk. With one page a flush, a slow disk would purge less than clients delete. */
+const PAGES_PENDING_MAX = 8;
 
 export class Tombstones {
   readonly #partition: number;
@@ -29,12 +31,12 @@ export class Tombstones {
   }
 
   /**
-   * Purges all tombstones whose dot is stable. `done` gets their number, and that of those that are left. Each page waits until the
-   * one before is durable: after a long absence of a member there may be more than memory holds.
+   * Purges all tombstones whose dot is stable. `done` gets their number, and that of those that are left. Every few pages, it waits until
+   * these are durable: after a long absence of a member there may be more than memory holds.
    */
   purge(isStable: (dot: Dot) => boolean, done: (purged: number, left: number) => void): void {
     this.#rows.mayHaveTombstones = false;
-    let [purged, left] = [0, 0];
+    let [purged, left, purgedDurably] = [0, 0, 0];
     const limit = knob("tombstone-page-rows", PAGE_ROWS);
     const purgeOn = (afterRow: RowKey | undefined): void => {
       const range = tombstoneRange(this.#partition, afterRow);
@@ -49,8 +51,10 @@ export class Tombstones {
           else left++;
         const last = rowKeys.at(-1);
         this.#rows.mayHaveTombstones ||= left > 0 || error !== undefined;
-        if (error !== undefined || keys.length < limit || last === undefined) done(purged, left);
-        else this.#commit.whenDurable(() => purgeOn(last));
+        if (error !== undefined || keys.length < limit || last === undefined) return done(purged, left);
+        if (purged - purgedDurably < limit * PAGES_PENDING_MAX) return purgeOn(last);
+        purgedDurably = purged;
+        this.#commit.whenDurable(() => purgeOn(last));
       });
     };
     purgeOn(undefined);

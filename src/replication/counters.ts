@@ -5,7 +5,8 @@ export const COUNTER_HELP = {
   actors_closed:
     "Past incarnations of members that were closed, counted in each partition that they had written to.",
   audit_bytes: "Bytes sent to compare replicas.",
-  audit_mismatches: "Partitions that differed from those of a peer in an audit.",
+  audit_mismatches:
+    "Partitions that differed from those of a peer in an audit, by more than writes on their way.",
   audit_rounds: "Audits with a peer that have ended.",
   catch_up_rows: "Rows received by catch-ups, full syncs and copies of partitions.",
   catch_up_rows_kept: "Rows of an interrupted copy that did not have to come again.",

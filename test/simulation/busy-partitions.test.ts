@@ -5,6 +5,7 @@ import { DataType } from "../../src/crdt/index.js";
 import type { Operation } from "../../src/replication/index.js";
 import { withKnobs } from "../../src/runtime/index.js";
 import { deleteOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { move } from "./moving.js";
 import { rangeOf } from "./watch-reader.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
@@ -139,4 +140,79 @@ it("nobody is blamed for expired rows while rows expire and go all the time", ()
   }
   expect(cluster.nodes.flatMap(({ api }) => api.status().reclaimBlockers)).toEqual([]);
   cluster.stopAll();
+});
+
+it("a slow disk purges as many tombstones as come, although that is more than a page for each flush", () => {
+  withKnobs({ "tombstone-page-rows": 1 }, () => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 1, partitions: 1 });
+    cluster.node("eu-1").host.disk.slowFactor = 40;
+    for (let key = 0; key < 600; key++) {
+      cluster.begin("eu-1", deleteOf(`k${1_000 + key}`));
+      cluster.runFor(50);
+    }
+    expect(cluster.counter("eu-1", "tombstones_purged")).toBeGreaterThan(500);
+    cluster.stopAll();
+  });
+});
+
+describe("two replicas between which hundreds of writes are always under way", () => {
+  function writeFor(cluster: SimulatedCluster, seconds: number): void {
+    for (let left = seconds; left > 0; left--) {
+      cluster.begin("eu-1", manyMembers("s"));
+      cluster.runFor(1_000);
+    }
+  }
+
+  function apart(): SimulatedCluster {
+    const settings = { auditIntervalMs: 1_000, rowCacheBytes: 0 };
+    const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], partitions: 1, settings });
+    cluster.put("eu-1", "precious", "v", ALL);
+    cluster.world.network.setLatency(1, 2, { baseMs: 1_100, jitterMs: 0 });
+    return cluster;
+  }
+
+  it("count no mismatch", () => {
+    const cluster = apart();
+    writeFor(cluster, 12);
+    expect(cluster.total("audit_mismatches")).toBe(0);
+    cluster.stopAll();
+  });
+
+  it("restore a row that the lagging one has lost", () => {
+    const cluster = apart();
+    writeFor(cluster, 2);
+    cluster
+      .node("us-1")
+      .host.disk.loseRecord((key) => key[0] === "r".charCodeAt(0) && key.includes("precious"));
+    writeFor(cluster, 20);
+    expect([cluster.held("us-1", "precious"), cluster.counter("us-1", "rows_repaired")]).toEqual([["v"], 1]);
+    cluster.stopAll();
+  });
+});
+
+it("a new region copies a partition from afar only once, although its first replica then takes long to catch up", () => {
+  withKnobs({ "catch-up-page-pointers": 2, "copy-page-entries": 2, "early-delta-bytes": 1 }, () => {
+    let copiesFromAfar = 0;
+    const cluster = SimulatedCluster.ready({
+      regions: ["eu", "us"],
+      nodesPerRegion: 2,
+      partitions: 1,
+      waiting: ["us-1", "us-2"],
+      onMessage: (from, _, message) => {
+        const isLast =
+          message.type === "catch-up-page" && message.body.kind === "copy" && message.body.isLast;
+        if (isLast && from.startsWith("eu")) copiesFromAfar++;
+      },
+    });
+    const write = (key: number): void => {
+      cluster.begin("eu-1", putOf(`k${key}`, "v"));
+      cluster.runFor(50);
+    };
+    for (let key = 0; key < 300; key++) write(key);
+    move(cluster, "eu-1", { "us-1": 1, "us-2": 1 });
+    for (let key = 300; key < 1_000; key++) write(key);
+    cluster.waitUntil("all has moved", () => cluster.view.layout.moves === undefined, 300_000);
+    expect(copiesFromAfar).toBe(1);
+    cluster.stopAll();
+  });
 });

@@ -4,7 +4,7 @@
  * costs a few kilobytes. The audit is always on and needs no schedule.
  *
  * A partition under writes has unequal clocks most of the time, and is left for the next round. One that was left out
- * several times is compared anyway, and then only rows that no write in progress has touched are repaired.
+ * several times, or whose disk has lost rows, is compared anyway, and then only rows that no write in progress has touched are repaired.
  */
 import type { AuditRequestMessage } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
@@ -105,11 +105,16 @@ export class Audit {
     const before = this.#differences.get(peer) ?? new Map<number, ReadonlySet<bigint>>();
     const now = new Map<number, ReadonlySet<bigint>>();
     this.#differences.set(peer, now);
-    const isDue = ({ partition }: PartitionReplica): boolean =>
-      isForced || before.has(partition) || (leftOut.get(partition) ?? 0) >= LEFT_OUT_MAX;
-    const lasting = ({ partition }: PartitionReplica, differences: ReadonlySet<bigint>) => {
+    const lacking = auditable.filter(({ sketch }) => sketch.hasLostRows);
+    const isUrgent = (replica: PartitionReplica): boolean => isForced || lacking.includes(replica);
+    const isDue = (replica: PartitionReplica): boolean =>
+      isUrgent(replica) ||
+      before.has(replica.partition) ||
+      (leftOut.get(replica.partition) ?? 0) >= LEFT_OUT_MAX;
+    const lasting = (replica: PartitionReplica, differences: ReadonlySet<bigint>) => {
+      const { partition } = replica;
       const known = before.get(partition);
-      if (isForced) return differences;
+      if (isUrgent(replica)) return differences;
       if (known !== undefined) return new Set([...differences].filter((each) => known.has(each)));
       now.set(partition, differences);
       return new Set<bigint>();
@@ -123,6 +128,7 @@ export class Audit {
       settled: settled.filter((replica) => !isDue(replica)),
       forced,
       lasting,
+      isUrgent,
       scrub: ({ partition }) => this.#scrubber.request(partition),
       done: (result) => {
         this.#isRunning = false;
@@ -132,8 +138,10 @@ export class Audit {
         for (const { partition } of forced) busy.delete(partition);
         for (const { partition } of auditable)
           leftOut.set(partition, busy.has(partition) ? (leftOut.get(partition) ?? 0) + 1 : 0);
-        // A repair asks again for what was being written, be it here or at the peer.
-        done({ ...result, busy: [...new Set([...result.busy, ...busy])] });
+        if (result.isComplete && result.repaired === 0)
+          for (const { partition, sketch } of lacking) sketch.hasLostRows = result.busy.includes(partition);
+        // A repair asks again for what was being written, be it here or at the peer, and for differences that were only noted.
+        done({ ...result, busy: [...new Set([...result.busy, ...busy, ...now.keys()])] });
       },
     }).begin();
     return true;

@@ -13,6 +13,7 @@ import { ABSENT_ROW } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
+import { pauseAfterLookMs } from "../operations/thorough-looks.js";
 import type { AuditClient } from "./client.js";
 import { type AuditRows, type FoundRow, ROWS_BYTES_MAX, sentBytes } from "./rows.js";
 
@@ -43,6 +44,8 @@ interface ExchangeResult {
   readonly isSettled: boolean;
   /** Rows that did differ. */
   readonly differing: number;
+  /** One of them differed although no write to it was under way. */
+  readonly isUnexplained: boolean;
   /** Rows of ours that were made good. */
   readonly repaired: number;
 }
@@ -56,6 +59,7 @@ export class AuditExchange {
   #isSettled: boolean;
   #isAskedAgain = false;
   #differing = 0;
+  #isUnexplained = false;
   #repaired = 0;
 
   /** @param wanted hashes of the keys of rows that only the peer has */
@@ -144,22 +148,26 @@ export class AuditExchange {
   ): void {
     const unanswered = crowdedOut(asked, reply);
     this.#queue.unshift(...unanswered);
-    const { peer, rows } = this.#parts;
+    const { environment, peer, rows } = this.#parts;
     const wantedBefore = this.#wanted.size;
-    let left = 1;
+    let [left, pauseMs] = [1, 0];
     const oneDone = (isRepaired: boolean): void => {
       if (isRepaired) this.#repaired++;
-      if (--left === 0) this.#next();
+      if (--left > 0) return;
+      if (pauseMs === 0) this.#next();
+      else environment.timers.after(pauseMs, () => this.#next());
     };
     for (const part of reply.parts) {
       const replica = this.#group.replicas.find(({ partition }) => partition === part.partition);
       const clock = part.clock ?? clocksSent.get(part.partition);
       if (replica === undefined || clock === undefined) continue;
+      pauseMs += pauseAfterLookMs(clocksSent.get(part.partition) ?? clock, clock);
       const { items } = replica.sketch;
       for (const row of part.rows) {
         this.#wanted.delete(items.keyHash(row.rowKey));
         if (items.versionOf(row.live) !== items.versionOf(replica.rows.readPending(row.rowKey).live))
           this.#differing++;
+        this.#isUnexplained ||= rows.differsForGood(replica, { peer, clock, row });
         left++;
         rows.repair(replica, { peer, clock, row }, oneDone);
       }
@@ -180,6 +188,7 @@ export class AuditExchange {
       isComplete,
       isSettled: this.#isSettled,
       differing: this.#differing,
+      isUnexplained: this.#isUnexplained,
       repaired: this.#repaired,
     });
   }

@@ -5,9 +5,10 @@
 
 import { actorIncarnation, actorMember, Context, type VersionVector } from "../../causality/index.js";
 import { clocksDigest, type RowKey, type RowSnapshot } from "../../codec/index.js";
-import { mayHaveTouched, type PartitionReplica, rowBytes } from "../../replica/index.js";
+import { type PartitionReplica, rowBytes, touchedBeyond } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
+import { ThoroughLooks } from "../operations/thorough-looks.js";
 import type { DamageVotes } from "../repair/damage-vote.js";
 import type { RowRepair } from "../repair/row-repair.js";
 
@@ -27,15 +28,42 @@ interface PeerRow {
   readonly row: RowSnapshot;
 }
 
+/** What a look at the log has found, and under which durable clock. */
+interface Touched {
+  readonly replica: PartitionReplica;
+  readonly ours: VersionVector;
+  readonly rowKeys: ReadonlySet<RowKey> | undefined;
+}
+
 export class AuditRows {
   readonly #environment: Environment;
   readonly #rowRepair: Pick<RowRepair, "repair">;
   readonly #votes: DamageVotes;
+  /** The audit has a ration of its own, so that it takes nothing from reads. */
+  readonly #looks: ThoroughLooks;
+  /** By the clock in a message. One look at the log serves all rows of the message. */
+  readonly #touched = new WeakMap<VersionVector, Touched>();
 
   constructor(environment: Environment, rowRepair: Pick<RowRepair, "repair">, votes: DamageVotes) {
     this.#environment = environment;
     this.#rowRepair = rowRepair;
     this.#votes = votes;
+    this.#looks = new ThoroughLooks(environment.clock);
+  }
+
+  /** The rows that writes have touched which the peer's clock lacks. Undefined if it may be any row. */
+  touchedBeyond(replica: PartitionReplica, theirs: VersionVector): ReadonlySet<RowKey> | undefined {
+    const { durableClock } = replica;
+    const known = this.#touched.get(theirs);
+    if (known?.replica === replica && known.ours.equals(durableClock)) return known.rowKeys;
+    const rowKeys = touchedBeyond(replica, theirs, { isThorough: this.#looks.grant(durableClock, theirs) });
+    this.#touched.set(theirs, { replica, ours: durableClock.copy(), rowKeys });
+    return rowKeys;
+  }
+
+  /** Whether a write that the peer's clock lacks may have touched the row. */
+  isUnderWay({ replica, rowKey }: FoundRow, theirs: VersionVector): boolean {
+    return this.touchedBeyond(replica, theirs)?.has(rowKey) ?? true;
   }
 
   /** Finds our rows whose keys have one of these hashes. It reads all keys of the partitions, page by page. */
@@ -88,6 +116,16 @@ export class AuditRows {
     return versions;
   }
 
+  /** Whether our row differs from a peer's, and no write under way explains that. */
+  differsForGood(replica: PartitionReplica, { clock, row }: PeerRow): boolean {
+    const { items } = replica.sketch;
+    const ours = replica.rows.readDurable(row.rowKey);
+    if (items.versionOf(ours.live) === items.versionOf(row.live)) return false;
+    return (
+      ours.ahead.isEmpty && row.ahead.isEmpty && !this.isUnderWay({ replica, rowKey: row.rowKey }, clock)
+    );
+  }
+
   /**
    * Makes our row good by a peer's. Under equal knowledge a difference is damage, and is voted on; what the peer's row knows
    * and ours does not makes ours lag, and the rows join. Where ours knows more, the peer is to act: joined all the same,
@@ -102,7 +140,8 @@ export class AuditRows {
     const ours = this.snapshot({ replica, rowKey });
     const { items } = replica.sketch;
     if (ours === undefined || items.versionOf(ours.live) === items.versionOf(row.live)) return done(false);
-    if (mayHaveTouched(replica, rowKey, clock) || replica.rows.refusesRepair(rowKey, row)) return done(false);
+    if (this.isUnderWay({ replica, rowKey }, clock) || replica.rows.refusesRepair(rowKey, row))
+      return done(false);
     const theirContext = new Context(clock).joined(row.ahead);
     const ourContext = new Context(replica.durableClock).joined(ours.ahead);
     if (!ourContext.includesDotsOf(row.ahead)) {

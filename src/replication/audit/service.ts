@@ -182,7 +182,7 @@ export class AuditService {
     for (const each of isMoved ? [] : [...asked, ...found]) {
       const askerClock = askerClocks.get(each.replica.partition);
       // A write is under way to the asker.
-      if (askerClock !== undefined && mayHaveTouched(each.replica, each.rowKey, askerClock)) continue;
+      if (askerClock !== undefined && this.#rows.isUnderWay(each, askerClock)) continue;
       // The page may have the last whole copy of the asker's row. Without our row, the asker gives nothing up, and asks again.
       if (isHealing && this.#catchUp.isBringing(asker.member, each.replica.partition, each.rowKey)) continue;
       if (answer.isFull) continue;

@@ -7,6 +7,7 @@
  *
  * Nothing relies on the sketches being exact: rows are compared before they are repaired.
  */
+import type { VersionVector } from "../../causality/index.js";
 import {
   type AuditReply,
   type AuditReplyMessage,
@@ -19,10 +20,10 @@ import {
   decodeDifference,
   emptyCells,
   keyHashOf,
+  needsThoroughLook,
   type PartitionReplica,
   rowVersionOf,
   SKETCH_CELLS,
-  touchedBeyond,
 } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
 import type { AuditClient } from "./client.js";
@@ -39,7 +40,7 @@ export interface AuditResult {
   readonly isComplete: boolean;
   /** Partitions that were not compared, because they were being written. */
   readonly busy: readonly number[];
-  /** Partitions that differed. */
+  /** Partitions that differed by more than writes on their way. */
   readonly unequal: readonly number[];
   /** Rows of ours that were made good. */
   readonly repaired: number;
@@ -59,6 +60,8 @@ interface SessionParts {
    * its partition.
    */
   lasting(replica: PartitionReplica, differences: ReadonlySet<bigint>): ReadonlySet<bigint>;
+  /** Whether a walk is worth its cost although hundreds of writes are under way, which alone would keep the sketch from decoding. */
+  isUrgent(replica: PartitionReplica): boolean;
   /** A sketch and its rows contradict each other. */
   scrub(replica: PartitionReplica): void;
   done(result: AuditResult): void;
@@ -80,7 +83,7 @@ export class AuditSession {
   readonly #parts: SessionParts;
   #groups: AuditGroup[] = [];
   #busy: readonly number[] = [];
-  #unequal: readonly number[] = [];
+  readonly #unequal = new Set<number>();
   #repaired = 0;
   /** How long the last search for rows by their hashes took here. */
   #searchMs = 0;
@@ -105,18 +108,24 @@ export class AuditSession {
   }
 
   #compared(reply: AuditReply): void {
-    const { environment, forced, settled } = this.#parts;
+    const { forced, settled } = this.#parts;
     this.#busy = reply.busy;
-    this.#unequal = reply.unequal;
-    environment.counters.add("audit_mismatches", reply.unequal.length);
     const unequal = new Set(reply.unequal);
     const isUnequal = ({ partition }: PartitionReplica): boolean => unequal.has(partition);
     const together = settled.filter(isUnequal);
+    this.#noteUnequal(together);
     if (together.length > 0)
       this.#groups.push({ replicas: together, isSettled: true, cells: reply.cells, firstCells: FIRST_CELLS });
     for (const replica of forced.filter(isUnequal))
       this.#groups.push({ replicas: [replica], isSettled: false, cells: NO_CELLS, firstCells: FIRST_CELLS });
     this.#next();
+  }
+
+  /** The sketches of a partition that is being written nearly always differ. It counts only once a row has shown that something is wrong. */
+  #noteUnequal(replicas: readonly PartitionReplica[]): void {
+    const before = this.#unequal.size;
+    for (const { partition } of replicas) this.#unequal.add(partition);
+    this.#parts.environment.counters.add("audit_mismatches", this.#unequal.size - before);
   }
 
   #next(): void {
@@ -198,24 +207,28 @@ export class AuditSession {
   }
 
   /**
-   * Rows that a write under way may have touched are left alone. Where one side lacks hundreds of writes, that may be any row, and
+   * Rows that a write under way may have touched are left alone. Where one side lacks too many writes, that may be any row, and
    * a walk would read them all for nothing. A row that nobody can have touched tells: the peer leaves it out if we lack so many, and
    * sends its clock along with it if not.
    */
   #ifNear(replica: PartitionReplica, walk: () => void): void {
-    const { ask, environment } = this.#parts;
-    const { durableClock, partition } = replica;
+    const { ask, environment, isUrgent, rows } = this.#parts;
+    const { partition } = replica;
+    const ours = replica.durableClock.copy();
+    const isNear = (theirs: VersionVector): boolean =>
+      (isUrgent(replica) || !needsThoroughLook(ours, theirs)) &&
+      rows.touchedBeyond(replica, theirs) !== undefined;
     const { ahead, live } = ABSENT_ROW;
-    const parts = [{ partition, clock: durableClock.copy(), rows: [{ rowKey: NO_ROW, live, ahead }] }];
+    const parts = [{ partition, clock: ours, rows: [{ rowKey: NO_ROW, live, ahead }] }];
     const { last: hlc } = environment.hlc;
     ask.request(
       "audit-rows-reply",
       (id) => ({ type: "audit-rows-request", id, hlc, clocks: undefined, parts, wanted: [], among: [] }),
       (reply) =>
         this.#answered(reply, ({ parts: [theirs] }) => {
-          const isNear = theirs?.clock !== undefined && touchedBeyond(replica, theirs.clock) !== undefined;
-          if (isNear) walk();
-          else this.#next();
+          if (theirs?.clock !== undefined && isNear(theirs.clock)) return walk();
+          this.#busy = [...this.#busy, partition];
+          this.#next();
         }),
     );
   }
@@ -234,6 +247,7 @@ export class AuditSession {
       wanted,
       (result) => {
         this.#repaired += result.repaired;
+        if (result.isUnexplained || result.repaired > 0) this.#noteUnequal(group.replicas);
         if (result.isComplete) done(result.isSettled && result.differing === 0);
         else this.#end(false);
       },
@@ -250,7 +264,7 @@ export class AuditSession {
     this.#parts.done({
       isComplete,
       busy: this.#busy,
-      unequal: this.#unequal,
+      unequal: [...this.#unequal],
       repaired: this.#repaired,
     });
   }

@@ -122,11 +122,11 @@ export class CatchUp {
     return this.#environment.clock.monotonicMs() - this.#busyAtMs < BUSY_FOR_MS;
   }
 
-  /** Pages come for replicas that have nothing yet, or will as soon as the pace allows. */
+  /** Pages come for replicas that began with nothing, or will as soon as the pace allows. */
   get isFilling(): boolean {
     if (this.#environment.clock.monotonicMs() < this.#fillsUntilMs) return true;
     return [...this.#sessions.values()].some(
-      ({ replica, source }) => isUnfilled(replica.doubt) && this.#environment.links.isReceiving(source),
+      ({ replica, source }) => isBeingFilled(replica) && this.#environment.links.isReceiving(source),
     );
   }
 
@@ -311,7 +311,7 @@ export class CatchUp {
   }
 
   #noteFilling({ replica }: CatchUpSession, atMs: number): void {
-    if (isUnfilled(replica.doubt)) this.#fillsUntilMs = Math.max(this.#fillsUntilMs, atMs + FILLING_FOR_MS);
+    if (isBeingFilled(replica)) this.#fillsUntilMs = Math.max(this.#fillsUntilMs, atMs + FILLING_FOR_MS);
   }
 
   /** Once a round of anti-entropy. @param dots of all partitions: how many others hold that we do not */
@@ -420,6 +420,11 @@ export class CatchUp {
     if (kept !== undefined) this.#drop(replica.partition);
     return progressFrom(replica.clock);
   }
+}
+
+/** After its copy, a replica fetches what was written meanwhile, which may take as long again. Only then can its neighbours copy from it. */
+function isBeingFilled({ doubt }: PartitionReplica): boolean {
+  return doubt?.cause === "empty";
 }
 
 /** Whether more pages of the partition follow. */

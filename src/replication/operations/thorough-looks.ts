@@ -3,7 +3,7 @@
  * replica that looks is also the source of that one's catch-up. Without a bound, reads could keep the lag up that makes them costly.
  */
 import type { VersionVector } from "../../causality/index.js";
-import { THOROUGH_LOOKUPS_MAX } from "../../replica/index.js";
+import { needsThoroughLook, THOROUGH_LOOKUPS_MAX } from "../../replica/index.js";
 import type { Clock } from "../../runtime/index.js";
 
 /** So many log entries take about a tenth of a second. */
@@ -27,4 +27,11 @@ export class ThoroughLooks {
     this.#entries += entries;
     return true;
   }
+}
+
+/** How long to wait after a look at what lies between two clocks, so that a series of such looks takes half of a ration. */
+export function pauseAfterLookMs(a: VersionVector, b: VersionVector): number {
+  if (!needsThoroughLook(a, b)) return 0;
+  const entries = Math.min(Math.max(a.countBeyond(b), b.countBeyond(a)), THOROUGH_LOOKUPS_MAX);
+  return (2_000 * entries) / ENTRIES_A_SECOND;
 }

@@ -122,7 +122,7 @@ export const COMPARING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/audit/audit.ts",
-        find: "done({ ...result, busy: [...new Set([...result.busy, ...busy])] });",
+        find: "done({ ...result, busy: [...new Set([...result.busy, ...busy, ...now.keys()])] });",
         replace: "done(result);",
       },
     ],

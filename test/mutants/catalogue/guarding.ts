@@ -278,4 +278,64 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "purge-of-one-page-a-flush",
+    rule: "10",
+    why: "a purge may wait for the disk after each page",
+    edits: [
+      {
+        file: "src/replica/tombstones.ts",
+        find: "if (purged - purgedDurably < limit * PAGES_PENDING_MAX) return purgeOn(last);",
+        replace: "if (purged - purgedDurably < 0 * PAGES_PENDING_MAX) return purgeOn(last);",
+      },
+    ],
+  },
+  {
+    name: "audit-gives-up-on-a-lagging-replica",
+    rule: "14",
+    why: "the audit looks at no more of the log than a read usually does",
+    edits: [
+      {
+        file: "src/replication/audit/rows.ts",
+        find: "this.#looks.grant(durableClock, theirs)",
+        replace: "this.#looks.grant(durableClock, theirs) && false",
+      },
+    ],
+  },
+  {
+    name: "lost-rows-are-not-urgent",
+    rule: "14",
+    why: "a replica whose disk has lost rows may wait until its partition is quiet",
+    edits: [
+      {
+        file: "src/replica/partition-sketch.ts",
+        find: "this.hasLostRows ||= wasWrong;",
+        replace: "this.hasLostRows ||= false;",
+      },
+    ],
+  },
+  {
+    name: "busy-is-a-mismatch",
+    rule: "14",
+    why: "sketches that differ are a mismatch, also while writes are on their way",
+    edits: [
+      {
+        file: "src/replication/audit/session.ts",
+        find: "this.#noteUnequal(together);",
+        replace: "this.#noteUnequal([...together, ...forced.filter(isUnequal)]);",
+      },
+    ],
+  },
+  {
+    name: "turn-ends-with-the-copy",
+    rule: "25",
+    why: "the neighbours of a new replica wait only for its copy, and not for the catch-up after it",
+    edits: [
+      {
+        file: "src/replication/catch-up/catch-up.ts",
+        find: 'return doubt?.cause === "empty";',
+        replace: "return isUnfilled(doubt);",
+      },
+    ],
+  },
 ];

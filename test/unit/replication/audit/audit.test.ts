@@ -154,7 +154,7 @@ describe("the audit of a node", () => {
     const pair = new AuditedPair();
     pair.theirs.write(0, ["on its way"]);
     const outcomes = Array.from({ length: 30 }, () => (pair.run()?.busy.length === 1 ? "-" : "c")).join("");
-    expect(outcomes).toMatch(/^(-{2,})cc\1cc/);
+    expect(outcomes).toMatch(/^(-{2,})c\1c/);
   });
 });
 

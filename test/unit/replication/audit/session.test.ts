@@ -21,7 +21,11 @@ function fill(lab: Lab): void {
 }
 
 /** Lets a node compare with the other one, although their clocks differ. */
-function audit(lab: Lab, number: number): { readonly pages: number; readonly repaired: number } {
+function audit(
+  lab: Lab,
+  number: number,
+  isUrgent = false,
+): Partial<AuditResult> & { readonly pages: number } {
   const { environment, replica, sent } = lab.node(number);
   const peer = 3 - number;
   let result: AuditResult | undefined;
@@ -33,24 +37,36 @@ function audit(lab: Lab, number: number): { readonly pages: number; readonly rep
     settled: [],
     forced: [replica],
     lasting: (_replica, differences) => differences,
+    isUrgent: () => isUrgent,
     scrub: () => undefined,
     done: (outcome) => {
       result = outcome;
     },
   }).begin();
   lab.world.time.runUntil(() => result !== undefined, 60_000);
-  expect(result).toMatchObject({ isComplete: true, unequal: [0] });
-  return {
-    pages: sent.filter(({ message }) => message.type === "audit-list-request").length,
-    repaired: result?.repaired ?? 0,
-  };
+  expect(result?.isComplete).toBe(true);
+  return { ...result, pages: sent.filter(({ message }) => message.type === "audit-list-request").length };
 }
 
-it("reads no rows where one replica lags so far that any of them may be on its way", () => {
+it("reads no rows where one replica lags by hundreds of writes, and says that it has not compared them", () => {
   const lab = new Lab({ eu: 2 });
   lab.loses = (message) => message.type === "delta";
   fill(lab);
-  for (const number of [1, 2]) expect(audit(lab, number)).toEqual({ pages: 0, repaired: 0 });
+  for (const number of [1, 2])
+    expect(audit(lab, number)).toMatchObject({ pages: 0, repaired: 0, busy: [0], unequal: [] });
+});
+
+it("reads them all the same if that is urgent, and takes only the lost row for a difference", () => {
+  const lab = new Lab({ eu: 2 });
+  lab.execute(1, putOf("lost", "v"), { consistency: { level: "ALL" } });
+  lab.loses = (message) => message.type === "delta";
+  fill(lab);
+  expect(audit(lab, 2, true)).toMatchObject({ repaired: 0, busy: [], unequal: [] });
+  const { rows } = lab.node(2).replica;
+  const rowKey = encodeRowKey(DataType.register, "b", Buffer.from("lost"));
+  rows.write(rowKey, rows.readPending(rowKey), ABSENT_ROW);
+  lab.runFor(100);
+  expect(audit(lab, 2, true)).toMatchObject({ repaired: 1, busy: [], unequal: [0] });
 });
 
 it("makes good what was lost where only some writes are on their way", () => {
