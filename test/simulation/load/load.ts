@@ -1,0 +1,155 @@
+/**
+ * A run in which a writer never stops. Something happens to the cluster, and then it has to recover and to do its upkeep under the same load.
+ *
+ * Real rates would take too long to simulate. So pages, queues and buffers shrink by a factor, and each write stands for that many.
+ */
+import { CATCH_UP_PAGE_BYTES } from "../../../src/node/index.js";
+import { type DrawnKnobs, withKnobs } from "../../../src/runtime/index.js";
+import { SeededRandom } from "../../../src/runtime/simulated/seeded-random.js";
+import { type RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
+import { checkFills } from "../../../src/simulator/invariants/bounds.js";
+import { FAULTS, REGIONS } from "../outage-faults.js";
+import { oneOf } from "../steady-clients.js";
+import { RECOVERY, type Scene, UPKEEP } from "./duties.js";
+import { EVENTS } from "./events.js";
+import { Writer } from "./writer.js";
+
+const KIB = 1_024;
+/** The usual values of the limits that shrink. */
+const USUAL: DrawnKnobs = {
+  "ahead-page-rows": 256,
+  "audit-list-rows": 1_000,
+  "audit-rows": 1_000,
+  "backup-page-rows": 128,
+  "catch-up-left-out": 1_000,
+  "catch-up-own-rows": 256,
+  "catch-up-page-pointers": 256,
+  "catch-up-page-rows": 256,
+  "catch-up-replaced-bytes": 1_024 * KIB,
+  "changes-page-entries": 512,
+  "copy-page-entries": 256,
+  "early-delta-bytes": 8_192 * KIB,
+  "journal-entries": 64 * KIB,
+  "link-credit-bytes": 4_096 * KIB,
+  "link-queue-bytes": 16_384 * KIB,
+  "log-chunk-entries": 128,
+  "read-touch-lookups": 256,
+  "scrub-page-rows": 128,
+  "stored-page-entries": 256,
+  "tombstone-page-rows": 256,
+  "trim-entries": 256,
+  "watch-page-changes": 256,
+};
+const FACTOR = 64;
+const DONE_WITHIN_MS = 180_000;
+/** More than a write takes on a line between regions, and than the nodes send there in a second without any. */
+const WRITE_BYTES = 300;
+const IDLE_BYTES = 20_000;
+const LOOK_MS = 500;
+const SETTINGS = {
+  catchUpBytesPerSecond: (65_536 * KIB) / FACTOR,
+  catchUpPageBytes: CATCH_UP_PAGE_BYTES / FACTOR,
+  fallbackBytesMax: (65_536 * KIB) / FACTOR,
+  requestIdWindowMs: 20_000,
+};
+/** None of these may rise once the cluster has recovered. */
+const ALARMS = ["audit_mismatches", "rows_outvoted", "rows_damaged", "hints_unaccounted"];
+
+export function runUnderLoad(seed: number): void {
+  const shrunk = Object.entries(USUAL).map(([name, usual]) => [name, Math.ceil(usual / FACTOR)]);
+  withKnobs(Object.fromEntries(shrunk), () => new Load(seed).run());
+}
+
+class Load implements Scene {
+  readonly cluster: SimulatedCluster;
+  readonly random: SeededRandom;
+  readonly writer: Writer;
+  readonly #events: string[];
+  readonly #perSecond: number;
+  readonly #story: string[];
+
+  /** Consecutive seeds take the events in turn. In half of the runs, a fault follows before the cluster has recovered. */
+  constructor(seed: number) {
+    const random = new SeededRandom(seed);
+    const events = Object.keys(EVENTS);
+    this.#events = [events[seed % events.length] as string];
+    if (random.chance(0.5)) this.#events.push(oneOf(random, Object.keys(FAULTS)));
+    this.random = random;
+    const regions = REGIONS.slice(
+      0,
+      this.#events.some((event) => event.startsWith("region")) ? 2 : oneOf(random, [1, 1, 2]),
+    );
+    const [nodesPerRegion, partitions] = [3 + random.below(2), oneOf(random, [1, 1, 2, 4])];
+    this.cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions, settings: SETTINGS });
+    this.#perSecond = oneOf(random, [30, 60, 120]);
+    this.writer = new Writer(this.cluster, random.split("writer"), this.#perSecond, () =>
+      this.nodes.filter(({ isUp }) => isUp),
+    );
+    this.#story = [
+      `${regions.length} regions of ${nodesPerRegion}, ${partitions} partitions`,
+      `${this.#perSecond} a second of ${this.writer.habits}`,
+    ];
+  }
+
+  get nodes(): RunningNode[] {
+    const { nodes, view } = this.cluster;
+    return nodes.filter(({ member }) => view.memberByNumber(member.number) !== undefined);
+  }
+
+  run(): void {
+    const { cluster } = this;
+    try {
+      this.#slowDown();
+      cluster.runFor(5_000);
+      for (const event of this.#events) {
+        this.#story.push(event);
+        EVENTS[event]?.(this);
+        cluster.runFor(this.random.between(500, 5_000));
+      }
+      this.#fulfil(RECOVERY);
+      const before = ALARMS.map((name) => cluster.total(name));
+      this.#fulfil(UPKEEP);
+      const alarm = ALARMS.find((name, at) => cluster.total(name) !== before[at]);
+      if (alarm !== undefined) throw new Error(`${alarm} has risen`);
+      this.writer.stop();
+    } catch (cause) {
+      throw new Error(`${this.#story.join("; ")}: ${(cause as Error).message}`, { cause });
+    }
+    cluster.stopAll();
+  }
+
+  /** A disk, a link and the line between the regions may be slow for the whole run, so that some replicas are always behind. */
+  #slowDown(): void {
+    const { cluster, random } = this;
+    const [{ host, member }, peer] = [oneOf(random, cluster.nodes), oneOf(random, cluster.nodes).member];
+    if (random.chance(0.3)) {
+      const factor = oneOf(random, [3, 10, 30]);
+      host.disk.slowFactor = factor;
+      this.#story.push(`the disk of ${member.nodeId} is ${factor} times as slow`);
+    }
+    if (random.chance(0.3) && cluster.inRegion("us").length > 0) {
+      const bytesPerSecond = oneOf(random, [2, 4]) * this.#perSecond * WRITE_BYTES + IDLE_BYTES;
+      cluster.world.network.limitBandwidth("eu", "us", bytesPerSecond);
+      this.#story.push(`the line from eu to us takes ${bytesPerSecond} bytes a second`);
+    }
+    if (random.chance(0.3) && peer !== member) {
+      const baseMs = oneOf(random, [50, 300]);
+      cluster.world.network.setLatency(peer.number, member.number, { baseMs, jitterMs: 5 });
+      this.#story.push(`${peer.nodeId} reaches ${member.nodeId} in ${baseMs} ms`);
+    }
+  }
+
+  #fulfil(duties: typeof UPKEEP): void {
+    const open = new Map(Object.entries(duties).map(([name, begin]) => [name, begin(this)]));
+    for (let waitedMs = 0; open.size > 0; waitedMs += LOOK_MS) {
+      this.cluster.runFor(LOOK_MS);
+      for (const { api, member } of this.nodes) {
+        const inspection = api.inspect();
+        if (inspection !== undefined) checkFills(member.nodeId, inspection);
+      }
+      for (const [name, left] of open) if (left() === undefined) open.delete(name);
+      if (waitedMs >= DONE_WITHIN_MS)
+        throw new Error([...open].map(([name, left]) => `it does not ${name}: ${left()}`).join("; "));
+    }
+  }
+}
