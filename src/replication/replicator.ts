@@ -275,7 +275,13 @@ export class Replicator {
       views: this.#views,
       writes: this.#writes,
     });
-    this.#trimming = new LogTrimming(environment, this.peerClocks, this.downPeers, settings);
+    this.#trimming = new LogTrimming(
+      environment,
+      this.peerClocks,
+      this.downPeers,
+      settings,
+      this.catchUp.logReaders,
+    );
     this.#scrubber = new Scrubber(environment, settings.auditIntervalMs * SCRUB_INTERVALS);
     const healers = { catchUp: this.catchUp, rowRepair: this.#rowRepair, votes: this.#votes };
     this.#audit = new Audit(environment, healers, this.#scrubber, settings.auditIntervalMs);

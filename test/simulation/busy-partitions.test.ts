@@ -5,6 +5,7 @@ import { DataType } from "../../src/crdt/index.js";
 import type { Operation } from "../../src/replication/index.js";
 import { withKnobs } from "../../src/runtime/index.js";
 import { deleteOf, putOf, SimulatedCluster } from "../../src/simulator/index.js";
+import { hasAllOf } from "./inspected.js";
 import { move } from "./moving.js";
 import { rangeOf } from "./watch-reader.js";
 
@@ -158,7 +159,7 @@ it("a slow disk purges as many tombstones as come, although that is more than a 
 describe("two replicas between which hundreds of writes are always under way", () => {
   function writeFor(cluster: SimulatedCluster, seconds: number): void {
     for (let left = seconds; left > 0; left--) {
-      cluster.begin("eu-1", manyMembers("s"));
+      cluster.begin("us-1", manyMembers("s"));
       cluster.runFor(1_000);
     }
   }
@@ -178,13 +179,13 @@ describe("two replicas between which hundreds of writes are always under way", (
     cluster.stopAll();
   });
 
-  it("restore a row that the lagging one has lost", () => {
+  it("restore a row that one of them has lost", () => {
     const cluster = apart();
     writeFor(cluster, 2);
     cluster
       .node("us-1")
       .host.disk.loseRecord((key) => key[0] === "r".charCodeAt(0) && key.includes("precious"));
-    writeFor(cluster, 20);
+    writeFor(cluster, 45);
     expect([cluster.held("us-1", "precious"), cluster.counter("us-1", "rows_repaired")]).toEqual([["v"], 1]);
     cluster.stopAll();
   });
@@ -195,9 +196,9 @@ it("a new region copies a partition from afar only once, although its first repl
     let copiesFromAfar = 0;
     const cluster = SimulatedCluster.ready({
       regions: ["eu", "us"],
-      nodesPerRegion: 2,
+      nodesPerRegion: 3,
       partitions: 1,
-      waiting: ["us-1", "us-2"],
+      waiting: ["us-1", "us-2", "us-3"],
       onMessage: (from, _, message) => {
         const isLast =
           message.type === "catch-up-page" && message.body.kind === "copy" && message.body.isLast;
@@ -213,6 +214,44 @@ it("a new region copies a partition from afar only once, although its first repl
     for (let key = 300; key < 1_000; key++) write(key);
     cluster.waitUntil("all has moved", () => cluster.view.layout.moves === undefined, 300_000);
     expect(copiesFromAfar).toBe(1);
+    cluster.stopAll();
+  });
+});
+
+it("a catch-up that takes longer than logs are kept needs no full sync, although live writes overtake it", () => {
+  withKnobs({ "catch-up-page-pointers": 1, "catch-up-left-out": 0 }, () => {
+    const cluster = SimulatedCluster.ready({ partitions: 1, settings: { requestIdWindowMs: 2_000 } });
+    const atOne = { consistency: { level: "ONE" } } as const;
+    cluster.isolate("us-1");
+    for (let count = 0; count < 400; count++) cluster.put("ap-1", `k${count % 10}`, "v", atOne);
+    cluster.runFor(5_000);
+    cluster.world.network.heal(2, 3);
+    cluster.waitUntil("the link is up", () => cluster.isLinked(2, 3));
+    for (let count = 0; count < 30; count++) cluster.put("eu-1", "k0", "later", atOne);
+    cluster.waitUntil("it has caught up", () => hasAllOf(cluster, "us-1", "eu-1"));
+    expect(cluster.counter("us-1", "full_syncs")).toBe(0);
+    cluster.stopAll();
+  });
+});
+
+it("a full sync ends, although more ascending keys are written in a round trip than a usual page holds", () => {
+  withKnobs({ "catch-up-page-rows": 1 }, () => {
+    const settings = { maxHintWindowMs: 1_000, requestIdWindowMs: 1_000 };
+    const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], partitions: 1, settings });
+    let written = 0;
+    const writeFor = (seconds: number): void => {
+      for (let left = 20 * seconds; left > 0; left--) {
+        cluster.begin("eu-1", putOf(`k${10_000 + written++}`, "v"));
+        cluster.runFor(50);
+      }
+    };
+    writeFor(1);
+    cluster.cutRegions("eu", "us");
+    writeFor(25);
+    cluster.healAll();
+    writeFor(50);
+    expect(cluster.counter("us-1", "full_syncs")).toBe(1);
+    expect(cluster.node("us-1").api.status().catchUp.fullSyncs).toBe(0);
     cluster.stopAll();
   });
 });

@@ -216,7 +216,8 @@ export class AuditSession {
     const { partition } = replica;
     const ours = replica.durableClock.copy();
     const isNear = (theirs: VersionVector): boolean =>
-      (isUrgent(replica) || !needsThoroughLook(ours, theirs)) &&
+      (isUrgent(replica) ||
+        ![ours, replica.durableClock].some((clock) => needsThoroughLook(clock, theirs))) &&
       rows.touchedBeyond(replica, theirs) !== undefined;
     const { ahead, live } = ABSENT_ROW;
     const parts = [{ partition, clock: ours, rows: [{ rowKey: NO_ROW, live, ahead }] }];

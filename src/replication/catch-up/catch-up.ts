@@ -12,6 +12,7 @@ import { aboveFloor, FullSync, isUnfilled, type PartitionReplica } from "../../r
 import { knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
+import type { LogReaders } from "../hints/log-readers.js";
 import { hasMissedHeartbeat } from "../missed-heartbeat.js";
 import type { ReplicationSettings } from "../replication-settings.js";
 import { CopyAttempts } from "./copy-attempts.js";
@@ -82,6 +83,11 @@ export class CatchUp {
     this.#intake = new CatchUpIntake(environment, settings.catchUpBytesPerSecond, (from, page) =>
       this.#takeArrived(from, page),
     );
+  }
+
+  /** The peers that catch up from the logs of this node. */
+  get logReaders(): LogReaders {
+    return this.#sender.readers;
   }
 
   get sessions(): Fill {

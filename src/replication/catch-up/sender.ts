@@ -1,12 +1,13 @@
 /**
  * The sending side of catch-up. It builds one page in a turn of the event loop, whichever peer asks, so that a live
- * request waits for one page at most. The request says which page is next; the sender keeps no state but who has asked,
+ * request waits for one page at most. The request says which page is next; the sender keeps no state but who has asked for what,
  * and the snapshots of copies. While clients use this node, it rests between two pages of copies, as long as `LiveLoad` says.
  */
 import { type CatchUpPage, type CatchUpRequest, FEATURES } from "../../codec/index.js";
 import { buildPage } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
+import { LogReaders } from "../hints/log-readers.js";
 import { ServedCopies } from "./served-copies.js";
 
 /** The most requests that wait. Peers repeat those that are dropped. */
@@ -37,6 +38,7 @@ export interface SenderHooks {
 }
 
 export class CatchUpSender {
+  readonly readers: LogReaders;
   readonly #environment: Environment;
   readonly #hooks: SenderHooks;
   readonly #pageBytes: number;
@@ -55,6 +57,7 @@ export class CatchUpSender {
   constructor(environment: Environment, hooks: SenderHooks, pageBytes: number) {
     this.#environment = environment;
     this.#hooks = hooks;
+    this.readers = new LogReaders(environment.clock);
     this.#pageBytes = pageBytes;
     this.#copies = new ServedCopies(environment, pageBytes);
   }
@@ -153,6 +156,9 @@ export class CatchUpSender {
       const page = { type: "catch-up-page", partition, session, hlc: hlc.last, body, ...notes } as const;
       const isTaken = links.answer(from, generation, page);
       if (!isTaken) this.#serveAgain(asked);
+      if (body.kind === "log" && !(body.isLast && isTaken))
+        this.readers.reading(partition, from, request.position, body.target);
+      else this.readers.done(partition, from);
       if (body.kind === "copy") this.#pageMs = clock.monotonicMs() - startedAtMs;
       return isTaken;
     };

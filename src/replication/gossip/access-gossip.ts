@@ -13,6 +13,7 @@ import { badRequest, failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import { StartWait } from "../operations/start-wait.js";
 import type { FeatureLevel } from "./feature-level.js";
+import { PacedQueue } from "./paced-queue.js";
 import { Spreading } from "./spreading.js";
 
 /** How often a peer is told that does not have the same list, as far as this node knows. */
@@ -60,6 +61,7 @@ export class AccessGossip {
   /** The same for the settings of buckets. Undefined once they are confirmed, or the time is over. */
   #settingsWaitUntilMs: number | undefined;
   readonly #startWait: StartWait;
+  readonly #changes: PacedQueue;
   #timer: Timer | undefined;
   #isClosed = false;
   /** The number of the batch that has the last change of the list. */
@@ -75,6 +77,7 @@ export class AccessGossip {
     this.#isRejoining = isRejoining;
     this.#environment = environment;
     this.#startWait = new StartWait(environment);
+    this.#changes = new PacedQueue(environment);
     this.#list = list;
     this.#featureLevel = featureLevel;
     if (list.hasUsers) this.#waitsUntilMs = environment.clock.monotonicMs() + OLD_USERS_WAIT_MS;
@@ -177,6 +180,7 @@ export class AccessGossip {
     this.#timer?.cancel();
     this.#isClosed = true;
     this.#startWait.close();
+    this.#changes.close();
     this.#spreading.close();
   }
 
@@ -200,14 +204,16 @@ export class AccessGossip {
       if (this.#isClosed) return done(SHUTTING_DOWN);
       if (this.list === undefined) return done(LIST_UNKNOWN);
       // A node with an empty disk may have taken the change before it heard that the upgrade is not finalized.
-      this.#featureLevel.askFor(FEATURES.access, (refusal) =>
-        refusal === undefined ? this.#change(change, deadlineMs, done) : done(refusal),
-      );
+      this.#featureLevel.askFor(FEATURES.access, (refusal) => {
+        if (refusal !== undefined) done(refusal);
+        else if (!this.#changes.add(() => this.#change(change, deadlineMs, done))) done(TOO_MANY);
+      });
     });
   }
 
   #change(change: AccessChange, deadlineMs: number, done: (outcome: AccessOutcome) => void): void {
     const { clock, hlc, liveness, self } = this.#environment;
+    if (this.#isClosed) return done(SHUTTING_DOWN);
     // The change gets its stamp only now, so it would win over all that was changed since its caller gave up.
     if (clock.monotonicMs() >= deadlineMs) return done(TOO_LATE);
     const drift = liveness.clockDrift();
@@ -308,6 +314,11 @@ const SHUTTING_DOWN = failure("NOT_READY", "this node is shutting down; nothing 
 const TOO_LATE = failure(
   "DEADLINE_PASSED",
   "the deadline passed before the change could be made; nothing was done",
+);
+
+const TOO_MANY = failure(
+  "OVERLOADED",
+  "too many changes of users or of the settings of buckets wait at this node; nothing was done, so send fewer at a time",
 );
 
 const LIST_UNKNOWN = failure(

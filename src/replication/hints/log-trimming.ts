@@ -15,6 +15,7 @@ import type { ReplicationSettings } from "../replication-settings.js";
 import { AgedClock } from "./aged-clock.js";
 import type { DownPeers } from "./down-peers.js";
 import { type LogAge, logAgesKey, sealLogAges } from "./log-ages.js";
+import type { LogReaders } from "./log-readers.js";
 
 const ROUND_MS = 5_000;
 /** A step ends, and the next waits a moment, after so many partitions, or after one of which more is due. */
@@ -33,6 +34,7 @@ export class LogTrimming {
   readonly #environment: Environment;
   readonly #peerClocks: PeerClocks;
   readonly #downPeers: Pick<DownPeers, "isLogKeptFor">;
+  readonly #readers: Pick<LogReaders, "readUpTo">;
   readonly #requestIdWindowMs: number;
   readonly #logWindowMs: number;
   /**
@@ -50,10 +52,12 @@ export class LogTrimming {
     peerClocks: PeerClocks,
     downPeers: Pick<DownPeers, "isLogKeptFor">,
     { logWindowMs = 0, requestIdWindowMs }: Windows,
+    readers: Pick<LogReaders, "readUpTo">,
   ) {
     this.#environment = environment;
     this.#peerClocks = peerClocks;
     this.#downPeers = downPeers;
+    this.#readers = readers;
     this.#requestIdWindowMs = requestIdWindowMs;
     this.#logWindowMs = Math.max(logWindowMs, requestIdWindowMs);
   }
@@ -113,10 +117,10 @@ export class LogTrimming {
     return isDone;
   }
 
-  /** The highest of the actor's dots up to one that no other replica lacks for whom the log is kept. */
+  /** The highest of the actor's dots up to one that no other replica lacks for whom the log is kept, or still has to read. */
   #heldByAll(replica: PartitionReplica, actor: Actor, counter: number): number {
     const { partition } = replica;
-    let held = Math.min(counter, replica.durableClock.get(actor));
+    let held = Math.min(counter, replica.durableClock.get(actor), this.#readers.readUpTo(partition, actor));
     for (const member of this.#environment.replicaPeers(partition).others)
       if (this.#downPeers.isLogKeptFor(member, partition))
         held = Math.min(held, this.#peerClocks.get(partition, member).get(actor));

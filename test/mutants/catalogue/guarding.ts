@@ -338,4 +338,28 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "log-trimmed-under-its-reader",
+    rule: "7",
+    why: "a peer that has acknowledged a write does not need its entry, even in the middle of a catch-up",
+    edits: [
+      {
+        file: "src/replication/hints/log-readers.ts",
+        find: "counter = Math.min(counter, position.get(actor));",
+        replace: "counter = Math.max(counter, position.get(actor));",
+      },
+    ],
+  },
+  {
+    name: "full-sync-is-outrun",
+    rule: "7",
+    why: "a full sync passes each row once, so it ends at any pace",
+    edits: [
+      {
+        file: "src/replication/catch-up/progress.ts",
+        find: "return Math.max(0, ROWS_A_WRITE * shown.countBeyond(target) - rowsReceived);",
+        replace: "return Math.min(0, Math.abs(ROWS_A_WRITE * shown.countBeyond(target) - rowsReceived));",
+      },
+    ],
+  },
 ];

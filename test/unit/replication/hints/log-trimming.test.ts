@@ -10,12 +10,20 @@ import { alike, ScriptedNode } from "../scripted-node.js";
 
 const WINDOW_MS = 300_000;
 
+const NO_READERS = { readUpTo: () => Number.POSITIVE_INFINITY };
+
 /** Member 1 wrote so often, and trims. */
 function trimmed(lab: Lab, writes: number): LabNode {
   const node = lab.node(1);
-  const trimming = new LogTrimming(node.environment, node.replicator.peerClocks, node.replicator.downPeers, {
-    requestIdWindowMs: WINDOW_MS,
-  });
+  const trimming = new LogTrimming(
+    node.environment,
+    node.replicator.peerClocks,
+    node.replicator.downPeers,
+    {
+      requestIdWindowMs: WINDOW_MS,
+    },
+    NO_READERS,
+  );
   trimming.start(new Map());
   for (let i = 0; i < writes; i++) {
     lab.begin(1, putOf(`k${i % 10}`, `${i}`), { consistency: { level: "ONE" } });
@@ -97,6 +105,7 @@ describe("trimming", () => {
       node.replicator.peerClocks,
       node.replicator.downPeers,
       { requestIdWindowMs: WINDOW_MS },
+      NO_READERS,
     );
     trimming.start(new Map());
     trimming.close();
@@ -111,7 +120,13 @@ describe("a log that is kept for longer than the node runs", () => {
   function lifeOf(lab: Lab, stored: ReadonlyMap<number, readonly LogAge[]>): LogTrimming {
     const { environment, replicator } = lab.node(1);
     const windows = { requestIdWindowMs: 10_000, logWindowMs: WINDOW_MS };
-    const trimming = new LogTrimming(environment, replicator.peerClocks, replicator.downPeers, windows);
+    const trimming = new LogTrimming(
+      environment,
+      replicator.peerClocks,
+      replicator.downPeers,
+      windows,
+      NO_READERS,
+    );
     trimming.start(stored);
     return trimming;
   }
@@ -163,9 +178,13 @@ describe("a round of trimming", () => {
         return { entries: 2, isDone: partition !== 0 || --left <= 0 };
       };
     const windows = { requestIdWindowMs: 1_000 };
-    new LogTrimming(node.environment, new PeerClocks(), { isLogKeptFor: () => true }, windows).start(
-      new Map(),
-    );
+    new LogTrimming(
+      node.environment,
+      new PeerClocks(),
+      { isLogKeptFor: () => true },
+      windows,
+      NO_READERS,
+    ).start(new Map());
     node.world.time.runUntil(() => steps.length > 0, 60_000);
     node.runFor(1_000);
     return { counts: node.counts, steps, turns: new Set(steps.map(({ atMs }) => atMs)).size };
