@@ -11,6 +11,8 @@ import type { LiveDot } from "../crdt/index.js";
 import { emptyCells, SKETCH_CELLS, Sketch } from "./sketch.js";
 import type { SketchItems } from "./sketch-items.js";
 
+const URGENT_AUDITS = 5;
+
 interface Scan {
   readonly made: Growing;
   /** The last row that the scan has added. */
@@ -52,8 +54,8 @@ class Growing {
 }
 
 export class PartitionSketch {
-  /** A scan has found other rows on the disk than were written. The audit resets this once it has nothing left to restore. */
-  hasLostRows = false;
+  /** If a scan has found other rows on the disk than were written, so many audits try to restore them however busy the partition is. */
+  urgentAudits = 0;
   readonly items: SketchItems;
   #current: Growing;
   #isReady: boolean;
@@ -132,7 +134,7 @@ export class PartitionSketch {
   endScan(): boolean {
     if (this.#scan === undefined) return false;
     const wasWrong = this.#isReady && !this.#scan.made.equals(this.#current);
-    this.hasLostRows ||= wasWrong;
+    if (wasWrong) this.urgentAudits = URGENT_AUDITS;
     this.#current = this.#scan.made;
     this.#scan = undefined;
     this.#isReady = true;

@@ -4,6 +4,7 @@
  * the index of expirations are written again.
  */
 
+import type { VersionVector } from "../causality/index.js";
 import type { RowKey } from "../codec/index.js";
 import type { LiveDot } from "../crdt/index.js";
 import { knob } from "../runtime/index.js";
@@ -14,10 +15,23 @@ import { rowBytes } from "./row-bytes.js";
 /** How many rows, and about how many bytes, are read at a time. That takes a few milliseconds, and live requests wait. */
 const PAGE_ROWS = 128;
 const PAGE_BYTES = 256 * 1024;
+/** A scrub that reads so many rows for each write takes at most twice as long as without writes. */
+const ROWS_A_WRITE = 2;
+
+/** How far a scrub has come. */
+interface Place {
+  readonly after: RowKey | undefined;
+  readonly rows: number;
+  /** That of the replica at the beginning. */
+  readonly clock: VersionVector;
+}
 
 interface ScrubHooks {
-  /** Calls back when the next page may be read. */
-  pause(next: () => void): void;
+  /**
+   * Calls back when the next page may be read.
+   * @param isOutrun whether so much is written that new keys might keep the scrub from ever reaching the last row
+   */
+  pause(next: () => void, isOutrun: boolean): void;
   /**
    * Called at the end. It is not called if the disk cannot be read, because the node ends then.
    * @param wasWrong whether the old sketch differed from what is on the disk
@@ -27,10 +41,10 @@ interface ScrubHooks {
 
 export function scrub(replica: PartitionReplica, hooks: ScrubHooks): void {
   replica.sketch.beginScan();
-  scanOn(replica, undefined, hooks);
+  scanOn(replica, { after: undefined, rows: 0, clock: replica.clock.copy() }, hooks);
 }
 
-function scanOn(replica: PartitionReplica, after: RowKey | undefined, hooks: ScrubHooks): void {
+function scanOn(replica: PartitionReplica, { after, clock, rows }: Place, hooks: ScrubHooks): void {
   const limit = replica.listing.limit(knob("scrub-page-rows", PAGE_ROWS), PAGE_BYTES);
   replica.rows.scan(after, limit, "pending", (error, rowKeys) => {
     if (error !== undefined) return;
@@ -38,9 +52,11 @@ function scanOn(replica: PartitionReplica, after: RowKey | undefined, hooks: Scr
     if (replica.copy.leftovers !== undefined) return hooks.done(false);
     const read: RowKey[] = [];
     if (!replica.sketch.addScanned(readPage(replica, rowKeys, read)))
-      return hooks.pause(() => scrub(replica, hooks));
+      return hooks.pause(() => scrub(replica, hooks), false);
     if (read.length === rowKeys.length && rowKeys.length < limit) return hooks.done(replica.sketch.endScan());
-    hooks.pause(() => scanOn(replica, read.at(-1), hooks));
+    const place = { after: read.at(-1), clock, rows: rows + read.length };
+    const isOutrun = place.rows < ROWS_A_WRITE * replica.clock.countBeyond(clock);
+    hooks.pause(() => scanOn(replica, place, hooks), isOutrun);
   });
 }
 

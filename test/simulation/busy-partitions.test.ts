@@ -255,3 +255,33 @@ it("a full sync ends, although more ascending keys are written in a round trip t
     cluster.stopAll();
   });
 });
+
+it("nobody is blamed for tombstones, although distant replicas tell a moving clock seldom", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 3, partitions: 4 });
+  const blamed = new Set<string>();
+  for (let key = 0; key < 400; key++) {
+    cluster.begin("eu-1", deleteOf(`k${key}`));
+    cluster.runFor(100);
+    const blockers = key < 40 ? [] : cluster.nodes.flatMap(({ api }) => api.status().purgeBlockers);
+    for (const { nodeId } of blockers) blamed.add(nodeId);
+  }
+  expect([...blamed]).toEqual([]);
+  cluster.stopAll();
+});
+
+it("the scrub after a crash ends, although ascending keys come faster than it usually reads", () => {
+  withKnobs({ "scrub-page-rows": 1 }, () => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu"], partitions: 1 });
+    const node = cluster.node("eu-1");
+    for (let key = 0; key < 1_500; key++) {
+      if (key === 300) {
+        cluster.kill(node);
+        cluster.start(node);
+      }
+      cluster.begin("eu-1", putOf(`k${10_000 + key}`, "v"));
+      cluster.runFor(10);
+    }
+    expect(cluster.counter("eu-1", "partitions_scrubbed")).toBeGreaterThan(0);
+    cluster.stopAll();
+  });
+});

@@ -1,5 +1,5 @@
 /**
- * The clients of runs in which no call may fail (`Maintenance`, `Outage`). They send requests of all kinds, and keep one watch open. At the end, the counters
+ * The clients of runs in which no call may fail (`Maintenance`, `Outage`, `Load`). They send requests of all kinds, and keep one watch open. At the end, the counters
  * must hold each increment once, and the watch must have shown the last value of each key.
  */
 import { VersionVector } from "../../src/causality/index.js";

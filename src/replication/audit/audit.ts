@@ -105,7 +105,7 @@ export class Audit {
     const before = this.#differences.get(peer) ?? new Map<number, ReadonlySet<bigint>>();
     const now = new Map<number, ReadonlySet<bigint>>();
     this.#differences.set(peer, now);
-    const lacking = auditable.filter(({ sketch }) => sketch.hasLostRows);
+    const lacking = auditable.filter(({ sketch }) => sketch.urgentAudits > 0);
     const isUrgent = (replica: PartitionReplica): boolean => isForced || lacking.includes(replica);
     const isDue = (replica: PartitionReplica): boolean =>
       isUrgent(replica) ||
@@ -139,7 +139,8 @@ export class Audit {
         for (const { partition } of auditable)
           leftOut.set(partition, busy.has(partition) ? (leftOut.get(partition) ?? 0) + 1 : 0);
         if (result.isComplete && result.repaired === 0)
-          for (const { partition, sketch } of lacking) sketch.hasLostRows = result.busy.includes(partition);
+          for (const { partition, sketch } of lacking)
+            sketch.urgentAudits = result.busy.includes(partition) ? sketch.urgentAudits - 1 : 0;
         // A repair asks again for what was being written, be it here or at the peer, and for differences that were only noted.
         done({ ...result, busy: [...new Set([...result.busy, ...busy, ...now.keys()])] });
       },

@@ -201,6 +201,7 @@ export class AuditSession {
     const walk = new AuditWalk(replica, this.#parts.rows, this.#parts.ask, {
       differing: (found, done) => this.#exchangeRows(group, found, new Set(), () => done()),
       done: (isComplete) => (isComplete ? this.#next() : this.#end(false)),
+      outrun: () => this.#leaveOut(replica.partition),
     });
     if (group.isSettled) walk.begin();
     else this.#ifNear(replica, () => walk.begin());
@@ -228,10 +229,14 @@ export class AuditSession {
       (reply) =>
         this.#answered(reply, ({ parts: [theirs] }) => {
           if (theirs?.clock !== undefined && isNear(theirs.clock)) return walk();
-          this.#busy = [...this.#busy, partition];
-          this.#next();
+          this.#leaveOut(partition);
         }),
     );
+  }
+
+  #leaveOut(partition: number): void {
+    this.#busy = [...this.#busy, partition];
+    this.#next();
   }
 
   #exchangeRows(

@@ -1,17 +1,22 @@
 /**
  * Compares a partition with the peer's in key order, page by page, when too many rows differ for the sketch to decode.
  */
+import type { VersionVector } from "../../causality/index.js";
 import type { AuditListEntry, RowKey } from "../../codec/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { AuditClient } from "./client.js";
 import { type AuditRows, type FoundRow, ROWS_BYTES_MAX } from "./rows.js";
 
 const OWN_ROWS = 1_000;
+/** A walk takes so many pages, however much is written meanwhile. */
+const PAGES_MIN = 100;
 
 interface WalkHooks {
   /** These rows differ, or one side lacks them; the walk goes on when it is called back. */
   differing(found: readonly FoundRow[], done: () => void): void;
   done(isComplete: boolean): void;
+  /** There were more writes than the walk has passed rows. It stops, because new keys may keep it from ever reaching the end. */
+  outrun(): void;
 }
 
 export class AuditWalk {
@@ -19,12 +24,16 @@ export class AuditWalk {
   readonly #rows: AuditRows;
   readonly #ask: AuditClient;
   readonly #hooks: WalkHooks;
+  readonly #firstClock: VersionVector;
+  /** What the peer has listed so far. */
+  readonly #listed = { pages: 0, rows: 0 };
 
   constructor(replica: PartitionReplica, rows: AuditRows, ask: AuditClient, hooks: WalkHooks) {
     this.#replica = replica;
     this.#rows = rows;
     this.#ask = ask;
     this.#hooks = hooks;
+    this.#firstClock = replica.clock.copy();
   }
 
   begin(): void {
@@ -32,7 +41,9 @@ export class AuditWalk {
   }
 
   #page(after: RowKey | undefined): void {
-    const { partition } = this.#replica;
+    const { clock, partition } = this.#replica;
+    const isOutrun = clock.countBeyond(this.#firstClock) > this.#listed.rows;
+    if (isOutrun && this.#listed.pages >= PAGES_MIN) return this.#hooks.outrun();
     this.#ask.request(
       "audit-list-reply",
       (id) => ({ type: "audit-list-request", id, partition, after }),
@@ -40,6 +51,8 @@ export class AuditWalk {
         const upTo = reply?.upTo;
         if (reply === undefined || (upTo !== undefined && after !== undefined && upTo <= after))
           return this.#hooks.done(false);
+        this.#listed.pages++;
+        this.#listed.rows += reply.entries.length;
         const theirs = new Map(reply.entries.map((entry: AuditListEntry) => [entry.rowKey, entry.version]));
         this.#compare(theirs, after, upTo, [], (found) =>
           this.#hooks.differing(found, () =>

@@ -53,8 +53,9 @@ interface Distance {
   readonly sinceMs: number;
 }
 
-/** Statements are told every few seconds. */
+/** Statements are told every few seconds. Another region may hear a clock that moves all the time only once in half a minute. */
 const BEHIND_MS = 10_000;
+const FAR_BEHIND_MS = 40_000;
 /** A step of one partition announces at most so many rows. */
 const ANNOUNCEMENTS_MAX = 100;
 /** While the batch that fills is this large, a step announces only one row, and none from twice that on. Rows may be large, and all partitions share the batch. */
@@ -147,8 +148,9 @@ export class Stability {
     }
     const nowMs = this.#environment.clock.monotonicMs();
     const known = this.#distances.get(key);
+    const isNear = this.#environment.replicaPeers(partition).local.includes(member);
     if (known !== undefined && !(clock.includes(known.ours) && durableClock.includes(known.theirs)))
-      return nowMs - known.sinceMs >= BEHIND_MS;
+      return nowMs - known.sinceMs >= (isNear ? BEHIND_MS : FAR_BEHIND_MS);
     this.#distances.set(key, { partition, member, ours: durableClock.copy(), theirs: clock, sinceMs: nowMs });
     return false;
   }

@@ -95,6 +95,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "turn-ends-with-the-copy": { file: "test/simulation/busy-partitions.test.ts" },
   "log-trimmed-under-its-reader": { file: "test/simulation/busy-partitions.test.ts" },
   "full-sync-is-outrun": { file: "test/simulation/busy-partitions.test.ts" },
+  "scrub-is-outrun": { file: "test/simulation/busy-partitions.test.ts" },
+  "distant-replica-is-blamed": { file: "test/simulation/busy-partitions.test.ts" },
   "closed-client-refuses-the-token": { file: "test/unit/client/subscriptions/consumer.test.ts" },
   "share-drains-for-ever": { file: "test/unit/client/subscriptions/consumer.test.ts" },
   "changes-from-before-the-scan": { file: "test/unit/client/calls/watch.test.ts" },

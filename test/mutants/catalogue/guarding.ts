@@ -309,8 +309,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replica/partition-sketch.ts",
-        find: "this.hasLostRows ||= wasWrong;",
-        replace: "this.hasLostRows ||= false;",
+        find: "if (wasWrong) this.urgentAudits = URGENT_AUDITS;",
+        replace: "if (wasWrong) this.urgentAudits = 0 * URGENT_AUDITS;",
       },
     ],
   },
@@ -359,6 +359,30 @@ export const GUARDING: readonly Mutant[] = [
         file: "src/replication/catch-up/progress.ts",
         find: "return Math.max(0, ROWS_A_WRITE * shown.countBeyond(target) - rowsReceived);",
         replace: "return Math.min(0, Math.abs(ROWS_A_WRITE * shown.countBeyond(target) - rowsReceived));",
+      },
+    ],
+  },
+  {
+    name: "scrub-is-outrun",
+    rule: "14",
+    why: "a scrub reaches the last row at any pace",
+    edits: [
+      {
+        file: "src/replication/audit/scrubber.ts",
+        find: "this.#waiting === undefined && !isOutrun ?",
+        replace: "this.#waiting === undefined && (isOutrun || true) ?",
+      },
+    ],
+  },
+  {
+    name: "distant-replica-is-blamed",
+    rule: "10",
+    why: "distant replicas tell their clocks as often as near ones",
+    edits: [
+      {
+        file: "src/replication/stability/stability.ts",
+        find: "(isNear ? BEHIND_MS : FAR_BEHIND_MS)",
+        replace: "(isNear ? BEHIND_MS : FAR_BEHIND_MS / 4)",
       },
     ],
   },

@@ -7,6 +7,8 @@ import { FAULTS } from "../outage-faults.js";
 import { oneOf } from "../steady-clients.js";
 import type { Scene } from "./duties.js";
 
+/** It is longer than the outages. */
+export const HINT_WINDOW_MS = 45_000;
 const MOVED_WITHIN_MS = 300_000;
 const HEALED_WITHIN_MS = 300_000;
 
@@ -63,15 +65,64 @@ function damage(scene: Scene, how: "flipBit" | "loseRecord"): void {
   cluster.waitUntil("the row is back", () => host.disk.peek(key)?.equals(record) === true, HEALED_WITHIN_MS);
 }
 
+/** Kills a replica, does something to its disk, and starts it again. */
+function harm({ cluster }: Scene, node: RunningNode, what: () => void): void {
+  cluster.kill(node, true);
+  what();
+  cluster.start(node);
+}
+
 export const EVENTS: Readonly<Record<string, Event>> = {
   nothing: () => undefined,
   ...Object.fromEntries(Object.entries(FAULTS).map(([name, fault]) => [name, outageOf(fault)])),
   "a lost row": (scene) => damage(scene, "loseRecord"),
   "a damaged row": (scene) => damage(scene, "flipBit"),
-  "a new node takes the place of another": (scene) => {
+  "a repaired store": (scene) => {
+    const [victim] = victimAndPeer(scene);
+    harm(scene, victim, () => victim.host.disk.loseTableNoticed());
+  },
+  "an old store": (scene) => {
+    const [victim] = victimAndPeer(scene);
+    const store = victim.host.disk.snapshot();
+    harm(scene, victim, () => undefined);
+    scene.cluster.runFor(10_000);
+    harm(scene, victim, () => victim.host.disk.rollback(store, "store"));
+  },
+  "an absence beyond the hint window": (scene) => {
+    const { cluster } = scene;
+    const [victim] = victimAndPeer(scene);
+    cluster.stop(victim);
+    cluster.runFor(HINT_WINDOW_MS + 10_000);
+    cluster.start(victim);
+  },
+  "lost messages": (scene) => {
+    const { cluster, nodes } = scene;
+    const [{ member }] = victimAndPeer(scene);
+    for (const other of nodes)
+      cluster.messageFaults.disturb(other.member.number, member.number, { drop: 0.1 }, 20_000);
+    cluster.runFor(20_000);
+  },
+  "a nearly full disk": (scene) => {
+    const [{ api }] = victimAndPeer(scene);
+    api.setDiskLow(true);
+    scene.cluster.runFor(15_000);
+    api.setDiskLow(false);
+  },
+  "an aborted move": (scene) => {
+    const { cluster, random } = scene;
     const [{ member }, peer] = victimAndPeer(scene);
     join(scene, peer, "new", member.region);
-    edit(scene, peer, { capacities: new Map([["new", 1]]), leaving: [member.nodeId] });
+    const capacities = new Map(Object.entries({ new: 1, [member.nodeId]: 0 }));
+    apply(cluster, peer.member.nodeId, { capacities });
+    cluster.runFor(random.between(0, 5_000));
+    change(cluster, peer.member.nodeId, { kind: "abort" });
+    waitForMoves(scene);
+  },
+  "a new node takes the place of another": (scene) => {
+    const [victim, peer] = victimAndPeer(scene);
+    join(scene, peer, "new", victim.member.region);
+    edit(scene, peer, { capacities: new Map([["new", 1]]), leaving: [victim.member.nodeId] });
+    scene.cluster.stop(victim);
   },
   "a dead node is replaced": (scene) => {
     const [victim, peer] = victimAndPeer(scene);

@@ -9,15 +9,16 @@ import { SeededRandom } from "../../../src/runtime/simulated/seeded-random.js";
 import { type RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
 import { checkFills } from "../../../src/simulator/invariants/bounds.js";
 import { FAULTS, REGIONS } from "../outage-faults.js";
-import { oneOf } from "../steady-clients.js";
+import { oneOf, SteadyClients } from "../steady-clients.js";
 import { RECOVERY, type Scene, UPKEEP } from "./duties.js";
-import { EVENTS } from "./events.js";
+import { EVENTS, HINT_WINDOW_MS } from "./events.js";
 import { Writer } from "./writer.js";
 
 const KIB = 1_024;
 /** The usual values of the limits that shrink. */
 const USUAL: DrawnKnobs = {
   "ahead-page-rows": 256,
+  announcements: 100,
   "audit-list-rows": 1_000,
   "audit-rows": 1_000,
   "backup-page-rows": 128,
@@ -27,6 +28,7 @@ const USUAL: DrawnKnobs = {
   "catch-up-page-rows": 256,
   "catch-up-replaced-bytes": 1_024 * KIB,
   "changes-page-entries": 512,
+  "clear-page-rows": 1_000,
   "copy-page-entries": 256,
   "early-delta-bytes": 8_192 * KIB,
   "journal-entries": 64 * KIB,
@@ -45,11 +47,14 @@ const DONE_WITHIN_MS = 180_000;
 /** More than a write takes on a line between regions, and than the nodes send there in a second without any. */
 const WRITE_BYTES = 300;
 const IDLE_BYTES = 20_000;
+/** That of the SDK. */
+const TIMEOUT_MS = 5_000;
 const LOOK_MS = 500;
 const SETTINGS = {
   catchUpBytesPerSecond: (65_536 * KIB) / FACTOR,
   catchUpPageBytes: CATCH_UP_PAGE_BYTES / FACTOR,
   fallbackBytesMax: (65_536 * KIB) / FACTOR,
+  maxHintWindowMs: HINT_WINDOW_MS,
   requestIdWindowMs: 20_000,
 };
 /** None of these may rise once the cluster has recovered. */
@@ -73,13 +78,20 @@ class Load implements Scene {
     const random = new SeededRandom(seed);
     const events = Object.keys(EVENTS);
     this.#events = [events[seed % events.length] as string];
-    if (random.chance(0.5)) this.#events.push(oneOf(random, Object.keys(FAULTS)));
+    // Two lost disks could take an acknowledged write along.
+    if (random.chance(0.5))
+      this.#events.push(
+        oneOf(
+          random,
+          Object.keys(FAULTS).filter((fault) => fault !== "lost disk"),
+        ),
+      );
     this.random = random;
     const regions = REGIONS.slice(
       0,
-      this.#events.some((event) => event.startsWith("region")) ? 2 : oneOf(random, [1, 1, 2]),
+      this.#events.some((event) => event.startsWith("region")) ? 2 : oneOf(random, [1, 1, 1, 2, 2, 3]),
     );
-    const [nodesPerRegion, partitions] = [3 + random.below(2), oneOf(random, [1, 1, 2, 4])];
+    const [nodesPerRegion, partitions] = [3 + random.below(2), oneOf(random, [1, 1, 2, 4, 16])];
     this.cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions, settings: SETTINGS });
     this.#perSecond = oneOf(random, [30, 60, 120]);
     this.writer = new Writer(this.cluster, random.split("writer"), this.#perSecond, () =>
@@ -108,10 +120,13 @@ class Load implements Scene {
       }
       this.#fulfil(RECOVERY);
       const before = ALARMS.map((name) => cluster.total(name));
-      this.#fulfil(UPKEEP);
+      this.#serveDuring(() => this.#fulfil(UPKEEP));
       const alarm = ALARMS.find((name, at) => cluster.total(name) !== before[at]);
       if (alarm !== undefined) throw new Error(`${alarm} has risen`);
       this.writer.stop();
+      cluster.runFor(5_000);
+      this.#fulfil({ agree: () => () => cluster.difference() });
+      this.writer.check();
     } catch (cause) {
       throw new Error(`${this.#story.join("; ")}: ${(cause as Error).message}`, { cause });
     }
@@ -137,6 +152,29 @@ class Load implements Scene {
       cluster.world.network.setLatency(peer.number, member.number, { baseMs, jitterMs: 5 });
       this.#story.push(`${peer.nodeId} reaches ${member.nodeId} in ${baseMs} ms`);
     }
+  }
+
+  /** No call may fail meanwhile: neither one of the writer, nor one of clients that send requests of all kinds and levels. */
+  #serveDuring(work: () => void): void {
+    const { cluster, nodes, random, writer } = this;
+    const failures: string[] = [];
+    const fail = (what: string): void => void failures.push(what);
+    const clients = new SteadyClients({
+      cluster,
+      random: random.split("clients"),
+      timeoutMs: TIMEOUT_MS,
+      isImpatient: true,
+      hasBulk: false,
+      levels: ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"],
+      nodesFor: () => nodes,
+      isSentAway: () => false,
+      fail,
+    });
+    writer.onFailure = fail;
+    clients.begin();
+    work();
+    clients.end();
+    if (failures.length > 0) throw new Error(`${failures.length} calls have failed, first: ${failures[0]}`);
   }
 
   #fulfil(duties: typeof UPKEEP): void {

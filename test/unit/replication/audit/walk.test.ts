@@ -37,6 +37,7 @@ function walk(lab: Lab): RowKey[] {
     done: (outcome) => {
       isComplete = outcome;
     },
+    outrun: () => undefined,
   }).begin();
   lab.runFor(1_000);
   expect(isComplete).toBe(true);
@@ -77,13 +78,14 @@ describe("a walk", () => {
     node.write(0, keys);
     const replica = node.replica();
     const rows = new AuditRows(environment, { repair: () => false }, new DamageVotes(environment));
-    const [pages, ends]: [RowKey[][], boolean[]] = [[], []];
+    const [pages, ends]: [RowKey[][], (boolean | "outrun")[]] = [[], []];
     new AuditWalk(replica, rows, new AuditClient(environment, 2), {
       differing: (found, done) => {
         pages.push(found.map(({ rowKey }) => rowKey));
         done();
       },
       done: (isComplete) => ends.push(isComplete),
+      outrun: () => ends.push("outrun"),
     }).begin();
     /** The peer lists the rows that it has as we do, and those that it has otherwise. */
     const answer = (equal: readonly string[], other: readonly string[], upTo?: string): void => {
@@ -104,6 +106,18 @@ describe("a walk", () => {
     };
     return { answer, ends, node, pages };
   }
+
+  it.each([
+    [0, []],
+    [2, ["outrun"]],
+  ])("of many pages with one row each, and %i writes for each, ends with %j", (writes, expected) => {
+    const { answer, ends, node } = walking(["a"]);
+    for (let page = 100; page < 250; page++) {
+      node.write(0, ["y", "z"].slice(0, writes));
+      answer([], [`k${page}`], `k${page}`);
+    }
+    expect(ends).toEqual(expected);
+  });
 
   it("finds the rows that differ or that one side lacks, in the stretch of each page, but not our damaged ones", () => {
     const { answer, ends, node, pages } = walking(["a", "b", "d", "e", "f", "g"]);
