@@ -135,8 +135,8 @@ export const EVENTS: Readonly<Record<string, Event>> = {
   },
   "a new region": (scene) => {
     const [, peer] = victimAndPeer(scene);
-    const nodeIds = ["ap-1", "ap-2"];
-    for (const nodeId of nodeIds) join(scene, peer, nodeId, "ap");
+    const nodeIds = ["sa-1", "sa-2"];
+    for (const nodeId of nodeIds) join(scene, peer, nodeId, "sa");
     edit(scene, peer, { capacities: new Map(nodeIds.map((nodeId) => [nodeId, 1])) });
   },
   "fewer copies, and more again": (scene) => {

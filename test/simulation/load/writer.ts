@@ -134,7 +134,7 @@ export class Writer {
     this.#counts.set(habit, count + 1);
     const operation = HABITS[habit](count);
     const options: Partial<OperationOptions> = {
-      requestId: (++this.#sent).toString(16).padStart(32, "0"),
+      requestId: `f${(++this.#sent).toString(16).padStart(31, "0")}`,
       isSloppy: operation.kind === "put" && this.#random.chance(0.2),
     };
     const key = "address" in operation ? operation.address.key.toString() : "";
