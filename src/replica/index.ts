@@ -22,6 +22,7 @@ export {
 export { rowExpiryMs } from "./expirations.js";
 export { fetchedKey, openFetched } from "./fetched-clock.js";
 export { forgottenKey, openForgotten } from "./forgotten-actors.js";
+export { areMostlyFresh } from "./fresh-rows.js";
 export { FullSync } from "./full-sync.js";
 export { DotJournal, type JournalRecord, type StoredJournal } from "./log/dot-journal.js";
 export type { StoredLog } from "./log/dot-log.js";

@@ -9,29 +9,20 @@ import type { RowKey } from "../codec/index.js";
 import type { LiveDot } from "../crdt/index.js";
 import { knob } from "../runtime/index.js";
 import { rowExpiryMs } from "./expirations.js";
+import { areMostlyFresh } from "./fresh-rows.js";
 import type { PartitionReplica } from "./partition-replica.js";
 import { rowBytes } from "./row-bytes.js";
 
 /** How many rows, and about how many bytes, are read at a time. That takes a few milliseconds, and live requests wait. */
 const PAGE_ROWS = 128;
 const PAGE_BYTES = 256 * 1024;
-/** A scrub that reads so many rows for each write takes at most twice as long as without writes. */
-const ROWS_A_WRITE = 2;
-
-/** How far a scrub has come. */
-interface Place {
-  readonly after: RowKey | undefined;
-  readonly rows: number;
-  /** That of the replica at the beginning. */
-  readonly clock: VersionVector;
-}
 
 interface ScrubHooks {
   /**
    * Calls back when the next page may be read.
-   * @param isOutrun whether so much is written that new keys might keep the scrub from ever reaching the last row
+   * @param isChasing whether the scrub has to be faster than a writer to reach the last row (`areMostlyFresh`)
    */
-  pause(next: () => void, isOutrun: boolean): void;
+  pause(next: () => void, isChasing: boolean): void;
   /**
    * Called at the end. It is not called if the disk cannot be read, because the node ends then.
    * @param wasWrong whether the old sketch differed from what is on the disk
@@ -41,39 +32,42 @@ interface ScrubHooks {
 
 export function scrub(replica: PartitionReplica, hooks: ScrubHooks): void {
   replica.sketch.beginScan();
-  scanOn(replica, { after: undefined, rows: 0, clock: replica.clock.copy() }, hooks);
+  scanOn(replica, replica.clock.copy(), undefined, hooks);
 }
 
-function scanOn(replica: PartitionReplica, { after, clock, rows }: Place, hooks: ScrubHooks): void {
+function scanOn(
+  replica: PartitionReplica,
+  begin: VersionVector,
+  after: RowKey | undefined,
+  hooks: ScrubHooks,
+): void {
   const limit = replica.listing.limit(knob("scrub-page-rows", PAGE_ROWS), PAGE_BYTES);
   replica.rows.scan(after, limit, "pending", (error, rowKeys) => {
     if (error !== undefined) return;
     // The next copy checks the leftovers, and adds those that stay to the sketch.
     if (replica.copy.leftovers !== undefined) return hooks.done(false);
-    const read: RowKey[] = [];
+    const read: (readonly LiveDot[])[] = [];
     if (!replica.sketch.addScanned(readPage(replica, rowKeys, read)))
       return hooks.pause(() => scrub(replica, hooks), false);
     if (read.length === rowKeys.length && rowKeys.length < limit) return hooks.done(replica.sketch.endScan());
-    const place = { after: read.at(-1), clock, rows: rows + read.length };
-    const isOutrun = place.rows < ROWS_A_WRITE * replica.clock.countBeyond(clock);
-    hooks.pause(() => scanOn(replica, place, hooks), isOutrun);
+    hooks.pause(() => scanOn(replica, begin, rowKeys[read.length - 1], hooks), areMostlyFresh(read, begin));
   });
 }
 
 /**
  * Reads rows one by one, because a damaged record is stored as damaged before the next one is read.
- * @param read gets the keys of the rows that were read before the page was full
+ * @param read gets the dots of the rows that were read before the page was full
  */
 function* readPage(
   replica: PartitionReplica,
   rowKeys: readonly RowKey[],
-  read: RowKey[],
+  read: (readonly LiveDot[])[],
 ): Iterable<readonly [RowKey, readonly LiveDot[]]> {
   let bytes = 0;
   for (const rowKey of rowKeys) {
     if (bytes >= PAGE_BYTES) break;
     const { live } = replica.rows.readStored(rowKey);
-    read.push(rowKey);
+    read.push(live);
     bytes += rowBytes({ live });
     replica.rows.expirations.ensure(rowKey, rowExpiryMs(rowKey, live));
     yield [rowKey, live];

@@ -36,9 +36,9 @@ export class Tombstones {
    */
   purge(isStable: (dot: Dot) => boolean, done: (purged: number, left: number) => void): void {
     this.#rows.mayHaveTombstones = false;
-    let [purged, left, purgedDurably] = [0, 0, 0];
+    let [purged, left] = [0, 0];
     const limit = knob("tombstone-page-rows", PAGE_ROWS);
-    const purgeOn = (afterRow: RowKey | undefined): void => {
+    const purgeOn = (afterRow: RowKey | undefined, pages: number): void => {
       const range = tombstoneRange(this.#partition, afterRow);
       this.#commit.scanKeys(range, limit, "pending", (error, keys) => {
         if (this.#rows.isFrozen) {
@@ -51,13 +51,15 @@ export class Tombstones {
           else left++;
         const last = rowKeys.at(-1);
         this.#rows.mayHaveTombstones ||= left > 0 || error !== undefined;
-        if (error !== undefined || keys.length < limit || last === undefined) return done(purged, left);
-        if (purged - purgedDurably < limit * PAGES_PENDING_MAX) return purgeOn(last);
-        purgedDurably = purged;
-        this.#commit.whenDurable(() => purgeOn(last));
+        if (error !== undefined || keys.length < limit || last === undefined) {
+          // The purge of the next partition begins at once, and the pages of all must not add up.
+          if (pages === 1 || error !== undefined) done(purged, left);
+          else this.#commit.whenDurable(() => done(purged, left));
+        } else if (pages < PAGES_PENDING_MAX) purgeOn(last, pages + 1);
+        else this.#commit.whenDurable(() => purgeOn(last, 1));
       });
     };
-    purgeOn(undefined);
+    purgeOn(undefined, 1);
   }
 
   #purgeRow(rowKey: RowKey, isStable: (dot: Dot) => boolean): boolean {

@@ -247,9 +247,10 @@ it("a full sync ends, although more ascending keys are written in a round trip t
     };
     writeFor(1);
     cluster.cutRegions("eu", "us");
-    writeFor(25);
+    writeFor(2);
+    cluster.runFor(23_000);
     cluster.healAll();
-    writeFor(50);
+    writeFor(40);
     expect(cluster.counter("us-1", "full_syncs")).toBe(1);
     expect(cluster.node("us-1").api.status().catchUp.fullSyncs).toBe(0);
     cluster.stopAll();

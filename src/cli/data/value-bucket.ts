@@ -59,7 +59,7 @@ export function openBucket(
       get: (key) => multi.get(key),
       getMany: (keys) => multi.getMany(keys),
       putMany: (entries, lifetime) => multi.putMany(entries, lifetime),
-      scan: (onUnreadable) => readable(multi.scan(ALL), multi.keys(LAST), onUnreadable),
+      scan: (onUnreadable) => readable((range) => multi.scan(range), multi.keys(FROM_THE_END), onUnreadable),
       put: (key, value, options) => multi.put(key, value, options),
       delete: (key, options) => multi.delete(key, options),
     };
@@ -73,7 +73,7 @@ export function openBucket(
       ),
     putMany: (entries, lifetime) => register.putMany(entries, lifetime),
     scan: async function* (onUnreadable) {
-      const rows = readable(register.scan(ALL), register.keys(LAST), onUnreadable);
+      const rows = readable((range) => register.scan(range), register.keys(FROM_THE_END), onUnreadable);
       for await (const { key, value } of rows) yield { key, values: [value] };
     },
     put: (key, value, options) => register.put(key, value, options),
@@ -87,20 +87,28 @@ function readOf({ found, value, context, expiresAt, hlc }: RegisterRead<unknown>
 
 /** The most that the server gives at once. */
 const ALL = { pageSize: 1_000, keys: "bytes" } as const;
-const LAST = { reverse: true, limit: 1, keys: "bytes" } as const;
+const FROM_THE_END = { ...ALL, reverse: true } as const;
 
-/** @param lastKey ends the scan. Otherwise it would follow a writer of ascending keys for as long as that one is faster. */
-async function* readable<Row extends MayBeUndecoded & { readonly key: Uint8Array }>(
-  rows: AsyncIterable<Row>,
-  lastKey: AsyncIterable<Uint8Array>,
+async function* readable<Row extends MayBeUndecoded>(
+  scan: (options: typeof ALL & { readonly end: Uint8Array }) => AsyncIterable<Row>,
+  keysFromTheEnd: AsyncIterable<Uint8Array>,
   onUnreadable: (error: AtollError) => void,
 ): AsyncGenerator<Row> {
-  let last: Uint8Array | undefined;
-  for await (const key of lastKey) last = key;
+  // Without an end, the scan would follow a writer of ascending keys for as long as that one is faster.
+  const last = await firstOf(keysFromTheEnd);
   if (last === undefined) return;
-  for await (const row of rows) {
-    if (Buffer.compare(row.key, last) > 0) return;
+  for await (const row of scan({ ...ALL, end: endBehind(last) }))
     if (row.undecoded === undefined) yield row;
     else onUnreadable(row.undecoded.error);
-  }
+}
+
+/** The first key after all that begin with this one; empty if there is none. It is no longer, so a node takes it as a bound. */
+function endBehind(key: Uint8Array): Uint8Array {
+  const at = key.findLastIndex((byte) => byte < 0xff);
+  return Uint8Array.from(key.subarray(0, at + 1), (byte, place) => (place === at ? byte + 1 : byte));
+}
+
+async function firstOf<Item>(items: AsyncIterable<Item>): Promise<Item | undefined> {
+  for await (const item of items) return item;
+  return undefined;
 }

@@ -8,18 +8,20 @@
  */
 
 import type { Context, VersionVector } from "../../causality/index.js";
-import type { AuditPart, AuditRowsReply, RowSnapshot } from "../../codec/index.js";
+import type { AuditPart, AuditRowsReply, RowKey, RowSnapshot } from "../../codec/index.js";
 import { ABSENT_ROW } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 import { pauseAfterLookMs } from "../operations/thorough-looks.js";
 import type { AuditClient } from "./client.js";
-import { type AuditRows, type FoundRow, ROWS_BYTES_MAX, sentBytes } from "./rows.js";
+import { type AuditRows, type FoundRow, NO_ROW, ROWS_BYTES_MAX, sentBytes } from "./rows.js";
 
 const ROWS_MAX = 1_000;
 /** The peer may take so many times as long as this node to search the same partitions. */
 const SEARCH_SLOWNESS = 4;
+/** The rations of looks are renewed after this time. */
+const AGAIN_MS = 1_000;
 const NOTHING_AHEAD: Context = ABSENT_ROW.ahead;
 
 /** The replicas whose rows are exchanged. */
@@ -42,6 +44,8 @@ interface ExchangeResult {
   readonly isComplete: boolean;
   /** No write was in progress, so the rows that did not differ are equal. */
   readonly isSettled: boolean;
+  /** So many writes are under way that one side cannot tell which rows these have touched. Some rows were not compared. */
+  readonly isTooFar: boolean;
   /** Rows that did differ. */
   readonly differing: number;
   /** One of them differed although no write to it was under way. */
@@ -100,6 +104,7 @@ export class AuditExchange {
       (reply) => {
         if (reply === undefined) return this.#end(false);
         environment.hlc.observe(reply.hlc);
+        if (!reply.isMoved && this.#isTooFar(reply)) return this.#askAgain(taken);
         if (!reply.isMoved) return this.#makeGood(reply, taken, clocksSent);
         if (!this.#isSettled) return this.#end(false);
         this.#isSettled = false;
@@ -125,11 +130,10 @@ export class AuditExchange {
   /** Settled: our rows. Else which rows we ask for, and our clocks, for it is only we who act. */
   #partsOf(taken: readonly FoundRow[]): AuditPart[] {
     const byReplica = new Map<PartitionReplica, RowSnapshot[]>();
-    if (!this.#isSettled) for (const replica of this.#group.replicas) byReplica.set(replica, []);
+    if (!this.#isSettled)
+      for (const replica of this.#group.replicas) byReplica.set(replica, [askedFor(NO_ROW)]);
     for (const found of taken) {
-      const row = this.#isSettled
-        ? this.#parts.rows.snapshot(found)
-        : { rowKey: found.rowKey, live: [], ahead: NOTHING_AHEAD };
+      const row = this.#isSettled ? this.#parts.rows.snapshot(found) : askedFor(found.rowKey);
       const rows = byReplica.get(found.replica) ?? [];
       byReplica.set(found.replica, rows);
       if (row !== undefined) rows.push(row);
@@ -141,11 +145,28 @@ export class AuditExchange {
     }));
   }
 
+  #isTooFar(reply: AuditRowsReply): boolean {
+    if (this.#isSettled || isFull(reply)) return false;
+    return this.#group.replicas.some((replica) => {
+      const clock = reply.parts.find(({ partition }) => partition === replica.partition)?.clock;
+      return clock === undefined || this.#parts.rows.touchedBeyond(replica, clock) === undefined;
+    });
+  }
+
+  /** Our clock may have aged while the peer searched, or a ration of looks may be used up. The peer remembers its search for some seconds. */
+  #askAgain(taken: readonly FoundRow[]): void {
+    if (this.#isAskedAgain) return this.#end(true);
+    this.#isAskedAgain = true;
+    this.#queue.unshift(...taken);
+    this.#parts.environment.timers.after(AGAIN_MS, () => this.#next());
+  }
+
   #makeGood(
     reply: AuditRowsReply,
     asked: readonly FoundRow[],
     clocksSent: ReadonlyMap<number, VersionVector>,
   ): void {
+    this.#isAskedAgain = false;
     const unanswered = crowdedOut(asked, reply);
     this.#queue.unshift(...unanswered);
     const { environment, peer, rows } = this.#parts;
@@ -172,21 +193,16 @@ export class AuditExchange {
         rows.repair(replica, { peer, clock, row }, oneDone);
       }
     }
-    if (this.#wanted.size < wantedBefore) this.#isAskedAgain = false;
-    else if (unanswered.length === 0) this.#noneFound();
+    // The wanted rows are not there any more, or writes to them are under way.
+    if (this.#wanted.size === wantedBefore && unanswered.length === 0) this.#wanted.clear();
     oneDone(false);
-  }
-
-  /** The wanted rows are not there any more, or our clock has aged while the peer searched. It remembers its search, so we ask once more. */
-  #noneFound(): void {
-    if (this.#isSettled || this.#isAskedAgain) this.#wanted.clear();
-    this.#isAskedAgain = true;
   }
 
   #end(isComplete: boolean): void {
     this.#done({
       isComplete,
       isSettled: this.#isSettled,
+      isTooFar: this.#isAskedAgain,
       differing: this.#differing,
       isUnexplained: this.#isUnexplained,
       repaired: this.#repaired,
@@ -194,11 +210,18 @@ export class AuditExchange {
   }
 }
 
+function askedFor(rowKey: RowKey): RowSnapshot {
+  return { rowKey, live: [], ahead: NOTHING_AHEAD };
+}
+
+function isFull({ parts }: AuditRowsReply): boolean {
+  return parts.flatMap((part) => part.rows).reduce((sum, row) => sum + sentBytes(row), 0) >= ROWS_BYTES_MAX;
+}
+
 /** The rows that were asked for, and for which the reply had no room. They are always fewer than were asked for, so the exchange ends. */
-function crowdedOut(asked: readonly FoundRow[], { parts }: AuditRowsReply): FoundRow[] {
-  const rows = parts.flatMap((part) => part.rows);
-  if (rows.reduce((sum, row) => sum + sentBytes(row), 0) < ROWS_BYTES_MAX) return [];
-  const answered = new Set(rows.map(({ rowKey }) => rowKey));
+function crowdedOut(asked: readonly FoundRow[], reply: AuditRowsReply): FoundRow[] {
+  if (!isFull(reply)) return [];
+  const answered = new Set(reply.parts.flatMap((part) => part.rows.map(({ rowKey }) => rowKey)));
   const left = asked.filter(({ rowKey }) => !answered.has(rowKey));
   return left.length < asked.length ? left : [];
 }

@@ -4,7 +4,8 @@
  */
 
 import { actorIncarnation, actorMember, Context, type VersionVector } from "../../causality/index.js";
-import { clocksDigest, type RowKey, type RowSnapshot } from "../../codec/index.js";
+import { clocksDigest, encodeRowKey, type RowKey, type RowSnapshot } from "../../codec/index.js";
+import { DataType } from "../../crdt/index.js";
 import { type PartitionReplica, rowBytes, touchedBeyond } from "../../replica/index.js";
 import { knob } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
@@ -15,6 +16,12 @@ import type { RowRepair } from "../repair/row-repair.js";
 const SCAN_ROWS = 1_000;
 /** Bytes of rows that are read in one turn, or sent in one message, but for one row that is larger by itself. */
 export const ROWS_BYTES_MAX = 256 * 1024;
+
+/**
+ * It exists nowhere, because no key is empty, so no write has touched it. A peer leaves it out of an answer only if it cannot tell which rows the
+ * writes under way have touched.
+ */
+export const NO_ROW = encodeRowKey(DataType.register, "", Buffer.alloc(0));
 
 export interface FoundRow {
   readonly replica: PartitionReplica;

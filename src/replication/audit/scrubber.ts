@@ -8,7 +8,7 @@ import type { Timer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 
 const PAUSE_MS = 20;
-/** Pause while an operator waits for the scrub, or while writes outrun it. */
+/** Pause while an operator waits for the scrub, or while it chases a writer of new keys. */
 const PAUSE_HURRIED_MS = 1;
 
 export class Scrubber {
@@ -77,8 +77,8 @@ export class Scrubber {
   #begin(replica: PartitionReplica): void {
     this.#running = replica.partition;
     scrub(replica, {
-      pause: (next, isOutrun) => {
-        const pauseMs = this.#waiting === undefined && !isOutrun ? PAUSE_MS : PAUSE_HURRIED_MS;
+      pause: (next, isChasing) => {
+        const pauseMs = this.#waiting === undefined && !isChasing ? PAUSE_MS : PAUSE_HURRIED_MS;
         this.#environment.timers.after(pauseMs, next);
       },
       done: (wasWrong) => this.#done(replica, wasWrong),

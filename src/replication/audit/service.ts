@@ -28,7 +28,7 @@ import {
 import { knob } from "../../runtime/index.js";
 import type { CatchUp } from "../catch-up/catch-up.js";
 import type { Environment } from "../environment.js";
-import { type AuditRows, clockDigest, type FoundRow, ROWS_BYTES_MAX, sentBytes } from "./rows.js";
+import { type AuditRows, clockDigest, type FoundRow, NO_ROW, ROWS_BYTES_MAX, sentBytes } from "./rows.js";
 
 /** Cells that the first answer brings: enough for one row, mostly for ten. */
 export const FIRST_CELLS = 16;
@@ -179,10 +179,14 @@ export class AuditService {
       const replica = this.#replica(asker, part.partition);
       return replica === undefined ? [] : part.rows.map((row) => ({ replica, rowKey: row.rowKey, row }));
     });
+    // Whoever asks for that row alone wants to know whether a walk would be cheap. A thorough look is not.
+    const isProbe = request.wanted.length === 0 && asked.every(({ rowKey }) => rowKey === NO_ROW);
+    const isUnderWay = (row: FoundRow, clock: VersionVector): boolean =>
+      isProbe ? mayHaveTouched(row.replica, row.rowKey, clock) : this.#rows.isUnderWay(row, clock);
     for (const each of isMoved ? [] : [...asked, ...found]) {
       const askerClock = askerClocks.get(each.replica.partition);
       // A write is under way to the asker.
-      if (askerClock !== undefined && this.#rows.isUnderWay(each, askerClock)) continue;
+      if (askerClock !== undefined && isUnderWay(each, askerClock)) continue;
       // The page may have the last whole copy of the asker's row. Without our row, the asker gives nothing up, and asks again.
       if (isHealing && this.#catchUp.isBringing(asker.member, each.replica.partition, each.rowKey)) continue;
       if (answer.isFull) continue;

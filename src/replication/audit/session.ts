@@ -7,28 +7,21 @@
  *
  * Nothing relies on the sketches being exact: rows are compared before they are repaired.
  */
-import type { VersionVector } from "../../causality/index.js";
-import {
-  type AuditReply,
-  type AuditReplyMessage,
-  CELL_WORDS,
-  type CodedCells,
-  encodeRowKey,
-} from "../../codec/index.js";
-import { ABSENT_ROW, DataType } from "../../crdt/index.js";
+import { type AuditReply, type AuditReplyMessage, CELL_WORDS, type CodedCells } from "../../codec/index.js";
+import { ABSENT_ROW } from "../../crdt/index.js";
 import {
   decodeDifference,
   emptyCells,
   keyHashOf,
-  needsThoroughLook,
   type PartitionReplica,
   rowVersionOf,
   SKETCH_CELLS,
+  touchedBeyond,
 } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
 import type { AuditClient } from "./client.js";
 import { AuditExchange, type ComparedReplicas } from "./exchange.js";
-import { type AuditRows, clockDigest } from "./rows.js";
+import { type AuditRows, clockDigest, NO_ROW } from "./rows.js";
 import { cellsOf, FIRST_CELLS } from "./service.js";
 import { AuditWalk } from "./walk.js";
 
@@ -76,8 +69,6 @@ interface AuditGroup extends ComparedReplicas {
 }
 
 const NO_CELLS = emptyCells(0);
-/** It exists nowhere, because no key is empty. */
-const NO_ROW = encodeRowKey(DataType.register, "", Buffer.alloc(0));
 
 export class AuditSession {
   readonly #parts: SessionParts;
@@ -201,41 +192,37 @@ export class AuditSession {
     const walk = new AuditWalk(replica, this.#parts.rows, this.#parts.ask, {
       differing: (found, done) => this.#exchangeRows(group, found, new Set(), () => done()),
       done: (isComplete) => (isComplete ? this.#next() : this.#end(false)),
-      outrun: () => this.#leaveOut(replica.partition),
+      outrun: () => this.#leaveOut([replica]),
     });
-    if (group.isSettled) walk.begin();
+    if (group.isSettled || this.#parts.isUrgent(replica)) walk.begin();
     else this.#ifNear(replica, () => walk.begin());
   }
 
   /**
-   * Rows that a write under way may have touched are left alone. Where one side lacks too many writes, that may be any row, and
+   * Rows that a write under way may have touched are left alone. Where one side lacks hundreds of writes, that may be any row, and
    * a walk would read them all for nothing. A row that nobody can have touched tells: the peer leaves it out if we lack so many, and
    * sends its clock along with it if not.
    */
   #ifNear(replica: PartitionReplica, walk: () => void): void {
-    const { ask, environment, isUrgent, rows } = this.#parts;
-    const { partition } = replica;
-    const ours = replica.durableClock.copy();
-    const isNear = (theirs: VersionVector): boolean =>
-      (isUrgent(replica) ||
-        ![ours, replica.durableClock].some((clock) => needsThoroughLook(clock, theirs))) &&
-      rows.touchedBeyond(replica, theirs) !== undefined;
+    const { ask, environment } = this.#parts;
+    const { durableClock, partition } = replica;
     const { ahead, live } = ABSENT_ROW;
-    const parts = [{ partition, clock: ours, rows: [{ rowKey: NO_ROW, live, ahead }] }];
+    const parts = [{ partition, clock: durableClock.copy(), rows: [{ rowKey: NO_ROW, live, ahead }] }];
     const { last: hlc } = environment.hlc;
     ask.request(
       "audit-rows-reply",
       (id) => ({ type: "audit-rows-request", id, hlc, clocks: undefined, parts, wanted: [], among: [] }),
       (reply) =>
         this.#answered(reply, ({ parts: [theirs] }) => {
-          if (theirs?.clock !== undefined && isNear(theirs.clock)) return walk();
-          this.#leaveOut(partition);
+          const isNear = theirs?.clock !== undefined && touchedBeyond(replica, theirs.clock) !== undefined;
+          if (isNear) walk();
+          else this.#leaveOut([replica]);
         }),
     );
   }
 
-  #leaveOut(partition: number): void {
-    this.#busy = [...this.#busy, partition];
+  #leaveOut(replicas: readonly PartitionReplica[]): void {
+    this.#busy = [...this.#busy, ...replicas.map(({ partition }) => partition)];
     this.#next();
   }
 
@@ -254,8 +241,9 @@ export class AuditSession {
       (result) => {
         this.#repaired += result.repaired;
         if (result.isUnexplained || result.repaired > 0) this.#noteUnequal(group.replicas);
-        if (result.isComplete) done(result.isSettled && result.differing === 0);
-        else this.#end(false);
+        if (!result.isComplete) this.#end(false);
+        else if (result.isTooFar) this.#leaveOut(group.replicas);
+        else done(result.isSettled && result.differing === 0);
       },
     ).begin();
   }

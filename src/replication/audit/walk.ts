@@ -3,19 +3,19 @@
  */
 import type { VersionVector } from "../../causality/index.js";
 import type { AuditListEntry, RowKey } from "../../codec/index.js";
-import type { PartitionReplica } from "../../replica/index.js";
+import { areMostlyFresh, type PartitionReplica } from "../../replica/index.js";
 import type { AuditClient } from "./client.js";
 import { type AuditRows, type FoundRow, ROWS_BYTES_MAX } from "./rows.js";
 
 const OWN_ROWS = 1_000;
-/** A walk takes so many pages, however much is written meanwhile. */
-const PAGES_MIN = 100;
+/** A walk takes so many pages of fresh rows, and one more for each page of older ones. */
+const FRESH_PAGES_MAX = 100;
 
 interface WalkHooks {
   /** These rows differ, or one side lacks them; the walk goes on when it is called back. */
   differing(found: readonly FoundRow[], done: () => void): void;
   done(isComplete: boolean): void;
-  /** There were more writes than the walk has passed rows. It stops, because new keys may keep it from ever reaching the end. */
+  /** The walk stops, because it has long met only rows that were written after it began (`areMostlyFresh`). */
   outrun(): void;
 }
 
@@ -25,8 +25,9 @@ export class AuditWalk {
   readonly #ask: AuditClient;
   readonly #hooks: WalkHooks;
   readonly #firstClock: VersionVector;
-  /** What the peer has listed so far. */
-  readonly #listed = { pages: 0, rows: 0 };
+  /** Of the pages so far, those with fresh rows less the others. */
+  #freshPages = 0;
+  #isPageFresh = false;
 
   constructor(replica: PartitionReplica, rows: AuditRows, ask: AuditClient, hooks: WalkHooks) {
     this.#replica = replica;
@@ -41,9 +42,9 @@ export class AuditWalk {
   }
 
   #page(after: RowKey | undefined): void {
-    const { clock, partition } = this.#replica;
-    const isOutrun = clock.countBeyond(this.#firstClock) > this.#listed.rows;
-    if (isOutrun && this.#listed.pages >= PAGES_MIN) return this.#hooks.outrun();
+    if (after !== undefined) this.#freshPages += this.#isPageFresh ? 1 : -1;
+    if (this.#freshPages > FRESH_PAGES_MAX) return this.#hooks.outrun();
+    const { partition } = this.#replica;
     this.#ask.request(
       "audit-list-reply",
       (id) => ({ type: "audit-list-request", id, partition, after }),
@@ -51,8 +52,6 @@ export class AuditWalk {
         const upTo = reply?.upTo;
         if (reply === undefined || (upTo !== undefined && after !== undefined && upTo <= after))
           return this.#hooks.done(false);
-        this.#listed.pages++;
-        this.#listed.rows += reply.entries.length;
         const theirs = new Map(reply.entries.map((entry: AuditListEntry) => [entry.rowKey, entry.version]));
         this.#compare(theirs, after, upTo, [], (found) =>
           this.#hooks.differing(found, () =>
@@ -81,6 +80,8 @@ export class AuditWalk {
         if (version !== undefined && version !== (theirs.get(rowKey) ?? 0n)) found.push({ replica, rowKey });
         theirs.delete(rowKey);
       }
+      const passed = [...versions.keys()].map((rowKey) => replica.rows.readPending(rowKey).live);
+      if (passed.length > 0) this.#isPageFresh = areMostlyFresh(passed, this.#firstClock);
       const last = inStretch[versions.size - 1];
       const isLast = versions.size === inStretch.length && inStretch.length < limit;
       if (!isLast && last !== undefined) return this.#compare(theirs, last, upTo, found, done);

@@ -132,7 +132,7 @@ export class CatchUp {
   get isFilling(): boolean {
     if (this.#environment.clock.monotonicMs() < this.#fillsUntilMs) return true;
     return [...this.#sessions.values()].some(
-      ({ replica, source }) => isBeingFilled(replica) && this.#environment.links.isReceiving(source),
+      ({ replica, source }) => isUnfilled(replica.doubt) && this.#environment.links.isReceiving(source),
     );
   }
 
@@ -312,12 +312,12 @@ export class CatchUp {
     if (this.#sessions.size >= BUSY_SESSIONS || hasMore(page)) this.#busyAtMs = nowMs;
     const session = this.#sessionOf(from, page);
     if (session?.accepts(page) === false) return;
-    if (session !== undefined && page.body.kind !== "refused") this.#noteFilling(session, nowMs);
+    if (session !== undefined && isFillingPage(session.replica, page)) this.#noteFilling(nowMs);
     this.#intake.add(from, page);
   }
 
-  #noteFilling({ replica }: CatchUpSession, atMs: number): void {
-    if (isBeingFilled(replica)) this.#fillsUntilMs = Math.max(this.#fillsUntilMs, atMs + FILLING_FOR_MS);
+  #noteFilling(atMs: number): void {
+    this.#fillsUntilMs = Math.max(this.#fillsUntilMs, atMs + FILLING_FOR_MS);
   }
 
   /** Once a round of anti-entropy. @param dots of all partitions: how many others hold that we do not */
@@ -364,7 +364,7 @@ export class CatchUp {
     const endMs = this.#environment.clock.monotonicMs() + pauseMs;
     // While a bounded move waits for its next page, clients find this node as fast as ever.
     if (!this.#intake.isBounded(partition)) this.#busyAtMs = endMs;
-    this.#noteFilling(session, endMs);
+    if (isUnfilled(doubt)) this.#noteFilling(endMs);
     return pauseMs;
   }
 
@@ -428,9 +428,13 @@ export class CatchUp {
   }
 }
 
-/** After its copy, a replica fetches what was written meanwhile, which may take as long again. Only then can its neighbours copy from it. */
-function isBeingFilled({ doubt }: PartitionReplica): boolean {
-  return doubt?.cause === "empty";
+/**
+ * After its copy, a replica fetches what was written meanwhile, which may take as long again. Only then can its neighbours copy from it. Single pages
+ * do not count: a replica whose doubt has other reasons gets these for as long as clients write.
+ */
+function isFillingPage(replica: PartitionReplica, page: CatchUpPage): boolean {
+  if (isUnfilled(replica.doubt)) return page.body.kind !== "refused";
+  return replica.doubt?.cause === "empty" && hasMore(page);
 }
 
 /** Whether more pages of the partition follow. */

@@ -22,6 +22,8 @@ export interface Progress {
   position: VersionVector;
   /** The full sync of the rows, while it is under way. */
   rows: { readonly after: RowKey | undefined } | undefined;
+  /** The last page of the full sync had mostly rows that were written after it began (`areMostlyFresh`). This is not stored. */
+  isChasing?: boolean;
   /** The clocks under which the pages of the full sync have shown their rows. See `noteShown`. */
   shown: VersionVector | undefined;
   /** The copy of the whole partition, while it is under way. */
@@ -44,9 +46,6 @@ export interface CatchUpReport {
   readonly dotsDone: number;
   readonly rowsReceived: number;
 }
-
-/** A full sync that brings so many rows for each write takes at most twice as long as without writes. */
-const ROWS_A_WRITE = 2;
 
 /** The progress of a new session. @param clock our clock at its start */
 export function progressFrom(clock: VersionVector): Progress {
@@ -107,20 +106,17 @@ export function skipHeld(progress: Progress, { durableClock, log }: PartitionRep
 
 /**
  * Of the dots that are missing, how many are not even here as a part of a catch-up: a clock takes all of them over at its end.
- *
- * Copies and full syncs have no such measure, so the result is then undefined. A copy reads a snapshot, and ends whatever is written. A full sync
- * reads the present rows, and new keys may come faster than it passes them. If it is too slow for the writes since its beginning, the result is how many rows it lags.
+ * Copies and full syncs have no such measure, and end by themselves, so the result is undefined while one runs. But a full sync that chases a
+ * writer of new keys counts as coming no nearer.
  */
 export function notBrought(missing: number, sessions: readonly Progress[]): number | undefined {
-  if (sessions.some(({ copy, rows }) => rows !== undefined || copy !== undefined))
-    return sessions.reduce((sum, progress) => sum + outrunBy(progress), 0) || undefined;
-  const brought = sessions.reduce((sum, { begin, position }) => sum + position.countBeyond(begin), 0);
-  return Math.max(1, missing - brought);
-}
-
-function outrunBy({ rows, rowsReceived, shown, target }: Progress): number {
-  if (rows === undefined || shown === undefined || target === undefined) return 0;
-  return Math.max(0, ROWS_A_WRITE * shown.countBeyond(target) - rowsReceived);
+  if (sessions.some(({ isChasing, rows }) => rows !== undefined && isChasing === true)) return 1;
+  let left = missing;
+  for (const { begin, copy, position, rows } of sessions) {
+    if (rows !== undefined || copy !== undefined) return undefined;
+    left -= position.countBeyond(begin);
+  }
+  return Math.max(1, left);
 }
 
 export function reportOf(

@@ -15,7 +15,7 @@ import {
   FEATURES,
   type RowKey,
 } from "../../codec/index.js";
-import { aboveFloor, FullSync, type PartitionReplica } from "../../replica/index.js";
+import { aboveFloor, areMostlyFresh, FullSync, type PartitionReplica } from "../../replica/index.js";
 import type { Timer } from "../../runtime/index.js";
 import { rowStoreKey } from "../../storage/index.js";
 import type { Environment } from "../environment.js";
@@ -265,6 +265,10 @@ export class CatchUpSession {
     if (page.floor.includesClosed(progress.floor) && progress.floor.includesClosed(page.floor))
       progress.forgotten ??= forgotten;
     noteShown(progress, page.clock);
+    progress.isChasing = areMostlyFresh(
+      page.rows.map(({ live }) => live),
+      progress.target,
+    );
     const logStart = aboveFloor(progress.position, progress.floor);
     replica.rows.sync = new FullSync(progress.target, logStart, page.upTo);
     this.#joinRows(new PageRows(replica, page, undefined), () => {

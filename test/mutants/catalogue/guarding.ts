@@ -153,8 +153,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/audit/exchange.ts",
-        find: "if (this.#isSettled || this.#isAskedAgain) this.#wanted",
-        replace: "this.#wanted",
+        find: "if (this.#isAskedAgain) return this.#end(true);",
+        replace: "if (this.#isAskedAgain || taken.length >= 0) return this.#end(true);",
       },
     ],
   },
@@ -285,8 +285,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replica/tombstones.ts",
-        find: "if (purged - purgedDurably < limit * PAGES_PENDING_MAX) return purgeOn(last);",
-        replace: "if (purged - purgedDurably < 0 * PAGES_PENDING_MAX) return purgeOn(last);",
+        find: "const PAGES_PENDING_MAX = 8;",
+        replace: "const PAGES_PENDING_MAX = 1;",
       },
     ],
   },
@@ -333,8 +333,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/catch-up.ts",
-        find: 'return doubt?.cause === "empty";',
-        replace: "return isUnfilled(doubt);",
+        find: 'replica.doubt?.cause === "empty" && hasMore(page)',
+        replace: 'replica.doubt?.cause === "empty" && hasMore(page) && false',
       },
     ],
   },
@@ -357,8 +357,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/progress.ts",
-        find: "return Math.max(0, ROWS_A_WRITE * shown.countBeyond(target) - rowsReceived);",
-        replace: "return Math.min(0, Math.abs(ROWS_A_WRITE * shown.countBeyond(target) - rowsReceived));",
+        find: "rows !== undefined && isChasing === true",
+        replace: "rows === undefined && isChasing === true",
       },
     ],
   },
@@ -369,8 +369,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/audit/scrubber.ts",
-        find: "this.#waiting === undefined && !isOutrun ?",
-        replace: "this.#waiting === undefined && (isOutrun || true) ?",
+        find: "this.#waiting === undefined && !isChasing ?",
+        replace: "this.#waiting === undefined && (isChasing || true) ?",
       },
     ],
   },

@@ -643,7 +643,7 @@ export const SENDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/catch-up.ts",
-        find: "isBeingFilled(replica) && this.#environment.links.isReceiving(source)",
+        find: "isUnfilled(replica.doubt) && this.#environment.links.isReceiving(source)",
         replace: "isUnfilled(replica.doubt) && source < 0",
       },
     ],

@@ -8,7 +8,10 @@ describe.each(["register", "multi"] as const)("the scan of a %s that gets new ke
     const handle = {
       keys: ({ reverse }: { readonly reverse: boolean }) =>
         reverse ? last.map((key) => Buffer.from(key)) : [],
-      scan: () => ["job1", "job2", "job3"].map((key) => ({ key: Buffer.from(key), value: 1, values: [1] })),
+      scan: ({ end }: { readonly end: Buffer }) =>
+        ["job1", "job2", "job3"]
+          .filter((key) => key < Buffer.from(end).toString())
+          .map((key) => ({ key: Buffer.from(key), value: 1, values: [1] })),
     };
     const bucket = openBucket({ [type]: () => handle } as unknown as Buckets, type, "b");
     const keys: string[] = [];
@@ -18,6 +21,10 @@ describe.each(["register", "multi"] as const)("the scan of a %s that gets new ke
 
   it("ends at the key that was the last when it began", async () => {
     expect(await scanned("job2")).toEqual(["job1", "job2"]);
+  });
+
+  it("has no end that is longer than that key, which may be as long as a node allows", async () => {
+    expect(await scanned("job")).toEqual(["job1", "job2", "job3"]);
   });
 
   it("ends at once if there was none", async () => {

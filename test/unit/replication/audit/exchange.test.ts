@@ -1,6 +1,6 @@
 /** How two nodes exchange the rows that differ. */
 import { afterEach, expect, it, vi } from "vitest";
-import { AuditRows } from "../../../../src/replication/audit/rows.js";
+import { AuditRows, NO_ROW } from "../../../../src/replication/audit/rows.js";
 import { withKnobs } from "../../../../src/runtime/index.js";
 import { keysUpTo, rowOf, shownRow } from "../scripted-node.js";
 import { AuditedPair, NOTHING_FOUND } from "./audited-pair.js";
@@ -71,11 +71,18 @@ it("if the peer's clock has moved meanwhile, we ask again with our clock, and on
   const [, again] = pair.ours.take("audit-rows-request");
   expect(again).toMatchObject({
     clocks: undefined,
-    parts: [{ rows: [{ rowKey: rowOf("lost there"), live: [] }] }],
+    parts: [{ rows: [{ rowKey: NO_ROW }, { rowKey: rowOf("lost there"), live: [] }] }],
   });
   expect(again?.parts[0]?.clock?.equals(pair.ours.replica().clock)).toBe(true);
   expect(pair.ours.present(0, ["lost here", "new"])).toEqual(["lost here"]);
   expect([pair.theirs.present(0, ["lost there"]), pair.scrubbed]).toEqual([[], []]);
+});
+
+it("a partition counts as not compared if the peer cannot tell which rows its writes have touched", () => {
+  const { pair } = lostBy("ours", 1);
+  pair.tamper = (message) => (message.type === "audit-rows-reply" ? { ...message, parts: [] } : message);
+  expect(pair.run(true)).toEqual({ ...NOTHING_FOUND, busy: [0] });
+  expect(pair.requests().filter((type) => type === "audit-rows-request")).toHaveLength(2);
 });
 
 it("the exchange is incomplete if the peer says twice that its clock has moved", () => {

@@ -108,12 +108,13 @@ describe("a walk", () => {
   }
 
   it.each([
-    [0, []],
-    [2, ["outrun"]],
-  ])("of many pages with one row each, and %i writes for each, ends with %j", (writes, expected) => {
-    const { answer, ends, node } = walking(["a"]);
+    ["an old key is overwritten", () => "a", []],
+    ["each page has a new key", (key: string) => key, ["outrun"]],
+  ])("of many pages goes on or stops while %s", (_, written, expected) => {
+    const { answer, ends, node } = walking(["a", "b"]);
+    answer(["a", "b"], [], "b");
     for (let page = 100; page < 250; page++) {
-      node.write(0, ["y", "z"].slice(0, writes));
+      node.write(0, [written(`k${page}`)]);
       answer([], [`k${page}`], `k${page}`);
     }
     expect(ends).toEqual(expected);
