@@ -159,6 +159,7 @@ it("a slow disk purges as many tombstones as come, although that is more than a 
 describe("two replicas between which hundreds of writes are always under way", () => {
   function writeFor(cluster: SimulatedCluster, seconds: number): void {
     for (let left = seconds; left > 0; left--) {
+      cluster.begin("eu-1", putOf("k", "v"));
       cluster.begin("us-1", manyMembers("s"));
       cluster.runFor(1_000);
     }

@@ -3,8 +3,12 @@ import { describe, expect, it } from "vitest";
 import { runUnderLoad } from "./load/load.js";
 import { seedsIn } from "./steady-clients.js";
 
+/** A lost row, and an absence beyond the hint window. */
+const USUAL_SEEDS = [3012, 4042];
+const SEEDS = process.env.LOAD_SEEDS === undefined ? USUAL_SEEDS : seedsIn(process.env.LOAD_SEEDS);
+
 describe("a cluster recovers and does its upkeep while the writes go on", () => {
-  it.each(seedsIn(process.env.LOAD_SEEDS ?? "127..128"))(
+  it.each(SEEDS)(
     "seed %i",
     (seed) => {
       expect(() => runUnderLoad(seed)).not.toThrow();
