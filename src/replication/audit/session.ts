@@ -75,6 +75,8 @@ export class AuditSession {
   #groups: AuditGroup[] = [];
   #busy: readonly number[] = [];
   readonly #unequal = new Set<number>();
+  /** These replicas differed under equal clocks. That is a mismatch, unless a read has put the differing rows ahead of a clock, or writes have come since. */
+  readonly #unexplained = new Set<PartitionReplica>();
   #repaired = 0;
   /** How long the last search for rows by their hashes took here. */
   #searchMs = 0;
@@ -104,7 +106,7 @@ export class AuditSession {
     const unequal = new Set(reply.unequal);
     const isUnequal = ({ partition }: PartitionReplica): boolean => unequal.has(partition);
     const together = settled.filter(isUnequal);
-    this.#noteUnequal(together);
+    for (const replica of together) this.#unexplained.add(replica);
     if (together.length > 0)
       this.#groups.push({ replicas: together, isSettled: true, cells: reply.cells, firstCells: FIRST_CELLS });
     for (const replica of forced.filter(isUnequal))
@@ -241,6 +243,8 @@ export class AuditSession {
       (result) => {
         this.#repaired += result.repaired;
         if (result.isUnexplained || result.repaired > 0) this.#noteUnequal(group.replicas);
+        else if (result.differing > 0 || (result.isComplete && !result.isSettled))
+          for (const replica of group.replicas) this.#unexplained.delete(replica);
         if (!result.isComplete) this.#end(false);
         else if (result.isTooFar) this.#leaveOut(group.replicas);
         else done(result.isSettled && result.differing === 0);
@@ -255,6 +259,7 @@ export class AuditSession {
 
   #end(isComplete: boolean): void {
     this.#groups = [];
+    this.#noteUnequal([...this.#unexplained]);
     this.#parts.done({
       isComplete,
       busy: this.#busy,

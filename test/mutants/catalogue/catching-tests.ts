@@ -551,4 +551,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "followed-without-its-segments": { file: "test/unit/cli/backup/taking/follow-cluster.test.ts" },
   "new-keys-go-unmentioned": { file: "test/unit/cli/backup/restoring/restore-in-place.test.ts" },
   "lag-by-a-wrong-clock": { file: "test/simulation/wrong-clocks.test.ts" },
+  "row-ahead-is-a-mismatch": { file: "test/unit/replication/audit/audit.test.ts" },
 };

@@ -321,8 +321,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/audit/session.ts",
-        find: "this.#noteUnequal(together);",
-        replace: "this.#noteUnequal([...together, ...forced.filter(isUnequal)]);",
+        find: "const together = settled.filter(isUnequal);",
+        replace: "const together = settled.filter(isUnequal);\nthis.#noteUnequal(forced.filter(isUnequal));",
       },
     ],
   },
@@ -383,6 +383,18 @@ export const GUARDING: readonly Mutant[] = [
         file: "src/replication/stability/stability.ts",
         find: "(isNear ? BEHIND_MS : FAR_BEHIND_MS)",
         replace: "(isNear ? BEHIND_MS : FAR_BEHIND_MS / 4)",
+      },
+    ],
+  },
+  {
+    name: "row-ahead-is-a-mismatch",
+    rule: "14",
+    why: "sketches that differ under equal clocks are a mismatch, whatever the rows show",
+    edits: [
+      {
+        file: "src/replication/audit/session.ts",
+        find: "const together = settled.filter(isUnequal);",
+        replace: "const together = settled.filter(isUnequal);\nthis.#noteUnequal(together);",
       },
     ],
   },

@@ -1,5 +1,6 @@
 /** How often a node compares its rows with a peer, and what it then reads. */
 import { describe, expect, it, vi } from "vitest";
+import { Context } from "../../../../src/causality/index.js";
 import { encodeRowKey } from "../../../../src/codec/index.js";
 import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
 import { newDoubt } from "../../../../src/replica/index.js";
@@ -8,6 +9,7 @@ import type { AuditResult } from "../../../../src/replication/audit/session.js";
 import { DamageVotes } from "../../../../src/replication/index.js";
 import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
+import { shownRow } from "../scripted-node.js";
 import { AuditedPair, INTERVAL_MS, NOTHING_FOUND } from "./audited-pair.js";
 
 function auditOf(lab: Lab, number: number): Audit {
@@ -113,6 +115,19 @@ describe("the audit of a node", () => {
     pair.audit.start();
     pair.ours.runFor(INTERVAL_MS * 1.5);
     expect(pair.ours.counts).toMatchObject({ audit_rounds: 2, audit_mismatches: 1, rows_repaired: 1 });
+  });
+
+  it("counts no mismatch for a row that a read has put ahead of the clock", () => {
+    const pair = new AuditedPair();
+    pair.write(0, ["a"]);
+    const { live, rowKey } = shownRow("on its way", 2);
+    pair.ours.replica().join(rowKey, { live, context: Context.ofDots(live) });
+    pair.ours.settle();
+    expect(pair.run()).toEqual(NOTHING_FOUND);
+    expect([pair.requests(), pair.ours.counts.audit_mismatches ?? 0]).toEqual([
+      ["audit-request", "audit-rows-request"],
+      0,
+    ]);
   });
 
   it("leaves out a partition whose clocks differ, and repairs one that is being written here when that is forced", () => {
