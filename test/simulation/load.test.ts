@@ -4,7 +4,7 @@ import { runUnderLoad } from "./load/load.js";
 import { seedsIn } from "./steady-clients.js";
 
 /** A lost row, and an absence beyond the hint window. */
-const USUAL_SEEDS = [3012, 4042];
+const USUAL_SEEDS = [7005, 7009];
 const SEEDS = process.env.LOAD_SEEDS === undefined ? USUAL_SEEDS : seedsIn(process.env.LOAD_SEEDS);
 
 describe("a cluster recovers and does its upkeep while the writes go on", () => {

@@ -3,28 +3,18 @@
  * when it begins, and waits for that alone.
  */
 import { type Actor, actorIncarnation, actorMember, VersionVector } from "../../../src/causality/index.js";
-import { decodeRowKey } from "../../../src/codec/index.js";
-import type { Failure, PartitionPage, RepairStep } from "../../../src/replication/index.js";
-import type { SeededRandom } from "../../../src/runtime/simulated/seeded-random.js";
-import { putOf, type RunningNode, type SimulatedCluster } from "../../../src/simulator/index.js";
+import type { RepairStep } from "../../../src/replication/index.js";
+import { putOf, type RunningNode } from "../../../src/simulator/index.js";
 import { expirationOf, type StoreKey } from "../../../src/storage/index.js";
 import { risksAt } from "../risks.js";
 import { oneOf } from "../steady-clients.js";
 import { WatchReader } from "../watch-reader.js";
-import type { Writer } from "./writer.js";
-
-export interface Scene {
-  readonly cluster: SimulatedCluster;
-  readonly random: SeededRandom;
-  readonly writer: Writer;
-  /** The members of the cluster. All of them run. */
-  readonly nodes: readonly RunningNode[];
-}
+import type { Scene } from "./scene.js";
 
 /** Begins a duty. The function that it returns says what is left to do, or nothing once all is done. It throws if the duty has failed. */
 type Duty = (scene: Scene) => () => string | undefined;
 
-const NO_PREFIX = Buffer.alloc(0);
+const CURRENT_WITHIN_MS = 2_000;
 
 /** A duty of each node. */
 function atEach(begin: (node: RunningNode, scene: Scene) => () => string | undefined): Duty {
@@ -72,6 +62,19 @@ function clocksReach(name: "durableClock" | "floor"): Duty {
   });
 }
 
+/** The replicas have to do that again and again, until they are so near that it takes hardly longer than the way. */
+const becomeCurrent: Duty = (scene) => {
+  const { time } = scene.cluster.world;
+  let [left, beganAtMs] = [clocksReach("durableClock")(scene), time.nowMs];
+  return () => {
+    const lagging = left();
+    if (lagging !== undefined || time.nowMs - beganAtMs <= CURRENT_WITHIN_MS) return lagging;
+    const tookMs = time.nowMs - beganAtMs;
+    [left, beganAtMs] = [clocksReach("durableClock")(scene), time.nowMs];
+    return `the last round took ${tookMs} ms`;
+  };
+};
+
 function counterRises(name: string, by: number): Duty {
   return atEach(({ api }) => {
     const goal = (api.counters()[name] ?? 0) + by;
@@ -79,48 +82,6 @@ function counterRises(name: string, by: number): Duty {
     return () => (isIdle || (api.counters()[name] ?? 0) >= goal ? undefined : "has not");
   });
 }
-
-function holderOf({ cluster, nodes, random }: Scene, partition: number): RunningNode {
-  const holders = nodes.filter(({ member }) => cluster.view.isReplica(partition, member.number));
-  return oneOf(random, holders);
-}
-
-/** A backup of one partition, and then one of its changes at another replica. Together they have what was acknowledged before the second began. */
-const backUp: Duty = (scene) => {
-  const { cluster, random, writer } = scene;
-  const partition = random.below(cluster.layout.partitionCount);
-  const keys = new Set<string>();
-  let left: string | undefined = "the first has not ended";
-  let due: string[] = [];
-  const read = (since: VersionVector | undefined, done: (position: VersionVector) => void): void => {
-    const again = ({ message }: Failure): void => {
-      left = `the last try has failed: ${message}`;
-      cluster.world.time.schedule(1_000, () => read(since, done));
-    };
-    due = writer.acknowledged.filter((key) => cluster.partitionOf(key) === partition);
-    const plan = { partition, since, bucket: undefined, prefix: NO_PREFIX };
-    holderOf(scene, partition).api.readPartition(plan, (handle) => {
-      if ("kind" in handle) return again(handle);
-      const take = (page: PartitionPage | Failure): void => {
-        if (page.kind === "failed") return again(page);
-        for (const { rowKey } of page.rows) keys.add(decodeRowKey(rowKey).key.toString());
-        if (!page.isLast) return handle.next(take);
-        handle.close();
-        done(handle.position);
-      };
-      handle.next(take);
-    });
-  };
-  read(undefined, (position) => {
-    left = "the second has not ended";
-    cluster.world.time.schedule(2_000, () => read(position, () => (left = undefined)));
-  });
-  return () => {
-    const missing = left === undefined ? due.find((key) => !keys.has(key)) : undefined;
-    if (missing !== undefined) throw new Error(`the backups lack ${missing}`);
-    return left;
-  };
-};
 
 /** A watch of the busy keys shows a put that comes after it has begun. */
 const watch: Duty = ({ cluster, nodes, random }) => {
@@ -169,7 +130,7 @@ export const RECOVERY: Readonly<Record<string, Duty>> = {
     const { reason, startProblem, writeProblem } = api.status();
     return reason || startProblem || writeProblem || undefined;
   }),
-  "catch up": clocksReach("durableClock"),
+  "catch up": becomeCurrent,
   "deliver copies of sloppy writes": recordsGo("h"),
   "settle rows that are ahead": recordsGo("a"),
   "be safe":
@@ -200,7 +161,6 @@ export const UPKEEP: Readonly<Record<string, Duty>> = {
     return [...purgeBlockers, ...reclaimBlockers].map(({ nodeId }) => `blames ${nodeId}`)[0];
   }),
   audit: counterRises("audit_rounds", 2),
-  "back up": backUp,
   watch,
   repair,
   "make a digest": reportEnds(({ api }, done) => api.digest(done)),

@@ -5,7 +5,7 @@ import type { LayoutEdit, Member } from "../../../src/topology/index.js";
 import { apply, change, remove } from "../moving.js";
 import { FAULTS } from "../outage-faults.js";
 import { oneOf } from "../steady-clients.js";
-import type { Scene } from "./duties.js";
+import type { Scene } from "./scene.js";
 
 /** It is longer than the outages. */
 export const HINT_WINDOW_MS = 45_000;
@@ -138,6 +138,34 @@ export const EVENTS: Readonly<Record<string, Event>> = {
     const nodeIds = ["sa-1", "sa-2"];
     for (const nodeId of nodeIds) join(scene, peer, nodeId, "sa");
     edit(scene, peer, { capacities: new Map(nodeIds.map((nodeId) => [nodeId, 1])) });
+  },
+  "an outage amid a move": (scene) => {
+    const { cluster, random } = scene;
+    const [{ member }, peer] = victimAndPeer(scene);
+    join(scene, peer, "new", member.region);
+    apply(cluster, peer.member.nodeId, {
+      capacities: new Map(Object.entries({ new: 1, [member.nodeId]: 0 })),
+    });
+    cluster.runFor(random.between(0, 3_000));
+    outageOf(oneOf(random, Object.values(FAULTS)))(scene);
+    waitForMoves(scene);
+  },
+  "a rolling restart": (scene) => {
+    const { cluster, nodes, random } = scene;
+    for (const node of nodes) {
+      cluster.stop(node);
+      cluster.runFor(random.between(0, 3_000));
+      cluster.start(node);
+      cluster.waitUntil("it is ready", () => node.api.status().state === "READY");
+    }
+  },
+  "a wrong clock": (scene) => {
+    const { cluster, random } = scene;
+    const [{ host }] = victimAndPeer(scene);
+    const byMs = oneOf(random, [-3_600_000, -5_000, 5_000, 3_600_000]);
+    host.clock.step(byMs);
+    cluster.runFor(random.between(1_000, 20_000));
+    host.clock.step(-byMs);
   },
   "fewer copies, and more again": (scene) => {
     const [, peer] = victimAndPeer(scene);

@@ -4,14 +4,18 @@
  * Real rates would take too long to simulate. So pages, queues and buffers shrink by a factor, and each write stands for that many.
  */
 import { CATCH_UP_PAGE_BYTES } from "../../../src/node/index.js";
+import type { Failure } from "../../../src/replication/index.js";
 import { type DrawnKnobs, withKnobs } from "../../../src/runtime/index.js";
 import { SeededRandom } from "../../../src/runtime/simulated/seeded-random.js";
 import { type RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
 import { checkFills } from "../../../src/simulator/invariants/bounds.js";
 import { FAULTS, REGIONS } from "../outage-faults.js";
 import { oneOf, SteadyClients } from "../steady-clients.js";
-import { RECOVERY, type Scene, UPKEEP } from "./duties.js";
+import { RECOVERY, UPKEEP } from "./duties.js";
 import { EVENTS, HINT_WINDOW_MS } from "./events.js";
+import { BackupChain, SeriesWatch } from "./followers.js";
+import { Reader } from "./reader.js";
+import type { Scene } from "./scene.js";
 import { Writer } from "./writer.js";
 
 const KIB = 1_024;
@@ -44,9 +48,8 @@ const USUAL: DrawnKnobs = {
 };
 const FACTOR = 64;
 const DONE_WITHIN_MS = 180_000;
-/** More than a write takes on a line between regions, and than the nodes send there in a second without any. */
-const WRITE_BYTES = 300;
-const IDLE_BYTES = 20_000;
+/** More than the nodes send on a line between regions in a second without writes. */
+const IDLE_BYTES = 40_000;
 /** That of the SDK. */
 const TIMEOUT_MS = 5_000;
 const LOOK_MS = 500;
@@ -70,22 +73,18 @@ class Load implements Scene {
   readonly random: SeededRandom;
   readonly writer: Writer;
   readonly #events: string[];
-  readonly #perSecond: number;
   readonly #story: string[];
+  readonly #failures: string[] = [];
 
-  /** Consecutive seeds take the events in turn. In half of the runs, a fault follows before the cluster has recovered. */
+  /** Consecutive seeds take the events in turn. Up to three outages follow before the cluster has recovered. */
   constructor(seed: number) {
     const random = new SeededRandom(seed);
     const events = Object.keys(EVENTS);
     this.#events = [events[seed % events.length] as string];
     // Two lost disks could take an acknowledged write along.
-    if (random.chance(0.5))
-      this.#events.push(
-        oneOf(
-          random,
-          Object.keys(FAULTS).filter((fault) => fault !== "lost disk"),
-        ),
-      );
+    const outages = Object.keys(FAULTS).filter((fault) => fault !== "lost disk");
+    for (let left = oneOf(random, [0, 0, 1, 1, 3]); left > 0; left--)
+      this.#events.push(oneOf(random, outages));
     this.random = random;
     const regions = REGIONS.slice(
       0,
@@ -93,13 +92,11 @@ class Load implements Scene {
     );
     const [nodesPerRegion, partitions] = [3 + random.below(2), oneOf(random, [1, 1, 2, 4, 16])];
     this.cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions, settings: SETTINGS });
-    this.#perSecond = oneOf(random, [30, 60, 120]);
-    this.writer = new Writer(this.cluster, random.split("writer"), this.#perSecond, () =>
-      this.nodes.filter(({ isUp }) => isUp),
-    );
+    const perSecond = oneOf(random, [30, 60, 120]);
+    this.writer = new Writer(this.#sceneOf("writer"), perSecond);
     this.#story = [
       `${regions.length} regions of ${nodesPerRegion}, ${partitions} partitions`,
-      `${this.#perSecond} a second of ${this.writer.habits}`,
+      `${perSecond} a second of ${this.writer.habits}`,
     ];
   }
 
@@ -108,8 +105,16 @@ class Load implements Scene {
     return nodes.filter(({ member }) => view.memberByNumber(member.number) !== undefined);
   }
 
+  fail = (what: string): void => {
+    this.#failures.push(`at ${Math.round(this.cluster.world.time.nowMs)} ms ${what}`);
+  };
+
   run(): void {
     const { cluster } = this;
+    const reader = new Reader(this.#sceneOf("reader"));
+    const watch = new SeriesWatch(this.#sceneOf("watch"));
+    const backups = new BackupChain(this.#sceneOf("backups"));
+    const following = { "show the series": () => watch.catchUp(), "back up": () => backups.grow() };
     try {
       this.#slowDown();
       cluster.runFor(5_000);
@@ -118,12 +123,15 @@ class Load implements Scene {
         EVENTS[event]?.(this);
         cluster.runFor(this.random.between(500, 5_000));
       }
+      // The power of a region also comes back for a node that has left.
+      for (const node of cluster.nodes) if (node.isUp && !this.nodes.includes(node)) cluster.stop(node);
       this.#fulfil(RECOVERY);
       const before = ALARMS.map((name) => cluster.total(name));
-      this.#serveDuring(() => this.#fulfil(UPKEEP));
+      this.#serveDuring(() => this.#fulfil({ ...UPKEEP, ...following }));
       const alarm = ALARMS.find((name, at) => cluster.total(name) !== before[at]);
       if (alarm !== undefined) throw new Error(`${alarm} has risen`);
-      this.writer.stop();
+      for (const client of [this.writer, reader, watch, backups]) client.stop();
+      if (reader.answered === 0) throw new Error("no read was answered");
       cluster.runFor(5_000);
       this.#fulfil({ agree: () => () => cluster.difference() });
       this.writer.check();
@@ -131,6 +139,21 @@ class Load implements Scene {
       throw new Error(`${this.#story.join("; ")}: ${(cause as Error).message}`, { cause });
     }
     cluster.stopAll();
+  }
+
+  /** Each client draws from random numbers of its own. */
+  #sceneOf(client: string): Scene {
+    const { cluster, fail, writer } = this;
+    const nodes = (): RunningNode[] => this.nodes;
+    return {
+      cluster,
+      fail,
+      writer,
+      random: this.random.split(client),
+      get nodes() {
+        return nodes();
+      },
+    };
   }
 
   /** A disk, a link and the line between the regions may be slow for the whole run, so that some replicas are always behind. */
@@ -143,7 +166,7 @@ class Load implements Scene {
       this.#story.push(`the disk of ${member.nodeId} is ${factor} times as slow`);
     }
     if (random.chance(0.3) && cluster.inRegion("us").length > 0) {
-      const bytesPerSecond = oneOf(random, [2, 4]) * this.#perSecond * WRITE_BYTES + IDLE_BYTES;
+      const bytesPerSecond = oneOf(random, [2, 4]) * this.writer.bytesPerSecond + IDLE_BYTES;
       cluster.world.network.limitBandwidth("eu", "us", bytesPerSecond);
       this.#story.push(`the line from eu to us takes ${bytesPerSecond} bytes a second`);
     }
@@ -156,9 +179,10 @@ class Load implements Scene {
 
   /** No call may fail meanwhile: neither one of the writer, nor one of clients that send requests of all kinds and levels. */
   #serveDuring(work: () => void): void {
-    const { cluster, nodes, random, writer } = this;
-    const failures: string[] = [];
-    const fail = (what: string): void => void failures.push(what);
+    const { cluster, fail, nodes, random, writer } = this;
+    // A repaired store has lost request ids, so a retry may stay undecided until their window has passed.
+    const isExcused = ({ reason }: Failure): boolean =>
+      reason === "MAYBE_APPLIED" && this.#events.includes("a repaired store");
     const clients = new SteadyClients({
       cluster,
       random: random.split("clients"),
@@ -168,19 +192,21 @@ class Load implements Scene {
       levels: ["LOCAL_ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"],
       nodesFor: () => nodes,
       isSentAway: () => false,
+      isExcused,
       fail,
     });
-    writer.onFailure = fail;
+    writer.onFailure = (failure, call) => isExcused(failure) || fail(`${call}: ${failure.message}`);
     clients.begin();
     work();
     clients.end();
-    if (failures.length > 0) throw new Error(`${failures.length} calls have failed, first: ${failures[0]}`);
   }
 
   #fulfil(duties: typeof UPKEEP): void {
     const open = new Map(Object.entries(duties).map(([name, begin]) => [name, begin(this)]));
     for (let waitedMs = 0; open.size > 0; waitedMs += LOOK_MS) {
       this.cluster.runFor(LOOK_MS);
+      const [first, ...others] = this.#failures;
+      if (first !== undefined) throw new Error(`${first} (and ${others.length} more)`);
       for (const { api, member } of this.nodes) {
         const inspection = api.inspect();
         if (inspection !== undefined) checkFills(member.nodeId, inspection);
