@@ -21,7 +21,7 @@ import { rowBytes } from "./row-bytes.js";
  * takes some milliseconds, and live requests wait that long, on the source and on the receiver.
  */
 export const CATCH_UP_PAGE_BYTES = 256 * 1024;
-/** A requester that cannot keep up may ask for pages that are so many times as large. */
+/** A requester that is far away or cannot keep up may ask for pages that are so many times as large. */
 export const PAGE_SCALE_MAX = 8;
 /** A page also ends once the rows that were read and left out of it are so many times as large as a page may be. */
 const LEFT_OUT_PAGES = 16;

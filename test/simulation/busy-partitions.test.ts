@@ -120,6 +120,22 @@ it("a distant replica catches up, although more is written in a round trip than 
   });
 });
 
+it("a distant replica fetches a backlog of one partition in larger pages, although no more is written", () => {
+  withKnobs({ "catch-up-page-pointers": 2 }, () => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 1, partitions: 1 });
+    cluster.world.network.setLatency(1, 2, { baseMs: 100, jitterMs: 0 });
+    cluster.world.network.setLatency(2, 1, { baseMs: 100, jitterMs: 0 });
+    cluster.cutRegions("eu", "us");
+    cluster.runFor(20_000);
+    for (let at = 0; at < 400; at++) cluster.put("eu-1", `k${at}`, "v");
+    cluster.healAll();
+    // Usual pages would take 200 round trips, or 40 s.
+    cluster.runFor(20_000);
+    expect([cluster.counter("us-1", "catch_up_rows"), cluster.held("us-1", "k399")]).toEqual([400, ["v"]]);
+    cluster.stopAll();
+  });
+});
+
 it("a replica that always lags purges tombstones while the writes go on", () => {
   const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1 });
   // The clocks of eu-2 always tell of writes that are still on their way from eu-1.
@@ -254,6 +270,24 @@ it("a full sync ends, although more ascending keys are written in a round trip t
     writeFor(40);
     expect(cluster.counter("us-1", "full_syncs")).toBe(1);
     expect(cluster.node("us-1").api.status().catchUp.fullSyncs).toBe(0);
+    cluster.stopAll();
+  });
+});
+
+it("a full sync lists the receiver's rows once a page, however many the page has brought", () => {
+  withKnobs({ "catch-up-page-rows": 50, "catch-up-own-rows": 1 }, () => {
+    const settings = { maxHintWindowMs: 1_000, requestIdWindowMs: 1_000 };
+    const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3, partitions: 1, settings });
+    cluster.put("eu-1", "first", "v", ALL);
+    cluster.isolate("eu-3");
+    for (let at = 0; at < 400; at++) cluster.put("eu-1", `k${at}`, "v");
+    cluster.runFor(25_000);
+    cluster.node("eu-3").host.disk.slowFactor = 50;
+    cluster.healAll();
+    // A listing for each row would take 7 s, and live writes would add a flush to each.
+    cluster.runFor(3_500);
+    expect(cluster.counter("eu-3", "full_syncs")).toBe(1);
+    expect(cluster.node("eu-3").api.status().catchUp.partitions).toBe(0);
     cluster.stopAll();
   });
 });

@@ -60,7 +60,8 @@ export class CatchUp {
     hasSentPages: (source, sinceMs) => (this.#heardAtMs.get(source) ?? 0) > sinceMs,
     pauseBefore: (session) => this.#pauseBefore(session),
     // Together, larger pages take no more of the link and of memory than the usual ones of all sessions.
-    pageScale: () => Math.min(this.#intake.pageScale, Math.floor(SESSIONS_MAX / this.#sessions.size)),
+    pageScale: (wanted) =>
+      Math.min(Math.max(wanted, this.#intake.pageScale), Math.floor(SESSIONS_MAX / this.#sessions.size)),
     suspend: (session) => this.#suspend(session),
     refused: (session) => this.#refused(session),
     copiedFurther: ({ replica }) => this.#copies.gotFurther(replica.partition),

@@ -11,8 +11,8 @@ import { knob } from "../../runtime/index.js";
 /** A batch takes no more rows once it replaces so much. Pages that bring about as much as they replace stay whole. */
 const REPLACED_BYTES = 1024 * 1024;
 /**
- * Of the receiver's own rows, so many are looked at in a turn, and no more are removed once they come to so many bytes. The
- * batch keeps what they were until it is durable.
+ * Of the receiver's own rows, a turn looks at so many more than the page has brought, and removes no more once they come to so many bytes. The
+ * batch keeps what they were until it is durable, and the next turn waits for that.
  */
 const OWN_ROWS_PAGE = 256;
 const OWN_ROWS_BYTES = 256 * 1024;
@@ -74,7 +74,7 @@ export class AbsentRows {
   readonly #replica: PartitionReplica;
   readonly #page: CatchUpRowPage;
   readonly #sent: ReadonlySet<RowKey>;
-  readonly #limit = knob("catch-up-own-rows", OWN_ROWS_PAGE);
+  readonly #limit: number;
   #after: RowKey | undefined;
 
   /** @param after the row after which the stretch begins */
@@ -82,6 +82,7 @@ export class AbsentRows {
     this.#replica = replica;
     this.#page = page;
     this.#sent = new Set(page.rows.map((row) => row.rowKey));
+    this.#limit = page.rows.length + knob("catch-up-own-rows", OWN_ROWS_PAGE);
     this.#after = after;
   }
 

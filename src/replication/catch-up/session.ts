@@ -20,6 +20,7 @@ import type { Timer } from "../../runtime/index.js";
 import { rowStoreKey } from "../../storage/index.js";
 import type { Environment } from "../environment.js";
 import { CopyResumption } from "./copy-resumption.js";
+import { PageGrowth } from "./page-growth.js";
 import { AbsentRows, PageRows } from "./page-rows.js";
 import { noteLeftOut, noteShown, type Progress, skipHeld } from "./progress.js";
 import { catchUpKey, sealCatchUp } from "./record.js";
@@ -34,8 +35,8 @@ export interface SessionOwner {
   hasSentPages(source: number, sinceMs: number): boolean;
   /** How long the session has to wait before it asks for its next page. */
   pauseBefore(session: CatchUpSession): number;
-  /** How many times as large as usual the next page may be. */
-  pageScale(): number;
+  /** How many times as large as usual the next page is to be. @param wanted what the distance of its source calls for */
+  pageScale(wanted: number): number;
   /** The session cannot go on with its source. */
   suspend(session: CatchUpSession): void;
   /** The source cannot serve this partition. */
@@ -74,6 +75,7 @@ export class CatchUpSession {
   #resumption: CopyResumption | undefined;
   /** The page that has come, until all its rows are joined. */
   #unjoined: CatchUpLogPage | CatchUpRowPage | CatchUpCopyPage | undefined;
+  readonly #growth = new PageGrowth();
   #hasEnded = false;
 
   constructor(environment: Environment, owner: SessionOwner, start: SessionStart) {
@@ -124,7 +126,9 @@ export class CatchUpSession {
   /** A page has come. Returns false if it is not the one that was asked for. However long it waits for `take`, its source was not silent. */
   accepts(page: CatchUpPage): boolean {
     if (this.#resumption?.takes(page, this.progress.copy?.after) === false) return false;
+    const { clock, liveness } = this.#environment;
     this.#timeout?.cancel();
+    this.#growth.came(clock.monotonicMs(), liveness.roundTripMs(this.source));
     if (page.body.kind !== "refused" && page.body.kind !== "below-floor") this.#unjoined = page.body;
     return true;
   }
@@ -169,9 +173,10 @@ export class CatchUpSession {
     skipHeld(progress, replica);
     this.#awaitPage();
     this.#resumption?.asked();
-    const { links, liveness } = this.#environment;
+    const { clock, links, liveness } = this.#environment;
+    this.#growth.asked(clock.monotonicMs());
     const mayScale = progress.copy === undefined && liveness.featuresOf(this.source) >= FEATURES.largerPages;
-    const scale = mayScale ? this.#owner.pageScale() : 1;
+    const scale = mayScale ? this.#owner.pageScale(this.#growth.scale) : 1;
     const isSent = links.send(this.source, {
       type: "catch-up-request",
       partition: replica.partition,

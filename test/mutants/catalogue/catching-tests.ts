@@ -552,4 +552,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "new-keys-go-unmentioned": { file: "test/unit/cli/backup/restoring/restore-in-place.test.ts" },
   "lag-by-a-wrong-clock": { file: "test/simulation/wrong-clocks.test.ts" },
   "row-ahead-is-a-mismatch": { file: "test/unit/replication/audit/audit.test.ts" },
+  "distance-sets-the-pace": { file: "test/simulation/busy-partitions.test.ts" },
+  "flushes-for-rows-that-stay": { file: "test/simulation/busy-partitions.test.ts" },
 };

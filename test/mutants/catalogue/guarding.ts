@@ -398,4 +398,28 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "distance-sets-the-pace",
+    rule: "7",
+    why: "usual pages are large enough for a catch-up that comes nearer",
+    edits: [
+      {
+        file: "src/replication/catch-up/page-growth.ts",
+        find: "2 * this.#scale",
+        replace: "this.#scale",
+      },
+    ],
+  },
+  {
+    name: "flushes-for-rows-that-stay",
+    rule: "7",
+    why: "the rows of a page count among those that a turn looks at for absence",
+    edits: [
+      {
+        file: "src/replication/catch-up/page-rows.ts",
+        find: "page.rows.length + knob(",
+        replace: "knob(",
+      },
+    ],
+  },
 ];

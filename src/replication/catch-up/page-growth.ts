@@ -1,0 +1,29 @@
+/**
+ * The size of the pages that one session asks of a distant source. It gets one page a round trip, so usual pages would leave the line
+ * and both nodes idle. Pages grow while the distance takes most of their time, and shrink when their bytes do: live messages wait behind them.
+ */
+import { PAGE_SCALE_MAX } from "../../replica/index.js";
+
+/** On a shorter round trip, the work for a page sets the pace, and a larger one would only hold up live requests for longer. */
+const DISTANT_MS = 40;
+
+export class PageGrowth {
+  #scale = 1;
+  #askedAtMs = 0;
+
+  /** How many times as large as usual the next page should be. */
+  get scale(): number {
+    return this.#scale;
+  }
+
+  /** @param nowMs monotonic */
+  asked(nowMs: number): void {
+    this.#askedAtMs = nowMs;
+  }
+
+  /** @param roundTripMs that of small messages to the source */
+  came(nowMs: number, roundTripMs: number): void {
+    const hasRoom = roundTripMs >= DISTANT_MS && nowMs - this.#askedAtMs < 1.5 * roundTripMs;
+    this.#scale = hasRoom ? Math.min(PAGE_SCALE_MAX, 2 * this.#scale) : Math.ceil(this.#scale / 2);
+  }
+}
