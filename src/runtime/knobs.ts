@@ -13,6 +13,7 @@ export const KNOBS = [
   "backup-page-rows",
   "catch-up-left-out",
   "catch-up-own-rows",
+  "catch-up-page-growth",
   "catch-up-page-pointers",
   "catch-up-page-rows",
   "catch-up-replaced-bytes",

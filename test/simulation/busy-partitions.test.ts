@@ -10,6 +10,8 @@ import { move } from "./moving.js";
 import { rangeOf } from "./watch-reader.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
+/** Pages do not grow because their source is far away, as on a line that is too narrow for that. */
+const NO_GROWTH = { "catch-up-page-growth": 1 };
 const REGISTERS = rangeOf("");
 
 /** One write of 300 rows. */
@@ -100,7 +102,7 @@ it("a watch shows the write of one node while another one fills each page", () =
 });
 
 it("a distant replica catches up, although more is written in a round trip than a usual page holds", () => {
-  withKnobs({ "catch-up-page-pointers": 2, "early-delta-bytes": 1 }, () => {
+  withKnobs({ ...NO_GROWTH, "catch-up-page-pointers": 2, "early-delta-bytes": 1 }, () => {
     const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 1, partitions: 1 });
     cluster.world.network.setLatency(1, 2, { baseMs: 100, jitterMs: 0 });
     cluster.world.network.setLatency(2, 1, { baseMs: 100, jitterMs: 0 });
@@ -209,34 +211,37 @@ describe("two replicas between which hundreds of writes are always under way", (
 });
 
 it("a new region copies a partition from afar only once, although its first replica then takes long to catch up", () => {
-  withKnobs({ "catch-up-page-pointers": 2, "copy-page-entries": 2, "early-delta-bytes": 1 }, () => {
-    let copiesFromAfar = 0;
-    const cluster = SimulatedCluster.ready({
-      regions: ["eu", "us"],
-      nodesPerRegion: 3,
-      partitions: 1,
-      waiting: ["us-1", "us-2", "us-3"],
-      onMessage: (from, _, message) => {
-        const isLast =
-          message.type === "catch-up-page" && message.body.kind === "copy" && message.body.isLast;
-        if (isLast && from.startsWith("eu")) copiesFromAfar++;
-      },
-    });
-    const write = (key: number): void => {
-      cluster.begin("eu-1", putOf(`k${key}`, "v"));
-      cluster.runFor(50);
-    };
-    for (let key = 0; key < 300; key++) write(key);
-    move(cluster, "eu-1", { "us-1": 1, "us-2": 1 });
-    for (let key = 300; key < 1_000; key++) write(key);
-    cluster.waitUntil("all has moved", () => cluster.view.layout.moves === undefined, 300_000);
-    expect(copiesFromAfar).toBe(1);
-    cluster.stopAll();
-  });
+  withKnobs(
+    { ...NO_GROWTH, "catch-up-page-pointers": 2, "copy-page-entries": 2, "early-delta-bytes": 1 },
+    () => {
+      let copiesFromAfar = 0;
+      const cluster = SimulatedCluster.ready({
+        regions: ["eu", "us"],
+        nodesPerRegion: 3,
+        partitions: 1,
+        waiting: ["us-1", "us-2", "us-3"],
+        onMessage: (from, _, message) => {
+          const isLast =
+            message.type === "catch-up-page" && message.body.kind === "copy" && message.body.isLast;
+          if (isLast && from.startsWith("eu")) copiesFromAfar++;
+        },
+      });
+      const write = (key: number): void => {
+        cluster.begin("eu-1", putOf(`k${key}`, "v"));
+        cluster.runFor(50);
+      };
+      for (let key = 0; key < 300; key++) write(key);
+      move(cluster, "eu-1", { "us-1": 1, "us-2": 1 });
+      for (let key = 300; key < 1_000; key++) write(key);
+      cluster.waitUntil("all has moved", () => cluster.view.layout.moves === undefined, 300_000);
+      expect(copiesFromAfar).toBe(1);
+      cluster.stopAll();
+    },
+  );
 });
 
 it("a catch-up that takes longer than logs are kept needs no full sync, although live writes overtake it", () => {
-  withKnobs({ "catch-up-page-pointers": 1, "catch-up-left-out": 0 }, () => {
+  withKnobs({ ...NO_GROWTH, "catch-up-page-pointers": 1, "catch-up-left-out": 0 }, () => {
     const cluster = SimulatedCluster.ready({ partitions: 1, settings: { requestIdWindowMs: 2_000 } });
     const atOne = { consistency: { level: "ONE" } } as const;
     cluster.isolate("us-1");
@@ -252,7 +257,7 @@ it("a catch-up that takes longer than logs are kept needs no full sync, although
 });
 
 it("a full sync ends, although more ascending keys are written in a round trip than a usual page holds", () => {
-  withKnobs({ "catch-up-page-rows": 1 }, () => {
+  withKnobs({ ...NO_GROWTH, "catch-up-page-rows": 1 }, () => {
     const settings = { maxHintWindowMs: 1_000, requestIdWindowMs: 1_000 };
     const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], partitions: 1, settings });
     let written = 0;

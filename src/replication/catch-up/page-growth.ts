@@ -3,6 +3,7 @@
  * and both nodes idle. Pages grow while the distance takes most of their time, and shrink when their bytes do: live messages wait behind them.
  */
 import { PAGE_SCALE_MAX } from "../../replica/index.js";
+import { knob } from "../../runtime/index.js";
 
 /** On a shorter round trip, the work for a page sets the pace, and a larger one would only hold up live requests for longer. */
 const DISTANT_MS = 40;
@@ -24,6 +25,7 @@ export class PageGrowth {
   /** @param roundTripMs that of small messages to the source */
   came(nowMs: number, roundTripMs: number): void {
     const hasRoom = roundTripMs >= DISTANT_MS && nowMs - this.#askedAtMs < 1.5 * roundTripMs;
-    this.#scale = hasRoom ? Math.min(PAGE_SCALE_MAX, 2 * this.#scale) : Math.ceil(this.#scale / 2);
+    const most = knob("catch-up-page-growth", PAGE_SCALE_MAX);
+    this.#scale = hasRoom ? Math.min(most, 2 * this.#scale) : Math.ceil(this.#scale / 2);
   }
 }

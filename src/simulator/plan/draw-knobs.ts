@@ -20,6 +20,7 @@ const SMALL: Readonly<Record<Knob, readonly [number, ...number[]]>> = {
   "backup-page-rows": [1, 3],
   "catch-up-left-out": [0, 1],
   "catch-up-own-rows": [1, 3],
+  "catch-up-page-growth": [1],
   "catch-up-page-pointers": [1, 5],
   "catch-up-page-rows": [1, 4],
   "catch-up-replaced-bytes": [0, 300],
