@@ -5,7 +5,7 @@
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  name: {{ include "atoll.name" $ }}
+  name: {{ include "atoll.name" $ | quote }}
   labels: {{- include "atoll.labels" $ | nindent 4 }}
 spec:
   secretName: {{ include "atoll.tlsSecret" $ }}

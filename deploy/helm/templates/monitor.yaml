@@ -3,7 +3,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "atoll.name" . }}
+  name: {{ include "atoll.name" . | quote }}
   labels:
     {{- include "atoll.labels" . | nindent 4 }}
     {{- with .Values.serviceMonitor.labels }}{{ toYaml . | nindent 4 }}{{ end }}
@@ -31,7 +31,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "atoll.name" $ }}
+  name: {{ include "atoll.name" $ | quote }}
   labels:
     {{- include "atoll.labels" $ | nindent 4 }}
     {{- with $.Values.serviceMonitor.labels }}{{ toYaml . | nindent 4 }}{{ end }}

@@ -3,7 +3,7 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ include "atoll.name" . }}
+  name: {{ include "atoll.name" . | quote }}
   labels: {{- include "atoll.labels" . | nindent 4 }}
 spec:
   serviceName: {{ include "atoll.nodes" . }}
@@ -122,7 +122,7 @@ spec:
             {{- end }}
       volumes:
         - name: settings
-          configMap: { name: {{ include "atoll.name" . }} }
+          configMap: { name: {{ include "atoll.name" . | quote }} }
         {{- if $tls }}
         - name: tls
           secret: { secretName: {{ $tls | quote }}, defaultMode: 0440 }
@@ -145,7 +145,7 @@ spec:
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "atoll.name" . }}
+  name: {{ include "atoll.name" . | quote }}
   labels: {{- include "atoll.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1

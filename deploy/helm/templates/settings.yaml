@@ -4,7 +4,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "atoll.name" . }}
+  name: {{ include "atoll.name" . | quote }}
   labels: {{- include "atoll.labels" . | nindent 4 }}
 data:
   atoll.yaml: |
