@@ -11,7 +11,7 @@ import { rangeOf } from "./watch-reader.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
 /** Pages do not grow because their source is far away, as on a line that is too narrow for that. */
-const NO_GROWTH = { "catch-up-page-growth": 1 };
+const NO_GROWTH = { "catch-up-usual-pages": Number.POSITIVE_INFINITY };
 const REGISTERS = rangeOf("");
 
 /** One write of 300 rows. */

@@ -7,9 +7,12 @@ import { knob } from "../../runtime/index.js";
 
 /** On a shorter round trip, the work for a page sets the pace, and a larger one would only hold up live requests for longer. */
 const DISTANT_MS = 40;
+/** Most sessions fill a small gap, and end before this. */
+const USUAL_PAGES = 16;
 
 export class PageGrowth {
   #scale = 1;
+  #pages = 0;
   #askedAtMs = 0;
 
   /** How many times as large as usual the next page should be. */
@@ -24,8 +27,8 @@ export class PageGrowth {
 
   /** @param roundTripMs that of small messages to the source */
   came(nowMs: number, roundTripMs: number): void {
+    if (++this.#pages < knob("catch-up-usual-pages", USUAL_PAGES)) return;
     const hasRoom = roundTripMs >= DISTANT_MS && nowMs - this.#askedAtMs < 1.5 * roundTripMs;
-    const most = knob("catch-up-page-growth", PAGE_SCALE_MAX);
-    this.#scale = hasRoom ? Math.min(most, 2 * this.#scale) : Math.ceil(this.#scale / 2);
+    this.#scale = hasRoom ? Math.min(PAGE_SCALE_MAX, 2 * this.#scale) : Math.ceil(this.#scale / 2);
   }
 }

@@ -1,17 +1,17 @@
 import { describe, expect, it } from "vitest";
 import { PageGrowth } from "../../../../src/replication/catch-up/page-growth.js";
 
-/** The sizes of six pages, if a usual one takes `pageMs` beyond the round trip. */
+/** The sizes of the 16th to 21st page, if a usual one takes `pageMs` beyond the round trip. */
 function scalesOf(roundTripMs: number, pageMs: number): number[] {
   const growth = new PageGrowth();
   let nowMs = 1_000;
-  return Array.from({ length: 6 }, () => {
+  return Array.from({ length: 21 }, () => {
     const { scale } = growth;
     growth.asked(nowMs);
     nowMs += roundTripMs + scale * pageMs;
     growth.came(nowMs, roundTripMs);
     return scale;
-  });
+  }).slice(15);
 }
 
 describe("the pages of a session", () => {
