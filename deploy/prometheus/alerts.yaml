@@ -9,6 +9,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not answer"
           runbook: docs/alerts.md#atollnodedown
+      - alert: AtollNoTargets
+        expr: absent(up{job="atolldb"})
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Prometheus knows no node of the job atolldb
+          runbook: docs/alerts.md#atollnotargets
       - alert: AtollNodeNotReady
         expr: atoll_ready == 0
         for: 5m
@@ -118,6 +125,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses values, because its disk is nearly full"
           runbook: docs/alerts.md#atolldisklow
+      - alert: AtollRestartDue
+        expr: atoll_store_manifest_bytes > 4 * 1024 ^ 3
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "the MANIFEST of {{ $labels.instance }} has {{ $value | humanize1024 }}B, and grows until the node is restarted"
+          runbook: docs/alerts.md#atollrestartdue
       # A node counts some damage when it starts. If its series is new then, as that of a new pod, `increase` sees no rise.
       - alert: AtollRowsDamaged
         expr: increase(atoll_rows_damaged_total[1h]) > 0 or increase(atoll_stores_repaired_total[1h]) > 0 or (atoll_stores_repaired_total > 0 unless atoll_stores_repaired_total offset 1h)

@@ -8,6 +8,7 @@ export { limitsFor } from "./grpc/grpc-limits.js";
 export { AcceptedSockets, listenersOf } from "./grpc/grpc-sockets.js";
 export { GrpcTransport } from "./grpc/grpc-transport.js";
 export type { LevelDatabase } from "./level/level-database.js";
+export { isManifest } from "./level/level-manifest.js";
 export { findNeeds } from "./level/level-needs.js";
 export { LevelStore } from "./level/level-store.js";
 export { makeFolder, refuseBrokenLink } from "./make-folder.js";

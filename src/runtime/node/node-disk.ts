@@ -16,7 +16,15 @@ import { FolderLock } from "./folder-lock.js";
 import { checkRoom, hasRoom, lackBesideRoom, roomToMerge, roomToOpen } from "./free-space.js";
 import { toStoreError } from "./level/level-error.js";
 import { findLogDamage } from "./level/level-log.js";
-import type { FoundManifest, Table } from "./level/level-manifest.js";
+import {
+  type FoundManifest,
+  findManifest,
+  LONG_MANIFEST_BYTES,
+  type Manifest,
+  manifestBytes,
+  type Table,
+  writeManifest,
+} from "./level/level-manifest.js";
 import {
   findNeeds,
   removeStrayTables,
@@ -27,7 +35,9 @@ import {
 import { checkUnused, compactAll, repairStore } from "./level/level-repair.js";
 import { rewriteSplitKeys } from "./level/level-split-keys.js";
 import { LevelStore } from "./level/level-store.js";
+import type { Pace } from "./level/level-table.js";
 import { findDamagedTable, TableCheck, tablesIn } from "./level/level-tables.js";
+import { blockTextLog } from "./level/level-text-log.js";
 import { makeFolder } from "./make-folder.js";
 import { NodeMarkFile } from "./node-mark-file.js";
 import { bytesOf, filesIn } from "./store-files.js";
@@ -157,7 +167,7 @@ export class NodeDisk implements Disk {
     await this.#findRoom();
     this.#mark.read();
     await this.#tellSetAside();
-    const found = await this.#findManifest();
+    let found = await this.#findManifest();
     if (found.kind === "whole") this.#checkRoomToMerge(found.manifest.tables);
     const wasDue = existsSync(this.#repairMarker);
     const damage = await findLogDamage(
@@ -175,6 +185,8 @@ export class NodeDisk implements Disk {
         "the store's log is damaged; what cannot be read of it is dropped, and a copy of it was set aside",
       );
     }
+    if (found.kind === "whole" && found.isCurrent && (await this.#hasLongManifest()))
+      found = await this.#shorten(found.manifest);
     const isWhole = found.kind === "none" || (found.kind === "whole" && found.isCurrent);
     if (isWhole && !wasDue && !(await this.#hasDamagedTable())) {
       const opened = await this.#openLevel(found);
@@ -233,13 +245,15 @@ export class NodeDisk implements Disk {
 
   /** Throws when a file is missing, unless its loss was accepted. */
   async #findManifest(): Promise<FoundManifest> {
-    const needs = await findNeeds(this.#storeFolder).catch(async (error: unknown) => {
-      // Its files come and go while another process has the store: then that is the cause, and otherwise what was found.
-      await checkUnused(this.#storeFolder).catch((failure: unknown) => {
-        if (failure instanceof StoreError && failure.code === "LOCKED") throw failure;
-      });
-      throw error;
-    });
+    const needs = await findNeeds(this.#storeFolder, await this.#showReading()).catch(
+      async (error: unknown) => {
+        // Its files come and go while another process has the store: then that is the cause, and otherwise what was found.
+        await checkUnused(this.#storeFolder).catch((failure: unknown) => {
+          if (failure instanceof StoreError && failure.code === "LOCKED") throw failure;
+        });
+        throw error;
+      },
+    );
     if (needs.found.kind === "damaged" && (await removeUnfinishedStore(this.#storeFolder)))
       return { kind: "none" };
     if (needs.missing.length === 0) {
@@ -257,6 +271,30 @@ export class NodeDisk implements Disk {
     this.#markRepairDue();
     // What it names and what is there are of different days: all that is there counts.
     return hasOthers ? { kind: "damaged" } : found;
+  }
+
+  async #hasLongManifest(): Promise<boolean> {
+    return (await manifestBytes(this.#storeFolder)) > LONG_MANIFEST_BYTES;
+  }
+
+  /** Says how far a long MANIFEST has been read. */
+  async #showReading(): Promise<Pace | undefined> {
+    const total = await manifestBytes(this.#storeFolder);
+    if (total <= LONG_MANIFEST_BYTES) return undefined;
+    const work = `the store's MANIFEST has grown to ${Math.round(total / MEBIBYTE)} MiB since the last start; it is read and shortened`;
+    this.#begin(work);
+    let read = 0;
+    return async (bytes) => {
+      read += bytes;
+      this.#busyWith = `${work} (${Math.floor((100 * read) / total)}% done)`;
+    };
+  }
+
+  /** The new MANIFEST names the same tables, without their history. LevelDB deletes the old one when it opens the store. */
+  async #shorten(manifest: Manifest): Promise<FoundManifest> {
+    await checkUnused(this.#storeFolder);
+    writeManifest(this.#storeFolder, manifest);
+    return findManifest(this.#storeFolder);
   }
 
   /** A repair that was cut off has taken them out. */
@@ -310,6 +348,7 @@ export class NodeDisk implements Disk {
     const wasUnchecked = existsSync(this.#uncheckedMarker);
     createDurably(this.#uncheckedMarker);
     const options = { ...LEVEL_OPTIONS, createIfMissing: found.kind === "none" };
+    const unblock = blockTextLog(this.#storeFolder, options.createIfMissing);
     const database = new Level<Buffer, Buffer>(this.#storeFolder, options);
     const forgetMarker = (): void => rmSync(this.#uncheckedMarker, { force: true });
     const check = new TableCheck(this.#storeFolder);
@@ -340,8 +379,9 @@ export class NodeDisk implements Disk {
             try {
               if (isGone) return;
               if (!isUnreadable) forgetMarker();
-              // LevelDB would delete them only at its next opening, for which there may be no room because of them.
-              await removeStrayTables(this.#storeFolder);
+              // LevelDB would delete them only at its next opening, for which there may be no room because of them. A long
+              // MANIFEST would hold up the stop, so `#findRoom` has to do it then.
+              if (!(await this.#hasLongManifest())) await removeStrayTables(this.#storeFolder);
             } finally {
               await this.#lock.release();
             }
@@ -349,6 +389,7 @@ export class NodeDisk implements Disk {
         },
       );
     });
+    unblock();
     if (store instanceof StoreError) {
       if (!wasUnchecked) forgetMarker();
       return store;

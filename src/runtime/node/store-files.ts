@@ -5,7 +5,7 @@
  * needs it does not start, and changes nothing: that is what `cannotRead` says.
  */
 import { closeSync, fstatSync, openSync, type Stats } from "node:fs";
-import { readdir, readFile, stat } from "node:fs/promises";
+import { type FileHandle, open, readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { StoreError } from "../store.js";
 
@@ -38,6 +38,33 @@ export async function readIfThere(path: string): Promise<Buffer | undefined> {
     if (isMissing(error)) return undefined;
     throw cannotRead(path, error);
   }
+}
+
+/** Reads a file of any size. Only the last piece is shorter than the others, also if the file grows meanwhile. */
+export async function* readInPieces(path: string, pieceBytes: number): AsyncGenerator<Buffer> {
+  let file: FileHandle | undefined;
+  try {
+    file = await open(path, "r");
+    for (let isLast = false; !isLast; ) {
+      const piece = await fill(Buffer.allocUnsafe(pieceBytes), file);
+      isLast = piece.length < pieceBytes;
+      yield piece;
+    }
+  } catch (error) {
+    throw cannotRead(path, error);
+  } finally {
+    await file?.close();
+  }
+}
+
+async function fill(buffer: Buffer, file: FileHandle): Promise<Buffer> {
+  let filled = 0;
+  while (filled < buffer.length) {
+    const { bytesRead } = await file.read(buffer, filled, buffer.length - filled);
+    if (bytesRead === 0) break;
+    filled += bytesRead;
+  }
+  return buffer.subarray(0, filled);
 }
 
 /**

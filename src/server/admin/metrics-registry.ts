@@ -88,6 +88,11 @@ export class MetricsRegistry {
       disk.usage.state === "low" ? 1 : 0,
     );
     this.#gauge("atoll_store_bytes", "What the node's store takes on disk.", () => disk.usage.storeBytes);
+    this.#gauge(
+      "atoll_store_manifest_bytes",
+      "The part of the store that grows until the node is restarted.",
+      () => disk.usage.manifestBytes,
+    );
     this.#defineHints();
     this.#gauge(
       "atoll_upgrade_open",

@@ -25,16 +25,20 @@ const FILLING_AT = 4;
 const FILLING_AT_WORKING = 1.5;
 /** A disk gets better once it has so many times the room at which it got worse. Otherwise it would change all the time. */
 const WELL_AT = 1.25;
+/** The next start takes about half a minute to read a MANIFEST of this size. */
+const RESTART_AT_MANIFEST_BYTES = 4 * 1024 ** 3;
 
 export interface DiskUsage {
   readonly totalBytes: number;
   readonly freeBytes: number;
   /** What the node's store takes of it, up to about a minute ago. */
   readonly storeBytes: number;
+  /** The part of the store that only a restart frees. */
+  readonly manifestBytes: number;
   readonly state: "well" | "filling" | "low";
 }
 
-const UNKNOWN: DiskUsage = { totalBytes: 0, freeBytes: 0, storeBytes: 0, state: "well" };
+const UNKNOWN: DiskUsage = { totalBytes: 0, freeBytes: 0, storeBytes: 0, manifestBytes: 0, state: "well" };
 
 /** How a disk is with that much room, if it was `before` until now. */
 export function diskStateOf(
@@ -108,7 +112,10 @@ export class DiskWatch {
     if (this.#isClosed) return;
     const before = this.#usage.state;
     const state = total === 0 ? "well" : diskStateOf({ free, total }, reserveBytes, before);
-    this.#usage = { totalBytes: total, freeBytes: total === 0 ? 0 : free, storeBytes, state };
+    const { manifestBytes } = this.#store;
+    if (manifestBytes > RESTART_AT_MANIFEST_BYTES && this.#usage.manifestBytes <= RESTART_AT_MANIFEST_BYTES)
+      log.warn({ manifestBytes }, "the store's MANIFEST is large, and grows until the node is restarted");
+    this.#usage = { totalBytes: total, freeBytes: total === 0 ? 0 : free, storeBytes, manifestBytes, state };
     if (state !== before) {
       const said = { freeBytes: free, totalBytes: total };
       if (state === "low")

@@ -4,6 +4,7 @@
  */
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { isManifest } from "../../runtime/node/index.js";
 
 const COUNTS_FOR_MS_MAX = 60_000;
 /** A store of 1 GB has some 500 files, and its size counts for five seconds. */
@@ -13,6 +14,7 @@ const FILES_AT_ONCE = 2;
 export class StoreSize {
   readonly #folder: string;
   #bytes: number | undefined;
+  #manifestBytes = 0;
   #dueAtMs = Number.NEGATIVE_INFINITY;
   #measuring: Promise<void> | undefined;
   #isClosed = false;
@@ -28,6 +30,11 @@ export class StoreSize {
     return this.#bytes ?? 0;
   }
 
+  /** The part of these bytes that lists the tables which came and went since the store was opened. */
+  get manifestBytes(): number {
+    return this.#manifestBytes;
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#measuring;
@@ -38,6 +45,7 @@ export class StoreSize {
     const files = await readdir(this.#folder).catch((): string[] => []);
     const names = files.values();
     let sum = 0;
+    let manifestSum = 0;
     const addSizes = async (): Promise<void> => {
       for (const name of names) {
         if (this.#isClosed) return;
@@ -46,10 +54,12 @@ export class StoreSize {
           () => 0,
         );
         sum += size;
+        if (isManifest(name)) manifestSum += size;
       }
     };
     await Promise.all(Array.from({ length: FILES_AT_ONCE }, addSizes));
     this.#bytes = sum;
+    this.#manifestBytes = manifestSum;
     this.#dueAtMs = performance.now() + Math.min(COUNTS_FOR_MS_MAX, files.length * COUNTS_FOR_MS_A_FILE);
     this.#measuring = undefined;
   }

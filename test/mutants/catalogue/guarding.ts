@@ -422,4 +422,16 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "long-manifest-left-to-leveldb",
+    rule: "12",
+    why: "LevelDB can read a MANIFEST of any length by itself",
+    edits: [
+      {
+        file: "src/runtime/node/node-disk.ts",
+        find: "found = await this.#shorten(found.manifest);",
+        replace: "found = await findManifest(this.#storeFolder);",
+      },
+    ],
+  },
 ];

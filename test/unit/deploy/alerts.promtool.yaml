@@ -2,6 +2,19 @@
 rule_files: [../../../deploy/prometheus/alerts.yaml]
 evaluation_interval: 30s
 tests:
+  - name: a job without targets raises an alert, and so does a MANIFEST beyond 4 GiB
+    interval: 1m
+    input_series:
+      - { series: 'up{job="atolldb"}', values: 1x10 stale }
+      - { series: 'atoll_store_manifest_bytes{instance="a"}', values: 4.2e9x20 }
+      - { series: 'atoll_store_manifest_bytes{instance="b"}', values: 4.3e9x20 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{alertname="AtollRestartDue",instance="b"}', value: 1 }]
+      - expr: count(ALERTS{alertname="AtollNoTargets",alertstate="firing"})
+        eval_time: 18m
+        exp_samples: [{ labels: "{}", value: 1 }]
   - name: partitions whose only node is dead raise alerts at a node that is well itself
     interval: 30s
     input_series:

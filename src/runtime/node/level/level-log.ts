@@ -11,7 +11,7 @@
 import { join } from "node:path";
 import { filesIn, readIfThere } from "../store-files.js";
 import { type Manifest, numberOf } from "./level-manifest.js";
-import { readRecords } from "./level-records.js";
+import { RecordReader } from "./level-records.js";
 
 /** Of a batch: number of its first change u64, number of changes u32. */
 const BATCH_HEADER_BYTES = 12;
@@ -47,7 +47,7 @@ export async function findLogDamage(
     // Bounded by LevelDB, to little more than a write buffer. One that vanishes is that of another process, which has turned
     // it into a table.
     const log = (await readIfThere(join(folder, name))) ?? Buffer.alloc(0);
-    for (const batch of readRecords(log)) {
+    for (const batch of new RecordReader().read(log)) {
       if (typeof batch === "number" || batch.length < BATCH_HEADER_BYTES) {
         const dropped = typeof batch === "number" ? batch : batch.length;
         if (dropped > 0) damaged.add(name);

@@ -4,12 +4,21 @@
  * Where CURRENT is missing LevelDB makes a new store, whatever tables are there, and adds what its newest log holds: a
  * store that looks as if it were of today and has lost nearly all. So that is looked for before it is opened. A repair
  * writes a MANIFEST of its own, which keeps the tables that are whole in the order in which LevelDB had them.
+ *
+ * LevelDB begins a new MANIFEST only when it opens a store. So that of a node which has run for months may have many gigabytes.
  */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { replaceDurably } from "../durable-files.js";
-import { filesIn, readIfThere } from "../store-files.js";
+import { bytesOf, filesIn, readIfThere, readInPieces } from "../store-files.js";
 import { LevelCursor } from "./level-cursor.js";
-import { logOf, readRecords } from "./level-records.js";
+import { LOG_BLOCK_BYTES, logOf, RecordReader } from "./level-records.js";
+import type { Pace } from "./level-table.js";
+
+/** LevelDB keeps every table that a MANIFEST has ever named in memory while it reads it, which takes four times the size of the file. */
+export const LONG_MANIFEST_BYTES = 16 * 1024 * 1024;
+/** A piece takes about two milliseconds. */
+const PIECE_BYTES = 8 * LOG_BLOCK_BYTES;
 
 /** What a record of the MANIFEST says, by the number before it. 8 is not in use. */
 const COMPARATOR = 1;
@@ -51,7 +60,7 @@ export type FoundManifest =
   | { readonly kind: "whole"; readonly manifest: Manifest; readonly isCurrent: boolean };
 
 /** Rejects with a `StoreError` when it cannot be read. */
-export async function findManifest(folder: string): Promise<FoundManifest> {
+export async function findManifest(folder: string, pace?: Pace): Promise<FoundManifest> {
   const names = await filesIn(folder);
   const current = (await readIfThere(join(folder, "CURRENT")))?.toString("latin1");
   // A MANIFEST alone is what a process leaves that ended while it made the store.
@@ -60,18 +69,28 @@ export async function findManifest(folder: string): Promise<FoundManifest> {
   const named = current === undefined ? undefined : /^(MANIFEST-\d+)\n$/.exec(current)?.[1];
   const isCurrent = named !== undefined && names.includes(named);
   const name = isCurrent ? named : newestManifest(names);
-  const bytes = name === undefined ? undefined : await readIfThere(join(folder, name));
-  if (bytes === undefined)
+  if (name === undefined || !existsSync(join(folder, name)))
     return current !== undefined && named === undefined
       ? { kind: "damaged" }
       : { kind: "missing", name: named ?? "CURRENT" };
-  const manifest = parseManifest(bytes);
+  const manifest = await parseManifest(join(folder, name), pace);
   return manifest === undefined ? { kind: "damaged" } : { kind: "whole", manifest, isCurrent };
 }
 
 function newestManifest(names: readonly string[]): string | undefined {
-  const manifests = names.filter((name) => /^MANIFEST-\d+$/.test(name));
-  return manifests.sort((a, b) => numberOf(a) - numberOf(b)).at(-1);
+  return names
+    .filter(isManifest)
+    .sort((a, b) => numberOf(a) - numberOf(b))
+    .at(-1);
+}
+
+export function isManifest(name: string): boolean {
+  return /^MANIFEST-\d+$/.test(name);
+}
+
+/** A store has more than one MANIFEST only while it is opened. */
+export async function manifestBytes(folder: string): Promise<number> {
+  return bytesOf(folder, (await filesIn(folder)).filter(isManifest));
 }
 
 /** Of a table, a log or a MANIFEST. */
@@ -80,13 +99,17 @@ export function numberOf(name: string): number {
 }
 
 /** Undefined when any part of it is damaged. An end that was cut off while it was written says nothing yet. */
-function parseManifest(bytes: Buffer): Manifest | undefined {
-  const tables = new Map<number, Table>();
+async function parseManifest(path: string, pace: Pace | undefined): Promise<Manifest | undefined> {
+  const tables = new Map<number, NotedTable>();
   const numbers = new Map<number, number>();
+  const reader = new RecordReader();
   try {
-    for (const record of readRecords(bytes)) {
-      if (typeof record !== "number") applyRecord(tables, numbers, new LevelCursor(record));
-      else if (record > 0) return undefined;
+    for await (const piece of readInPieces(path, PIECE_BYTES)) {
+      await pace?.(piece.length);
+      for (const record of reader.read(piece)) {
+        if (typeof record !== "number") applyRecord(tables, numbers, new LevelCursor(record));
+        else if (record > 0) return undefined;
+      }
     }
   } catch (error) {
     if (error instanceof RangeError) return undefined;
@@ -96,16 +119,28 @@ function parseManifest(bytes: Buffer): Manifest | undefined {
   const nextFile = numbers.get(NEXT_FILE);
   const lastChange = numbers.get(LAST_CHANGE);
   if (logNumber === undefined || nextFile === undefined || lastChange === undefined) return undefined;
-  return { tables: [...tables.values()], logNumber, nextFile, lastChange };
+  return { tables: [...tables.values()].map(tableOf), logNumber, nextFile, lastChange };
+}
+
+/** Its keys are texts, because buffers would keep the piece of the file in memory that they are part of. */
+type NotedTable = Omit<Table, "largest" | "smallest"> & Record<"largest" | "smallest", string>;
+
+function tableOf({ largest, smallest, ...rest }: NotedTable): Table {
+  return { ...rest, smallest: Buffer.from(smallest, "latin1"), largest: Buffer.from(largest, "latin1") };
 }
 
 /** What goes stands before what comes: a table that only changes its level does both. */
-function applyRecord(tables: Map<number, Table>, numbers: Map<number, number>, record: LevelCursor): void {
+function applyRecord(
+  tables: Map<number, NotedTable>,
+  numbers: Map<number, number>,
+  record: LevelCursor,
+): void {
   while (!record.isAtEnd) {
     const what = record.varint();
     if (what === TABLE_MADE) {
       const [level, number, bytes] = [record.varint(), record.varint(), record.varint()];
-      const [smallest, largest] = [record.take(record.varint()), record.take(record.varint())];
+      const smallest = record.take(record.varint()).toString("latin1");
+      const largest = record.take(record.varint()).toString("latin1");
       tables.set(number, { number, level, bytes, smallest, largest });
     } else if (what === TABLE_GONE) {
       record.varint();

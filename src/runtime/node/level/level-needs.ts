@@ -6,6 +6,7 @@ import { accessSync, constants, existsSync, renameSync, rmSync, statSync } from 
 import { join } from "node:path";
 import { cannotRead, checkReadable, expectFile, filesIn, isMissing, readIfThere } from "../store-files.js";
 import { type FoundManifest, findManifest, numberOf } from "./level-manifest.js";
+import type { Pace } from "./level-table.js";
 
 const FIRST_CURRENT = "MANIFEST-000001\n";
 
@@ -18,8 +19,8 @@ export interface StoreNeeds {
 }
 
 /** Rejects with a `StoreError` when a file cannot be read. */
-export async function findNeeds(folder: string): Promise<StoreNeeds> {
-  const found = await findManifest(folder);
+export async function findNeeds(folder: string, pace?: Pace): Promise<StoreNeeds> {
+  const found = await findManifest(folder, pace);
   const names = await filesIn(folder);
   for (const name of names) if (/^\d+\.(?:log|ldb|sst)$/.test(name)) checkReadable(join(folder, name));
   checkLock(join(folder, "LOCK"));

@@ -4,7 +4,7 @@
  */
 import { maskedChecksum } from "./level-checksum.js";
 
-const LOG_BLOCK_BYTES = 32 * 1024;
+export const LOG_BLOCK_BYTES = 32 * 1024;
 /** Of a fragment: masked crc32c u32, length u16, type u8. The checksum covers the type and what follows. */
 const HEADER_BYTES = 7;
 const WHOLE = 1;
@@ -20,31 +20,43 @@ interface Fragment {
 /** What LevelDB reads, or a number of bytes that it drops there, which may be none. */
 type Read<What> = What | number;
 
-/** An end that was cut off while it was written is no record, and nothing that is dropped. */
-export function* readRecords(log: Buffer): Generator<Read<Buffer>> {
+export class RecordReader {
   /** Of a record whose end has not come yet. */
-  let begun: Buffer[] | undefined;
-  const giveUp = (): number => bytesOf(begun ?? []);
-  for (const fragment of readFragments(log)) {
-    if (typeof fragment === "number") {
-      yield giveUp() + fragment;
-      begun = undefined;
-      continue;
+  #begun: Buffer[] | undefined;
+
+  /**
+   * An end that was cut off while it was written is no record, and nothing that is dropped.
+   *
+   * @param piece the whole file, or the next part of it. All but the last consist of whole blocks.
+   */
+  *read(piece: Buffer): Generator<Read<Buffer>> {
+    for (const fragment of readFragments(piece)) {
+      if (typeof fragment === "number") {
+        yield this.#giveUp() + fragment;
+        continue;
+      }
+      const { type, payload } = fragment;
+      if (type === WHOLE || type === FIRST) {
+        yield this.#giveUp();
+        this.#begun = [payload];
+      } else if (this.#begun !== undefined && (type === MIDDLE || type === LAST)) {
+        this.#begun.push(payload);
+      } else {
+        yield this.#giveUp() + payload.length;
+      }
+      const parts = this.#begun;
+      if (parts !== undefined && (type === WHOLE || type === LAST)) {
+        this.#begun = undefined;
+        yield parts.length === 1 ? payload : Buffer.concat(parts);
+      }
     }
-    const { type, payload } = fragment;
-    if (type === WHOLE || type === FIRST) {
-      yield giveUp();
-      begun = [payload];
-    } else if (begun !== undefined && (type === MIDDLE || type === LAST)) {
-      begun.push(payload);
-    } else {
-      yield giveUp() + payload.length;
-      begun = undefined;
-    }
-    if (begun !== undefined && (type === WHOLE || type === LAST)) {
-      yield begun.length === 1 ? payload : Buffer.concat(begun);
-      begun = undefined;
-    }
+  }
+
+  /** Drops the record that has begun, and returns how many bytes it had. */
+  #giveUp(): number {
+    const bytes = bytesOf(this.#begun ?? []);
+    this.#begun = undefined;
+    return bytes;
   }
 }
 

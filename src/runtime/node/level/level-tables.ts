@@ -28,7 +28,7 @@ export async function findDamagedTable(folder: string, pace = AT_ONCE): Promise<
     const path = join(folder, name);
     if (await isTableIntact(path, pace)) continue;
     // One that was being written a moment ago may be whole, and belong to it, by now.
-    if ((await isTableInUse(folder, name)) && !(await isTableIntact(path, pace))) return name;
+    if ((await isTableInUse(folder, name, pace)) && !(await isTableIntact(path, pace))) return name;
   }
   return undefined;
 }
@@ -37,8 +37,8 @@ export async function findDamagedTable(folder: string, pace = AT_ONCE): Promise<
  * Whether a table belongs to the store. One that does not is being written, or was when its process ended, or is not
  * needed any more. Where the MANIFEST says nothing, any may belong to it.
  */
-async function isTableInUse(folder: string, name: string): Promise<boolean> {
-  const found = await findManifest(folder);
+async function isTableInUse(folder: string, name: string, pace: Pace): Promise<boolean> {
+  const found = await findManifest(folder, pace);
   return found.kind !== "whole" || found.manifest.tables.some(({ number }) => number === numberOf(name));
 }
 

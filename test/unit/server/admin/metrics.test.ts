@@ -10,7 +10,7 @@ it("shows counters from the start, and labels under names that no scrape overwri
     nodeId: "eu-west-1",
     region: "eu-west",
     certificates: undefined,
-    disk: { usage: { totalBytes: 1_000, freeBytes: 10, storeBytes: 500, state: "low" } },
+    disk: { usage: { totalBytes: 1_000, freeBytes: 10, storeBytes: 500, manifestBytes: 7, state: "low" } },
   });
   onTestFinished(() => metrics.close());
   const lines = (await metrics.text()).split("\n");
@@ -24,6 +24,7 @@ it("shows counters from the start, and labels under names that no scrape overwri
     "atoll_can_write 0",
     "atoll_disk_low 1",
     "atoll_store_bytes 500",
+    "atoll_store_manifest_bytes 7",
     "atoll_access_list_bytes 2",
     "atoll_access_list_in_use_bytes 2",
     'atoll_replication_lag_seconds_bucket{le="0.025",from_region="us-east",to_region="eu-west"} 2',
@@ -52,7 +53,7 @@ it("tells which peers are cores of its own host, and which links flap", async ()
     nodeId: "web-core-1",
     region: "us-east",
     certificates: undefined,
-    disk: { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, state: "well" } },
+    disk: { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, state: "well" } },
   });
   onTestFinished(() => metrics.close());
   const text = await metrics.text();

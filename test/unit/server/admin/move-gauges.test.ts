@@ -11,7 +11,9 @@ it("measures a move between scrapes, and has no series for what is unknown", asy
   const members = [member(1), member(2, { capacity: 0 })];
   const first = createLayout({ clusterId: "test", partitionCount: 8, members });
   const node = new FakeNode(first, 0, () => undefined);
-  const disk = { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, state: "well" } } as const;
+  const disk = {
+    usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, state: "well" },
+  } as const;
   const metrics = new ServerMetrics(hosted(node), {
     nodeId: "n1",
     region: "eu",

@@ -17,7 +17,9 @@ async function scrape(layout: Layout, ...away: string[]): Promise<Record<string,
       .map(({ nodeId, region }) => ({ ...peer, nodeId, region, isAlive: !away.includes(nodeId) })),
   );
   node.status = () => ({ ...status, peers });
-  const disk = { usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, state: "well" } } as const;
+  const disk = {
+    usage: { totalBytes: 2, freeBytes: 1, storeBytes: 1, manifestBytes: 0, state: "well" },
+  } as const;
   const metrics = new ServerMetrics(hosted(node), {
     nodeId: "n1",
     region: "eu",

@@ -34,7 +34,13 @@ function copy(nodeId: string, text: string | undefined, counter = 1): ReplicaCop
 function openConsole(copies: readonly ReplicaCopy[] = [], showsKeysToUsersOnly = false, hasMore = false) {
   const node = new FakeNode(fakeLayout(), 0, () => undefined);
   node.readCopies = (_address, _timeoutMs, done) => done({ copies, hasMore });
-  const disk = { totalBytes: 2 ** 40, freeBytes: 2 ** 39, storeBytes: 2 ** 30, state: "well" } as const;
+  const disk = {
+    totalBytes: 2 ** 40,
+    freeBytes: 2 ** 39,
+    storeBytes: 2 ** 30,
+    manifestBytes: 0,
+    state: "well",
+  } as const;
   const traffic = { operationsPerSecond: 12.4, p50Ms: 1, p99Ms: 20, commitMs: 3 };
   const self = {
     node: hosted(node),

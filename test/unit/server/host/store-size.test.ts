@@ -21,6 +21,16 @@ it("measures all files at first, and again after a time that grows with their nu
   await vi.waitFor(async () => expect(await size.bytes()).toBe(205), { timeout: 10_000 });
 });
 
+it("tells the MANIFEST apart", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "atoll-store-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, "000007.ldb"), Buffer.alloc(10));
+  await writeFile(join(folder, "MANIFEST-000004"), Buffer.alloc(3));
+  const size = new StoreSize(folder);
+  onTestFinished(() => size.close());
+  expect([await size.bytes(), size.manifestBytes]).toEqual([13, 3]);
+});
+
 it("is nothing where there is no store yet, and is measured as soon as there is one", async () => {
   const folder = await mkdtemp(join(tmpdir(), "atoll-store-"));
   onTestFinished(() => rm(folder, { recursive: true }));

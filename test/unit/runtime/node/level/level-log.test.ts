@@ -2,6 +2,7 @@ import { cp, mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
+import { Level } from "level";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import type { Store } from "../../../../../src/runtime/index.js";
 import { NodeDisk } from "../../../../../src/runtime/node/index.js";
@@ -68,6 +69,16 @@ async function reopen(): Promise<{ wasRepaired: boolean; damage: object[]; batch
   const batches = all.filter((batch) => store.get(Buffer.from(`${batch}/0`)) !== undefined);
   await closeStore(store);
   return { wasRepaired, damage, batches };
+}
+
+/** Lets LevelDB alone open a copy of the store, and returns its text log. */
+async function whatLevelDbSays(): Promise<string> {
+  const alone = join(folder, "alone");
+  await cp(join(folder, "store"), alone, { recursive: true });
+  const database = new Level(alone);
+  await database.open();
+  await database.close();
+  return readFile(join(alone, "LOG"), "utf8");
 }
 
 function writeLog(bytes: Buffer, name = logName): Promise<void> {
@@ -180,8 +191,8 @@ describe("a store whose log is replayed", () => {
       fc.asyncProperty(bits, async (bit) => {
         await copy();
         await writeLog(withFlippedBit(bit));
+        const said = await whatLevelDbSays();
         const { wasRepaired, batches } = await reopen();
-        const said = await readFile(join(folder, "store", "LOG"), "utf8");
         expect(wasRepaired).toBe(said.includes(": dropping "));
         const isPrefix = batches.every((batch, at) => batch === at);
         expect(wasRepaired || isPrefix).toBe(true);
