@@ -2,6 +2,7 @@
 import { expect, it } from "vitest";
 import type { AccessChange } from "../../src/access/index.js";
 import type { AccessOutcome } from "../../src/replication/index.js";
+import { withKnobs } from "../../src/runtime/index.js";
 import type { SimulatedCluster } from "../../src/simulator/index.js";
 import { eu, wired } from "./wiring.js";
 
@@ -45,10 +46,10 @@ it("a full sync misses no delete if its source is still flushing the end of its 
   until("the sync of eu-2 ends", () => isLastPageSent);
   stall(cluster, "eu-2", () => cluster.runFor(25));
   split(eu(1));
-  // On this line, the sync of eu-3 outlasts the stall.
+  // On this line and with small pages, the sync of eu-3 outlasts the stall.
   delay("eu-2", "eu-3", 400);
   connect("eu-2", "eu-3");
-  cluster.runFor(240_000);
+  withKnobs({ "catch-up-usual-pages": Number.POSITIVE_INFINITY }, () => cluster.runFor(240_000));
   cluster.healAll();
   cluster.runFor(60_000);
   expect(cluster.values("eu-1", "a", ALL)).toEqual([]);
