@@ -67,6 +67,7 @@ tests:
   - name: a move that stands still raises an alert, although one node has not heard of it
     interval: 1m
     input_series:
+      - { series: 'up{job="atolldb"}', values: 1x40 }
       - { series: 'atoll_partitions_moving{instance="a"}', values: 5x40 }
       - { series: 'atoll_move_since_step_seconds{instance="a"}', values: 0+60x40 }
       - { series: 'atoll_partitions_moving{instance="b"}', values: 0x40 }
@@ -79,6 +80,7 @@ tests:
   - name: the cores of a host do not vouch for each other's clock
     interval: 1m
     input_series:
+      - { series: 'up{job="atolldb"}', values: 1x10 }
       - { series: 'atoll_peer_alive{instance="h1",peer="h2-core-1"}', values: 1x10 }
       - { series: 'atoll_peer_same_host{instance="h1",peer="h2-core-1"}', values: 0x10 }
       - { series: 'atoll_peer_clock_offset_seconds{instance="h1",peer="h2-core-1"}', values: 5x10 }
