@@ -189,7 +189,7 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
     RevokeRight: changing("RevokeRight", access.RevokeRight),
     CreateToken: changing("CreateToken", access.CreateToken),
     RemoveToken: changing("RemoveToken", access.RemoveToken),
-    Repair: repairCall(node, parts.observe, parts.audit),
+    Repair: repairCall(node, parts.observe, parts.audit, parts.calls.draining),
     ReadPartition: streamCall<admin.ReadPartitionRequest__Output, Buffer>(
       "ReadPartition",
       parts.calls,

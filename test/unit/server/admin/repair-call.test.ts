@@ -1,3 +1,4 @@
+import { getEventListeners } from "node:events";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { connectAdmin } from "../../../../src/client/index.js";
@@ -29,6 +30,7 @@ async function repairing() {
   const outcomes: string[] = [];
   const arrivals: (() => void)[] = [];
   const audited: string[] = [];
+  const drain = new AbortController();
   const server = new Server({ interceptors: [openGate()] });
   const repair = (isFull: boolean, step: Begun["step"]): (() => void) => {
     const one: Begun = { isFull, step, isCancelled: false };
@@ -40,9 +42,12 @@ async function repairing() {
   };
   const present = Object.assign(new AbsentNode("NOT_READY", "only repairs are expected"), { repair });
   server.addService(adminService, {
-    Repair: repairCall({ present }, (_method, outcome) => outcomes.push(outcome), {
-      begun: (_user, action) => audited.push(action),
-    }),
+    Repair: repairCall(
+      { present },
+      (_method, outcome) => outcomes.push(outcome),
+      { begun: (_user, action) => audited.push(action) },
+      drain.signal,
+    ),
   });
   const port = await new Promise<number>((resolve, reject) => {
     server.bindAsync("127.0.0.1:0", ServerCredentials.createInsecure(), (error, bound) =>
@@ -60,12 +65,12 @@ async function repairing() {
     if (one === undefined) throw new Error("unreachable");
     return one;
   };
-  return { client, begins, outcomes, audited };
+  return { client, begins, outcomes, audited, drain };
 }
 
 describe("a repair over the wire", () => {
   it("tells its progress and its outcome", async () => {
-    const { audited, begins, client, outcomes } = await repairing();
+    const { audited, begins, client, drain, outcomes } = await repairing();
     const heard: number[] = [];
     const repair = client.repair({
       full: true,
@@ -79,6 +84,7 @@ describe("a repair over the wire", () => {
     expect(heard).toEqual([1, 4]);
     expect(outcomes).toEqual(["ok"]);
     expect(audited).toEqual(["repair"]);
+    expect(getEventListeners(drain.signal, "abort")).toEqual([]);
   });
 
   it("fails with the reason of the node", async () => {
@@ -88,6 +94,16 @@ describe("a repair over the wire", () => {
     step({ kind: "failed", reason: "OVERLOADED", message: "one is under way", metadata: {} });
     await expect(repair).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED", reason: "OVERLOADED" });
     expect(outcomes).toEqual(["overloaded"]);
+  });
+
+  it("ends when its node shuts down, and says so", async () => {
+    const { client, begins, drain, outcomes } = await repairing();
+    const repair = client.repair();
+    const one = await begins();
+    drain.abort();
+    await expect(repair).rejects.toMatchObject({ code: "UNAVAILABLE", reason: "DRAINING" });
+    expect(one.isCancelled).toBe(true);
+    expect(outcomes).toEqual(["draining"]);
   });
 
   it("ends when the client goes, and at its deadline", async () => {
