@@ -11,12 +11,16 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { open, readdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { makeFolder } from "./make-folder.js";
 import { codeOf, isMissing } from "./store-files.js";
+
+/** More than any log of a store has. */
+const COMPARED_BYTES_MAX = 256 * 1024 * 1024;
 
 /** Flushes the numbered files of a folder whose names end so, in the order of their numbers. One that has gone meanwhile needs no flush. */
 export async function flushFiles(folder: string, ending: string): Promise<void> {
@@ -83,20 +87,41 @@ export function setAside(path: string, folder: string): string {
   return target;
 }
 
-/** As `setAside`, and leaves the file where it is. One that is there already, as after a start that failed, is not copied again. */
+/**
+ * As `setAside`, and leaves the file where it is. Nothing may write to it any more. One that is there already, as after a start that
+ * failed, is not copied again.
+ */
 export function copyAside(path: string, folder: string): string {
   makeFolder(folder);
-  const bytes = readFileSync(path);
   const name = basename(path);
   for (let count = 1; existsSync(numbered(folder, name, count)); count++)
-    if (readFileSync(numbered(folder, name, count)).equals(bytes)) return numbered(folder, name, count);
+    if (haveSameContent(path, numbered(folder, name, count))) return numbered(folder, name, count);
   const target = freePath(folder, name);
   const partial = join(folder, `${name}.partial`);
-  copyFileSync(path, partial, constants.COPYFILE_FICLONE);
+  linkOrCopy(path, partial);
   flush(partial, "r+");
   renameSync(partial, target);
   flush(folder, "r");
   return target;
+}
+
+/** A link takes neither time nor room, and a MANIFEST may have gigabytes. */
+function linkOrCopy(from: string, to: string): void {
+  rmSync(to, { force: true });
+  try {
+    linkSync(from, to);
+  } catch {
+    // The two are on different file systems, or on one that has no links.
+    copyFileSync(from, to, constants.COPYFILE_FICLONE);
+  }
+}
+
+/** Files too large to be compared at once count as different, unless they are the same file. */
+function haveSameContent(one: string, other: string): boolean {
+  const [a, b] = [statSync(one, { bigint: true }), statSync(other, { bigint: true })];
+  if (a.size !== b.size) return false;
+  if (a.dev === b.dev && a.ino === b.ino) return true;
+  return a.size <= COMPARED_BYTES_MAX && readFileSync(one).equals(readFileSync(other));
 }
 
 function freePath(folder: string, name: string): string {

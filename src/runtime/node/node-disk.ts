@@ -20,10 +20,9 @@ import {
   type FoundManifest,
   findManifest,
   LONG_MANIFEST_BYTES,
-  type Manifest,
   manifestBytes,
+  shortenManifest,
   type Table,
-  writeManifest,
 } from "./level/level-manifest.js";
 import {
   findNeeds,
@@ -89,6 +88,8 @@ export class NodeDisk implements Disk {
   #timesFull = 0;
   /** A compaction waits for room, and the log has said so. */
   #awaitsRoom = false;
+  /** The store was searched for what can be deleted, and has not been opened since. That search may take minutes. */
+  #hasSoughtRoom = false;
 
   /**
    * Nothing is touched until the store is opened or the mark is used.
@@ -167,7 +168,7 @@ export class NodeDisk implements Disk {
     await this.#findRoom();
     this.#mark.read();
     await this.#tellSetAside();
-    let found = await this.#findManifest();
+    const found = await this.#shortened(await this.#findManifest());
     if (found.kind === "whole") this.#checkRoomToMerge(found.manifest.tables);
     const wasDue = existsSync(this.#repairMarker);
     const damage = await findLogDamage(
@@ -185,8 +186,6 @@ export class NodeDisk implements Disk {
         "the store's log is damaged; what cannot be read of it is dropped, and a copy of it was set aside",
       );
     }
-    if (found.kind === "whole" && found.isCurrent && (await this.#hasLongManifest()))
-      found = await this.#shorten(found.manifest);
     const isWhole = found.kind === "none" || (found.kind === "whole" && found.isCurrent);
     if (isWhole && !wasDue && !(await this.#hasDamagedTable())) {
       const opened = await this.#openLevel(found);
@@ -196,13 +195,17 @@ export class NodeDisk implements Disk {
     return { store: await this.#repair(found), wasRepaired: true };
   }
 
-  /** A process that ended on a full disk may have left half of a table behind. */
+  /** A process that ended on a full disk may have left half of a table behind, or a long MANIFEST. */
   async #findRoom(): Promise<void> {
     try {
       this.#checkRoom(roomToOpen(this.#storeFolder));
     } catch (error) {
       await checkUnused(this.#storeFolder);
-      if (!(await removeStrayTables(this.#storeFolder))) throw error;
+      if (this.#hasSoughtRoom) throw error;
+      const needs = await findNeeds(this.#storeFolder, await this.#showReading());
+      await removeStrayTables(this.#storeFolder, needs);
+      this.#hasSoughtRoom = true;
+      if (needs.missing.length === 0) await this.#shortened(needs.found);
       this.#checkRoom(roomToOpen(this.#storeFolder));
     }
   }
@@ -290,10 +293,11 @@ export class NodeDisk implements Disk {
     };
   }
 
-  /** The new MANIFEST names the same tables, without their history. LevelDB deletes the old one when it opens the store. */
-  async #shorten(manifest: Manifest): Promise<FoundManifest> {
+  /** Replaces a long MANIFEST that is whole, and returns what the store has then. */
+  async #shortened(found: FoundManifest): Promise<FoundManifest> {
+    if (found.kind !== "whole" || !found.isCurrent || !(await this.#hasLongManifest())) return found;
     await checkUnused(this.#storeFolder);
-    writeManifest(this.#storeFolder, manifest);
+    await shortenManifest(this.#storeFolder, found.manifest);
     return findManifest(this.#storeFolder);
   }
 
@@ -345,6 +349,7 @@ export class NodeDisk implements Disk {
 
   /** @param isDisordered what it reads may be old before all was compacted */
   async #openLevel(found: FoundManifest, isDisordered = false): Promise<LevelStore | StoreError> {
+    this.#hasSoughtRoom = false;
     const wasUnchecked = existsSync(this.#uncheckedMarker);
     createDurably(this.#uncheckedMarker);
     const options = { ...LEVEL_OPTIONS, createIfMissing: found.kind === "none" };

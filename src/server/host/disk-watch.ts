@@ -113,7 +113,9 @@ export class DiskWatch {
     const before = this.#usage.state;
     const state = total === 0 ? "well" : diskStateOf({ free, total }, reserveBytes, before);
     const { manifestBytes } = this.#store;
-    if (manifestBytes > RESTART_AT_MANIFEST_BYTES && this.#usage.manifestBytes <= RESTART_AT_MANIFEST_BYTES)
+    // One that is large at the first look is that of the last process, which the start replaces.
+    const wasSmall = this.#usage !== UNKNOWN && this.#usage.manifestBytes <= RESTART_AT_MANIFEST_BYTES;
+    if (wasSmall && manifestBytes > RESTART_AT_MANIFEST_BYTES)
       log.warn({ manifestBytes }, "the store's MANIFEST is large, and grows until the node is restarted");
     this.#usage = { totalBytes: total, freeBytes: total === 0 ? 0 : free, storeBytes, manifestBytes, state };
     if (state !== before) {

@@ -554,5 +554,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "row-ahead-is-a-mismatch": { file: "test/unit/replication/audit/audit.test.ts" },
   "distance-sets-the-pace": { file: "test/simulation/busy-partitions.test.ts" },
   "flushes-for-rows-that-stay": { file: "test/simulation/busy-partitions.test.ts" },
+  "long-manifest-keeps-the-disk-full": { file: "test/unit/runtime/node/aged-store.test.ts" },
   "long-manifest-left-to-leveldb": { file: "test/unit/runtime/node/aged-store.test.ts" },
 };

@@ -429,8 +429,20 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/runtime/node/node-disk.ts",
-        find: "found = await this.#shorten(found.manifest);",
-        replace: "found = await findManifest(this.#storeFolder);",
+        find: "await this.#shortened(await this.#findManifest());",
+        replace: "await this.#findManifest();",
+      },
+    ],
+  },
+  {
+    name: "long-manifest-keeps-the-disk-full",
+    rule: "12",
+    why: "a long MANIFEST is shortened by the opening, so it need not be before there is room for one",
+    edits: [
+      {
+        file: "src/runtime/node/node-disk.ts",
+        find: "if (needs.missing.length === 0) await this.#shortened(needs.found);",
+        replace: "",
       },
     ],
   },

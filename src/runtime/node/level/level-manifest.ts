@@ -8,6 +8,7 @@
  * LevelDB begins a new MANIFEST only when it opens a store. So that of a node which has run for months may have many gigabytes.
  */
 import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { replaceDurably } from "../durable-files.js";
 import { bytesOf, filesIn, readIfThere, readInPieces } from "../store-files.js";
@@ -173,6 +174,14 @@ export function writeManifest(folder: string, manifest: Manifest): void {
   const name = `MANIFEST-${String(manifest.nextFile).padStart(6, "0")}`;
   replaceDurably(join(folder, name), logOf(record));
   replaceDurably(join(folder, "CURRENT"), `${name}\n`);
+}
+
+/** Replaces the current MANIFEST, which says `manifest`, by one without its history. Call it while nobody has the store open. */
+export async function shortenManifest(folder: string, manifest: Manifest): Promise<void> {
+  writeManifest(folder, manifest);
+  // LevelDB would delete the old one only after an opening, for which there may be no room because of it.
+  for (const name of (await filesIn(folder)).filter(isManifest))
+    if (numberOf(name) < manifest.nextFile) await rm(join(folder, name));
 }
 
 function sized(bytes: Buffer): Buffer {

@@ -39,8 +39,8 @@ export async function findNeeds(folder: string, pace?: Pace): Promise<StoreNeeds
  * Deletes tables that the store does not have, as a merge leaves them that found no room for its end. It deletes nothing where it is
  * uncertain what belongs to the store. Returns whether there were any. Call it while nobody has the store open.
  */
-export async function removeStrayTables(folder: string): Promise<boolean> {
-  const { found, hasOthers, missing } = await findNeeds(folder);
+export async function removeStrayTables(folder: string, needs?: StoreNeeds): Promise<boolean> {
+  const { found, hasOthers, missing } = needs ?? (await findNeeds(folder));
   if (found.kind !== "whole" || !found.isCurrent || missing.length > 0 || !hasOthers) return false;
   const needed = new Set(found.manifest.tables.map(({ number }) => number));
   for (const name of await filesIn(folder))

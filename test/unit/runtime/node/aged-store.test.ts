@@ -1,4 +1,5 @@
 /** What LevelDB piles up while a node runs for months must not keep it from starting, nor fill its disk. */
+import fs from "node:fs";
 import {
   appendFile,
   mkdir,
@@ -10,9 +11,10 @@ import {
   truncate,
   writeFile,
 } from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { basename, join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Store } from "../../../../src/runtime/index.js";
 import { NodeDisk } from "../../../../src/runtime/node/index.js";
 import {
@@ -47,8 +49,11 @@ beforeEach(async () => {
 
 afterEach(() => rm(folder, { recursive: true }));
 
-function open(at = folder): Promise<{ store: Store; wasRepaired: boolean }> {
-  const disk = new NodeDisk(at, { ...SILENT, info: (_fields, text) => said.push(text) });
+function diskAt(at: string): NodeDisk {
+  return new NodeDisk(at, { ...SILENT, info: (_fields, text) => said.push(text) });
+}
+
+function open(disk = diskAt(folder)): Promise<{ store: Store; wasRepaired: boolean }> {
   return new Promise((resolve, reject) =>
     disk.openStore((error, store, wasRepaired) =>
       store === undefined ? reject(error) : resolve({ store, wasRepaired }),
@@ -84,6 +89,22 @@ async function lengthen(bytes: number, end = EDIT): Promise<void> {
   await appendFile(path, end);
 }
 
+/** From now on, the disk reports so many bytes as free. */
+function reportFree(bytes: () => number): void {
+  const real = fs.statfsSync(folder);
+  vi.spyOn(fs, "statfsSync").mockImplementation(() => ({
+    ...real,
+    bsize: 1,
+    bfree: bytes(),
+    bavail: bytes(),
+  }));
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+    syncBuiltinESMExports();
+  });
+}
+
 describe("a long MANIFEST", () => {
   it("opens with all rows, although it is larger than a file that Node.js reads at once", async () => {
     await lengthen(2 ** 31 + LOG_BLOCK_BYTES);
@@ -106,9 +127,41 @@ describe("a long MANIFEST", () => {
     expect(await reopen()).toEqual({ values: KEYS, wasRepaired: false });
   });
 
-  it("leads to a repair if its last edit is damaged", async () => {
-    await lengthen(LONG_MANIFEST_BYTES, Buffer.concat([EDIT.subarray(0, -1), Buffer.from([2])]));
+  it("leads to a repair if an edit is damaged, however large it is, and is kept without taking more room", async () => {
+    const path = join(storeFolder, await currentName());
+    await lengthen(LOG_BLOCK_BYTES, Buffer.concat([EDIT.subarray(0, -1), Buffer.from([2])]));
+    await lengthen(2 ** 31 + LOG_BLOCK_BYTES);
+    const { ino } = await stat(path);
     expect(await reopen()).toEqual({ values: KEYS, wasRepaired: true });
+    expect((await stat(join(folder, "damaged", basename(path)))).ino).toBe(ino);
+  });
+
+  it("makes room on a disk that it has filled", async () => {
+    const path = join(storeFolder, await currentName());
+    await lengthen(LONG_MANIFEST_BYTES);
+    reportFree(() => (fs.existsSync(path) ? 10_000 : LONG_MANIFEST_BYTES));
+    expect(await reopen()).toEqual({ values: KEYS, wasRepaired: false });
+    expect(said).toHaveLength(1);
+  });
+
+  it("is not read again at each try while the disk has no room for a short one", async () => {
+    await lengthen(LONG_MANIFEST_BYTES);
+    let freeBytes = 0;
+    const writing = vi.spyOn(fs, "writeFileSync").mockImplementation(() => {
+      throw Object.assign(new Error("ENOSPC"), { code: "ENOSPC" });
+    });
+    reportFree(() => freeBytes);
+    const disk = diskAt(folder);
+    for (let tries = 0; tries < 3; tries++)
+      await expect(open(disk)).rejects.toMatchObject({ code: "DISK_FULL" });
+    expect(said).toHaveLength(1);
+    freeBytes = LONG_MANIFEST_BYTES;
+    writing.mockRestore();
+    syncBuiltinESMExports();
+    const { store } = await open(disk);
+    const values = KEYS.map((key) => store.get(key));
+    await close(store);
+    expect(values).toEqual(KEYS);
   });
 
   it("is read whole where one edit goes on from piece to piece", async () => {
@@ -128,7 +181,7 @@ describe("a long MANIFEST", () => {
 
 describe("LevelDB's text about its compactions", () => {
   async function textsWhileOpen(at: string): Promise<string[]> {
-    const { store } = await open(at);
+    const { store } = await open(diskAt(at));
     const names = await readdir(join(at, "store"));
     await close(store);
     return names.filter((name) => name.startsWith("LOG"));

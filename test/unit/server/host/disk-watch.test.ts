@@ -1,8 +1,9 @@
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type DiskUsage, DiskWatch, diskStateOf } from "../../../../src/server/host/disk-watch.js";
+import { SILENT } from "../server-fixture.js";
 
 const GIB = 2 ** 30;
 const RESERVE = GIB / 4;
@@ -56,4 +57,25 @@ it("measures the disk and the store, and tells its owner", async () => {
   expect(watch.usage).toMatchObject({ storeBytes: 12_345, state: "well" });
   expect(watch.usage.freeBytes).toBeLessThanOrEqual(watch.usage.totalBytes);
   expect(said).toEqual([]);
+});
+
+it("warns once of a large MANIFEST that grows, and not of one that a start is about to replace", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "atoll-disk-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const manifest = join(folder, "store", "MANIFEST-000002");
+  await mkdir(join(folder, "store"));
+  await writeFile(manifest, "");
+  const said: string[] = [];
+  const log = { ...SILENT, warn: (_fields: object, text: string): void => void said.push(text) };
+  const watch = new DiskWatch({ folder, reserveBytes: 0, log, looked: () => undefined });
+  onTestFinished(() => watch.close());
+  const warningsAt = async (bytes: number): Promise<number> => {
+    await truncate(manifest, bytes);
+    await expect.poll(() => watch.look().then(() => watch.usage.manifestBytes)).toBe(bytes);
+    return said.length;
+  };
+  expect(await warningsAt(5 * GIB)).toBe(0);
+  expect(await warningsAt(100)).toBe(0);
+  expect(await warningsAt(4 * GIB + 1)).toBe(1);
+  expect(await warningsAt(4 * GIB + 2)).toBe(1);
 });
