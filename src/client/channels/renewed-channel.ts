@@ -1,6 +1,7 @@
 /**
- * A gRPC channel that replaces its connection when the other side refuses streams for a lack of memory. Nodes of earlier versions do
- * so for good once some hundred large scans were cut short, because Node.js goes on counting what they had not sent.
+ * A gRPC channel that replaces its connection before it runs out of stream ids, and when the other side refuses streams for a lack of
+ * memory. Nodes of earlier versions do so for good once some hundred large scans were cut short, because Node.js goes on counting
+ * what they had not sent.
  *
  * New calls take the new connection. The former one stays open until its last call has ended: gRPC takes the next ping on a closed
  * connection for failed, and drops all calls that are under way.
@@ -9,10 +10,17 @@ import { Channel, type ChannelCredentials, type ChannelInterface, type ChannelOp
 import { isExhausted } from "../errors/attempt-failure.js";
 import { Arrivals } from "./silence-limit.js";
 
+/**
+ * HTTP/2 has ids for 2^30 streams, which 10,000 calls a second use up in 30 hours. gRPC then keeps the connection, and each call on it
+ * fails. Half of them are left for calls that gRPC sends again by itself.
+ */
+const CALLS_MAX = 2 ** 29;
+
 interface Connection {
   readonly channel: ChannelInterface;
   /** The calls that have started and have no status yet. */
   calls: number;
+  callsLeft: number;
 }
 
 export class RenewedChannel implements ChannelInterface {
@@ -22,9 +30,9 @@ export class RenewedChannel implements ChannelInterface {
   #present: Connection;
   #isClosed = false;
 
-  constructor(address: string, security: ChannelCredentials, options: ChannelOptions) {
+  constructor(address: string, security: ChannelCredentials, options: ChannelOptions, callsMax = CALLS_MAX) {
     const all = { ...options, ...this.arrivals.options };
-    this.#open = () => ({ channel: new Channel(address, security, all), calls: 0 });
+    this.#open = () => ({ channel: new Channel(address, security, all), calls: 0, callsLeft: callsMax });
     this.#present = this.#open();
   }
 
@@ -34,6 +42,7 @@ export class RenewedChannel implements ChannelInterface {
     const start = call.start.bind(call);
     call.start = (metadata, listener) => {
       connection.calls += 1;
+      connection.callsLeft -= 1;
       start(metadata, {
         onReceiveMetadata: (received) => listener.onReceiveMetadata(received),
         onReceiveMessage: (message) => {
@@ -74,7 +83,8 @@ export class RenewedChannel implements ChannelInterface {
 
   #ended(connection: Connection, details: string): void {
     connection.calls -= 1;
-    if (connection === this.#present && !this.#isClosed && isExhausted(details)) {
+    const isUsedUp = connection.callsLeft <= 0 || isExhausted(details);
+    if (isUsedUp && connection === this.#present && !this.#isClosed) {
       this.#former.add(connection);
       this.#present = this.#open();
     }

@@ -555,5 +555,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "distance-sets-the-pace": { file: "test/simulation/busy-partitions.test.ts" },
   "flushes-for-rows-that-stay": { file: "test/simulation/busy-partitions.test.ts" },
   "long-manifest-keeps-the-disk-full": { file: "test/unit/runtime/node/aged-store.test.ts" },
+  "stream-ids-run-out": { file: "test/unit/client/channels/renewed-channel.test.ts" },
   "long-manifest-left-to-leveldb": { file: "test/unit/runtime/node/aged-store.test.ts" },
 };

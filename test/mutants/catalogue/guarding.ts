@@ -435,6 +435,18 @@ export const GUARDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "stream-ids-run-out",
+    rule: "12",
+    why: "gRPC replaces a connection that has no more stream ids",
+    edits: [
+      {
+        file: "src/client/channels/renewed-channel.ts",
+        find: "connection.callsLeft <= 0 || ",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "long-manifest-keeps-the-disk-full",
     rule: "12",
     why: "a long MANIFEST is shortened by the opening, so it need not be before there is room for one",

@@ -1,6 +1,6 @@
 /** Makes a backup of a running cluster, partition by partition, and goes on with one that was interrupted. */
 import { randomUUID } from "node:crypto";
-import { setMaxListeners } from "node:events";
+import { addAbortListener, setMaxListeners } from "node:events";
 import type { BackupClient } from "../../../client/backup.js";
 import { AtollError } from "../../../client/index.js";
 import { failed } from "../../failure.js";
@@ -91,7 +91,9 @@ export async function createBackup(options: CreateOptions): Promise<Manifest> {
     options.onProgress(rows, done.size / client.partitionCount);
   };
   const stop = new AbortController();
-  const signal = AbortSignal.any([options.signal, stop.signal]);
+  const { signal } = stop;
+  // `AbortSignal.any` would leave a trace of each backup on the caller's signal, which lasts for months with `--follow`.
+  using _heeded = addAbortListener(options.signal, () => stop.abort(options.signal.reason));
   // Each read listens to it, and Node.js takes more than ten listeners for a leak.
   setMaxListeners(2 * partitionsAtOnce, signal);
   const patience = { timeoutMs: options.timeoutMs, signal };

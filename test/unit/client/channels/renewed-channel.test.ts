@@ -1,4 +1,8 @@
-import { describe, expect, it, vi } from "vitest";
+import { credentials } from "@grpc/grpc-js";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { channelOptions } from "../../../../src/client/channels/channel.js";
+import { RenewedChannel } from "../../../../src/client/channels/renewed-channel.js";
+import { KvServiceClient } from "../../../../src/wire/index.js";
 import { FakeCluster } from "../fake-cluster.js";
 
 const PATIENT = { timeout: 20_000, interval: 5 };
@@ -31,4 +35,21 @@ describe("a connection that refuses new streams", () => {
     await vi.waitFor(() => expect(node.connections).toHaveLength(ending === "the client" ? 0 : 1), PATIENT);
     expect(node.connections).not.toContain(former);
   });
+});
+
+it("replaces a connection before its stream ids run out, and no call fails", async () => {
+  const node = (await FakeCluster.start({ eu: 1 })).node("eu-1");
+  const stub = new KvServiceClient(node.address, credentials.createInsecure(), {
+    ...channelOptions(undefined),
+    channelFactoryOverride: (...how) => new RenewedChannel(...how, 6),
+  });
+  onTestFinished(() => stub.close());
+  const get = () => new Promise((resolve) => stub.batchGet({ addresses: [] }, resolve));
+  const seen = new Set<unknown>();
+  for (let round = 0; round < 7; round++) {
+    expect(await Promise.all([get(), get(), get()])).toEqual([null, null, null]);
+    for (const connection of node.connections) seen.add(connection);
+  }
+  expect(seen.size).toBe(4);
+  await vi.waitFor(() => expect(node.connections).toHaveLength(1), PATIENT);
 });
