@@ -78,7 +78,8 @@ type AdminStub = InstanceType<typeof AdminServiceClient>;
 export class PartitionReads {
   readonly #view: ClusterView;
   readonly #terms: ReadTerms;
-  readonly #stubs = new Map<string, AdminStub>();
+  /** By address, with the node that had it when the stub was made. */
+  readonly #stubs = new Map<string, { readonly stub: AdminStub; readonly nodeId: string }>();
   /** The nodes whose latest read has timed out. One whose disk hangs would otherwise cost a timeout for each of its partitions. */
   readonly #silent = new WeakSet<NodeHandle>();
   /** By address, the wait for the first connection. All reads share it, so a frozen node is waited for once. */
@@ -103,6 +104,7 @@ export class PartitionReads {
       bucket: selection.bucket ?? "",
       prefix: Buffer.from(selection.prefix ?? []),
     };
+    this.#closeFormer();
     let failure: AtollError | undefined;
     for (let round = 1; ; round += 1) {
       let mayPass = false;
@@ -139,9 +141,19 @@ export class PartitionReads {
   }
 
   close(): void {
-    for (const stub of this.#stubs.values()) closeStub(stub);
+    for (const { stub } of this.#stubs.values()) closeStub(stub);
     this.#stubs.clear();
     this.#dialled.clear();
+  }
+
+  /** gRPC would go on dialling the address of a node that has left or moved. */
+  #closeFormer(): void {
+    for (const [address, { nodeId, stub }] of this.#stubs) {
+      if (this.#view.nodeOf(nodeId)?.address === address) continue;
+      closeStub(stub);
+      this.#stubs.delete(address);
+      this.#dialled.delete(address);
+    }
   }
 
   /** Those of the own region first, by the preference of the layout: it spreads the partitions over the nodes. */
@@ -150,24 +162,25 @@ export class PartitionReads {
     const groups = [home.replicas, away.flatMap(({ replicas }) => replicas)];
     const all = groups
       .map((nodes) => putLast(nodes, (node) => this.#silent.has(node)))
-      .flatMap((nodes) => putLast(nodes, ({ address }) => isConnecting(this.#stubs.get(address))));
+      .flatMap((nodes) => putLast(nodes, ({ address }) => isConnecting(this.#stubs.get(address)?.stub)));
     return putLast(all, (node) => node.isAvoided);
   }
 
-  #dial({ address }: NodeHandle): Promise<void> {
-    const dialled = this.#dialled.get(address) ?? connectBriefly(this.#stub(address));
-    this.#dialled.set(address, dialled);
+  #dial(node: NodeHandle): Promise<void> {
+    const dialled = this.#dialled.get(node.address) ?? connectBriefly(this.#stub(node));
+    this.#dialled.set(node.address, dialled);
     return dialled;
   }
 
   /** Why the replica did not send all; undefined: it did. @throws what the sink throws */
   async #readFrom(
-    { address }: NodeHandle,
+    node: NodeHandle,
     request: admin.ReadPartitionRequest,
     sink: PartitionSink,
     patience: ReadPatience,
   ): Promise<AtollError | undefined> {
-    const stub = this.#stub(address);
+    const { address } = node;
+    const stub = this.#stub(node);
     const stream = new PageStream<Buffer>((options) => openRaw(stub, request, options));
     const next = async (timeoutMs = patience.timeoutMs) => {
       let timeouts = 0;
@@ -202,15 +215,15 @@ export class PartitionReads {
     }
   }
 
-  #stub(address: string): AdminStub {
-    let stub = this.#stubs.get(address);
+  #stub({ address, nodeId }: NodeHandle): AdminStub {
+    let stub = this.#stubs.get(address)?.stub;
     if (stub === undefined) {
       const { tls } = this.#terms;
       stub = new AdminServiceClient(address, channelSecurity(tls), {
         ...channelOptions(authorizationOf(this.#terms)),
         ...RENEWED,
       });
-      this.#stubs.set(address, stub);
+      this.#stubs.set(address, { stub, nodeId });
     }
     return stub;
   }

@@ -321,7 +321,7 @@ export const CALLING: readonly Mutant[] = [
     edits: [
       {
         file: "src/client/admin/partition-reads.ts",
-        find: "=> isConnecting(this.#stubs.get(address))",
+        find: "=> isConnecting(this.#stubs.get(address)?.stub)",
         replace: '=> address === ""',
       },
     ],

@@ -556,5 +556,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "flushes-for-rows-that-stay": { file: "test/simulation/busy-partitions.test.ts" },
   "long-manifest-keeps-the-disk-full": { file: "test/unit/runtime/node/aged-store.test.ts" },
   "stream-ids-run-out": { file: "test/unit/client/channels/renewed-channel.test.ts" },
+  "generation-named-by-the-clock": { file: "test/unit/cli/backup/taking/follow-cluster.test.ts" },
   "long-manifest-left-to-leveldb": { file: "test/unit/runtime/node/aged-store.test.ts" },
 };

@@ -447,6 +447,18 @@ export const GUARDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "generation-named-by-the-clock",
+    rule: "backups",
+    why: "a later whole backup has a later time in its name",
+    edits: [
+      {
+        file: "src/cli/backup/format/followed-folder.ts",
+        find: "earliestMs > now.getTime() ? new Date(earliestMs) : now",
+        replace: "now",
+      },
+    ],
+  },
+  {
     name: "long-manifest-keeps-the-disk-full",
     rule: "12",
     why: "a long MANIFEST is shortened by the opening, so it need not be before there is room for one",

@@ -88,9 +88,13 @@ export class FollowedFolder {
     return new BackupFolder(join(this.path, generation, name));
   }
 
-  /** Of a new whole backup, by the time when it begins. */
-  newGeneration(now: Date): string {
-    return `from-${compact(now)}`;
+  /**
+   * Of a new whole backup, by the time when it begins. The order of the names has to be that of the generations, so the name comes after
+   * `newest` even if that one was named by a clock that was ahead.
+   */
+  newGeneration(now: Date, newest?: string): string {
+    const earliestMs = newest === undefined ? 0 : timeOf(newest) + 1;
+    return `from-${compact(earliestMs > now.getTime() ? new Date(earliestMs) : now)}`;
   }
 
   /** Of the next increment. */
@@ -155,6 +159,11 @@ export class FollowedFolder {
 async function isRecent(file: string): Promise<boolean> {
   const found = await stat(file).catch(() => undefined);
   return found !== undefined && Date.now() - found.mtimeMs < RESTORE_MS_MAX;
+}
+
+/** It is NaN for a name whose digits are no time. */
+function timeOf(generation: string): number {
+  return Date.parse(generation.replace(/^from-(....)(..)(..)T(..)(..)(..)/, "$1-$2-$3T$4:$5:$6."));
 }
 
 /** As in 20261220T140230123Z: it sorts by time, and every file system takes it. */

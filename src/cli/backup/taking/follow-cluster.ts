@@ -170,7 +170,7 @@ class Follower {
     }
     const newest = generations.at(-1);
     const isBegun = newest !== undefined && !(await this.#hasFinishedWhole(newest));
-    const generation = isBegun ? newest : this.#folder.newGeneration(new Date());
+    const generation = isBegun ? newest : this.#folder.newGeneration(new Date(), newest);
     return chainOf(generation, await this.#take(generation, WHOLE, undefined));
   }
 
@@ -369,7 +369,9 @@ class Follower {
     if (this.#signal.aborted || !(ageMs >= renewMs) || performance.now() < this.#renewNotBeforeMs) return;
     const newest = (await this.#folder.generations()).at(-1);
     const generation =
-      newest === undefined || newest === present.generation ? this.#folder.newGeneration(new Date()) : newest;
+      newest === undefined || newest === present.generation
+        ? this.#folder.newGeneration(new Date(), newest)
+        : newest;
     try {
       const isWhole = (await this.#folder.backups(generation)).includes(WHOLE);
       const chain = isWhole

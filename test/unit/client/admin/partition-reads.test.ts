@@ -16,7 +16,7 @@ beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] 
 afterEach(() => void vi.useRealTimers());
 
 /** Accepts connections as the system does for a stopped process, and passes them on to the node only after `thaw`. */
-async function heldBack(node: { address: string }): Promise<{ thaw(): void }> {
+async function heldBack(node: { address: string }): Promise<{ thaw(): void; sockets: Socket[] }> {
   const port = Number(node.address.split(":")[1]);
   let thaw = (): void => {};
   const thawed = new Promise<void>((resolve) => {
@@ -38,7 +38,7 @@ async function heldBack(node: { address: string }): Promise<{ thaw(): void }> {
   await once(front.listen(0, "127.0.0.1"), "listening");
   const bound = front.address();
   node.address = `127.0.0.1:${typeof bound === "object" ? bound?.port : ""}`;
-  return { thaw };
+  return { thaw, sockets };
 }
 
 /** Each partition has the replicas eu-1, eu-2 and us-1, in this order. `read` returns those that were asked. */
@@ -64,7 +64,9 @@ async function backup(timeoutMs = TIMEOUT_MS) {
     home: { replicas: [first, await replica("eu-2")] },
     away: [{ replicas: [await replica("us-1")] }],
   };
-  const view = { clusterId: "", routeTo: () => route, refresh: () => undefined };
+  const nodeOf = (id: string) =>
+    [route.home, ...route.away].flatMap(({ replicas }) => replicas).find(({ nodeId }) => nodeId === id);
+  const view = { clusterId: "", routeTo: () => route, nodeOf, refresh: () => undefined };
   const reads = new PartitionReads(view as unknown as ClusterView, {});
   onTestFinished(() => reads.close());
   const sink = { begin: async () => undefined, take: async () => undefined };
@@ -72,7 +74,7 @@ async function backup(timeoutMs = TIMEOUT_MS) {
     await reads.read(partition, {}, sink, { timeoutMs, signal: AbortSignal.timeout(READ_LIMIT_MS) });
     return asked.splice(0);
   };
-  return { asked, first, read, states };
+  return { asked, first, read, route, states };
 }
 
 it("waits for a frozen replica once, and not for each of its partitions", async () => {
@@ -103,4 +105,17 @@ it("asks a replica that does not answer a new connection after its neighbours, b
   thaw();
   expect(await slow).toEqual(["eu-2", "eu-1"]);
   expect(await read(2)).toEqual(["eu-1"]);
+});
+
+it("lets go of a node that has left the cluster, which it would otherwise dial for ever", async () => {
+  vi.useRealTimers();
+  const { first, read, route } = await backup(30_000);
+  const { sockets, thaw } = await heldBack(first);
+  thaw();
+  await expect.poll(() => read(0), { timeout: READ_LIMIT_MS }).toEqual(["eu-1"]);
+  route.home.replicas.shift();
+  expect(await read(1)).toEqual(["eu-2"]);
+  await expect
+    .poll(() => sockets.map(({ closed }) => closed), { timeout: READ_LIMIT_MS })
+    .toEqual([true, true]);
 });

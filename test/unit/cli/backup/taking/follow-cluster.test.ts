@@ -6,6 +6,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   utimesSync,
   writeFileSync,
@@ -115,8 +116,7 @@ async function restoredAt(folder: string, atMs: number, key?: Buffer): Promise<r
   return fresh.rows();
 }
 
-/** Of all generations. */
-/** Those that are complete. */
+/** The complete backups of all generations. */
 function backupsOf(folder: string): readonly string[] {
   return readdirSync(folder)
     .filter((name) => name.startsWith("from-"))
@@ -408,6 +408,21 @@ test("a clock that jumps ahead takes no moment away before its time", async () =
     expect(await restoredAt(folder, Date.parse(at)), at).toEqual(rows);
   // The jump makes the present chain old once, and not each one after it.
   expect(generations().length).toBeLessThanOrEqual(5);
+});
+
+test("a chain that was begun while this machine's clock was ahead is followed by newer ones, and goes in its turn", async () => {
+  const folder = newFolder();
+  const changing = new Changing();
+  changing.cluster.nowMs = Date.now() - 3_600 * SECOND_MS;
+  const generations = (): readonly string[] => readdirSync(folder).filter((name) => name.startsWith("from-"));
+  await changing.follow(folder, (taken) => taken === 2);
+  const ahead = "from-21001231T235959999Z";
+  renameSync(join(folder, generations()[0] ?? ""), join(folder, ahead));
+  const times = { renewMs: 10 * SECOND_MS, keepMs: 10 * SECOND_MS };
+  await changing.follow(folder, (taken) => taken >= 300 || !generations().includes(ahead), times);
+  expect(generations()).not.toContain(ahead);
+  for (const [at, rows] of [...changing.states].slice(-9))
+    expect(await restoredAt(folder, Date.parse(at)), at).toEqual(rows);
 });
 
 test("says how many partitions had to be taken whole, and which setting mends that", async () => {
