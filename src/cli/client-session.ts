@@ -216,7 +216,7 @@ const ADVICE: Partial<Record<ErrorReason, string>> = {
     "Ask for a lower --consistency, or bring replicas back: `atoll admin status` shows which are gone.",
   QUORUM_TIMEOUT: "Give it more time with --timeout, or ask for a lower --consistency.",
   NOT_READY: "Try again in a moment, or name another node with --endpoint.",
-  DRAINING: "Name another node with --endpoint.",
+  DRAINING: "Try again when it is back, or name another node with --endpoint.",
   OVERLOADED: "Try again later, or with less load.",
   STORAGE_FAILED: "The node's log tells what its disk said.",
   ROW_DAMAGED:

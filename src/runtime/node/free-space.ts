@@ -68,7 +68,7 @@ export function lacksInodes({ ffree, files }: Pick<StatsFs, "ffree" | "files">):
   return files > 0 && ffree < INODES_MIN;
 }
 
-function freeIn(folder: string): number {
+export function freeIn(folder: string): number {
   return freeBytes(statfsSync(folder), process.getuid?.() === 0);
 }
 

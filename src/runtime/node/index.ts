@@ -1,6 +1,7 @@
 /** The real runtime: this machine's clocks, timers, randomness, disk and network. Only servers and embedders use it. */
 
 export { createOnce, replaceDurably } from "./durable-files.js";
+export { FolderHistory } from "./folder-history.js";
 export { freeBytes, lacksInodes } from "./free-space.js";
 export { JoinLaterError } from "./grpc/grpc-acceptor.js";
 export { packLayout, unpackLayout } from "./grpc/grpc-hello.js";
@@ -18,4 +19,3 @@ export { NodeRandom } from "./node-random.js";
 export { NodeTimers } from "./node-timers.js";
 export { PauseWatchingClock } from "./pause-watching-clock.js";
 export { cannotRead, codeOf, withWayOut } from "./store-files.js";
-export { StorePlace } from "./store-place.js";

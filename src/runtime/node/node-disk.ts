@@ -12,8 +12,9 @@ import type { Disk, MarkFile, StoreOpened } from "../disk.js";
 import type { Log } from "../log.js";
 import { type Store, StoreError } from "../store.js";
 import { copyAside, createDurably, flushFiles } from "./durable-files.js";
+import { FolderHistory } from "./folder-history.js";
 import { FolderLock } from "./folder-lock.js";
-import { checkRoom, hasRoom, lackBesideRoom, roomToMerge, roomToOpen } from "./free-space.js";
+import { checkRoom, freeIn, hasRoom, lackBesideRoom, roomToMerge, roomToOpen } from "./free-space.js";
 import { toStoreError } from "./level/level-error.js";
 import { findLogDamage } from "./level/level-log.js";
 import {
@@ -40,7 +41,6 @@ import { blockTextLog } from "./level/level-text-log.js";
 import { makeFolder } from "./make-folder.js";
 import { NodeMarkFile } from "./node-mark-file.js";
 import { bytesOf, filesIn } from "./store-files.js";
-import { StorePlace } from "./store-place.js";
 
 const MEBIBYTE = 1024 * 1024;
 const REPAIR_MARKER = "repair-due";
@@ -79,25 +79,21 @@ export class NodeDisk implements Disk {
   readonly #mark: NodeMarkFile;
   /** Held from before the first look at the store until that is closed. */
   readonly #lock: FolderLock;
-  readonly #place: StorePlace;
+  readonly #history: FolderHistory;
   readonly #log: Log;
   #busyWith: string | undefined;
   /** What had to be free for the last thing that was tried. */
   #neededBytes = 0;
-  /** How often the store has failed on a full disk since it was last opened without a compaction that was due. */
-  #timesFull = 0;
   /** A compaction waits for room, and the log has said so. */
   #awaitsRoom = false;
-  /** The store was searched for what can be deleted, and has not been opened since. That search may take minutes. */
-  #hasSoughtRoom = false;
 
   /**
    * Nothing is touched until the store is opened or the mark is used.
    *
-   * @param place is that of the disks which this process has had on the folder before
+   * @param history is that of the disks which this process has had on the folder before
    */
-  constructor(folder: string, log: Log, place = new StorePlace(folder)) {
-    this.#place = place;
+  constructor(folder: string, log: Log, history = new FolderHistory(folder)) {
+    this.#history = history;
     this.#folder = folder;
     this.#log = log;
     this.#storeFolder = join(folder, "store");
@@ -149,7 +145,7 @@ export class NodeDisk implements Disk {
   }
 
   async #open(): Promise<{ store: Store; wasRepaired: boolean }> {
-    await this.#place.check();
+    await this.#history.place.check();
     prepareFolder(this.#folder);
     await this.#lock.take();
     try {
@@ -201,10 +197,11 @@ export class NodeDisk implements Disk {
       this.#checkRoom(roomToOpen(this.#storeFolder));
     } catch (error) {
       await checkUnused(this.#storeFolder);
-      if (this.#hasSoughtRoom) throw error;
+      const freeBytes = freeIn(this.#folder);
+      if (freeBytes <= (this.#history.searchedAtFreeBytes ?? -1)) throw error;
       const needs = await findNeeds(this.#storeFolder, await this.#showReading());
       await removeStrayTables(this.#storeFolder, needs);
-      this.#hasSoughtRoom = true;
+      this.#history.searchedAtFreeBytes = freeBytes;
       if (needs.missing.length === 0) await this.#shortened(needs.found);
       this.#checkRoom(roomToOpen(this.#storeFolder));
     }
@@ -216,8 +213,8 @@ export class NodeDisk implements Disk {
    */
   #checkRoomToMerge(tables: readonly Table[]): void {
     const mergedBytes = roomToMerge(tables);
-    if (mergedBytes === 0) this.#timesFull = 0;
-    else if (this.#timesFull > 1) this.#checkRoom(roomToOpen(this.#storeFolder) + mergedBytes);
+    if (mergedBytes === 0) this.#history.timesFull = 0;
+    else if (this.#history.timesFull > 1) this.#checkRoom(roomToOpen(this.#storeFolder) + mergedBytes);
   }
 
   #checkRoom(neededBytes: number): void {
@@ -349,7 +346,7 @@ export class NodeDisk implements Disk {
 
   /** @param isDisordered what it reads may be old before all was compacted */
   async #openLevel(found: FoundManifest, isDisordered = false): Promise<LevelStore | StoreError> {
-    this.#hasSoughtRoom = false;
+    this.#history.searchedAtFreeBytes = undefined;
     const wasUnchecked = existsSync(this.#uncheckedMarker);
     createDurably(this.#uncheckedMarker);
     const options = { ...LEVEL_OPTIONS, createIfMissing: found.kind === "none" };
@@ -367,7 +364,7 @@ export class NodeDisk implements Disk {
         (error, opened) => resolve(opened ?? error ?? new StoreError("IO", "the store did not open")),
         {
           corrupt: () => this.#markRepairDue(),
-          full: () => void this.#timesFull++,
+          full: () => void this.#history.timesFull++,
           unreadable: () => {
             isUnreadable = true;
             if (!isGone) createDurably(this.#uncheckedMarker);
@@ -400,7 +397,7 @@ export class NodeDisk implements Disk {
       return store;
     }
     try {
-      endWatch = this.#place.watch((error) => {
+      endWatch = this.#history.place.watch((error) => {
         isGone = true;
         store.fail(error);
       });

@@ -15,7 +15,6 @@ const LOOK_MS = 1_000;
 /** A store has one of these at any time, also during a repair. */
 const STORE_FILE = /^(?:CURRENT|\d+\.(?:log|ldb|sst))$/;
 
-/** All nodes that a process runs on one data folder share one. */
 export class StorePlace {
   readonly #folder: string;
   /** The store's directory, once there was a store. */

@@ -12,7 +12,7 @@ import { callerOf } from "../requests/caller.js";
 import { toStatus } from "../requests/failure.js";
 import type { RequestObserver } from "../requests/unary-call.js";
 
-const DRAINING = failure("DRAINING", "this node is shutting down; run the repair again when it is back");
+const DRAINING = failure("DRAINING", "this node is shutting down, so its repair has ended unfinished");
 
 export function repairCall(
   node: Pick<HostedNode, "present">,

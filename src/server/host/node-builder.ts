@@ -9,13 +9,13 @@ import {
 } from "../../node/index.js";
 import type { Log } from "../../runtime/index.js";
 import {
+  FolderHistory,
   GrpcTransport,
   limitsFor,
   NodeDisk,
   NodeRandom,
   NodeTimers,
   PauseWatchingClock,
-  StorePlace,
 } from "../../runtime/node/index.js";
 import type { Layout } from "../../topology/index.js";
 import { BindError } from "../bind-error.js";
@@ -57,7 +57,7 @@ export function realNodes(
   claimOf: ClaimCheck,
   audit: JoinAudit,
 ): NodeBuilder {
-  const place = new StorePlace(config.dataFolder);
+  const history = new FolderHistory(config.dataFolder);
   return async ({ describeSelf, listen, layoutAt, minimumIncarnation, onEnd, peerAddresses }) => {
     let check: PeerCheck | undefined;
     let built: NodeApi | undefined;
@@ -89,7 +89,7 @@ export function realNodes(
     const clock = new PauseWatchingClock();
     try {
       const [timers, random] = [new NodeTimers(), new NodeRandom()];
-      const disk = new NodeDisk(config.dataFolder, log, place);
+      const disk = new NodeDisk(config.dataFolder, log, history);
       const runtime = { clock, timers, random, disk, transport, log };
       const layout = layoutAt(peerPort);
       const placed = { layout, minimumIncarnation, peerAddressOverrides: peerAddresses() };

@@ -381,7 +381,7 @@ export const RUNNING: readonly Mutant[] = [
     edits: [
       {
         file: "src/runtime/node/node-disk.ts",
-        find: "await this.#place.check();",
+        find: "await this.#history.place.check();",
         replace: "",
       },
     ],

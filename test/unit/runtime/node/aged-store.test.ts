@@ -16,7 +16,7 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Store } from "../../../../src/runtime/index.js";
-import { NodeDisk } from "../../../../src/runtime/node/index.js";
+import { FolderHistory, NodeDisk } from "../../../../src/runtime/node/index.js";
 import {
   findManifest,
   LONG_MANIFEST_BYTES,
@@ -49,8 +49,8 @@ beforeEach(async () => {
 
 afterEach(() => rm(folder, { recursive: true }));
 
-function diskAt(at: string): NodeDisk {
-  return new NodeDisk(at, { ...SILENT, info: (_fields, text) => said.push(text) });
+function diskAt(at: string, history?: FolderHistory): NodeDisk {
+  return new NodeDisk(at, { ...SILENT, info: (_fields, text) => said.push(text) }, history);
 }
 
 function open(disk = diskAt(folder)): Promise<{ store: Store; wasRepaired: boolean }> {
@@ -146,19 +146,20 @@ describe("a long MANIFEST", () => {
 
   it("is not read again at each try while the disk has no room for a short one", async () => {
     await lengthen(LONG_MANIFEST_BYTES);
+    const path = join(storeFolder, await currentName());
     let freeBytes = 0;
     const writing = vi.spyOn(fs, "writeFileSync").mockImplementation(() => {
       throw Object.assign(new Error("ENOSPC"), { code: "ENOSPC" });
     });
-    reportFree(() => freeBytes);
-    const disk = diskAt(folder);
+    reportFree(() => (fs.existsSync(path) ? freeBytes : LONG_MANIFEST_BYTES));
+    const history = new FolderHistory(folder);
     for (let tries = 0; tries < 3; tries++)
-      await expect(open(disk)).rejects.toMatchObject({ code: "DISK_FULL" });
+      await expect(open(diskAt(folder, history))).rejects.toMatchObject({ code: "DISK_FULL" });
     expect(said).toHaveLength(1);
-    freeBytes = LONG_MANIFEST_BYTES;
+    freeBytes = 10_000;
     writing.mockRestore();
     syncBuiltinESMExports();
-    const { store } = await open(disk);
+    const { store } = await open(diskAt(folder, history));
     const values = KEYS.map((key) => store.get(key));
     await close(store);
     expect(values).toEqual(KEYS);

@@ -9,7 +9,7 @@ import fc from "fast-check";
 import { Level } from "level";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Store } from "../../../../src/runtime/index.js";
-import { NodeDisk } from "../../../../src/runtime/node/index.js";
+import { FolderHistory, NodeDisk } from "../../../../src/runtime/node/index.js";
 import { compactRange } from "../../../../src/runtime/node/level/level-database.js";
 import { findManifest, writeManifest } from "../../../../src/runtime/node/level/level-manifest.js";
 import { SILENT } from "../../server/server-fixture.js";
@@ -171,16 +171,18 @@ describe("the store of a folder", () => {
     const forEach = (): never => {
       throw Object.assign(new Error("no room"), { code: "ENOSPC" });
     };
+    // A server makes a new disk for each try.
+    const history = new FolderHistory(folder);
     for (let times = 0; times < 2; times++) {
       await pileUp(times);
-      const store = await openStore(disk);
+      const store = await openStore(new NodeDisk(folder, SILENT, history));
       const error = await new Promise((resolve) => store.write({ forEach }, true, resolve));
       expect(error).toMatchObject({ code: "DISK_FULL" });
       await closeStore(store);
     }
     // No disk has room for tables of this size.
     await pileUp(2, 2 ** 42);
-    await expect(openStore(disk)).rejects.toMatchObject({
+    await expect(openStore(new NodeDisk(folder, SILENT, history))).rejects.toMatchObject({
       code: "DISK_FULL",
       message: expect.stringMatching(/tries again once \d{8} MiB are free/),
     });

@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { Store } from "../../../../src/runtime/index.js";
-import { NodeDisk, StorePlace } from "../../../../src/runtime/node/index.js";
+import { FolderHistory, NodeDisk } from "../../../../src/runtime/node/index.js";
+import { StorePlace } from "../../../../src/runtime/node/store-place.js";
 import { SILENT } from "../../server/server-fixture.js";
 
 const KEY = Buffer.from("k");
@@ -15,12 +16,12 @@ const GONE = /store is gone.*mount the volume or put the folder back/;
 let root: string;
 let folder: string;
 let away: string;
-let place: StorePlace;
+let history: FolderHistory;
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "atoll-store-place-"));
   [folder, away] = [join(root, "data"), join(root, "away")];
-  place = new StorePlace(folder);
+  history = new FolderHistory(folder);
   vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
 });
 
@@ -34,7 +35,9 @@ afterEach(() => {
 /** Each node of a server has a disk of its own. */
 function open(): Promise<Store> {
   return new Promise((resolve, reject) =>
-    new NodeDisk(folder, SILENT, place).openStore((error, store) => (store ? resolve(store) : reject(error))),
+    new NodeDisk(folder, SILENT, history).openStore((error, store) =>
+      store ? resolve(store) : reject(error),
+    ),
   );
 }
 
@@ -93,7 +96,7 @@ describe("a store that is opened again", () => {
 
   it("creates nothing either if the process has only waited for room so far", async () => {
     await close(await filled());
-    place = new StorePlace(folder);
+    history = new FolderHistory(folder);
     const disk = fs.statfsSync(folder);
     vi.spyOn(fs, "statfsSync").mockReturnValue({ ...disk, bavail: 0, bfree: 0 });
     syncBuiltinESMExports();
