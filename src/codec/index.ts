@@ -176,6 +176,7 @@ export {
   deletionIn,
   deletionKey,
   isDeletedBy,
+  isDeletionKey,
   SUBSCRIPTION_BUCKET,
   SUBSCRIPTION_TAG,
   type SubscriptionDeletion,

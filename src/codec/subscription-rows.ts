@@ -104,6 +104,10 @@ export function deletionKey(name: string): string {
   return `${subscriptionPrefix(name)}${DELETED}`;
 }
 
+export function isDeletionKey(key: string): boolean {
+  return key.slice(key.indexOf("/") + 1) === DELETED;
+}
+
 export function copyKey(key: string, deletionId: string): string {
   return `${key}@${deletionId}`;
 }

@@ -7,6 +7,7 @@ import { Gauge, type Registry } from "prom-client";
 import {
   afterRowKey,
   decodeRowKey,
+  isDeletionKey,
   type RowKeyRange,
   rowKeysOfBucket,
   SUBSCRIPTION_BUCKET,
@@ -25,6 +26,8 @@ const READ_MS = 1_000;
 const PAGE_ROWS = 256;
 /** Those of some hundred subscriptions. */
 const ROWS_MAX = 10_000;
+/** A deleted subscription leaves a row for two weeks, and no operator can remove that. So these rows are counted apart. */
+const DELETIONS_MAX = 100_000;
 const NOTHING = Buffer.alloc(0);
 
 export class SubscriptionGauges {
@@ -89,10 +92,14 @@ export class SubscriptionGauges {
     const keys = { prefix, start: NOTHING, end: undefined };
     const deadlineMs = performance.now() + READ_MS;
     let range: RowKeyRange | undefined = rowKeysOfBucket(DataType.register, SUBSCRIPTION_BUCKET, keys, false);
-    while (range !== undefined && rows.length < ROWS_MAX) {
+    let deletions = 0;
+    while (range !== undefined && rows.length - deletions < ROWS_MAX && deletions < DELETIONS_MAX) {
       const page = await this.#page(partition, range, deadlineMs - performance.now());
       if (page.kind !== "page") return false;
-      rows.push(...page.rows.flatMap(rowOf));
+      for (const row of page.rows.flatMap(rowOf)) {
+        rows.push(row);
+        if (isDeletionKey(row.key)) deletions += 1;
+      }
       range = page.upTo === undefined ? undefined : afterRowKey(range, page.upTo);
     }
     return range === undefined;

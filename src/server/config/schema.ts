@@ -303,7 +303,7 @@ export const settingsSchema = z.strictObject({
   log_window_ms: whole(LEAST_REQUEST_ID_WINDOW_MS, LONGEST_HINT_WINDOW_MS)
     .optional()
     .describe(
-      "How long replicas keep the log of their writes, at least. Restarts do not begin that time anew, but it may be shorter if the machine's clock was set forward meanwhile. Within it a backup can take only what has changed since the one before it, and a watch can go on from its token. Each write takes about 70 bytes of disk meanwhile, and two of memory. Default: `request_id_window_ms`, which it cannot be less than.",
+      "How long replicas keep the log of their writes, at least. Restarts do not begin that time anew, but it may be shorter if the machine's clock was set forward meanwhile. A node trims nothing in the first `request_id_window_ms` after its start. Within the window a backup can take only what has changed since the one before it, and a watch can go on from its token. Each write takes about 70 bytes of disk meanwhile, and two of memory. Default: `request_id_window_ms`, which it cannot be less than.",
     ),
   max_hint_window_ms: whole(0, LONGEST_HINT_WINDOW_MS)
     .optional()

@@ -1,7 +1,13 @@
 /** What `/metrics` tells of subscriptions if their rows cannot all be read. */
 import { Registry } from "prom-client";
 import { expect, it } from "vitest";
-import { encodeRowKey, SUBSCRIPTION_BUCKET, shareKey, targetKey } from "../../../../src/codec/index.js";
+import {
+  deletionKey,
+  encodeRowKey,
+  SUBSCRIPTION_BUCKET,
+  shareKey,
+  targetKey,
+} from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import type { Outcome, PageRow } from "../../../../src/replication/index.js";
 import { SubscriptionGauges } from "../../../../src/server/admin/subscription-gauges.js";
@@ -58,3 +64,14 @@ it("says that subscriptions are missing if there are more rows than it reads", a
   const pages = [pageWithMore(Array(10_000).fill(target("a"))), lastPage([target("b")])];
   expect(await scraped(pages)).toEqual({ names: ["a"], incomplete: "1" });
 });
+
+it.each([
+  [10_000, { names: ["search"], incomplete: "0" }],
+  [100_000, { names: [], incomplete: "1" }],
+])(
+  "reads on past the rows of deleted subscriptions, up to a bound of their own: %i",
+  async (count, expected) => {
+    const deletions = Array(count).fill(row(deletionKey("job"), { id: "1" }));
+    expect(await scraped([pageWithMore(deletions), lastPage([target("search")])])).toEqual(expected);
+  },
+);
