@@ -78,12 +78,11 @@ type AdminStub = InstanceType<typeof AdminServiceClient>;
 export class PartitionReads {
   readonly #view: ClusterView;
   readonly #terms: ReadTerms;
-  /** By address, with the node that had it when the stub was made. */
-  readonly #stubs = new Map<string, { readonly stub: AdminStub; readonly nodeId: string }>();
+  readonly #stubs = new Map<NodeHandle, AdminStub>();
   /** The nodes whose latest read has timed out. One whose disk hangs would otherwise cost a timeout for each of its partitions. */
   readonly #silent = new WeakSet<NodeHandle>();
-  /** By address, the wait for the first connection. All reads share it, so a frozen node is waited for once. */
-  readonly #dialled = new Map<string, Promise<void>>();
+  /** The wait for the first connection to each node. All reads share it, so a frozen node is waited for once. */
+  readonly #dialled = new Map<NodeHandle, Promise<void>>();
 
   constructor(view: ClusterView, terms: ReadTerms) {
     this.#view = view;
@@ -141,18 +140,18 @@ export class PartitionReads {
   }
 
   close(): void {
-    for (const { stub } of this.#stubs.values()) closeStub(stub);
+    for (const stub of this.#stubs.values()) closeStub(stub);
     this.#stubs.clear();
     this.#dialled.clear();
   }
 
   /** gRPC would go on dialling the address of a node that has left or moved. */
   #closeFormer(): void {
-    for (const [address, { nodeId, stub }] of this.#stubs) {
-      if (this.#view.nodeOf(nodeId)?.address === address) continue;
+    for (const [node, stub] of this.#stubs) {
+      if (this.#view.nodeOf(node.nodeId) === node) continue;
       closeStub(stub);
-      this.#stubs.delete(address);
-      this.#dialled.delete(address);
+      this.#stubs.delete(node);
+      this.#dialled.delete(node);
     }
   }
 
@@ -162,13 +161,13 @@ export class PartitionReads {
     const groups = [home.replicas, away.flatMap(({ replicas }) => replicas)];
     const all = groups
       .map((nodes) => putLast(nodes, (node) => this.#silent.has(node)))
-      .flatMap((nodes) => putLast(nodes, ({ address }) => isConnecting(this.#stubs.get(address)?.stub)));
+      .flatMap((nodes) => putLast(nodes, (node) => isConnecting(this.#stubs.get(node))));
     return putLast(all, (node) => node.isAvoided);
   }
 
   #dial(node: NodeHandle): Promise<void> {
-    const dialled = this.#dialled.get(node.address) ?? connectBriefly(this.#stub(node));
-    this.#dialled.set(node.address, dialled);
+    const dialled = this.#dialled.get(node) ?? connectBriefly(this.#stub(node));
+    this.#dialled.set(node, dialled);
     return dialled;
   }
 
@@ -215,15 +214,15 @@ export class PartitionReads {
     }
   }
 
-  #stub({ address, nodeId }: NodeHandle): AdminStub {
-    let stub = this.#stubs.get(address)?.stub;
+  #stub(node: NodeHandle): AdminStub {
+    let stub = this.#stubs.get(node);
     if (stub === undefined) {
       const { tls } = this.#terms;
-      stub = new AdminServiceClient(address, channelSecurity(tls), {
+      stub = new AdminServiceClient(node.address, channelSecurity(tls), {
         ...channelOptions(authorizationOf(this.#terms)),
         ...RENEWED,
       });
-      this.#stubs.set(address, { stub, nodeId });
+      this.#stubs.set(node, stub);
     }
     return stub;
   }

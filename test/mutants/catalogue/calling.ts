@@ -321,8 +321,8 @@ export const CALLING: readonly Mutant[] = [
     edits: [
       {
         file: "src/client/admin/partition-reads.ts",
-        find: "=> isConnecting(this.#stubs.get(address)?.stub)",
-        replace: '=> address === ""',
+        find: "=> isConnecting(this.#stubs.get(node))",
+        replace: '=> node.address === ""',
       },
     ],
   },

@@ -37,15 +37,14 @@ export async function findNeeds(folder: string, pace?: Pace): Promise<StoreNeeds
 
 /**
  * Deletes tables that the store does not have, as a merge leaves them that found no room for its end. It deletes nothing where it is
- * uncertain what belongs to the store. Returns whether there were any. Call it while nobody has the store open.
+ * uncertain what belongs to the store. Call it while nobody has the store open.
  */
-export async function removeStrayTables(folder: string, needs?: StoreNeeds): Promise<boolean> {
+export async function removeStrayTables(folder: string, needs?: StoreNeeds): Promise<void> {
   const { found, hasOthers, missing } = needs ?? (await findNeeds(folder));
-  if (found.kind !== "whole" || !found.isCurrent || missing.length > 0 || !hasOthers) return false;
+  if (found.kind !== "whole" || !found.isCurrent || missing.length > 0 || !hasOthers) return;
   const needed = new Set(found.manifest.tables.map(({ number }) => number));
   for (const name of await filesIn(folder))
     if (/^\d+\.(?:ldb|sst)$/.test(name) && !needed.has(numberOf(name))) rmSync(join(folder, name));
-  return true;
 }
 
 /**

@@ -292,13 +292,14 @@ describe("a store that misses nothing", () => {
   test("parts with tables that a merge on a full disk has left unfinished, and with no others", async () => {
     const store = join(folder, "store");
     const tables = await names(/\.ldb$/);
-    expect(await removeStrayTables(store)).toBe(false);
+    await removeStrayTables(store);
+    expect(await names(/\.ldb$/)).toEqual(tables);
     await writeFile(inStore("999998.ldb"), "half of a table");
-    expect(await removeStrayTables(store)).toBe(true);
+    await removeStrayTables(store);
     expect(await names(/\.ldb$/)).toEqual(tables);
     await writeFile(inStore("999998.ldb"), "half of a table");
     await rename(inStore(tables[0] ?? ""), join(folder, "away"));
-    expect(await removeStrayTables(store)).toBe(false);
+    await removeStrayTables(store);
     expect(await names(/^999998/)).toHaveLength(1);
   });
 });
