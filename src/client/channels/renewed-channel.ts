@@ -1,6 +1,6 @@
 /**
  * A gRPC channel that replaces its connection before it runs out of stream ids, and when the other side refuses streams for a lack of
- * memory. Nodes of earlier versions do so for good once some hundred large scans were cut short, because Node.js goes on counting
+ * memory. Nodes of earlier versions refuse them for good once some hundred large scans were cut short, because Node.js goes on counting
  * what they had not sent.
  *
  * New calls take the new connection. The former one stays open until its last call has ended: gRPC takes the next ping on a closed
@@ -12,7 +12,7 @@ import { Arrivals } from "./silence-limit.js";
 
 /**
  * HTTP/2 has ids for 2^30 streams, which 10,000 calls a second use up in 30 hours. gRPC then keeps the connection, and each call on it
- * fails. Half of them are left for calls that gRPC sends again by itself.
+ * fails. The limit is checked only when a call ends, so it leaves a wide margin.
  */
 const CALLS_MAX = 2 ** 29;
 

@@ -11,8 +11,8 @@ import { knob } from "../../runtime/index.js";
 /** A batch takes no more rows once it replaces so much. Pages that bring about as much as they replace stay whole. */
 const REPLACED_BYTES = 1024 * 1024;
 /**
- * Of the receiver's own rows, a turn looks at so many more than the page has brought, and removes no more once they come to so many bytes. The
- * batch keeps what they were until it is durable, and the next turn waits for that.
+ * A turn looks at as many of the receiver's own rows as the page has brought, and `OWN_ROWS_PAGE` more. It stops once it has removed
+ * `OWN_ROWS_BYTES`, because the batch keeps the removed rows in memory until it is durable. The next turn waits for that.
  */
 const OWN_ROWS_PAGE = 256;
 const OWN_ROWS_BYTES = 256 * 1024;

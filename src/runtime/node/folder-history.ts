@@ -1,5 +1,5 @@
 /**
- * What a process has learned about its data folder. It makes a new node, with a new disk, for each try to open the store: so all that has
+ * What a process has learned about its data folder. A server makes a new `NodeDisk` for each try to open the store, so state that has
  * to last from one try to the next belongs here.
  */
 import { StorePlace } from "./store-place.js";
@@ -9,8 +9,8 @@ export class FolderHistory {
   /** How often the store has failed on a full disk since it was last opened without a compaction that was due. */
   timesFull = 0;
   /**
-   * What was free when the store was last searched for what can be deleted, unless it has been opened since. That search may take
-   * minutes, so it is repeated only with more room.
+   * The free bytes at the last search for files to delete. That search may take minutes, so it is repeated only when more bytes are free.
+   * An opening of the store resets this.
    */
   searchedAtFreeBytes: number | undefined;
 

@@ -90,7 +90,7 @@ export class NodeDisk implements Disk {
   /**
    * Nothing is touched until the store is opened or the mark is used.
    *
-   * @param history is that of the disks which this process has had on the folder before
+   * @param history is shared by all tries of this process to open the folder
    */
   constructor(folder: string, log: Log, history = new FolderHistory(folder)) {
     this.#history = history;

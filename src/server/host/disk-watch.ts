@@ -1,6 +1,6 @@
 /**
  * Watches how much room the disk of the data folder has. When little is left, the node refuses writes that would add to it, while
- * deletes, reads and replication go on. A disk that is really full would end the node.
+ * deletes, reads and replication go on. A disk that is really full would end the node. It also warns when the MANIFEST calls for a restart.
  *
  *     well ──▶ filling: a warning ──▶ low: values are refused ──▶ well again, once there is room
  */
@@ -25,7 +25,7 @@ const FILLING_AT = 4;
 const FILLING_AT_WORKING = 1.5;
 /** A disk gets better once it has so many times the room at which it got worse. Otherwise it would change all the time. */
 const WELL_AT = 1.25;
-/** The next start takes about half a minute to read a MANIFEST of this size. */
+/** The next start takes about 40 seconds to read a MANIFEST of this size. */
 const RESTART_AT_MANIFEST_BYTES = 4 * 1024 ** 3;
 
 export interface DiskUsage {

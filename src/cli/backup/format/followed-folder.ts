@@ -161,7 +161,7 @@ async function isRecent(file: string): Promise<boolean> {
   return found !== undefined && Date.now() - found.mtimeMs < RESTORE_MS_MAX;
 }
 
-/** It is NaN for a name whose digits are no time. */
+/** Returns the time in the name of a generation, or NaN if its digits are not a valid time. */
 function timeOf(generation: string): number {
   return Date.parse(generation.replace(/^from-(....)(..)(..)T(..)(..)(..)/, "$1-$2-$3T$4:$5:$6."));
 }
