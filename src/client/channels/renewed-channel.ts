@@ -1,12 +1,19 @@
 /**
- * A gRPC channel that replaces its connection before it runs out of stream ids, and when the other side refuses streams for a lack of
- * memory. Nodes of earlier versions refuse them for good once some hundred large scans were cut short, because Node.js goes on counting
- * what they had not sent.
+ * A gRPC channel that replaces its connection before it runs out of stream ids, before the node closes it for too many cancelled calls,
+ * and when the node refuses streams for a lack of memory. Nodes of earlier versions refuse them for good once some hundred large scans
+ * were cut short, because Node.js goes on counting what they had not sent.
  *
  * New calls take the new connection. The former one stays open until its last call has ended: gRPC takes the next ping on a closed
  * connection for failed, and drops all calls that are under way.
  */
-import { Channel, type ChannelCredentials, type ChannelInterface, type ChannelOptions } from "@grpc/grpc-js";
+import {
+  Channel,
+  type ChannelCredentials,
+  type ChannelInterface,
+  type ChannelOptions,
+  type StatusObject,
+  status,
+} from "@grpc/grpc-js";
 import { isExhausted } from "../errors/attempt-failure.js";
 import { Arrivals } from "./silence-limit.js";
 
@@ -16,11 +23,21 @@ import { Arrivals } from "./silence-limit.js";
  */
 const CALLS_MAX = 2 ** 29;
 
+/**
+ * A call that is cancelled or passes its deadline resets its stream. The HTTP/2 server of Node.js allows a connection 1,000 resets, and 33
+ * more each second. Then it closes the connection with all its calls. This limit leaves room for the calls that are still under way.
+ */
+const RESETS_MAX = 250;
+const RESETS_PER_MS = 30 / 1_000;
+
 interface Connection {
   readonly channel: ChannelInterface;
   /** The calls that have started and have no status yet. */
   calls: number;
+  /** Zero or less if the connection must take no more calls. */
   callsLeft: number;
+  /** The time at which the node will have forgiven all resets, by `performance.now()`. */
+  restedAtMs: number;
 }
 
 export class RenewedChannel implements ChannelInterface {
@@ -32,7 +49,12 @@ export class RenewedChannel implements ChannelInterface {
 
   constructor(address: string, security: ChannelCredentials, options: ChannelOptions, callsMax = CALLS_MAX) {
     const all = { ...options, ...this.arrivals.options };
-    this.#open = () => ({ channel: new Channel(address, security, all), calls: 0, callsLeft: callsMax });
+    this.#open = () => ({
+      channel: new Channel(address, security, all),
+      calls: 0,
+      callsLeft: callsMax,
+      restedAtMs: 0,
+    });
     this.#present = this.#open();
   }
 
@@ -49,10 +71,10 @@ export class RenewedChannel implements ChannelInterface {
           this.arrivals.completed();
           listener.onReceiveMessage(message);
         },
-        onReceiveStatus: (status) => {
+        onReceiveStatus: (ending) => {
           // This comes first, so that a retry takes the new connection.
-          this.#ended(connection, status.details);
-          listener.onReceiveStatus(status);
+          this.#ended(connection, ending);
+          listener.onReceiveStatus(ending);
         },
       });
     };
@@ -81,13 +103,31 @@ export class RenewedChannel implements ChannelInterface {
     return this.#present.channel.getChannelzRef();
   }
 
-  #ended(connection: Connection, details: string): void {
+  #ended(connection: Connection, { code, details }: StatusObject): void {
     connection.calls -= 1;
-    const isUsedUp = connection.callsLeft <= 0 || isExhausted(details);
-    if (isUsedUp && connection === this.#present && !this.#isClosed) {
-      this.#former.add(connection);
-      this.#present = this.#open();
-    }
+    if (isExhausted(details)) connection.callsLeft = 0;
+    const isReset = code === status.CANCELLED || code === status.DEADLINE_EXCEEDED;
+    const needsRest = isReset && countReset(connection) > RESETS_MAX;
+    if ((connection.callsLeft <= 0 || needsRest) && connection === this.#present && !this.#isClosed)
+      this.#replace();
     if (connection.calls === 0 && this.#former.delete(connection)) connection.channel.close();
   }
+
+  /** A former connection is taken again if it has rested. Otherwise each long call might keep a connection of its own open. */
+  #replace(): void {
+    const nowMs = performance.now();
+    const rested = [...this.#former].find(
+      ({ callsLeft, restedAtMs }) => callsLeft > 0 && restedAtMs <= nowMs,
+    );
+    this.#former.add(this.#present);
+    this.#present = rested ?? this.#open();
+    this.#former.delete(this.#present);
+  }
+}
+
+/** Returns how many resets the node now holds against the connection. */
+function countReset(connection: Connection): number {
+  const nowMs = performance.now();
+  connection.restedAtMs = Math.max(connection.restedAtMs, nowMs) + 1 / RESETS_PER_MS;
+  return (connection.restedAtMs - nowMs) * RESETS_PER_MS;
 }

@@ -470,4 +470,16 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "resets-close-the-connection",
+    rule: "12",
+    why: "a cancelled call concerns no other call",
+    edits: [
+      {
+        file: "src/client/channels/renewed-channel.ts",
+        find: " || needsRest",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -1,6 +1,7 @@
+import { once } from "node:events";
 import { credentials } from "@grpc/grpc-js";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { channelOptions } from "../../../../src/client/channels/channel.js";
+import { channelOptions, openKvStub } from "../../../../src/client/channels/channel.js";
 import { RenewedChannel } from "../../../../src/client/channels/renewed-channel.js";
 import { KvServiceClient } from "../../../../src/wire/index.js";
 import { FakeCluster } from "../fake-cluster.js";
@@ -52,4 +53,44 @@ it("replaces a connection before its stream ids run out, and no call fails", asy
   }
   expect(seen.size).toBe(4);
   await vi.waitFor(() => expect(node.connections).toHaveLength(1), PATIENT);
+});
+
+describe("a connection on which many calls are cancelled", () => {
+  /** A node with one open watch, whose connection must not break. */
+  async function watchedNode() {
+    const node = (await FakeCluster.start({ eu: 1 })).node("eu-1");
+    const stub = openKvStub(node.address, credentials.createInsecure());
+    onTestFinished(() => stub.close());
+    const watch = async () => {
+      node.watches = [{ replies: [{ resumeToken: Buffer.from("t") }] }];
+      const stream = stub.watch({}).on("error", () => undefined);
+      await once(stream, "data");
+      return stream;
+    };
+    const ends: string[] = [];
+    const keep = async () => (await watch()).on("status", ({ details }) => ends.push(details));
+    const cancel = async (count: number) => {
+      for (let done = 0; done < count; done++) (await watch()).cancel();
+    };
+    await keep();
+    return { node, ends, keep, cancel };
+  }
+
+  it("is left before the node closes it with all its calls", async () => {
+    const { cancel, ends } = await watchedNode();
+    await cancel(1_500);
+    expect(ends).toEqual([]);
+  });
+
+  it("is taken again after a rest, so that long calls do not keep ever more connections open", async () => {
+    vi.useFakeTimers({ toFake: ["performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const { cancel, keep, node } = await watchedNode();
+    for (let round = 0; round < 3; round++) {
+      await cancel(260);
+      await keep();
+      vi.advanceTimersByTime(10_000);
+    }
+    expect(node.connections).toHaveLength(2);
+  });
 });
