@@ -120,9 +120,14 @@ export class Membership {
     this.#settings = { ...this.#settings, view };
   }
 
+  /** The time since it started. */
+  get ageMs(): number {
+    return this.#nowMs() - this.#startedAtMs;
+  }
+
   /** It started so short ago that it may not know yet who is there. */
   get isNew(): boolean {
-    return this.#nowMs() - this.#startedAtMs < FAILURE_TIMEOUT_MS;
+    return this.ageMs < FAILURE_TIMEOUT_MS;
   }
 
   /** Whether the node has just started, and cannot judge its clock yet. */
@@ -176,7 +181,7 @@ export class Membership {
   silentMs(member: number): number {
     if (this.isAlive(member)) return 0;
     const { silentMs } = this.health(member);
-    return silentMs > 0 ? silentMs : Math.max(0, this.#nowMs() - this.#startedAtMs);
+    return silentMs > 0 ? silentMs : Math.max(0, this.ageMs);
   }
 
   incarnationOf(member: number): number {

@@ -20,6 +20,11 @@ export interface Transport {
   savedBytes?(peerNumber: number): number;
   /** For people: why there is no link to the peer. Undefined if there is one, or if nothing is known. */
   problem(peerNumber: number): string | undefined;
+  /**
+   * Whether there is no link to the peer, although one of the two nodes has lately reached the other. That happens while a name server
+   * still has the former address of a node. A transport whose links need only one dial need not say.
+   */
+  isHalfLinked?(peerNumber: number): boolean;
   /** Closes one link, which is dialled again: for a peer that broke the protocol. */
   reset(peerNumber: number, reason: string): void;
   /** Closes every link; calls back when none is left. Idempotent. */

@@ -12,6 +12,9 @@ import {
   type PeerStatus,
 } from "../node-api.js";
 
+/** Name servers in Kubernetes keep an address for 30 seconds, and there may be two of them in a row. */
+const HALF_LINK_WAIT_MS = 120_000;
+
 /** A node without an open store holds nothing and knows no peer. */
 export function emptyStatus(
   state: NodeState,
@@ -161,7 +164,20 @@ function startProblemOf(node: StartedNode, canWrite: boolean): string | undefine
   if (unmet > 0)
     return `since its start, the node has met too few replicas of ${unmet} partitions for LOCAL_QUORUM${notReached(node)}`;
   const behind = node.replicator.countPartitionsBehindLate();
-  return behind > 0 ? mayLackWrites(behind) : layoutProblemOf(node);
+  return behind > 0 ? mayLackWrites(behind) : (layoutProblemOf(node) ?? halfLinkProblemOf(node));
+}
+
+/**
+ * The neighbours of a node with a new address find it one after the other. The next restart may take the only one that has, so a quorum is
+ * not enough. The wait has a limit, because one neighbour with a broken network would otherwise keep all others from starting.
+ */
+function halfLinkProblemOf({ links, membership, self, view }: StartedNode): string | undefined {
+  if (membership.ageMs >= HALF_LINK_WAIT_MS) return undefined;
+  const names = membersNeeded(view, self.region)
+    .filter(({ number }) => !membership.hasMet(number) && links.isHalfLinked(number))
+    .map(({ nodeId }) => nodeId);
+  if (names.length === 0) return undefined;
+  return `these nodes run, but their links with this one work in one direction only: ${names.join(", ")}; a name server may still have a former address`;
 }
 
 function mayLackWrites(partitions: number): string {

@@ -107,6 +107,11 @@ export class PeerLinks {
     return this.#transport.problem(peer);
   }
 
+  /** See `Transport`. */
+  isHalfLinked(peer: number): boolean {
+    return this.#transport.isHalfLinked?.(peer) ?? false;
+  }
+
   /** The frame of this turn to a peer has something in it. */
   hasMessages(peer: number): boolean {
     return this.#links.get(peer)?.hasMessages === true;

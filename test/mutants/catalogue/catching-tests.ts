@@ -559,4 +559,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "generation-named-by-the-clock": { file: "test/unit/cli/backup/taking/follow-cluster.test.ts" },
   "long-manifest-left-to-leveldb": { file: "test/unit/runtime/node/aged-store.test.ts" },
   "resets-close-the-connection": { file: "test/unit/client/channels/renewed-channel.test.ts" },
+  "started-with-half-a-link": { file: "test/unit/node/reports/report.test.ts" },
 };

@@ -482,4 +482,16 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "started-with-half-a-link",
+    rule: "stops",
+    why: "a node that has a quorum is ready for the restart of the next one",
+    edits: [
+      {
+        file: "src/node/reports/report.ts",
+        find: "(layoutProblemOf(node) ?? halfLinkProblemOf(node))",
+        replace: "layoutProblemOf(node)",
+      },
+    ],
+  },
 ];

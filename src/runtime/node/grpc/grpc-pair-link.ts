@@ -38,8 +38,8 @@ import type { OutgoingStream } from "./grpc-outgoing-stream.js";
 /** What a dial says that answers none. */
 const NO_LINK = "0";
 
-/** Unless it is gone, a peer that was refused has dialled again by then, and was refused again. */
-const REFUSAL_LASTS_MS = BACKOFF_MAX_MS + DIAL_TIMEOUT_MS;
+/** Unless it is gone, a peer whose dial has ended has dialled again by then, and has its answer. */
+const REDIAL_MS_MAX = BACKOFF_MAX_MS + DIAL_TIMEOUT_MS;
 
 /** A peer that has taken so many dials in a row would have dialled this node, too, if it could. */
 const ONE_WAY_DIALS = 3;
@@ -77,6 +77,8 @@ export class PairLink {
   #failure: string | undefined;
   /** The dials that the peer has taken since it last dialled this node. */
   #takenDials = 0;
+  /** When one of the two nodes last took a dial of the other that has not become a link. */
+  #halfAtMs = Number.NEGATIVE_INFINITY;
 
   /**
    * Dials at once.
@@ -119,6 +121,11 @@ export class PairLink {
     return this.#isUp ? undefined : (this.#refusal ?? this.#failure);
   }
 
+  /** See `Transport.isHalfLinked`. A half waits for the other one before it is dialled again. */
+  get isHalf(): boolean {
+    return performance.now() - this.#halfAtMs < this.#options.limits.pairTimeoutMs + REDIAL_MS_MAX;
+  }
+
   /** This node refused the peer's Hello. */
   refused(reason: string): void {
     this.#refusal = reason;
@@ -133,6 +140,7 @@ export class PairLink {
   accept(stream: OutgoingStream, linkId: string): void {
     this.#refusal = undefined;
     this.#takenDials = 0;
+    if (!this.#isLeader || !this.#isUp) this.#halfAtMs = performance.now();
     if (!this.#isLeader) {
       this.end({ code: status.ABORTED, reason: "the peer dialled anew" });
     } else if (this.#outgoing !== undefined || this.#dialer.stream?.linkId !== linkId) {
@@ -179,12 +187,13 @@ export class PairLink {
     if (reason === noAnswerTo(this.peer.number)) this.#noteTaken();
     else if (isAnswer || (upMs === undefined && FAULTS.has(code))) {
       this.#failure = linkProblem(reason, this.peer.address);
-      if (performance.now() - this.#refusedAtMs > REFUSAL_LASTS_MS) this.#refusal = undefined;
+      if (performance.now() - this.#refusedAtMs > REDIAL_MS_MAX) this.#refusal = undefined;
     }
   }
 
   /** The peer has taken our Hello, so what went wrong before is mended. */
   #noteTaken(): void {
+    this.#halfAtMs = performance.now();
     this.#failure = ++this.#takenDials >= ONE_WAY_DIALS ? ONE_WAY : undefined;
   }
 
@@ -206,6 +215,7 @@ export class PairLink {
     outgoing.open(this.#compression);
     this.#isUp = true;
     this.#failure = undefined;
+    this.#halfAtMs = Number.NEGATIVE_INFINITY;
     this.#events.onUp(hello);
   }
 }

@@ -120,6 +120,10 @@ export class GrpcTransport implements Transport {
     return this.#pairs.get(peerNumber)?.problem;
   }
 
+  isHalfLinked(peerNumber: number): boolean {
+    return this.#pairs.get(peerNumber)?.isHalf ?? false;
+  }
+
   reset(peerNumber: number, reason: string): void {
     this.#pairs.get(peerNumber)?.end({ code: status.ABORTED, reason });
   }

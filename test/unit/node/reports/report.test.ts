@@ -112,6 +112,9 @@ describe("the start of a node that is ready", () => {
 /** What differs from a healthy node. */
 interface Condition {
   readonly away?: readonly number[];
+  /** Members that are away, although one half of their link is there. */
+  readonly halfLinked?: readonly number[];
+  readonly ageMs?: number;
   readonly isDiscovering?: boolean;
   readonly hasOldUsers?: boolean;
   readonly refusal?: string;
@@ -165,7 +168,13 @@ function nodeIn(condition: Condition): StartedNode {
     replicaPeers: () => ({ others: [2, 3, 4], local: [2, 3] }),
     isAdded: () => given === "added",
     membership: {
-      ...{ isAlive, hasMet: isAlive, isDiscovering, clockDrift: () => drift },
+      ...{
+        isAlive,
+        hasMet: isAlive,
+        isDiscovering,
+        clockDrift: () => drift,
+        ageMs: condition.ageMs ?? 5_000,
+      },
       refusals: new Map(refusal === undefined ? [] : [[2, refusal]]),
       disputes: () => [{ nodeId: "stranger", difference: "another cluster" }],
       incarnationOf: (number: number) => 10 + number,
@@ -180,6 +189,7 @@ function nodeIn(condition: Condition): StartedNode {
       queuedBytes: (number: number) => 60 + number,
       sentBytes: (number: number) => 70 + number,
       savedBytes: (number: number) => 80 + number,
+      isHalfLinked: (number: number) => condition.halfLinked?.includes(number) === true,
       problem: (number: number) => (isAlive(number) ? undefined : "no route"),
     },
     replicator: {
@@ -360,6 +370,21 @@ describe("the status of a node", () => {
     ["its disk is nearly full", { full: ["n1"] }],
     ["one neighbour is away and the other is being filled", { away: [3], doubting: 2 }],
   ])("has started without taking writes if %s", (_when, condition) =>
+    expect(statusOf(nodeIn(condition), false)).not.toHaveProperty("startProblem"),
+  );
+
+  it("has not started while a neighbour runs that has not found it yet, although it has a quorum", () =>
+    expect(statusOf(nodeIn({ away: [3], halfLinked: [3] }), false)).toMatchObject({
+      writeProblem: "",
+      startProblem: expect.stringContaining("in one direction only: n3;"),
+    }));
+
+  it.each<[string, Condition]>([
+    ["that is down", { away: [3] }],
+    ["of another region", { away: [4], halfLinked: [4] }],
+    ["that it has met before", { halfLinked: [3] }],
+    ["after two minutes", { away: [3], halfLinked: [3], ageMs: 120_000 }],
+  ])("does not wait with its start for a member %s", (_which, condition) =>
     expect(statusOf(nodeIn(condition), false)).not.toHaveProperty("startProblem"),
   );
 

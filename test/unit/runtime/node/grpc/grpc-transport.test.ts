@@ -213,9 +213,13 @@ describe("GrpcTransport", () => {
       await expect
         .poll(() => moved.transport.problem(other), { timeout: 15_000 })
         .toMatch(/does not dial back/);
+      const halves = () => [moved.transport.isHalfLinked(other), peer.transport.isHalfLinked(own)];
+      expect(halves()).toEqual([true, true]);
       acquaint(moved, peer);
       await until(() => moved.events.at(-1) === `up ${other}`);
       expect(moved.transport.problem(other)).toBeUndefined();
+      await until(() => peer.events.at(-1) === `up ${own}`);
+      expect(halves()).toEqual([false, false]);
     },
   );
 
@@ -224,6 +228,7 @@ describe("GrpcTransport", () => {
     await two.close();
     one.transport.setPeers([two.peer]);
     await until(() => one.transport.problem(2) === `nothing listens on ${two.address}`);
+    expect(one.transport.isHalfLinked(2)).toBe(false);
     const later = setTimeout;
     vi.spyOn(globalThis, "setTimeout").mockImplementation((task, ms) =>
       later(task, ms === DIAL_TIMEOUT_MS ? 100 : ms),
