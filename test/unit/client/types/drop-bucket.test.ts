@@ -1,4 +1,5 @@
 import { expect, it, onTestFinished, vi } from "vitest";
+import type { ScanOptions } from "../../../../src/client/index.js";
 import { FakeCluster } from "../fake-cluster.js";
 
 it("deletes the keys of a bucket of all types, and leaves other buckets alone", async () => {
@@ -46,4 +47,20 @@ it("begins with the highest keys, so that it does not follow a writer of ascendi
     "job2",
     "job1",
   ]);
+});
+
+it("ends at the key that was the lowest, so that it does not follow a writer of descending ones", async () => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  const db = await cluster.connect();
+  const bucket = db.register("b");
+  for (const key of ["job8", "job9"]) await bucket.put(key, 1);
+  const keys = bucket.keys.bind(bucket);
+  // A lower key comes before the scan that deletes has reached its end.
+  const scans = vi.spyOn(Object.getPrototypeOf(bucket), "keys").mockImplementation(async function* (options) {
+    if ((options as ScanOptions).reverse === true) await bucket.put("job7", 1);
+    yield* keys(options as ScanOptions);
+  });
+  onTestFinished(() => scans.mockRestore());
+  expect(await db.dropBucket("b")).toBe(2);
+  expect((await bucket.get("job7")).found).toBe(true);
 });
