@@ -36,6 +36,7 @@ export function repairCall(
       fail(DRAINING);
       cancel();
     };
+    if (draining.aborted) return fail(DRAINING);
     draining.addEventListener("abort", onDrain);
     audit.begun(callerOf(call).user, "repair", EVERYTHING);
     const cancel = node.present.repair(call.request.isFull, (step) => {

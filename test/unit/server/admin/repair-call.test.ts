@@ -106,6 +106,12 @@ describe("a repair over the wire", () => {
     expect(outcomes).toEqual(["draining"]);
   });
 
+  it("does not begin once its node shuts down", async () => {
+    const { client, drain } = await repairing();
+    drain.abort();
+    await expect(client.repair()).rejects.toMatchObject({ code: "UNAVAILABLE", reason: "DRAINING" });
+  });
+
   it("ends when the client goes, and at its deadline", async () => {
     const { client, begins } = await repairing();
     const abort = new AbortController();
