@@ -266,7 +266,7 @@ function unmetCondition(
   { address, condition }: Extract<KeyWrite, { kind: "put" }>,
   row: Row,
   known: readonly Covers[],
-  token: ReadToken | undefined,
+  token: GivenToken | undefined,
   nowMs: number,
 ): Failure | undefined {
   if (condition === "absent")
@@ -276,6 +276,7 @@ function unmetCondition(
       "context",
       "is missing; a put that requires an unchanged key needs the context of a read",
     );
+  if (token.isForeign === true) return unmet("the context is of another cluster, as from before a restore");
   const here = row.live.map((dot): Dot => dot.payload.inPlaceOf ?? dot);
   const isNewer = (dot: Dot): boolean => !token.context.covers(dot.actor, dot.counter);
   // A delete leaves nothing in the row, or a tombstone that vanishes once every replica has seen it.
@@ -289,17 +290,20 @@ function unmet(why: string): Failure {
   return failure("CONDITION_FAILED", `${why}; nothing was written: read the key and decide again`);
 }
 
+/** A foreign token does not tell whether its key has changed since. */
+type GivenToken = ReadToken & { readonly isForeign?: true };
+
 function readToken(
   rowKey: RowKey,
   context: Buffer,
   clusterMark: number,
-): ReadToken | undefined | "malformed" {
+): GivenToken | undefined | "malformed" {
   if (context.length === 0) return undefined;
   try {
     const token = decodeToken(rowKey, context);
     if (token.mark === undefined || token.mark === clusterMark) return token;
     // Clients keep contexts across a restore. The dots of the former cluster name other writes here, so its context has seen nothing.
-    return { live: [], context: new Context(), hlc: token.hlc };
+    return { live: [], context: new Context(), hlc: token.hlc, isForeign: true };
   } catch (error) {
     if (error instanceof CodecError) return "malformed";
     throw error;

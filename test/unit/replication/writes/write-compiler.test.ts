@@ -60,6 +60,27 @@ it("takes a context of another cluster for one that has seen nothing, although i
   expect(["another", view.layout.clusterId].map(putAfterReadOf)).toEqual(["CONDITION_FAILED", "written"]);
 });
 
+it("does not bring back a key that was deleted after a restore, on the condition of a read from before it", () => {
+  const lab = new Lab({ eu: 1 });
+  const live = [{ actor: lab.node(1).environment.actor, counter: 1 }];
+  const token = { context: Context.ofDots(live), hlc: hlcAt(0), live };
+  const context = encodeToken(registerRow("k"), token, clusterFingerprint("former"));
+  expect(verdictOf(lab.execute(1, { ...PUT, context, condition: "unchanged" }))).toBe("CONDITION_FAILED");
+});
+
+it("keeps the siblings whose dots a context of another cluster names", () => {
+  const lab = new Lab({ eu: 1 });
+  const put = { ...PUT, address: { ...PUT.address, type: DataType.multi } };
+  lab.execute(1, put);
+  const live = [{ actor: lab.node(1).environment.actor, counter: 1 }];
+  const rowKey = encodeRowKey(DataType.multi, put.address.bucket, put.address.key);
+  const token = { context: Context.ofDots(live), hlc: hlcAt(0), live };
+  lab.execute(1, { ...put, context: encodeToken(rowKey, token, clusterFingerprint("former")) });
+  expect(lab.execute(1, { kind: "get", address: put.address, element: [] })).toMatchObject({
+    values: [{}, {}],
+  });
+});
+
 it("stamps above a context that is a little ahead, and refuses one that is a day ahead", () => {
   const lab = new Lab({ eu: 1 });
   const { clock, hlc } = lab.node(1).environment;
