@@ -14,6 +14,8 @@ export class PageGrowth {
   #scale = 1;
   #pages = 0;
   #askedAtMs = 0;
+  /** The shortest round trip so far. Later ones may include the wait behind our own pages, which would then seem short beside them. */
+  #distanceMs = Number.POSITIVE_INFINITY;
 
   /** How many times as large as usual the next page should be. */
   get scale(): number {
@@ -27,8 +29,9 @@ export class PageGrowth {
 
   /** @param roundTripMs that of small messages to the source */
   came(nowMs: number, roundTripMs: number): void {
+    this.#distanceMs = Math.min(this.#distanceMs, roundTripMs);
     if (++this.#pages < knob("catch-up-usual-pages", USUAL_PAGES)) return;
-    const hasRoom = roundTripMs >= DISTANT_MS && nowMs - this.#askedAtMs < 1.5 * roundTripMs;
+    const hasRoom = this.#distanceMs >= DISTANT_MS && nowMs - this.#askedAtMs < 1.5 * this.#distanceMs;
     this.#scale = hasRoom ? Math.min(PAGE_SCALE_MAX, 2 * this.#scale) : Math.ceil(this.#scale / 2);
   }
 }

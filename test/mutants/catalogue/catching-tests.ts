@@ -560,4 +560,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "long-manifest-left-to-leveldb": { file: "test/unit/runtime/node/aged-store.test.ts" },
   "resets-close-the-connection": { file: "test/unit/client/channels/renewed-channel.test.ts" },
   "started-with-half-a-link": { file: "test/unit/node/reports/report.test.ts" },
+  "pages-grow-on-a-full-line": { file: "test/unit/replication/catch-up/page-growth.test.ts" },
+  "condition-met-by-a-foreign-context": { file: "test/unit/replication/writes/write-compiler.test.ts" },
 };

@@ -494,4 +494,28 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "pages-grow-on-a-full-line",
+    rule: "catch-up",
+    why: "the present round trip is the distance",
+    edits: [
+      {
+        file: "src/replication/catch-up/page-growth.ts",
+        find: "Math.min(this.#distanceMs, roundTripMs)",
+        replace: "roundTripMs",
+      },
+    ],
+  },
+  {
+    name: "condition-met-by-a-foreign-context",
+    rule: "23",
+    why: "a context that has seen nothing has read an absent key",
+    edits: [
+      {
+        file: "src/replication/writes/write-compiler.ts",
+        find: ", isForeign: true }",
+        replace: " }",
+      },
+    ],
+  },
 ];

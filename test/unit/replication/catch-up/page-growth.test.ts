@@ -23,4 +23,14 @@ describe("the pages of a session", () => {
   ])("%s", (_what, roundTripMs, pageMs, scales) => {
     expect(scalesOf(roundTripMs, pageMs)).toEqual(scales);
   });
+
+  it("do not grow when a full line makes all round trips long", () => {
+    const growth = new PageGrowth();
+    for (let page = 0; page < 30; page++) {
+      const roundTripMs = 150 + 100 * page;
+      growth.asked(0);
+      growth.came(roundTripMs + 50, roundTripMs);
+    }
+    expect(growth.scale).toBe(1);
+  });
 });
