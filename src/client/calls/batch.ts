@@ -73,6 +73,7 @@ async function runRounds<Payload, Reply extends ReplyWithHeader, Result>(
         refused.push(...(await runChunk(dispatcher, terms, chunk, method, outcomes, onFailover)));
       },
     );
+    if (round > 1 && refused.length === 0) dispatcher.refund(terms, round - 1);
     if (round >= ROUNDS_MAX || refused.length === 0 || !dispatcher.mayRetry(terms)) break;
     pending = refused;
   }

@@ -220,6 +220,11 @@ export class Dispatcher {
     return this.#budgets.of(level, nowMs).withdraw(nowMs);
   }
 
+  /** Gives back the price of retries whose items were refused by one node and served by another. */
+  refund({ level }: Pick<CallTerms, "level">, retries: number): void {
+    this.#budgets.of(level, performance.now()).refund(retries);
+  }
+
   #serves({ isPart }: CallTerms): boolean {
     return this.#closed === undefined || isPart === true;
   }

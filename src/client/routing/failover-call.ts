@@ -173,6 +173,8 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
   #awaited: Attempt | undefined;
   #attempts = 0;
   #rounds = 0;
+  /** The retries that the budget has paid for after a node had refused the call without doing anything. */
+  #refusals = 0;
   /** An attempt that has ended may have been applied, or another call. Attempts still in flight may be applied, too. */
   #mayHaveArrived: boolean;
   /** So may an attempt of this call that has ended. */
@@ -323,6 +325,7 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
 
   #answered(node: NodeHandle, reply: Reply): void {
     this.#settle();
+    this.#request.budget.refund(this.#refusals);
     try {
       this.#request.onAnswer?.(node, reply);
       this.#caller.resolve(reply);
@@ -366,8 +369,14 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
     // An attempt that was never sent, was not let in, or went to another cluster, put no load on this one: the next attempt is free.
     const isFree = isStray || mayBeKnownElsewhere(error) || (error.reason === undefined && !mayHaveArrived);
     const isUndecided = failure.reason === "MAYBE_APPLIED";
-    if (!isUndecided && (isFree || this.#request.budget.withdraw(performance.now()))) this.#launch();
+    if (!isUndecided && (isFree || this.#paysForRetry(scope !== "answer" && !mayHaveArrived))) this.#launch();
     else if (this.#out.length === 0) this.#fail(isUndecided ? failure : budgetSpent(failure));
+  }
+
+  #paysForRetry(isRefusal: boolean): boolean {
+    const isPaid = this.#request.budget.withdraw(performance.now());
+    if (isPaid && isRefusal) this.#refusals += 1;
+    return isPaid;
   }
 
   /** Whether others may answer although this node has refused. */

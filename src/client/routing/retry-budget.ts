@@ -2,6 +2,9 @@
  * Keeps retries from multiplying load (after gRPC's and Finagle's retry budgets). Every request pays in a tenth of a
  * token and a retry takes a whole one, so that in the long run at most a tenth of the load is retries; a floor by time
  * lets a quiet client retry too, and the capacity covers the burst of requests in flight when a node dies.
+ *
+ * A request that one node refuses and another one serves was carried out once, so it gets its tokens back. While a region lacks its
+ * quorum, each partition is tried there again every few seconds, and those trials may be most of the requests of a client.
  */
 interface RetryBudgetLimits {
   readonly tokensMax: number;
@@ -39,6 +42,11 @@ export class RetryBudget {
     if (this.#tokens < 1) return false;
     this.#tokens -= 1;
     return true;
+  }
+
+  /** Gives back the tokens of so many retries. */
+  refund(retries: number): void {
+    this.#add(retries);
   }
 
   #add(tokens: number): void {

@@ -562,4 +562,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "started-with-half-a-link": { file: "test/unit/node/reports/report.test.ts" },
   "pages-grow-on-a-full-line": { file: "test/unit/replication/catch-up/page-growth.test.ts" },
   "condition-met-by-a-foreign-context": { file: "test/unit/replication/writes/write-compiler.test.ts" },
+  "trials-spend-the-retry-budget": { file: "test/unit/client/routing/failover.test.ts" },
+  "batches-spend-the-retry-budget": { file: "test/unit/client/routing/failover.test.ts" },
 };

@@ -518,4 +518,28 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "trials-spend-the-retry-budget",
+    rule: "12",
+    why: "each retry adds load",
+    edits: [
+      {
+        file: "src/client/routing/failover-call.ts",
+        find: "this.#request.budget.refund(this.#refusals);",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "batches-spend-the-retry-budget",
+    rule: "12",
+    why: "each round of a batch adds load",
+    edits: [
+      {
+        file: "src/client/calls/batch.ts",
+        find: "if (round > 1 && refused.length === 0) dispatcher.refund(terms, round - 1);",
+        replace: "",
+      },
+    ],
+  },
 ];

@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { AtollError } from "../../../../src/client/index.js";
+import { QuorumOutages } from "../../../../src/client/routing/quorum-outages.js";
 import { RETRY_BUDGET_LIMITS, RetryBudget } from "../../../../src/client/routing/retry-budget.js";
 import { FakeCluster } from "../fake-cluster.js";
 import { onVirtualTime } from "../virtual-time.js";
@@ -145,6 +146,27 @@ describe("without the caller noticing, a call goes", () => {
       { timeout: 30_000, interval: 20 },
     );
   });
+
+  it.each(["alone", "in a batch"])(
+    "to another region although each one is refused at home first, %s",
+    async (how) => {
+      const cluster = await FakeCluster.start({ eu: 3, us: 1 });
+      const bucket = (await cluster.connect()).register("b");
+      for (const node of cluster.inRegion("eu"))
+        if (how === "alone")
+          node.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "QUORUM_UNAVAILABLE" };
+        else node.itemErrors.set("k", { code: 14, reason: "ERROR_REASON_QUORUM_UNAVAILABLE" });
+      // With many partitions and few calls, each call finds its partition due for another trial.
+      const outages = vi.spyOn(QuorumOutages.prototype, "failed");
+      onTestFinished(() => outages.mockRestore());
+      for (let i = 0; i < 300; i += 1) {
+        if (how === "alone") await bucket.put("k", i);
+        else expect(await bucket.putMany([{ key: "k", value: i }])).toMatchObject([{ ok: true }]);
+        (outages.mock.contexts[0] as QuorumOutages).forgetIfOver(Number.POSITIVE_INFINITY);
+      }
+      expect(outages.mock.calls.length).toBeGreaterThan(600);
+    },
+  );
 
   it.each(["NOT_READY", "DRAINING", "CLOCK_DRIFT"] as const)(
     "to another node when its own refuses with %s, and says nothing of a retry",
