@@ -51,6 +51,7 @@ service:
   annotations: {}
 
 storage:
+  # It cannot simply be changed later: see "larger volumes" in docs/deploy.md.
   size: 20Gi
   # The default is the default class of the Kubernetes cluster.
   className: ""
