@@ -6,6 +6,8 @@ import { change, moveAndWait } from "./moving.js";
 import { eu, wired } from "./wiring.js";
 
 const ADD = write("counter", "");
+/** The add does not read its counter first, so it comes as far as its acknowledgements. */
+const UNREAD = { isOrdered: false } as const;
 
 /** eu-2 was emptied. It has caught up from eu-1, and stays in doubt, because it does not reach eu-3. */
 function withDoubt(isPlanned = true) {
@@ -56,7 +58,7 @@ it("a write waits for the third replica, also before its loss is noticed", () =>
   const { add, cluster } = withDoubt();
   expect([add("eu-1").kind, add("eu-1", "ALL").kind]).toEqual(["written", "written"]);
   cluster.isolate("eu-3");
-  expect(add("eu-1")).toMatchObject({
+  expect(cluster.execute(cluster.node("eu-1"), ADD, UNREAD)).toMatchObject({
     reason: "QUORUM_TIMEOUT",
     message: expect.stringMatching(/^2 of 2.*loss of data/),
   });
@@ -66,7 +68,11 @@ it("a retry waits for the third replica, too", () => {
   const { cluster } = withDoubt();
   cluster.isolate("eu-3");
   for (const isRetry of [false, true]) {
-    const outcome = cluster.execute(cluster.node("eu-1"), ADD, { requestId: "ab".repeat(16), isRetry });
+    const outcome = cluster.execute(cluster.node("eu-1"), ADD, {
+      ...UNREAD,
+      requestId: "ab".repeat(16),
+      isRetry,
+    });
     expect(outcome).toMatchObject({ reason: "QUORUM_TIMEOUT" });
   }
 });
@@ -74,7 +80,7 @@ it("a retry waits for the third replica, too", () => {
 it("an acknowledgement does not begin to count when its link ends, nor with the next link", () => {
   const { cluster } = withDoubt();
   cluster.isolate("eu-3");
-  const pending = cluster.begin("eu-1", ADD);
+  const pending = cluster.begin("eu-1", ADD, UNREAD);
   cluster.runFor(50);
   cluster.kill(cluster.node("eu-2"));
   cluster.runFor(1_000);
@@ -113,6 +119,9 @@ describe.each(["eu-1", "eu-2"])("without the third replica, %s", (nodeId) => {
     cluster.kill(cluster.node("eu-3"));
     cluster.runFor(5_000);
     expect(add(nodeId).kind).toBe("written");
+    expect(cluster.execute(cluster.node(nodeId), ADD, { isOrdered: true })).toMatchObject({
+      reason: "QUORUM_UNAVAILABLE",
+    });
   });
 });
 

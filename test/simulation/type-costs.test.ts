@@ -69,6 +69,8 @@ describe.each(["set", "map"] as const)("a %s", (type) => {
 
 it("a counter costs the same few bytes, however often it was counted", () => {
   const costs = new TypeCosts();
+  // The very first add of a node has no total that it would have to read.
+  costs.count(KEY);
   const first = costs.count(KEY);
   for (let i = 0; i < 50; i++) costs.count(KEY);
   const last = costs.count(KEY);

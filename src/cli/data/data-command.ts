@@ -57,9 +57,12 @@ export function addUpdateOptions(command: Command): Command {
     )
     .option(
       "--order",
-      "of a register: win over everything that was acknowledged before, whatever the clocks say",
+      "of a register: win over everything that was acknowledged before, whatever the clocks say; of a counter: undo no acknowledged clear",
     )
-    .option("--no-order", "of a register: let the clocks of the nodes decide");
+    .option(
+      "--no-order",
+      "of a register: let the clocks of the nodes decide; of a counter: do not read it first",
+    );
 }
 
 /** A verb under a data type's name: its arguments follow, and its action. */

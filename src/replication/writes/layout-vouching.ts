@@ -54,6 +54,15 @@ export class LayoutVouching {
     );
   }
 
+  /** Whether enough replicas are alive and free of doubt for a read at this level, as far as they have said. */
+  canAnswerReads(replica: PartitionReplica, parts: readonly QuorumPart[]): boolean {
+    if (replica.doubt === undefined && !this.#statements.hasAnyDoubt) return true;
+    const { liveness } = this.#environment;
+    const answers = (member: number): boolean =>
+      liveness.isAlive(member) && this.#isInDoubt(replica, member) !== true;
+    return countAvailable(parts, answers) >= requiredCount(parts);
+  }
+
   /** A sloppy write promises no overlap with reads. Where no partition was ever planned to move, all replicas count, as in the first release. */
   #appliesTo({ isSloppy }: OperationOptions): boolean {
     return !isSloppy && this.#environment.view.layout.isManaged === true;

@@ -2,8 +2,9 @@
  * Finds the rows that a write depends on, besides what its client names. The coordinator first reads these rows at the
  * write's level, and compiles the write from what the read returned (rule 23). It may not have heard of a write that
  * other replicas acknowledged. Without the read, an addition would survive its removal, a delete would remove a value
- * that is newer than its context, and a condition would be met that is not.
+ * that is newer than its context, a condition would be met that is not, and an add would undo the clear of its counter.
  */
+import type { Actor } from "../../causality/index.js";
 import { encodeRowKey, type RowKey } from "../../codec/index.js";
 import { DataType, isExpired } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
@@ -30,13 +31,26 @@ export function expiredCounters(
   nowMs: number,
 ): RowKey[] {
   if (rows.expirations.soonestMs > nowMs) return [];
-  const countersOf = (write: KeyWrite): RowKey[] =>
+  return countersOf(operation).filter((rowKey) => isExpired(rows.readPending(rowKey).live, nowMs));
+}
+
+/** The counters of an operation in which this actor has a total. An add writes that total again, although other replicas may have cleared it. */
+export function continuedCounters(
+  operation: WriteOperation,
+  { rows }: PartitionReplica,
+  actor: Actor,
+): RowKey[] {
+  return countersOf(operation).filter((rowKey) =>
+    rows.readPending(rowKey).live.some((dot) => dot.actor === actor),
+  );
+}
+
+function countersOf(operation: WriteOperation): RowKey[] {
+  return writesOf(operation).flatMap((write) =>
     (changesOf(write) ?? []).flatMap(({ action, path }) =>
       action.kind === "increment" ? rowsOf(write.address, path, action) : [],
-    );
-  return writesOf(operation)
-    .flatMap(countersOf)
-    .filter((rowKey) => isExpired(rows.readPending(rowKey).live, nowMs));
+    ),
+  );
 }
 
 /** Whether the operation has a put that is done only if its key is as the client expects. */

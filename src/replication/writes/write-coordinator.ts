@@ -27,13 +27,7 @@ import {
   writeTimeout,
 } from "../operations/failures.js";
 import type { Levels } from "../operations/levels.js";
-import type {
-  Failure,
-  KeyWrite,
-  OperationOptions,
-  Outcome,
-  WriteOperation,
-} from "../operations/operation.js";
+import type { Failure, OperationOptions, Outcome, WriteOperation } from "../operations/operation.js";
 import { countAvailable, DEFAULT_CONSISTENCY, type QuorumPart, requiredCount } from "../operations/quorum.js";
 import type { Pulled, PulledRows } from "../reads/level-pull.js";
 import type { ReadCoordinator } from "../reads/read-coordinator.js";
@@ -47,7 +41,7 @@ import { Reminders } from "./reminders.js";
 import type { RequestFences } from "./request-fences.js";
 import { RequestLookup } from "./request-lookup.js";
 import { clearedAtOnce, gatherRows } from "./row-gathering.js";
-import { expiredCounters, isConditional, rowsReadFirst } from "./rows-read-first.js";
+import { continuedCounters, expiredCounters, isConditional, rowsReadFirst } from "./rows-read-first.js";
 import { StampQuorum } from "./stamp-quorum.js";
 import { tooManyRows } from "./update-edits.js";
 import type { Write } from "./write.js";
@@ -286,7 +280,7 @@ export class WriteCoordinator {
     const refusal = tooManyRows(write.operation);
     if (refusal !== undefined) return this.#refuse(write, refusal);
     // An ordered write waits until this node's stamps are above those of all writes acknowledged before (rule 24).
-    const waitsForStamps = this.#isOrdered(write) && this.#stamps.ask(write);
+    const waitsForStamps = isStamped(write.operation) && this.#isOrdered(write) && this.#stamps.ask(write);
     if (!waitsForStamps) this.#carryOut(write, fallbacks);
   }
 
@@ -330,20 +324,36 @@ export class WriteCoordinator {
   }
 
   /** A counter may end while the write waits for other rows, so it is read with them. */
-  #rowsToRead({ operation, options, replica }: Write): PulledRows {
-    const nowMs = this.#environment.liveness.expiryNowMs();
-    const rows = rowsReadFirst(operation, expiredCounters(operation, replica, nowMs));
+  #rowsToRead(write: Write): PulledRows {
+    const { actor, liveness } = this.#environment;
+    const { operation, options, replica } = write;
+    const nowMs = liveness.expiryNowMs();
+    const continued = this.#followsClears(write) ? continuedCounters(operation, replica, actor) : NOTHING;
+    const rows = rowsReadFirst(operation, [...continued, ...expiredCounters(operation, replica, nowMs)]);
     if (rows.rowKeys.size === 0 && rows.ranges.length === 0) return rows;
     const ending = expiredCounters(operation, replica, nowMs + options.timeoutMs);
-    return ending.length === 0 ? rows : rowsReadFirst(operation, ending);
+    return ending.length === 0 ? rows : rowsReadFirst(operation, [...continued, ...ending]);
   }
 
-  /** A client can ask for it, and an operator can set it for a bucket. By default, levels inside a region are ordered. */
-  #isOrdered({ operation, options, parts, replica }: Write): boolean {
+  /** The first release took adds while too many replicas were in doubt for a read. They go on unread then, unless somebody has asked for their order. */
+  #followsClears(write: Write): boolean {
+    if (!this.#isOrdered(write)) return false;
+    return this.#orderAskedFor(write) === true || this.#vouching.canAnswerReads(write.replica, write.parts);
+  }
+
+  #orderAskedFor({ operation, options }: Write): boolean | undefined {
+    return options.isOrdered ?? this.#environment.buckets.of(addressOf(operation).bucket).isOrdered;
+  }
+
+  /**
+   * Whether the write has to follow all that was acknowledged before it. A client can ask for that, and an operator can set it for a
+   * bucket. By default, levels inside a region are ordered.
+   */
+  #isOrdered(write: Write): boolean {
+    const { options, parts, replica } = write;
     if (options.isSloppy) return false;
-    if (operation.kind === "batch" ? !operation.writes.some(isStamped) : !isStamped(operation)) return false;
-    const { buckets, self, view } = this.#environment;
-    const isOrdered = options.isOrdered ?? buckets.of(addressOf(operation).bucket).isOrdered;
+    const { self, view } = this.#environment;
+    const isOrdered = this.#orderAskedFor(write);
     if (isOrdered !== undefined) return isOrdered;
     // While its region is added or leaves, this level needs another region, too.
     const { consistency = DEFAULT_CONSISTENCY } = options;
@@ -598,7 +608,8 @@ function isPlain(operation: WriteOperation): boolean {
  * Whether the write's stamp decides which of two writes wins. A delete needs no such stamp, because it removes the dots
  * that it saw or read at its level, and its stamp is later than theirs.
  */
-function isStamped(write: KeyWrite): boolean {
+function isStamped(write: WriteOperation): boolean {
+  if (write.kind === "batch") return write.writes.some(isStamped);
   if (write.kind === "put") return write.address.type === DataType.register;
   return write.kind === "update" && write.changes.some(({ action }) => action.kind === "assign");
 }

@@ -542,4 +542,16 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "add-undoes-a-clear",
+    rule: "23",
+    why: "an add that continues a total depends on no row",
+    edits: [
+      {
+        file: "src/replication/writes/rows-read-first.ts",
+        find: "dot.actor === actor",
+        replace: "dot.actor === actor && actor < 0",
+      },
+    ],
+  },
 ];

@@ -35,8 +35,8 @@ export interface RequestOptions {
    */
   'clusterId'?: (string);
   /**
-   * Of a write of a register, also of one in a map. docs/consistency.md, "The order of two writes". Needs feature
-   * level 1 (GetLayoutResponse).
+   * Of a write of a register or an add to a counter, also in a map. docs/consistency.md, "The order of two writes".
+   * Needs feature level 1 (GetLayoutResponse).
    */
   'order'?: (_atoll_kv_v1_WriteOrder);
 }
@@ -73,8 +73,8 @@ export interface RequestOptions__Output {
    */
   'clusterId': (string);
   /**
-   * Of a write of a register, also of one in a map. docs/consistency.md, "The order of two writes". Needs feature
-   * level 1 (GetLayoutResponse).
+   * Of a write of a register or an add to a counter, also in a map. docs/consistency.md, "The order of two writes".
+   * Needs feature level 1 (GetLayoutResponse).
    */
   'order': (_atoll_kv_v1_WriteOrder__Output);
 }

@@ -10,7 +10,8 @@ export const WriteOrder = {
   WRITE_ORDER_UNSPECIFIED: 'WRITE_ORDER_UNSPECIFIED',
   /**
    * The write wins over all that was acknowledged at an overlapping level before it began. The coordinator asks the
-   * replicas of the level for their clocks first, which takes a round trip.
+   * replicas of the level for their clocks first, which takes a round trip. An add reads its counter instead, so that
+   * it undoes no clear.
    */
   WRITE_ORDER_ACKNOWLEDGED: 'WRITE_ORDER_ACKNOWLEDGED',
   /**
@@ -30,7 +31,8 @@ export type WriteOrder =
   | 0
   /**
    * The write wins over all that was acknowledged at an overlapping level before it began. The coordinator asks the
-   * replicas of the level for their clocks first, which takes a round trip.
+   * replicas of the level for their clocks first, which takes a round trip. An add reads its counter instead, so that
+   * it undoes no clear.
    */
   | 'WRITE_ORDER_ACKNOWLEDGED'
   | 1

@@ -1,0 +1,68 @@
+/** An add does not bring back what an acknowledged clear has removed, although its coordinator has missed that clear (rule 23). */
+import { describe, expect, it } from "vitest";
+import { DataType } from "../../../../src/crdt/index.js";
+import type { Action, KeyWrite, Operation, OperationOptions } from "../../../../src/replication/index.js";
+import { Lab } from "../lab.js";
+import { AT_ALL, AT_QUORUM, keyOf, listOf, sentBy, updateOf, verdictOf } from "../lab-steps.js";
+
+const add = (amount: number): KeyWrite => updateOf(DataType.counter, { kind: "increment", amount });
+const CLEAR = updateOf(DataType.counter, { kind: "clear" });
+
+function inMap(action: Action): KeyWrite {
+  return { kind: "update", address: keyOf(DataType.map), changes: [{ path: [Buffer.from("line")], action }] };
+}
+
+/** Node 1 has counted, and has heard nothing of the clear that the others have acknowledged. */
+function afterMissedClear(lab: Lab, counted = add(1_000), clear = CLEAR): Lab {
+  expect(verdictOf(lab.execute(1, counted, AT_ALL))).toBe("written");
+  lab.loses = (_message, _from, to) => to === 1;
+  expect(verdictOf(lab.execute(2, clear, AT_QUORUM))).toBe("written");
+  lab.runFor(500);
+  lab.loses = () => false;
+  return lab;
+}
+
+function valueAfter(lab: Lab, write: Operation, options: Partial<OperationOptions> = {}): unknown {
+  expect(verdictOf(lab.execute(1, write, options))).toBe("written");
+  const outcome = lab.execute(1, { kind: "get", address: keyOf(DataType.counter), element: [] }, AT_ALL);
+  return "value" in outcome ? outcome.value : outcome;
+}
+
+describe("an add after a clear that its coordinator has missed", () => {
+  it("begins at zero", () => {
+    expect(valueAfter(afterMissedClear(new Lab({ eu: 3 })), add(1))).toBe(1n);
+  });
+
+  it("begins at zero in an atomic batch", () => {
+    expect(valueAfter(afterMissedClear(new Lab({ eu: 3 })), { kind: "batch", writes: [add(1)] })).toBe(1n);
+  });
+
+  it("begins at zero in a map", () => {
+    const counted = inMap({ kind: "increment", amount: 1_000 });
+    const lab = afterMissedClear(new Lab({ eu: 3 }), counted, inMap({ kind: "clear" }));
+    lab.execute(1, inMap({ kind: "increment", amount: 1 }));
+    expect(lab.execute(1, listOf(DataType.map), AT_ALL)).toMatchObject({
+      rows: [{ reading: { value: 1n } }],
+    });
+  });
+
+  it("begins at zero over several regions only if it asks for its order", () => {
+    const values = [true, undefined].map((isOrdered) =>
+      valueAfter(afterMissedClear(new Lab({ eu: 1, us: 1, ap: 1 })), add(1), { ...AT_QUORUM, isOrdered }),
+    );
+    expect(values).toEqual([1n, 1_001n]);
+  });
+
+  it("keeps the total of its coordinator if it does without its order", () => {
+    expect(valueAfter(afterMissedClear(new Lab({ eu: 3 })), add(1), { isOrdered: false })).toBe(1_001n);
+  });
+});
+
+it("reads no counter first on which its coordinator has not counted", () => {
+  const lab = new Lab({ eu: 3 });
+  lab.execute(2, add(5), AT_ALL);
+  lab.execute(1, add(1));
+  expect(sentBy(lab, 1, "read-request")).toEqual([]);
+  lab.execute(1, add(1));
+  expect(sentBy(lab, 1, "read-request")).toHaveLength(1);
+});
