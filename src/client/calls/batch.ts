@@ -12,7 +12,7 @@ import {
 } from "../errors/attempt-failure.js";
 import { withState } from "../errors/failure-messages.js";
 import type { ReplyWithHeader } from "../routing/dispatched-call.js";
-import type { Dispatcher } from "../routing/dispatcher.js";
+import type { Dispatcher, Place } from "../routing/dispatcher.js";
 import type { Send } from "../routing/failover-call.js";
 import type { NodeHandle } from "../routing/node-handle.js";
 import { inLanes } from "./batch-lanes.js";
@@ -40,7 +40,15 @@ export interface BatchMethod<Payload, Reply extends ReplyWithHeader, Result> {
 const CHUNK_ITEMS_MAX = 128;
 /** Half of the server's usual limit on a message. */
 const CHUNK_BYTES_MAX = 2 * 1024 * 1024;
+/** Only items that have met nothing but a lack of replicas get more rounds, while there are nodes that they have not tried. */
 const ROUNDS_MAX = 3;
+
+/** What has come of the items so far. */
+interface Progress<Payload, Result> {
+  readonly outcomes: Map<BatchItem<Payload>, Result | AtollError>;
+  /** The nodes that have refused an item for a lack of replicas. */
+  readonly lacking: Map<BatchItem<Payload>, readonly Place[]>;
+}
 
 /**
  * Sends many keys. The batch is split by the node that is best for each key, and the parts are sent in parallel. Each
@@ -62,22 +70,30 @@ async function runRounds<Payload, Reply extends ReplyWithHeader, Result>(
   items: readonly BatchItem<Payload>[],
   method: BatchMethod<Payload, Reply, Result>,
 ): Promise<(Result | AtollError)[]> {
-  const outcomes = new Map<BatchItem<Payload>, Result | AtollError>();
+  const progress: Progress<Payload, Result> = { outcomes: new Map(), lacking: new Map() };
+  const untriedNode = (item: BatchItem<Payload>): NodeHandle | undefined => {
+    const lacking = progress.lacking.get(item);
+    return lacking && dispatcher.nodeAfter(lacking, item.partition, terms);
+  };
+  const nodeOf = (item: BatchItem<Payload>): NodeHandle | undefined =>
+    untriedNode(item) ?? dispatcher.firstNode(item.partition, terms);
   let pending = items;
   for (let round = 1; pending.length > 0; round += 1) {
     const refused: BatchItem<Payload>[] = [];
     await inLanes(
       pending,
-      (unsent) => split(dispatcher, terms, unsent),
+      (unsent) => split(unsent, nodeOf),
       async (chunk, onFailover) => {
-        refused.push(...(await runChunk(dispatcher, terms, chunk, method, outcomes, onFailover)));
+        refused.push(...(await runChunk(dispatcher, terms, chunk, method, progress, onFailover)));
       },
     );
     if (round > 1 && refused.length === 0) dispatcher.refund(terms, round - 1);
-    if (round >= ROUNDS_MAX || refused.length === 0 || !dispatcher.mayRetry(terms)) break;
-    pending = refused;
+    const hasPlaceLeft = (item: BatchItem<Payload>): boolean =>
+      progress.lacking.get(item)?.length === round && untriedNode(item) !== undefined;
+    pending = round < ROUNDS_MAX ? refused : refused.filter(hasPlaceLeft);
+    if (pending.length > 0 && !dispatcher.mayRetry(terms)) break;
   }
-  return items.map((item) => outcomes.get(item) ?? noResult());
+  return items.map((item) => progress.outcomes.get(item) ?? noResult());
 }
 
 interface Chunk<Payload> {
@@ -89,14 +105,13 @@ interface Chunk<Payload> {
 
 /** Groups the items by their best node, in requests that the server's limits allow. */
 function split<Payload>(
-  dispatcher: Dispatcher,
-  terms: CallTerms,
   items: readonly BatchItem<Payload>[],
+  nodeOf: (item: BatchItem<Payload>) => NodeHandle | undefined,
 ): Chunk<Payload>[] {
   const chunks: Chunk<Payload>[] = [];
   const open = new Map<NodeHandle | undefined, Chunk<Payload>>();
   for (const item of items) {
-    const node = dispatcher.firstNode(item.partition, terms);
+    const node = nodeOf(item);
     const chunk = open.get(node);
     if (
       chunk !== undefined &&
@@ -124,9 +139,10 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
   terms: CallTerms,
   { node, first, items }: Omit<Chunk<Payload>, "bytes">,
   method: BatchMethod<Payload, Reply, Result>,
-  outcomes: Map<BatchItem<Payload>, Result | AtollError>,
+  progress: Progress<Payload, Result>,
   onFailover: () => void,
 ): Promise<BatchItem<Payload>[]> {
+  const { lacking, outcomes } = progress;
   const send = method.request(items.map((item) => item.payload));
   // Each item has a request id that stays the same, so sending it again applies nothing twice.
   const isRepeatable = terms.request?.isFirst === false;
@@ -142,6 +158,7 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
       partition: first.partition,
       terms,
       isWrite: method.isWrite,
+      hasItems: true,
       kind: method.isWrite ? "batch-write" : "batch-get",
       ...(node === undefined ? {} : { first: node }),
       onSilent: onFailover,
@@ -172,7 +189,7 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
       if (error.maybeApplied) for (const item of items) outcomes.set(item, error);
       for (const part of halvesOf(items)) {
         const half = { node, first: part[0], items: part };
-        refused.push(...(await runChunk(dispatcher, terms, half, method, outcomes, onFailover)));
+        refused.push(...(await runChunk(dispatcher, terms, half, method, progress, onFailover)));
       }
       return refused;
     }
@@ -193,6 +210,8 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
     outcomes.set(item, mayBeApplied ? withState(result, true).asMaybeApplied() : result);
     if (failure.scope === "answer" || (mayBeApplied && !isRepeatable)) return false;
     dispatcher.refusedBy(reply.header, item.partition, terms, failure.scope);
+    if (failure.scope === "region" && reply.header !== null)
+      lacking.set(item, [...(lacking.get(item) ?? []), reply.header]);
     return true;
   });
 }

@@ -30,6 +30,8 @@ export interface Dispatch<Reply> {
   /** Undefined if its time says nothing of how fast its node is. */
   readonly kind?: RequestKind | undefined;
   readonly send: Send<Reply>;
+  /** The reply has an outcome for each item, so it does not show by itself that the partition was served. */
+  readonly hasItems?: true;
   /** Ask this node before the others. */
   readonly first?: NodeHandle;
   /** See `FailoverRequest`. */
@@ -45,8 +47,7 @@ export interface DispatchEvents {
   answered(
     node: NodeHandle,
     header: kv.ReplyHeader__Output | null,
-    partition: number,
-    terms: CallTerms,
+    dispatch: Pick<Dispatch<never>, "hasItems" | "partition" | "terms">,
   ): void;
   /** See `FailoverRequest.onLacking`. */
   lacking(node: NodeHandle, partition: number, terms: CallTerms): boolean;
@@ -58,13 +59,13 @@ export interface DispatchEvents {
 
 /** Tells the dispatcher and the session of the call what a reply says of them. */
 export function noteAnswer<Reply extends ReplyWithHeader>(
-  { isWrite, partition, terms }: Dispatch<Reply>,
+  dispatch: Dispatch<Reply>,
   events: DispatchEvents,
   node: NodeHandle,
   { header }: Reply,
 ): void {
-  events.answered(node, header, partition, terms);
-  terms.session?.saw(header, isWrite);
+  events.answered(node, header, dispatch);
+  dispatch.terms.session?.saw(header, dispatch.isWrite);
 }
 
 export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRequest<Reply> {

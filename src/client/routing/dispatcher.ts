@@ -40,7 +40,7 @@ interface CallDefaults {
 }
 
 /** Who has answered. */
-type Place = Pick<NodeHandle, "nodeId" | "region">;
+export type Place = Pick<NodeHandle, "nodeId" | "region">;
 
 interface OpenStream {
   fail(error: AtollError): void;
@@ -58,8 +58,8 @@ export class Dispatcher {
     timeouts: sharedTimeouts(),
     usualNode: (partition) => this.#usualNode(partition),
     candidates: (partition, terms, passed) => this.#candidates(partition, terms, passed),
-    answered: (node, header, partition, terms) => {
-      this.#served(node, partition, terms);
+    answered: (node, header, { hasItems, partition, terms }) => {
+      if (hasItems !== true) this.#served(node, partition, terms);
       this.#view.noticed(header, node);
     },
     lacking: (node, partition, terms) => this.#lacking(node, partition, terms),
@@ -116,6 +116,20 @@ export class Dispatcher {
   /** The node that a request for this partition would be sent to first. */
   firstNode(partition: number, terms: CallTerms): NodeHandle | undefined {
     return this.#usualNode(partition) ?? this.#candidates(partition, terms, NONE_PASSED).next().value;
+  }
+
+  /**
+   * The first node that may have the quorum which these nodes have lacked. Two of them speak for their region. Undefined if there is none.
+   * What is remembered of outages would not do, because it may run out while other parts of a batch are under way.
+   */
+  nodeAfter(lacking: readonly Place[], partition: number, terms: CallTerms): NodeHandle | undefined {
+    const regions = lacking.map(({ region }) => region);
+    const refused = regions.filter((region, at) => regions.indexOf(region) < at);
+    const nodes = this.#candidates(partition, terms, { ...NONE_PASSED, refused });
+    for (;;) {
+      const node = nodes.next().value;
+      if (node === undefined || !lacking.some(({ nodeId }) => nodeId === node.nodeId)) return node;
+    }
   }
 
   dispatch<Reply extends ReplyWithHeader>(dispatch: Dispatch<Reply>): Promise<Reply> {

@@ -168,6 +168,33 @@ describe("without the caller noticing, a call goes", () => {
     },
   );
 
+  it("in a batch past every region that lacks a quorum, although its rounds outlast what is remembered of that", async () => {
+    const cluster = await FakeCluster.start({ eu: 3, us: 3, ap: 1 });
+    const bucket = (await cluster.connect()).register("b");
+    const forgotten = vi.spyOn(QuorumOutages.prototype, "failed").mockReturnValue();
+    onTestFinished(() => forgotten.mockRestore());
+    const lack = { code: 14, reason: "ERROR_REASON_QUORUM_UNAVAILABLE" } as const;
+    for (const node of [...cluster.inRegion("eu"), ...cluster.inRegion("us")]) node.itemErrors.set("k", lack);
+    expect(await bucket.getMany(["k"])).toMatchObject([{ ok: true }]);
+    expect(cluster.inRegion("eu").flatMap((node) => node.requests("batchGet"))).toHaveLength(2);
+
+    cluster.node("ap-1").itemErrors.set("k", lack);
+    cluster.forgetReceived();
+    expect(await bucket.getMany(["k"])).toMatchObject([{ error: { reason: "QUORUM_UNAVAILABLE" } }]);
+    expect(cluster.nodes.flatMap((node) => node.requests("batchGet"))).toHaveLength(5);
+  });
+
+  it("in a batch past a region for ever longer, because a reply of refusals does not count as served", async () => {
+    const cluster = await FakeCluster.start({ eu: 1, us: 1 });
+    const bucket = (await cluster.connect()).register("b");
+    const answered = vi.spyOn(QuorumOutages.prototype, "answered");
+    onTestFinished(() => answered.mockRestore());
+    for (const node of cluster.nodes)
+      node.itemErrors.set("k", { code: 14, reason: "ERROR_REASON_QUORUM_UNAVAILABLE" });
+    await bucket.getMany(["k"]);
+    expect(answered).not.toHaveBeenCalled();
+  });
+
   it.each(["NOT_READY", "DRAINING", "CLOCK_DRIFT"] as const)(
     "to another node when its own refuses with %s, and says nothing of a retry",
     async (reason) => {
