@@ -33,6 +33,7 @@ import {
 } from "./operations/operation.js";
 import { encodeOperation } from "./operations/operation-codec.js";
 import { decodeOutcome } from "./operations/outcome-codec.js";
+import { countAvailable, requiredCount } from "./operations/quorum.js";
 import { StartWait } from "./operations/start-wait.js";
 import type { ReadCoordinator } from "./reads/read-coordinator.js";
 import type { Sessions } from "./reads/sessions.js";
@@ -244,13 +245,30 @@ export class Coordinator {
       seen.join(session);
       done({ ...outcome, seen: this.#sessions.unstableDots(partition, seen) });
     };
-    this.#sessions.admit(replica, session, timeoutMs, (refusal) => {
+    // No wait would bring the replicas that the level lacks. This refusal also tells the client to go elsewhere with its next calls.
+    const lack = this.#lackOfReplicas(operation, options, partition);
+    this.#sessions.admit(replica, session, lack === undefined ? timeoutMs : 0, (refusal) => {
       const left = { ...options, timeoutMs: endMs - clock.monotonicMs() };
       if (!this.#isStillFit(operation, replica)) return this.#execute(operation, left, mayForward, done);
       if (refusal === undefined) return this.#coordinate(operation, left, replica, mayForward, finish);
+      if (refusal.reason === "SESSION_BEHIND" && lack !== undefined) return done(lack);
       if (refusal.reason !== "SESSION_BEHIND" || !mayForward) return done(refusal);
       this.#forward(operation, left, partition, refusal, done);
     });
+  }
+
+  /** Undefined if enough replicas are alive for the level, or if that may change in a moment. */
+  #lackOfReplicas(operation: Operation, options: OperationOptions, partition: number): Failure | undefined {
+    const { buckets, fence, liveness } = this.#environment;
+    if (options.isSloppy || fence.isBehind || liveness.isDiscovering || liveness.hasStoodStill)
+      return undefined;
+    const parts = this.#levels.of(options.consistency ?? usualLevel(operation, buckets), partition);
+    if ("kind" in parts) return undefined;
+    const [alive, required] = [
+      countAvailable(parts, (member) => liveness.isAlive(member)),
+      requiredCount(parts),
+    ];
+    return alive < required ? quorumUnavailable(required, alive, false) : undefined;
   }
 
   #coordinate(

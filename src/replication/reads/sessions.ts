@@ -61,6 +61,7 @@ export class Sessions {
     const admission = this.#judge(replica, dots);
     if (admission !== "behind") return done(admission === "covered" ? undefined : admission);
     this.#fetch(replica.partition);
+    if (!this.#isWorthWaiting(replica, dots)) return done(behind(replica, dots));
     const endMs = clock.monotonicMs() + Math.min(WAIT_MS, timeoutMs / 2);
     const timer: Timer = timers.every(LOOK_MS, () => {
       const now = this.#judge(replica, dots);
@@ -69,6 +70,17 @@ export class Sessions {
       if (now === "behind") done(behind(replica, dots));
       else done(now === "covered" ? undefined : now);
     });
+  }
+
+  /** A doubt may last for minutes, while a neighbour can serve at once. And a replica that reaches no other one has nowhere to fetch from. */
+  #isWorthWaiting({ clock, doubt, partition }: PartitionReplica, dots: VersionVector): boolean {
+    const { liveness, replicaPeers } = this.#environment;
+    const { local, others } = replicaPeers(partition);
+    const canServe = (member: number): boolean =>
+      liveness.isAlive(member) && this.#statements.isSound(member, partition);
+    if (doubt !== undefined && local.some(canServe)) return false;
+    if (liveness.isDiscovering || liveness.hasStoodStill || clock.includes(dots)) return true;
+    return others.some((member) => liveness.isAlive(member));
   }
 
   /**

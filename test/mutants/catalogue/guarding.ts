@@ -554,4 +554,40 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "batch-forgets-who-refused",
+    rule: "12",
+    why: "what is remembered of outages leads an item elsewhere",
+    edits: [
+      {
+        file: "src/client/calls/batch.ts",
+        find: 'failure.scope === "region" && reply.header !== null',
+        replace: 'failure.scope === "region" && reply.header?.nodeId === ""',
+      },
+    ],
+  },
+  {
+    name: "session-waits-without-a-quorum",
+    rule: "19",
+    why: "a session always waits for what it has seen",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: "lack === undefined ? timeoutMs : 0",
+        replace: "timeoutMs",
+      },
+    ],
+  },
+  {
+    name: "session-waits-in-vain",
+    rule: "19",
+    why: "a replica can always fetch what a session has seen",
+    edits: [
+      {
+        file: "src/replication/reads/sessions.ts",
+        find: "if (!this.#isWorthWaiting(replica, dots)) return done(behind(replica, dots));",
+        replace: "this.#isWorthWaiting(replica, dots);",
+      },
+    ],
+  },
 ];

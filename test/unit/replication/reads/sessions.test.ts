@@ -98,6 +98,42 @@ describe("a session", () => {
     expect(lab.world.time.nowMs - startMs).toBeLessThan(2_001);
   });
 
+  describe("does not wait", () => {
+    /** Node 2 lacks the write of the session, and cannot fetch it. */
+    function lagging() {
+      const lab = started();
+      const user = new User(lab);
+      lab.loses = (message, from, to) => !message.type.startsWith("forward-") && (from === 2 || to === 2);
+      user.do(1, putOf("k", "mine"));
+      const atOnce = (operation: Operation, options: Partial<OperationOptions> = {}) => {
+        const startMs = lab.world.time.nowMs;
+        const texts = textsOf(user.do(2, operation, { ...options, timeoutMs: 5_000 }));
+        expect(lab.world.time.nowMs - startMs).toBeLessThan(100);
+        return texts;
+      };
+      return { atOnce, lab };
+    }
+
+    it("where too few replicas are alive for its level, and hears that", () => {
+      const { atOnce, lab } = lagging();
+      lab.dead.add(3);
+      for (const operation of [getOf("k"), putOf("k", "newer")])
+        expect(atOnce(operation, { consistency: { level: "ALL" } })).toBe("QUORUM_UNAVAILABLE");
+    });
+
+    it("at a replica that reaches no other one", () => {
+      const { atOnce, lab } = lagging();
+      lab.dead.add(1).add(3);
+      expect(atOnce(getOf("k"))).toBe("SESSION_BEHIND");
+    });
+
+    it("at a replica in doubt whose neighbour can serve it", () => {
+      const { atOnce, lab } = lagging();
+      lab.node(2).replica.setDoubt(newDoubt("regressed"));
+      expect(atOnce(getOf("k"))).toEqual(["mine"]);
+    });
+  });
+
   it("never goes back behind what it has read, a row that ran ahead of its replica included", () => {
     const lab = started();
     const user = new User(lab);
