@@ -1,9 +1,11 @@
 /** Decides which failures a watch outlasts, and how long it waits before it tries again. */
 import { setTimeout as pause } from "node:timers/promises";
+import type { CallTerms } from "../connection/call-terms.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure, isTooLarge } from "../errors/attempt-failure.js";
 import { onAbort } from "../options/on-abort.js";
-import type { Dispatcher } from "../routing/dispatcher.js";
+import type { Dispatcher, Place } from "../routing/dispatcher.js";
+import type { NodeHandle } from "../routing/node-handle.js";
 
 /** How a watch fares. */
 export interface WatchConnection {
@@ -17,6 +19,36 @@ export interface WatchConnection {
 
 const BACKOFF_MS_MIN = 50;
 const BACKOFF_MS_MAX = 5_000;
+
+/** A node that has lost its peers ends a watch after ten seconds. One that has served it for this long had them. */
+const SERVED_MS = 30_000;
+
+/** The nodes that have ended a watch one after the other, because they reach too few replicas. Each would take it again, and show nothing. */
+export class LackingNodes {
+  #places: readonly Place[] = [];
+  #openedAtMs = 0;
+
+  opened(): void {
+    this.#openedAtMs = performance.now();
+  }
+
+  /** @param lacking the node of the stream, if it has ended it for a lack of replicas */
+  ended(lacking: Place | null): void {
+    const hasServed = performance.now() - this.#openedAtMs >= SERVED_MS;
+    const earlier = hasServed ? [] : this.#places.filter(({ nodeId }) => nodeId !== lacking?.nodeId);
+    this.#places = lacking === null ? earlier : [...earlier, lacking];
+  }
+
+  /** The node to ask first. Undefined if the usual one will do, or if all have been tried: then they are tried anew. */
+  next(dispatcher: Dispatcher, partition: number, terms: CallTerms): NodeHandle | undefined {
+    const places = this.#places;
+    if (places.length === 0) return undefined;
+    const node =
+      dispatcher.nodeAfter(places, partition, terms) ?? dispatcher.otherNode(places, partition, terms);
+    if (node === undefined) this.#places = [];
+    return node;
+  }
+}
 
 /** Whether the error may be temporary: the cluster is out of reach, the node has ended, or there is no room for a watch. */
 export function mayPass(error: AtollError): boolean {

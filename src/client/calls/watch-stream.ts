@@ -8,13 +8,14 @@ import { type CallTerms, readOptions } from "../connection/call-terms.js";
 import { AtollError } from "../errors/atoll-error.js";
 import { attemptFailure } from "../errors/attempt-failure.js";
 import type { CallOptions } from "../options/settings.js";
+import type { NodeHandle } from "../routing/node-handle.js";
 import type { BucketCalls } from "./bucket-calls.js";
 import { KnownDots } from "./known-dots.js";
 import { handOut } from "./loop-end.js";
 import { type OpenedStream, openStream } from "./open-stream.js";
 import { hasSignInExpired, PageTimeout } from "./page-stream.js";
 import type { WatchShare } from "./share.js";
-import { backOff, mayPass, type WatchConnection } from "./watch-outage.js";
+import { backOff, LackingNodes, mayPass, type WatchConnection } from "./watch-outage.js";
 
 /** What to watch, in the terms of the wire. Either the prefix or the key is empty, and both are with a share. */
 export interface WatchQuery {
@@ -25,6 +26,12 @@ export interface WatchQuery {
 }
 
 type WatchReply = kv.WatchResponse__Output;
+
+/** What chooses the nodes for one stream of a watch. */
+interface Target {
+  readonly partition: number;
+  readonly terms: CallTerms;
+}
 
 /** The longest possible timer. A watch without changes is not a failure, and keepalive detects a node that is gone. */
 const QUIET_MS_MAX = 2 ** 31 - 1;
@@ -49,18 +56,25 @@ export async function* watchReplies(
 ): AsyncGenerator<WatchReply, void, undefined> {
   const partition = partitionOf(calls, query);
   const known = new KnownDots();
+  const lacking = new LackingNodes();
   let from = token;
   let failures = 0;
   for (;;) {
     let opened: OpenedStream<WatchReply> | undefined;
     try {
       const terms = watchTerms(calls, query, options);
-      opened = await openWatch(calls, partition, terms, { ...query, resumeToken: from });
+      const first = lacking.next(calls.dispatcher, partition, terms);
+      opened = await openWatch(calls, { partition, terms, first }, { ...query, resumeToken: from });
+      lacking.opened();
       connection.hasBegun = true;
       connection.cutSinceMs = undefined;
       connection.cutBy = undefined;
       let reply: WatchReply | undefined = opened.page;
-      for (; reply !== undefined; reply = await nextReply(calls, partition, terms, opened, options.signal)) {
+      for (
+        ;
+        reply !== undefined;
+        reply = await nextReply(calls, { partition, terms, lacking }, opened, options.signal)
+      ) {
         failures = 0;
         calls.dispatcher.streamAnswered(reply.header);
         const changes = reply.changes.filter((change) => known.isNews(change));
@@ -106,8 +120,7 @@ function watchTerms(calls: BucketCalls, { share }: WatchQuery, options: CallOpti
 /** Returns undefined if the stream has ended, so that another one can follow. */
 async function nextReply(
   { dispatcher }: BucketCalls,
-  partition: number,
-  terms: CallTerms,
+  { lacking, partition, terms }: Target & { readonly lacking: LackingNodes },
   { header, stream }: OpenedStream<WatchReply>,
   signal: AbortSignal,
 ): Promise<WatchReply | undefined> {
@@ -120,14 +133,14 @@ async function nextReply(
     const { scope } = attemptFailure(error);
     if (scope === "answer" || signal.aborted) throw error;
     dispatcher.refusedBy(header, partition, terms, scope);
+    lacking.ended(scope === "region" ? header : null);
     return undefined;
   }
 }
 
 function openWatch(
   { bucket, dispatcher, type }: BucketCalls,
-  partition: number,
-  terms: CallTerms,
+  { first, partition, terms }: Target & { readonly first: NodeHandle | undefined },
   query: kv.WatchRequest,
 ): Promise<OpenedStream<WatchReply>> {
   const request: kv.WatchRequest = { type, bucket, ...query, options: readOptions(terms) };
@@ -137,6 +150,7 @@ function openWatch(
       terms,
       isWrite: false,
       isLasting: true,
+      ...(first === undefined ? {} : { first }),
       send: (node, _isRetry, attempt, done) => {
         const timeoutMs = Math.max(1, terms.deadlineMs - performance.now());
         return openStream<WatchReply>(

@@ -120,15 +120,26 @@ export class Dispatcher {
 
   /**
    * The first node that may have the quorum which these nodes have lacked. Two of them speak for their region. Undefined if there is none.
-   * What is remembered of outages would not do, because it may run out while other parts of a batch are under way.
+   * What is remembered of outages would not do, because it may run out during a round of a batch, or before a node ends a watch.
    */
   nodeAfter(lacking: readonly Place[], partition: number, terms: CallTerms): NodeHandle | undefined {
     const regions = lacking.map(({ region }) => region);
     const refused = regions.filter((region, at) => regions.indexOf(region) < at);
+    return this.otherNode(lacking, partition, terms, refused);
+  }
+
+  /** The best node that is none of these, has not failed lately, and is of none of the refused regions. */
+  otherNode(
+    places: readonly Place[],
+    partition: number,
+    terms: CallTerms,
+    refused: readonly string[] = [],
+  ): NodeHandle | undefined {
     const nodes = this.#candidates(partition, terms, { ...NONE_PASSED, refused });
     for (;;) {
       const node = nodes.next().value;
-      if (node === undefined || !lacking.some(({ nodeId }) => nodeId === node.nodeId)) return node;
+      if (node === undefined) return undefined;
+      if (!node.isAvoided && !places.some(({ nodeId }) => nodeId === node.nodeId)) return node;
     }
   }
 

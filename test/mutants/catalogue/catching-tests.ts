@@ -568,4 +568,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "batch-forgets-who-refused": { file: "test/unit/client/routing/failover.test.ts" },
   "session-waits-without-a-quorum": { file: "test/unit/replication/reads/sessions.test.ts" },
   "session-waits-in-vain": { file: "test/unit/replication/reads/sessions.test.ts" },
+  "watch-returns-to-a-cut-off-node": { file: "test/unit/client/calls/watch.test.ts" },
 };

@@ -590,4 +590,16 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "watch-returns-to-a-cut-off-node",
+    rule: "12",
+    why: "a node that takes a watch serves it",
+    edits: [
+      {
+        file: "src/client/calls/watch-outage.ts",
+        find: "[...earlier, lacking]",
+        replace: "earlier",
+      },
+    ],
+  },
 ];

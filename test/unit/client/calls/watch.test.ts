@@ -4,6 +4,7 @@ import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { decodeStart } from "../../../../src/client/calls/watch-token.js";
 import { AtollError, type Watch } from "../../../../src/client/index.js";
 import { Dispatcher } from "../../../../src/client/routing/dispatcher.js";
+import { QuorumOutages } from "../../../../src/client/routing/quorum-outages.js";
 import { decodeWatch, encodeSession, encodeWatch } from "../../../../src/codec/index.js";
 import type { kv } from "../../../../src/wire/index.js";
 import { FakeCluster } from "../fake-cluster.js";
@@ -40,6 +41,25 @@ async function clusterOf(nodes: number) {
   const db = await cluster.connect({ timeoutMs: 3_000 });
   return { cluster, db, bucket: db.register<string>("b") };
 }
+
+describe("a watch that two nodes take, and end much later for a lack of peers,", () => {
+  it.each([
+    ["in another region", false, "us-1"],
+    ["at a third node if it has to stay in its region", true, "eu-3"],
+  ])("goes on %s", async (_where, regionOnly, serving) => {
+    const cluster = await FakeCluster.start({ eu: 3, us: 1 });
+    const db = await cluster.connect({ regionOnly });
+    // What the client remembers of outages has run out each time.
+    vi.spyOn(QuorumOutages.prototype, "failed").mockReturnValue();
+    const prefix = cluster.keyAt("eu-1", "b");
+    const cutOff = { replies: [token("t0")], ends: refusal("UNAVAILABLE", "QUORUM_UNAVAILABLE") };
+    for (const nodeId of ["eu-1", "eu-2"]) cluster.node(nodeId).watches = [cutOff, cutOff];
+    cluster.node(serving).watches = [{ replies: [token("t0"), changes(change("k", 1))] }];
+    await using watch = db.register("b").watch({ prefix });
+    expect(await take(watch, 1)).toEqual(["k"]);
+    expect(cluster.nodes.flatMap((node) => node.watched)).toHaveLength(3);
+  });
+});
 
 describe("a watch", () => {
   it("is in no session, and with what exists in one of its own, in which the scan is, too", async () => {
