@@ -87,7 +87,11 @@ async function runRounds<Payload, Reply extends ReplyWithHeader, Result>(
         refused.push(...(await runChunk(dispatcher, terms, chunk, method, progress, onFailover)));
       },
     );
-    if (round > 1 && refused.length === 0) dispatcher.refund(terms, round - 1);
+    const isServed = (item: BatchItem<Payload>): boolean => {
+      const outcome = progress.outcomes.get(item);
+      return !(outcome instanceof AtollError) || refutesEarlierCalls(outcome);
+    };
+    if (round > 1 && pending.every(isServed)) dispatcher.refund(terms, round - 1);
     const hasPlaceLeft = (item: BatchItem<Payload>): boolean =>
       progress.lacking.get(item)?.length === round && untriedNode(item) !== undefined;
     pending = round < ROUNDS_MAX ? refused : refused.filter(hasPlaceLeft);

@@ -129,11 +129,11 @@ async function nextReply(
   } catch (thrown) {
     if (thrown instanceof PageTimeout) return undefined;
     const error = AtollError.from(thrown);
-    if (hasSignInExpired(error)) return undefined;
     const { scope } = attemptFailure(error);
+    lacking.ended(scope === "region" ? header : null);
+    if (hasSignInExpired(error)) return undefined;
     if (scope === "answer" || signal.aborted) throw error;
     dispatcher.refusedBy(header, partition, terms, scope);
-    lacking.ended(scope === "region" ? header : null);
     return undefined;
   }
 }

@@ -325,7 +325,7 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
 
   #answered(node: NodeHandle, reply: Reply): void {
     this.#settle();
-    this.#request.budget.refund(this.#refusals);
+    this.#refundRefusals();
     try {
       this.#request.onAnswer?.(node, reply);
       this.#caller.resolve(reply);
@@ -355,6 +355,8 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
     }
     const failure = this.#failure ?? error;
     if (scope === "answer" && !isTooOld && !this.#goesOnAfter(error)) {
+      // A condition that is not met is an answer, too.
+      if (refutesEarlierCalls(error)) this.#refundRefusals();
       if (error.reason !== undefined) node.refused();
       else if (error.code === "DEADLINE_EXCEEDED") node.failed("silence", startedAtMs);
       if (error.reason === undefined && isOutOfTime(error)) this.#request.onRoundFailed?.();
@@ -377,6 +379,11 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
     const isPaid = this.#request.budget.withdraw(performance.now());
     if (isPaid && isRefusal) this.#refusals += 1;
     return isPaid;
+  }
+
+  #refundRefusals(): void {
+    this.#request.budget.refund(this.#refusals);
+    this.#refusals = 0;
   }
 
   /** Whether others may answer although this node has refused. */

@@ -286,7 +286,28 @@ export class WriteCoordinator {
 
   #carryOut(write: Write, fallbacks: WriteFallbacks | undefined): void {
     if (isPlain(write.operation)) this.#mintTogether(write, NOTHING_GATHERED, fallbacks);
-    else this.#readFirst(write, fallbacks);
+    else this.#learnOfClears(write, () => this.#readFirst(write, fallbacks));
+  }
+
+  /**
+   * Reads the counters whose totals an ordered write continues (rule 23). The client learns nothing from this read, so it does not count
+   * for its session, which would otherwise depend on all writes of the partition.
+   */
+  #learnOfClears(write: Write, go: () => void): void {
+    const { actor, liveness } = this.#environment;
+    const counters = this.#followsClears(write)
+      ? continuedCounters(write.operation, write.replica, actor)
+      : NOTHING;
+    if (counters.length === 0) return go();
+    this.#pull(write, { rowKeys: new Set(counters), ranges: [] }, (result) => {
+      if (result.kind !== "failed") return this.#unlessOvertaken(write, go);
+      if (result.reason === "ROW_DAMAGED" && this.#orderAskedFor(write) !== true)
+        return this.#unlessOvertaken(write, go);
+      if (result.reason !== "QUORUM_TIMEOUT") return write.done(result);
+      // The timeout of a write would tell the client that it may have been applied.
+      const received = Number(result.metadata?.received ?? 0);
+      write.done(quorumUnavailable(requiredCount(write.parts), received, liveness.isDiscovering));
+    });
   }
 
   /**
@@ -324,18 +345,15 @@ export class WriteCoordinator {
   }
 
   /** A counter may end while the write waits for other rows, so it is read with them. */
-  #rowsToRead(write: Write): PulledRows {
-    const { actor, liveness } = this.#environment;
-    const { operation, options, replica } = write;
-    const nowMs = liveness.expiryNowMs();
-    const continued = this.#followsClears(write) ? continuedCounters(operation, replica, actor) : NOTHING;
-    const rows = rowsReadFirst(operation, [...continued, ...expiredCounters(operation, replica, nowMs)]);
+  #rowsToRead({ operation, options, replica }: Write): PulledRows {
+    const nowMs = this.#environment.liveness.expiryNowMs();
+    const rows = rowsReadFirst(operation, expiredCounters(operation, replica, nowMs));
     if (rows.rowKeys.size === 0 && rows.ranges.length === 0) return rows;
     const ending = expiredCounters(operation, replica, nowMs + options.timeoutMs);
-    return ending.length === 0 ? rows : rowsReadFirst(operation, [...continued, ...ending]);
+    return ending.length === 0 ? rows : rowsReadFirst(operation, ending);
   }
 
-  /** The first release took adds while too many replicas were in doubt for a read. They go on unread then, unless somebody has asked for their order. */
+  /** The first release took adds while too many replicas were in doubt or damaged for a read. They go on unread then, unless somebody has asked for their order. */
   #followsClears(write: Write): boolean {
     if (!this.#isOrdered(write)) return false;
     return this.#orderAskedFor(write) === true || this.#vouching.canAnswerReads(write.replica, write.parts);

@@ -537,7 +537,7 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/client/calls/batch.ts",
-        find: "if (round > 1 && refused.length === 0) dispatcher.refund(terms, round - 1);",
+        find: "if (round > 1 && pending.every(isServed)) dispatcher.refund(terms, round - 1);",
         replace: "",
       },
     ],

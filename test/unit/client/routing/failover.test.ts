@@ -168,6 +168,28 @@ describe("without the caller noticing, a call goes", () => {
     },
   );
 
+  it.each([
+    ["CONDITION_FAILED", "FAILED_PRECONDITION", 9, true],
+    ["QUORUM_TIMEOUT", "DEADLINE_EXCEEDED", 4, false],
+  ] as const)(
+    "on without spending the retry budget only if it is carried out: %s",
+    async (reason, code, number, isRefunded) => {
+      const cluster = await FakeCluster.start({ eu: 1, us: 1 });
+      const bucket = (await cluster.connect()).register("b");
+      vi.spyOn(QuorumOutages.prototype, "failed").mockReturnValue();
+      const refund = vi.spyOn(RetryBudget.prototype, "refund");
+      onTestFinished(() => void vi.restoreAllMocks());
+      const [home, away] = [cluster.node("eu-1"), cluster.node("us-1")];
+      home.itemErrors.set("k", { code: 14, reason: "ERROR_REASON_QUORUM_UNAVAILABLE" });
+      away.itemErrors.set("k", { code: number, reason: `ERROR_REASON_${reason}` });
+      expect(await bucket.putMany([{ key: "k", value: 1 }])).toMatchObject([{ error: { reason } }]);
+      home.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "QUORUM_UNAVAILABLE" };
+      away.behaviour = { does: "refuse", code, reason };
+      await expect(bucket.put("k", 1)).rejects.toMatchObject({ reason });
+      expect(refund.mock.calls.flat().filter((retries) => retries > 0)).toEqual(isRefunded ? [1, 1] : []);
+    },
+  );
+
   it("in a batch past every region that lacks a quorum, although its rounds outlast what is remembered of that", async () => {
     const cluster = await FakeCluster.start({ eu: 3, us: 3, ap: 1 });
     const bucket = (await cluster.connect()).register("b");

@@ -1,9 +1,12 @@
 /** An add does not bring back what an acknowledged clear has removed, although its coordinator has missed that clear (rule 23). */
 import { describe, expect, it } from "vitest";
+import { VersionVector } from "../../../../src/causality/index.js";
+import { encodeRowKey } from "../../../../src/codec/index.js";
 import { DataType } from "../../../../src/crdt/index.js";
 import type { Action, KeyWrite, Operation, OperationOptions } from "../../../../src/replication/index.js";
+import { putOf } from "../../../../src/simulator/index.js";
 import { Lab } from "../lab.js";
-import { AT_ALL, AT_QUORUM, keyOf, listOf, sentBy, updateOf, verdictOf } from "../lab-steps.js";
+import { AT_ALL, AT_QUORUM, damageRow, keyOf, listOf, sentBy, updateOf, verdictOf } from "../lab-steps.js";
 
 const add = (amount: number): KeyWrite => updateOf(DataType.counter, { kind: "increment", amount });
 const CLEAR = updateOf(DataType.counter, { kind: "clear" });
@@ -65,4 +68,39 @@ it("reads no counter first on which its coordinator has not counted", () => {
   expect(sentBy(lab, 1, "read-request")).toEqual([]);
   lab.execute(1, add(1));
   expect(sentBy(lab, 1, "read-request")).toHaveLength(1);
+});
+
+describe("the read before an add", () => {
+  function counted(): Lab {
+    const lab = new Lab({ eu: 3 });
+    lab.execute(1, add(1), AT_ALL);
+    return lab;
+  }
+
+  it("adds no writes of others to the session", () => {
+    const lab = counted();
+    lab.loses = (_message, _from, to) => to === 3;
+    lab.execute(2, putOf("another", "v"));
+    const outcome = lab.execute(1, add(1), { session: new VersionVector() });
+    const actors = outcome.kind === "written" && outcome.seen?.dots.map(({ actor }) => actor);
+    expect(actors).toEqual([lab.node(1).environment.actor]);
+  });
+
+  it("says that nothing was done if it gets no answer", () => {
+    const lab = counted();
+    lab.loses = (message) => message.type === "read-request";
+    expect(verdictOf(lab.execute(1, add(1)))).toBe("QUORUM_UNAVAILABLE");
+  });
+
+  it.each([
+    [undefined, "written"],
+    [true, "ROW_DAMAGED"],
+  ])(
+    "is given up if the other copies are damaged, unless the order was asked for: %s",
+    (isOrdered, verdict) => {
+      const lab = counted();
+      for (const at of [2, 3]) damageRow(lab, at, encodeRowKey(DataType.counter, "b", Buffer.from("k")));
+      expect(verdictOf(lab.execute(1, add(1), { isOrdered }))).toBe(verdict);
+    },
+  );
 });
