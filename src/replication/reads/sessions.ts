@@ -72,15 +72,27 @@ export class Sessions {
     });
   }
 
-  /** A doubt may last for minutes, while a neighbour can serve at once. And a replica that reaches no other one has nowhere to fetch from. */
+  /**
+   * A doubt may last for minutes, while a neighbour can serve at once. And without a link to another region, a dot can only come from its author or
+   * from a neighbour. If that neighbour has not told of it yet, it serves the session when that is passed on.
+   */
   #isWorthWaiting({ clock, doubt, partition }: PartitionReplica, dots: VersionVector): boolean {
     const { liveness, replicaPeers } = this.#environment;
     const { local, others } = replicaPeers(partition);
     const canServe = (member: number): boolean =>
       liveness.isAlive(member) && this.#statements.isSound(member, partition);
     if (doubt !== undefined && local.some(canServe)) return false;
-    if (liveness.isDiscovering || liveness.hasStoodStill || clock.includes(dots)) return true;
-    return others.some((member) => liveness.isAlive(member));
+    if (liveness.isDiscovering || liveness.hasStoodStill) return true;
+    const alive = others.filter((member) => liveness.isAlive(member));
+    if (alive.some((member) => !local.includes(member))) return true;
+    return dots.dots.every(
+      ({ actor, counter }) =>
+        clock.covers(actor, counter) ||
+        alive.some(
+          (member) =>
+            member === actorMember(actor) || this.#peerClocks.get(partition, member).covers(actor, counter),
+        ),
+    );
   }
 
   /**

@@ -127,6 +127,17 @@ describe("a session", () => {
       expect(atOnce(getOf("k"))).toBe("SESSION_BEHIND");
     });
 
+    it("for a write of another region that is cut off, nor do its neighbours", () => {
+      const lab = new Lab({ eu: 3, us: 1 });
+      const user = new User(lab);
+      lab.loses = (_message, from, to) => from === 4 || to === 4;
+      user.do(4, putOf("k", "mine"));
+      lab.dead.add(4);
+      const startMs = lab.world.time.nowMs;
+      expect(textsOf(user.do(1, getOf("k"), { timeoutMs: 5_000 }))).toBe("SESSION_BEHIND");
+      expect(lab.world.time.nowMs - startMs).toBeLessThan(100);
+    });
+
     it("at a replica in doubt whose neighbour can serve it", () => {
       const { atOnce, lab } = lagging();
       lab.node(2).replica.setDoubt(newDoubt("regressed"));
