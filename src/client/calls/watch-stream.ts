@@ -31,6 +31,8 @@ type WatchReply = kv.WatchResponse__Output;
 interface Target {
   readonly partition: number;
   readonly terms: CallTerms;
+  /** The node to ask before the others. */
+  readonly first?: NodeHandle | undefined;
 }
 
 /** The longest possible timer. A watch without changes is not a failure, and keepalive detects a node that is gone. */
@@ -64,7 +66,9 @@ export async function* watchReplies(
     try {
       const terms = watchTerms(calls, query, options);
       const first = lacking.next(calls.dispatcher, partition, terms);
-      opened = await openWatch(calls, { partition, terms, first }, { ...query, resumeToken: from });
+      opened = await openAtBest(calls, { partition, terms, first }, { ...query, resumeToken: from }, () =>
+        watchTerms(calls, query, options),
+      );
       lacking.opened();
       connection.hasBegun = true;
       connection.cutSinceMs = undefined;
@@ -138,10 +142,33 @@ async function nextReply(
   }
 }
 
+/**
+ * Opens the watch at a node that has its peers. If there is none, any node will do, because it still shows its own writes.
+ * @param newTerms gives that second call a deadline of its own
+ */
+async function openAtBest(
+  calls: BucketCalls,
+  target: Target,
+  query: kv.WatchRequest,
+  newTerms: () => CallTerms,
+): Promise<OpenedStream<WatchReply>> {
+  let wasRefused = false;
+  try {
+    return await openWatch(calls, target, { ...query, needsPeers: true }, (error) => {
+      wasRefused ||= error.reason === "QUORUM_UNAVAILABLE";
+    });
+  } catch (thrown) {
+    if (!wasRefused || !mayPass(AtollError.from(thrown))) throw thrown;
+    return await openWatch(calls, { ...target, terms: newTerms() }, query);
+  }
+}
+
+/** @param failed is told of each attempt that fails */
 function openWatch(
   { bucket, dispatcher, type }: BucketCalls,
-  { first, partition, terms }: Target & { readonly first: NodeHandle | undefined },
+  { first, partition, terms }: Target,
   query: kv.WatchRequest,
+  failed?: (error: AtollError) => void,
 ): Promise<OpenedStream<WatchReply>> {
   const request: kv.WatchRequest = { type, bucket, ...query, options: readOptions(terms) };
   return dispatcher
@@ -156,7 +183,10 @@ function openWatch(
         return openStream<WatchReply>(
           { node, method: "Watch", open: (...how) => node.watch(request, ...how), timeoutMs },
           attempt,
-          done,
+          (error, opened) => {
+            if (error !== null) failed?.(AtollError.from(error));
+            done(error, opened);
+          },
         );
       },
     })

@@ -61,6 +61,8 @@ export interface WatchPlan {
   readonly partitions: readonly number[];
   /** Where to go on, for just these partitions; undefined: now. */
   readonly from: ReadonlyMap<number, WatchPosition> | undefined;
+  /** Whether a node that is cut off refuses the watch. Its first position could name writes that no other node has. */
+  readonly needsPeers?: boolean;
 }
 
 export interface WatchListener {
@@ -124,6 +126,7 @@ export class Watch {
   readonly #environment: Environment;
   readonly #source: ChangeSource;
   readonly #range: RowKeyRange;
+  readonly #needsPeers: boolean;
   readonly #listener: WatchListener;
   readonly #parts: readonly Part[];
   /** The partitions that have changes, in the order in which they reported them. */
@@ -147,12 +150,13 @@ export class Watch {
   constructor(
     environment: Environment,
     source: ChangeSource,
-    { from, partitions, range }: WatchPlan,
+    { from, needsPeers = false, partitions, range }: WatchPlan,
     listener: WatchListener,
   ) {
     this.#environment = environment;
     this.#source = source;
     this.#range = range;
+    this.#needsPeers = needsPeers;
     this.#listener = listener;
     this.#parts = partitions.map((partition) => partAt(partition, from?.get(partition)));
     this.#unbegun = this.#parts.filter(({ position }) => position === undefined).length;
@@ -173,6 +177,7 @@ export class Watch {
 
   start(): void {
     if (this.#isOver) return;
+    if (this.#needsPeers && !this.#parts.every((part) => this.#reachesHalf(part))) return this.fail(CUT_OFF);
     this.#hasStarted = true;
     if (this.#unbegun === 0) this.#listener.began();
     const { self } = this.#environment;

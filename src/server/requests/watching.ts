@@ -188,7 +188,9 @@ function decodePlan(request: kv.WatchRequest__Output, layout: Layout, limits: Li
   const partitions = partitionsOf(request, layout.partitionCount);
   if (isFailure(partitions)) return partitions;
   const from = decodeFrom(request.resumeToken, partitions, layout);
-  return from !== undefined && isFailure(from) ? from : { range, partitions, from };
+  return from !== undefined && isFailure(from)
+    ? from
+    : { range, partitions, from, needsPeers: request.needsPeers };
 }
 
 function partitionsOf(

@@ -853,6 +853,10 @@ export const descriptor = `{
           "share": {
            "type": "Share",
            "id": 7
+          },
+          "needsPeers": {
+           "type": "bool",
+           "id": 8
           }
          }
         },

@@ -569,4 +569,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "session-waits-without-a-quorum": { file: "test/unit/replication/reads/sessions.test.ts" },
   "session-waits-in-vain": { file: "test/unit/replication/reads/sessions.test.ts" },
   "watch-returns-to-a-cut-off-node": { file: "test/unit/client/calls/watch.test.ts" },
+  "watch-begins-at-a-cut-off-node": { file: "test/unit/client/calls/watch.test.ts" },
 };

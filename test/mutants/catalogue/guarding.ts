@@ -602,4 +602,16 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "watch-begins-at-a-cut-off-node",
+    rule: "12",
+    why: "each node can give a watch its first position",
+    edits: [
+      {
+        file: "src/client/calls/watch-stream.ts",
+        find: "needsPeers: true",
+        replace: "needsPeers: false",
+      },
+    ],
+  },
 ];

@@ -122,6 +122,8 @@ export class FakeNode {
   scansCancelled = 0;
   /** Watches that clients ended. */
   watchesCancelled = 0;
+  /** It refuses the watches that need its peers. */
+  isCutOff = false;
   readonly #store: FakeStore;
   readonly #layout: () => kv.Layout;
   #port = 0;
@@ -322,6 +324,8 @@ export class FakeNode {
   #watch(stream: WatchStream): void {
     const { request } = stream;
     this.received.push(receivedOf("watch", request));
+    if (this.isCutOff && request.needsPeers)
+      return void stream.emit("error", refusal("UNAVAILABLE", "QUORUM_UNAVAILABLE"));
     this.watched.push(request);
     stream.on("cancelled", () => {
       this.watchesCancelled += 1;

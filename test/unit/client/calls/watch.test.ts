@@ -42,6 +42,20 @@ async function clusterOf(nodes: number) {
   return { cluster, db, bucket: db.register<string>("b") };
 }
 
+describe("a watch whose first node is cut off", () => {
+  it.each([
+    ["at a node that has its peers", ["eu-1"], "eu-2"],
+    ["at such a node all the same if there is no other", ["eu-1", "eu-2"], "eu-1"],
+  ])("begins %s", async (_where, cutOff, serving) => {
+    const { bucket, cluster } = await clusterOf(2);
+    for (const nodeId of cutOff) cluster.node(nodeId).isCutOff = true;
+    for (const node of cluster.nodes)
+      node.watches = [{ replies: [token("t0"), changes(change(node.nodeId, 1))] }];
+    await using watch = bucket.watch({ prefix: cluster.keyAt("eu-1", "b") });
+    expect(await take(watch, 1)).toEqual([serving]);
+  });
+});
+
 describe("a watch that two nodes take, and end much later for a lack of peers,", () => {
   it.each([
     ["in another region", false, "us-1"],

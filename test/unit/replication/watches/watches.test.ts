@@ -14,8 +14,7 @@ const PLAN = { range: rowKeysBelow(registerRow("k")), partitions: [0], from: und
 const DRAINING = failure("DRAINING", "the node ends");
 
 /** A node that follows two partitions at most. */
-function watching() {
-  const lab = new Lab({ eu: 1 });
+function watching(lab = new Lab({ eu: 1 })) {
   const { environment, replicator } = lab.node(1);
   const settings = { catchUpPageBytes: 2 ** 16, watchedPartitionsMax: 2 };
   const watches = new Watches(environment, replicator.sessions, new Statements(), () => undefined, settings);
@@ -49,6 +48,19 @@ it("ends every watch once with the reason of the node, and refuses new ones for 
   expect(listener.failed.mock.calls).toEqual([[DRAINING], [DRAINING]]);
   expect(watches.begin(PLAN, listener)).toEqual(DRAINING);
   expect([watches.open, leftAt(lab, 1).timers]).toEqual([0, 0]);
+});
+
+it.each([
+  [true, [2], "begins"],
+  [true, [2, 3], "QUORUM_UNAVAILABLE"],
+  [false, [2, 3], "begins"],
+])("a watch that needs peers (%s), while the members %j are away: %s", (needsPeers, away, outcome) => {
+  const { lab, listener, watches } = watching(new Lab({ eu: 3 }));
+  for (const member of away) lab.dead.add(member);
+  watches.begin({ ...PLAN, needsPeers }, listener);
+  lab.runFor(100);
+  const begins = listener.began.mock.calls.map(() => "begins");
+  expect([...begins, ...listener.failed.mock.calls.map(([{ reason }]) => reason)]).toEqual([outcome]);
 });
 
 it("says nothing of a watch that is closed in the turn in which it began", () => {

@@ -36,6 +36,11 @@ export interface WatchRequest {
    * a new one. Nodes below feature level 1 follow all partitions, and their tokens name all.
    */
   'share'?: (_atoll_kv_v1_Share | null);
+  /**
+   * A node that reaches fewer than half of its region's replicas refuses the watch with QUORUM_UNAVAILABLE. Otherwise it takes
+   * the watch, shows what it has, and ends it after ten seconds. Nodes of earlier versions always do the latter.
+   */
+  'needsPeers'?: (boolean);
 }
 
 /**
@@ -70,4 +75,9 @@ export interface WatchRequest__Output {
    * a new one. Nodes below feature level 1 follow all partitions, and their tokens name all.
    */
   'share': (_atoll_kv_v1_Share__Output | null);
+  /**
+   * A node that reaches fewer than half of its region's replicas refuses the watch with QUORUM_UNAVAILABLE. Otherwise it takes
+   * the watch, shows what it has, and ends it after ten seconds. Nodes of earlier versions always do the latter.
+   */
+  'needsPeers': (boolean);
 }
