@@ -180,6 +180,9 @@ export class SimulatedDisk {
     if (what === "disk") {
       this.#mark.restore(snapshot.mark);
       this.#marksReplaced++;
+    } else {
+      // Copying a store takes so long that the mark has reached the disk. A power cut during the next start does not take it.
+      this.#mark.restore(this.#mark.bytes);
     }
   }
 
