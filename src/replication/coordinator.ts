@@ -264,10 +264,8 @@ export class Coordinator {
       return undefined;
     const parts = this.#levels.of(options.consistency ?? usualLevel(operation, buckets), partition);
     if ("kind" in parts) return undefined;
-    const [alive, required] = [
-      countAvailable(parts, (member) => liveness.isAlive(member)),
-      requiredCount(parts),
-    ];
+    const alive = countAvailable(parts, (member) => liveness.isAlive(member));
+    const required = requiredCount(parts);
     return alive < required ? quorumUnavailable(required, alive, false) : undefined;
   }
 

@@ -123,6 +123,7 @@ export class PairLink {
 
   /** See `Transport.isHalfLinked`. A half waits for the other one before it is dialled again. */
   get isHalf(): boolean {
+    if (this.#isUp) return false;
     return performance.now() - this.#halfAtMs < this.#options.limits.pairTimeoutMs + REDIAL_MS_MAX;
   }
 
@@ -140,7 +141,7 @@ export class PairLink {
   accept(stream: OutgoingStream, linkId: string): void {
     this.#refusal = undefined;
     this.#takenDials = 0;
-    if (!this.#isLeader || !this.#isUp) this.#halfAtMs = performance.now();
+    this.#halfAtMs = performance.now();
     if (!this.#isLeader) {
       this.end({ code: status.ABORTED, reason: "the peer dialled anew" });
     } else if (this.#outgoing !== undefined || this.#dialer.stream?.linkId !== linkId) {
