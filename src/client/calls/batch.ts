@@ -40,7 +40,7 @@ export interface BatchMethod<Payload, Reply extends ReplyWithHeader, Result> {
 const CHUNK_ITEMS_MAX = 128;
 /** Half of the server's usual limit on a message. */
 const CHUNK_BYTES_MAX = 2 * 1024 * 1024;
-/** Only items that have met nothing but a lack of replicas get more rounds, while there are nodes that they have not tried. */
+/** An item gets more rounds than this if each node so far has lacked a quorum, and another node may have one. */
 const ROUNDS_MAX = 3;
 
 /** What has come of the items so far. */

@@ -1,4 +1,4 @@
-/** Decides which failures a watch outlasts, and how long it waits before it tries again. */
+/** Decides which failures a watch outlasts, how long it waits before it tries again, and which nodes it then avoids. */
 import { setTimeout as pause } from "node:timers/promises";
 import type { CallTerms } from "../connection/call-terms.js";
 import { AtollError } from "../errors/atoll-error.js";
@@ -23,7 +23,10 @@ const BACKOFF_MS_MAX = 5_000;
 /** A node that has lost its peers ends a watch after ten seconds. One that has served it for this long had them. */
 const SERVED_MS = 30_000;
 
-/** The nodes that have ended a watch one after the other, because they reach too few replicas. Each would take it again, and show nothing. */
+/**
+ * The nodes that have ended a watch one after the other, because they reach too few replicas. `needs_peers` does not always keep the watch
+ * from them: nodes of earlier versions ignore it, and the last attempt is made without it.
+ */
 export class LackingNodes {
   #places: readonly Place[] = [];
   #openedAtMs = 0;

@@ -119,8 +119,8 @@ export class Dispatcher {
   }
 
   /**
-   * The first node that may have the quorum which these nodes have lacked. Two of them speak for their region. Undefined if there is none.
-   * What is remembered of outages would not do, because it may run out during a round of a batch, or before a node ends a watch.
+   * The best node to ask after these have lacked a quorum, or undefined if none is left. A region is skipped once two of its nodes have refused.
+   * The caller keeps this list, because `QuorumOutages` may forget a refusal during a round of a batch, or before a node ends a watch.
    */
   nodeAfter(lacking: readonly Place[], partition: number, terms: CallTerms): NodeHandle | undefined {
     const regions = lacking.map(({ region }) => region);

@@ -73,8 +73,8 @@ export class Sessions {
   }
 
   /**
-   * A doubt may last for minutes, while a neighbour can serve at once. And without a link to another region, a dot can only come from its author or
-   * from a neighbour. If that neighbour has not told of it yet, it serves the session when that is passed on.
+   * A replica in doubt does not wait if a neighbour can serve, because a doubt may last for minutes. A replica that reaches no other region
+   * waits only for dots whose author or known holder is alive. The coordinator then forwards the request, which also finds an unknown holder.
    */
   #isWorthWaiting({ clock, doubt, partition }: PartitionReplica, dots: VersionVector): boolean {
     const { liveness, replicaPeers } = this.#environment;

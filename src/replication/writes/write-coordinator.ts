@@ -353,7 +353,7 @@ export class WriteCoordinator {
     return ending.length === 0 ? rows : rowsReadFirst(operation, ending);
   }
 
-  /** The first release took adds while too many replicas were in doubt or damaged for a read. They go on unread then, unless somebody has asked for their order. */
+  /** An add stays available while too many replicas are in doubt to answer its read, unless the client or the bucket asks for its order. */
   #followsClears(write: Write): boolean {
     if (!this.#isOrdered(write)) return false;
     return this.#orderAskedFor(write) === true || this.#vouching.canAnswerReads(write.replica, write.parts);
