@@ -145,6 +145,8 @@ export class Simulation {
         this.#stage.noteEnd(node, end);
       },
       stranded: (node) => {
+        // In a run without losses, the node has left in the regular way, so the others have all that it held.
+        if (!this.#budget.hasDestroyed) return;
         this.#givingUp([node]);
         this.#destroyed(node, "removed");
       },
@@ -231,7 +233,7 @@ export class Simulation {
   }
 
   #watchMembers(): void {
-    if (this.#budget.hasDestroyed) this.#keeper.stopStranded();
+    this.#keeper.stopStranded();
     this.#keeper.startReinstated();
     this.#cluster.world.time.schedule(SAMPLE_MS, () => this.#watchMembers());
   }

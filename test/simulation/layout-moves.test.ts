@@ -316,6 +316,18 @@ it("a node sends its clients away before it leaves, so that none of their writes
   cluster.stopAll();
 });
 
+it("a node that is about to leave names the members that it does not reach, because only they can tell it its end", () => {
+  const cluster = SimulatedCluster.ready({ regions: ["eu", "us"], nodesPerRegion: 1 });
+  const { api } = cluster.node("us-1");
+  change(cluster, "eu-1", { kind: "stage", edit: { leaving: ["us-1"] } });
+  change(cluster, "eu-1", { kind: "apply", version: undefined });
+  while (api.status().state !== "DRAINING") cluster.runFor(1);
+  cluster.world.network.cut(1, 2);
+  cluster.runFor(15_000);
+  expect(api.status().reason).toBe("the node is about to leave the cluster; not reached: eu-1");
+  cluster.stopAll();
+});
+
 describe("a member that leaves while it waits for the answer to a forwarded write", () => {
   /** The answer takes as long as the disk of the only replica. The move of the other partition does not need that replica. */
   function outcomeAtLeaver(hasData: boolean, slowFactor: number): Outcome | undefined {

@@ -284,7 +284,7 @@ function reasonFor(
   switch (state) {
     case "DRAINING":
       return node.view.isAboutToLeave(node.self.number)
-        ? "the node is about to leave the cluster"
+        ? `the node is about to leave the cluster${notReached(node)}`
         : "the node is shutting down";
     case "JOINING": {
       if (node.membership.mayBeDuplicate)
@@ -314,7 +314,7 @@ function awaitedBy(node: StartedNode, waiting: number): string {
     : "the node has just started, and has not reached enough peers for a quorum yet";
 }
 
-/** A replica has to hear others before it votes, so those who are away may be why it waits. */
+/** A node has to hear others before it votes or leaves, so those who are away may be why it waits. */
 function notReached(node: StartedNode): string {
   const absent = others(node).filter(({ number }) => !node.membership.isAlive(number));
   return absent.length === 0 ? "" : `; not reached: ${absent.map(({ nodeId }) => nodeId).join(", ")}`;
