@@ -69,6 +69,7 @@ export class CompoundClients {
       deed,
       element,
       amount,
+      isOrdered: planned.isOrdered,
       requestId: this.#clients.newRequestId(),
       session: session?.name,
       startedAtMs: this.#calls.nowMs,

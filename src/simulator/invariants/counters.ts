@@ -44,8 +44,8 @@ export function missingIn(look: Look, increments: readonly Update[], history: Hi
 }
 
 /** The increments that a counter includes, however its value is explained. */
-export function certainlyIn(look: Look, history: History): readonly Update[] {
-  const [first = [], ...others] = explanationsOf(look, "", history);
+export function certainlyIn(look: Look, history: History, row = ""): readonly Update[] {
+  const [first = [], ...others] = explanationsOf(look, row, history);
   return first.filter((update) => others.every((counted) => counted.includes(update)));
 }
 

@@ -1,13 +1,14 @@
 /**
  * Checks what follows from the order in which clients got their answers, whatever the clocks say, if the levels
  * overlap. (x) Of two writes of a register, the later one wins if it is ordered. (y) A removal removes what had been
- * added before.
+ * added before, and an ordered add to a counter does not bring that back.
  */
 import type { DamageBudget } from "../ledgers/damage-budget.js";
 import { type DiskFacts, mayHaveHappened } from "../ledgers/disk-facts.js";
 import { type History, keysOfType, type Look, type Update, type Write } from "../ledgers/history.js";
 import { isOf } from "../plan/compounds.js";
 import { Violation } from "../violation.js";
+import { certainlyIn } from "./counters.js";
 import { inWords, isLookedAt } from "./strict-looks.js";
 import { isOrdered } from "./strict-reads.js";
 
@@ -53,36 +54,41 @@ export function checkRemovalTakes(
   budget: DamageBudget,
   disks: Pick<DiskFacts, "mintedBy">,
 ): void {
-  const sets = history.compounds.filter(({ isStrict, type }) => isStrict && type === "set");
-  for (const key of sets) {
+  for (const key of history.compounds.filter(({ isCleared, isStrict }) => isStrict && isCleared)) {
     const updates = history.updatesOf(key).filter((update) => mayHaveHappened(update, disks, budget));
     for (const look of history.looksAt(key).filter(({ isStrict }) => isStrict))
-      for (const row of look.shown.keys())
-        for (const removal of updates)
-          if (hasTaken(removal, row, look, updates, budget))
-            throw new Violation(
-              "y",
-              `${inWords(look)} shows ${row}, which ${removal.name} removed after it was added`,
-            );
+      for (const row of look.shown.keys()) {
+        const ofRow = updates.filter(({ deed, element }) => isOf(key.type, deed, element, row));
+        if (isLookedAt(look, row)) checkRow(look, row, ofRow, history, budget);
+      }
   }
 }
 
-/**
- * Whether the removal must have removed the row. Every add that the look can show was acknowledged before the removal
- * began, and the removal was acknowledged before the look began.
- */
-function hasTaken(
-  removal: Update,
-  row: string,
+/** Checks a row that a look shows against each removal that was acknowledged before the look began. */
+function checkRow(
   look: Look,
+  row: string,
   updates: readonly Update[],
+  history: History,
   budget: DamageBudget,
-): boolean {
-  const { deed, element, fate } = removal;
-  if (deed === "add" || fate !== "acknowledged" || !isOf(look.key.type, deed, element, row)) return false;
-  if (!isLookedAt(look, row) || !isOrdered(removal, look, budget)) return false;
-  return updates
-    .filter((each) => each.deed === "add" && isOf(look.key.type, "add", each.element, row))
-    .filter((add) => add.startedAtMs < look.endedAtMs)
-    .every((add) => add.fate === "acknowledged" && isOrdered(add, removal, budget));
+): void {
+  const isBefore = (earlier: Update, later: Update | Look): boolean =>
+    earlier.fate === "acknowledged" && isOrdered(earlier, later, budget);
+  const adds = updates.filter(({ deed, startedAtMs }) => deed === "add" && startedAtMs < look.endedAtMs);
+  for (const removal of updates.filter((each) => each.deed !== "add" && isBefore(each, look))) {
+    const rest = adds.filter((add) => !isBefore(add, removal));
+    if (rest.length === 0)
+      throw new Violation(
+        "y",
+        `${inWords(look)} shows ${row || "a value"}, which ${removal.name} removed after it was added`,
+      );
+    // Any other add may write the former total of its node again.
+    if (!rest.every((add) => add.isOrdered === true && isBefore(removal, add))) continue;
+    const back = certainlyIn(look, history, row).find((add) => isBefore(add, removal));
+    if (back !== undefined)
+      throw new Violation(
+        "y",
+        `${inWords(look)} counts ${back.name} (${back.amount}), which ${removal.name} cleared after it was added`,
+      );
+  }
 }

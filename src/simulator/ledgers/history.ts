@@ -93,6 +93,8 @@ export interface Update extends Told {
   readonly element: number;
   /** The amount that it adds to a counter. See `counting.ts`. */
   readonly amount: bigint;
+  /** Whether it has asked to follow what was acknowledged before. */
+  readonly isOrdered?: boolean | undefined;
 }
 
 /** A write to a key whose values expire. */

@@ -3,6 +3,7 @@
  *
  * - Bursts: a key is written many times within one flush, and read in between.
  * - Corrections: something is added through one node, removed through another one soon after, and then read.
+ * - Recounts: a node counts, another one clears the counter, and the first one counts again, often before it has heard of the clear.
  * - Successions: a register is put through one node after the other, in order. If quorums of one region take the puts, they
  *   also read it after each.
  * - Hasty removals: a removal that finds nothing is repeated at another node before it is answered, and something is
@@ -14,7 +15,7 @@
 import type { SeededRandom } from "../../runtime/simulated/index.js";
 import { elementsOf } from "./compounds.js";
 import type { Level, PlannedLook, PlannedOperation, PlannedUpdate } from "./plan.js";
-import { type Focus, JOURNEY_KEYS, nodesOf, type Shape } from "./shape.js";
+import { type Focus, JOURNEY_KEYS, nodesOf, RECOUNTED, type Shape } from "./shape.js";
 
 const BURST_CHANCE = 0.25;
 const BURST_WRITES = [4, 10] as const;
@@ -24,6 +25,10 @@ const READ_CHANCE = 0.4;
 const CORRECTION_CHANCE = 0.3;
 /** By then, the add is usually acknowledged. */
 const CORRECTED_AFTER_MS = [150, 700] as const;
+const RECOUNT_CHANCE = 0.15;
+const RECOUNT_ROUNDS = 3;
+/** By then, the call before is usually acknowledged. That takes two round trips between regions. */
+const RECOUNTED_AFTER_MS = [250, 500] as const;
 const SUCCESSION_CHANCE = 0.3;
 const SUCCESSION_PUTS = 3;
 /** Mostly less than the difference between two clocks. */
@@ -56,6 +61,7 @@ export function drawBursts(random: SeededRandom, shape: Shape): Planned[] {
   };
   const [bursts, burstAt] = chosen("bursts", BURST_CHANCE);
   const [corrections, correctedAt] = chosen("corrections", CORRECTION_CHANCE);
+  const [recounts, recountedAt] = chosen("recounts", RECOUNT_CHANCE);
   const [successions, succeededAt] = chosen("successions", SUCCESSION_CHANCE);
   const [hasty, hastyAt] = chosen("hasty", HASTY_CHANCE);
   const [emptying, emptiedAt] = chosen("emptying", EMPTYING_CHANCE);
@@ -65,6 +71,7 @@ export function drawBursts(random: SeededRandom, shape: Shape): Planned[] {
       bursts.chance(0.5) ? burstOfValues(bursts, shape, focus) : burstOfMembers(bursts, shape, focus),
     ),
     ...correctedAt.flatMap((focus) => correction(corrections, shape, focus)),
+    ...recountedAt.flatMap((focus) => recount(recounts, shape, focus)),
     ...succeededAt.flatMap((focus) => succession(successions, shape, focus)),
     ...hastyAt.flatMap((focus) => hastyRemoval(hasty, shape, focus)),
     ...emptiedAt.flatMap((focus, index) => emptyingSession(emptying, shape, focus, index)),
@@ -133,6 +140,33 @@ function correction(random: SeededRandom, shape: Shape, { atMs, node }: Focus): 
     { ...call(anywhere()), kind: "update", deed: "remove" },
     { ...call(anywhere()), kind: "look", isWhole: random.chance(0.5) },
   ];
+}
+
+/** The first add comes before the focus, so that a fault there may keep the clear from its node. The first two leaves of a map are counters. */
+function recount(random: SeededRandom, shape: Shape, { atMs, node }: Focus): Planned[] {
+  const key = shape.compounds.length + random.below(RECOUNTED.length);
+  const client = random.below(shape.clients);
+  const base = { ...PLAIN, client, key, level: "QUORUM" as const, element: random.below(2) };
+  const add = { ...base, kind: "update", deed: "add", node, isOrdered: true } as const;
+  const elsewhere = (): number => (node + 1 + random.below(Math.max(1, nodesOf(shape) - 1))) % nodesOf(shape);
+  let nextMs = Math.max(0, atMs - RECOUNTED_AFTER_MS[1]);
+  const next = (): number => {
+    const dueMs = nextMs;
+    nextMs += random.between(...RECOUNTED_AFTER_MS);
+    return Math.round(dueMs);
+  };
+  const round = (): Planned[] => [
+    {
+      ...base,
+      kind: "update",
+      deed: random.chance(0.5) ? "clear" : "remove",
+      atMs: next(),
+      node: elsewhere(),
+    },
+    { ...add, atMs: next() },
+    { ...base, kind: "look", isWhole: random.chance(0.5), atMs: next(), node: elsewhere() },
+  ];
+  return [{ ...add, atMs: next() }, ...Array.from({ length: RECOUNT_ROUNDS }, round).flat()];
 }
 
 /**

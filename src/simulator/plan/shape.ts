@@ -108,6 +108,11 @@ const COMPOUNDS: readonly PlannedCompound[] = [
   { type: "set", isStrict: false, isCleared: true },
   { type: "map", isStrict: false, isCleared: true },
 ];
+/** Only recounts use these compounds, which follow the others in a plan. See `drawBursts`. */
+export const RECOUNTED: readonly PlannedCompound[] = [
+  { type: "counter", isStrict: true, isCleared: true },
+  { type: "map", isStrict: true, isCleared: true },
+];
 const STRICT_KEYS = KEYS.filter(({ isStrict }) => isStrict).length;
 
 export function nodesOf({ nodesPerRegion, regions }: Size): number {

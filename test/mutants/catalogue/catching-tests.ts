@@ -564,7 +564,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "condition-met-by-a-foreign-context": { file: "test/unit/replication/writes/write-compiler.test.ts" },
   "trials-spend-the-retry-budget": { file: "test/unit/client/routing/failover.test.ts" },
   "batches-spend-the-retry-budget": { file: "test/unit/client/routing/failover.test.ts" },
-  "add-undoes-a-clear": { file: "test/unit/replication/writes/cleared-counters.test.ts" },
   "batch-forgets-who-refused": { file: "test/unit/client/routing/failover.test.ts" },
   "session-waits-without-a-quorum": { file: "test/unit/replication/reads/sessions.test.ts" },
   "session-waits-in-vain": { file: "test/unit/replication/reads/sessions.test.ts" },

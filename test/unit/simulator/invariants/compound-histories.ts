@@ -16,6 +16,7 @@ const COMPOUNDS = [
   { type: "flag", isStrict: false, isCleared: true },
   { type: "set", isStrict: true, isCleared: true },
   { type: "map", isStrict: false, isCleared: true },
+  { type: "counter", isStrict: true, isCleared: true },
 ] as const;
 
 interface Minted {
@@ -37,6 +38,7 @@ export class CompoundStory implements Ledger {
   readonly flag = this.#keyAt(2);
   readonly set = this.#keyAt(3);
   readonly map = this.#keyAt(4);
+  readonly recounted = this.#keyAt(5);
   readonly #dots: UpdateDot[] = [];
   readonly #counters = new Map<number, number>();
   #count = 0;

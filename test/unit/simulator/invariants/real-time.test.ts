@@ -71,4 +71,19 @@ describe("(y) a strict removal", () => {
     later.update(later.set, "add", 50);
     expect(check(later)).toThrow("shows m0");
   });
+
+  it("is not undone by an ordered add that began after it, though it may be by any other add", () => {
+    const recounted = (atMs: number, isOrdered: boolean, shown: bigint) => {
+      const told = new CompoundStory();
+      told.count(told.recounted, 1n, 10);
+      told.update(told.recounted, "clear", 20);
+      told.count(told.recounted, 2n, atMs, { isOrdered });
+      told.look(told.recounted, 40, { "": shown });
+      return check(told);
+    };
+    expect(recounted(30, true, 3n)).toThrow("counts u0 (1), which u1 cleared after it was added");
+    expect(recounted(30, true, 2n)).not.toThrow();
+    expect(recounted(30, false, 3n)).not.toThrow();
+    expect(recounted(20, true, 3n)).not.toThrow();
+  });
 });
