@@ -151,7 +151,7 @@ describe("a counter that was prolonged while its first replica was away", () => 
     const [first, second, third] = cluster.replicasOf("k").map((nodeId) => cluster.node(nodeId));
     if (first === undefined || second === undefined || third === undefined) throw new Error("three replicas");
     const add = (node: RunningNode, ttlMs: number): Outcome =>
-      cluster.execute(node, write("counter", "", ttlMs), { consistency: QUORUM });
+      cluster.execute(node, write("counter", "", ttlMs), { consistency: QUORUM, isOrdered: false });
     add(second, 3 * TTL_MS);
     cluster.runFor(1_000);
     leave(cluster, first);
@@ -218,7 +218,7 @@ describe("a counter that was prolonged while its first replica was away", () => 
     expect(shown(cluster, second, "counter", ALL)).toBe("2");
   });
 
-  it("does not begin at zero with an add at that replica", () => {
+  it("does not begin at zero with an add at that replica, even if the add is not ordered", () => {
     const { add, cluster, count, first } = prolonged((cluster, node) => cluster.stop(node));
     cluster.start(first);
     cluster.waitUntil("a page has come", () => cluster.counter(first.member.nodeId, "catch_up_rows") > 0);

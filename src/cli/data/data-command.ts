@@ -57,7 +57,7 @@ export function addUpdateOptions(command: Command): Command {
     )
     .option(
       "--order",
-      "of a register: win over everything that was acknowledged before, whatever the clocks say; of a counter: undo no acknowledged clear",
+      "of a register: win over everything that was acknowledged before, whatever the clocks say; of a counter: bring back no cleared or expired total; of a member or flag: replace a later end",
     )
     .option(
       "--no-order",

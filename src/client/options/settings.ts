@@ -118,7 +118,8 @@ export interface UpdateOptions extends CallOptions, RequestOptions {
    * Applies to writes of registers, including those in maps. With true, the write wins over everything that was
    * acknowledged at an overlapping consistency before it began, even if the clocks of the nodes differ. This takes an
    * additional round trip between the replicas. With false, the clocks decide. For an add to a counter, true means
-   * that it undoes no clear that was acknowledged in this way. Default: the bucket's default on the
+   * that it brings back no total that was cleared in this way, or has expired. An add of a member or an enable
+   * shortens an earlier end for certain only if the call or the bucket says true. Default: the bucket's default on the
    * server, or else true if the consistency needs replicas of one region only, as LOCAL_QUORUM does.
    */
   readonly order?: boolean;

@@ -4,10 +4,10 @@
  * other replicas acknowledged. Without the read, an addition would survive its removal, a delete would remove a value
  * that is newer than its context, a condition would be met that is not, and an add would undo the clear of its counter.
  */
-import type { Actor } from "../../causality/index.js";
 import { encodeRowKey, type RowKey } from "../../codec/index.js";
 import { DataType, isExpired } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
+import type { Environment } from "../environment.js";
 import type { KeyWrite, WriteOperation } from "../operations/operation.js";
 import type { PulledRows } from "../reads/level-pull.js";
 import { writesOf } from "./atomic-batch.js";
@@ -34,22 +34,29 @@ export function expiredCounters(
   return countersOf(operation).filter((rowKey) => isExpired(rows.readPending(rowKey).live, nowMs));
 }
 
-/** The counters of an operation in which this actor has a total. An add writes that total again, although other replicas may have cleared it. */
-export function continuedCounters(
-  operation: WriteOperation,
-  { rows }: PartitionReplica,
-  actor: Actor,
-): RowKey[] {
-  return countersOf(operation).filter((rowKey) =>
-    rows.readPending(rowKey).live.some((dot) => dot.actor === actor),
-  );
-}
-
-function countersOf(operation: WriteOperation): RowKey[] {
+/**
+ * The counters that an operation adds to. An add writes the total of its node again, although other replicas may have cleared it. It also
+ * prolongs the totals of other nodes, although these may have expired.
+ */
+export function countersOf(operation: WriteOperation): RowKey[] {
   return writesOf(operation).flatMap((write) =>
     (changesOf(write) ?? []).flatMap(({ action, path }) =>
       action.kind === "increment" ? rowsOf(write.address, path, action) : [],
     ),
+  );
+}
+
+/**
+ * The flags and members that an operation gives an end. Other replicas may have an earlier add with a later end, which stays unless
+ * this one replaces it.
+ */
+export function endingElements(operation: WriteOperation, buckets: Environment["buckets"]): RowKey[] {
+  return writesOf(operation).flatMap((write) =>
+    (changesOf(write) ?? []).flatMap(({ action, path, ttlMs }) => {
+      const isAdd = action.kind === "add-members" || (action.kind === "set-flag" && action.isEnabled);
+      const hasEnd = typeof (ttlMs ?? buckets.of(write.address.bucket).ttlMs) === "number";
+      return isAdd && hasEnd ? rowsOf(write.address, path, action) : [];
+    }),
   );
 }
 

@@ -41,7 +41,13 @@ import { Reminders } from "./reminders.js";
 import type { RequestFences } from "./request-fences.js";
 import { RequestLookup } from "./request-lookup.js";
 import { clearedAtOnce, gatherRows } from "./row-gathering.js";
-import { continuedCounters, expiredCounters, isConditional, rowsReadFirst } from "./rows-read-first.js";
+import {
+  countersOf,
+  endingElements,
+  expiredCounters,
+  isConditional,
+  rowsReadFirst,
+} from "./rows-read-first.js";
 import { StampQuorum } from "./stamp-quorum.js";
 import { tooManyRows } from "./update-edits.js";
 import type { Write } from "./write.js";
@@ -286,20 +292,18 @@ export class WriteCoordinator {
 
   #carryOut(write: Write, fallbacks: WriteFallbacks | undefined): void {
     if (isPlain(write.operation)) this.#mintTogether(write, NOTHING_GATHERED, fallbacks);
-    else this.#learnOfClears(write, () => this.#readFirst(write, fallbacks));
+    else this.#readBeforeAdds(write, () => this.#readFirst(write, fallbacks));
   }
 
   /**
-   * Reads the counters whose totals an ordered write continues (rule 23). The client learns nothing from this read, so it does not count
+   * Reads the rows that an ordered write adds to (rule 23). The client learns nothing from this read, so it does not count
    * for its session, which would otherwise depend on all writes of the partition.
    */
-  #learnOfClears(write: Write, go: () => void): void {
-    const { actor, liveness } = this.#environment;
-    const counters = this.#followsClears(write)
-      ? continuedCounters(write.operation, write.replica, actor)
-      : NOTHING;
-    if (counters.length === 0) return go();
-    this.#pull(write, { rowKeys: new Set(counters), ranges: [] }, (result) => {
+  #readBeforeAdds(write: Write, go: () => void): void {
+    const { liveness } = this.#environment;
+    const rowKeys = this.#rowsAddedTo(write);
+    if (rowKeys.length === 0) return go();
+    this.#pull(write, { rowKeys: new Set(rowKeys), ranges: [] }, (result) => {
       if (result.kind !== "failed") return this.#unlessOvertaken(write, go);
       if (result.reason === "ROW_DAMAGED" && this.#orderAskedFor(write) !== true)
         return this.#unlessOvertaken(write, go);
@@ -353,10 +357,16 @@ export class WriteCoordinator {
     return ending.length === 0 ? rows : rowsReadFirst(operation, ending);
   }
 
-  /** An add stays available while too many replicas are in doubt to answer its read, unless the client or the bucket asks for its order. */
-  #followsClears(write: Write): boolean {
-    if (!this.#isOrdered(write)) return false;
-    return this.#orderAskedFor(write) === true || this.#vouching.canAnswerReads(write.replica, write.parts);
+  /**
+   * Unless the client or the bucket asks for the order, only counters are read, and only while enough replicas are free of doubt to answer.
+   * The read would slow down each add of a member with an end, and it matters only if that end is earlier than the one before.
+   */
+  #rowsAddedTo(write: Write): readonly RowKey[] {
+    const { operation, parts, replica } = write;
+    if (!this.#isOrdered(write)) return NOTHING;
+    if (this.#orderAskedFor(write) === true)
+      return [...countersOf(operation), ...endingElements(operation, this.#environment.buckets)];
+    return this.#vouching.canAnswerReads(replica, parts) ? countersOf(operation) : NOTHING;
   }
 
   #orderAskedFor({ operation, options }: Write): boolean | undefined {

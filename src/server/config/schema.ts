@@ -204,7 +204,7 @@ const bucketSchema = z.strictObject({
     .boolean()
     .optional()
     .describe(
-      "Whether a write of a register wins over everything that was acknowledged before it began, whatever the clocks say, and an add to a counter follows every acknowledged clear. Give every node the same. By default, this holds at levels that need the replicas of one region only.",
+      "Whether a write of a register wins over everything that was acknowledged before it began, whatever the clocks say, and an add to a counter brings back no total that was cleared or has expired. Give every node the same. By default, this holds at levels that need the replicas of one region only.",
     ),
   conflict_log: z
     .boolean()

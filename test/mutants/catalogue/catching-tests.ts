@@ -569,4 +569,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "session-waits-in-vain": { file: "test/unit/replication/reads/sessions.test.ts" },
   "watch-returns-to-a-cut-off-node": { file: "test/unit/client/calls/watch.test.ts" },
   "watch-begins-at-a-cut-off-node": { file: "test/unit/client/calls/watch.test.ts" },
+  "add-revives-an-expired-counter": { file: "test/unit/replication/writes/ordered-adds.test.ts" },
+  "earlier-end-unread": { file: "test/unit/replication/writes/ordered-adds.test.ts" },
 };

@@ -548,9 +548,9 @@ export const GUARDING: readonly Mutant[] = [
     why: "an add that continues a total depends on no row",
     edits: [
       {
-        file: "src/replication/writes/rows-read-first.ts",
-        find: "dot.actor === actor",
-        replace: "dot.actor === actor && actor < 0",
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "    const rowKeys = this.#rowsAddedTo(write);",
+        replace: "    const rowKeys = this.#rowsAddedTo(write).slice(0, 0);",
       },
     ],
   },
@@ -611,6 +611,31 @@ export const GUARDING: readonly Mutant[] = [
         file: "src/client/calls/watch-stream.ts",
         find: "needsPeers: true",
         replace: "needsPeers: false",
+      },
+    ],
+  },
+  {
+    name: "add-revives-an-expired-counter",
+    rule: "23",
+    why: "a counter that the coordinator does not have is new, so its first add needs no read",
+    edits: [
+      {
+        file: "src/replication/writes/write-coordinator.ts",
+        find: "? countersOf(operation) : NOTHING",
+        replace:
+          "? countersOf(operation).filter((rowKey) => replica.rows.readPending(rowKey).live.length > 0) : NOTHING",
+      },
+    ],
+  },
+  {
+    name: "earlier-end-unread",
+    rule: "23",
+    why: "an add of a member depends on no row, whatever its end",
+    edits: [
+      {
+        file: "src/replication/writes/rows-read-first.ts",
+        find: "return isAdd && hasEnd ?",
+        replace: "return isAdd && hasEnd && path.length < 0 ?",
       },
     ],
   },

@@ -200,7 +200,7 @@ describe("an atomic batch", () => {
     const lab = new Lab({ eu: 3 });
     let left = 2;
     lab.loses = (message, from, to) => {
-      if ((from !== 1 && to !== 1) || message.type.startsWith("stamp-")) return false;
+      if ((from !== 1 && to !== 1) || /^(stamp|read)-/.test(message.type)) return false;
       return message.type !== "delta" || to !== 2 || left-- <= 0;
     };
     lab.begin(1, ORDER, FIRST);

@@ -11,7 +11,8 @@ export const WriteOrder = {
   /**
    * The write wins over all that was acknowledged at an overlapping level before it began. The coordinator asks the
    * replicas of the level for their clocks first, which takes a round trip. An add reads its counter instead, so that
-   * it undoes no clear.
+   * it brings back no total that was cleared or has expired. An add with an end reads its members or its flag, so that
+   * it replaces a later end; it does so only if the request or the bucket names this order.
    */
   WRITE_ORDER_ACKNOWLEDGED: 'WRITE_ORDER_ACKNOWLEDGED',
   /**
@@ -32,7 +33,8 @@ export type WriteOrder =
   /**
    * The write wins over all that was acknowledged at an overlapping level before it began. The coordinator asks the
    * replicas of the level for their clocks first, which takes a round trip. An add reads its counter instead, so that
-   * it undoes no clear.
+   * it brings back no total that was cleared or has expired. An add with an end reads its members or its flag, so that
+   * it replaces a later end; it does so only if the request or the bucket names this order.
    */
   | 'WRITE_ORDER_ACKNOWLEDGED'
   | 1

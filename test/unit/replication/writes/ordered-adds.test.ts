@@ -1,4 +1,4 @@
-/** An add does not bring back what an acknowledged clear has removed, although its coordinator has missed that clear (rule 23). */
+/** An ordered add follows the clears, adds and ends that were acknowledged before it, although its coordinator has missed them (rule 23). */
 import { describe, expect, it } from "vitest";
 import { VersionVector } from "../../../../src/causality/index.js";
 import { encodeRowKey } from "../../../../src/codec/index.js";
@@ -61,13 +61,48 @@ describe("an add after a clear that its coordinator has missed", () => {
   });
 });
 
-it("reads no counter first on which its coordinator has not counted", () => {
+/** Node 1 has heard nothing of a write that the others have acknowledged. */
+function afterMissed(write: KeyWrite): Lab {
   const lab = new Lab({ eu: 3 });
-  lab.execute(2, add(5), AT_ALL);
-  lab.execute(1, add(1));
-  expect(sentBy(lab, 1, "read-request")).toEqual([]);
-  lab.execute(1, add(1));
-  expect(sentBy(lab, 1, "read-request")).toHaveLength(1);
+  lab.loses = (_message, _from, to) => to === 1;
+  expect(verdictOf(lab.execute(2, write, AT_QUORUM))).toBe("written");
+  lab.runFor(500);
+  lab.loses = () => false;
+  return lab;
+}
+
+function lasting(type: DataType, action: Action, ttlMs?: number): KeyWrite {
+  return { kind: "update", address: keyOf(type), changes: [{ path: [], action, ttlMs }] };
+}
+
+it("an add begins at zero after the end of a counter that its coordinator has never had", () => {
+  const lab = afterMissed(lasting(DataType.counter, { kind: "increment", amount: 100 }, 200));
+  expect(valueAfter(lab, add(1))).toBe(1n);
+});
+
+describe.each<[string, DataType, Action]>([
+  ["a member", DataType.set, { kind: "add-members", members: [Buffer.from("m")] }],
+  ["a flag", DataType.flag, { kind: "set-flag", isEnabled: true }],
+])("%s that is added again, through a node that has missed the first add,", (_name, type, action) => {
+  function isThereAfterItsEnd(options: Partial<OperationOptions>): boolean {
+    const lab = afterMissed(lasting(type, action));
+    expect(verdictOf(lab.execute(1, lasting(type, action, 200), options))).toBe("written");
+    lab.runFor(500);
+    const element = type === DataType.set ? [Buffer.from("m")] : [];
+    const outcome = lab.execute(1, { kind: "get", address: keyOf(type), element }, AT_ALL);
+    if (outcome.kind !== "flag") throw new Error(`not a flag: ${verdictOf(outcome)}`);
+    return outcome.isEnabled;
+  }
+
+  it("gets the earlier end only if the add asks for its order", () => {
+    expect([isThereAfterItsEnd({ isOrdered: true }), isThereAfterItsEnd({})]).toEqual([false, true]);
+  });
+
+  it("is not read first if the add has no end", () => {
+    const lab = afterMissed(lasting(type, action));
+    lab.execute(1, lasting(type, action), { isOrdered: true });
+    expect(sentBy(lab, 1, "read-request")).toEqual([]);
+  });
 });
 
 describe("the read before an add", () => {
