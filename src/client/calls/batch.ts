@@ -12,7 +12,7 @@ import {
 } from "../errors/attempt-failure.js";
 import { withState } from "../errors/failure-messages.js";
 import type { ReplyWithHeader } from "../routing/dispatched-call.js";
-import type { Dispatcher, Place } from "../routing/dispatcher.js";
+import type { Dispatcher, Refuser } from "../routing/dispatcher.js";
 import type { Send } from "../routing/failover-call.js";
 import type { NodeHandle } from "../routing/node-handle.js";
 import { inLanes } from "./batch-lanes.js";
@@ -40,14 +40,14 @@ export interface BatchMethod<Payload, Reply extends ReplyWithHeader, Result> {
 const CHUNK_ITEMS_MAX = 128;
 /** Half of the server's usual limit on a message. */
 const CHUNK_BYTES_MAX = 2 * 1024 * 1024;
-/** An item gets more rounds than this if each node so far has lacked a quorum, and another node may have one. */
+/** An item gets more rounds than this if each node so far has lacked a quorum or was out of service, and another node is left. */
 const ROUNDS_MAX = 3;
 
 /** What has come of the items so far. */
 interface Progress<Payload, Result> {
   readonly outcomes: Map<BatchItem<Payload>, Result | AtollError>;
-  /** The nodes that have refused an item for a lack of replicas. */
-  readonly lacking: Map<BatchItem<Payload>, readonly Place[]>;
+  /** The nodes that have refused an item because they lack replicas, or are out of service. */
+  readonly refusers: Map<BatchItem<Payload>, readonly Refuser[]>;
 }
 
 /**
@@ -70,10 +70,10 @@ async function runRounds<Payload, Reply extends ReplyWithHeader, Result>(
   items: readonly BatchItem<Payload>[],
   method: BatchMethod<Payload, Reply, Result>,
 ): Promise<(Result | AtollError)[]> {
-  const progress: Progress<Payload, Result> = { outcomes: new Map(), lacking: new Map() };
+  const progress: Progress<Payload, Result> = { outcomes: new Map(), refusers: new Map() };
   const untriedNode = (item: BatchItem<Payload>): NodeHandle | undefined => {
-    const lacking = progress.lacking.get(item);
-    return lacking && dispatcher.nodeAfter(lacking, item.partition, terms);
+    const refusers = progress.refusers.get(item);
+    return refusers && dispatcher.nodeAfter(refusers, item.partition, terms);
   };
   const nodeOf = (item: BatchItem<Payload>): NodeHandle | undefined =>
     untriedNode(item) ?? dispatcher.firstNode(item.partition, terms);
@@ -93,7 +93,7 @@ async function runRounds<Payload, Reply extends ReplyWithHeader, Result>(
     };
     if (round > 1 && pending.every(isServed)) dispatcher.refund(terms, round - 1);
     const hasPlaceLeft = (item: BatchItem<Payload>): boolean =>
-      progress.lacking.get(item)?.length === round && untriedNode(item) !== undefined;
+      progress.refusers.get(item)?.length === round && untriedNode(item) !== undefined;
     pending = round < ROUNDS_MAX ? refused : refused.filter(hasPlaceLeft);
     if (pending.length > 0 && !dispatcher.mayRetry(terms)) break;
   }
@@ -146,7 +146,7 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
   progress: Progress<Payload, Result>,
   onFailover: () => void,
 ): Promise<BatchItem<Payload>[]> {
-  const { lacking, outcomes } = progress;
+  const { outcomes, refusers } = progress;
   const send = method.request(items.map((item) => item.payload));
   // Each item has a request id that stays the same, so sending it again applies nothing twice.
   const isRepeatable = terms.request?.isFirst === false;
@@ -214,8 +214,12 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
     outcomes.set(item, mayBeApplied ? withState(result, true).asMaybeApplied() : result);
     if (failure.scope === "answer" || (mayBeApplied && !isRepeatable)) return false;
     dispatcher.refusedBy(reply.header, item.partition, terms, failure.scope);
-    if (failure.scope === "region" && reply.header !== null)
-      lacking.set(item, [...(lacking.get(item) ?? []), reply.header]);
+    if (failure.scope === "elsewhere" || reply.header === null) return true;
+    const { nodeId, region } = reply.header;
+    refusers.set(item, [
+      ...(refusers.get(item) ?? []),
+      { nodeId, region, isAlone: failure.scope === "node" },
+    ]);
     return true;
   });
 }

@@ -42,6 +42,9 @@ interface CallDefaults {
 /** Who has answered. */
 export type Place = Pick<NodeHandle, "nodeId" | "region">;
 
+/** A node that has refused a call. It lacks a quorum, unless `isAlone` says that the refusal concerns only this node. */
+export type Refuser = Place & { readonly isAlone?: boolean };
+
 interface OpenStream {
   fail(error: AtollError): void;
 }
@@ -119,13 +122,13 @@ export class Dispatcher {
   }
 
   /**
-   * The best node to ask after these have lacked a quorum, or undefined if none is left. A region is skipped once two of its nodes have refused.
+   * The best node to ask after these have refused, or undefined if none is left. A region is skipped once two of its nodes have lacked a quorum.
    * The caller keeps this list, because `QuorumOutages` may forget a refusal during a round of a batch, or before a node ends a watch.
    */
-  nodeAfter(lacking: readonly Place[], partition: number, terms: CallTerms): NodeHandle | undefined {
-    const regions = lacking.map(({ region }) => region);
+  nodeAfter(refusers: readonly Refuser[], partition: number, terms: CallTerms): NodeHandle | undefined {
+    const regions = refusers.filter(({ isAlone }) => isAlone !== true).map(({ region }) => region);
     const refused = regions.filter((region, at) => regions.indexOf(region) < at);
-    return this.otherNode(lacking, partition, terms, refused);
+    return this.otherNode(refusers, partition, terms, refused);
   }
 
   /** The best node that is none of these, has not failed lately, and is of none of the refused regions. */

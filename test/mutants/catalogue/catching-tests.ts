@@ -571,4 +571,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "watch-begins-at-a-cut-off-node": { file: "test/unit/client/calls/watch.test.ts" },
   "add-revives-an-expired-counter": { file: "test/unit/replication/writes/ordered-adds.test.ts" },
   "earlier-end-unread": { file: "test/unit/replication/writes/ordered-adds.test.ts" },
+  "batch-gives-up-at-a-leaving-region": { file: "test/unit/client/routing/failover.test.ts" },
 };

@@ -561,8 +561,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/client/calls/batch.ts",
-        find: 'failure.scope === "region" && reply.header !== null',
-        replace: 'failure.scope === "region" && reply.header?.nodeId === ""',
+        find: 'failure.scope === "elsewhere" || reply.header === null',
+        replace: 'failure.scope !== "node" || reply.header === null',
       },
     ],
   },
@@ -636,6 +636,18 @@ export const GUARDING: readonly Mutant[] = [
         file: "src/replication/writes/rows-read-first.ts",
         find: "return isAdd && hasEnd ?",
         replace: "return isAdd && hasEnd && path.length < 0 ?",
+      },
+    ],
+  },
+  {
+    name: "batch-gives-up-at-a-leaving-region",
+    rule: "12",
+    why: "three rounds are enough for an item that single nodes refuse",
+    edits: [
+      {
+        file: "src/client/calls/batch.ts",
+        find: 'failure.scope === "elsewhere" || reply.header === null',
+        replace: 'failure.scope !== "region" || reply.header === null',
       },
     ],
   },

@@ -206,6 +206,20 @@ describe("without the caller noticing, a call goes", () => {
     expect(cluster.nodes.flatMap((node) => node.requests("batchGet"))).toHaveLength(5);
   });
 
+  it("in a batch past all nodes of a region that leaves, and stays at home while one is left there", async () => {
+    const cluster = await FakeCluster.start({ eu: 4, us: 1 });
+    const draining = { code: 14, reason: "ERROR_REASON_DRAINING" } as const;
+    for (const [staying, served] of [
+      [1, 0],
+      [0, 1],
+    ]) {
+      const bucket = (await cluster.connect()).register("b");
+      for (const node of cluster.inRegion("eu").slice(staying)) node.itemErrors.set("k", draining);
+      expect(await bucket.getMany(["k"])).toMatchObject([{ ok: true }]);
+      expect(cluster.node("us-1").requests("batchGet")).toHaveLength(served ?? 0);
+    }
+  });
+
   it("in a batch past a region for ever longer, because a reply of refusals does not count as served", async () => {
     const cluster = await FakeCluster.start({ eu: 1, us: 1 });
     const bucket = (await cluster.connect()).register("b");
