@@ -10,7 +10,7 @@ export {
 } from "./admin/backup-client.js";
 export { countRows, type RowRun, readFrame, splitFrame, withMoment } from "./admin/partition-frames.js";
 export type { PartitionMoment, PartitionSelection, PartitionSink } from "./admin/partition-reads.js";
-export { foreseenRefusal, type RowToRestore } from "./admin/row-requests.js";
+export { addressOfRow, foreseenRefusal, type RowToRestore } from "./admin/row-requests.js";
 export type { RestoreOptions, RowRefusal, RowsRestored } from "./admin/row-writes.js";
 export { isOverLimit, LimitWaits } from "./calls/limit-waits.js";
 export type { AddressedKey } from "./values/key.js";

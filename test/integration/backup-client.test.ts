@@ -96,6 +96,16 @@ describe("rows of a backup", () => {
     expect((await db.map("to").get("m")).value).toMatchObject([{ path: ["n"], value: -3 }]);
   });
 
+  it("give a counter its old count, although a total has survived the clear of its key", async () => {
+    const inMap = (amount: number) => db.map("busy").update("m", (at) => at("n").as(counter()).add(amount));
+    await Promise.all([db.counter("busy").add("c", 12), inMap(-3)]);
+    const rows = (await rowsOf("busy")).map((row, at) => ({ row, name: `busy ${at}`, isCleared: true }));
+    await Promise.all([db.counter("busy").add("c", 5_000), inMap(7_000)]);
+    await client.restore(rows, { ...PATIENCE, isRepeated: false });
+    expect(await db.counter("busy").get("c")).toBe(12);
+    expect((await db.map("busy").get("m")).value).toMatchObject([{ path: ["n"], value: -3 }]);
+  });
+
   it("go on from their end, and are left out when that is past", async () => {
     await db.register("lasting").put("k", "v", { ttlMs: HOUR_MS });
     const [row] = await rowsOf("lasting");

@@ -12,12 +12,16 @@ export interface RowToRestore {
   readonly row: admin.PartitionRow__Output;
   /** No other row of the same restore has it. A restore that is repeated gives it to the same row again. */
   readonly name: string;
+  /** The restore has cleared its key, to which others may write meanwhile. */
+  readonly isCleared?: boolean;
+  /** Others have added to this counter since that clear. */
+  readonly isInUse?: boolean;
 }
 
 /** What must not be written twice: it would count twice, or stand there twice. */
 export type Once =
   | { readonly kind: "sibling"; readonly value: kv.Value__Output }
-  | { readonly kind: "count"; readonly amount: string; readonly path: readonly Buffer[] };
+  | { readonly kind: "count"; readonly path: readonly Buffer[]; readonly isInUse: boolean };
 
 /** One item of a batch. */
 export interface RowWrite {
@@ -112,7 +116,7 @@ class OpenUpdate {
 /** Undefined: the row is over. */
 function writesOf(given: RowToRestore, nowMs: number): Joined | { writes: RowWrite[] } | undefined {
   const { row } = given;
-  const address = { type: knownType(row.type), bucket: row.bucket, key: row.key };
+  const address = addressOfRow(row);
   switch (address.type) {
     case "DATA_TYPE_REGISTER":
     case "DATA_TYPE_MULTI": {
@@ -159,7 +163,7 @@ interface Counted {
 }
 
 function countOf(
-  { name }: RowToRestore,
+  { isInUse = false, name }: RowToRestore,
   address: AddressedKey,
   { path, counter, expiresAtMs }: Counted,
   nowMs: number,
@@ -174,7 +178,7 @@ function countOf(
     },
     bytes: address.key.length + bytesOf(path) + ITEM_OVERHEAD_BYTES,
     rows: 1,
-    once: { kind: "count", amount: counter, path },
+    once: { kind: "count", path, isInUse },
   };
   return { writes: [write] };
 }
@@ -256,6 +260,11 @@ export function foreseenRefusal(
 
 function requestIdOf(name: string, address: AddressedKey, place: number): Buffer {
   return derivedRequestId({ text: name, isFirst: true }, address, place);
+}
+
+/** @throws RangeError for a type that only a newer version knows */
+export function addressOfRow({ bucket, key, type }: admin.PartitionRow__Output): AddressedKey {
+  return { type: knownType(type), bucket, key };
 }
 
 function knownType(type: kv.DataType__Output): KeyType {

@@ -17,6 +17,7 @@ import type { AddressedKey } from "../values/key.js";
 import type { ReadPatience } from "./partition-reads.js";
 import { withSilentReplicas } from "./row-replicas.js";
 import { type Once, type RowToRestore, type RowWrite, rowWrites } from "./row-requests.js";
+import { lessSurvivors } from "./surviving-counts.js";
 
 /** What came of the rows that were given. Each is in one of the three. */
 export interface RowsRestored {
@@ -53,7 +54,7 @@ export async function restoreRows(
   rows: readonly RowToRestore[],
   options: RestoreOptions,
 ): Promise<RowsRestored> {
-  const { expired, writes } = rowWrites(rows, Date.now());
+  const { expired, writes } = rowWrites(await lessSurvivors(dispatcher, rows, options), Date.now());
   const refused = await writeInRounds(dispatcher, writes, options);
   const rowsRefused = refused.reduce((sum, refusal) => sum + refusal.rows, 0);
   return { written: rows.length - expired - rowsRefused, expired, refused };
@@ -269,8 +270,8 @@ function missingOf(writes: readonly RowWrite[], there: kv.GetResponse__Output): 
       left.splice(at, 1);
       return [];
     }
-    // Only this restore writes there, and it writes a count at once.
-    return there.found ? [] : write;
+    // A restore writes a count at once. So a counter shows that write, unless others add to it.
+    return there.found && once?.isInUse !== true ? [] : write;
   });
 }
 

@@ -572,4 +572,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "add-revives-an-expired-counter": { file: "test/unit/replication/writes/ordered-adds.test.ts" },
   "earlier-end-unread": { file: "test/unit/replication/writes/ordered-adds.test.ts" },
   "batch-gives-up-at-a-leaving-region": { file: "test/unit/client/routing/failover.test.ts" },
+  "restore-counts-on-top": { file: "test/integration/backup-client.test.ts" },
 };

@@ -651,4 +651,16 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "restore-counts-on-top",
+    rule: "23",
+    why: "a counter is zero once its clear is acknowledged",
+    edits: [
+      {
+        file: "src/client/admin/surviving-counts.ts",
+        find: "if (found) adjusted",
+        replace: "if (found && rows.length < 0) adjusted",
+      },
+    ],
+  },
 ];

@@ -105,6 +105,8 @@ export class FakeNode {
   answersRetries = true;
   /** It is overloaded for single reads. */
   refusesGets = false;
+  /** It refuses the level ALL, like a node that misses a replica. */
+  lacksAll = false;
   /** Like a node of another version. */
   refusesPipelines = false;
   /** An `untold` node knows the first level of features, and does not say so. */
@@ -251,6 +253,8 @@ export class FakeNode {
       this.received.push(receivedOf(method, request));
       if (request.options?.isRetry === true && !this.answersRetries) return;
       if (method === "get" && this.refusesGets) return done(refusal("RESOURCE_EXHAUSTED", "OVERLOADED"));
+      if (this.lacksAll && request.options?.consistency?.level === "CONSISTENCY_LEVEL_ALL")
+        return done(refusal("UNAVAILABLE", "QUORUM_UNAVAILABLE"));
       const { behaviour } = this;
       if (typeof request.options?.order === "number" && behaviour.does === "answer") {
         const field = this.version === "first release" ? "address" : "options.order";

@@ -9,13 +9,6 @@ export interface KeyState {
   before: bigint;
 }
 
-/** @throws RangeError for a type that only a newer version knows */
-export function addressOf({ bucket, key, type }: PartitionRow): AddressedKey {
-  if (typeof type !== "string" || type === "DATA_TYPE_UNSPECIFIED")
-    throw new RangeError("a row has a type that only a newer version knows");
-  return { type, bucket, key };
-}
-
 /** All rows of a key have it, and no other key. */
 export function keyIdOf({ bucket, key, type }: Pick<PartitionRow, keyof AddressedKey>): Buffer {
   return createHash("sha256").update(`${type} ${bucket} `).update(key).digest();

@@ -20,7 +20,7 @@ import type {
   RowRefusal,
   RowToRestore,
 } from "../../../client/backup.js";
-import { decodeRows, foreseenRefusal, splitFrame } from "../../../client/backup.js";
+import { addressOfRow, decodeRows, foreseenRefusal, splitFrame } from "../../../client/backup.js";
 import { SUBSCRIPTION_BUCKET } from "../../../codec/index.js";
 import { failed } from "../../failure.js";
 import { BackupSeal } from "../format/backup-seal.js";
@@ -38,7 +38,7 @@ import {
   plansOf,
   refuseDamage,
 } from "./chain-rows.js";
-import { addressOf, contentOf, type KeyState, keyIdOf } from "./key-states.js";
+import { contentOf, type KeyState, keyIdOf } from "./key-states.js";
 import { refuseInterrupted } from "./restore-backup.js";
 import { lockRestore, type ProgressFile } from "./restore-lock.js";
 import { passOf } from "./row-identities.js";
@@ -277,7 +277,7 @@ class InPlace {
           state.before += found?.content ?? 0n;
           keys.set(name, state);
           const error = found && foreseenRefusal(row, pass.nowMs);
-          if (error !== undefined) refusals.set(name, { ...addressOf(row), rows: 1, error });
+          if (error !== undefined) refusals.set(name, { ...addressOfRow(row), rows: 1, error });
         }
       }
     } catch (thrown) {
@@ -366,7 +366,7 @@ class InPlace {
       const name = this.#contentIn(pass, row)?.name;
       if (name === undefined || name === lastNew || old.has(name)) return;
       lastNew = name;
-      found.push(addressOf(row));
+      found.push(addressOfRow(row));
     };
     await this.#readNow(partition, () => {}, take, deleteFound);
     return deleted;
@@ -384,10 +384,11 @@ class InPlace {
       for (const [at, row] of rows.entries()) {
         const name = keyIdOf(row).toString("latin1");
         if (selection.take(row) === undefined || !keys.has(name)) continue;
-        wanted.push({ row, name: `${this.#id} ${place} ${at}` });
-        if (!inTheWay.delete(name) || row.type === "DATA_TYPE_REGISTER") continue;
-        replaced.push(addressOf(row));
-        emptied.add(name);
+        if (inTheWay.delete(name) && row.type !== "DATA_TYPE_REGISTER") {
+          replaced.push(addressOfRow(row));
+          emptied.add(name);
+        }
+        wanted.push({ row, name: `${this.#id} ${place} ${at}`, isCleared: emptied.has(name) });
       }
       if (wanted.length === 0) continue;
       const [first] = replaced;

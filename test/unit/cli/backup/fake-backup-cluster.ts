@@ -1,8 +1,8 @@
 /** A cluster in memory, as backups see one: rows by partition, with all that was written since the beginning. */
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
-import { addressOf } from "../../../../src/cli/backup/restoring/key-states.js";
 import {
   type AddressedKey,
+  addressOfRow,
   type BackupClient,
   countRows,
   type PartitionRow,
@@ -134,13 +134,13 @@ export class FakeBackupCluster implements Client {
   ): Promise<RowsRestored> {
     this.before("restore");
     signal.throwIfAborted();
-    for (const { row } of rows) await this.requireRoom(addressOf(row));
+    for (const { row } of rows) await this.requireRoom(addressOfRow(row));
     const refused: RowRefusal[] = [];
     for (const { name, row } of rows) {
       if (this.#names.has(name) && !isRepeated) throw new Error(`${name} was restored twice`);
       this.#names.add(name);
       if (this.refuses(row))
-        refused.push({ ...addressOf(row), rows: 1, error: AtollError.invalid("value", "no") });
+        refused.push({ ...addressOfRow(row), rows: 1, error: AtollError.invalid("value", "no") });
       else this.write(row);
     }
     return { written: rows.length - refused.length, expired: 0, refused };

@@ -6,7 +6,7 @@ import * as batch from "../../../../src/client/calls/batch.js";
 import { openCluster } from "../../../../src/client/connect.js";
 import { AtollError, type ErrorReason } from "../../../../src/client/index.js";
 import type { kv } from "../../../../src/wire/index.js";
-import { decoded, type GivenRow, register } from "../../cli/backup/fake-backup-cluster.js";
+import { counter, decoded, type GivenRow, register } from "../../cli/backup/fake-backup-cluster.js";
 import { FakeCluster } from "../fake-cluster.js";
 import { onVirtualTime } from "../virtual-time.js";
 
@@ -58,6 +58,26 @@ test("a right that is lacking ends the restore, and does not count as a refusal 
   onTestFinished(() => client.close());
   const rows = [{ row: decoded(register("u1", "Ada")), name: "0" }];
   await expect(client.restore(rows, { ...PATIENCE, isRepeated: false })).rejects.toThrow("no right");
+});
+
+test("a counter that was cleared is read twice before it gets its count, at a lower level if all replicas cannot answer", async () => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  const client = await connectBackup({ endpoints: cluster.nodes.map(({ address }) => address) });
+  onTestFinished(() => client.close());
+  const levelsOfReads = async (isCleared: boolean): Promise<unknown[]> => {
+    cluster.forgetReceived();
+    const rows = [{ row: decoded(counter("c", 7)), name: "0", isCleared }];
+    await client.restore(rows, { ...PATIENCE, isRepeated: false });
+    return cluster
+      .node("eu-1")
+      .requests("get")
+      .map(({ consistency }) => consistency?.level);
+  };
+  expect(await levelsOfReads(false)).toEqual([]);
+  expect(await levelsOfReads(true)).toEqual(["CONSISTENCY_LEVEL_ALL", "CONSISTENCY_LEVEL_ALL"]);
+  cluster.node("eu-1").lacksAll = true;
+  const lower = (await levelsOfReads(true)).filter((level) => level !== "CONSISTENCY_LEVEL_ALL");
+  expect(lower).toEqual(["CONSISTENCY_LEVEL_EACH_QUORUM", "CONSISTENCY_LEVEL_EACH_QUORUM"]);
 });
 
 /** Takes some writes a second, and refuses the others. */

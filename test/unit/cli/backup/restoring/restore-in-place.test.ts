@@ -2,7 +2,7 @@
 import { hostname } from "node:os";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { BackupSeal } from "../../../../../src/cli/backup/format/backup-seal.js";
 import { type OpenBackup, openBackup } from "../../../../../src/cli/backup/format/manifest.js";
 import {
@@ -91,6 +91,14 @@ async function withMistake(): Promise<{
   );
   return { cluster, chain: [increment, whole], before };
 }
+
+test("the rows of keys that were emptied say so, because a total may have survived", async () => {
+  const { chain, cluster } = await withMistake();
+  const restore = vi.spyOn(cluster, "restore");
+  await inPlace(cluster, chain);
+  const cleared = restore.mock.calls.flatMap(([rows]) => rows.filter(({ isCleared }) => isCleared));
+  expect(cleared.map(({ row }) => row.key.toString()).sort()).toEqual(["c7", "s", "s", "s"]);
+});
 
 test.each([
   [100_000, 200_000],
