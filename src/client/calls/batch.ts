@@ -8,6 +8,7 @@ import {
   attemptFailure,
   concernsOneNode,
   isTooMuchAtOnce,
+  mayBeKnownElsewhere,
   refutesEarlierCalls,
 } from "../errors/attempt-failure.js";
 import { withState } from "../errors/failure-messages.js";
@@ -40,13 +41,13 @@ export interface BatchMethod<Payload, Reply extends ReplyWithHeader, Result> {
 const CHUNK_ITEMS_MAX = 128;
 /** Half of the server's usual limit on a message. */
 const CHUNK_BYTES_MAX = 2 * 1024 * 1024;
-/** An item gets more rounds than this if each node so far has lacked a quorum or was out of service, and another node is left. */
+/** An item gets more rounds than this if each round so far has added to its `refusers`, and another node is left. */
 const ROUNDS_MAX = 3;
 
 /** What has come of the items so far. */
 interface Progress<Payload, Result> {
   readonly outcomes: Map<BatchItem<Payload>, Result | AtollError>;
-  /** The nodes that have refused an item because they lack replicas, or are out of service. */
+  /** The nodes that have refused an item because they lack replicas, are out of service, or may not know a new right. */
   readonly refusers: Map<BatchItem<Payload>, readonly Refuser[]>;
 }
 
@@ -212,13 +213,14 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
     const isSettled = !isInDoubt(outcomes.get(item)) && !mayOwnHaveArrived && refutesEarlierCalls(result);
     const mayBeApplied = method.isWrite && ((mayHaveArrived && !isSettled) || failure.mayHaveArrived);
     outcomes.set(item, mayBeApplied ? withState(result, true).asMaybeApplied() : result);
-    if (failure.scope === "answer" || (mayBeApplied && !isRepeatable)) return false;
-    dispatcher.refusedBy(reply.header, item.partition, terms, failure.scope);
+    if (mayBeApplied && !isRepeatable) return false;
+    if (failure.scope !== "answer") dispatcher.refusedBy(reply.header, item.partition, terms, failure.scope);
+    else if (!mayBeKnownElsewhere(result)) return false;
     if (failure.scope === "elsewhere" || reply.header === null) return true;
     const { nodeId, region } = reply.header;
     refusers.set(item, [
       ...(refusers.get(item) ?? []),
-      { nodeId, region, isAlone: failure.scope === "node" },
+      { nodeId, region, isAlone: failure.scope !== "region" },
     ]);
     return true;
   });

@@ -48,9 +48,9 @@ export function concernsOneNode({ reason }: AtollError): boolean {
   return OF_ONE_NODE.has(reason);
 }
 
-/** Whether a node that hears too few others has refused the credentials. They may be new, and known to the others. */
+/** Whether a node that hears too few others has refused the credentials, or has denied a right. These may be new, and known to the others. */
 export function mayBeKnownElsewhere({ metadata, reason }: AtollError): boolean {
-  return reason === "NOT_SIGNED_IN" && metadata.users === "unconfirmed";
+  return (reason === "NOT_SIGNED_IN" || reason === "NOT_ALLOWED") && metadata.users === "unconfirmed";
 }
 
 /** Whether this answer may come from another server that has taken over the address of a node, and does not say so. */

@@ -148,7 +148,7 @@ class OwnAttempt implements Attempt {
  * out that may know better. One that was silent, and then says that it did nothing, leaves no doubt.
  *
  * A node that is full, or holds a damaged row, ends the call only if no other attempt is out, and the call asks for no stream
- * that lasts. One that is cut off and refuses the credentials makes way for the next, but is no reason for another round.
+ * that lasts. One that is cut off and refuses the credentials or a right makes way for the next, but is no reason for another round.
  */
 export class FailoverCall<Reply> implements CallFailures, Waiting {
   refused = NOTHING;

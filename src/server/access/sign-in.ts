@@ -16,7 +16,7 @@ import { JsonWebTokens } from "./json-web-tokens.js";
 import { PasswordChecks } from "./passwords.js";
 import type { RateLimits } from "./rate-limits.js";
 import { isEqual, sha256 } from "./secret-hash.js";
-import { type Proof, USERS_UNKNOWN, UserCaller } from "./user-caller.js";
+import { type Proof, USERS_UNKNOWN, UserCaller, unconfirmed } from "./user-caller.js";
 import { type PasswordAttempt, WrongPasswords } from "./wrong-passwords.js";
 
 /** What a client shows of itself. */
@@ -215,14 +215,10 @@ export class SignIn {
     return new UserCaller(user, proof, { audit, node, meter: limits.meterOf(user.name) });
   }
 
-  /** A node that may have missed a change says so, whatever it knows of the user, and the SDK then asks another one. */
+  /** The refusal is the same whatever this node knows of the user. */
   #notInList(refusal: Failure): Failure {
-    if (!this.#parts.node.present.mayLackUsers) return refusal;
-    return failure(
-      "NOT_SIGNED_IN",
-      `${refusal.message}; this node hears too few other members to know of new users, passwords and tokens`,
-      { ...refusal.metadata, users: "unconfirmed" },
-    );
+    const { mayLackUsers } = this.#parts.node.present;
+    return mayLackUsers ? unconfirmed(refusal, "users, passwords and tokens") : refusal;
   }
 
   /** The refusal names this node, because each node has its own admin token, and a client may have asked any of them. */

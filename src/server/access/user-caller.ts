@@ -23,7 +23,7 @@ export type Proof =
   | { readonly kind: "jwt"; readonly endsAtMs: number; keyRefusal(): Failure | undefined };
 
 interface UserCallerParts {
-  readonly node: Present<"absence" | "access">;
+  readonly node: Present<"absence" | "access" | "mayLackUsers">;
   readonly audit: Pick<AuditLog, "refused">;
   readonly meter: Meter | undefined;
 }
@@ -33,7 +33,7 @@ export class UserCaller implements Caller {
   readonly meter: Meter | undefined;
   readonly #id: string;
   readonly #proof: Proof;
-  readonly #node: Present<"absence" | "access">;
+  readonly #node: Present<"absence" | "access" | "mayLackUsers">;
   readonly #audit: Pick<AuditLog, "refused">;
   /** What the rights were looked up in. */
   #list: AccessList | undefined;
@@ -70,7 +70,8 @@ export class UserCaller implements Caller {
     if (problem !== undefined) return problem;
     if (this.#rights?.allow(verb, scope) === true) return undefined;
     this.#audit.refused(this.user, verb, scope);
-    return notAllowed(this.user, verb, scope);
+    const refusal = notAllowed(this.user, verb, scope);
+    return this.#node.present.mayLackUsers ? unconfirmed(refusal, "rights") : refusal;
   }
 
   #look(list: AccessList): void {
@@ -111,6 +112,14 @@ function notAllowed(user: string, verb: Verb, { bucket, prefix }: Scope): Failur
     `user ${user} lacks the right to ${needed}${isWhole ? "" : " at this key"}; nothing was done: an administrator can grant it with "atoll admin user grant ${user} ${verb}${where}${part}"`,
     { user, verb, bucket },
   );
+}
+
+/** A node that may have missed a change says so with its refusal, and the SDK then asks another one. */
+export function unconfirmed({ message, metadata, reason }: Failure, news: string): Failure {
+  return failure(reason, `${message}; this node hears too few other members to know of new ${news}`, {
+    ...metadata,
+    users: "unconfirmed",
+  });
 }
 
 export const USERS_UNKNOWN = failure(

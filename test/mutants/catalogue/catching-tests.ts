@@ -573,4 +573,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "earlier-end-unread": { file: "test/unit/replication/writes/ordered-adds.test.ts" },
   "batch-gives-up-at-a-leaving-region": { file: "test/unit/client/routing/failover.test.ts" },
   "restore-counts-on-top": { file: "test/integration/backup-client.test.ts" },
+  "cut-off-node-denies-for-good": { file: "test/unit/server/access/sign-in.test.ts" },
 };

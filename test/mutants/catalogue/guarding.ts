@@ -663,4 +663,16 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "cut-off-node-denies-for-good",
+    rule: "12",
+    why: "only credentials can be new to a node that is cut off",
+    edits: [
+      {
+        file: "src/server/access/user-caller.ts",
+        find: "this.#node.present.mayLackUsers ?",
+        replace: "this.#node.present.mayLackUsers && verb.length < 0 ?",
+      },
+    ],
+  },
 ];

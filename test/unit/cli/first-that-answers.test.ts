@@ -40,6 +40,17 @@ it("passes over a node that is cut off and may not know the credentials yet, and
   await expect(firstThatAnswers(["away", "cut off"], ask)).rejects.toBe(refusal);
 });
 
+it("takes a node that is cut off and denies the right only if no other one answers", async () => {
+  const metadata = { users: "unconfirmed" };
+  const ask = async (endpoint: string): Promise<{ state: NodeState }> => {
+    if (endpoint === "well") return { state: "ready" };
+    if (endpoint === "away") throw new AtollError({ code: "UNAVAILABLE", reason: undefined, message: "" });
+    throw new AtollError({ code: "PERMISSION_DENIED", reason: "NOT_ALLOWED", message: "", metadata });
+  };
+  expect(await firstThatAnswers(["cut off", "well"], ask)).toBe("well");
+  expect(await firstThatAnswers(["away", "cut off"], ask)).toBe("cut off");
+});
+
 /** The result has the chosen endpoint, and then those that were asked. */
 async function chooseByState(...endpoints: readonly string[]): Promise<readonly string[]> {
   const asked: string[] = [];

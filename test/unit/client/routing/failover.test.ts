@@ -618,6 +618,19 @@ describe("a node that is cut off, and does not know the credentials,", () => {
     expect(cluster.receivers("put")).toHaveLength(2);
   });
 
+  it("makes way if it denies a right, also for the keys of a batch", async () => {
+    const cluster = await FakeCluster.start({ eu: 3 });
+    const bucket = (await cluster.connect()).register("b");
+    const [key, node] = [cluster.keyAt("eu-1", "b"), cluster.node("eu-1")];
+    const denied = { code: 7, reason: "ERROR_REASON_NOT_ALLOWED" } as const;
+    node.itemErrors.set(key, denied);
+    expect(await bucket.getMany([key])).toMatchObject([{ error: { reason: "NOT_ALLOWED" } }]);
+    node.itemErrors.set(key, { ...denied, metadata: CUT_OFF.metadata });
+    expect(await bucket.putMany([{ key, value: 1 }])).toMatchObject([{ ok: true }]);
+    node.behaviour = { ...CUT_OFF, code: "PERMISSION_DENIED", reason: "NOT_ALLOWED" };
+    expect(await bucket.get(key)).toMatchObject({ value: 1 });
+  });
+
   it("leaves the last word to the first node that is not cut off", async () => {
     const cluster = await FakeCluster.start({ eu: 3 });
     const bucket = (await cluster.connect()).register("b");

@@ -200,7 +200,7 @@ describe("a server where everybody has to sign in", () => {
     expect(await codeOf(administrator().users())).toBe("done");
   });
 
-  it("says with a refusal that it may lack users, whether or not the user exists", async () => {
+  it("says with a refusal that it may lack users or rights, whether or not the user exists", async () => {
     await administrator().addUser("ida", "correct horse");
     const { token } = await administrator().createToken("ida");
     const node = fixture.nodes.built[0];
@@ -214,13 +214,19 @@ describe("a server where everybody has to sign in", () => {
         ),
       );
     const unknown = { token: token.replace(".", "0.") };
+    const markOfDenial = () =>
+      accessOf({ token })
+        .addUser("joe", undefined)
+        .catch((error: AtollError) => [error.reason, error.metadata.users]);
     expect(await marks(unknown)).toEqual([undefined]);
+    expect(await markOfDenial()).toEqual(["NOT_ALLOWED", undefined]);
     node.mayLackUsers = true;
     onTestFinished(() => {
       node.mayLackUsers = false;
     });
     const passwords = ["ida", "no-ida"].map((user) => ({ user, password: "wrong" }));
     expect(await marks(unknown, { token: `${token}0` }, ...passwords)).toEqual(Array(4).fill("unconfirmed"));
+    expect(await markOfDenial()).toEqual(["NOT_ALLOWED", "unconfirmed"]);
     // No other member knows better of a token that has ended, or of the token in this node's file.
     expect(await marks({ token: "atoll_1-a.b" }, { token: `${ADMIN_TOKEN}0` })).toEqual([
       undefined,

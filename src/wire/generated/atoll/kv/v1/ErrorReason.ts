@@ -99,7 +99,8 @@ export const ErrorReason = {
    */
   ERROR_REASON_NOT_SIGNED_IN: 'ERROR_REASON_NOT_SIGNED_IN',
   /**
-   * PERMISSION_DENIED: the user lacks the right that the message names. Nothing was done.
+   * PERMISSION_DENIED: the user lacks the right that the message names. Nothing was done. The metadata has `users: unconfirmed`
+   * if the node hears too few others to know of new rights: another node may allow the call.
    */
   ERROR_REASON_NOT_ALLOWED: 'ERROR_REASON_NOT_ALLOWED',
   /**
@@ -235,7 +236,8 @@ export type ErrorReason =
   | 'ERROR_REASON_NOT_SIGNED_IN'
   | 22
   /**
-   * PERMISSION_DENIED: the user lacks the right that the message names. Nothing was done.
+   * PERMISSION_DENIED: the user lacks the right that the message names. Nothing was done. The metadata has `users: unconfirmed`
+   * if the node hears too few others to know of new rights: another node may allow the call.
    */
   | 'ERROR_REASON_NOT_ALLOWED'
   | 23
