@@ -27,6 +27,8 @@ import type { Failure, Outcome, PageRow } from "../operations/operation.js";
 
 /** Partitions that are read at the same time. */
 const WIDTH = 32;
+/** The same for the keys of their next rows, which take no memory to speak of. At a level that spans regions, each wave takes a round trip between them. */
+const NAMING_WIDTH = 128;
 /**
  * The lowest page size for one partition if rows are small. The next page is read when fewer rows than this are in
  * memory.
@@ -276,9 +278,10 @@ export class Scan {
     const before = { bytes: this.#bytes, rows: this.#rows };
     // The rows have become much larger than those before. The other partitions wait for a round that goes by the new size.
     const isOverrun = (): boolean => this.#bytes - before.bytes > 2 * READ_BYTES;
+    const width = rows === 0 ? NAMING_WIDTH : WIDTH;
     const pump = (): void => {
       if (isOverrun()) begun = sources.length;
-      while (failure === undefined && under < WIDTH) {
+      while (failure === undefined && under < width) {
         const source = sources[begun];
         if (source?.left === undefined) break;
         begun++;

@@ -218,13 +218,15 @@ describe("a scan", () => {
     const source = new Partitions(partitions);
     let under = 0;
     let most = 0;
+    let mostNamed = 0;
     const waiting: (() => void)[] = [];
     const scan = new Scan(
       partitions.map((_, partition) => partition),
       bucket(false),
       (partition, range, limit, done) => {
         under++;
-        most = Math.max(most, under);
+        if (limit === 0) mostNamed = Math.max(mostNamed, under);
+        else most = Math.max(most, under);
         waiting.push(() => {
           under--;
           done(source.read(partition, range, limit));
@@ -236,7 +238,7 @@ describe("a scan", () => {
       count = "kind" in result ? 0 : result.rows.length;
     });
     while (waiting.length > 0) waiting.shift()?.();
-    expect([count, most]).toEqual([100, 32]);
+    expect([count, most, mostNamed]).toEqual([100, 32, 128]);
     expect(source.largestPage).toBeLessThanOrEqual(8);
     // Who reads on gets longer pages, up to a bound.
     const drained = { isEnd: false };
@@ -372,7 +374,7 @@ it("fills each page up to its limit, and reads small rows many at a time", () =>
 
 describe("a scan of many partitions that answer later", () => {
   function begun() {
-    const keys = numbered(100);
+    const keys = numbered(200);
     const partitions = new Partitions(keys.map((key) => [key]));
     const waiting: ((instead?: Outcome) => void)[] = [];
     const pages: unknown[] = [];
@@ -391,7 +393,7 @@ describe("a scan of many partitions that answer later", () => {
   it("asks no further one after a failure, and reports that once the others have answered", () => {
     const { pages, waiting } = begun();
     const asked = waiting.length;
-    expect(asked).toBeLessThan(100);
+    expect(asked).toBeLessThan(200);
     const failed = failure("QUORUM_TIMEOUT", "late");
     for (const [at, answer] of waiting.entries()) answer(at === 0 ? failed : undefined);
     expect([pages, waiting.length]).toEqual([[failed], asked]);
