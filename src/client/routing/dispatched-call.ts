@@ -51,6 +51,8 @@ export interface DispatchEvents {
   ): void;
   /** See `FailoverRequest.onLacking`. */
   lacking(node: NodeHandle, partition: number, terms: CallTerms): boolean;
+  /** See `FailoverRequest`. */
+  mayHaveQuorumElsewhere(node: NodeHandle, partition: number, terms: CallTerms): boolean;
   /** See `FailoverRequest.onMayHaveMoved`. */
   mayHaveMoved(node: NodeHandle): void;
   roundFailed(): void;
@@ -131,6 +133,10 @@ export class DispatchedCall<Reply extends ReplyWithHeader> implements FailoverRe
 
   onLacking(node: NodeHandle): boolean {
     return this.#events.lacking(node, this.#dispatch.partition, this.#dispatch.terms);
+  }
+
+  mayHaveQuorumElsewhere(node: NodeHandle): boolean {
+    return this.#events.mayHaveQuorumElsewhere(node, this.#dispatch.partition, this.#dispatch.terms);
   }
 
   onSilent(): void {

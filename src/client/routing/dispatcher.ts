@@ -66,6 +66,7 @@ export class Dispatcher {
       this.#view.noticed(header, node);
     },
     lacking: (node, partition, terms) => this.#lacking(node, partition, terms),
+    mayHaveQuorumElsewhere: (node, partition, terms) => this.#mayHaveQuorumElsewhere(node, partition, terms),
     mayHaveMoved: (node) => this.#view.search(node),
     roundFailed: () => this.#view.refresh(),
     ended: () => this.#callEnded(),
@@ -296,6 +297,17 @@ export class Dispatcher {
     const isRegion = others.every(({ isAvoided }) => isAvoided) || others.some(hasSaidSo);
     if (isRegion) this.#outages.failed(outageKey(region, partition, level), nowMs);
     return isRegion;
+  }
+
+  #mayHaveQuorumElsewhere(lacking: Place, partition: number, { level }: CallTerms): boolean {
+    if (this.#defaults.regionOnly) return false;
+    const { away, home } = this.#view.routeTo(partition);
+    return [home, ...away].some(
+      ({ region, replicas }) =>
+        region !== lacking.region &&
+        replicas.some(({ isAvoided }) => !isAvoided) &&
+        !this.#outages.isRecent(outageKey(region, partition, level), performance.now()),
+    );
   }
 
   /** The node, and its region, have the replicas again, if they lacked them. */

@@ -74,6 +74,8 @@ export interface FailoverRequest<Reply> {
    * @returns whether its region does, too: then its other nodes are not asked
    */
   onLacking?(node: NodeHandle): boolean;
+  /** Whether a region other than that of this node is not known to lack replicas for this request. */
+  mayHaveQuorumElsewhere?(node: NodeHandle): boolean;
   /** A node is silent, and is avoided from now on. Another attempt need not follow. */
   onSilent?(): void;
   /** What has refused the call at the address of this node may be another server. */
@@ -369,10 +371,20 @@ export class FailoverCall<Reply> implements CallFailures, Waiting {
     if (scope === "region" && this.#request.onLacking?.(node) !== false)
       this.refused = [...this.refused, node.region];
     // An attempt that was never sent, was not let in, or went to another cluster, put no load on this one: the next attempt is free.
-    const isFree = isStray || mayBeKnownElsewhere(error) || (error.reason === undefined && !mayHaveArrived);
+    const wasNoLoad =
+      isStray || mayBeKnownElsewhere(error) || (error.reason === undefined && !mayHaveArrived);
+    const isFree = wasNoLoad || (scope === "region" && this.#hasWayOut(node));
     const isUndecided = failure.reason === "MAYBE_APPLIED";
     if (!isUndecided && (isFree || this.#paysForRetry(scope !== "answer" && !mayHaveArrived))) this.#launch();
     else if (this.#out.length === 0) this.#fail(isUndecided ? failure : budgetSpent(failure));
+  }
+
+  /**
+   * Nodes notice a silent fault after seconds, and then refuse all calls that have waited. No budget covers so many at once, so their way
+   * to another region is free. That ends once the other regions have refused, too.
+   */
+  #hasWayOut(lacking: NodeHandle): boolean {
+    return this.#rounds === 1 && this.#request.mayHaveQuorumElsewhere?.(lacking) === true;
   }
 
   #paysForRetry(isRefusal: boolean): boolean {

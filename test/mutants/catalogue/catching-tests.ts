@@ -574,4 +574,6 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "batch-gives-up-at-a-leaving-region": { file: "test/unit/client/routing/failover.test.ts" },
   "restore-counts-on-top": { file: "test/integration/backup-client.test.ts" },
   "cut-off-node-denies-for-good": { file: "test/unit/server/access/sign-in.test.ts" },
+  "way-out-needs-the-budget": { file: "test/unit/client/routing/failover.test.ts" },
+  "way-out-never-ends": { file: "test/unit/client/routing/failover.test.ts" },
 };

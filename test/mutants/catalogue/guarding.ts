@@ -675,4 +675,28 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "way-out-needs-the-budget",
+    rule: "12",
+    why: "the budget covers the calls that wait when a region loses its quorum",
+    edits: [
+      {
+        file: "src/client/routing/failover-call.ts",
+        find: "return this.#rounds === 1 && this.#request.mayHave",
+        replace: "return this.#rounds === 0 && this.#request.mayHave",
+      },
+    ],
+  },
+  {
+    name: "way-out-never-ends",
+    rule: "12",
+    why: "another region may always have a quorum",
+    edits: [
+      {
+        file: "src/client/routing/dispatcher.ts",
+        find: "!this.#outages.isRecent(outageKey(region, partition, level), performance.now()),",
+        replace: "level !== undefined,",
+      },
+    ],
+  },
 ];

@@ -183,12 +183,30 @@ describe("without the caller noticing, a call goes", () => {
       home.itemErrors.set("k", { code: 14, reason: "ERROR_REASON_QUORUM_UNAVAILABLE" });
       away.itemErrors.set("k", { code: number, reason: `ERROR_REASON_${reason}` });
       expect(await bucket.putMany([{ key: "k", value: 1 }])).toMatchObject([{ error: { reason } }]);
-      home.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "QUORUM_UNAVAILABLE" };
+      home.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "NOT_READY" };
       away.behaviour = { does: "refuse", code, reason };
       await expect(bucket.put("k", 1)).rejects.toMatchObject({ reason });
       expect(refund.mock.calls.flat().filter((retries) => retries > 0)).toEqual(isRefunded ? [1, 1] : []);
     },
   );
+
+  it("to another region although the retry budget is spent, until that region has refused, too", async () => {
+    await onVirtualTime(async () => {
+      const cluster = await FakeCluster.start({ eu: 3, us: 1 });
+      const bucket = (await cluster.connect()).register("b");
+      const withdrawals = vi.spyOn(RetryBudget.prototype, "withdraw").mockReturnValue(false);
+      onTestFinished(() => withdrawals.mockRestore());
+      const lack = { does: "refuse", code: "UNAVAILABLE", reason: "QUORUM_UNAVAILABLE" } as const;
+      for (const node of cluster.inRegion("eu")) node.behaviour = lack;
+      await bucket.put("k", 1);
+
+      cluster.node("us-1").behaviour = lack;
+      await failureOf(bucket.get("k"));
+      cluster.forgetReceived();
+      expect((await failureOf(bucket.get("k"))).message).toContain("retry budget is spent");
+      expect(cluster.receivers("get")).toHaveLength(1);
+    });
+  });
 
   it("in a batch past every region that lacks a quorum, although its rounds outlast what is remembered of that", async () => {
     const cluster = await FakeCluster.start({ eu: 3, us: 3, ap: 1 });
