@@ -75,7 +75,7 @@ export {
 export { ThoroughLooks } from "./operations/thorough-looks.js";
 export { type Wait, Waits } from "./operations/waits.js";
 export { bytesOfWrite, heldBytesOfWrite } from "./operations/write-size.js";
-export { Scan, type ScanPage } from "./reads/scan.js";
+export { type ReadPage, Scan, type ScanPage } from "./reads/scan.js";
 export { DamageVotes } from "./repair/damage-vote.js";
 export { RowLog } from "./repair/row-log.js";
 export { RowRepair } from "./repair/row-repair.js";

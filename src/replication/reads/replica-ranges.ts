@@ -14,19 +14,22 @@ const WAITING_MAX = 4_096;
 
 export class ReplicaRanges {
   readonly #places: Semaphore;
+  /** A scan asks many partitions at once for their next keys. These questions wait apart, so that a page of a set or a clear does not wait for all of them. */
+  readonly #namingPlaces: Semaphore;
 
   constructor(timers: Timers) {
     this.#places = new Semaphore(PLACES, (task) => timers.endOfTurn(task));
+    this.#namingPlaces = new Semaphore(PLACES, (task) => timers.endOfTurn(task));
   }
 
   get fill(): Fill {
-    return { size: this.#places.waiting, max: WAITING_MAX };
+    return { size: this.#places.waiting + this.#namingPlaces.waiting, max: WAITING_MAX };
   }
 
   read(replica: PartitionReplica, question: RangeQuestion, done: (body: RangeBody) => void): void {
     // The requester then asks another replica, as it does when a replica is in doubt.
-    if (this.#places.waiting >= WAITING_MAX) return done({ kind: "refused", reason: "in-doubt" });
-    this.#places.run((leave) =>
+    if (this.fill.size >= WAITING_MAX) return done({ kind: "refused", reason: "in-doubt" });
+    (question.limit === 0 ? this.#namingPlaces : this.#places).run((leave) =>
       readRange(replica, question, (body) => {
         leave();
         done(body);

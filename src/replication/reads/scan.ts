@@ -27,8 +27,11 @@ import type { Failure, Outcome, PageRow } from "../operations/operation.js";
 
 /** Partitions that are read at the same time. */
 const WIDTH = 32;
-/** The same for the keys of their next rows, which take no memory to speak of. At a level that spans regions, each wave takes a round trip between them. */
-const NAMING_WIDTH = 128;
+/**
+ * The same for the keys of their next rows, if each wave takes a round trip between regions. Keys take no memory to speak of, but within a
+ * region such waves would only keep gets waiting.
+ */
+const FAR_NAMING_WIDTH = 128;
 /**
  * The lowest page size for one partition if rows are small. The next page is read when fewer rows than this are in
  * memory.
@@ -58,7 +61,7 @@ const SMALL_ROW_BYTES = 64 * 1024;
 const ROW_OVERHEAD_BYTES = 256;
 
 /** Reads a page of one partition. With a limit of 0, it returns only the key of the next row, as `upTo`. */
-type ReadPage = (
+export type ReadPage = (
   partition: number,
   range: RowKeyRange,
   limit: number,
@@ -94,6 +97,7 @@ export class Scan {
   readonly #range: RowKeyRange;
   readonly #hasElements: boolean;
   readonly #read: ReadPage;
+  readonly #isFar: boolean;
   /** The size of the rows so far, or since they became much larger. Their mean size decides how many are requested. */
   #bytes = ROW_BYTES_START;
   #rows = 1;
@@ -104,7 +108,8 @@ export class Scan {
   #ready: PageRow[] = [];
   #heldBytes = 0;
 
-  constructor(partitions: readonly number[], range: RowKeyRange, read: ReadPage) {
+  /** @param isFar whether reads wait for other regions */
+  constructor(partitions: readonly number[], range: RowKeyRange, read: ReadPage, isFar = false) {
     const isNamed = partitions.length === 1;
     this.#sources = partitions.map((partition) => ({
       partition,
@@ -118,6 +123,7 @@ export class Scan {
     const type = rowKeyType(range.from);
     this.#hasElements = type === DataType.set || type === DataType.map;
     this.#read = read;
+    this.#isFar = isFar;
   }
 
   /**
@@ -278,7 +284,7 @@ export class Scan {
     const before = { bytes: this.#bytes, rows: this.#rows };
     // The rows have become much larger than those before. The other partitions wait for a round that goes by the new size.
     const isOverrun = (): boolean => this.#bytes - before.bytes > 2 * READ_BYTES;
-    const width = rows === 0 ? NAMING_WIDTH : WIDTH;
+    const width = rows === 0 && this.#isFar ? FAR_NAMING_WIDTH : WIDTH;
     const pump = (): void => {
       if (isOverrun()) begun = sources.length;
       while (failure === undefined && under < width) {

@@ -10,7 +10,7 @@ import {
 } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
 import type { NodeApi } from "../../node/index.js";
-import { type Failure, failure, Scan, type ScanPage } from "../../replication/index.js";
+import { type Failure, failure, type ReadPage, Scan, type ScanPage } from "../../replication/index.js";
 import type { kv } from "../../wire/index.js";
 import type { Limits } from "../limits.js";
 import { bucketProblem, TYPES } from "./address-decoding.js";
@@ -32,8 +32,10 @@ const PAGE_SIZE_MAX = 1_000;
 interface ScanParts {
   readonly calls: CallsInFlight;
   readonly countItems: ItemCounter;
-  /** All scans of the server share these three. */
+  /** All scans of the server share the rest. */
   readonly turns: ScanTurns;
+  /** Scans of one partition take far less time, and have turns of their own. A subscription stands still if its consumer has to wait for one. */
+  readonly narrowTurns: ScanTurns;
   /** The scans that wait for their clients, and those that wait for a turn. */
   readonly unread: WaitingScans;
   readonly queued: WaitingScans;
@@ -55,18 +57,29 @@ export async function scan(
   if (isFailure(range)) return range;
   const partitions = choosePartitions(request, node.layout.partitionCount);
   if (isFailure(partitions)) return partitions;
-  const merged = new Scan(partitions, range, (partition, left, limit, done) => {
+  const read: ReadPage = (partition, left, limit, done) => {
     // A page may take many reads, where most rows are deleted.
     if (stream.cancelled) return done(GONE);
     // Of a row that is only named, a node of an earlier version would send the value.
     const isKeysOnly = request.isKeysOnly || limit === 0;
     run(node, { kind: "range", partition, range: left, limit, isKeysOnly }, call, done);
-  });
+  };
+  const merged = new Scan(partitions, range, read, spansRegions(call, node.layout));
+  const turns = partitions.length === 1 ? parts.narrowTurns : parts.turns;
   try {
-    return await sendPages(merged, headers, stream, call, parts);
+    return await sendPages(merged, headers, stream, call, { ...parts, turns });
   } finally {
     parts.unread.remove(merged);
   }
+}
+
+const LEVELS_OVER_REGIONS: ReadonlySet<string> = new Set(["QUORUM", "EACH_QUORUM", "ALL"]);
+
+function spansRegions({ options: { consistency } }: Call, { members }: NodeApi["layout"]): boolean {
+  if (consistency === undefined || !("level" in consistency)) return false;
+  return (
+    LEVELS_OVER_REGIONS.has(consistency.level) && members.some(({ region }) => region !== members[0]?.region)
+  );
 }
 
 async function sendPages(

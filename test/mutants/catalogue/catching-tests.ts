@@ -576,4 +576,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "cut-off-node-denies-for-good": { file: "test/unit/server/access/sign-in.test.ts" },
   "way-out-needs-the-budget": { file: "test/unit/client/routing/failover.test.ts" },
   "way-out-never-ends": { file: "test/unit/client/routing/failover.test.ts" },
+  "tag-waits-for-all-scans": { file: "test/unit/server/requests/scanning.test.ts" },
 };

@@ -699,4 +699,16 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "tag-waits-for-all-scans",
+    rule: "12",
+    why: "all scans of a server can wait in one line",
+    edits: [
+      {
+        file: "src/server/requests/scanning.ts",
+        find: "partitions.length === 1 ? parts.narrowTurns",
+        replace: "partitions.length === 0 ? parts.narrowTurns",
+      },
+    ],
+  },
 ];

@@ -15,3 +15,17 @@ it("refuses a range at once when as many wait as may", () => {
     ranges.read(replica, question, ({ kind }) => answers.push(kind));
   expect([answers, ranges.fill.size]).toEqual([["refused"], max]);
 });
+
+it("reads rows before the many questions for next keys that came earlier", () => {
+  const lab = new Lab({ eu: 1 });
+  const { environment, replica } = lab.node(1);
+  const ranges = new ReplicaRanges(environment.timers);
+  const answered: number[] = [];
+  for (const limit of [...Array<number>(100).fill(0), 1]) {
+    const question = { range: rowKeysBelow(registerRow("k")), limit, against: new VersionVector() };
+    ranges.read(replica, question, () => answered.push(limit));
+  }
+  lab.runFor(1_000);
+  expect(answered).toHaveLength(101);
+  expect(answered.indexOf(1)).toBeLessThan(10);
+});

@@ -211,45 +211,49 @@ describe("a scan", () => {
     expect(outcomes).toMatchObject([{ reason: "QUORUM_UNAVAILABLE" }]);
   });
 
-  it("reads few rows of each of many partitions at a time, and few partitions", () => {
-    const partitions = Array.from({ length: 256 }, (_, partition) =>
-      Array.from({ length: 500 }, (_row, index) => rowKey(`${index}-${partition}`)),
-    );
-    const source = new Partitions(partitions);
-    let under = 0;
-    let most = 0;
-    let mostNamed = 0;
-    const waiting: (() => void)[] = [];
-    const scan = new Scan(
-      partitions.map((_, partition) => partition),
-      bucket(false),
-      (partition, range, limit, done) => {
-        under++;
-        if (limit === 0) mostNamed = Math.max(mostNamed, under);
-        else most = Math.max(most, under);
-        waiting.push(() => {
-          under--;
-          done(source.read(partition, range, limit));
-        });
-      },
-    );
-    let count = 0;
-    scan.next(100, (result) => {
-      count = "kind" in result ? 0 : result.rows.length;
-    });
-    while (waiting.length > 0) waiting.shift()?.();
-    expect([count, most, mostNamed]).toEqual([100, 32, 128]);
-    expect(source.largestPage).toBeLessThanOrEqual(8);
-    // Who reads on gets longer pages, up to a bound.
-    const drained = { isEnd: false };
-    while (!drained.isEnd) {
+  it.each([false, true])(
+    "reads few rows of each of many partitions at a time, and few partitions; far: %s",
+    (isFar) => {
+      const partitions = Array.from({ length: 256 }, (_, partition) =>
+        Array.from({ length: 500 }, (_row, index) => rowKey(`${index}-${partition}`)),
+      );
+      const source = new Partitions(partitions);
+      let under = 0;
+      let most = 0;
+      let mostNamed = 0;
+      const waiting: (() => void)[] = [];
+      const scan = new Scan(
+        partitions.map((_, partition) => partition),
+        bucket(false),
+        (partition, range, limit, done) => {
+          under++;
+          if (limit === 0) mostNamed = Math.max(mostNamed, under);
+          else most = Math.max(most, under);
+          waiting.push(() => {
+            under--;
+            done(source.read(partition, range, limit));
+          });
+        },
+        isFar,
+      );
+      let count = 0;
       scan.next(100, (result) => {
-        drained.isEnd = "kind" in result || result.isEnd;
+        count = "kind" in result ? 0 : result.rows.length;
       });
       while (waiting.length > 0) waiting.shift()?.();
-    }
-    expect([most, source.largestPage]).toEqual([32, 64]);
-  });
+      expect([count, most, mostNamed]).toEqual([100, 32, isFar ? 128 : 32]);
+      expect(source.largestPage).toBeLessThanOrEqual(8);
+      // Who reads on gets longer pages, up to a bound.
+      const drained = { isEnd: false };
+      while (!drained.isEnd) {
+        scan.next(100, (result) => {
+          drained.isEnd = "kind" in result || result.isEnd;
+        });
+        while (waiting.length > 0) waiting.shift()?.();
+      }
+      expect([most, source.largestPage]).toEqual([32, 64]);
+    },
+  );
 });
 
 describe("the range of a bucket", () => {

@@ -127,4 +127,24 @@ describe("a scan", () => {
     const deadline = Date.now() + 10_000;
     for await (const _page of client.scan({ type: "DATA_TYPE_REGISTER", bucket: BUCKET }, { deadline }));
   });
+
+  it("of one partition does not wait for scans of all that have taken every turn", async () => {
+    const node = new EndlessNode(fakeLayout(), 0, () => undefined);
+    const execute = node.execute.bind(node);
+    const asked = vi.spyOn(node, "execute").mockImplementation((operation, options, done) => {
+      if (operation.kind !== "range" || !operation.range.from.includes(DELETED))
+        execute(operation, options, done);
+    });
+    const client = await serve(node);
+    const scans = Array.from({ length: 4 }, () =>
+      client.scan({ type: "DATA_TYPE_REGISTER", bucket: DELETED }).on("error", () => undefined),
+    );
+    const begun = (): number => new Set(asked.mock.calls.map(([, options]) => options)).size;
+    await vi.waitFor(() => expect(begun()).toBe(scans.length), { timeout: 10_000 });
+    const request = { type: "DATA_TYPE_REGISTER", bucket: BUCKET, prefix: Buffer.from("{u1}") } as const;
+    const pages: unknown[] = [];
+    for await (const page of client.scan(request, { deadline: Date.now() + 10_000 })) pages.push(page);
+    expect(pages).toHaveLength(1);
+    for (const scan of scans) scan.cancel();
+  });
 });
