@@ -431,6 +431,8 @@ export interface NodeApi {
   readonly hasOldUsers: boolean;
   /** Fewer than half of the other members are known to have the same `access`, so it may lack what was added lately. */
   readonly mayLackUsers: boolean;
+  /** The members that are known to have the same `access` are fewer than half, even with this one. */
+  readonly mayLackRights: boolean;
   /**
    * Calls back once the change is durable, and known to all members that can be reached. A node that has just started holds the change
    * back, and does not make it if `timeoutMs` has passed by then.

@@ -80,6 +80,10 @@ export abstract class NodeFront implements FrontApi {
     return this.started?.replicator.access.hasOldUsers ?? false;
   }
 
+  get mayLackRights(): boolean {
+    return this.started?.replicator.access.mayLackRights ?? false;
+  }
+
   get mayLackUsers(): boolean {
     return this.started?.replicator.access.mayLackUsers ?? false;
   }

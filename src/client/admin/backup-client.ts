@@ -21,6 +21,7 @@ import {
   requireRoom,
   restoreRows,
 } from "./row-writes.js";
+import { SurvivingCounts } from "./surviving-counts.js";
 
 /** One row of a partition, as the wire has it. */
 export type PartitionRow = admin.PartitionRow__Output;
@@ -38,12 +39,14 @@ export class BackupClient implements AsyncDisposable {
   readonly #view: ClusterView;
   readonly #dispatcher: Dispatcher;
   readonly #reads: PartitionReads;
+  readonly #survivors: SurvivingCounts;
 
   /** @internal Use `connectBackup`. */
   constructor(view: ClusterView, dispatcher: Dispatcher, reads: PartitionReads) {
     this.#view = view;
     this.#dispatcher = dispatcher;
     this.#reads = reads;
+    this.#survivors = new SurvivingCounts(dispatcher);
   }
 
   /** Of the cluster that it is connected to. */
@@ -95,8 +98,12 @@ export class BackupClient implements AsyncDisposable {
    * Puts rows back at LOCAL_QUORUM, each with what is left of its time.
    * @throws AtollError when the cluster cannot take them now: they can be given again, with `isRepeated`
    */
-  restore(rows: readonly RowToRestore[], options: RestoreOptions): Promise<RowsRestored> {
-    return restoreRows(this.#dispatcher, rows, options);
+  async restore(rows: readonly RowToRestore[], options: RestoreOptions): Promise<RowsRestored> {
+    const adjusted = await this.#survivors.subtractFrom(rows, options);
+    const restored = await restoreRows(this.#dispatcher, adjusted.rows, options);
+    // No key is left empty, but a counter may be too high until the restore is repeated.
+    if (adjusted.failure !== undefined) throw adjusted.failure;
+    return restored;
   }
 
   /**

@@ -17,7 +17,6 @@ import type { AddressedKey } from "../values/key.js";
 import type { ReadPatience } from "./partition-reads.js";
 import { withSilentReplicas } from "./row-replicas.js";
 import { type Once, type RowToRestore, type RowWrite, rowWrites } from "./row-requests.js";
-import { lessSurvivors } from "./surviving-counts.js";
 
 /** What came of the rows that were given. Each is in one of the three. */
 export interface RowsRestored {
@@ -54,7 +53,7 @@ export async function restoreRows(
   rows: readonly RowToRestore[],
   options: RestoreOptions,
 ): Promise<RowsRestored> {
-  const { expired, writes } = rowWrites(await lessSurvivors(dispatcher, rows, options), Date.now());
+  const { expired, writes } = rowWrites(rows, Date.now());
   const refused = await writeInRounds(dispatcher, writes, options);
   const rowsRefused = refused.reduce((sum, refusal) => sum + refusal.rows, 0);
   return { written: rows.length - expired - rowsRefused, expired, refused };

@@ -4,38 +4,78 @@
  */
 import { inParallel } from "../calls/batch.js";
 import { BucketCalls } from "../calls/bucket-calls.js";
+import { isOverLimit, LimitWaits } from "../calls/limit-waits.js";
+import { AtollError } from "../errors/atoll-error.js";
 import type { Dispatcher } from "../routing/dispatcher.js";
 import type { ReadPatience } from "./partition-reads.js";
 import { addressOfRow, type RowToRestore } from "./row-requests.js";
 
-/** The first level that can be met is used. Nodes that are away take no adds, or take them unseen. */
-const LEVELS = ["ALL", "EACH_QUORUM", "LOCAL_QUORUM"] as const;
+/** These are tried before LOCAL_QUORUM. Nodes that are away take no adds, or take them unseen. */
+const WIDE_LEVELS = ["ALL", "EACH_QUORUM"] as const;
+/** The keys are empty meanwhile. So a wide level gets only this long, and one that has failed is left out for a while. */
+const WIDE_TIMEOUT_MS = 3_000;
+const LEFT_OUT_MS = 60_000;
 /** Each read takes a round trip between regions. */
 const READS_IN_FLIGHT_MAX = 256;
 
-/** The rows in their order. Each counter of a cleared key has its count less what has survived. Never rejects: the keys are empty meanwhile. */
-export async function lessSurvivors(
-  dispatcher: Dispatcher,
-  rows: readonly RowToRestore[],
-  patience: ReadPatience,
-): Promise<readonly RowToRestore[]> {
-  const adjusted = new Map<RowToRestore, RowToRestore>();
-  const levels = new Set(LEVELS);
-  await inParallel(rows.filter(isClearedCounter), READS_IN_FLIGHT_MAX, async (given) => {
-    for (const consistency of levels) {
-      const read = () => readCounter(dispatcher, given, { ...patience, consistency });
+type Level = (typeof WIDE_LEVELS)[number] | "LOCAL_QUORUM";
+
+interface Adjusted {
+  /** In their order. Each counter of a cleared key has its count less what has survived. */
+  readonly rows: readonly RowToRestore[];
+  /** Why some counters could not be read. These have their whole count. */
+  readonly failure: AtollError | undefined;
+}
+
+export class SurvivingCounts {
+  readonly #dispatcher: Dispatcher;
+  readonly #leftOutUntilMs = new Map<Level, number>();
+
+  constructor(dispatcher: Dispatcher) {
+    this.#dispatcher = dispatcher;
+  }
+
+  /** Never rejects, because the rows have to be written in any case. */
+  async subtractFrom(rows: readonly RowToRestore[], patience: ReadPatience): Promise<Adjusted> {
+    const adjusted = new Map<RowToRestore, RowToRestore>();
+    const waits = new LimitWaits();
+    let failure: AtollError | undefined;
+    await inParallel(rows.filter(isClearedCounter), READS_IN_FLIGHT_MAX, async (given) => {
       try {
-        // The first read takes the clear to the replicas. The second one sees all that they have added without knowing it.
-        await read();
-        const { counter, found } = await read();
-        if (found) adjusted.set(given, less(given, BigInt(counter)));
-        return;
-      } catch {
-        levels.delete(consistency);
+        const survived = await this.#survived(given, patience, waits);
+        if (survived !== undefined) adjusted.set(given, less(given, survived));
+      } catch (thrown) {
+        failure ??= AtollError.from(thrown);
+      }
+    });
+    return { rows: rows.map((given) => adjusted.get(given) ?? given), failure };
+  }
+
+  /** Undefined if the counter is gone. */
+  async #survived(
+    given: RowToRestore,
+    { signal, timeoutMs }: ReadPatience,
+    waits: LimitWaits,
+  ): Promise<bigint | undefined> {
+    const readAt = async (consistency: Level, withinMs: number): Promise<bigint | undefined> => {
+      const options = { consistency, signal, timeoutMs: withinMs };
+      const read = () => waits.run(() => readCounter(this.#dispatcher, given, options), undefined, signal);
+      // The first read takes the clear to the replicas. The second one sees all that they have added without knowing it.
+      await read();
+      const { counter, found } = await read();
+      return found ? BigInt(counter) : undefined;
+    };
+    for (const level of WIDE_LEVELS) {
+      if (performance.now() < (this.#leftOutUntilMs.get(level) ?? 0)) continue;
+      try {
+        return await readAt(level, Math.min(timeoutMs, WIDE_TIMEOUT_MS));
+      } catch (thrown) {
+        if (isOverLimit(AtollError.from(thrown))) throw thrown;
+        this.#leftOutUntilMs.set(level, performance.now() + LEFT_OUT_MS);
       }
     }
-  });
-  return rows.map((given) => adjusted.get(given) ?? given);
+    return await readAt("LOCAL_QUORUM", timeoutMs);
+  }
 }
 
 function isClearedCounter({ isCleared, row }: RowToRestore): boolean {
@@ -45,7 +85,7 @@ function isClearedCounter({ isCleared, row }: RowToRestore): boolean {
 function readCounter(
   dispatcher: Dispatcher,
   { row }: RowToRestore,
-  options: ReadPatience & { readonly consistency: (typeof LEVELS)[number] },
+  options: ReadPatience & { readonly consistency: Level },
 ) {
   const address = addressOfRow(row);
   const part =

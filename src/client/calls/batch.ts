@@ -78,7 +78,13 @@ async function runRounds<Payload, Reply extends ReplyWithHeader, Result>(
   };
   const nodeOf = (item: BatchItem<Payload>): NodeHandle | undefined =>
     untriedNode(item) ?? dispatcher.firstNode(item.partition, terms);
+  /** See `FailoverCall`: the way to another region costs nothing of the retry budget. */
+  const hasWayOut = (item: BatchItem<Payload>): boolean => {
+    const last = progress.refusers.get(item)?.at(-1);
+    return last?.isAlone === false && dispatcher.mayHaveQuorumElsewhere(last, item.partition, terms);
+  };
   let pending = items;
+  let paid = 0;
   for (let round = 1; pending.length > 0; round += 1) {
     const refused: BatchItem<Payload>[] = [];
     await inLanes(
@@ -92,11 +98,13 @@ async function runRounds<Payload, Reply extends ReplyWithHeader, Result>(
       const outcome = progress.outcomes.get(item);
       return !(outcome instanceof AtollError) || refutesEarlierCalls(outcome);
     };
-    if (round > 1 && pending.every(isServed)) dispatcher.refund(terms, round - 1);
+    if (paid > 0 && pending.every(isServed)) dispatcher.refund(terms, paid);
     const hasPlaceLeft = (item: BatchItem<Payload>): boolean =>
       progress.refusers.get(item)?.length === round && untriedNode(item) !== undefined;
     pending = round < ROUNDS_MAX ? refused : refused.filter(hasPlaceLeft);
-    if (pending.length > 0 && !dispatcher.mayRetry(terms)) break;
+    if (pending.every(hasWayOut)) continue;
+    if (!dispatcher.mayRetry(terms)) break;
+    paid += 1;
   }
   return items.map((item) => progress.outcomes.get(item) ?? noResult());
 }

@@ -3,6 +3,7 @@
  * the waits: as long as one of them gets through, all go on.
  */
 import { AtollError } from "../errors/atoll-error.js";
+import { onAbort } from "../options/on-abort.js";
 
 /** A node saves up what a user may do in a second, so after a whole second the most gets through at once. */
 const WAIT_MS_MIN = 1_000;
@@ -23,11 +24,11 @@ const REAL_CLOCK: WaitClock = {
     new Promise((resolve) => {
       const finish = (): void => {
         clearTimeout(timer);
-        signal?.removeEventListener("abort", finish);
+        unheed?.();
         resolve();
       };
       const timer = setTimeout(finish, ms);
-      signal?.addEventListener("abort", finish);
+      const unheed = signal && onAbort(signal, finish);
     }),
 };
 

@@ -66,7 +66,7 @@ export class Dispatcher {
       this.#view.noticed(header, node);
     },
     lacking: (node, partition, terms) => this.#lacking(node, partition, terms),
-    mayHaveQuorumElsewhere: (node, partition, terms) => this.#mayHaveQuorumElsewhere(node, partition, terms),
+    mayHaveQuorumElsewhere: (node, partition, terms) => this.mayHaveQuorumElsewhere(node, partition, terms),
     mayHaveMoved: (node) => this.#view.search(node),
     roundFailed: () => this.#view.refresh(),
     ended: () => this.#callEnded(),
@@ -299,7 +299,8 @@ export class Dispatcher {
     return isRegion;
   }
 
-  #mayHaveQuorumElsewhere(lacking: Place, partition: number, { level }: CallTerms): boolean {
+  /** Whether a region other than that of this node is not known to lack replicas for the request. */
+  mayHaveQuorumElsewhere(lacking: Place, partition: number, { level }: CallTerms): boolean {
     if (this.#defaults.regionOnly) return false;
     const { away, home } = this.#view.routeTo(partition);
     return [home, ...away].some(

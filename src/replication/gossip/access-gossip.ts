@@ -140,6 +140,16 @@ export class AccessGossip {
     return !this.#isShared();
   }
 
+  /**
+   * Others may know rights that this node does not. Programs meet denials in ordinary work, and would wait for a region that is away. So this holds
+   * only on the smaller side of a cut, and not if the sides are equal.
+   */
+  get mayLackRights(): boolean {
+    const others = this.#witnesses();
+    const side = 1 + others.filter(({ number }) => this.#hasOurs(number)).length;
+    return side * 2 < 1 + others.length;
+  }
+
   /** Whether half of the witnesses have the same list. One alone may have been away with this node. */
   #isShared(): boolean {
     const others = this.#witnesses();

@@ -17,8 +17,9 @@ import { RangeRead, type RangeResult } from "./range-read.js";
 import type { ReplicaRanges } from "./replica-ranges.js";
 import { dotsSeen } from "./sessions.js";
 
-/** How many single rows are read at the same time. */
+/** How many single rows are read at the same time, and how many if none of them has a value. */
 const ROWS_AT_A_TIME = 64;
+const SMALL_ROWS_AT_A_TIME = 256;
 const RANGES_AT_A_TIME = 16;
 /** How many rows one page of a range has. */
 const PAGE_ROWS = 256;
@@ -29,6 +30,8 @@ export interface PulledRows {
   readonly ranges: readonly RowKeyRange[];
   /** Once more rows than this were found in the ranges, it ends, and says what is left of them. Undefined: it reads all. */
   readonly rowsMax?: number;
+  /** Whether all single rows are counters, flags or members. */
+  readonly areSmall?: boolean;
 }
 
 export interface Pulled {
@@ -60,6 +63,7 @@ export class LevelPull {
   readonly #rowKeys: Iterator<RowKey>;
   readonly #ranges: RowKeyRange[];
   readonly #rowsMax: number;
+  readonly #rowsAtATime: number;
   #rowsFound = 0;
   #rowsOpen = 0;
   #isReadingRows = false;
@@ -76,7 +80,7 @@ export class LevelPull {
     environment: Environment,
     shared: Shared,
     plan: QuorumPlan,
-    { ranges, rowKeys, rowsMax = Number.POSITIVE_INFINITY }: PulledRows,
+    { areSmall = false, ranges, rowKeys, rowsMax = Number.POSITIVE_INFINITY }: PulledRows,
     done: (result: Pulled | Failure) => void,
   ) {
     this.#environment = environment;
@@ -85,6 +89,7 @@ export class LevelPull {
     this.#rowKeys = rowKeys.values();
     this.#ranges = [...ranges];
     this.#rowsMax = rowsMax;
+    this.#rowsAtATime = areSmall ? SMALL_ROWS_AT_A_TIME : ROWS_AT_A_TIME;
     this.#done = done;
   }
 
@@ -97,7 +102,7 @@ export class LevelPull {
     if (this.#isReadingRows) return;
     this.#isReadingRows = true;
     let isEnd = false;
-    while (!isEnd && !this.#isOver && this.#rowsOpen < ROWS_AT_A_TIME) {
+    while (!isEnd && !this.#isOver && this.#rowsOpen < this.#rowsAtATime) {
       const next = this.#rowKeys.next();
       isEnd = next.done === true;
       if (next.done !== true) this.#readRow(next.value);

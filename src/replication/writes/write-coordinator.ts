@@ -303,7 +303,7 @@ export class WriteCoordinator {
     const { liveness } = this.#environment;
     const rowKeys = this.#rowsAddedTo(write);
     if (rowKeys.length === 0) return go();
-    this.#pull(write, { rowKeys: new Set(rowKeys), ranges: [] }, (result) => {
+    this.#pull(write, { rowKeys: new Set(rowKeys), ranges: [], areSmall: true }, (result) => {
       if (result.kind !== "failed") return this.#unlessOvertaken(write, go);
       if (result.reason === "ROW_DAMAGED" && this.#orderAskedFor(write) !== true)
         return this.#unlessOvertaken(write, go);

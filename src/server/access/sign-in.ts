@@ -31,7 +31,7 @@ export interface Credentials {
 interface SignInParts {
   readonly config: AuthConfig;
   readonly nodeId: string;
-  readonly node: Present<"absence" | "access" | "hasOldUsers" | "mayLackUsers">;
+  readonly node: Present<"absence" | "access" | "hasOldUsers" | "mayLackRights" | "mayLackUsers">;
   readonly audit: AuditLog;
   readonly limits: RateLimits;
 }

@@ -23,7 +23,7 @@ export type Proof =
   | { readonly kind: "jwt"; readonly endsAtMs: number; keyRefusal(): Failure | undefined };
 
 interface UserCallerParts {
-  readonly node: Present<"absence" | "access" | "mayLackUsers">;
+  readonly node: Present<"absence" | "access" | "mayLackRights">;
   readonly audit: Pick<AuditLog, "refused">;
   readonly meter: Meter | undefined;
 }
@@ -33,7 +33,7 @@ export class UserCaller implements Caller {
   readonly meter: Meter | undefined;
   readonly #id: string;
   readonly #proof: Proof;
-  readonly #node: Present<"absence" | "access" | "mayLackUsers">;
+  readonly #node: Present<"absence" | "access" | "mayLackRights">;
   readonly #audit: Pick<AuditLog, "refused">;
   /** What the rights were looked up in. */
   #list: AccessList | undefined;
@@ -71,7 +71,7 @@ export class UserCaller implements Caller {
     if (this.#rights?.allow(verb, scope) === true) return undefined;
     this.#audit.refused(this.user, verb, scope);
     const refusal = notAllowed(this.user, verb, scope);
-    return this.#node.present.mayLackUsers ? unconfirmed(refusal, "rights") : refusal;
+    return this.#node.present.mayLackRights ? unconfirmed(refusal, "rights") : refusal;
   }
 
   #look(list: AccessList): void {

@@ -577,4 +577,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "way-out-needs-the-budget": { file: "test/unit/client/routing/failover.test.ts" },
   "way-out-never-ends": { file: "test/unit/client/routing/failover.test.ts" },
   "tag-waits-for-all-scans": { file: "test/unit/server/requests/scanning.test.ts" },
+  "batch-pays-its-way-out": { file: "test/unit/client/routing/failover.test.ts" },
 };

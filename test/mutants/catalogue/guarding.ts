@@ -537,7 +537,7 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/client/calls/batch.ts",
-        find: "if (round > 1 && pending.every(isServed)) dispatcher.refund(terms, round - 1);",
+        find: "if (paid > 0 && pending.every(isServed)) dispatcher.refund(terms, paid);",
         replace: "",
       },
     ],
@@ -658,8 +658,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/client/admin/surviving-counts.ts",
-        find: "if (found) adjusted",
-        replace: "if (found && rows.length < 0) adjusted",
+        find: "if (survived !== undefined) adjusted",
+        replace: "if (survived !== undefined && rows.length < 0) adjusted",
       },
     ],
   },
@@ -670,8 +670,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/server/access/user-caller.ts",
-        find: "this.#node.present.mayLackUsers ?",
-        replace: "this.#node.present.mayLackUsers && verb.length < 0 ?",
+        find: "this.#node.present.mayLackRights ?",
+        replace: "this.#node.present.mayLackRights && verb.length < 0 ?",
       },
     ],
   },
@@ -708,6 +708,18 @@ export const GUARDING: readonly Mutant[] = [
         file: "src/server/requests/scanning.ts",
         find: "partitions.length === 1 ? parts.narrowTurns",
         replace: "partitions.length === 0 ? parts.narrowTurns",
+      },
+    ],
+  },
+  {
+    name: "batch-pays-its-way-out",
+    rule: "12",
+    why: "each further round of a batch is a retry like any other",
+    edits: [
+      {
+        file: "src/client/calls/batch.ts",
+        find: "if (pending.every(hasWayOut)) continue;",
+        replace: "if (pending.length === 0 && pending.every(hasWayOut)) continue;",
       },
     ],
   },

@@ -49,6 +49,7 @@ export class FakeNode implements NodeApi {
   readonly access = new AccessList();
   readonly hasOldUsers = false;
   mayLackUsers = false;
+  mayLackRights = false;
   /** Every operation from now on fails like this. */
   failure: Failure | undefined;
   /** Its conflict log, oldest first. */

@@ -15,7 +15,7 @@ export function openGate(operations?: number): ServerInterceptor {
   const signIn = new SignIn({
     config,
     nodeId: "eu-1",
-    node: { present: { access: undefined, hasOldUsers: false, mayLackUsers: false } },
+    node: { present: { access: undefined, hasOldUsers: false, mayLackRights: false, mayLackUsers: false } },
     audit: new AuditLog(SILENT),
     limits,
   });

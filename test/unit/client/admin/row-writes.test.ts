@@ -78,6 +78,22 @@ test("a counter that was cleared is read twice before it gets its count, at a lo
   cluster.node("eu-1").lacksAll = true;
   const lower = (await levelsOfReads(true)).filter((level) => level !== "CONSISTENCY_LEVEL_ALL");
   expect(lower).toEqual(["CONSISTENCY_LEVEL_EACH_QUORUM", "CONSISTENCY_LEVEL_EACH_QUORUM"]);
+  expect(await levelsOfReads(true)).toEqual(lower);
+});
+
+test("a counter that cannot be read for a limit is waited for, and in the end written and reported", async () => {
+  await onVirtualTime(async () => {
+    const cluster = await FakeCluster.start({ eu: 1 });
+    const client = await connectBackup({ endpoints: cluster.nodes.map(({ address }) => address) });
+    onTestFinished(() => client.close());
+    const node = cluster.node("eu-1");
+    node.refusesGets = true;
+    const rows = [{ row: decoded(counter("c", 7)), name: "0", isCleared: true }];
+    const restored = client.restore(rows, { ...PATIENCE, isRepeated: false });
+    await expect(restored).rejects.toMatchObject({ reason: "OVERLOADED" });
+    expect(node.requests("get").length).toBeGreaterThan(30);
+    expect(node.requests("batchWrite")).toHaveLength(1);
+  });
 });
 
 /** Takes some writes a second, and refuses the others. */

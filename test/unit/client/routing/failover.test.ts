@@ -180,12 +180,14 @@ describe("without the caller noticing, a call goes", () => {
       const refund = vi.spyOn(RetryBudget.prototype, "refund");
       onTestFinished(() => void vi.restoreAllMocks());
       const [home, away] = [cluster.node("eu-1"), cluster.node("us-1")];
-      home.itemErrors.set("k", { code: 14, reason: "ERROR_REASON_QUORUM_UNAVAILABLE" });
+      home.itemErrors.set("k", { code: 14, reason: "ERROR_REASON_NOT_READY" });
       away.itemErrors.set("k", { code: number, reason: `ERROR_REASON_${reason}` });
       expect(await bucket.putMany([{ key: "k", value: 1 }])).toMatchObject([{ error: { reason } }]);
+      // The first client avoids that node by now.
+      const other = (await cluster.connect()).register("b");
       home.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "NOT_READY" };
       away.behaviour = { does: "refuse", code, reason };
-      await expect(bucket.put("k", 1)).rejects.toMatchObject({ reason });
+      await expect(other.put("k", 1)).rejects.toMatchObject({ reason });
       expect(refund.mock.calls.flat().filter((retries) => retries > 0)).toEqual(isRefunded ? [1, 1] : []);
     },
   );
@@ -199,8 +201,13 @@ describe("without the caller noticing, a call goes", () => {
       const lack = { does: "refuse", code: "UNAVAILABLE", reason: "QUORUM_UNAVAILABLE" } as const;
       for (const node of cluster.inRegion("eu")) node.behaviour = lack;
       await bucket.put("k", 1);
+      for (const node of cluster.inRegion("eu")) {
+        node.behaviour = { does: "answer" };
+        node.itemErrors.set("k", { code: 14, reason: "ERROR_REASON_QUORUM_UNAVAILABLE" });
+      }
+      expect(await bucket.getMany(["k"], { consistency: "TWO" })).toMatchObject([{ ok: true }]);
 
-      cluster.node("us-1").behaviour = lack;
+      for (const node of cluster.nodes) node.behaviour = lack;
       await failureOf(bucket.get("k"));
       cluster.forgetReceived();
       expect((await failureOf(bucket.get("k"))).message).toContain("retry budget is spent");

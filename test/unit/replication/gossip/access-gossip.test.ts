@@ -324,3 +324,11 @@ it("may lack users whenever fewer than half of the others have the same", () => 
   expect(access.mayLackUsers).toBe(true);
   expect(gossipOf(1).access.mayLackUsers).toBe(false);
 });
+
+it("may lack rights only on the smaller side of a cut", () => {
+  const { access, list } = gossipOf(4);
+  expect(access.mayLackRights).toBe(true);
+  access.receive(2, telling(list, false));
+  expect([access.mayLackUsers, access.mayLackRights]).toEqual([true, false]);
+  expect(gossipOf(2).access.mayLackRights).toBe(false);
+});

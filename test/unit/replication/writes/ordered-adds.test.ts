@@ -121,6 +121,18 @@ describe("the read before an add", () => {
     expect(actors).toEqual([lab.node(1).environment.actor]);
   });
 
+  it("asks for hundreds of counters at a time", () => {
+    const lab = new Lab({ eu: 3 });
+    lab.loses = (message) => message.type === "read-request";
+    const changes = Array.from({ length: 1_000 }, (_, at) => ({
+      path: [Buffer.from(String(at))],
+      action: { kind: "increment", amount: 1 } as const,
+    }));
+    lab.begin(1, { kind: "update", address: keyOf(DataType.map), changes });
+    lab.runFor(1);
+    expect(sentBy(lab, 1, "read-request")).toHaveLength(256);
+  });
+
   it("says that nothing was done if it gets no answer", () => {
     const lab = counted();
     lab.loses = (message) => message.type === "read-request";

@@ -11,7 +11,12 @@ import { SILENT } from "../server-fixture.js";
 const KEYS = { bucket: "orders", prefix: Buffer.alloc(0) };
 
 it("have the rights of their user alone as soon as it is known, and all rights if there is none", async () => {
-  const node = { access: undefined as AccessList | undefined, hasOldUsers: false, mayLackUsers: false };
+  const node = {
+    access: undefined as AccessList | undefined,
+    hasOldUsers: false,
+    mayLackRights: false,
+    mayLackUsers: false,
+  };
   const config = { isRequired: false, adminTokenFile: undefined, jwt: undefined };
   const limits = new RateLimits({ operations: 10, bytes: undefined });
   const signIn = new SignIn({
@@ -42,7 +47,7 @@ it("have the rights of their user alone as soon as it is known, and all rights i
 });
 
 it("wait while the node has users that it has not confirmed, unless they show no certificate", () => {
-  const present = { access: undefined, hasOldUsers: true, mayLackUsers: false };
+  const present = { access: undefined, hasOldUsers: true, mayLackRights: false, mayLackUsers: false };
   const config = { isRequired: false, adminTokenFile: undefined, jwt: undefined };
   const limits = new RateLimits({ operations: undefined, bytes: undefined });
   const signIn = new SignIn({
@@ -59,7 +64,7 @@ it("wait while the node has users that it has not confirmed, unless they show no
 });
 
 it("wait on a stream that is open, too, if the next node of the server has such users", async () => {
-  const present = { access: undefined, hasOldUsers: false, mayLackUsers: false };
+  const present = { access: undefined, hasOldUsers: false, mayLackRights: false, mayLackUsers: false };
   const signIn = new SignIn({
     config: { isRequired: false, adminTokenFile: undefined, jwt: undefined },
     nodeId: "eu-1",
@@ -84,7 +89,7 @@ it("are not refused for a header that was meant for a proxy, as long as nobody c
   const signIn = new SignIn({
     config,
     nodeId: "eu-1",
-    node: { present: { access, hasOldUsers: false, mayLackUsers: false } },
+    node: { present: { access, hasOldUsers: false, mayLackRights: false, mayLackUsers: false } },
     audit: new AuditLog(SILENT),
     limits,
   });

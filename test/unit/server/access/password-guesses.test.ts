@@ -17,7 +17,7 @@ async function attempts(access = new AccessList()) {
   const signIn = new SignIn({
     config,
     nodeId: "eu-1",
-    node: { present: { access, hasOldUsers: false, mayLackUsers: false } },
+    node: { present: { access, hasOldUsers: false, mayLackRights: false, mayLackUsers: false } },
     audit: new AuditLog(SILENT),
     limits,
   });

@@ -223,9 +223,12 @@ describe("a server where everybody has to sign in", () => {
     node.mayLackUsers = true;
     onTestFinished(() => {
       node.mayLackUsers = false;
+      node.mayLackRights = false;
     });
     const passwords = ["ida", "no-ida"].map((user) => ({ user, password: "wrong" }));
     expect(await marks(unknown, { token: `${token}0` }, ...passwords)).toEqual(Array(4).fill("unconfirmed"));
+    expect(await markOfDenial()).toEqual(["NOT_ALLOWED", undefined]);
+    node.mayLackRights = true;
     expect(await markOfDenial()).toEqual(["NOT_ALLOWED", "unconfirmed"]);
     // No other member knows better of a token that has ended, or of the token in this node's file.
     expect(await marks({ token: "atoll_1-a.b" }, { token: `${ADMIN_TOKEN}0` })).toEqual([
