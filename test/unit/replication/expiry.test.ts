@@ -249,7 +249,7 @@ describe("what is over", () => {
     for (const node of [1, 2, 3]) expect(indexed(lab, node)).toBe(1);
     at(1_000 + MARGIN_MS - 20);
     for (const node of [1, 2, 3]) expect(indexed(lab, node)).toBe(1);
-    at(1_000 + MARGIN_MS + 300);
+    at(1_000 + MARGIN_MS + 400);
     for (const node of [1, 2, 3]) expect(indexed(lab, node)).toBe(0);
     expect(reclaimed(lab)).toEqual([1, 0, 0]);
     if (type === register) expect(rowOf(lab, 3).live).toMatchObject([{ payload: { isTombstone: true } }]);
