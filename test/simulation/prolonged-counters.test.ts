@@ -87,7 +87,12 @@ it("keeps its adds if it ends at a replica while an update reads other rows firs
   cluster.cut(first, third);
   run(third, { kind: "update", address, changes: [increment(LONGER_MS)] }, "QUORUM");
   cluster.runFor(endMs - 50 - time.nowMs);
-  run(first, { kind: "update", address, changes: [increment(LONGER_MS), disable] }, "QUORUM");
+  const changes = [increment(LONGER_MS), disable];
+  // An ordered add would read the counter in any case.
+  const options = { consistency: { level: "QUORUM" }, isOrdered: false } as const;
+  expect(cluster.execute(cluster.node(first), { kind: "update", address, changes }, options).kind).toBe(
+    "written",
+  );
   cluster.healAll();
   cluster.converge();
   expect(shown(cluster, second, "map", ALL)).toBe("3");
