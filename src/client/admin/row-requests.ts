@@ -19,7 +19,7 @@ export interface RowToRestore {
 }
 
 /** What must not be written twice: it would count twice, or stand there twice. */
-export type Once =
+type Once =
   | { readonly kind: "sibling"; readonly value: kv.Value__Output }
   | { readonly kind: "count"; readonly path: readonly Buffer[]; readonly isInUse: boolean };
 

@@ -16,7 +16,7 @@ import type { Dispatcher } from "../routing/dispatcher.js";
 import type { AddressedKey } from "../values/key.js";
 import type { ReadPatience } from "./partition-reads.js";
 import { withSilentReplicas } from "./row-replicas.js";
-import { type Once, type RowToRestore, type RowWrite, rowWrites } from "./row-requests.js";
+import { type RowToRestore, type RowWrite, rowWrites } from "./row-requests.js";
 
 /** What came of the rows that were given. Each is in one of the three. */
 export interface RowsRestored {
@@ -225,8 +225,9 @@ async function lookFor(
   await inParallel([...byPlace(writes).values()], LOOKS_IN_FLIGHT_MAX, async (together) => {
     const [first] = together;
     if (first?.once === undefined) return;
+    const path = first.once.kind === "count" ? first.once.path : [];
     try {
-      missing.push(...missingOf(together, await look(dispatcher, terms, first, first.once)));
+      missing.push(...missingOf(together, await readRow(dispatcher, terms, first.address, path)));
     } catch (thrown) {
       const error = AtollError.from(thrown);
       failed.push(...together.map((write) => ({ write, error })));
@@ -247,15 +248,19 @@ function byPlace(writes: readonly RowWrite[]): Map<string, RowWrite[]> {
   return places;
 }
 
-function look(
+/** Reads the row of a key, or with a path a counter in a map. */
+export function readRow(
   dispatcher: Dispatcher,
   terms: CallTerms,
-  { address }: RowWrite,
-  once: Once,
+  address: AddressedKey,
+  path: readonly Buffer[],
 ): Promise<kv.GetResponse__Output> {
   const calls = new BucketCalls(dispatcher, address.type, address.bucket, undefined);
-  const isLeaf = once.kind === "count" && once.path.length > 0;
-  return calls.read(address, terms, isLeaf ? { path: [...once.path], leafType: "DATA_TYPE_COUNTER" } : {});
+  return calls.read(
+    address,
+    terms,
+    path.length > 0 ? { path: [...path], leafType: "DATA_TYPE_COUNTER" } : {},
+  );
 }
 
 function missingOf(writes: readonly RowWrite[], there: kv.GetResponse__Output): readonly RowWrite[] {

@@ -3,14 +3,14 @@
  * the count of the backup to that total. So it reads what has survived the clear, and adds only the difference.
  */
 import { inParallel } from "../calls/batch.js";
-import { BucketCalls } from "../calls/bucket-calls.js";
 import { isOverLimit, LimitWaits } from "../calls/limit-waits.js";
 import { AtollError } from "../errors/atoll-error.js";
 import type { Dispatcher } from "../routing/dispatcher.js";
 import type { ReadPatience } from "./partition-reads.js";
 import { addressOfRow, type RowToRestore } from "./row-requests.js";
+import { readRow } from "./row-writes.js";
 
-/** These are tried before LOCAL_QUORUM. Nodes that are away take no adds, or take them unseen. */
+/** The read tries these levels before LOCAL_QUORUM, because nodes of other regions may add, too. */
 const WIDE_LEVELS = ["ALL", "EACH_QUORUM"] as const;
 /** The keys are empty meanwhile. So a wide level gets only this long, and one that has failed is left out for a while. */
 const WIDE_TIMEOUT_MS = 3_000;
@@ -21,7 +21,7 @@ const READS_IN_FLIGHT_MAX = 256;
 type Level = (typeof WIDE_LEVELS)[number] | "LOCAL_QUORUM";
 
 interface Adjusted {
-  /** In their order. Each counter of a cleared key has its count less what has survived. */
+  /** All rows in their order. What has survived of a counter is subtracted from its count. */
   readonly rows: readonly RowToRestore[];
   /** Why some counters could not be read. These have their whole count. */
   readonly failure: AtollError | undefined;
@@ -43,7 +43,7 @@ export class SurvivingCounts {
     await inParallel(rows.filter(isClearedCounter), READS_IN_FLIGHT_MAX, async (given) => {
       try {
         const survived = await this.#survived(given, patience, waits);
-        if (survived !== undefined) adjusted.set(given, less(given, survived));
+        if (survived !== undefined) adjusted.set(given, subtracted(given, survived));
       } catch (thrown) {
         failure ??= AtollError.from(thrown);
       }
@@ -53,13 +53,20 @@ export class SurvivingCounts {
 
   /** Undefined if the counter is gone. */
   async #survived(
-    given: RowToRestore,
+    { row }: RowToRestore,
     { signal, timeoutMs }: ReadPatience,
     waits: LimitWaits,
   ): Promise<bigint | undefined> {
+    const dispatcher = this.#dispatcher;
+    const [address, path] = [addressOfRow(row), row.element?.path ?? []];
     const readAt = async (consistency: Level, withinMs: number): Promise<bigint | undefined> => {
       const options = { consistency, signal, timeoutMs: withinMs };
-      const read = () => waits.run(() => readCounter(this.#dispatcher, given, options), undefined, signal);
+      const read = () =>
+        waits.run(
+          () => readRow(dispatcher, dispatcher.terms(options, undefined), address, path),
+          undefined,
+          signal,
+        );
       // The first read takes the clear to the replicas. The second one sees all that they have added without knowing it.
       await read();
       const { counter, found } = await read();
@@ -82,19 +89,7 @@ function isClearedCounter({ isCleared, row }: RowToRestore): boolean {
   return isCleared === true && (row.element?.type ?? row.type) === "DATA_TYPE_COUNTER";
 }
 
-function readCounter(
-  dispatcher: Dispatcher,
-  { row }: RowToRestore,
-  options: ReadPatience & { readonly consistency: Level },
-) {
-  const address = addressOfRow(row);
-  const part =
-    row.element === null ? {} : ({ path: row.element.path, leafType: "DATA_TYPE_COUNTER" } as const);
-  const calls = new BucketCalls(dispatcher, address.type, address.bucket, undefined);
-  return calls.read(address, dispatcher.terms(options, undefined), part);
-}
-
-function less(given: RowToRestore, survived: bigint): RowToRestore {
+function subtracted(given: RowToRestore, survived: bigint): RowToRestore {
   const { row } = given;
   const { element } = row;
   const counter = String(BigInt((element ?? row).counter) - survived);
