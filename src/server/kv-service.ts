@@ -45,7 +45,7 @@ export function kvServiceHandlers(parts: KvServiceParts): kv.KvServiceHandlers {
   const scanParts = {
     ...parts,
     turns: new ScanTurns(),
-    narrowTurns: new ScanTurns(),
+    onePartitionTurns: new ScanTurns(),
     unread: new WaitingScans("earliest"),
     queued: new WaitingScans("latest"),
   };

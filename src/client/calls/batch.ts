@@ -41,7 +41,7 @@ export interface BatchMethod<Payload, Reply extends ReplyWithHeader, Result> {
 const CHUNK_ITEMS_MAX = 128;
 /** Half of the server's usual limit on a message. */
 const CHUNK_BYTES_MAX = 2 * 1024 * 1024;
-/** An item gets more rounds than this if each round so far has added to its `refusers`, and another node is left. */
+/** An item gets more rounds than this while one node after the other refuses it, and another node is left. */
 const ROUNDS_MAX = 3;
 
 /** What has come of the items so far. */
@@ -81,7 +81,7 @@ async function runRounds<Payload, Reply extends ReplyWithHeader, Result>(
   /** See `FailoverCall`: the way to another region costs nothing of the retry budget. */
   const hasWayOut = (item: BatchItem<Payload>): boolean => {
     const last = progress.refusers.get(item)?.at(-1);
-    return last?.isAlone === false && dispatcher.mayHaveQuorumElsewhere(last, item.partition, terms);
+    return last?.isNodeOnly === false && dispatcher.mayHaveQuorumElsewhere(last, item.partition, terms);
   };
   let pending = items;
   let paid = 0;
@@ -228,7 +228,7 @@ async function runChunk<Payload, Reply extends ReplyWithHeader, Result>(
     const { nodeId, region } = reply.header;
     refusers.set(item, [
       ...(refusers.get(item) ?? []),
-      { nodeId, region, isAlone: failure.scope !== "region" },
+      { nodeId, region, isNodeOnly: failure.scope !== "region" },
     ]);
     return true;
   });

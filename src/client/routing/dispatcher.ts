@@ -42,8 +42,8 @@ interface CallDefaults {
 /** Who has answered. */
 export type Place = Pick<NodeHandle, "nodeId" | "region">;
 
-/** A node that has refused a call. It lacks a quorum, unless `isAlone` says that the refusal concerns only this node. */
-export type Refuser = Place & { readonly isAlone?: boolean };
+/** A node that has refused a call. It lacks a quorum, unless `isNodeOnly` says that the refusal concerns only this node. */
+export type Refuser = Place & { readonly isNodeOnly?: boolean };
 
 interface OpenStream {
   fail(error: AtollError): void;
@@ -127,7 +127,7 @@ export class Dispatcher {
    * The caller keeps this list, because `QuorumOutages` may forget a refusal during a round of a batch, or before a node ends a watch.
    */
   nodeAfter(refusers: readonly Refuser[], partition: number, terms: CallTerms): NodeHandle | undefined {
-    const regions = refusers.filter(({ isAlone }) => isAlone !== true).map(({ region }) => region);
+    const regions = refusers.filter(({ isNodeOnly }) => isNodeOnly !== true).map(({ region }) => region);
     const refused = regions.filter((region, at) => regions.indexOf(region) < at);
     return this.otherNode(refusers, partition, terms, refused);
   }
@@ -299,7 +299,7 @@ export class Dispatcher {
     return isRegion;
   }
 
-  /** Whether a region other than that of this node is not known to lack replicas for the request. */
+  /** Whether another region may serve the request: one of its replicas is well, and it has not refused lately. */
   mayHaveQuorumElsewhere(lacking: Place, partition: number, { level }: CallTerms): boolean {
     if (this.#defaults.regionOnly) return false;
     const { away, home } = this.#view.routeTo(partition);

@@ -74,7 +74,7 @@ export interface FailoverRequest<Reply> {
    * @returns whether its region does, too: then its other nodes are not asked
    */
   onLacking?(node: NodeHandle): boolean;
-  /** Whether a region other than that of this node is not known to lack replicas for this request. */
+  /** Whether a region other than that of this node may serve the request. */
   mayHaveQuorumElsewhere?(node: NodeHandle): boolean;
   /** A node is silent, and is avoided from now on. Another attempt need not follow. */
   onSilent?(): void;

@@ -141,8 +141,8 @@ export class AccessGossip {
   }
 
   /**
-   * Others may know rights that this node does not. Programs meet denials in ordinary work, and would wait for a region that is away. So this holds
-   * only on the smaller side of a cut, and not if the sides are equal.
+   * Whether this node is on the smaller side of a cut, so that others may know rights that it does not. Equal sides do not count: with one of
+   * two regions away, every denied call would wait for that region.
    */
   get mayLackRights(): boolean {
     const others = this.#witnesses();

@@ -2,7 +2,7 @@
  * Finds the rows that a write depends on, besides what its client names. The coordinator first reads these rows at the
  * write's level, and compiles the write from what the read returned (rule 23). It may not have heard of a write that
  * other replicas acknowledged. Without the read, an addition would survive its removal, a delete would remove a value
- * that is newer than its context, a condition would be met that is not, and an add would undo the clear of its counter.
+ * that is newer than its context, a condition would be met that is not, and an add would bring back a total that was cleared or has expired.
  */
 import { encodeRowKey, type RowKey } from "../../codec/index.js";
 import { DataType, isExpired } from "../../crdt/index.js";

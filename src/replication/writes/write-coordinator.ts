@@ -358,8 +358,8 @@ export class WriteCoordinator {
   }
 
   /**
-   * Unless the client or the bucket asks for the order, only counters are read, and only while enough replicas are free of doubt to answer.
-   * The read would slow down each add of a member with an end, and it matters only if that end is earlier than the one before.
+   * The rows that an add reads first. By default these are its counters, as long as enough replicas can answer a read. Members and flags
+   * are read only if the client or the bucket asks for the order, because that read matters only to an add that shortens an end.
    */
   #rowsAddedTo(write: Write): readonly RowKey[] {
     const { operation, parts, replica } = write;

@@ -32,10 +32,10 @@ const PAGE_SIZE_MAX = 1_000;
 interface ScanParts {
   readonly calls: CallsInFlight;
   readonly countItems: ItemCounter;
-  /** All scans of the server share the rest. */
+  /** The turns of all scans that read several partitions. */
   readonly turns: ScanTurns;
   /** Scans of one partition take far less time, and have turns of their own. A subscription stands still if its consumer has to wait for one. */
-  readonly narrowTurns: ScanTurns;
+  readonly onePartitionTurns: ScanTurns;
   /** The scans that wait for their clients, and those that wait for a turn. */
   readonly unread: WaitingScans;
   readonly queued: WaitingScans;
@@ -65,7 +65,7 @@ export async function scan(
     run(node, { kind: "range", partition, range: left, limit, isKeysOnly }, call, done);
   };
   const merged = new Scan(partitions, range, read, spansRegions(call, node.layout));
-  const turns = partitions.length === 1 ? parts.narrowTurns : parts.turns;
+  const turns = partitions.length === 1 ? parts.onePartitionTurns : parts.turns;
   try {
     return await sendPages(merged, headers, stream, call, { ...parts, turns });
   } finally {

@@ -706,8 +706,8 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/server/requests/scanning.ts",
-        find: "partitions.length === 1 ? parts.narrowTurns",
-        replace: "partitions.length === 0 ? parts.narrowTurns",
+        find: "partitions.length === 1 ? parts.onePartitionTurns",
+        replace: "partitions.length === 0 ? parts.onePartitionTurns",
       },
     ],
   },
