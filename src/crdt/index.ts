@@ -3,7 +3,7 @@ export { compileDelete, compilePut, type Intent, type ReadToken, readToken, stam
 export { type Conflict, conflictsOf } from "./conflict.js";
 export { DataType, ValueEncoding } from "./data-type.js";
 export { compileEdit, type RowEdit } from "./edit.js";
-export { compileReclaim, expiryOfRow, isExpired, laterExpiryMs } from "./expiry.js";
+export { compileReclaim, expiryOfRow, isExpired, laterExpiryMs, unexpired } from "./expiry.js";
 export { isShown, type Reading, readingOf, type ShownValue } from "./reading.js";
 export {
   compareDots,

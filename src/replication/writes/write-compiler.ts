@@ -32,6 +32,7 @@ import {
   type ReadToken,
   type Row,
   readingOf,
+  unexpired,
 } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
 import type { Clock } from "../../runtime/index.js";
@@ -278,11 +279,13 @@ function unmetCondition(
     );
   if (token.isForeign === true) return unmet("the context is of another cluster, as from before a restore");
   const here = row.live.map((dot): Dot => dot.payload.inPlaceOf ?? dot);
+  // An expired sibling is no change, even if the context lacks it, as that of a put through a node that was behind does.
+  const present = address.type === DataType.multi ? unexpired(row.live, nowMs) : here;
   const isNewer = (dot: Dot): boolean => !token.context.covers(dot.actor, dot.counter);
   // A delete leaves nothing in the row, or a tombstone that vanishes once every replica has seen it.
   const isGone = (dot: Dot): boolean =>
     !hasDot(here, dot) && known.some((context) => context.covers(dot.actor, dot.counter));
-  const hasChanged = here.some(isNewer) || token.live.some(isGone);
+  const hasChanged = present.some(isNewer) || token.live.some(isGone);
   return hasChanged ? unmet("the key has changed since it was read") : undefined;
 }
 

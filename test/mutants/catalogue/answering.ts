@@ -259,6 +259,18 @@ export const ANSWERING: readonly Mutant[] = [
     ],
   },
   {
+    name: "expired-sibling-is-a-change",
+    rule: "23",
+    why: "a context covers all siblings that had expired before it was made",
+    edits: [
+      {
+        file: "src/replication/writes/write-compiler.ts",
+        find: "unexpired(row.live, nowMs) : here",
+        replace: "unexpired(row.live, 0) : here",
+      },
+    ],
+  },
+  {
     name: "stamps-by-its-own-clock",
     rule: "24",
     why: "a put is stamped by its coordinator's clock alone, which may be slow",

@@ -570,6 +570,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "watch-returns-to-a-cut-off-node": { file: "test/unit/client/calls/watch.test.ts" },
   "watch-begins-at-a-cut-off-node": { file: "test/unit/client/calls/watch.test.ts" },
   "add-revives-an-expired-counter": { file: "test/unit/replication/writes/ordered-adds.test.ts" },
+  "expired-sibling-is-a-change": { file: "test/unit/replication/writes/conditions.test.ts" },
   "earlier-end-unread": { file: "test/unit/replication/writes/ordered-adds.test.ts" },
   "batch-gives-up-at-a-leaving-region": { file: "test/unit/client/routing/failover.test.ts" },
   "restore-counts-on-top": { file: "test/integration/backup-client.test.ts" },

@@ -123,3 +123,39 @@ describe.each(["register", "multi"] as const)("a conditional put of a %s", (type
     expect([one, other].map(({ outcome }) => outcome && reasonOf(outcome))).toEqual(["written", "written"]);
   });
 });
+
+describe("a put that wants a multi unchanged", () => {
+  const putFor = (text: string, ttlMs: number, context?: Buffer): Operation =>
+    ({ ...putOf("k", text, "multi", context), ttlMs }) as Operation;
+
+  it("is not refused for an expired sibling that the node of the put before had missed", () => {
+    const lab = new Lab({ eu: 3 });
+    lab.loses = (message, _from, to) => message.type === "delta" && to === 3;
+    lab.execute(1, putFor("expired", 500), QUORUM);
+    lab.runFor(600);
+    const context = contextOf(lab.execute(3, putOf("k", "a", "multi"), QUORUM));
+    expect(reasonOf(lab.execute(3, putIf("unchanged", "b", "multi", context), QUORUM))).toBe("written");
+    expect(lab.execute(2, getOf("k", "multi"), QUORUM)).toMatchObject({
+      values: [{ data: Buffer.from("b") }],
+    });
+  });
+
+  it("is refused for a newer sibling only until that has expired", () => {
+    const lab = new Lab({ eu: 3 });
+    lab.execute(1, putOf("k", "a", "multi"), QUORUM);
+    const put = putIf("unchanged", "b", "multi", contextOf(lab.execute(2, getOf("k", "multi"), QUORUM)));
+    lab.execute(1, putFor("newer", 500), QUORUM);
+    expect(reasonOf(lab.execute(2, put, QUORUM))).toBe("CONDITION_FAILED");
+    lab.runFor(600);
+    expect(reasonOf(lab.execute(2, put, QUORUM))).toBe("written");
+  });
+
+  it("is refused if what was read has been replaced by a value that has expired since", () => {
+    const lab = new Lab({ eu: 3 });
+    lab.execute(1, putOf("k", "a", "multi"), QUORUM);
+    const read = contextOf(lab.execute(2, getOf("k", "multi"), QUORUM));
+    lab.execute(1, putFor("newer", 500, read), QUORUM);
+    lab.runFor(600);
+    expect(reasonOf(lab.execute(2, putIf("unchanged", "b", "multi", read), QUORUM))).toBe("CONDITION_FAILED");
+  });
+});
