@@ -1,0 +1,120 @@
+/** Keeps a minority of the replicas behind the others, and tells through which nodes the client may call. */
+import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
+import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
+import { oneOf } from "./choice.js";
+
+const FAULTS = [
+  "is cut off",
+  "is cut off",
+  "is cut off",
+  "is cut off from one peer",
+  "crashes",
+  "loses power",
+  "stops",
+  "misses deltas",
+  "misses deltas",
+  "hears its peers late",
+] as const;
+
+type Fault = (typeof FAULTS)[number];
+
+/** The faults that leave a node able to reach a quorum. */
+const SERVING: readonly Fault[] = ["is cut off from one peer", "misses deltas", "hears its peers late"];
+/** The simulator ends lost and late messages by time, so these faults last this long, whenever their node counts as recovered. */
+const LAG_MS = 3_000;
+const LATE = { baseMs: 120, jitterMs: 40 };
+
+export class Nemesis {
+  readonly #cluster: SimulatedCluster;
+  readonly #random: SeededRandom;
+  readonly #minority: number;
+  readonly #note: (event: string) => void;
+  readonly #victims = new Map<RunningNode, Fault>();
+  /** The node that has recovered last in this round, and so is most likely to be behind. */
+  #straggler: RunningNode | undefined;
+
+  /** @param minority how many replicas a quorum can do without */
+  constructor(
+    cluster: SimulatedCluster,
+    random: SeededRandom,
+    minority: number,
+    note: (event: string) => void,
+  ) {
+    this.#cluster = cluster;
+    this.#random = random;
+    this.#minority = minority;
+    this.#note = note;
+  }
+
+  /** Begins faults at replicas of a key, unless a minority has them already. */
+  strike(keyName: string): void {
+    const random = this.#random;
+    const replicas = this.#cluster.replicasOf(keyName).map((nodeId) => this.#cluster.node(nodeId));
+    const isHealthy = (node: RunningNode): boolean => !this.#victims.has(node);
+    this.#straggler = undefined;
+    while (this.#victims.size < this.#minority && (this.#victims.size === 0 || random.chance(0.6)))
+      this.#strike(oneOf(random, replicas.filter(isHealthy)), oneOf(random, FAULTS));
+  }
+
+  /** Ends most faults. The others last into the next round. */
+  relent(): void {
+    for (const node of [...this.#victims.keys()]) if (this.#random.chance(0.8)) this.#recover(node);
+  }
+
+  recoverAll(): void {
+    for (const node of [...this.#victims.keys()]) this.#recover(node);
+  }
+
+  /** Draws a node for a call: often the straggler, and seldom one that is cut off. */
+  nextNode(): RunningNode {
+    const random = this.#random;
+    const running = this.#cluster.nodes.filter(({ isUp }) => isUp);
+    if (random.chance(0.02)) return oneOf(random, running);
+    const serving = running.filter((node) => this.#serves(node));
+    const straggler = serving.find((node) => node === this.#straggler);
+    return straggler !== undefined && random.chance(0.75) ? straggler : oneOf(random, serving);
+  }
+
+  #serves(node: RunningNode): boolean {
+    const fault = this.#victims.get(node);
+    return fault === undefined || SERVING.includes(fault);
+  }
+
+  #healthy(): RunningNode[] {
+    return this.#cluster.nodes.filter((node) => !this.#victims.has(node));
+  }
+
+  #strike(node: RunningNode, fault: Fault): void {
+    const cluster = this.#cluster;
+    const { nodeId, number } = node.member;
+    const peers = cluster.nodes.filter((peer) => peer !== node).map(({ member }) => member);
+    this.#note(`${nodeId} ${fault}`);
+    this.#victims.set(node, fault);
+    switch (fault) {
+      case "is cut off":
+        return cluster.isolate(nodeId);
+      case "is cut off from one peer":
+        return cluster.cut(nodeId, oneOf(this.#random, peers).nodeId);
+      case "crashes":
+      case "loses power":
+        return cluster.kill(node, fault === "loses power");
+      case "stops":
+        return cluster.stop(node);
+      case "misses deltas":
+        for (const peer of peers)
+          cluster.messageFaults.disturb(peer.number, number, { dropDelta: 1 }, LAG_MS);
+        return;
+      case "hears its peers late":
+        for (const peer of peers) cluster.world.network.slow(peer.number, number, LATE, LAG_MS);
+    }
+  }
+
+  #recover(node: RunningNode): void {
+    const cluster = this.#cluster;
+    this.#note(`${node.member.nodeId} recovers`);
+    this.#victims.delete(node);
+    this.#straggler = node;
+    for (const peer of this.#healthy()) cluster.world.network.heal(node.member.number, peer.member.number);
+    if (!node.isUp) cluster.start(node);
+  }
+}

@@ -1,0 +1,164 @@
+/** Runs the calls of one seed against a simulated cluster and against the model, and compares each result. */
+import { SeededRandom } from "../../../src/runtime/simulated/index.js";
+import { SimulatedCluster } from "../../../src/simulator/index.js";
+import { type Call, isWrite, type Read, type Write } from "./calls.js";
+import { oneOf } from "./choice.js";
+import { Client, type Level } from "./client.js";
+import { areSame, isInOrder } from "./comparison.js";
+import { History } from "./history.js";
+import { type Clocks, Model } from "./model.js";
+import { Nemesis } from "./nemesis.js";
+import { Workload } from "./workload.js";
+
+interface Shape {
+  readonly regions: readonly string[];
+  readonly nodesPerRegion: number;
+  /** In each region. */
+  readonly replicas: number;
+  readonly level: Level;
+}
+
+/** The seeds take these in turn, and the most common one twice. Each region has a node without a replica of the key. */
+const SHAPES: readonly Shape[] = [
+  { regions: ["eu"], nodesPerRegion: 4, replicas: 3, level: "LOCAL_QUORUM" },
+  { regions: ["eu", "us"], nodesPerRegion: 3, replicas: 2, level: "QUORUM" },
+  { regions: ["eu"], nodesPerRegion: 4, replicas: 3, level: "LOCAL_QUORUM" },
+  { regions: ["eu"], nodesPerRegion: 6, replicas: 5, level: "LOCAL_QUORUM" },
+  { regions: ["eu", "us"], nodesPerRegion: 4, replicas: 3, level: "QUORUM" },
+];
+
+const ROUNDS = 30;
+const CLOCKS: Clocks = { skewMs: 50, maxDriftMs: 500 };
+/** With the lower rate, a node that returns stays behind for longer. */
+const CATCH_UP_BYTES_PER_SECOND = [200, 2 ** 26];
+/** A call begins only if nothing that it concerns ends within this time, which is enough for most calls. */
+const CALL_MS = 300;
+
+/** How many calls a run has made, and how many of them the model could judge. */
+export interface Tally {
+  calls: number;
+  judged: number;
+}
+
+/** Throws an error with the seed and the last events if a result differs from the model. */
+export function compareWithModel(seed: number): Tally {
+  const run = new Run(seed);
+  try {
+    return run.toItsEnd();
+  } catch (cause) {
+    const problem = cause instanceof Error ? cause.message : String(cause);
+    throw new Error(`MODEL_SEEDS=${seed}: ${problem}\n${run.lastEvents()}`, { cause });
+  }
+}
+
+class Run {
+  readonly #random: SeededRandom;
+  readonly #shape: Shape;
+  readonly #cluster: SimulatedCluster;
+  readonly #model = new Model(CLOCKS);
+  readonly #workload: Workload;
+  readonly #nemesis: Nemesis;
+  readonly #client: Client;
+  /** True time when virtual time was zero. */
+  readonly #epochMs: number;
+  readonly #history: History;
+  readonly #tally: Tally = { calls: 0, judged: 0 };
+
+  constructor(seed: number) {
+    const random = new SeededRandom(seed).split("model");
+    this.#random = random;
+    this.#shape = SHAPES[seed % SHAPES.length] as Shape;
+    const { level, ...layout } = this.#shape;
+    const catchUpBytesPerSecond = oneOf(random, CATCH_UP_BYTES_PER_SECOND);
+    const settings = { maxClockDriftMs: CLOCKS.maxDriftMs, catchUpBytesPerSecond };
+    const cluster = SimulatedCluster.ready({ ...layout, seed, partitions: 2, settings });
+    this.#cluster = cluster;
+    this.#epochMs = oneOf(random, cluster.nodes).host.clock.wallMs() - cluster.world.time.nowMs;
+    // Clocks count whole milliseconds, which takes up the rest of the skew.
+    for (const { host } of cluster.nodes) host.clock.step(oneOf(random, [-1, 0, 1]) * (CLOCKS.skewMs - 2));
+    this.#history = new History(() => this.#nowMs);
+    const minority = Math.floor((layout.regions.length * layout.replicas - 1) / 2);
+    this.#nemesis = new Nemesis(cluster, random.split("faults"), minority, (event) =>
+      this.#history.note(event),
+    );
+    this.#workload = new Workload(random.split("calls"), (key) => this.#model.contextsOf(key));
+    this.#client = new Client(cluster, this.#nemesis, level);
+  }
+
+  toItsEnd(): Tally {
+    for (let round = 0; round < ROUNDS; round++) this.#round();
+    this.#nemesis.recoverAll();
+    for (const key of this.#workload.keys) this.#call({ kind: "get", key, pageSize: 100 });
+    return this.#tally;
+  }
+
+  lastEvents(): string {
+    return `${JSON.stringify(this.#shape)}\n${this.#history.lastEvents()}`;
+  }
+
+  /**
+   * A node misses some calls and returns, and the next calls mostly go through it. They concern the same key, because a node
+   * is behind only for the moment that it takes to catch up.
+   */
+  #round(): void {
+    const workload = this.#workload;
+    workload.changeKey();
+    this.#burst([0, 0, 1, 2]);
+    this.#nemesis.strike(workload.key.name);
+    this.#burst([1, 1, 2, 3]);
+    this.#cluster.runFor(workload.nextPauseMs());
+    this.#nemesis.relent();
+    this.#burst([1, 1, 2, 3]);
+    if (this.#random.chance(0.3)) this.#cluster.runFor(workload.nextPauseMs());
+    this.#call({ kind: "get", key: workload.key, pageSize: 100 });
+  }
+
+  #burst(lengths: readonly number[]): void {
+    for (const call of this.#workload.nextBurst(lengths)) this.#call(call);
+  }
+
+  get #nowMs(): number {
+    return this.#epochMs + this.#cluster.world.time.nowMs;
+  }
+
+  #call(drawn: Read | Write): void {
+    const call = { ...drawn, number: ++this.#tally.calls };
+    while (this.#model.mayEndDuring(call, { fromMs: this.#nowMs, toMs: this.#nowMs + CALL_MS }))
+      this.#cluster.runFor(CLOCKS.skewMs);
+    this.#model.expire(this.#nowMs);
+    this.#history.noteCall(call);
+    if (isWrite(call)) this.#write(call);
+    else this.#read(call);
+  }
+
+  #write(call: Call & Write): void {
+    const fromMs = this.#nowMs;
+    const result = this.#client.write(call);
+    const span = { fromMs, toMs: this.#nowMs };
+    this.#history.noteAnswer(result, this.#client.route);
+    const isJudged = !this.#model.mayEndDuring(call, span);
+    const allowed = this.#model.resultsOf(call, span);
+    if (isJudged && !allowed.includes(result)) throw new Error(`#${call.number} should be ${allowed[0]}`);
+    if (result === "written") this.#model.write(call, span);
+    if (isJudged) {
+      this.#tally.judged++;
+      return;
+    }
+    // The model cannot tell what the key has now. After a delete, it can again.
+    this.#model.forgetContexts(call.key);
+    this.#call({ kind: "delete", key: call.key, contextOf: undefined });
+  }
+
+  #read(call: Call & Read): void {
+    const fromMs = this.#nowMs;
+    const shown = this.#client.read(call);
+    this.#history.noteAnswer(this.#history.describeLines(shown), this.#client.route);
+    if (this.#model.mayEndDuring(call, { fromMs, toMs: this.#nowMs })) return;
+    this.#tally.judged++;
+    const expected = this.#model.read(call);
+    if (!areSame(shown, expected))
+      throw new Error(`#${call.number} should show ${this.#history.describeLines(expected)}`);
+    if (call.kind === "scan" && !isInOrder(shown, call.isReverse))
+      throw new Error(`#${call.number} should show its keys in order`);
+  }
+}
