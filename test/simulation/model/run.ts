@@ -28,6 +28,8 @@ const SHAPES: readonly Shape[] = [
 ];
 
 const ROUNDS = 30;
+/** A node that crashes right after its first start may return in doubt (rule 13), and would then be one fault too many. */
+const SETTLING_MS = 1_000;
 const CLOCKS: Clocks = { skewMs: 50, maxDriftMs: 500 };
 /** With the lower rate, a node that returns stays behind for longer. */
 const CATCH_UP_BYTES_PER_SECOND = [200, 2 ** 26];
@@ -72,6 +74,7 @@ class Run {
     const catchUpBytesPerSecond = oneOf(random, CATCH_UP_BYTES_PER_SECOND);
     const settings = { maxClockDriftMs: CLOCKS.maxDriftMs, catchUpBytesPerSecond };
     const cluster = SimulatedCluster.ready({ ...layout, seed, partitions: 2, settings });
+    cluster.runFor(SETTLING_MS);
     this.#cluster = cluster;
     this.#epochMs = oneOf(random, cluster.nodes).host.clock.wallMs() - cluster.world.time.nowMs;
     // Clocks count whole milliseconds, which takes up the rest of the skew.
