@@ -14,14 +14,12 @@ export interface RowToRestore {
   readonly name: string;
   /** The restore has cleared its key, to which others may write meanwhile. */
   readonly isCleared?: boolean;
-  /** Others have added to this counter since that clear. */
-  readonly isInUse?: boolean;
 }
 
 /** What must not be written twice: it would count twice, or stand there twice. */
 type Once =
   | { readonly kind: "sibling"; readonly value: kv.Value__Output }
-  | { readonly kind: "count"; readonly path: readonly Buffer[]; readonly isInUse: boolean };
+  | { readonly kind: "count"; readonly path: readonly Buffer[]; readonly isCleared: boolean };
 
 /** One item of a batch. */
 export interface RowWrite {
@@ -163,7 +161,7 @@ interface Counted {
 }
 
 function countOf(
-  { isInUse = false, name }: RowToRestore,
+  { isCleared = false, name }: RowToRestore,
   address: AddressedKey,
   { path, counter, expiresAtMs }: Counted,
   nowMs: number,
@@ -178,7 +176,7 @@ function countOf(
     },
     bytes: address.key.length + bytesOf(path) + ITEM_OVERHEAD_BYTES,
     rows: 1,
-    once: { kind: "count", path, isInUse },
+    once: { kind: "count", path, isCleared },
   };
   return { writes: [write] };
 }

@@ -274,8 +274,9 @@ function missingOf(writes: readonly RowWrite[], there: kv.GetResponse__Output): 
       left.splice(at, 1);
       return [];
     }
-    // A restore writes a count at once. So a counter shows that write, unless others add to it.
-    return there.found && once?.isInUse !== true ? [] : write;
+    // A restore writes a count at once, so a counter that exists shows that write. Others may add to one that was cleared in place.
+    // Its write is sent again, and the request id keeps it from counting twice.
+    return there.found && once?.isCleared !== true ? [] : write;
   });
 }
 

@@ -96,6 +96,5 @@ function subtracted(given: RowToRestore, survived: bigint): RowToRestore {
   return {
     ...given,
     row: element === null ? { ...row, counter } : { ...row, element: { ...element, counter } },
-    isInUse: true,
   };
 }

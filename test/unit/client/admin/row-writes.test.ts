@@ -4,7 +4,7 @@ import { withSilentReplicas } from "../../../../src/client/admin/row-replicas.js
 import { connectBackup } from "../../../../src/client/backup.js";
 import * as batch from "../../../../src/client/calls/batch.js";
 import { openCluster } from "../../../../src/client/connect.js";
-import { AtollError, type ErrorReason } from "../../../../src/client/index.js";
+import { AtollError, connect, type ErrorReason } from "../../../../src/client/index.js";
 import type { kv } from "../../../../src/wire/index.js";
 import { counter, decoded, type GivenRow, register } from "../../cli/backup/fake-backup-cluster.js";
 import { FakeCluster } from "../fake-cluster.js";
@@ -94,6 +94,24 @@ test("a counter that cannot be read for a limit is waited for, and in the end wr
     expect(node.requests("get").length).toBeGreaterThan(30);
     expect(node.requests("batchWrite")).toHaveLength(1);
   });
+});
+
+test("the lost write of a cleared counter is sent again under its request id, although another client has added", async () => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  const endpoints = cluster.nodes.map(({ address }) => address);
+  await using client = await connectBackup({ endpoints });
+  await using other = await connect({ endpoints });
+  const sent = vi.spyOn(batch, "runBatch").mockImplementationOnce(async () => {
+    await other.counter("visits").add("c", 1);
+    return [new AtollError({ code: "UNKNOWN", message: "no answer", maybeApplied: true })];
+  });
+  onTestFinished(() => sent.mockRestore());
+  const rows = [{ row: decoded(counter("c", 12)), name: "0", isCleared: true }];
+  await client.restore(rows, { ...PATIENCE, isRepeated: false });
+  expect(await other.counter("visits").get("c")).toBe(13);
+  const [lost, again] = sent.mock.calls.flatMap(([, , items]) => items.map(({ payload }) => payload));
+  expect(lost).toHaveProperty("requestId");
+  expect(again).toEqual(lost);
 });
 
 /** Takes some writes a second, and refuses the others. */
