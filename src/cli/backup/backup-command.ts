@@ -203,7 +203,7 @@ async function create(folder: string, options: CreateFlags): Promise<void> {
   const forgotten = forgottenParts(manifest);
   if (base !== undefined && forgotten > 0)
     output.write(
-      `${forgotten} of ${manifest.parts.length} partitions were taken whole: their nodes no longer know what changed since then\n`,
+      `${forgotten} of ${manifest.parts.length} partitions were taken whole: their nodes no longer know what changed since then, or too many rows did\n`,
     );
 }
 

@@ -29,8 +29,8 @@ const BATCH_KEYS = 128;
 const KEY_BYTES_MAX = 65_535;
 
 const EXPORT_HELP = `
-Each line is {"key": …, "value": …}, as "import" reads it; a multi gives one line for each of its values. Without --keys, all
-keys of the bucket that are of --type are exported in order, up to the last one that there was at the beginning.
+Each line is {"key": …, "value": …}, as "import" reads it; a multi gives one line for each of its values, the newest first. Without
+--keys, all keys of the bucket that are of --type are exported in order, up to the last one that there was at the beginning.
 Keys that are not UTF-8 cannot be written this way and count as failed. Keys from
 --keys that do not exist, with or without the blanks around them, are skipped and counted. Expiry times are not exported:
 imported values expire as "import --ttl" says, else by the default of the bucket. A value that the default codec of the SDK has not

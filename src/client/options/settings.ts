@@ -44,7 +44,7 @@ export interface ConnectOptions extends SignInOptions {
  * - `latency`: the replica that has answered fastest recently. One request in twenty goes to another one, to measure
  *   it.
  * - `weighted`: a random replica, in proportion to `weights` by node id. A node without a weight counts as 1, and one
- *   with weight 0 is used only if no other is left.
+ *   with weight 0 is used only if the other replicas have failed or stalled.
  */
 export type Balancing =
   | "layout"
@@ -241,7 +241,10 @@ export function checkBalancing(balancing: Balancing): Balancing {
       ([, weight]) => !(Number.isFinite(weight) && weight >= 0),
     );
     if (bad === undefined) return balancing;
-    throw AtollError.invalid("balancing", `the weight of node "${bad[0]}" is ${bad[1]}: use a number from 0`);
+    throw AtollError.invalid(
+      "balancing",
+      `the weight of node "${bad[0]}" is ${givenText(bad[1])}: use a number from 0`,
+    );
   }
   throw AtollError.invalid(
     "balancing",

@@ -17,7 +17,7 @@ export interface Candidate {
 export interface BalancingPolicy {
   /** Candidates in the order to try them. The argument is in the layout's order and stays as it is. */
   order<T extends Candidate>(candidates: readonly T[]): readonly T[];
-  /** Used only when no other is left; by default none is. */
+  /** A spare is used only when all other replicas have failed or stalled. By default, no node is one. */
   isSpare?(candidate: Candidate): boolean;
 }
 

@@ -64,8 +64,8 @@ export function* candidates(
 }
 
 /**
- * Orders replicas by the policy. Slow ones come after the others, then those that catch up, then those that have stalled. Now and then, a
- * replica that catches up keeps its first place, so that its reply tells whether it still does.
+ * Orders replicas by the policy. Slow ones come after the others, then those that catch up, then spares, then those that have stalled. Now and
+ * then, a replica that catches up keeps its first place, so that its reply tells whether it still does.
  */
 function currentFirst(policy: BalancingPolicy, replicas: readonly NodeHandle[]): readonly NodeHandle[] {
   const ordered = policy.order(replicas);
@@ -73,7 +73,7 @@ function currentFirst(policy: BalancingPolicy, replicas: readonly NodeHandle[]):
   if (!ordered.some(isPassedOver) || (first?.isCatchingUp === true && !first.isStalled && first.claimTrial()))
     return ordered;
   const rank = (node: NodeHandle): number =>
-    policy.isSpare?.(node) === true ? 4 : node.isStalled ? 3 : node.isCatchingUp ? 2 : node.isSlow ? 1 : 0;
+    node.isStalled ? 4 : policy.isSpare?.(node) === true ? 3 : node.isCatchingUp ? 2 : node.isSlow ? 1 : 0;
   return ordered.toSorted((a, b) => rank(a) - rank(b));
 }
 

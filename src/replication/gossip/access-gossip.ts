@@ -14,7 +14,7 @@ import type { Failure } from "../operations/operation.js";
 import { StartWait } from "../operations/start-wait.js";
 import type { FeatureLevel } from "./feature-level.js";
 import { PacedQueue } from "./paced-queue.js";
-import { Spreading } from "./spreading.js";
+import { SPREAD_MS, Spreading } from "./spreading.js";
 
 /** How often a peer is told that does not have the same list, as far as this node knows. */
 const TELL_MS = 1_000;
@@ -25,6 +25,11 @@ const TELL_MS = 1_000;
 const OLD_USERS_WAIT_MS = 5_000;
 /** Writes wait for the settings of buckets no longer than for clocks. */
 const OLD_SETTINGS_WAIT_MS = 3_000;
+/**
+ * A change is answered without a silent node sooner than that node finds out that it is cut off. By then it must no longer rely on what its
+ * peers said last. The margin is for their messages that were still under way.
+ */
+const CONFIRMS_FOR_MS = SPREAD_MS - 500;
 /** A list counts as under way for one round of telling for each so many bytes. Copies of a long one would fill a slow link. */
 const BYTES_PER_ROUND = 128 * 1024;
 const NOTHING = Buffer.alloc(0);
@@ -137,7 +142,7 @@ export class AccessGossip {
 
   /** Others may know users, passwords or tokens that this node does not, as when it is cut off from them. */
   get mayLackUsers(): boolean {
-    return !this.#isShared();
+    return this.#confirming().length * 2 < this.#witnesses().length;
   }
 
   /**
@@ -145,9 +150,15 @@ export class AccessGossip {
    * two regions away, every denied call would wait for that region.
    */
   get mayLackRights(): boolean {
-    const others = this.#witnesses();
-    const side = 1 + others.filter(({ number }) => this.#hasOurs(number)).length;
-    return side * 2 < 1 + others.length;
+    return (1 + this.#confirming().length) * 2 < 1 + this.#witnesses().length;
+  }
+
+  /** The witnesses that have the same list, and would have told of a change that is answered by now. */
+  #confirming(): readonly Member[] {
+    const { liveness } = this.#environment;
+    return this.#witnesses().filter(
+      ({ number }) => this.#hasOurs(number) && liveness.health(number).silentMs < CONFIRMS_FOR_MS,
+    );
   }
 
   /** Whether half of the witnesses have the same list. One alone may have been away with this node. */

@@ -8,7 +8,7 @@ import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 
 /** An administrator waits this long for the nodes that can be reached. */
-const SPREAD_MS = 2_000;
+export const SPREAD_MS = 2_000;
 
 interface Waiting<Outcome> {
   readonly done: (outcome: Outcome | Failure) => void;

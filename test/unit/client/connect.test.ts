@@ -141,6 +141,10 @@ describe("connect", () => {
     [{ connectTimeoutMs: Number.NaN }, "connectTimeoutMs is NaN"],
     [{ consistency: 0 }, "consistency 0 is unknown"],
     [{ balancing: { policy: "weighted", weights: { "eu-1": -1 } } }, 'the weight of node "eu-1" is -1'],
+    [
+      { balancing: { policy: "weighted", weights: JSON.parse('{ "eu-1": "2" }') } },
+      'the weight of node "eu-1" is "2"',
+    ],
   ])("refuses %j", async (options, message) => {
     const connecting = connect({ endpoints: ["127.0.0.1:7400"], ...options });
     await expect(connecting).rejects.toMatchObject({

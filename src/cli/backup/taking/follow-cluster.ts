@@ -397,7 +397,7 @@ class Follower {
 function forgottenIn(manifest: Manifest): string | undefined {
   const whole = forgottenParts(manifest);
   if (whole === 0) return undefined;
-  return `${whole} of ${manifest.parts.length} partitions were taken whole: their nodes no longer knew what had changed. If this comes again, set \`log_window_ms\` above the time that a whole backup takes`;
+  return `${whole} of ${manifest.parts.length} partitions were taken whole: their nodes no longer knew what had changed, or too many rows had. If this comes again, set \`log_window_ms\` above the time that a whole backup takes`;
 }
 
 /** These have to be told to somebody: no waiting helps. */

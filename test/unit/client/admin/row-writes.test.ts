@@ -103,7 +103,9 @@ test("the lost write of a cleared counter is sent again under its request id, al
   await using other = await connect({ endpoints });
   const sent = vi.spyOn(batch, "runBatch").mockImplementationOnce(async () => {
     await other.counter("visits").add("c", 1);
-    return [new AtollError({ code: "UNKNOWN", message: "no answer", maybeApplied: true })];
+    return [
+      new AtollError({ code: "UNKNOWN", reason: "MAYBE_APPLIED", message: "no answer", maybeApplied: true }),
+    ];
   });
   onTestFinished(() => sent.mockRestore());
   const rows = [{ row: decoded(counter("c", 12)), name: "0", isCleared: true }];

@@ -1,5 +1,5 @@
 import { credentials } from "@grpc/grpc-js";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Balancing } from "../../../../src/client/options/settings.js";
 import { balancingPolicy } from "../../../../src/client/routing/balancing.js";
 import { candidates, NONE_PASSED } from "../../../../src/client/routing/candidates.js";
@@ -7,11 +7,12 @@ import { NodeHandle } from "../../../../src/client/routing/node-handle.js";
 
 const CHANNEL = { security: credentials.createInsecure(), pipelineTo: undefined };
 
-/** In which order nodes are tried; those with a star catch up. */
+/** In which order nodes are tried; those with a star catch up, and those with an exclamation mark have stalled. */
 function orderOf(names: readonly string[], balancing: Balancing): string[] {
   const replicas = names.map((name) => {
     const node = new NodeHandle(name, "eu", "127.0.0.1:1", CHANNEL);
     node.isCatchingUp = name.endsWith("*");
+    vi.spyOn(node, "isStalled", "get").mockReturnValue(name.endsWith("!"));
     return node;
   });
   const policy = balancingPolicy(balancing, () => 0.5);
@@ -36,6 +37,12 @@ describe("replicas that catch up", () => {
     expect(orderOf(["a*", "retired"], balancing)).toEqual(["a*", "retired"]);
     expect(orderOf(["retired", "a*", "b"], balancing)).toEqual(["b", "a*", "retired"]);
   });
+});
+
+it("asks a node of weight 0 before one that has stalled, whatever the weight of that is", () => {
+  const balancing = { policy: "weighted", weights: { spare: 0, "b!": 0 } } as const;
+  expect(orderOf(["a!", "spare"], balancing)).toEqual(["spare", "a!"]);
+  expect(orderOf(["b!", "spare"], balancing)).toEqual(["spare", "b!"]);
 });
 
 it("passes over the other cores of a host in a request that one of them has failed, and not in the next", () => {

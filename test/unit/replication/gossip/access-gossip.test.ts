@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from "vitest";
 import { type AccessChange, AccessList } from "../../../../src/access/index.js";
 import { type AccessMessage, FEATURES } from "../../../../src/codec/index.js";
+import { HEARTBEAT_MS } from "../../../../src/membership/failure-detector.js";
 import {
   ACCESS_KEY,
   AccessGossip,
@@ -8,6 +9,7 @@ import {
   openAccess,
 } from "../../../../src/replication/gossip/access-gossip.js";
 import type { FeatureLevel } from "../../../../src/replication/gossip/feature-level.js";
+import { SPREAD_MS } from "../../../../src/replication/gossip/spreading.js";
 import { Lab } from "../lab.js";
 import { ScriptedNode } from "../scripted-node.js";
 
@@ -323,6 +325,17 @@ it("may lack users whenever fewer than half of the others have the same", () => 
   access.peerDown(2);
   expect(access.mayLackUsers).toBe(true);
   expect(gossipOf(1).access.mayLackUsers).toBe(false);
+});
+
+it("may lack users and rights by the time a change is answered without it, although its peers still count as alive", () => {
+  const { access, list, member } = gossipOf(3);
+  for (const peer of [2, 3]) access.receive(peer, telling(list, false));
+  const doubtsAfter = (silentMs: number): boolean[] => {
+    vi.spyOn(member.environment.liveness, "health").mockReturnValue({ silentMs });
+    return [access.mayLackUsers, access.mayLackRights];
+  };
+  expect(doubtsAfter(2 * HEARTBEAT_MS)).toEqual([false, false]);
+  expect(doubtsAfter(SPREAD_MS)).toEqual([true, true]);
 });
 
 it("may lack rights only on the smaller side of a cut", () => {
