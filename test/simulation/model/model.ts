@@ -1,6 +1,6 @@
 /**
  * What docs/data-types.md and docs/consistency.md promise to one client whose calls follow each other, at levels that
- * overlap. Such a client meets no concurrency, so the model is a list of elements for each key. It knows nothing of
+ * overlap or in a session. Such a client meets no concurrency, so the model is a list of elements for each key. It knows nothing of
  * replicas, dots or stamps, and imports nothing of the sources.
  */
 import {

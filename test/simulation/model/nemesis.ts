@@ -2,6 +2,7 @@
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
 import { oneOf } from "./choice.js";
+import type { Shape } from "./shapes.js";
 
 const FAULTS = [
   "is cut off",
@@ -16,10 +17,18 @@ const FAULTS = [
   "hears its peers late",
 ] as const;
 
-type Fault = (typeof FAULTS)[number];
+/** No quorum over all regions outlasts this fault, so only a session meets it. */
+const REGION_CUT = "is cut off with its region";
+
+type Fault = (typeof FAULTS)[number] | typeof REGION_CUT;
 
 /** The faults that leave a node able to reach a quorum. */
-const SERVING: readonly Fault[] = ["is cut off from one peer", "misses deltas", "hears its peers late"];
+const SERVING: readonly Fault[] = [
+  "is cut off from one peer",
+  "misses deltas",
+  "hears its peers late",
+  REGION_CUT,
+];
 /** The simulator ends lost and late messages by time, so these faults last this long, whenever their node counts as recovered. */
 const LAG_MS = 3_000;
 const LATE = { baseMs: 120, jitterMs: 40 };
@@ -27,22 +36,27 @@ const LATE = { baseMs: 120, jitterMs: 40 };
 export class Nemesis {
   readonly #cluster: SimulatedCluster;
   readonly #random: SeededRandom;
+  /** How many replicas a quorum can do without. */
   readonly #minority: number;
+  readonly #faults: readonly Fault[];
+  /** The share of calls that go through any running node, even one that is cut off. */
+  readonly #strayShare: number;
   readonly #note: (event: string) => void;
   readonly #victims = new Map<RunningNode, Fault>();
   /** The node that has recovered last in this round, and so is most likely to be behind. */
   #straggler: RunningNode | undefined;
 
-  /** @param minority how many replicas a quorum can do without */
   constructor(
     cluster: SimulatedCluster,
     random: SeededRandom,
-    minority: number,
+    { hasSession, regions, replicas }: Shape,
     note: (event: string) => void,
   ) {
     this.#cluster = cluster;
     this.#random = random;
-    this.#minority = minority;
+    this.#minority = Math.floor((regions.length * replicas - 1) / 2);
+    this.#faults = hasSession && regions.length > 1 ? [...FAULTS, REGION_CUT, REGION_CUT] : FAULTS;
+    this.#strayShare = hasSession ? 0.1 : 0.02;
     this.#note = note;
   }
 
@@ -53,7 +67,7 @@ export class Nemesis {
     const isHealthy = (node: RunningNode): boolean => !this.#victims.has(node);
     this.#straggler = undefined;
     while (this.#victims.size < this.#minority && (this.#victims.size === 0 || random.chance(0.6)))
-      this.#strike(oneOf(random, replicas.filter(isHealthy)), oneOf(random, FAULTS));
+      this.#strike(oneOf(random, replicas.filter(isHealthy)), oneOf(random, this.#faults));
   }
 
   /** Ends most faults. The others last into the next round. */
@@ -69,7 +83,7 @@ export class Nemesis {
   nextNode(): RunningNode {
     const random = this.#random;
     const running = this.#cluster.nodes.filter(({ isUp }) => isUp);
-    if (random.chance(0.02)) return oneOf(random, running);
+    if (random.chance(this.#strayShare)) return oneOf(random, running);
     const serving = running.filter((node) => this.#serves(node));
     const straggler = serving.find((node) => node === this.#straggler);
     return straggler !== undefined && random.chance(0.75) ? straggler : oneOf(random, serving);
@@ -86,7 +100,7 @@ export class Nemesis {
 
   #strike(node: RunningNode, fault: Fault): void {
     const cluster = this.#cluster;
-    const { nodeId, number } = node.member;
+    const { nodeId, number, region } = node.member;
     const peers = cluster.nodes.filter((peer) => peer !== node).map(({ member }) => member);
     this.#note(`${nodeId} ${fault}`);
     this.#victims.set(node, fault);
@@ -95,6 +109,10 @@ export class Nemesis {
         return cluster.isolate(nodeId);
       case "is cut off from one peer":
         return cluster.cut(nodeId, oneOf(this.#random, peers).nodeId);
+      case REGION_CUT:
+        for (const other of new Set(peers.map((peer) => peer.region)))
+          if (other !== region) cluster.cutRegions(region, other);
+        return;
       case "crashes":
       case "loses power":
         return cluster.kill(node, fault === "loses power");
@@ -112,9 +130,12 @@ export class Nemesis {
   #recover(node: RunningNode): void {
     const cluster = this.#cluster;
     this.#note(`${node.member.nodeId} recovers`);
+    const wasRegionCut = this.#victims.get(node) === REGION_CUT;
     this.#victims.delete(node);
     this.#straggler = node;
-    for (const peer of this.#healthy()) cluster.world.network.heal(node.member.number, peer.member.number);
+    const healthy = this.#healthy();
+    for (const { member } of wasRegionCut ? healthy : [node])
+      for (const peer of healthy) cluster.world.network.heal(member.number, peer.member.number);
     if (!node.isUp) cluster.start(node);
   }
 }

@@ -3,29 +3,14 @@ import { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import { SimulatedCluster } from "../../../src/simulator/index.js";
 import { type Call, isWrite, type Read, type Write } from "./calls.js";
 import { oneOf } from "./choice.js";
-import { Client, type Level } from "./client.js";
+import { Client } from "./client.js";
 import { areSame, isInOrder } from "./comparison.js";
 import { History } from "./history.js";
 import { type Clocks, Model } from "./model.js";
 import { Nemesis } from "./nemesis.js";
+import { Requests } from "./requests.js";
+import { PARTITIONS, type Shape, shapeOf } from "./shapes.js";
 import { Workload } from "./workload.js";
-
-interface Shape {
-  readonly regions: readonly string[];
-  readonly nodesPerRegion: number;
-  /** In each region. */
-  readonly replicas: number;
-  readonly level: Level;
-}
-
-/** The seeds take these in turn, and the most common one twice. Each region has a node without a replica of the key. */
-const SHAPES: readonly Shape[] = [
-  { regions: ["eu"], nodesPerRegion: 4, replicas: 3, level: "LOCAL_QUORUM" },
-  { regions: ["eu", "us"], nodesPerRegion: 3, replicas: 2, level: "QUORUM" },
-  { regions: ["eu"], nodesPerRegion: 4, replicas: 3, level: "LOCAL_QUORUM" },
-  { regions: ["eu"], nodesPerRegion: 6, replicas: 5, level: "LOCAL_QUORUM" },
-  { regions: ["eu", "us"], nodesPerRegion: 4, replicas: 3, level: "QUORUM" },
-];
 
 const ROUNDS = 30;
 /** A node that crashes right after its first start may return in doubt (rule 13), and would then be one fault too many. */
@@ -60,6 +45,7 @@ class Run {
   readonly #model = new Model(CLOCKS);
   readonly #workload: Workload;
   readonly #nemesis: Nemesis;
+  readonly #requests: Requests;
   readonly #client: Client;
   /** True time when virtual time was zero. */
   readonly #epochMs: number;
@@ -69,23 +55,29 @@ class Run {
   constructor(seed: number) {
     const random = new SeededRandom(seed).split("model");
     this.#random = random;
-    this.#shape = SHAPES[seed % SHAPES.length] as Shape;
-    const { level, ...layout } = this.#shape;
+    const shape = shapeOf(seed);
+    this.#shape = shape;
+    const { nodesPerRegion, regions, replicas } = shape;
     const catchUpBytesPerSecond = oneOf(random, CATCH_UP_BYTES_PER_SECOND);
     const settings = { maxClockDriftMs: CLOCKS.maxDriftMs, catchUpBytesPerSecond };
-    const cluster = SimulatedCluster.ready({ ...layout, seed, partitions: 2, settings });
+    const cluster = SimulatedCluster.ready({
+      regions,
+      nodesPerRegion,
+      replicas,
+      seed,
+      partitions: PARTITIONS,
+      settings,
+    });
     cluster.runFor(SETTLING_MS);
     this.#cluster = cluster;
     this.#epochMs = oneOf(random, cluster.nodes).host.clock.wallMs() - cluster.world.time.nowMs;
     // Clocks count whole milliseconds, which takes up the rest of the skew.
     for (const { host } of cluster.nodes) host.clock.step(oneOf(random, [-1, 0, 1]) * (CLOCKS.skewMs - 2));
     this.#history = new History(() => this.#nowMs);
-    const minority = Math.floor((layout.regions.length * layout.replicas - 1) / 2);
-    this.#nemesis = new Nemesis(cluster, random.split("faults"), minority, (event) =>
-      this.#history.note(event),
-    );
+    this.#nemesis = new Nemesis(cluster, random.split("faults"), shape, (event) => this.#history.note(event));
     this.#workload = new Workload(random.split("calls"), (key) => this.#model.contextsOf(key));
-    this.#client = new Client(cluster, this.#nemesis, level);
+    this.#requests = new Requests(cluster, this.#nemesis, random.split("levels"), shape);
+    this.#client = new Client(this.#requests, shape);
   }
 
   toItsEnd(): Tally {
@@ -138,7 +130,7 @@ class Run {
     const fromMs = this.#nowMs;
     const result = this.#client.write(call);
     const span = { fromMs, toMs: this.#nowMs };
-    this.#history.noteAnswer(result, this.#client.route);
+    this.#history.noteAnswer(result, this.#requests.takeRoute());
     const isJudged = !this.#model.mayEndDuring(call, span);
     const allowed = this.#model.resultsOf(call, span);
     if (isJudged && !allowed.includes(result)) throw new Error(`#${call.number} should be ${allowed[0]}`);
@@ -155,7 +147,7 @@ class Run {
   #read(call: Call & Read): void {
     const fromMs = this.#nowMs;
     const shown = this.#client.read(call);
-    this.#history.noteAnswer(this.#history.describeLines(shown), this.#client.route);
+    this.#history.noteAnswer(this.#history.describeLines(shown), this.#requests.takeRoute());
     if (this.#model.mayEndDuring(call, { fromMs, toMs: this.#nowMs })) return;
     this.#tally.judged++;
     const expected = this.#model.read(call);
