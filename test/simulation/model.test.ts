@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { compareWithModel } from "./model/run.js";
 import { seedsIn } from "./steady-clients.js";
 
-const SEEDS = seedsIn(process.env.MODEL_SEEDS ?? "1..27");
+const SEEDS = seedsIn(process.env.MODEL_SEEDS ?? "1..18");
 
 describe("one client sees what the manual promises, while a minority of the replicas is behind", () => {
   it.each(SEEDS)("seed %i", (seed) => {

@@ -15,6 +15,18 @@ export const ANSWERING: readonly Mutant[] = [
     ],
   },
   {
+    name: "batch-reads-for-its-first-item",
+    rule: "23, batches",
+    why: "the first key stands for its batch, also in what the coordinator reads before it writes",
+    edits: [
+      {
+        file: "src/replication/writes/rows-read-first.ts",
+        find: "const writes = writesOf(operation);",
+        replace: "const writes = writesOf(operation).slice(0, 1);",
+      },
+    ],
+  },
+  {
     name: "equal-content-is-equal",
     rule: "16",
     why: "two rows that show the same are the same, whatever they know removed",

@@ -15,6 +15,7 @@ const REGISTER_READ: CatchingTest = { file: "test/unit/replication/reads/registe
 
 /** By the name of the mutant. */
 export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
+  "batch-reads-for-its-first-item": { file: "test/simulation/model.test.ts" },
   "full-sync-without-absence": { file: "test/simulation/catch-up.test.ts" },
   "snapshot-left-open": { file: "test/unit/runtime/node/level/level-compaction.test.ts" },
   "low-disk-not-compacted": { file: "test/unit/node/node.test.ts" },

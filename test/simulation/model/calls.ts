@@ -26,10 +26,18 @@ export interface Put {
   readonly condition: "absent" | "unchanged" | undefined;
 }
 
-export type Write =
+export type KeyWrite =
   | Put
   | { readonly kind: "delete"; readonly key: Key; readonly contextOf: number | undefined }
   | { readonly kind: "update"; readonly key: Key; readonly edits: readonly Edit[] };
+
+/** An atomic batch. Its keys have one tag, and each of them is there once. */
+interface Batch {
+  readonly kind: "batch";
+  readonly writes: readonly KeyWrite[];
+}
+
+export type Write = KeyWrite | Batch;
 
 export type Read =
   /** Reads all of a key. Sets and maps are read in pages of this size. */
@@ -68,6 +76,10 @@ export interface Span {
 
 export function isWrite<C extends Call>(call: C): call is C & Write {
   return call.kind !== "get" && call.kind !== "scan";
+}
+
+export function writesOf(write: Write): readonly KeyWrite[] {
+  return write.kind === "batch" ? write.writes : [write];
 }
 
 export function hasContexts(type: TypeName): type is "register" | "multi" {

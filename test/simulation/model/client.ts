@@ -2,7 +2,15 @@
 import { type RowKey, rowKeysOfBucket } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
 import { type Failure, type PageRow, Scan, type ScanPage } from "../../../src/replication/index.js";
-import { type Call, isCollection, type Line, type Read, type Write, type WriteResult } from "./calls.js";
+import {
+  type Call,
+  isCollection,
+  type Line,
+  type Read,
+  type Write,
+  type WriteResult,
+  writesOf,
+} from "./calls.js";
 import { type Requests, unexpected } from "./requests.js";
 import { PARTITIONS, type Shape } from "./shapes.js";
 import { addressOf, BUCKET, keyNameOf, linesOf, linesOfRow, operationOf } from "./translation.js";
@@ -21,8 +29,8 @@ export class Client {
   }
 
   write(call: Call & Write): WriteResult {
-    const context = call.kind === "update" ? undefined : this.#contexts.get(call.contextOf);
-    const outcome = this.#requests.send(operationOf(call, context ?? NO_BYTES), {
+    const operation = operationOf(call, (number) => this.#contexts.get(number) ?? NO_BYTES);
+    const outcome = this.#requests.send(operation, {
       requestId: call.number.toString(16).padStart(32, "0"),
       isOrdered: this.#needsOrder(call) ? true : undefined,
     });
@@ -51,7 +59,7 @@ export class Client {
   #needsOrder(write: Write): boolean {
     if (this.#shape.hasSession) return false;
     if (this.#shape.levels.includes("QUORUM")) return true;
-    const edits = write.kind === "update" ? write.edits : [];
+    const edits = writesOf(write).flatMap((item) => (item.kind === "update" ? item.edits : []));
     return edits.some(
       ({ kind, ttlMs }) => (kind === "set_add" || kind === "flag_set") && ttlMs !== undefined,
     );

@@ -1,5 +1,5 @@
 /** The calls, answers and faults of a run in words, for the report of a failure. Times are seconds since the run began. */
-import type { Call, Edit, Line, Span } from "./calls.js";
+import type { Call, Edit, Line, Read, Span, Write } from "./calls.js";
 
 const EVENTS_SHOWN = 40;
 
@@ -44,7 +44,8 @@ export class History {
   }
 }
 
-function describeCall(call: Call): string {
+function describeCall(call: Read | Write): string {
+  if (call.kind === "batch") return `batch of ${call.writes.map(describeCall).join(" | ")}`;
   if (call.kind === "scan") return `scan ${call.type}${call.isReverse ? " in reverse" : ""}`;
   const words = [call.kind, call.key.type, call.key.name];
   if (call.kind === "update") words.push(call.edits.map(describeEdit).join("; "));

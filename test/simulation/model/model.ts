@@ -10,6 +10,7 @@ import {
   hasContexts,
   isCollection,
   type Key,
+  type KeyWrite,
   type Line,
   type Put,
   type Read,
@@ -18,6 +19,7 @@ import {
   textOf,
   type Write,
   type WriteResult,
+  writesOf,
 } from "./calls.js";
 
 interface Held extends Element {
@@ -100,22 +102,32 @@ export class Model {
     });
   }
 
-  /** The results that the manual allows for a write. */
+  /** The results that the manual allows for a write. A batch writes all items or none (consistency.md, "Updates and batches"). */
   resultsOf(write: Write, span: Span): readonly WriteResult[] {
+    const results = writesOf(write).map((item) => this.#resultsOfItem(item, span));
+    if (results.includes(UNMET)) return UNMET;
+    return results.includes(EITHER) ? EITHER : MET;
+  }
+
+  /** Takes a write that was acknowledged. The puts of a batch return no context. */
+  write(call: Call & Write, span: Span): void {
+    for (const write of writesOf(call)) {
+      const state = this.#stateOf(write.key);
+      state.writes++;
+      if (write.kind === "put") {
+        const value = this.#put(state, write, span);
+        if (call.kind === "put") state.contexts.set(call.number, { values: [value], writes: state.writes });
+      } else if (write.kind === "update") for (const edit of write.edits) this.#edit(state, edit, span);
+      else if (write.contextOf === undefined) remove(state, () => true);
+      else remove(state, (element) => contextOf(state, write).values.includes(element));
+    }
+  }
+
+  #resultsOfItem(write: KeyWrite, span: Span): readonly WriteResult[] {
     if (write.kind !== "put" || write.condition === undefined) return MET;
     const state = this.#stateOf(write.key);
     if (write.condition === "absent") return state.elements.length === 0 ? MET : UNMET;
     return this.#resultsIfUnchanged(state, contextOf(state, write), span);
-  }
-
-  /** Takes a write that was acknowledged. */
-  write(call: Call & Write, span: Span): void {
-    const state = this.#stateOf(call.key);
-    state.writes++;
-    if (call.kind === "put") this.#put(state, call, span);
-    else if (call.kind === "update") for (const edit of call.edits) this.#edit(state, edit, span);
-    else if (call.contextOf === undefined) remove(state, () => true);
-    else remove(state, (element) => contextOf(state, call).values.includes(element));
   }
 
   #resultsIfUnchanged({ elements, writes }: KeyState, context: Context, span: Span): readonly WriteResult[] {
@@ -134,13 +146,12 @@ export class Model {
     return span.toMs < lastEndMs + 2 * this.#clocks.maxDriftMs ? MET : EITHER;
   }
 
-  #put(state: KeyState, put: Call & Put, span: Span): void {
+  #put(state: KeyState, put: Put, span: Span): Held {
     const type = put.key.type === "multi" ? "multi" : "register";
     if (type === "register") remove(state, () => true);
     else if (put.contextOf !== undefined)
       remove(state, (element) => contextOf(state, put).values.includes(element));
-    const value = add(state, { path: [], type, value: put.value }, this.#endOf(put.ttlMs, span));
-    state.contexts.set(put.number, { values: [value], writes: state.writes });
+    return add(state, { path: [], type, value: put.value }, this.#endOf(put.ttlMs, span));
   }
 
   #edit(state: KeyState, edit: Edit, span: Span): void {
@@ -188,7 +199,8 @@ export class Model {
   }
 
   #statesOf(call: Call): KeyState[] {
-    return call.kind === "scan" ? this.#statesOfType(call.type) : [this.#stateOf(call.key)];
+    if (call.kind === "scan") return this.#statesOfType(call.type);
+    return (call.kind === "get" ? [call] : writesOf(call)).map(({ key }) => this.#stateOf(key));
   }
 
   #statesOfType(type: TypeName): KeyState[] {

@@ -1,7 +1,7 @@
 /** Runs the calls of one seed against a simulated cluster and against the model, and compares each result. */
 import { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import { SimulatedCluster } from "../../../src/simulator/index.js";
-import { type Call, isWrite, type Read, type Write } from "./calls.js";
+import { type Call, isWrite, type Read, type Write, writesOf } from "./calls.js";
 import { oneOf } from "./choice.js";
 import { Client } from "./client.js";
 import { areSame, isInOrder } from "./comparison.js";
@@ -97,7 +97,7 @@ class Run {
    */
   #round(): void {
     const workload = this.#workload;
-    workload.changeKey();
+    workload.beginRound();
     this.#burst([0, 0, 1, 2]);
     this.#nemesis.strike(workload.key.name);
     this.#burst([1, 1, 2, 3]);
@@ -105,7 +105,7 @@ class Run {
     this.#nemesis.relent();
     this.#burst([1, 1, 2, 3]);
     if (this.#random.chance(0.3)) this.#cluster.runFor(workload.nextPauseMs());
-    this.#call({ kind: "get", key: workload.key, pageSize: 100 });
+    for (const key of workload.keysOfRound) this.#call({ kind: "get", key, pageSize: 100 });
   }
 
   #burst(lengths: readonly number[]): void {
@@ -139,9 +139,11 @@ class Run {
       this.#tally.judged++;
       return;
     }
-    // The model cannot tell what the key has now. After a delete, it can again.
-    this.#model.forgetContexts(call.key);
-    this.#call({ kind: "delete", key: call.key, contextOf: undefined });
+    // The model cannot tell what the keys have now. After a delete, it can again.
+    for (const { key } of writesOf(call)) {
+      this.#model.forgetContexts(key);
+      this.#call({ kind: "delete", key, contextOf: undefined });
+    }
   }
 
   #read(call: Call & Read): void {

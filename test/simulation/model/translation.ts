@@ -1,8 +1,14 @@
 /** Translates calls to the operations of a node, and its answers to lines. */
 import { decodeRowKey, leafOf } from "../../../src/codec/index.js";
 import { DataType, type Reading, ValueEncoding } from "../../../src/crdt/index.js";
-import type { Action, KeyAddress, Operation, PageRow } from "../../../src/replication/index.js";
-import { type Edit, type Element, type Key, type Line, textOf, type Write } from "./calls.js";
+import type {
+  Action,
+  KeyAddress,
+  KeyWrite as KeyOperation,
+  Operation,
+  PageRow,
+} from "../../../src/replication/index.js";
+import { type Edit, type Element, type Key, type KeyWrite, type Line, textOf, type Write } from "./calls.js";
 
 export const BUCKET = "b";
 
@@ -17,15 +23,24 @@ export function addressOf({ name, type }: Key): KeyAddress {
   return { type: DataType[type], bucket: BUCKET, key: Buffer.from(name) };
 }
 
-export function operationOf(write: Write, context: Buffer): Operation {
+/** Finds the context that the call with this number has returned. */
+type Contexts = (number: number | undefined) => Buffer;
+
+export function operationOf(write: Write, contexts: Contexts): Operation {
+  if (write.kind !== "batch") return keyOperationOf(write, contexts);
+  return { kind: "batch", writes: write.writes.map((item) => keyOperationOf(item, contexts)) };
+}
+
+function keyOperationOf(write: KeyWrite, contexts: Contexts): KeyOperation {
   const address = addressOf(write.key);
   switch (write.kind) {
     case "put": {
       const { condition, ttlMs, value } = write;
+      const context = contexts(write.contextOf);
       return { kind: "put", address, value: storedValueOf(value), context, condition, ttlMs };
     }
     case "delete":
-      return { kind: "delete", address, context };
+      return { kind: "delete", address, context: contexts(write.contextOf) };
     case "update": {
       const changeOf = (edit: Edit) => ({
         path: bytesOf(edit.path),

@@ -1,9 +1,19 @@
 /** Draws the calls of a seed. They concern few paths and members of one key at a time, so that each call meets what earlier ones did. */
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
-import { type Edit, hasContexts, type Key, type Read, type TypeName, type Write } from "./calls.js";
+import {
+  type Edit,
+  hasContexts,
+  type Key,
+  type KeyWrite,
+  type Read,
+  type TypeName,
+  type Write,
+} from "./calls.js";
 import { oneOf } from "./choice.js";
 
 const TYPES: readonly TypeName[] = ["register", "multi", "counter", "counter", "flag", "set", "map"];
+/** The keys of one tag can be in one batch. These two tags lie in different partitions. */
+const TAGS = ["{a}", "{c}"];
 const PATHS = [["a"], ["a", "x"], ["ab"]];
 const MEMBERS = [["m"], ["n"], ["m", "n"], ["n", "o"]];
 const TTLS_MS = [undefined, undefined, 600, 600, 600, 1_500, 8_000];
@@ -25,6 +35,8 @@ export class Workload {
   readonly #random: SeededRandom;
   readonly #contextsOf: (key: Key) => readonly number[];
   #key: Key;
+  /** The other keys of the batches of this round. Most rounds have no batches. */
+  #companions: Key[] = [];
   /** Most writes of a burst have this time to live, so that all of them may end together. */
   #usualTtlMs: number | undefined;
   #values = 0;
@@ -33,7 +45,7 @@ export class Workload {
   constructor(random: SeededRandom, contextsOf: (key: Key) => readonly number[]) {
     this.#random = random;
     this.#contextsOf = contextsOf;
-    this.#key = this.#newKey();
+    this.#key = this.#newKey(oneOf(random, TAGS));
   }
 
   /** The key that the calls concern at present. */
@@ -41,8 +53,16 @@ export class Workload {
     return this.#key;
   }
 
-  changeKey(): void {
-    this.#key = this.#random.chance(0.5) ? this.#newKey() : oneOf(this.#random, this.keys);
+  get keysOfRound(): readonly Key[] {
+    return [this.#key, ...this.#companions];
+  }
+
+  beginRound(): void {
+    const tag = oneOf(this.#random, TAGS);
+    const keys = new Set(
+      Array.from({ length: oneOf(this.#random, [1, 1, 1, 2, 4]) }, () => this.#someKey(tag)),
+    );
+    [this.#key, ...this.#companions] = [...keys] as [Key, ...Key[]];
   }
 
   nextPauseMs(): number {
@@ -62,13 +82,22 @@ export class Workload {
     const pageSize = oneOf(random, PAGE_SIZES);
     if (random.chance(0.04)) return { kind: "scan", type, pageSize, isReverse: random.chance(0.5) };
     if (random.chance(0.15)) return { kind: "get", key, pageSize };
+    if (this.#companions.length === 0 || random.chance(0.3)) return this.#write(key);
+    const others = this.#companions.filter(() => random.chance(0.8));
+    const keys = others.toSpliced(random.below(others.length + 1), 0, key);
+    return { kind: "batch", writes: keys.map((each) => this.#write(each)) };
+  }
+
+  #write(key: Key): KeyWrite {
+    const random = this.#random;
+    const { type } = key;
     if (hasContexts(type)) return this.#putOrDelete(key);
     if (random.chance(0.05)) return { kind: "delete", key, contextOf: undefined };
     const length = oneOf(random, [1, 1, 1, 2, 3]);
     return { kind: "update", key, edits: Array.from({ length }, () => this.#edit(type)) };
   }
 
-  #putOrDelete(key: Key): Write {
+  #putOrDelete(key: Key): KeyWrite {
     const random = this.#random;
     const contextOf = random.chance(0.6) ? this.#context(key) : undefined;
     if (random.chance(0.3)) return { kind: "delete", key, contextOf };
@@ -109,8 +138,15 @@ export class Workload {
     return this.#random.chance(0.7) ? this.#usualTtlMs : oneOf(this.#random, TTLS_MS);
   }
 
-  #newKey(): Key {
-    const key = { type: oneOf(this.#random, TYPES), name: `k${this.keys.length}` };
+  #someKey(tag: string): Key {
+    const known = this.keys.filter(({ name }) => name.startsWith(tag));
+    return known.length === 0 || this.#random.chance(0.5) ? this.#newKey(tag) : oneOf(this.#random, known);
+  }
+
+  /** Keys of different types share their names, which must not make them one key. */
+  #newKey(tag: string): Key {
+    const type = oneOf(this.#random, TYPES);
+    const key = { type, name: `${tag}k${this.keys.filter((other) => other.type === type).length}` };
     this.keys.push(key);
     return key;
   }
