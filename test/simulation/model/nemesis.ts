@@ -19,8 +19,9 @@ const FAULTS = [
 
 /** No quorum over all regions outlasts this fault, so only a session meets it. */
 const REGION_CUT = "is cut off with its region";
+const LATE_LAYOUTS = "misses layouts";
 
-type Fault = (typeof FAULTS)[number] | typeof REGION_CUT;
+type Fault = (typeof FAULTS)[number] | typeof REGION_CUT | typeof LATE_LAYOUTS;
 
 /** The faults that leave a node able to reach a quorum. */
 const SERVING: readonly Fault[] = [
@@ -28,6 +29,7 @@ const SERVING: readonly Fault[] = [
   "misses deltas",
   "hears its peers late",
   REGION_CUT,
+  LATE_LAYOUTS,
 ];
 /** The simulator ends lost and late messages by time, so these faults last this long, whenever their node counts as recovered. */
 const LAG_MS = 3_000;
@@ -49,13 +51,17 @@ export class Nemesis {
   constructor(
     cluster: SimulatedCluster,
     random: SeededRandom,
-    { hasSession, regions, replicas }: Shape,
+    { hasMoves, hasSession, regions, replicas }: Shape,
     note: (event: string) => void,
   ) {
     this.#cluster = cluster;
     this.#random = random;
     this.#minority = Math.floor((regions.length * replicas - 1) / 2);
-    this.#faults = hasSession && regions.length > 1 ? [...FAULTS, REGION_CUT, REGION_CUT] : FAULTS;
+    this.#faults = [
+      ...FAULTS,
+      ...(hasSession && regions.length > 1 ? ([REGION_CUT, REGION_CUT] as const) : []),
+      ...(hasMoves ? ([LATE_LAYOUTS] as const) : []),
+    ];
     this.#strayShare = hasSession ? 0.1 : 0.02;
     this.#note = note;
   }
@@ -64,10 +70,22 @@ export class Nemesis {
   strike(keyName: string): void {
     const random = this.#random;
     const replicas = this.#cluster.replicasOf(keyName).map((nodeId) => this.#cluster.node(nodeId));
-    const isHealthy = (node: RunningNode): boolean => !this.#victims.has(node);
     this.#straggler = undefined;
-    while (this.#victims.size < this.#minority && (this.#victims.size === 0 || random.chance(0.6)))
-      this.#strike(oneOf(random, replicas.filter(isHealthy)), oneOf(random, this.#faults));
+    while (this.#victims.size < this.#minority && (this.#victims.size === 0 || random.chance(0.6))) {
+      const healthy = replicas.filter((node) => node.isUp && !this.#victims.has(node));
+      if (healthy.length === 0) return;
+      this.#strike(oneOf(random, healthy), oneOf(random, this.#faults));
+    }
+  }
+
+  /** All nodes miss most deltas for a while, so that a write is seldom on more replicas than have acknowledged it. */
+  thinOutDeltas(): void {
+    const { messageFaults, nodes } = this.#cluster;
+    this.#note("most deltas are lost");
+    for (const from of nodes)
+      for (const to of nodes)
+        if (from !== to)
+          messageFaults.disturb(from.member.number, to.member.number, { dropDelta: 0.6 }, LAG_MS);
   }
 
   /** Ends most faults. The others last into the next round. */
@@ -119,9 +137,11 @@ export class Nemesis {
       case "stops":
         return cluster.stop(node);
       case "misses deltas":
-        for (const peer of peers)
-          cluster.messageFaults.disturb(peer.number, number, { dropDelta: 1 }, LAG_MS);
+      case LATE_LAYOUTS: {
+        const lost = fault === LATE_LAYOUTS ? { dropLayout: 1 } : { dropDelta: 1 };
+        for (const peer of peers) cluster.messageFaults.disturb(peer.number, number, lost, LAG_MS);
         return;
+      }
       case "hears its peers late":
         for (const peer of peers) cluster.world.network.slow(peer.number, number, LATE, LAG_MS);
     }
@@ -136,6 +156,6 @@ export class Nemesis {
     const healthy = this.#healthy();
     for (const { member } of wasRegionCut ? healthy : [node])
       for (const peer of healthy) cluster.world.network.heal(member.number, peer.member.number);
-    if (!node.isUp) cluster.start(node);
+    if (!node.isUp && !node.isRemoved) cluster.start(node);
   }
 }

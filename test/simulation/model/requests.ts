@@ -11,11 +11,19 @@ const TIMEOUT_MS = 1_000;
 const BACKOFF_MS = 10;
 /** A request that has no answer after so long fails the run. */
 const PATIENCE_MS = 30_000;
-/** A session is behind for as long as the only node with one of its writes is away. So the faults end after so many attempts. */
+/**
+ * A session is behind while the only node with one of its writes is away, and a new layout may leave a quorum without enough
+ * healthy replicas. In such runs, the faults end after so many attempts.
+ */
 const ATTEMPTS_UNDER_FAULTS = 4;
 
 /** After these failures nothing was written (consistency.md, "Levels" and "Sessions"). */
-const REFUSALS: readonly Failure["reason"][] = ["QUORUM_UNAVAILABLE", "NOT_READY", "SESSION_BEHIND"];
+const REFUSALS: readonly Failure["reason"][] = [
+  "QUORUM_UNAVAILABLE",
+  "NOT_READY",
+  "SESSION_BEHIND",
+  "DRAINING",
+];
 /** After these a write may have been applied. */
 const DOUBTS: readonly Failure["reason"][] = ["QUORUM_TIMEOUT", "MAYBE_APPLIED"];
 
@@ -27,6 +35,7 @@ export class Requests {
   readonly #random: SeededRandom;
   readonly #levels: Shape["levels"];
   readonly #session: Session | undefined;
+  readonly #attemptsUnderFaults: number;
   #route: string[] = [];
 
   constructor(cluster: SimulatedCluster, nemesis: Nemesis, random: SeededRandom, shape: Shape) {
@@ -34,6 +43,8 @@ export class Requests {
     this.#nemesis = nemesis;
     this.#random = random;
     this.#levels = shape.levels;
+    this.#attemptsUnderFaults =
+      shape.hasSession || shape.hasMoves ? ATTEMPTS_UNDER_FAULTS : Number.POSITIVE_INFINITY;
     this.#session = shape.hasSession ? new Session(cluster.layout.clusterId) : undefined;
   }
 
@@ -67,8 +78,7 @@ export class Requests {
       this.#route.push(`${node.member.nodeId} ${isTransient ? `(${outcome.reason})` : `at ${level}`}`);
       if (!isTransient) return outcome;
       if (time.nowMs > deadlineMs) throw unexpected(outcome);
-      if (isRetry || (this.#session !== undefined && attempt >= ATTEMPTS_UNDER_FAULTS))
-        this.#nemesis.recoverAll();
+      if (isRetry || attempt >= this.#attemptsUnderFaults) this.#nemesis.recoverAll();
       isRetry ||= terms.requestId !== undefined && DOUBTS.includes(outcome.reason);
       time.runFor(Math.min(BACKOFF_MS * 2 ** (attempt - 1), TIMEOUT_MS));
     }

@@ -6,8 +6,10 @@ import { oneOf } from "./choice.js";
 import { Client } from "./client.js";
 import { areSame, isInOrder } from "./comparison.js";
 import { History } from "./history.js";
+import { drawChange } from "./layout-changes.js";
 import { type Clocks, Model } from "./model.js";
 import { Nemesis } from "./nemesis.js";
+import { Operator } from "./operator.js";
 import { Requests } from "./requests.js";
 import { PARTITIONS, type Shape, shapeOf } from "./shapes.js";
 import { Workload } from "./workload.js";
@@ -18,13 +20,18 @@ const SETTLING_MS = 1_000;
 const CLOCKS: Clocks = { skewMs: 50, maxDriftMs: 500 };
 /** With the lower rate, a node that returns stays behind for longer. */
 const CATCH_UP_BYTES_PER_SECOND = [200, 2 ** 26];
+/** The same for runs that copy whole partitions. */
+const MOVE_BYTES_PER_SECOND = [5_000, 2 ** 26];
 /** A call begins only if nothing that it concerns ends within this time, which is enough for most calls. */
 const CALL_MS = 300;
+/** Without faults, a change of the layout must end within this time. */
+const CHANGE_MS = 120_000;
 
-/** How many calls a run has made, and how many of them the model could judge. */
+/** How many calls a run has made, how many of them the model could judge, and how many began while a partition moved. */
 export interface Tally {
   calls: number;
   judged: number;
+  amidMoves: number;
 }
 
 /** Throws an error with the seed and the last events if a result differs from the model. */
@@ -45,12 +52,13 @@ class Run {
   readonly #model = new Model(CLOCKS);
   readonly #workload: Workload;
   readonly #nemesis: Nemesis;
+  readonly #operator: Operator;
   readonly #requests: Requests;
   readonly #client: Client;
   /** True time when virtual time was zero. */
   readonly #epochMs: number;
   readonly #history: History;
-  readonly #tally: Tally = { calls: 0, judged: 0 };
+  readonly #tally: Tally = { calls: 0, judged: 0, amidMoves: 0 };
 
   constructor(seed: number) {
     const random = new SeededRandom(seed).split("model");
@@ -58,7 +66,10 @@ class Run {
     const shape = shapeOf(seed);
     this.#shape = shape;
     const { nodesPerRegion, regions, replicas } = shape;
-    const catchUpBytesPerSecond = oneOf(random, CATCH_UP_BYTES_PER_SECOND);
+    const catchUpBytesPerSecond = oneOf(
+      random,
+      shape.hasMoves ? MOVE_BYTES_PER_SECOND : CATCH_UP_BYTES_PER_SECOND,
+    );
     const settings = { maxClockDriftMs: CLOCKS.maxDriftMs, catchUpBytesPerSecond };
     const cluster = SimulatedCluster.ready({
       regions,
@@ -74,7 +85,9 @@ class Run {
     // Clocks count whole milliseconds, which takes up the rest of the skew.
     for (const { host } of cluster.nodes) host.clock.step(oneOf(random, [-1, 0, 1]) * (CLOCKS.skewMs - 2));
     this.#history = new History(() => this.#nowMs);
-    this.#nemesis = new Nemesis(cluster, random.split("faults"), shape, (event) => this.#history.note(event));
+    const note = (event: string): void => this.#history.note(event);
+    this.#nemesis = new Nemesis(cluster, random.split("faults"), shape, note);
+    this.#operator = new Operator(cluster, random.split("operator"), note);
     this.#workload = new Workload(random.split("calls"), (key) => this.#model.contextsOf(key));
     this.#requests = new Requests(cluster, this.#nemesis, random.split("levels"), shape);
     this.#client = new Client(this.#requests, shape);
@@ -83,6 +96,7 @@ class Run {
   toItsEnd(): Tally {
     for (let round = 0; round < ROUNDS; round++) this.#round();
     this.#nemesis.recoverAll();
+    this.#cluster.waitUntil("the change of the layout ends", () => this.#operator.isIdle, CHANGE_MS);
     for (const key of this.#workload.keys) this.#call({ kind: "get", key, pageSize: 100 });
     return this.#tally;
   }
@@ -97,15 +111,44 @@ class Run {
    */
   #round(): void {
     const workload = this.#workload;
+    if (this.#shape.hasMoves && this.#operator.isIdle) this.#changeLayout();
     workload.beginRound();
     this.#burst([0, 0, 1, 2]);
     this.#nemesis.strike(workload.key.name);
     this.#burst([1, 1, 2, 3]);
-    this.#cluster.runFor(workload.nextPauseMs());
+    this.#pause();
     this.#nemesis.relent();
     this.#burst([1, 1, 2, 3]);
-    if (this.#random.chance(0.3)) this.#cluster.runFor(workload.nextPauseMs());
+    if (this.#random.chance(0.3)) this.#pause();
     for (const key of workload.keysOfRound) this.#call({ kind: "get", key, pageSize: 100 });
+  }
+
+  #changeLayout(): void {
+    const change = drawChange(this.#random, this.#cluster.view.layout);
+    // A write at a weak level may be on one node alone, and would be lost with it.
+    if (change.dying !== undefined && this.#shape.hasSession) this.#letWritesSpread();
+    this.#operator.begin(change);
+    if (this.#random.chance(0.5)) this.#nemesis.thinOutDeltas();
+  }
+
+  #letWritesSpread(): void {
+    const cluster = this.#cluster;
+    this.#nemesis.recoverAll();
+    cluster.runFor(SETTLING_MS);
+    cluster.waitUntil("all replicas hold the same", () => cluster.difference() === undefined, CHANGE_MS);
+  }
+
+  /** Some steps of a move last only for a moment. So a call follows at once on each new layout. */
+  #pause(): void {
+    const cluster = this.#cluster;
+    const { time } = cluster.world;
+    const endMs = time.nowMs + this.#workload.nextPauseMs();
+    while (time.nowMs < endMs) {
+      const { version } = cluster.view.layout;
+      if (time.runUntil(() => cluster.view.layout.version > version, endMs - time.nowMs))
+        this.#burst([1, 1, 2]);
+      else return;
+    }
   }
 
   #burst(lengths: readonly number[]): void {
@@ -122,6 +165,7 @@ class Run {
       this.#cluster.runFor(CLOCKS.skewMs);
     this.#model.expire(this.#nowMs);
     this.#history.noteCall(call);
+    if (this.#cluster.view.layout.moves !== undefined) this.#tally.amidMoves++;
     if (isWrite(call)) this.#write(call);
     else this.#read(call);
   }

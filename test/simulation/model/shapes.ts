@@ -15,6 +15,8 @@ export interface Shape {
    * "Sessions"). As the only writer it must therefore get the same results as a client whose levels overlap.
    */
   readonly hasSession: boolean;
+  /** Whether an operator changes the layout during the run. */
+  readonly hasMoves: boolean;
 }
 
 export const PARTITIONS = 2;
@@ -26,7 +28,7 @@ const TWO_REGIONS = { regions: ["eu", "us"], nodesPerRegion: 4, replicas: 3 };
 const THREE_SINGLE_COPIES = { regions: ["ap", "eu", "us"], nodesPerRegion: 2, replicas: 1 };
 
 /** Each region has a node without a replica of the key. The most common shape is listed twice. */
-const SHAPES: readonly Shape[] = [
+const SHAPES: readonly Omit<Shape, "hasMoves">[] = [
   { ...ONE_REGION, levels: ["LOCAL_QUORUM"], hasSession: false },
   { ...TWO_SMALL_REGIONS, levels: ["QUORUM"], hasSession: false },
   { ...ONE_REGION, levels: ["LOCAL_QUORUM"], hasSession: false },
@@ -38,7 +40,8 @@ const SHAPES: readonly Shape[] = [
   { ...THREE_SINGLE_COPIES, levels: ["ONE", "LOCAL_QUORUM", "QUORUM"], hasSession: true },
 ];
 
-/** The seeds take the shapes in turn. */
+/** The seeds take the shapes in turn, first without moves and then with them. */
 export function shapeOf(seed: number): Shape {
-  return SHAPES[seed % SHAPES.length] as Shape;
+  const hasMoves = Math.floor(seed / SHAPES.length) % 2 === 1;
+  return { ...SHAPES[seed % SHAPES.length], hasMoves } as Shape;
 }
