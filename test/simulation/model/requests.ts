@@ -27,6 +27,9 @@ const REFUSALS: readonly Failure["reason"][] = [
 /** After these a write may have been applied. */
 const DOUBTS: readonly Failure["reason"][] = ["QUORUM_TIMEOUT", "MAYBE_APPLIED"];
 
+/** Without faults, an attempt that the network has held up arrives or is lost within this time. */
+const HELD_UP_MS = 5_000;
+
 type WriteTerms = Pick<OperationOptions, "requestId" | "isOrdered">;
 
 export class Requests {
@@ -56,10 +59,26 @@ export class Requests {
   }
 
   /**
+   * An attempt that got no answer may still be applied after a later one has failed its condition (consistency.md,
+   * "Repeated requests"). So the client lets it arrive, and asks once more.
+   */
+  send(operation: Operation, terms: WriteTerms = { requestId: undefined }): Outcome {
+    const { outcome, wasInDoubt } = this.#repeat(operation, terms, false);
+    if (!wasInDoubt || outcome.kind !== "failed" || outcome.reason !== "CONDITION_FAILED") return outcome;
+    this.#nemesis.recoverAll();
+    this.#cluster.runFor(HELD_UP_MS);
+    return this.#repeat(operation, terms, true).outcome;
+  }
+
+  /**
    * A write in doubt is repeated with its request id, so it is applied once. That needs an answer of every replica
    * (consistency.md, "Repeated requests"), so the faults end if the repetition stays in doubt.
    */
-  send(operation: Operation, terms: WriteTerms = { requestId: undefined }): Outcome {
+  #repeat(
+    operation: Operation,
+    terms: WriteTerms,
+    isInDoubt: boolean,
+  ): { outcome: Outcome; wasInDoubt: boolean } {
     const { time } = this.#cluster.world;
     const deadlineMs = time.nowMs + PATIENCE_MS;
     const level = oneOf(this.#random, this.#levels);
@@ -70,13 +89,13 @@ export class Requests {
       isSloppy: false,
       session: undefined,
     };
-    let isRetry = false;
+    let isRetry = isInDoubt;
     for (let attempt = 1; ; attempt++) {
       const node = this.#nemesis.nextNode();
       const outcome = this.#attempt(node, operation, { ...options, isRetry });
       const isTransient = outcome.kind === "failed" && [...REFUSALS, ...DOUBTS].includes(outcome.reason);
       this.#route.push(`${node.member.nodeId} ${isTransient ? `(${outcome.reason})` : `at ${level}`}`);
-      if (!isTransient) return outcome;
+      if (!isTransient) return { outcome, wasInDoubt: isRetry };
       if (time.nowMs > deadlineMs) throw unexpected(outcome);
       if (isRetry || attempt >= this.#attemptsUnderFaults) this.#nemesis.recoverAll();
       isRetry ||= terms.requestId !== undefined && DOUBTS.includes(outcome.reason);
