@@ -1,6 +1,8 @@
 /** What the client asks and what it is told, in the terms of the manual. The model and the cluster both speak them. */
 
-export type TypeName = "register" | "multi" | "counter" | "flag" | "set" | "map";
+export const TYPE_NAMES = ["register", "multi", "counter", "flag", "set", "map"] as const;
+
+export type TypeName = (typeof TYPE_NAMES)[number];
 
 export interface Key {
   readonly type: TypeName;

@@ -1,6 +1,5 @@
 /** Carries out one call at a time, in as many requests as it has pages. */
-import { type RowKey, rowKeysOfBucket } from "../../../src/codec/index.js";
-import { DataType } from "../../../src/crdt/index.js";
+import type { RowKey } from "../../../src/codec/index.js";
 import { type Failure, type PageRow, Scan, type ScanPage } from "../../../src/replication/index.js";
 import {
   type Call,
@@ -13,7 +12,7 @@ import {
 } from "./calls.js";
 import { type Requests, unexpected } from "./requests.js";
 import { PARTITIONS, type Shape } from "./shapes.js";
-import { addressOf, BUCKET, keyNameOf, linesOf, linesOfRow, operationOf } from "./translation.js";
+import { addressOf, allKeysOf, keyNameOf, linesOf, linesOfRow, operationOf } from "./translation.js";
 
 const NO_BYTES = Buffer.alloc(0);
 
@@ -84,16 +83,11 @@ export class Client {
   }
 
   #scan({ isReverse, pageSize, type }: Extract<Read, { kind: "scan" }>): Line<number>[] {
-    const partitions = Array.from({ length: PARTITIONS }, (_, number) => number);
-    const allKeys = { prefix: NO_BYTES, start: NO_BYTES, end: undefined };
     const asked: (() => void)[] = [];
-    const scan = new Scan(
-      partitions,
-      rowKeysOfBucket(DataType[type], BUCKET, allKeys, isReverse),
-      (partition, range, limit, done) =>
-        asked.push(() =>
-          done(this.#requests.send({ kind: "range", partition, range, limit, isKeysOnly: false })),
-        ),
+    const scan = new Scan(PARTITIONS, allKeysOf(type, isReverse), (partition, range, limit, done) =>
+      asked.push(() =>
+        done(this.#requests.send({ kind: "range", partition, range, limit, isKeysOnly: false })),
+      ),
     );
     const rows: PageRow[] = [];
     for (let isEnd = false; !isEnd; ) {

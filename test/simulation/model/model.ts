@@ -95,11 +95,15 @@ export class Model {
       const { contexts, elements, writes } = this.#stateOf(call.key);
       contexts.set(call.number, { values: [...elements], writes });
     }
-    return this.#statesOf(call).flatMap(({ elements, key }): Line<Span>[] => {
-      if (call.kind === "scan" && isCollection(key.type))
-        return elements.length === 0 ? [] : [{ text: key.name, end: undefined }];
-      return elements.map((element) => ({ text: textOf(key.name, element), end: element.end }));
+    return this.#statesOf(call).flatMap((state): Line<Span>[] => {
+      if (call.kind === "get" || !isCollection(call.type)) return linesOf(state);
+      return state.elements.length === 0 ? [] : [{ text: state.key.name, end: undefined }];
     });
+  }
+
+  /** All that the keys of a type hold, in no particular order. */
+  contentOf(type: TypeName): Line<Span>[] {
+    return this.#statesOfType(type).flatMap(linesOf);
   }
 
   /** The results that the manual allows for a write. A batch writes all items or none (consistency.md, "Updates and batches"). */
@@ -213,6 +217,10 @@ export class Model {
     this.#keys.set(address, state);
     return state;
   }
+}
+
+function linesOf({ elements, key }: KeyState): Line<Span>[] {
+  return elements.map((element) => ({ text: textOf(key.name, element), end: element.end }));
 }
 
 function contextOf(state: KeyState, write: Pick<Put, "contextOf">): Context {

@@ -1,7 +1,7 @@
 /** Runs the calls of one seed against a simulated cluster and against the model, and compares each result. */
 import { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import { SimulatedCluster } from "../../../src/simulator/index.js";
-import { type Call, isWrite, type Read, type Write, writesOf } from "./calls.js";
+import { type Call, isWrite, type Read, TYPE_NAMES, type Write, writesOf } from "./calls.js";
 import { oneOf } from "./choice.js";
 import { Client } from "./client.js";
 import { areSame, isInOrder } from "./comparison.js";
@@ -12,6 +12,7 @@ import { Nemesis } from "./nemesis.js";
 import { Operator } from "./operator.js";
 import { Requests } from "./requests.js";
 import { PARTITIONS, type Shape, shapeOf } from "./shapes.js";
+import { Watcher } from "./watcher.js";
 import { Workload } from "./workload.js";
 
 const ROUNDS = 30;
@@ -22,10 +23,13 @@ const CLOCKS: Clocks = { skewMs: 50, maxDriftMs: 500 };
 const CATCH_UP_BYTES_PER_SECOND = [200, 2 ** 26];
 /** The same for runs that copy whole partitions. */
 const MOVE_BYTES_PER_SECOND = [5_000, 2 ** 26];
+/** With the lower size, a catch-up or a watch takes several pages for a few rows. */
+const PAGE_BYTES = [256, 2 ** 20];
 /** A call begins only if nothing that it concerns ends within this time, which is enough for most calls. */
 const CALL_MS = 300;
-/** Without faults, a change of the layout must end within this time. */
-const CHANGE_MS = 120_000;
+/** Without faults, even the slowest catch-up ends within this time. So a change of the layout must end, and a watch must show all writes. */
+const REST_MS = 120_000;
+const WATCH_LOOK_MS = 250;
 
 /** How many calls a run has made, how many of them the model could judge, and how many began while a partition moved. */
 export interface Tally {
@@ -55,6 +59,7 @@ class Run {
   readonly #operator: Operator;
   readonly #requests: Requests;
   readonly #client: Client;
+  readonly #watchers: readonly Watcher[];
   /** True time when virtual time was zero. */
   readonly #epochMs: number;
   readonly #history: History;
@@ -70,13 +75,17 @@ class Run {
       random,
       shape.hasMoves ? MOVE_BYTES_PER_SECOND : CATCH_UP_BYTES_PER_SECOND,
     );
-    const settings = { maxClockDriftMs: CLOCKS.maxDriftMs, catchUpBytesPerSecond };
+    const settings = {
+      maxClockDriftMs: CLOCKS.maxDriftMs,
+      catchUpBytesPerSecond,
+      catchUpPageBytes: oneOf(random, PAGE_BYTES),
+    };
     const cluster = SimulatedCluster.ready({
       regions,
       nodesPerRegion,
       replicas,
       seed,
-      partitions: PARTITIONS,
+      partitions: PARTITIONS.length,
       settings,
     });
     cluster.runFor(SETTLING_MS);
@@ -91,12 +100,17 @@ class Run {
     this.#workload = new Workload(random.split("calls"), (key) => this.#model.contextsOf(key));
     this.#requests = new Requests(cluster, this.#nemesis, random.split("levels"), shape);
     this.#client = new Client(this.#requests, shape);
+    this.#watchers = TYPE_NAMES.map(
+      (type) => new Watcher(cluster, random.split(type), type, () => this.#nemesis.nextNode()),
+    );
+    cluster.waitUntil("the watches begin", () => this.#watchers.every(({ hasBegun }) => hasBegun));
   }
 
   toItsEnd(): Tally {
     for (let round = 0; round < ROUNDS; round++) this.#round();
     this.#nemesis.recoverAll();
-    this.#cluster.waitUntil("the change of the layout ends", () => this.#operator.isIdle, CHANGE_MS);
+    this.#cluster.waitUntil("the change of the layout ends", () => this.#operator.isIdle, REST_MS);
+    for (const watcher of this.#watchers) this.#awaitLastState(watcher);
     for (const key of this.#workload.keys) this.#call({ kind: "get", key, pageSize: 100 });
     return this.#tally;
   }
@@ -116,11 +130,41 @@ class Run {
     this.#burst([0, 0, 1, 2]);
     this.#nemesis.strike(workload.key.name);
     this.#burst([1, 1, 2, 3]);
+    this.#moveWatches();
     this.#pause();
     this.#nemesis.relent();
+    this.#moveWatches();
     this.#burst([1, 1, 2, 3]);
     if (this.#random.chance(0.3)) this.#pause();
     for (const key of workload.keysOfRound) this.#call({ kind: "get", key, pageSize: 100 });
+  }
+
+  #moveWatches(): void {
+    for (const watcher of this.#watchers) {
+      const isConcerned = this.#workload.keysOfRound.some(({ type }) => type === watcher.type);
+      if (isConcerned && this.#random.chance(0.4)) watcher.resume();
+    }
+  }
+
+  /**
+   * A watch may skip states of a key and show older ones again, but the last state always comes. Only the end of a sibling
+   * need not show before the next write of its key (consistency.md, "Watches").
+   */
+  #awaitLastState(watcher: Watcher): void {
+    const { type } = watcher;
+    const deadlineMs = this.#nowMs + REST_MS;
+    for (;;) {
+      const nowMs = this.#nowMs;
+      this.#model.expire(nowMs);
+      const shown = watcher.lines().filter(({ end = nowMs }) => type !== "multi" || end >= nowMs);
+      const expected = this.#model.contentOf(type);
+      if (areSame(shown, expected)) return;
+      if (nowMs > deadlineMs) {
+        const [is, should] = [shown, expected].map((lines) => this.#history.describeLines(lines));
+        throw new Error(`the watch of each ${type} shows ${is}, and should show ${should}`);
+      }
+      this.#cluster.runFor(WATCH_LOOK_MS);
+    }
   }
 
   #changeLayout(): void {
@@ -135,7 +179,7 @@ class Run {
     const cluster = this.#cluster;
     this.#nemesis.recoverAll();
     cluster.runFor(SETTLING_MS);
-    cluster.waitUntil("all replicas hold the same", () => cluster.difference() === undefined, CHANGE_MS);
+    cluster.waitUntil("all replicas hold the same", () => cluster.difference() === undefined, REST_MS);
   }
 
   /** Some steps of a move last only for a moment. So a call follows at once on each new layout. */

@@ -19,7 +19,7 @@ export interface Shape {
   readonly hasMoves: boolean;
 }
 
-export const PARTITIONS = 2;
+export const PARTITIONS: readonly number[] = [0, 1];
 
 const ONE_REGION = { regions: ["eu"], nodesPerRegion: 4, replicas: 3 };
 const FIVE_COPIES = { regions: ["eu"], nodesPerRegion: 6, replicas: 5 };

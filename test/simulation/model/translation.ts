@@ -1,5 +1,5 @@
 /** Translates calls to the operations of a node, and its answers to lines. */
-import { decodeRowKey, leafOf } from "../../../src/codec/index.js";
+import { decodeRowKey, leafOf, type RowKeyRange, rowKeysOfBucket } from "../../../src/codec/index.js";
 import { DataType, type Reading, ValueEncoding } from "../../../src/crdt/index.js";
 import type {
   Action,
@@ -10,7 +10,7 @@ import type {
 } from "../../../src/replication/index.js";
 import { type Edit, type Element, type Key, type KeyWrite, type Line, textOf, type Write } from "./calls.js";
 
-export const BUCKET = "b";
+const BUCKET = "b";
 
 const LEAF_TYPES = {
   [DataType.register]: "register",
@@ -21,6 +21,16 @@ const LEAF_TYPES = {
 
 export function addressOf({ name, type }: Key): KeyAddress {
   return { type: DataType[type], bucket: BUCKET, key: Buffer.from(name) };
+}
+
+export function allKeysOf(type: Key["type"], isReverse: boolean): RowKeyRange {
+  const noBytes = Buffer.alloc(0);
+  return rowKeysOfBucket(
+    DataType[type],
+    BUCKET,
+    { prefix: noBytes, start: noBytes, end: undefined },
+    isReverse,
+  );
 }
 
 /** Finds the context that the call with this number has returned. */
