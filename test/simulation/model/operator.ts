@@ -36,6 +36,13 @@ export class Operator {
     this.#steps = [...steps];
   }
 
+  /** Ends the nodes that have left, without waiting until they hear of it. */
+  retireFormerMembers(): void {
+    const { nodes, view } = this.#cluster;
+    for (const node of nodes)
+      if (!node.isRemoved && view.memberByNumber(node.member.number) === undefined) this.#retire(node);
+  }
+
   get #isWaiting(): boolean {
     const asked = this.#asked;
     return asked?.node.isUp === true && asked.node.api === asked.api;

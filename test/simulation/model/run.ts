@@ -178,6 +178,8 @@ class Run {
   #letWritesSpread(): void {
     const cluster = this.#cluster;
     this.#nemesis.recoverAll();
+    // A node that ends in the middle of its digest would never answer.
+    this.#operator.retireFormerMembers();
     cluster.runFor(SETTLING_MS);
     cluster.waitUntil("all replicas hold the same", () => cluster.difference() === undefined, REST_MS);
   }
