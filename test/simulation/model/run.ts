@@ -1,5 +1,6 @@
 /** Runs the calls of one seed against a simulated cluster and against the model, and compares each result. */
 import { SeededRandom } from "../../../src/runtime/simulated/index.js";
+import { isQuiet } from "../../../src/simulator/cluster/convergence.js";
 import { SimulatedCluster } from "../../../src/simulator/index.js";
 import { type Call, isWrite, type Read, TYPE_NAMES, type Write, writesOf } from "./calls.js";
 import { oneOf } from "./choice.js";
@@ -181,7 +182,13 @@ class Run {
     // A node that ends in the middle of its digest would never answer.
     this.#operator.retireFormerMembers();
     cluster.runFor(SETTLING_MS);
-    cluster.waitUntil("all replicas hold the same", () => cluster.difference() === undefined, REST_MS);
+    // A write that has changed no row shows in no digest, but the token of the session names it.
+    const lacksNothing = (): boolean => cluster.nodes.every(({ api, isUp }) => !isUp || isQuiet(api));
+    cluster.waitUntil(
+      "all replicas hold the same",
+      () => lacksNothing() && cluster.difference() === undefined,
+      REST_MS,
+    );
   }
 
   /** Some steps of a move last only for a moment. So a call follows at once on each new layout. */
