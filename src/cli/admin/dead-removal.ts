@@ -1,4 +1,7 @@
-/** Removes dead members, and tells the operator what else that does: it may lose partitions, weaken quorums, fill disks, and end a change of the layout. */
+/**
+ * Removes dead members, and tells the operator what else that does: it may lose partitions, weaken quorums, fill disks, and end a change of
+ * the layout or the way back from an upgrade.
+ */
 import {
   type AdminClient,
   AtollError,
@@ -30,6 +33,9 @@ const NO_ROOM =
 const WEAK_QUORUM =
   'warning: until "atoll admin status" says SAFE, reads and conditions at QUORUM may miss the last writes at that level. ' +
   "Use ALL meanwhile where that matters.";
+const NO_WAY_BACK =
+  "warning: the upgrade of this cluster is not finalized, and after this removal no node can go back to the earlier version. " +
+  'Run "atoll admin finalize" afterwards.';
 
 /**
  * Asks for a confirmation, unless the options have one, and then calls `remove`.
@@ -48,7 +54,11 @@ export async function removeDead<Result>(
   const [status, before] = await Promise.all([admin.cluster({ timeoutMs }).catch(asRefusal), describe()]);
   for (const warning of [warningOfCopies(status), warningOfRoom(status, before, names)])
     if (warning !== undefined) process.stderr.write(`${warning}\n`);
-  if (lost === true) process.stderr.write(`${WEAK_QUORUM}\n`);
+  if (lost === true) {
+    process.stderr.write(`${WEAK_QUORUM}\n`);
+    const own = await admin.status({ timeoutMs }).catch(asRefusal);
+    if (!(own instanceof AtollError) && own.isUpgradeOpen) process.stderr.write(`${NO_WAY_BACK}\n`);
+  }
   if (yes !== true) await confirmRemoval(names);
   const result = await remove(before);
   const cancelled =

@@ -40,7 +40,7 @@ export function statusText(status: Omit<NodeStatus, "rows">): string {
       ? [
           [
             "upgrade",
-            "nodes can still go back; once all are to keep this version, run atoll admin finalize",
+            "nodes can still go back, unless members were removed with --lost; once all are to keep this version, run atoll admin finalize",
           ] as const,
         ]
       : []),

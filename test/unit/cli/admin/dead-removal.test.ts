@@ -35,6 +35,27 @@ it("warns first if the nodes that are left lack partitions", async () => {
   expect(await removal(withRisk("no-quorum"), STILL, STILL)).toEqual(["removed"]);
 });
 
+it.each([
+  { lost: true, isUpgradeOpen: true, warns: true },
+  { lost: true, isUpgradeOpen: false, warns: false },
+  { lost: false, isUpgradeOpen: true, warns: false },
+])(
+  "warns first if the removal ends the way back from an upgrade: %j",
+  async ({ isUpgradeOpen, lost, warns }) => {
+    const said = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+    onTestFinished(() => said.mockRestore());
+    const admin = {
+      cluster: withRisk("no-quorum"),
+      layout: { describe: async () => STILL },
+      status: async () => ({ isUpgradeOpen }),
+    } as unknown as AdminClient;
+    const before = await removeDead(admin, "dead", { lost, yes: true, timeout: 1_000 }, async () =>
+      said.mock.calls.join(),
+    );
+    expect(before.includes("no node can go back")).toBe(warns);
+  },
+);
+
 it("names what is undone of a change, and says nothing of one that goes on", async () => {
   const moving = layoutOf({ old: 1, fresh: 1, dead: 1 }, 4);
   expect(await removal(withRisk("no-spare"), moving, layoutOf({ old: 1, fresh: 0 }, 0))).toEqual([

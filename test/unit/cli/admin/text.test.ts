@@ -49,7 +49,7 @@ describe("the status of a node", () => {
   it("says that an upgrade can still be undone, and how that ends", () => {
     expect(linesAbout("upgrade", {})).toEqual([]);
     expect(linesAbout("upgrade", { isUpgradeOpen: true })).toEqual([
-      "upgrade nodes can still go back; once all are to keep this version, run atoll admin finalize",
+      "upgrade nodes can still go back, unless members were removed with --lost; once all are to keep this version, run atoll admin finalize",
     ]);
   });
 
