@@ -723,4 +723,40 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "restore-takes-an-add-for-its-own",
+    rule: "23",
+    why: "a counter that exists after its clear shows the write of the restore",
+    edits: [
+      {
+        file: "src/client/admin/row-writes.ts",
+        find: "there.found && once?.isCleared !== true ?",
+        replace: "there.found ?",
+      },
+    ],
+  },
+  {
+    name: "silent-peers-confirm-users",
+    rule: "12",
+    why: "a peer confirms the list of users for as long as it counts as alive",
+    edits: [
+      {
+        file: "src/replication/gossip/access-gossip.ts",
+        find: "silentMs < CONFIRMS_FOR_MS",
+        replace: "silentMs < 2 * CONFIRMS_FOR_MS",
+      },
+    ],
+  },
+  {
+    name: "spare-behind-a-stalled-node",
+    rule: "12",
+    why: "a node of weight 0 comes after all others",
+    edits: [
+      {
+        file: "src/client/routing/candidates.ts",
+        find: "policy.isSpare?.(node) === true ? 3",
+        replace: "policy.isSpare?.(node) === true ? 5",
+      },
+    ],
+  },
 ];
