@@ -580,7 +580,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "way-out-never-ends": { file: "test/unit/client/routing/failover.test.ts" },
   "tag-waits-for-all-scans": { file: "test/unit/server/requests/scanning.test.ts" },
   "batch-pays-its-way-out": { file: "test/unit/client/routing/failover.test.ts" },
-  "restore-takes-an-add-for-its-own": { file: "test/unit/client/admin/row-writes.test.ts" },
+  "restore-takes-an-add-for-its-own": { file: "test/unit/client/admin/surviving-counts.test.ts" },
   "silent-peers-confirm-users": { file: "test/unit/replication/gossip/access-gossip.test.ts" },
   "spare-behind-a-stalled-node": { file: "test/unit/client/routing/candidates.test.ts" },
 };

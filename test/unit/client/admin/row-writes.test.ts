@@ -4,9 +4,9 @@ import { withSilentReplicas } from "../../../../src/client/admin/row-replicas.js
 import { connectBackup } from "../../../../src/client/backup.js";
 import * as batch from "../../../../src/client/calls/batch.js";
 import { openCluster } from "../../../../src/client/connect.js";
-import { AtollError, connect, type ErrorReason } from "../../../../src/client/index.js";
+import { AtollError, type ErrorReason } from "../../../../src/client/index.js";
 import type { kv } from "../../../../src/wire/index.js";
-import { counter, decoded, type GivenRow, register } from "../../cli/backup/fake-backup-cluster.js";
+import { decoded, type GivenRow, register } from "../../cli/backup/fake-backup-cluster.js";
 import { FakeCluster } from "../fake-cluster.js";
 import { onVirtualTime } from "../virtual-time.js";
 
@@ -58,62 +58,6 @@ test("a right that is lacking ends the restore, and does not count as a refusal 
   onTestFinished(() => client.close());
   const rows = [{ row: decoded(register("u1", "Ada")), name: "0" }];
   await expect(client.restore(rows, { ...PATIENCE, isRepeated: false })).rejects.toThrow("no right");
-});
-
-test("a counter that was cleared is read twice before it gets its count, at a lower level if all replicas cannot answer", async () => {
-  const cluster = await FakeCluster.start({ eu: 1 });
-  const client = await connectBackup({ endpoints: cluster.nodes.map(({ address }) => address) });
-  onTestFinished(() => client.close());
-  const levelsOfReads = async (isCleared: boolean): Promise<unknown[]> => {
-    cluster.forgetReceived();
-    const rows = [{ row: decoded(counter("c", 7)), name: "0", isCleared }];
-    await client.restore(rows, { ...PATIENCE, isRepeated: false });
-    return cluster
-      .node("eu-1")
-      .requests("get")
-      .map(({ consistency }) => consistency?.level);
-  };
-  expect(await levelsOfReads(false)).toEqual([]);
-  expect(await levelsOfReads(true)).toEqual(["CONSISTENCY_LEVEL_ALL", "CONSISTENCY_LEVEL_ALL"]);
-  cluster.node("eu-1").lacksAll = true;
-  const lower = (await levelsOfReads(true)).filter((level) => level !== "CONSISTENCY_LEVEL_ALL");
-  expect(lower).toEqual(["CONSISTENCY_LEVEL_EACH_QUORUM", "CONSISTENCY_LEVEL_EACH_QUORUM"]);
-  expect(await levelsOfReads(true)).toEqual(lower);
-});
-
-test("a counter that cannot be read for a limit is waited for, and in the end written and reported", async () => {
-  await onVirtualTime(async () => {
-    const cluster = await FakeCluster.start({ eu: 1 });
-    const client = await connectBackup({ endpoints: cluster.nodes.map(({ address }) => address) });
-    onTestFinished(() => client.close());
-    const node = cluster.node("eu-1");
-    node.refusesGets = true;
-    const rows = [{ row: decoded(counter("c", 7)), name: "0", isCleared: true }];
-    const restored = client.restore(rows, { ...PATIENCE, isRepeated: false });
-    await expect(restored).rejects.toMatchObject({ reason: "OVERLOADED" });
-    expect(node.requests("get").length).toBeGreaterThan(30);
-    expect(node.requests("batchWrite")).toHaveLength(1);
-  });
-});
-
-test("the lost write of a cleared counter is sent again under its request id, although another client has added", async () => {
-  const cluster = await FakeCluster.start({ eu: 1 });
-  const endpoints = cluster.nodes.map(({ address }) => address);
-  await using client = await connectBackup({ endpoints });
-  await using other = await connect({ endpoints });
-  const sent = vi.spyOn(batch, "runBatch").mockImplementationOnce(async () => {
-    await other.counter("visits").add("c", 1);
-    return [
-      new AtollError({ code: "UNKNOWN", reason: "MAYBE_APPLIED", message: "no answer", maybeApplied: true }),
-    ];
-  });
-  onTestFinished(() => sent.mockRestore());
-  const rows = [{ row: decoded(counter("c", 12)), name: "0", isCleared: true }];
-  await client.restore(rows, { ...PATIENCE, isRepeated: false });
-  expect(await other.counter("visits").get("c")).toBe(13);
-  const [lost, again] = sent.mock.calls.flatMap(([, , items]) => items.map(({ payload }) => payload));
-  expect(lost).toHaveProperty("requestId");
-  expect(again).toEqual(lost);
 });
 
 /** Takes some writes a second, and refuses the others. */
