@@ -150,11 +150,7 @@ export class QuorumTracker {
     return countAvailable(this.#parts, (member) => this.#counts(member));
   }
 
-  /** How many replicas answered, whether or not the level needs them. */
-  get answers(): number {
-    return this.#succeeded.length;
-  }
-
+  /** The replicas that have answered, whether or not the level needs them. */
   get succeeded(): readonly number[] {
     return this.#succeeded;
   }

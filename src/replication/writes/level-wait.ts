@@ -12,6 +12,7 @@ import type { Consistency } from "../operations/consistency.js";
 import { writeTimeout } from "../operations/failures.js";
 import type { Failure, OperationOptions } from "../operations/operation.js";
 import { type QuorumPart, QuorumTracker } from "../operations/quorum.js";
+import { acksReceived } from "./acks-received.js";
 import type { PendingWrite } from "./pending-writes.js";
 
 /** How many replicas had the write when the level was met, and for how many more a fallback held a copy. */
@@ -80,7 +81,7 @@ export class LevelWait<Write extends AwaitedWrite> implements PendingWrite {
 
   changed(member?: number): void {
     if (this.#isOver) return;
-    const { fence, self } = this.#batch.environment;
+    const { fence, self, view } = this.#batch.environment;
     const { tracker } = this;
     if (member !== undefined && member !== self.number) this.#noteWait(member, true);
     const isVouched = this.#batch.recountVouchers(this.minted.write, tracker);
@@ -94,7 +95,8 @@ export class LevelWait<Write extends AwaitedWrite> implements PendingWrite {
       });
       return;
     }
-    this.#end({ kind: "acknowledged", replicas: tracker.answers, fallbacks: tracker.fallbackCopies });
+    const replicas = acksReceived(view, this.minted.last.partition, tracker);
+    this.#end({ kind: "acknowledged", replicas, fallbacks: tracker.fallbackCopies });
   }
 
   /** The deadline has come. */

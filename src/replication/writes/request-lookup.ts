@@ -14,6 +14,7 @@ import type { LayoutView } from "../../topology/index.js";
 import type { Environment } from "../environment.js";
 import { type QuorumPart, QuorumTracker } from "../operations/quorum.js";
 import type { Waits } from "../operations/waits.js";
+import { acksReceived } from "./acks-received.js";
 
 /** The lookup looks at the layout this often. Once the dot is found, replicas that did not have it are asked again as often. */
 const TICK_MS = 100;
@@ -178,13 +179,17 @@ export class RequestLookup {
   #conclude(): void {
     this.#forgetRestarted();
     if (this.#done === undefined || this.#isFlushing) return;
-    const { fence, self } = this.#environment;
+    const { fence, self, view } = this.#environment;
     if (!this.#followLayout()) return this.#beginAnew();
     if (fence.isBehind) return;
     if (this.#found !== undefined) {
       this.#tracker = this.#tracker.under(this.#goal.parts());
       if (this.#goal.recountVouchers(this.#tracker) && this.#tracker.isSatisfied)
-        this.#end({ kind: "found", minted: this.#found, acksReceived: this.#tracker.answers });
+        this.#end({
+          kind: "found",
+          minted: this.#found,
+          acksReceived: acksReceived(view, this.#replica.partition, this.#tracker),
+        });
     } else if (this.#open.size === 0) {
       const isUnknown = [self.number, ...this.#peers].every((member) => this.#unaware.has(member));
       this.#end({ kind: isUnknown ? "nobody-knows" : "cannot-tell" });

@@ -583,4 +583,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "restore-takes-an-add-for-its-own": { file: "test/unit/client/admin/surviving-counts.test.ts" },
   "silent-peers-confirm-users": { file: "test/unit/replication/gossip/access-gossip.test.ts" },
   "spare-behind-a-stalled-node": { file: "test/unit/client/routing/candidates.test.ts" },
+  "newcomer-counts-as-an-ack": fixture("acknowledged-by-a-newcomer-of-an-aborted-move"),
 };

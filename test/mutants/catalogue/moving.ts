@@ -2091,4 +2091,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "newcomer-counts-as-an-ack",
+    rule: "25",
+    why: "every replica that has a write is a copy of it",
+    edits: [
+      {
+        file: "src/replication/writes/acks-received.ts",
+        find: "if (!view.isNewcomer(partition, member))",
+        replace: "if (!view.isNewcomer(partition, -member))",
+      },
+    ],
+  },
 ];

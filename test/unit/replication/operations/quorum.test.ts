@@ -80,7 +80,7 @@ describe("a quorum", () => {
           answers.add(member);
           expect(tracker.isSatisfied).toBe(meets(example, answers));
           expect(tracker.isSatisfied).toBe(tracker.received === tracker.required);
-          expect(tracker.answers).toBe(answers.size);
+          expect(tracker.succeeded.length).toBe(answers.size);
         }
       }),
     );
@@ -124,19 +124,13 @@ describe("a quorum", () => {
     const tracker = new QuorumTracker([{ members: [1, 2, 3], count: 2 }]);
     tracker.succeed(1);
     tracker.addFallbackCopy(1);
-    expect([tracker.isSatisfied, tracker.received, tracker.answers, tracker.fallbackCopies]).toEqual([
-      false,
-      1,
-      1,
-      1,
-    ]);
+    expect([tracker.isSatisfied, tracker.received, tracker.succeeded.length, tracker.fallbackCopies]).toEqual(
+      [false, 1, 1, 1],
+    );
     tracker.addFallbackCopy(2);
-    expect([tracker.isSatisfied, tracker.received, tracker.answers, tracker.fallbackCopies]).toEqual([
-      true,
-      2,
-      1,
-      2,
-    ]);
+    expect([tracker.isSatisfied, tracker.received, tracker.succeeded.length, tracker.fallbackCopies]).toEqual(
+      [true, 2, 1, 2],
+    );
     expect(tracker.hasSucceeded(2)).toBe(false);
   });
 
