@@ -3,7 +3,7 @@ import type { LayoutRequest, NodeApi } from "../../../src/node/index.js";
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import { addressesOn } from "../../../src/simulator/faults/operator.js";
 import type { Layout, LayoutEdit } from "../../../src/topology/index.js";
-import { oneOf } from "./choice.js";
+import { oneOf } from "../steady-clients.js";
 
 export interface Step {
   ask(api: NodeApi, answered: () => void): void;

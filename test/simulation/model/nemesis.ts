@@ -1,7 +1,7 @@
 /** Keeps a minority of the replicas behind the others, and tells through which nodes the client may call. */
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
-import { oneOf } from "./choice.js";
+import { oneOf } from "../steady-clients.js";
 import type { Shape } from "./shapes.js";
 
 const FAULTS = [

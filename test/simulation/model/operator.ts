@@ -3,7 +3,7 @@ import type { NodeApi } from "../../../src/node/index.js";
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
 import type { Layout } from "../../../src/topology/index.js";
-import { oneOf } from "./choice.js";
+import { oneOf } from "../steady-clients.js";
 import type { LayoutChange, Step } from "./layout-changes.js";
 
 const LOOK_MS = 100;

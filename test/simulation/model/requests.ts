@@ -2,7 +2,7 @@
 import type { Failure, Operation, OperationOptions, Outcome } from "../../../src/replication/index.js";
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
-import { oneOf } from "./choice.js";
+import { oneOf } from "../steady-clients.js";
 import type { Nemesis } from "./nemesis.js";
 import { Session } from "./session.js";
 import type { Shape } from "./shapes.js";

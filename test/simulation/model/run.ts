@@ -2,8 +2,8 @@
 import { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import { isQuiet } from "../../../src/simulator/cluster/convergence.js";
 import { SimulatedCluster } from "../../../src/simulator/index.js";
+import { oneOf } from "../steady-clients.js";
 import { type Call, isWrite, type Read, TYPE_NAMES, type Write, writesOf } from "./calls.js";
-import { oneOf } from "./choice.js";
 import { Client } from "./client.js";
 import { areSame, isInOrder } from "./comparison.js";
 import { History } from "./history.js";

@@ -1,5 +1,6 @@
 /** Draws the calls of a seed. They concern few paths and members of one key at a time, so that each call meets what earlier ones did. */
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
+import { oneOf } from "../steady-clients.js";
 import {
   type Edit,
   hasContexts,
@@ -9,7 +10,6 @@ import {
   type TypeName,
   type Write,
 } from "./calls.js";
-import { oneOf } from "./choice.js";
 
 const TYPES: readonly TypeName[] = ["register", "multi", "counter", "counter", "flag", "set", "map"];
 /** The keys of one tag can be in one batch. These two tags lie in different partitions. */
