@@ -274,8 +274,8 @@ function missingOf(writes: readonly RowWrite[], there: kv.GetResponse__Output): 
       left.splice(at, 1);
       return [];
     }
-    // A restore writes a count at once, so a counter that exists shows that write. Others may add to one that was cleared in place.
-    // Its write is sent again, and the request id keeps it from counting twice.
+    // A restore writes a count at once, so a counter that exists has got it. That does not hold after a clear in place, because other
+    // clients may have added since. The write is then sent again, and its request id keeps it from counting twice.
     return there.found && once?.isCleared !== true ? [] : write;
   });
 }

@@ -26,8 +26,8 @@ const OLD_USERS_WAIT_MS = 5_000;
 /** Writes wait for the settings of buckets no longer than for clocks. */
 const OLD_SETTINGS_WAIT_MS = 3_000;
 /**
- * A change is answered without a silent node sooner than that node finds out that it is cut off. By then it must no longer rely on what its
- * peers said last. The margin is for their messages that were still under way.
+ * A peer confirms this node's list only if it was heard within this time. An administrator's change returns after `SPREAD_MS`, which is
+ * before the failure detector notices a cut. The margin allows for messages that were still under way.
  */
 const CONFIRMS_FOR_MS = SPREAD_MS - 500;
 /** A list counts as under way for one round of telling for each so many bytes. Copies of a long one would fill a slow link. */
@@ -153,7 +153,7 @@ export class AccessGossip {
     return (1 + this.#confirming().length) * 2 < 1 + this.#witnesses().length;
   }
 
-  /** The witnesses that have the same list, and would have told of a change that is answered by now. */
+  /** The witnesses that have the same list, and were heard lately. */
   #confirming(): readonly Member[] {
     const { liveness } = this.#environment;
     return this.#witnesses().filter(

@@ -1,4 +1,4 @@
-/** Counts the replicas that a client is told have its write. */
+/** Counts the acknowledgements that the reply to a write reports. */
 import type { LayoutView } from "../../topology/index.js";
 import type { QuorumTracker } from "../operations/quorum.js";
 

@@ -279,7 +279,7 @@ function unmetCondition(
     );
   if (token.isForeign === true) return unmet("the context is of another cluster, as from before a restore");
   const here = row.live.map((dot): Dot => dot.payload.inPlaceOf ?? dot);
-  // An expired sibling is no change, even if the context lacks it, as that of a put through a node that was behind does.
+  // An expired sibling is no change. A context may lack one, because the node that made the context was behind.
   const present = address.type === DataType.multi ? unexpired(row.live, nowMs) : here;
   const isNewer = (dot: Dot): boolean => !token.context.covers(dot.actor, dot.counter);
   // A delete leaves nothing in the row, or a tombstone that vanishes once every replica has seen it.
