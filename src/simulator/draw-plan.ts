@@ -61,7 +61,7 @@ export function drawPlan(seed: number, kinds: readonly FaultKind[] = FAULTS): Pl
   const random = new SeededRandom(seed).split("plan");
   const drawnShape = shapeOf(random.split("shape"));
   const faults = random.split("faults");
-  const share = pick(faults.split("share"), SWARM_SHARES);
+  const share = faults.split("share").oneOf(SWARM_SHARES);
   const isOn = (kind: FaultKind): boolean => {
     const { isForSparse = false, name, needsFallback = false, nodesPerRegionMin = 1, regionsMin = 1 } = kind;
     if (drawnShape.regions < regionsMin || (needsFallback && !isSparse(drawnShape))) return false;
@@ -136,7 +136,7 @@ function drawFaults(random: SeededRandom, shape: Shape, swarm: readonly FaultKin
 }
 
 function drawFault(random: SeededRandom, shape: Shape, kind: FaultKind): PlannedFault {
-  const focus = random.chance(AIM_CHANCE) ? pick(random, focusesOf(shape, kind)) : undefined;
+  const focus = random.chance(AIM_CHANCE) ? random.oneOf(focusesOf(shape, kind)) : undefined;
   const atMs = focus === undefined ? random.between(0, shape.durationMs) : aimedAtMs(random, focus);
   const [low, high] = kind.forMs;
   const anyNode = random.below(nodesOf(shape));
@@ -165,10 +165,4 @@ function drawOffsets(random: SeededRandom, nodes: number): number[] {
   return Array.from({ length: nodes }, () =>
     random.chance(0.6) ? Math.round(random.between(-OFFSET_MAX_MS, OFFSET_MAX_MS)) : 0,
   );
-}
-
-function pick<T>(random: SeededRandom, from: readonly [T, ...T[]] | readonly T[]): T {
-  const picked = from[random.below(from.length)];
-  if (picked === undefined) throw new Error("nothing to pick from");
-  return picked;
 }

@@ -9,7 +9,7 @@ import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js
 import type { LayoutEdit, Member } from "../../src/topology/index.js";
 import { BULK_SETTINGS, fillWithBulk } from "./bulk.js";
 import { change } from "./moving.js";
-import { oneOf, SteadyClients } from "./steady-clients.js";
+import { SteadyClients } from "./steady-clients.js";
 
 const STEPS = 4;
 const TIMEOUT_MS = 20_000;
@@ -97,7 +97,7 @@ export class Maintenance {
   #drawEdit(): LayoutEdit {
     const { nodeId, region } = this.#anyNode().member;
     const neighbours = [...this.#serving].filter(({ member }) => member.region === region);
-    return oneOf<LayoutEdit>(this.#random, [
+    return this.#random.oneOf<LayoutEdit>([
       { leaving: [nodeId] },
       { leaving: neighbours.map(({ member }) => member.nodeId) },
       { capacities: new Map([[nodeId, this.#random.below(3)]]) },
@@ -158,7 +158,7 @@ export class Maintenance {
     this.#step = `join of ${nodeId}`;
     const newcomer = {
       nodeId,
-      region: oneOf(this.#random, ["eu", "us"]),
+      region: this.#random.oneOf(["eu", "us"]),
       zone: "a",
       host: nodeId,
       ...addressesOn(nodeId),
@@ -190,6 +190,6 @@ export class Maintenance {
   }
 
   #anyNode(): RunningNode {
-    return oneOf(this.#random, [...this.#serving]);
+    return this.#random.oneOf([...this.#serving]);
   }
 }

@@ -1,7 +1,6 @@
 /** The ways in which one link, one node or one region fails for a while. Each function returns when its fault is over. */
 import type { SeededRandom } from "../../src/runtime/simulated/seeded-random.js";
 import type { RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
-import { oneOf } from "./steady-clients.js";
 
 export const REGIONS = ["eu", "us", "ap"];
 
@@ -87,7 +86,7 @@ export const FAULTS = {
   "wrong MTU": ({ cluster, last, random, victim }) => {
     const { network } = cluster.world;
     const bytesMax = random.between(80, 400);
-    const ways = oneOf(random, [["to"], ["from"], ["to", "from"]]);
+    const ways = random.oneOf([["to"], ["from"], ["to", "from"]]);
     const self = victim.member.number;
     const limits = cluster.nodes
       .filter((node) => node !== victim)

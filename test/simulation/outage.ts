@@ -9,7 +9,7 @@ import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js
 import { BULK_SETTINGS, fillWithBulk } from "./bulk.js";
 import { FAULTS, type Fault, REGIONS, type Scene } from "./outage-faults.js";
 import { risksAt } from "./risks.js";
-import { oneOf, SteadyClients } from "./steady-clients.js";
+import { SteadyClients } from "./steady-clients.js";
 
 /** That of the SDK. */
 const TIMEOUT_MS = 5_000;
@@ -40,13 +40,13 @@ export class Outage {
     const faults = Object.keys(FAULTS) as Fault[];
     this.fault = faults[seed % faults.length] as Fault;
     const isRegional = this.fault.startsWith("region");
-    const regions = isRegional ? REGIONS : REGIONS.slice(0, oneOf(random, [1, 2, 2, 3]));
+    const regions = isRegional ? REGIONS : REGIONS.slice(0, random.oneOf([1, 2, 2, 3]));
     const [nodesPerRegion, partitions] = [3 + random.below(2), 2 ** random.below(5)];
     const settings = hasBulk ? BULK_SETTINGS : {};
     const cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions, settings });
     if (hasBulk) fillWithBulk(cluster);
     cluster.runFor(3_000 + random.below(2_000));
-    const victim = oneOf(random, cluster.nodes);
+    const victim = random.oneOf(cluster.nodes);
     const victims = isRegional ? cluster.inRegion(victim.member.region) : [victim];
     const others = cluster.nodes.filter((node) => !victims.includes(node));
     const lastsMs = random.between(100, hasBulk ? 40_000 : 10_000);
@@ -56,7 +56,7 @@ export class Outage {
       cluster,
       random,
       victim,
-      peer: oneOf(random, others),
+      peer: random.oneOf(others),
       last: () => cluster.runFor(lastsMs),
     };
     this.clients = new SteadyClients({

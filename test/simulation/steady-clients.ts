@@ -79,7 +79,7 @@ export class SteadyClients {
     if (!this.#isAsking) return;
     this.#keepWatching();
     const { cluster, hasBulk, random } = this.#run;
-    const key = oneOf(random, KEYS);
+    const key = random.oneOf(KEYS);
     this.#ask(key, this.#drawOperation(key));
     if (hasBulk) this.#ask(bulkKey(this.#rounds), bulkPut(this.#rounds));
     this.#rounds++;
@@ -97,7 +97,7 @@ export class SteadyClients {
   #ask(key: string, operation: Operation): void {
     const { cluster, fail, isExcused, isImpatient, isSentAway, levels, nodesFor, random, timeoutMs } =
       this.#run;
-    const level = oneOf(random, levels);
+    const level = random.oneOf(levels);
     const isPlainPut = operation.kind === "put" && operation.condition === undefined;
     const call = new Failover(cluster, {
       operation,
@@ -111,7 +111,7 @@ export class SteadyClients {
       patienceMs: random.chance(0.2) && isImpatient ? random.between(0, 300) : timeoutMs / 3,
       pickExcept: (asked) => {
         const others = nodesFor(key).filter((node) => !asked.has(node));
-        return others.length === 0 ? undefined : oneOf(random, others);
+        return others.length === 0 ? undefined : random.oneOf(others);
       },
       isSentAway,
       done: (outcome) => {
@@ -139,7 +139,7 @@ export class SteadyClients {
     const increment = update(DataType.counter, { kind: "increment", amount: 1 });
     const clear = update(DataType.set, { kind: "clear" });
     const members = [Buffer.from(`m${random.below(4)}`)];
-    return oneOf<Operation>(random, [
+    return random.oneOf<Operation>([
       put,
       { ...put, condition: "absent" },
       putOf(key, "w", "multi"),
@@ -170,7 +170,7 @@ export class SteadyClients {
   }
 
   #anyNodeId(): string {
-    return oneOf(this.#run.random, this.#run.nodesFor()).member.nodeId;
+    return this.#run.random.oneOf(this.#run.nodesFor()).member.nodeId;
   }
 }
 
@@ -181,10 +181,6 @@ function addressOf(type: DataType, key: string): KeyAddress {
 function incrementsIn(operation: Operation): number {
   const writes = operation.kind === "batch" ? operation.writes : [operation];
   return writes.filter((write) => write.kind === "update" && write.address.type === DataType.counter).length;
-}
-
-export function oneOf<Item>(random: SeededRandom, items: readonly Item[]): Item {
-  return items[random.below(items.length)] as Item;
 }
 
 /** @param range such as `7` or `1..20` */

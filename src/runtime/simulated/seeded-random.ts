@@ -59,6 +59,12 @@ export class SeededRandom implements Random {
     return low + this.fraction() * (high - low);
   }
 
+  /** One of the items, each as likely as the others. There must be at least one. */
+  oneOf<Item>(items: readonly Item[]): Item {
+    if (items.length === 0) throw new RangeError("there is nothing to draw from");
+    return items[this.below(items.length)] as Item;
+  }
+
   /** True with this probability. */
   chance(probability: number): boolean {
     return this.fraction() < probability;

@@ -54,7 +54,7 @@ function drawBatch(random: SeededRandom, shape: Shape, batch: number): (PlannedB
     lingersMs: 0,
     isOfSession: false,
   });
-  const planned = call(0, LEVELS[random.below(LEVELS.length)] ?? "QUORUM");
+  const planned = call(0, random.oneOf(LEVELS));
   const isFast = shape.settings.catchUpBytesPerSecond > 100 * PADDING_BYTES;
   const write: PlannedBatch = {
     ...planned,

@@ -90,7 +90,7 @@ function timesOf(random: SeededRandom, { atMs }: Focus): number[] {
 
 function burstOfValues(random: SeededRandom, shape: Shape, focus: Focus): PlannedOperation[] {
   const key = random.below(shape.keys.length);
-  const level = shape.keys[key]?.isStrict === true ? "QUORUM" : pick(random, ALONE);
+  const level = shape.keys[key]?.isStrict === true ? "QUORUM" : random.oneOf(ALONE);
   return timesOf(random, focus).map((atMs) => ({
     ...PLAIN,
     kind: random.chance(READ_CHANCE) ? "get" : "put",
@@ -116,7 +116,7 @@ function burstOfMembers(random: SeededRandom, shape: Shape, focus: Focus): Plann
       client: random.below(shape.clients),
       key,
       node: focus.node,
-      level: isStrict ? ("QUORUM" as const) : pick(random, ALONE),
+      level: isStrict ? ("QUORUM" as const) : random.oneOf(ALONE),
       element: random.below(elementsOf(type)),
     };
     if (random.chance(READ_CHANCE)) return { ...call, kind: "look", isWhole: random.chance(0.7) };
@@ -185,7 +185,7 @@ function succession(random: SeededRandom, shape: Shape, { atMs: startMs, node }:
     ...PLAIN,
     kind: "put" as const,
     client: random.below(shape.clients),
-    key: pick(random, registers),
+    key: random.oneOf(registers),
     level: isInRegion ? ("LOCAL_QUORUM" as const) : ("QUORUM" as const),
     isOrdered: isInRegion ? undefined : true,
     usesContext: false,
@@ -270,13 +270,7 @@ function helpedSession(
   return Array.from({ length: 6 }, (_, step): PlannedOperation => {
     atMs += random.between(5, random.chance(0.5) ? HELPED_GAP_MS : 90);
     const call = { ...base, atMs: Math.round(atMs), node: step === 0 ? node : random.below(nodesOf(shape)) };
-    if (step % 3 === 0) return { ...call, kind: "put", level: pick(random, HELPED), isSloppy: true };
-    return { ...call, kind: "get", level: pick(random, ALONE) };
+    if (step % 3 === 0) return { ...call, kind: "put", level: random.oneOf(HELPED), isSloppy: true };
+    return { ...call, kind: "get", level: random.oneOf(ALONE) };
   });
-}
-
-function pick<T>(random: SeededRandom, from: readonly T[]): T {
-  const picked = from[random.below(from.length)];
-  if (picked === undefined) throw new Error("nothing to pick from");
-  return picked;
 }

@@ -86,9 +86,9 @@ function drawGathering(random: SeededRandom, shape: Shape, focus: Focus, favouri
       atMs: Math.round(atMs),
       client: random.below(shape.clients),
       key,
-      node: pick(random, nodes),
-      level: isStrict ? ("QUORUM" as const) : pick(random, LEVELS),
-      timeoutMs: pick(random, TIMEOUTS_MS),
+      node: random.oneOf(nodes),
+      level: isStrict ? ("QUORUM" as const) : random.oneOf(LEVELS),
+      timeoutMs: random.oneOf(TIMEOUTS_MS),
       isSloppy,
       retries: isLook || !random.chance(RETRY_CHANCE) ? [] : drawRetries(random, shape, Math.round(atMs)),
       lingersMs: isLook || !random.chance(LINGER_CHANCE) ? 0 : Math.round(random.between(0, LINGER_MS_MAX)),
@@ -108,7 +108,7 @@ function drawTally(random: SeededRandom, shape: Shape, { atMs }: Focus): Planned
   );
   const base = {
     client: random.below(shape.clients),
-    key: pick(random, loose),
+    key: random.oneOf(loose),
     node: shape.victim,
     timeoutMs: 800,
   };
@@ -119,7 +119,7 @@ function drawTally(random: SeededRandom, shape: Shape, { atMs }: Focus): Planned
     deed: "add",
     element: random.below(elementsOf("counter")),
     atMs: Math.max(0, Math.round(atMs + random.between(earliestMs, latestMs))),
-    level: pick(random, ALONE),
+    level: random.oneOf(ALONE),
     isSloppy: false,
     retries: [],
     lingersMs: 0,
@@ -141,7 +141,7 @@ function drawJourney(
 ): Planned[] {
   const other = (node + 1 + random.below(nodesOf(shape) - 1)) % nodesOf(shape);
   const [from, to] = random.chance(0.5) ? [other, node] : [node, other];
-  const target = pick(random, TARGETS);
+  const target = random.oneOf(TARGETS);
   let atMs = startMs;
   const call = (at: number) => {
     atMs += random.chance(JOURNEY_REST_CHANCE)
@@ -151,8 +151,8 @@ function drawJourney(
       atMs: Math.round(atMs),
       client: shape.clients + index,
       node: at,
-      level: random.chance(ALONE_CHANCE) ? pick(random, ALONE) : pick(random, LEVELS),
-      timeoutMs: pick(random, TIMEOUTS_MS),
+      level: random.chance(ALONE_CHANCE) ? random.oneOf(ALONE) : random.oneOf(LEVELS),
+      timeoutMs: random.oneOf(TIMEOUTS_MS),
       isSloppy: false,
       retries: random.chance(JOURNEY_RETRY_CHANCE) ? drawRetries(random, shape, Math.round(atMs)) : [],
       lingersMs: 0,
@@ -191,9 +191,3 @@ function drawJourney(
 }
 
 const TARGETS = ["register", "multi", "counter", "set", "map"] as const;
-
-function pick<T>(random: SeededRandom, from: readonly T[]): T {
-  const picked = from[random.below(from.length)];
-  if (picked === undefined) throw new Error("nothing to pick from");
-  return picked;
-}

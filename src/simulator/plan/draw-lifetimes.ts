@@ -51,7 +51,7 @@ export function drawLifetimes(random: SeededRandom, shape: Shape): (PlannedLasti
 }
 
 function drawStory(random: SeededRandom, shape: Shape, story: number): (PlannedLasting | PlannedGlance)[] {
-  const type = STORY_TYPES[random.below(STORY_TYPES.length)] ?? "register";
+  const type = random.oneOf(STORY_TYPES);
   const key = lifetimeKey(story, type);
   const call = (atMs: number): PlannedCall => ({
     atMs: Math.max(0, Math.round(atMs)),

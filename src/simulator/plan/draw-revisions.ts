@@ -50,7 +50,7 @@ function storyOf(
   const kinds = isRemoved
     ? (["put-if-unchanged"] as const)
     : (["put-if-absent", "put-if-unchanged", "delete-as-read"] as const);
-  const kind = kinds[random.below(kinds.length)] ?? kinds[0];
+  const kind = random.oneOf(kinds);
   const through = [node, node, shape.victim, random.below(nodesOf(shape))];
   return [
     call("create", elsewhere, -CREATED_BEFORE_MS),

@@ -83,14 +83,14 @@ function drawOperation(
   // A delete of a multi without a context removes what its coordinator sees, and no client can know what that is.
   const mayDelete = planned?.type === "register" || hasContext;
   const isDelete = random.chance(DELETE_CHANCE) && mayDelete;
-  const level = LEVELS[random.below(LEVELS.length)] ?? "ONE";
+  const level = random.oneOf(LEVELS);
   return {
     ...given,
     kind: isRead ? "get" : isDelete ? "delete" : "put",
     key,
     node: random.chance(ROAM_CHANCE) ? random.below(nodesOf(shape)) : given.client,
     level: planned?.isStrict === true ? "QUORUM" : level,
-    timeoutMs: TIMEOUTS_MS[random.below(TIMEOUTS_MS.length)] ?? 800,
+    timeoutMs: random.oneOf(TIMEOUTS_MS),
     usesContext: hasContext,
     isSloppy: given.isSloppy && !isRead && planned?.isStrict !== true,
     retries: isRead || !random.chance(RETRY_CHANCE) ? [] : drawRetries(random, shape, given.atMs),
@@ -116,7 +116,7 @@ function drawLonely(random: SeededRandom, shape: Shape, { atMs }: Focus): Planne
       kind: "put",
       key: looseKeyOf(random, shape),
       atMs: Math.round(atMs + random.between(0, LONELY_MS)),
-      level: levels[random.below(levels.length)] ?? "ONE",
+      level: random.oneOf(levels),
       usesContext: random.chance(CONTEXT_CHANCE),
       isSloppy,
     };
@@ -193,7 +193,7 @@ function drawMove(random: SeededRandom, shape: Shape, focus: Focus): PlannedOper
   const other = (focus.node + 1 + random.below(nodesOf(shape) - 1)) % nodesOf(shape);
   const [from, to] = random.chance(0.7) ? [other, focus.node] : [focus.node, other];
   const base = { ...PLAIN, client: random.below(shape.clients), key, timeoutMs: 800 };
-  const levelOf = (levels: readonly Level[]): Level => levels[random.below(levels.length)] ?? "ONE";
+  const levelOf = (levels: readonly Level[]): Level => random.oneOf(levels);
   let atMs = focus.atMs;
   const next = (): number => {
     atMs += random.between(2, MOVE_GAP_MS);

@@ -68,14 +68,14 @@ function drawNodeFault(
   earlier: readonly Fault[],
   atMs: number,
 ): NodeFault | undefined {
-  const kind = pick(random, hasFullDisks ? NODE_FAULTS : NODE_FAULTS.filter((name) => name !== "full-disk"));
+  const kind = random.oneOf(hasFullDisks ? NODE_FAULTS : NODE_FAULTS.filter((name) => name !== "full-disk"));
   const isSevere = random.chance(SEVERE_PROBABILITY);
   const suffering = new Set(
     earlier.flatMap((fault) =>
       fault.kind !== "cut" && fault.atMs + fault.forMs + REST_MS > atMs ? fault.nodes : [],
     ),
   );
-  const region = pick(random, regions);
+  const region = random.oneOf(regions);
   const healthy = region.nodes.filter((node) => !suffering.has(node));
   if (isSevere) {
     const count = Math.min(healthy.length, 2 + random.below(region.nodes.length - 1));
@@ -83,22 +83,16 @@ function drawNodeFault(
   }
   const mayFail = Math.floor((region.nodes.length - 1) / 2);
   if (region.nodes.length - healthy.length >= mayFail) return undefined;
-  return { kind, nodes: [pick(random, healthy)] };
+  return { kind, nodes: [random.oneOf(healthy)] };
 }
 
 function drawCut(random: SeededRandom, regions: readonly Region[]): CutFault {
-  const direction = pick(random, ["both", "out", "in"] as const);
-  const region = pick(random, regions);
-  const other = pick(
-    random,
-    regions.filter((candidate) => candidate !== region),
-  );
-  const node = pick(random, region.nodes);
-  const neighbour = pick(
-    random,
-    [...region.nodes, ...other.nodes].filter((candidate) => candidate !== node),
-  );
-  const [from, to] = pick(random, [
+  const direction = random.oneOf(["both", "out", "in"] as const);
+  const region = random.oneOf(regions);
+  const other = random.oneOf(regions.filter((candidate) => candidate !== region));
+  const node = random.oneOf(region.nodes);
+  const neighbour = random.oneOf([...region.nodes, ...other.nodes].filter((candidate) => candidate !== node));
+  const [from, to] = random.oneOf([
     [node, undefined],
     [node, neighbour],
     [node, other.name],
@@ -106,12 +100,6 @@ function drawCut(random: SeededRandom, regions: readonly Region[]): CutFault {
     [region.name, undefined],
   ] as const);
   return { kind: "cut", from, to, direction };
-}
-
-function pick<Item>(random: SeededRandom, items: readonly Item[]): Item {
-  const item = items[random.below(items.length)];
-  if (item === undefined) throw new Error("there is nothing to choose from");
-  return item;
 }
 
 /** In few words: `kill us-east-1`, `cut us-east --> everybody`. */

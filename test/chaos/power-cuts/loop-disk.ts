@@ -82,7 +82,7 @@ export class LoopDisk {
 
   /** The kernel may write any page at any time. So a later file may survive an earlier one, and the end of a file what is before it. */
   async #writeBackSome(random: SeededRandom): Promise<void> {
-    const part = WRITTEN_BACK_PARTS[random.below(WRITTEN_BACK_PARTS.length)] ?? 0;
+    const part = random.oneOf(WRITTEN_BACK_PARTS);
     const names = (await readdir(this.path, { recursive: true })).filter(() => random.chance(part));
     for (const name of names) {
       const path = join(this.path, name);

@@ -57,7 +57,7 @@ async function cutAgainAndAgain(
   for (let round = 1; round <= options.rounds; round++)
     for (const [name, step] of Object.entries(options.nodes === "1" ? STEPS_OF_ONE_NODE : STEPS)) {
       say(`round ${round} of ${options.rounds}: ${name}`);
-      await load.during(step(powered, cluster.nodes[random.below(cluster.nodes.length)]?.id ?? ""), signal);
+      await load.during(step(powered, random.oneOf(cluster.nodes).id), signal);
       await unlessAborted(signal, load.checkAll(cluster, PATIENCE_MS));
       const { bytes, lost, reads, writes } = load.counts;
       say(

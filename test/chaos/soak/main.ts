@@ -62,7 +62,7 @@ async function soak(cluster: LocalCluster, signal: AbortSignal): Promise<void> {
     for (const [name, step] of Object.entries(STEPS)) {
       say(`round ${round} of ${rounds}: ${name}`);
       const writesBefore = load.counts.writes;
-      await load.during(step(cluster, cluster.nodes[random.below(cluster.nodes.length)]?.id ?? ""), signal);
+      await load.during(step(cluster, random.oneOf(cluster.nodes).id), signal);
       await unlessAborted(signal, load.checkAll(cluster, CONVERGED_WITHIN_MS));
       const { bytes, failures, reads, writes } = load.counts;
       if (writes === writesBefore) throw new Error("no write succeeded during this step");

@@ -42,7 +42,7 @@ export function multiWorkload({ name, db, random, recorder, mintedIn }: Worker):
     );
   };
   return async () => {
-    const key = MULTI_KEYS[random.below(MULTI_KEYS.length)] ?? MULTI_KEYS[0];
+    const key = random.oneOf(MULTI_KEYS);
     if (random.chance(BLIND_PROBABILITY)) return (await put(key, undefined)) !== undefined;
     const old = seenBefore.get(key);
     const read = await recorder.call(

@@ -81,12 +81,12 @@ export class Overwrites implements Client {
 
   step(node: RunningNode): void {
     const scene = this.#scene;
-    const { name, reads, type, writes } = scene.pick(this.#keys);
+    const { name, reads, type, writes } = scene.random.oneOf(this.#keys);
     if (reads.length === 0 || scene.random.chance(0.4))
       return scene.submit(node, getOf(name, type), {}, (outcome) => {
         if (outcome.kind === "read") reads.push({ context: outcome.context, atMs: scene.nowMs });
       });
-    const { atMs, context } = scene.pick(scene.random.chance(0.5) ? reads : reads.slice(-1));
+    const { atMs, context } = scene.random.oneOf(scene.random.chance(0.5) ? reads : reads.slice(-1));
     const value = context.length > 0 && scene.random.chance(0.2) ? undefined : String(writes.length);
     const write: Overwrite = { beganAtMs: scene.nowMs, readAtMs: atMs, value };
     writes.push(write);

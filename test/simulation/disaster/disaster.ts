@@ -18,7 +18,7 @@ import { checkLeftovers } from "./leftovers.js";
 import { ExpiringKeys, NewKeys } from "./new-keys.js";
 import { Operator } from "./operator.js";
 import { QuorumKeys } from "./quorum-keys.js";
-import { type Client, pick, Scene } from "./scene.js";
+import { type Client, Scene } from "./scene.js";
 import { Users } from "./users.js";
 
 const SHAPES: readonly { regions: string[]; nodesPerRegion: number; cores?: number }[] = [
@@ -72,17 +72,17 @@ class Disaster implements Stage {
   constructor(seed: number) {
     this.#random = new SeededRandom(seed).split("disaster");
     this.#isOneAtATime = this.#random.chance(0.3);
-    const shape = this.#pick(SHAPES);
+    const shape = this.#random.oneOf(SHAPES);
     const options = {
       ...shape,
-      replicas: this.#pick(this.#isOneAtATime ? [2, 3, 3, 3] : [1, 2, 2, 3, 3]),
-      partitions: this.#pick([1, 2, 4]),
-      waiting: shape.nodesPerRegion > 2 ? this.#pick([[], ["eu-3"]]) : [],
+      replicas: this.#random.oneOf(this.#isOneAtATime ? [2, 3, 3, 3] : [1, 2, 2, 3, 3]),
+      partitions: this.#random.oneOf([1, 2, 4]),
+      waiting: shape.nodesPerRegion > 2 ? this.#random.oneOf([[], ["eu-3"]]) : [],
       settings: {
-        catchUpBytesPerSecond: this.#pick([40_000, 200_000]),
-        fsync: this.#pick(["always", "always", "always", "interval"] as const),
-        ...this.#pick([{}, SHORT_LOGS]),
-        ...this.#pick([{}, { rowCacheBytes: 0 }]),
+        catchUpBytesPerSecond: this.#random.oneOf([40_000, 200_000]),
+        fsync: this.#random.oneOf(["always", "always", "always", "interval"] as const),
+        ...this.#random.oneOf([{}, SHORT_LOGS]),
+        ...this.#random.oneOf([{}, { rowCacheBytes: 0 }]),
       },
     };
     const owner: NodeOwner = {
@@ -134,19 +134,19 @@ class Disaster implements Stage {
     // A few kinds of events that follow each other closely reach states that an even mix seldom does.
     const families = [...(this.#isOneAtATime ? FAMILIES_IN_TURN : FAMILIES), ...FAMILIES].slice(
       0,
-      this.#pick([2, 3, 4, 8]),
+      this.#random.oneOf([2, 3, 4, 8]),
     );
-    const kinds = families.map((family) => this.#pick(family));
-    const pausesMs = PAUSES_MS.slice(0, this.#pick([3, PAUSES_MS.length]));
-    const events = 2 + this.#random.below(this.#pick(this.#isOneAtATime ? [3, 9] : [9, 9, 24]));
+    const kinds = families.map((family) => this.#random.oneOf(family));
+    const pausesMs = PAUSES_MS.slice(0, this.#random.oneOf([3, PAUSES_MS.length]));
+    const events = 2 + this.#random.below(this.#random.oneOf(this.#isOneAtATime ? [3, 9] : [9, 9, 24]));
     for (let left = events; left > 0 && this.scene.living.length > 0; left--) {
-      const [name, happen] = this.#pick(kinds);
+      const [name, happen] = this.#random.oneOf(kinds);
       if (this.#isOneAtATime && isLoss(name) && !this.#recover()) return;
-      const node = this.#pick(this.scene.living);
+      const node = this.#random.oneOf(this.scene.living);
       this.operator.note(node, name);
       this.#copyDisks();
       happen(node, this);
-      this.writeFor(this.#pick(pausesMs));
+      this.writeFor(this.#random.oneOf(pausesMs));
     }
   }
 
@@ -156,10 +156,6 @@ class Disaster implements Stage {
     for (const endMs = this.scene.nowMs + RECOVERY_MS; !this.scene.isAllReady && this.scene.nowMs < endMs; )
       this.writeFor(WRITE_EVERY_MS);
     return this.scene.living.length > 0;
-  }
-
-  #pick<Item>(items: readonly Item[]): Item {
-    return pick(this.#random, items);
   }
 
   #copyDisks(): void {
@@ -172,7 +168,7 @@ class Disaster implements Stage {
     for (const endMs = this.scene.nowMs + REMOVED_WITHIN_MS; this.scene.nowMs < endMs; this.writeFor(1_000)) {
       if (this.scene.living.length === 0) return false;
       if (this.operator.deadMembers.length === 0) return true;
-      this.operator.removeDead(this.#pick(this.scene.living));
+      this.operator.removeDead(this.#random.oneOf(this.scene.living));
     }
     const isLiving = (number: number): boolean =>
       this.scene.living.some(({ member }) => member.number === number);
@@ -191,14 +187,14 @@ class Disaster implements Stage {
       this.#cluster.stop(node);
       this.#cluster.start(node);
     }
-    this.#cluster.runFor(this.#pick([2_000, 20_000]));
+    this.#cluster.runFor(this.#random.oneOf([2_000, 20_000]));
     this.#waitUntilReady();
     for (const client of this.#clients) client.prepare?.();
   }
 
   /** One node becomes a former owner, whose incarnation goes on. Removals may give it its partitions back. */
   #handOver(): void {
-    const node = this.#pick(this.scene.living);
+    const node = this.#random.oneOf(this.scene.living);
     this.operator.note(node, "hands its partitions over");
     for (const capacity of [0, 1]) {
       const capacities = new Map(this.scene.living.map(({ member }) => [member.nodeId, 100]));
@@ -215,7 +211,7 @@ class Disaster implements Stage {
       this.operator.runFor(Math.min(WRITE_EVERY_MS, ms))
     ) {
       const running = this.scene.living.filter(({ isUp }) => isUp);
-      if (running.length > 0) for (const client of this.#clients) client.step(this.#pick(running));
+      if (running.length > 0) for (const client of this.#clients) client.step(this.#random.oneOf(running));
     }
   };
 

@@ -28,7 +28,7 @@ export class Sessions implements Client {
     const scene = this.#scene;
     const isNew = this.#sessions.at(-1)?.seen === undefined || scene.random.chance(0.3);
     if (isNew) this.#sessions.push({ key: `session-${this.#sessions.length}`, beganAtMs: scene.nowMs });
-    const session = scene.pick(this.#sessions.slice(-1));
+    const session = scene.random.oneOf(this.#sessions.slice(-1));
     const operation = isNew ? putOf(session.key, "v") : getOf(session.key);
     scene.submit(node, operation, { session: session.seen ?? new VersionVector() }, (outcome) => {
       if (outcome.kind !== "failed") session.seen = outcome.seen;
@@ -40,7 +40,7 @@ export class Sessions implements Client {
     const scene = this.#scene;
     const sessions = this.#sessions.filter(({ seen }) => seen !== undefined);
     for (const { beganAtMs, isMissed, key, seen } of sessions) {
-      const { nodeId } = scene.pick(scene.living).member;
+      const { nodeId } = scene.random.oneOf(scene.living).member;
       const shown = scene.cluster.values(nodeId, key, { session: seen }).join();
       const isSafe = scene.isAfterAllLosses(beganAtMs);
       if (isSafe && isMissed) throw new Error(`${key}, begun at ${beganAtMs}, has missed its own put`);
@@ -71,7 +71,7 @@ export class Watcher implements Client {
 
   check(): number {
     const scene = this.#scene;
-    this.#moveTo(scene.pick(scene.living));
+    this.#moveTo(scene.random.oneOf(scene.living));
     const reader = this.#reader;
     const sinceMs = this.#beganAtMs ?? scene.nowMs;
     const bound = this.#written.keys.filter(
@@ -133,7 +133,7 @@ export class Backups implements Client {
   step(node: RunningNode): void {
     const scene = this.#scene;
     if (!scene.random.chance(0.2)) return;
-    const partition = scene.pick(scene.partitions);
+    const partition = scene.random.oneOf(scene.partitions);
     const base = this.#chains.get(partition);
     this.#take(node, partition, base, (backup) => {
       if ("kind" in backup) return;
@@ -176,7 +176,7 @@ export class Backups implements Client {
   #takeAtRest(partition: number, base: Backup | undefined): Backup {
     const scene = this.#scene;
     let result: Backup | Failure | undefined;
-    this.#take(scene.pick(scene.replicasOf(partition)), partition, base, (backup) => {
+    this.#take(scene.random.oneOf(scene.replicasOf(partition)), partition, base, (backup) => {
       result = backup;
     });
     scene.cluster.waitUntil("a backup", () => result !== undefined);

@@ -34,7 +34,7 @@ const LOSSES_AMID_LAG: Happenings = {
     letAnotherLag(node, stage);
     operator.harm(node, () => node.host.disk.wipe());
     // If this cuts off the last copy, the emptied node meets the lagging one first.
-    cluster.isolate(scene.pick(cluster.nodes).member.nodeId);
+    cluster.isolate(scene.random.oneOf(cluster.nodes).member.nodeId);
     cluster.world.time.schedule(2 * LASTS_MS, () => cluster.healAll());
   },
 };
@@ -42,8 +42,8 @@ const LOSSES_AMID_LAG: Happenings = {
 function letAnotherLag(node: RunningNode, { scene, writeFor }: Stage): void {
   const others = scene.living.filter((other) => other !== node);
   if (others.length === 0) return;
-  scene.cluster.isolate(scene.pick(others).member.nodeId);
-  writeFor(scene.pick([6_000, 20_000]));
+  scene.cluster.isolate(scene.random.oneOf(others).member.nodeId);
+  writeFor(scene.random.oneOf([6_000, 20_000]));
   scene.cluster.healAll();
 }
 
@@ -56,7 +56,7 @@ const LOSSES: Happenings = {
     operator.bury(node);
     node.host.disk.wipe();
     writeFor(4_000);
-    if (scene.living.length > 0) operator.takeBack(scene.pick(scene.living), node);
+    if (scene.living.length > 0) operator.takeBack(scene.random.oneOf(scene.living), node);
   },
   "loses the disk of its host": ({ member }, { operator, scene }) => {
     for (const core of scene.living)
@@ -64,7 +64,7 @@ const LOSSES: Happenings = {
   },
   "loses its disk and the time": (node, { operator, scene, writeFor }) => {
     scene.hasLostTime = true;
-    const behindMs = scene.pick([3_000, 3_600_000]);
+    const behindMs = scene.random.oneOf([3_000, 3_600_000]);
     const cores = scene.living.filter(({ member }) => member.host === node.member.host);
     for (const { host } of cores) host.clock.step(-behindMs);
     operator.harm(node, () => node.host.disk.wipe());
@@ -93,14 +93,14 @@ const LOSSES: Happenings = {
   "has rows that rot while it runs": (node, { scene }) => {
     scene.noteLoss(node);
     scene.hasRot = true;
-    for (let left = scene.pick([4, 40]); left > 0; left--)
+    for (let left = scene.random.oneOf([4, 40]); left > 0; left--)
       node.host.disk.flipBit((key) => key.toString("latin1").startsWith("r"));
   },
   "gets an old store": (node, { copies, operator, scene }) => {
     const { disk } = node.host;
     const stores = (copies.get(node) ?? []).filter((store) => disk.hasMarkSince(store));
     if (stores.length === 0) return;
-    const store = scene.pick(stores);
+    const store = scene.random.oneOf(stores);
     // Later copies have writes that the cluster now gives up. The manual says that these would show again.
     copies.set(node, stores.slice(0, stores.indexOf(store) + 1));
     operator.harm(node, () => disk.rollback(store, "store"));
@@ -110,8 +110,8 @@ const LOSSES: Happenings = {
     scene.noteLoss(node);
     operator.bury(node);
     writeFor(4_000);
-    if (scene.living.length > 0) operator.removeDead(scene.pick(scene.living));
-    writeFor(scene.pick([1, 4_000]));
+    if (scene.living.length > 0) operator.removeDead(scene.random.oneOf(scene.living));
+    writeFor(scene.random.oneOf([1, 4_000]));
     scene.dead.delete(node);
     scene.cluster.start(node);
     // It has to hear of its removal first. Otherwise the operator could give up the other side, too.
@@ -134,7 +134,7 @@ const LOSSES: Happenings = {
 const TROUBLES: Happenings = {
   restarts: (node, { scene, writeFor }) => {
     scene.cutPower(node);
-    writeFor(scene.pick([1, 4_000]));
+    writeFor(scene.random.oneOf([1, 4_000]));
     scene.cluster.start(node);
   },
   "loses its power with all others": (_node, { scene }) => {
@@ -172,7 +172,7 @@ const TROUBLES: Happenings = {
   },
   "loses one link": ({ member }, { scene }) => {
     const { cluster } = scene;
-    const { nodeId } = scene.pick(scene.living).member;
+    const { nodeId } = scene.random.oneOf(scene.living).member;
     if (nodeId !== member.nodeId) cluster.cut(member.nodeId, nodeId);
     cluster.world.time.schedule(LASTS_MS, () => cluster.healAll());
   },
@@ -196,14 +196,15 @@ const TROUBLES: Happenings = {
 const CHANGES: Happenings = {
   "removes the dead": (node, { operator }) => operator.removeDead(node),
   "aborts a move": (node, { operator }) => operator.change(node, { kind: "abort" }),
-  "takes a node in": (node, { operator, scene }) => operator.takeIn(node, scene.pick(["eu", "eu", "us"])),
+  "takes a node in": (node, { operator, scene }) =>
+    operator.takeIn(node, scene.random.oneOf(["eu", "eu", "us"])),
   "begins a move": (node, { operator, scene }) => {
-    const { nodeId, region } = scene.pick(scene.living).member;
-    const edit = scene.pick<LayoutEdit>([
-      { capacities: new Map([[nodeId, scene.pick([0, 3])]]) },
+    const { nodeId, region } = scene.random.oneOf(scene.living).member;
+    const edit = scene.random.oneOf<LayoutEdit>([
+      { capacities: new Map([[nodeId, scene.random.oneOf([0, 3])]]) },
       { leaving: [nodeId] },
       { leaving: scene.view.membersIn(region).map((member) => member.nodeId) },
-      { replicasPerRegion: scene.pick([1, 2, 3]) },
+      { replicasPerRegion: scene.random.oneOf([1, 2, 3]) },
     ]);
     operator.apply(node, edit);
   },

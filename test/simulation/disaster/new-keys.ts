@@ -28,7 +28,7 @@ export class NewKeys implements Client {
 
   constructor(scene: Scene) {
     this.#scene = scene;
-    this.#earlyWriter = scene.pick(scene.living).member.nodeId;
+    this.#earlyWriter = scene.random.oneOf(scene.living).member.nodeId;
   }
 
   putEarlyRows(): void {
@@ -56,7 +56,7 @@ export class NewKeys implements Client {
     const scene = this.#scene;
     const recent = this.keys.filter(({ isThere, putAtMs = 0 }) => isThere && scene.isAfterAllLosses(putAtMs));
     const isDelete = recent.length > 0 && scene.random.chance(0.2);
-    const key = isDelete ? scene.pick(recent) : this.#newKey(scene.nowMs);
+    const key = isDelete ? scene.random.oneOf(recent) : this.#newKey(scene.nowMs);
     const operation = isDelete ? deleteOf(key.name, key.type, key.context) : putOf(key.name, "v", key.type);
     key.isThere = undefined;
     scene.submit(node, operation, {}, (outcome) => {
@@ -69,7 +69,7 @@ export class NewKeys implements Client {
   }
 
   #newKey(putAtMs: number | undefined): Key {
-    const type = this.#scene.pick<Typed>(["register", "multi"]);
+    const type = this.#scene.random.oneOf<Typed>(["register", "multi"]);
     const key = { name: `k${this.keys.length}`, type, putAtMs, isThere: undefined };
     this.keys.push(key);
     return key;
@@ -107,9 +107,12 @@ export class ExpiringKeys implements Client {
   step(node: RunningNode): void {
     const scene = this.#scene;
     if (!scene.random.chance(0.3)) return;
-    const key = { name: `expiring-${this.#keys.length}`, type: scene.pick<Typed>(["register", "multi"]) };
+    const key = {
+      name: `expiring-${this.#keys.length}`,
+      type: scene.random.oneOf<Typed>(["register", "multi"]),
+    };
     this.#keys.push(key);
-    const put = { ...putOf(key.name, "v", key.type), ttlMs: scene.pick([1_000, 10_000]) };
+    const put = { ...putOf(key.name, "v", key.type), ttlMs: scene.random.oneOf([1_000, 10_000]) };
     scene.submit(node, put, {}, () => undefined);
   }
 

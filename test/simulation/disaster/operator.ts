@@ -96,7 +96,7 @@ export class Operator {
     const nodeIds = this.deadMembers;
     if (nodeIds.length === 0) return;
     if (this.#scene.random.chance(0.3)) return this.change(node, { kind: "give-up", nodeIds });
-    const nodeId = this.#scene.pick(nodeIds);
+    const nodeId = this.#scene.random.oneOf(nodeIds);
     node.api.removeMember(nodeId, ({ kind }) => {
       if (kind !== "failed") this.note(node, `removed ${nodeId}`);
     });

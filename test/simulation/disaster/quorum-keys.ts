@@ -29,18 +29,18 @@ export class QuorumKeys implements Client {
 
   constructor(scene: Scene) {
     this.#scene = scene;
-    this.#readChance = scene.pick([0, 0.5]);
-    this.#value = "q".repeat(scene.pick([1, 4_000]));
+    this.#readChance = scene.random.oneOf([0, 0.5]);
+    this.#value = "q".repeat(scene.random.oneOf([1, 4_000]));
   }
 
   step(node: RunningNode): void {
     const scene = this.#scene;
-    const recent = this.#keys.slice(-scene.pick([5, 50])).filter((key) => this.#isBound(key));
+    const recent = this.#keys.slice(-scene.random.oneOf([5, 50])).filter((key) => this.#isBound(key));
     if (recent.length > 0 && scene.random.chance(this.#readChance))
-      return this.#read(node, scene.pick(recent));
+      return this.#read(node, scene.random.oneOf(recent));
     const present = recent.filter(({ isThere }) => isThere);
     const isDelete = present.length > 0 && scene.random.chance(0.3);
-    const key = isDelete ? scene.pick(present) : this.#newKey();
+    const key = isDelete ? scene.random.oneOf(present) : this.#newKey();
     const operation = isDelete
       ? deleteOf(key.name, key.type, key.context)
       : putOf(key.name, this.#value, key.type);
@@ -66,7 +66,7 @@ export class QuorumKeys implements Client {
   }
 
   #newKey(): Key {
-    const type = this.#scene.pick<Typed>(["register", "multi"]);
+    const type = this.#scene.random.oneOf<Typed>(["register", "multi"]);
     const key = { name: `<${this.#keys.length}>`, type, putAtMs: this.#scene.nowMs, isThere: undefined };
     this.#keys.push(key);
     return key;
@@ -85,7 +85,7 @@ export class QuorumKeys implements Client {
       limit: 10,
       isKeysOnly: false,
     } as const;
-    scene.submit(node, scene.pick([getOf(name, type), scan]), STRICT, (outcome) => {
+    scene.submit(node, scene.random.oneOf([getOf(name, type), scan]), STRICT, (outcome) => {
       const found =
         outcome.kind === "read" ? outcome.values : outcome.kind === "page" ? outcome.rows : undefined;
       if (found !== undefined && key.isThere === isThere && found.length > 0 !== isThere)

@@ -135,10 +135,6 @@ export class Scene {
     }
   }
 
-  pick<Item>(items: readonly Item[]): Item {
-    return pick(this.random, items);
-  }
-
   /** Begins an operation at any level. It never ends if the node is killed first. */
   submit(
     node: RunningNode,
@@ -146,7 +142,7 @@ export class Scene {
     options: Partial<OperationOptions>,
     done: (outcome: Outcome) => void,
   ): void {
-    const level = this.pick(["ONE", "LOCAL_QUORUM", "QUORUM"] as const);
+    const level = this.random.oneOf(["ONE", "LOCAL_QUORUM", "QUORUM"] as const);
     this.cluster.submit(
       node,
       operation,
@@ -157,7 +153,7 @@ export class Scene {
 
   /** Runs an operation at `ALL` through any node, and throws unless its outcome is of this kind. */
   demand<Kind extends Outcome["kind"]>(kind: Kind, operation: Operation): Extract<Outcome, { kind: Kind }> {
-    const node = this.pick(this.living);
+    const node = this.random.oneOf(this.living);
     const outcome = this.cluster.execute(node, operation, { consistency: { level: "ALL" } });
     if (outcome.kind === kind) return outcome as Extract<Outcome, { kind: Kind }>;
     throw new Error(
@@ -168,8 +164,4 @@ export class Scene {
 
 function isCaughtUp({ partitionsUnconfirmed, state }: NodeStatus): boolean {
   return state === "READY" && partitionsUnconfirmed === 0;
-}
-
-export function pick<Item>(random: SeededRandom, items: readonly Item[]): Item {
-  return items[random.below(items.length)] as Item;
 }

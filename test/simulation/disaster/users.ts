@@ -23,7 +23,7 @@ export class Users implements Client {
     if (!scene.random.chance(0.1)) return;
     const added = this.#users.filter(({ isThere, witnesses }) => isThere && witnesses.length > 0);
     if (added.length > 0 && scene.random.chance(0.4)) {
-      const user = scene.pick(added);
+      const user = scene.random.oneOf(added);
       return this.#change(node, user, { kind: "remove-user", name: user.name });
     }
     const name = `user-${this.#users.length}`;

@@ -7,7 +7,6 @@ import type { RepairStep } from "../../../src/replication/index.js";
 import { putOf, type RunningNode } from "../../../src/simulator/index.js";
 import { expirationOf, type StoreKey } from "../../../src/storage/index.js";
 import { risksAt } from "../risks.js";
-import { oneOf } from "../steady-clients.js";
 import { WatchReader } from "../watch-reader.js";
 import type { Scene } from "./scene.js";
 
@@ -87,19 +86,19 @@ function counterRises(name: string, by: number): Duty {
 const watch: Duty = ({ cluster, nodes, random }) => {
   const reader = new WatchReader(cluster, "");
   const key = `watched${cluster.world.time.nowMs}`;
-  reader.watch(oneOf(random, nodes).member.nodeId);
+  reader.watch(random.oneOf(nodes).member.nodeId);
   return () => {
     if (reader.failure !== undefined) throw new Error(`the watch has failed: ${reader.failure.message}`);
     if (!reader.hasBegun) return "it has not begun";
     if (reader.shown.has(key)) return void reader.close();
-    cluster.begin(oneOf(random, nodes).member.nodeId, putOf(key, "v"));
+    cluster.begin(random.oneOf(nodes).member.nodeId, putOf(key, "v"));
     return "it has not shown the put";
   };
 };
 
 /** A repair misses a peer that still builds its sketches after a crash. The operator then runs another one. */
 const repair: Duty = ({ nodes, random }) => {
-  const [{ api }, isFull] = [oneOf(random, nodes), random.chance(0.5)];
+  const [{ api }, isFull] = [random.oneOf(nodes), random.chance(0.5)];
   let last: RepairStep | undefined;
   const begin = (): void => {
     last = undefined;
@@ -119,7 +118,7 @@ const repair: Duty = ({ nodes, random }) => {
 function reportEnds(ask: (node: RunningNode, done: () => void) => void): Duty {
   return ({ nodes, random }) => {
     let isDone = false;
-    ask(oneOf(random, nodes), () => (isDone = true));
+    ask(random.oneOf(nodes), () => (isDone = true));
     return () => (isDone ? undefined : "there is no answer");
   };
 }
@@ -136,7 +135,7 @@ export const RECOVERY: Readonly<Record<string, Duty>> = {
   "be safe":
     ({ cluster, nodes, random }) =>
     () =>
-      risksAt(cluster, oneOf(random, nodes).member.nodeId).join("; ") || undefined,
+      risksAt(cluster, random.oneOf(nodes).member.nodeId).join("; ") || undefined,
 };
 
 /** These begin once the cluster has recovered. */

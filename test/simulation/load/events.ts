@@ -4,7 +4,6 @@ import type { RunningNode } from "../../../src/simulator/index.js";
 import type { LayoutEdit, Member } from "../../../src/topology/index.js";
 import { apply, change, remove } from "../moving.js";
 import { FAULTS } from "../outage-faults.js";
-import { oneOf } from "../steady-clients.js";
 import type { Scene } from "./scene.js";
 
 /** It is longer than the outages. */
@@ -17,9 +16,9 @@ type Event = (scene: Scene) => void;
 /** A node that holds the first partition, and another node. */
 function victimAndPeer({ cluster, nodes, random }: Scene): [RunningNode, RunningNode] {
   const holders = nodes.filter(({ member }) => cluster.view.isReplica(0, member.number));
-  const victim = oneOf(random, holders);
+  const victim = random.oneOf(holders);
   const others = nodes.filter((node) => node !== victim);
-  return [victim, oneOf(random, others)];
+  return [victim, random.oneOf(others)];
 }
 
 function outageOf(fault: (typeof FAULTS)[keyof typeof FAULTS]): Event {
@@ -147,7 +146,7 @@ export const EVENTS: Readonly<Record<string, Event>> = {
       capacities: new Map(Object.entries({ new: 1, [member.nodeId]: 0 })),
     });
     cluster.runFor(random.between(0, 3_000));
-    outageOf(oneOf(random, Object.values(FAULTS)))(scene);
+    outageOf(random.oneOf(Object.values(FAULTS)))(scene);
     waitForMoves(scene);
   },
   "a rolling restart": (scene) => {
@@ -162,7 +161,7 @@ export const EVENTS: Readonly<Record<string, Event>> = {
   "a wrong clock": (scene) => {
     const { cluster, random } = scene;
     const [{ host }] = victimAndPeer(scene);
-    const byMs = oneOf(random, [-3_600_000, -5_000, 5_000, 3_600_000]);
+    const byMs = random.oneOf([-3_600_000, -5_000, 5_000, 3_600_000]);
     host.clock.step(byMs);
     cluster.runFor(random.between(1_000, 20_000));
     host.clock.step(-byMs);

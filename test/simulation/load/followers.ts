@@ -4,7 +4,6 @@ import { decodeRowKey } from "../../../src/codec/index.js";
 import type { NodeApi } from "../../../src/node/index.js";
 import type { Failure, PartitionPage, PartitionReadHandle } from "../../../src/replication/index.js";
 import type { RunningNode } from "../../../src/simulator/index.js";
-import { oneOf } from "../steady-clients.js";
 import { WatchReader } from "../watch-reader.js";
 import { anyLiveNode, type Scene } from "./scene.js";
 
@@ -107,7 +106,7 @@ export class BackupChain {
       ({ isUp, member }) => isUp && cluster.view.isReplica(this.#partition, member.number),
     );
     if ((this.#server === undefined || hasEnded(this.#server)) && holders.length > 0)
-      this.#takeAt(oneOf(random, holders));
+      this.#takeAt(random.oneOf(holders));
     cluster.world.time.schedule(BACKUP_EVERY_MS, () => this.#goOn());
   }
 

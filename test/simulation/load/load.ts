@@ -10,7 +10,7 @@ import { SeededRandom } from "../../../src/runtime/simulated/seeded-random.js";
 import { type RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
 import { checkFills } from "../../../src/simulator/invariants/bounds.js";
 import { FAULTS, REGIONS } from "../outage-faults.js";
-import { oneOf, SteadyClients } from "../steady-clients.js";
+import { SteadyClients } from "../steady-clients.js";
 import { RECOVERY, UPKEEP } from "./duties.js";
 import { EVENTS, HINT_WINDOW_MS } from "./events.js";
 import { BackupChain, SeriesWatch } from "./followers.js";
@@ -83,16 +83,15 @@ class Load implements Scene {
     this.#events = [events[seed % events.length] as string];
     // Two lost disks could take an acknowledged write along.
     const outages = Object.keys(FAULTS).filter((fault) => fault !== "lost disk");
-    for (let left = oneOf(random, [0, 0, 1, 1, 3]); left > 0; left--)
-      this.#events.push(oneOf(random, outages));
+    for (let left = random.oneOf([0, 0, 1, 1, 3]); left > 0; left--) this.#events.push(random.oneOf(outages));
     this.random = random;
     const regions = REGIONS.slice(
       0,
-      this.#events.some((event) => event.startsWith("region")) ? 2 : oneOf(random, [1, 1, 1, 2, 2, 3]),
+      this.#events.some((event) => event.startsWith("region")) ? 2 : random.oneOf([1, 1, 1, 2, 2, 3]),
     );
-    const [nodesPerRegion, partitions] = [3 + random.below(2), oneOf(random, [1, 1, 2, 4, 16])];
+    const [nodesPerRegion, partitions] = [3 + random.below(2), random.oneOf([1, 1, 2, 4, 16])];
     this.cluster = SimulatedCluster.ready({ seed, regions, nodesPerRegion, partitions, settings: SETTINGS });
-    const perSecond = oneOf(random, [30, 60, 120]);
+    const perSecond = random.oneOf([30, 60, 120]);
     this.writer = new Writer(this.#sceneOf("writer"), perSecond);
     this.#story = [
       `${regions.length} regions of ${nodesPerRegion}, ${partitions} partitions`,
@@ -159,19 +158,19 @@ class Load implements Scene {
   /** A disk, a link and the line between the regions may be slow for the whole run, so that some replicas are always behind. */
   #slowDown(): void {
     const { cluster, random } = this;
-    const [{ host, member }, peer] = [oneOf(random, cluster.nodes), oneOf(random, cluster.nodes).member];
+    const [{ host, member }, peer] = [random.oneOf(cluster.nodes), random.oneOf(cluster.nodes).member];
     if (random.chance(0.3)) {
-      const factor = oneOf(random, [3, 10, 30]);
+      const factor = random.oneOf([3, 10, 30]);
       host.disk.slowFactor = factor;
       this.#story.push(`the disk of ${member.nodeId} is ${factor} times as slow`);
     }
     if (random.chance(0.3) && cluster.inRegion("us").length > 0) {
-      const bytesPerSecond = oneOf(random, [2, 4]) * this.writer.bytesPerSecond + IDLE_BYTES;
+      const bytesPerSecond = random.oneOf([2, 4]) * this.writer.bytesPerSecond + IDLE_BYTES;
       cluster.world.network.limitBandwidth("eu", "us", bytesPerSecond);
       this.#story.push(`the line from eu to us takes ${bytesPerSecond} bytes a second`);
     }
     if (random.chance(0.3) && peer !== member) {
-      const baseMs = oneOf(random, [50, 300]);
+      const baseMs = random.oneOf([50, 300]);
       cluster.world.network.setLatency(peer.number, member.number, { baseMs, jitterMs: 5 });
       this.#story.push(`${peer.nodeId} reaches ${member.nodeId} in ${baseMs} ms`);
     }

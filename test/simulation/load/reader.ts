@@ -6,7 +6,6 @@ import type { Failure, Operation, Outcome } from "../../../src/replication/index
 import type { ConsistencyLevel } from "../../../src/replication/operations/consistency.js";
 import { getOf, type RunningNode } from "../../../src/simulator/index.js";
 import { BUCKET } from "../../../src/simulator/plan/operations.js";
-import { oneOf } from "../steady-clients.js";
 import { anyLiveNode, type Scene } from "./scene.js";
 import { GET_HITS, type Put } from "./writer.js";
 
@@ -45,7 +44,7 @@ export class Reader {
     const deleted = this.#draw(writer.deleted);
     const isOneRegion = cluster.nodes.every(({ member }) => member.region === node.member.region);
     const level = isOneRegion ? "LOCAL_QUORUM" : "EACH_QUORUM";
-    const kind = oneOf(random, ["get", "session", "page", "deleted", "counter"]);
+    const kind = random.oneOf(["get", "session", "page", "deleted", "counter"]);
     if (kind === "session" && put.seen !== undefined) this.#ask(node, isThere(put), "LOCAL_ONE", put.seen);
     else if (kind === "page") this.#ask(node, this.#pageFrom(put), level);
     else if (kind === "deleted" && deleted !== undefined) this.#ask(node, isGone(deleted), level);

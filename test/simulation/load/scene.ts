@@ -1,7 +1,6 @@
 /** What the clients, events and duties of a run under load share. */
 import type { SeededRandom } from "../../../src/runtime/simulated/seeded-random.js";
 import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
-import { oneOf } from "../steady-clients.js";
 import type { Writer } from "./writer.js";
 
 export interface Scene {
@@ -16,5 +15,5 @@ export interface Scene {
 
 export function anyLiveNode({ nodes, random }: Pick<Scene, "nodes" | "random">): RunningNode | undefined {
   const live = nodes.filter(({ isUp }) => isUp);
-  return live.length === 0 ? undefined : oneOf(random, live);
+  return live.length === 0 ? undefined : random.oneOf(live);
 }

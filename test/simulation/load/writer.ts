@@ -13,7 +13,6 @@ import type {
 } from "../../../src/replication/index.js";
 import { deleteOf, getOf, putOf, type RunningNode } from "../../../src/simulator/index.js";
 import { BUCKET } from "../../../src/simulator/plan/operations.js";
-import { oneOf } from "../steady-clients.js";
 import { anyLiveNode, type Scene } from "./scene.js";
 
 const VALUE = "v".repeat(100);
@@ -142,7 +141,7 @@ export class Writer {
     if (lost !== undefined) throw new Error(`${lost.key} is lost`);
     const back = this.deleted.find(isHeld);
     if (back !== undefined) throw new Error(`${back} is back`);
-    const read = cluster.execute(oneOf(random, nodes), GET_HITS);
+    const read = cluster.execute(random.oneOf(nodes), GET_HITS);
     const hits = read.kind === "counter" ? Number(read.value) : 0;
     if (hits < this.increments || hits > this.incrementsSent)
       throw new Error(`the counter shows ${hits}, not ${this.increments} to ${this.incrementsSent}`);
@@ -152,7 +151,7 @@ export class Writer {
     if (!this.#isOn) return;
     const { cluster, random } = this.#scene;
     const node = anyLiveNode(this.#scene);
-    if (node !== undefined) this.#ask(node, oneOf(random, this.habits));
+    if (node !== undefined) this.#ask(node, random.oneOf(this.habits));
     cluster.world.time.schedule((1_000 / this.#perSecond) * random.between(0.5, 1.5), () => this.#goOn());
   }
 

@@ -3,7 +3,6 @@ import type { LayoutRequest, NodeApi } from "../../../src/node/index.js";
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import { addressesOn } from "../../../src/simulator/faults/operator.js";
 import type { Layout, LayoutEdit } from "../../../src/topology/index.js";
-import { oneOf } from "../steady-clients.js";
 
 export interface Step {
   ask(api: NodeApi, answered: () => void): void;
@@ -35,7 +34,7 @@ const REPLICAS_MAX = 5;
 const ABORTED_SHARE = 0.15;
 
 export function drawChange(random: SeededRandom, layout: Layout): LayoutChange {
-  const { nodeId, region } = oneOf(random, layout.members);
+  const { nodeId, region } = random.oneOf(layout.members);
   const neighbours = layout.members.filter((member) => member.region === region);
   const withData = neighbours.filter(({ capacity }) => capacity !== 0);
   const newcomer = `${region}-at-${layout.version}`;
@@ -54,12 +53,7 @@ export function drawChange(random: SeededRandom, layout: Layout): LayoutChange {
     leave: isSpare,
     remove: isSpare && !hasSingleCopies,
   };
-  switch (
-    oneOf(
-      random,
-      KINDS.filter((kind) => isPossible[kind]),
-    )
-  ) {
+  switch (random.oneOf(KINDS.filter((kind) => isPossible[kind]))) {
     case "join":
       return { text: `${newcomer} joins`, steps: [joined(newcomer, region), ...planned({ capacities })] };
     case "replace":
@@ -75,10 +69,7 @@ export function drawChange(random: SeededRandom, layout: Layout): LayoutChange {
       return { text: `${nodeId} dies and is removed`, dying: nodeId, steps: [removed(nodeId)] };
     case "replicas": {
       const counts = Array.from({ length: REPLICAS_MAX }, (_, index) => index + 1);
-      const replicasPerRegion = oneOf(
-        random,
-        counts.filter((count) => count !== layout.replicasPerRegion),
-      );
+      const replicasPerRegion = random.oneOf(counts.filter((count) => count !== layout.replicasPerRegion));
       return {
         text: `each region gets ${replicasPerRegion} replicas`,
         steps: planned({ replicasPerRegion }),

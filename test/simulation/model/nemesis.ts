@@ -1,7 +1,6 @@
 /** Keeps a minority of the replicas behind the others, and tells through which nodes the client may call. */
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
-import { oneOf } from "../steady-clients.js";
 import type { Shape } from "./shapes.js";
 
 const FAULTS = [
@@ -74,7 +73,7 @@ export class Nemesis {
     while (this.#victims.size < this.#minority && (this.#victims.size === 0 || random.chance(0.6))) {
       const healthy = replicas.filter((node) => node.isUp && !this.#victims.has(node));
       if (healthy.length === 0) return;
-      this.#strike(oneOf(random, healthy), oneOf(random, this.#faults));
+      this.#strike(random.oneOf(healthy), random.oneOf(this.#faults));
     }
   }
 
@@ -101,10 +100,10 @@ export class Nemesis {
   nextNode(): RunningNode {
     const random = this.#random;
     const running = this.#cluster.nodes.filter(({ isUp }) => isUp);
-    if (random.chance(this.#strayShare)) return oneOf(random, running);
+    if (random.chance(this.#strayShare)) return random.oneOf(running);
     const serving = running.filter((node) => this.#serves(node));
     const straggler = serving.find((node) => node === this.#straggler);
-    return straggler !== undefined && random.chance(0.75) ? straggler : oneOf(random, serving);
+    return straggler !== undefined && random.chance(0.75) ? straggler : random.oneOf(serving);
   }
 
   #serves(node: RunningNode): boolean {
@@ -126,7 +125,7 @@ export class Nemesis {
       case "is cut off":
         return cluster.isolate(nodeId);
       case "is cut off from one peer":
-        return cluster.cut(nodeId, oneOf(this.#random, peers).nodeId);
+        return cluster.cut(nodeId, this.#random.oneOf(peers).nodeId);
       case REGION_CUT:
         for (const other of new Set(peers.map((peer) => peer.region)))
           if (other !== region) cluster.cutRegions(region, other);

@@ -3,7 +3,6 @@ import type { NodeApi } from "../../../src/node/index.js";
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
 import type { Layout } from "../../../src/topology/index.js";
-import { oneOf } from "../steady-clients.js";
 import type { LayoutChange, Step } from "./layout-changes.js";
 
 const LOOK_MS = 100;
@@ -79,10 +78,7 @@ export class Operator {
       this.#steps.shift();
       return;
     }
-    const node = oneOf(
-      this.#random,
-      this.#cluster.nodes.filter(({ isUp }) => isUp),
-    );
+    const node = this.#random.oneOf(this.#cluster.nodes.filter(({ isUp }) => isUp));
     const asked = { node, api: node.api };
     this.#asked = asked;
     step.ask(node.api, () => {

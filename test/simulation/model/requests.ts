@@ -2,7 +2,6 @@
 import type { Failure, Operation, OperationOptions, Outcome } from "../../../src/replication/index.js";
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import type { RunningNode, SimulatedCluster } from "../../../src/simulator/index.js";
-import { oneOf } from "../steady-clients.js";
 import type { Nemesis } from "./nemesis.js";
 import { Session } from "./session.js";
 import type { Shape } from "./shapes.js";
@@ -81,7 +80,7 @@ export class Requests {
   ): { outcome: Outcome; wasInDoubt: boolean } {
     const { time } = this.#cluster.world;
     const deadlineMs = time.nowMs + PATIENCE_MS;
-    const level = oneOf(this.#random, this.#levels);
+    const level = this.#random.oneOf(this.#levels);
     const options = {
       ...terms,
       consistency: { level },

@@ -2,7 +2,6 @@
 import { SeededRandom } from "../../../src/runtime/simulated/index.js";
 import { isQuiet } from "../../../src/simulator/cluster/convergence.js";
 import { SimulatedCluster } from "../../../src/simulator/index.js";
-import { oneOf } from "../steady-clients.js";
 import { type Call, isWrite, type Read, TYPE_NAMES, type Write, writesOf } from "./calls.js";
 import { Client } from "./client.js";
 import { areSame, isInOrder } from "./comparison.js";
@@ -72,14 +71,13 @@ class Run {
     const shape = shapeOf(seed);
     this.#shape = shape;
     const { nodesPerRegion, regions, replicas } = shape;
-    const catchUpBytesPerSecond = oneOf(
-      random,
+    const catchUpBytesPerSecond = random.oneOf(
       shape.hasMoves ? MOVE_BYTES_PER_SECOND : CATCH_UP_BYTES_PER_SECOND,
     );
     const settings = {
       maxClockDriftMs: CLOCKS.maxDriftMs,
       catchUpBytesPerSecond,
-      catchUpPageBytes: oneOf(random, PAGE_BYTES),
+      catchUpPageBytes: random.oneOf(PAGE_BYTES),
     };
     const cluster = SimulatedCluster.ready({
       regions,
@@ -91,9 +89,9 @@ class Run {
     });
     cluster.runFor(SETTLING_MS);
     this.#cluster = cluster;
-    this.#epochMs = oneOf(random, cluster.nodes).host.clock.wallMs() - cluster.world.time.nowMs;
+    this.#epochMs = random.oneOf(cluster.nodes).host.clock.wallMs() - cluster.world.time.nowMs;
     // Clocks count whole milliseconds, which takes up the rest of the skew.
-    for (const { host } of cluster.nodes) host.clock.step(oneOf(random, [-1, 0, 1]) * (CLOCKS.skewMs - 2));
+    for (const { host } of cluster.nodes) host.clock.step(random.oneOf([-1, 0, 1]) * (CLOCKS.skewMs - 2));
     this.#history = new History(() => this.#nowMs);
     const note = (event: string): void => this.#history.note(event);
     this.#nemesis = new Nemesis(cluster, random.split("faults"), shape, note);

@@ -1,6 +1,5 @@
 /** Draws the calls of a seed. They concern few paths and members of one key at a time, so that each call meets what earlier ones did. */
 import type { SeededRandom } from "../../../src/runtime/simulated/index.js";
-import { oneOf } from "../steady-clients.js";
 import {
   type Edit,
   hasContexts,
@@ -45,7 +44,7 @@ export class Workload {
   constructor(random: SeededRandom, contextsOf: (key: Key) => readonly number[]) {
     this.#random = random;
     this.#contextsOf = contextsOf;
-    this.#key = this.#newKey(oneOf(random, TAGS));
+    this.#key = this.#newKey(random.oneOf(TAGS));
   }
 
   /** The key that the calls concern at present. */
@@ -58,28 +57,28 @@ export class Workload {
   }
 
   beginRound(): void {
-    const tag = oneOf(this.#random, TAGS);
+    const tag = this.#random.oneOf(TAGS);
     const keys = new Set(
-      Array.from({ length: oneOf(this.#random, [1, 1, 1, 2, 4]) }, () => this.#someKey(tag)),
+      Array.from({ length: this.#random.oneOf([1, 1, 1, 2, 4]) }, () => this.#someKey(tag)),
     );
     [this.#key, ...this.#companions] = [...keys] as [Key, ...Key[]];
   }
 
   nextPauseMs(): number {
-    return this.#random.chance(0.02) ? LONG_PAUSE_MS : oneOf(this.#random, PAUSES_MS);
+    return this.#random.chance(0.02) ? LONG_PAUSE_MS : this.#random.oneOf(PAUSES_MS);
   }
 
   /** Calls that follow each other without a pause. */
   *nextBurst(lengths: readonly number[]): Generator<Read | Write> {
-    this.#usualTtlMs = oneOf(this.#random, TTLS_MS);
-    for (let left = oneOf(this.#random, lengths); left > 0; left--) yield this.#nextCall();
+    this.#usualTtlMs = this.#random.oneOf(TTLS_MS);
+    for (let left = this.#random.oneOf(lengths); left > 0; left--) yield this.#nextCall();
   }
 
   #nextCall(): Read | Write {
     const random = this.#random;
     const key = this.#key;
     const { type } = key;
-    const pageSize = oneOf(random, PAGE_SIZES);
+    const pageSize = random.oneOf(PAGE_SIZES);
     if (random.chance(0.04)) return { kind: "scan", type, pageSize, isReverse: random.chance(0.5) };
     if (random.chance(0.15)) return { kind: "get", key, pageSize };
     if (this.#companions.length === 0 || random.chance(0.3)) return this.#write(key);
@@ -93,7 +92,7 @@ export class Workload {
     const { type } = key;
     if (hasContexts(type)) return this.#putOrDelete(key);
     if (random.chance(0.05)) return { kind: "delete", key, contextOf: undefined };
-    const length = oneOf(random, [1, 1, 1, 2, 3]);
+    const length = random.oneOf([1, 1, 1, 2, 3]);
     return { kind: "update", key, edits: Array.from({ length }, () => this.#edit(type)) };
   }
 
@@ -108,44 +107,44 @@ export class Workload {
 
   /** Mostly the latest context of the key, and otherwise an outdated one. */
   #context(key: Key): number | undefined {
-    return this.#contextsOf(key).at(-oneOf(this.#random, [1, 1, 1, 2, 2, 3]));
+    return this.#contextsOf(key).at(-this.#random.oneOf([1, 1, 1, 2, 2, 3]));
   }
 
   #edit(type: keyof typeof EDITS): Edit {
     const random = this.#random;
-    const kind = oneOf(random, EDITS[type]);
-    const path = type === "map" ? oneOf(random, PATHS) : [];
+    const kind = random.oneOf(EDITS[type]);
+    const path = type === "map" ? random.oneOf(PATHS) : [];
     const ttlMs = this.#ttlMs();
     switch (kind) {
       case "put":
         return { kind, path, ttlMs, value: this.#newValue() };
       case "counter_add":
-        return { kind, path, ttlMs, amount: oneOf(random, [-7, -1, 1, 10, 100]) };
+        return { kind, path, ttlMs, amount: random.oneOf([-7, -1, 1, 10, 100]) };
       case "flag_set": {
         const isEnabled = random.chance(0.7);
         return { kind, path, ttlMs: isEnabled ? ttlMs : undefined, isEnabled };
       }
       case "set_add":
-        return { kind, path, ttlMs, members: oneOf(random, MEMBERS) };
+        return { kind, path, ttlMs, members: random.oneOf(MEMBERS) };
       case "set_remove":
-        return { kind, path, ttlMs: undefined, members: oneOf(random, MEMBERS) };
+        return { kind, path, ttlMs: undefined, members: random.oneOf(MEMBERS) };
       case "clear":
         return { kind, path: random.chance(0.2) ? [] : path, ttlMs: undefined };
     }
   }
 
   #ttlMs(): number | undefined {
-    return this.#random.chance(0.7) ? this.#usualTtlMs : oneOf(this.#random, TTLS_MS);
+    return this.#random.chance(0.7) ? this.#usualTtlMs : this.#random.oneOf(TTLS_MS);
   }
 
   #someKey(tag: string): Key {
     const known = this.keys.filter(({ name }) => name.startsWith(tag));
-    return known.length === 0 || this.#random.chance(0.5) ? this.#newKey(tag) : oneOf(this.#random, known);
+    return known.length === 0 || this.#random.chance(0.5) ? this.#newKey(tag) : this.#random.oneOf(known);
   }
 
   /** Keys of different types share their names, which must not make them one key. */
   #newKey(tag: string): Key {
-    const type = oneOf(this.#random, TYPES);
+    const type = this.#random.oneOf(TYPES);
     const key = { type, name: `${tag}k${this.keys.filter((other) => other.type === type).length}` };
     this.keys.push(key);
     return key;

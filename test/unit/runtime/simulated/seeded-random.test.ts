@@ -13,6 +13,13 @@ describe("seeded randomness", () => {
     expect(firsts.size).toBeGreaterThan(995);
   });
 
+  test("draws each item of a list, and refuses an empty list", () => {
+    const random = new SeededRandom(1);
+    const drawn = Array.from({ length: 50 }, () => random.oneOf(["a", "b", undefined]));
+    expect(new Set(drawn)).toEqual(new Set(["a", "b", undefined]));
+    expect(() => random.oneOf([])).toThrow("nothing to draw from");
+  });
+
   test("stays what it is from version to version, because recorded seeds must replay", () => {
     expect(draws(new SeededRandom(1), 4)).toMatchInlineSnapshot(`
       [
