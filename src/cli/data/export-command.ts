@@ -36,6 +36,8 @@ Keys that are not UTF-8 cannot be written this way and count as failed. Keys fro
 imported values expire as "import --ttl" says, else by the default of the bucket. A value that the default codec of the SDK has not
 written, such as JSON, also has the fields "encoding" and, if needed, "data", with which "import" stores the same bytes.
 So has a value with a field or an item that is undefined, which "value" shows as null.
+"import" writes the lines of a key one after the other, so the siblings of a multi come back in reverse order, and an import into a
+register keeps the oldest. To keep the order, or the newest, reverse the lines first, for example with tac.
 With --json: {rows, missing, failed, seconds, errors: [{line, message}]}, where line is a line of the --keys file, or without
 --keys a line of the export.`;
 
