@@ -1,4 +1,5 @@
 /** The options of `connect` and of all calls, with their checks and defaults. */
+import { types } from "node:util";
 import { AtollError } from "../errors/atoll-error.js";
 import type { Consistency } from "./consistency.js";
 import { given, givenText } from "./given.js";
@@ -44,14 +45,23 @@ export interface ConnectOptions extends SignInOptions {
  * - `latency`: the replica that has answered fastest recently. One request in twenty goes to another one, to measure
  *   it.
  * - `weighted`: a random replica, in proportion to `weights` by node id. A node without a weight counts as 1, and one
- *   with weight 0 is used only if the other replicas have failed or stalled.
+ *   with weight 0 is used only if the other replicas have failed or stalled. An id that the cluster does not have is
+ *   no error, because that node may join later or may have left.
  */
 export type Balancing =
   | "layout"
   | "round-robin"
   | "least-loaded"
   | "latency"
-  | { readonly policy: "weighted"; readonly weights: Readonly<Record<string, number>> };
+  | { readonly policy: "weighted"; readonly weights: Weights };
+
+/** The weights of nodes, by their ids. */
+type Weights = Readonly<Record<string, number>> | ReadonlyMap<string, number>;
+
+/** Returns a copy, which later changes of the caller do not reach. */
+export function weightsByNode(weights: Weights): ReadonlyMap<string, number> {
+  return new Map(types.isMap(weights) ? weights : Object.entries(weights));
+}
 
 /** How to verify the certificates of a cluster that uses TLS, and what to show to one that asks clients for theirs. */
 export interface TlsOptions {
@@ -237,7 +247,7 @@ export function checkBalancing(balancing: Balancing): Balancing {
   if (typeof balancing === "string") {
     if (["layout", "round-robin", "least-loaded", "latency"].includes(balancing)) return balancing;
   } else if (balancing.policy === "weighted" && isObject(balancing.weights)) {
-    const bad = Object.entries(balancing.weights).find(
+    const bad = [...weightsByNode(balancing.weights)].find(
       ([, weight]) => !(Number.isFinite(weight) && weight >= 0),
     );
     if (bad === undefined) return balancing;

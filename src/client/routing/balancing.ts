@@ -3,7 +3,7 @@
  * candidates and its own small state. A policy returns a permutation of what it is given and never loses a node: the
  * tail of the order is where failover goes.
  */
-import type { Balancing } from "../options/settings.js";
+import { type Balancing, weightsByNode } from "../options/settings.js";
 
 /** What a policy may look at. */
 export interface Candidate {
@@ -74,8 +74,8 @@ class WeightedPolicy implements BalancingPolicy {
   readonly #weights: ReadonlyMap<string, number>;
   readonly #uniform: Uniform;
 
-  constructor(weights: Readonly<Record<string, number>>, uniform: Uniform) {
-    this.#weights = new Map(Object.entries(weights));
+  constructor(weights: ReadonlyMap<string, number>, uniform: Uniform) {
+    this.#weights = weights;
     this.#uniform = uniform;
   }
 
@@ -107,6 +107,6 @@ export function balancingPolicy(balancing: Balancing, uniform: Uniform): Balanci
     case "latency":
       return new LatencyPolicy(uniform);
     default:
-      return new WeightedPolicy(balancing.weights, uniform);
+      return new WeightedPolicy(weightsByNode(balancing.weights), uniform);
   }
 }

@@ -133,6 +133,12 @@ describe("connect", () => {
     await expect(cluster.connect()).rejects.toMatchObject({ code: "INTERNAL" });
   });
 
+  it("checks the weights of a Map like those of an object", async () => {
+    const cluster = await FakeCluster.start({ eu: 1 });
+    const balancing = { policy: "weighted", weights: new Map([["eu-1", -1]]) } as const;
+    await expect(cluster.connect({ balancing })).rejects.toThrow('the weight of node "eu-1" is -1');
+  });
+
   it.each<[Partial<ConnectOptions>, string]>([
     [{ endpoints: [] }, "endpoints has 0 entries"],
     [{ endpoints: ["localhost"] }, "is not host:port"],

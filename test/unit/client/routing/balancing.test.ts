@@ -109,4 +109,9 @@ describe("the policies", () => {
     expect((counts.get("a") ?? 0) / 10_000).toBeCloseTo(0.75, 1);
     expect((counts.get("b") ?? 0) / 10_000).toBeCloseTo(0.25, 1);
   });
+
+  it("weighted takes its weights from a Map, too", () => {
+    const weights = new Map([["never", 0]]);
+    expect(firsts({ policy: "weighted", weights }, nodes("never", "a"), 100).get("never")).toBe(0);
+  });
 });
