@@ -13,5 +13,5 @@ export type { PartitionMoment, PartitionSelection, PartitionSink } from "./admin
 export { addressOfRow, foreseenRefusal, type RowToRestore } from "./admin/row-requests.js";
 export type { RestoreOptions, RowRefusal, RowsRestored } from "./admin/row-writes.js";
 export { isOverLimit, LimitWaits } from "./calls/limit-waits.js";
-export type { AddressedKey } from "./values/key.js";
+export { type AddressedKey, keyText } from "./values/key.js";
 export { isAutoEncoded } from "./values/value-codec.js";

@@ -4,6 +4,7 @@ import { access, constants, copyFile, lstat, realpath, rename, rm, stat } from "
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { Command } from "commander";
+import { keyText } from "../../client/backup.js";
 import type { AtollError, BatchResult } from "../../client/index.js";
 import { addClusterOptions, BULK_TIMEOUT_MS, type ClusterOptions } from "../client-options.js";
 import { isUnavailable, withBucket } from "../client-session.js";
@@ -153,7 +154,7 @@ async function* scannedLines(
   for await (const { key: bytes, values } of bucket.scan(({ message }) => unreadable(message))) {
     const key = textOrBytes(bytes);
     if (typeof key !== "string") {
-      unreadable(`the key 0x${Buffer.from(key).toString("hex")} is not UTF-8`);
+      unreadable(`the key ${keyText(key)} is not UTF-8`);
       continue;
     }
     yield* linesOf(key, values, counts, counts.rows + 1);
@@ -195,7 +196,10 @@ function linesOf(key: string, values: readonly unknown[], counts: ExportCounts, 
       counts.rows += 1;
       return row;
     } catch (error) {
-      counts.problems.add(line, `the value of ${showInLine(key)} cannot be written: ${String(error)}`);
+      counts.problems.add(
+        line,
+        `the value of ${showInLine(keyText(key))} cannot be written: ${String(error)}`,
+      );
       return [];
     }
   });

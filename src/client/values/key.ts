@@ -80,8 +80,8 @@ export function checkBucket(bucket: string): string {
 
 const CONTROL = /\p{Cc}/u;
 
-/** How an error names a key: bytes as the text that they are, unless it cannot be printed. */
-function keyText(key: Key): string {
+/** How an error names a key: bytes as the text that they are, unless it cannot be printed. A long one is cut short. */
+export function keyText(key: Key): string {
   const text = typeof key === "string" ? key : (printable(key) ?? `0x${Buffer.from(key).toString("hex")}`);
   return text.length <= 128 ? text : `${text.slice(0, 128)}…`;
 }

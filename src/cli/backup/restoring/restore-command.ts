@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { addAbortSignal } from "node:stream";
 import { Command } from "commander";
-import type { RowRefusal } from "../../../client/backup.js";
+import { keyText, type RowRefusal } from "../../../client/backup.js";
 import {
   addEndpointOptions,
   addRegionOption,
@@ -15,7 +15,6 @@ import {
 import { withAnyAdmin, withBackupClient } from "../../client-session.js";
 import { confirmTyped } from "../../confirm-removal.js";
 import { inCommandTerms } from "../../data/command-terms.js";
-import { textOrBytes } from "../../data/json-value.js";
 import { CommandFailure, EXIT, failed, printDocument, usageError } from "../../failure.js";
 import { parseOnlyBucket } from "../../scope-options.js";
 import { counted, duration, wholeNumber } from "../../table.js";
@@ -354,8 +353,7 @@ function summarizeInPlace(
 
 function tellRefusals(refusals: readonly (RowRefusal & Partial<InPlaceRefusal>)[]): void {
   for (const { bucket, error, isEmptied = false, key } of refusals) {
-    const shown = textOrBytes(key);
-    const name = typeof shown === "string" ? shown : `0x${Buffer.from(shown).toString("hex")}`;
+    const name = keyText(key);
     const lost = isEmptied ? ". What the key held before this restore is deleted" : "";
     process.stderr.write(`refused: key "${name}" in bucket "${bucket}": ${inCommandTerms(error)}${lost}\n`);
   }

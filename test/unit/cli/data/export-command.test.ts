@@ -1,7 +1,9 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import * as session from "../../../../src/cli/client-session.js";
 import { readListed } from "../../../../src/cli/data/export-command.js";
-import type { ValueRead } from "../../../../src/cli/data/value-bucket.js";
+import type { ValueBucket, ValueRead } from "../../../../src/cli/data/value-bucket.js";
 import { AtollError, type Key } from "../../../../src/client/index.js";
+import { FakeSession } from "../backup/fake-session.js";
 
 function bucketOf(...present: readonly string[]) {
   const read = (key: Key): ValueRead => ({
@@ -50,4 +52,18 @@ describe("the keys of a list", () => {
     };
     await expect(listed(bucket, "a", "b")).rejects.toBe(error);
   });
+});
+
+it("an export names only the beginning of a long key that it cannot write", async () => {
+  const commands = new FakeSession();
+  const bucket: Pick<ValueBucket, "scan"> = {
+    async *scan() {
+      yield { key: Buffer.alloc(4_096, "k"), values: [Symbol("no value")] };
+      yield { key: Buffer.alloc(4_096, 0xff), values: [1] };
+    },
+  };
+  vi.spyOn(session, "withBucket").mockImplementation((_options, work) => work(bucket as ValueBucket));
+  const { stderr } = await commands.run("export", commands.path("rows.jsonl"));
+  expect(stderr).toContain(`the value of ${"k".repeat(128)}… cannot be written`);
+  expect(stderr).toContain(`the key 0x${"f".repeat(126)}… is not UTF-8`);
 });

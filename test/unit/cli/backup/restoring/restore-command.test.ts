@@ -321,3 +321,16 @@ test("--in-place is refused while an interrupted restore into the cluster could 
   await new BackupFolder(session.path(".")).remove("sun.restore");
   expect((await inPlace()).code).toBe(0);
 });
+
+test.each([
+  ["k".repeat(4_096), `${"k".repeat(128)}…`],
+  ["a\n", "0x610a"],
+])("a refused key is named in one short line (%#)", async (key, name) => {
+  const session = new FakeSession();
+  session.cluster.write(register(key, "1"));
+  await session.run("backup", "create", session.path("sun"));
+  session.cluster = new FakeBackupCluster("new");
+  session.cluster.refuses = () => true;
+  const { stderr } = await session.run("restore", session.path("sun"));
+  expect(stderr).toContain(`refused: key "${name}" in bucket "people": no\n`);
+});
