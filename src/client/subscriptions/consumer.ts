@@ -78,7 +78,8 @@ export class Consumer<Item extends AnyChange> {
   #timer: NodeJS.Timeout | undefined;
   readonly #ending = new AbortController();
   #failure: AtollError | undefined;
-  #wake: () => void = () => undefined;
+  /** Each of these wakes a `take` that waits. */
+  readonly #waiting: (() => void)[] = [];
 
   constructor(name: string, store: Store, target: SubscriptionTarget, open: OpenWatch<Item>) {
     this.#name = name;
@@ -129,7 +130,7 @@ export class Consumer<Item extends AnyChange> {
   }
 
   /**
-   * Waits for the next change. Returns undefined once the consumer has ended. Call it again only after it has returned.
+   * Waits for the next change. Returns undefined once the consumer has ended. Several calls may wait at once.
    * @throws AtollError if the consumer cannot go on
    */
   async take(): Promise<Taken<Item> | undefined> {
@@ -138,9 +139,7 @@ export class Consumer<Item extends AnyChange> {
       if (this.#isOver) return undefined;
       const taken = this.takeReady();
       if (taken !== undefined) return taken;
-      await new Promise<void>((wake) => {
-        this.#wake = wake;
-      });
+      await new Promise<void>((wake) => this.#waiting.push(wake));
     }
   }
 
@@ -193,6 +192,10 @@ export class Consumer<Item extends AnyChange> {
       await Promise.allSettled(saved);
     }
     await this.#store.deleteConsumer(this.#id).catch(() => undefined);
+  }
+
+  #wake(): void {
+    for (const wake of this.#waiting.splice(0)) wake();
   }
 
   #schedule(): void {

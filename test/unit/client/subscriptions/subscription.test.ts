@@ -1,5 +1,6 @@
 /** What a loop over a subscription is told, with the rows of the subscription in memory. */
 import { getEventListeners } from "node:events";
+import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { AtollError, type SubscribeOptions } from "../../../../src/client/index.js";
 import { Consumer } from "../../../../src/client/subscriptions/consumer.js";
@@ -49,6 +50,18 @@ describe("a loop over a subscription", () => {
     expect(await Promise.all([batches.return(undefined), next])).toEqual([end, end]);
   });
 
+  it("over batches ends with its subscription, although a second loop has begun to wait since", async () => {
+    vi.spyOn(SubscriptionStore.prototype, "putConsumer").mockResolvedValue();
+    const feed = await subscription();
+    await feed.ready();
+    const ended = vi.fn();
+    for (const batches of [feed.batches(5), feed.batches(5)]) void batches.next().then(ended);
+    await turn();
+    await feed.return();
+    await turn();
+    expect(ended).toHaveBeenCalledTimes(2);
+  });
+
   it("over batches takes its consumer out when it is left before its first next", async () => {
     vi.spyOn(SubscriptionStore.prototype, "putConsumer").mockResolvedValue();
     const feed = await subscription();
@@ -68,7 +81,7 @@ describe("a loop over a subscription", () => {
     const feed = await subscription({ signal: abort.signal });
     await feed.ready();
     abort.abort();
-    await new Promise((turn) => setImmediate(turn));
+    await turn();
     expect(leave).toHaveBeenCalledTimes(isAtWork ? 0 : 1);
     await expect(feed.next()).rejects.toMatchObject({ code: "CANCELLED" });
     expect(SubscriptionStore.prototype.deleteConsumer).toHaveBeenCalledOnce();
