@@ -102,6 +102,11 @@ export class Consumer<Item extends AnyChange> {
     return [...this.#followed.values()].some(({ feed }) => feed.isAtWork);
   }
 
+  /** Whether a loop waits for its next change. */
+  get isAwaited(): boolean {
+    return this.#waiting.length > 0;
+  }
+
   /** The longest outage of its rounds and of its shares. Each of them stops some changes. */
   get outage(): Outage | undefined {
     const outages = [...this.#followed.values()].map(({ feed }) => feed.outage);

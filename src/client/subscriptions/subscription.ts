@@ -102,9 +102,11 @@ export class Subscription<Item extends AnyChange>
     this.#items = this.#read();
     if (signal === undefined) return;
     const abort = (): void => {
-      this.#consumer.end(AtollError.cancelled(signal.reason));
       // A program that is at work on a change keeps its shares until its loop comes back, or the lease ends.
-      if (!this.#consumer.isAtWork) void this.#leave();
+      // A loop that waits is back already. It leaves now, so that a `close` in this turn waits for it.
+      const isLeaving = this.#consumer.isAwaited || !this.#consumer.isAtWork;
+      this.#consumer.end(AtollError.cancelled(signal.reason));
+      if (isLeaving) void this.#leave();
     };
     if (signal.aborted) abort();
     else this.#ignoreSignal = onAbort(signal, abort);

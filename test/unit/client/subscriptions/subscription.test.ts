@@ -87,6 +87,21 @@ describe("a loop over a subscription", () => {
     expect(SubscriptionStore.prototype.deleteConsumer).toHaveBeenCalledOnce();
   });
 
+  it("whose signal fires while a next waits has left when its client closes, although an ack is missing", async () => {
+    vi.spyOn(SubscriptionStore.prototype, "putConsumer").mockResolvedValue();
+    vi.spyOn(Consumer.prototype, "isAtWork", "get").mockReturnValue(true);
+    const db = await (await FakeCluster.start({ eu: 1 })).connect();
+    const abort = new AbortController();
+    const feed = db.subscribe("s", db.register("b"), { signal: abort.signal });
+    await feed.ready();
+    const next = feed.next().catch(AtollError.from);
+    await turn();
+    abort.abort();
+    await db.close();
+    expect(SubscriptionStore.prototype.deleteConsumer).toHaveBeenCalledOnce();
+    expect(await next).toMatchObject({ code: "CANCELLED" });
+  });
+
   it("ends without an error if it is left before its first round fails", async () => {
     const feed = await subscription();
     vi.spyOn(SubscriptionStore.prototype, "putConsumer").mockImplementation(async () => {
