@@ -215,6 +215,7 @@ export class Watch<Item> implements AsyncIterableIterator<Item, undefined, void>
   }
 
   async #begin(): Promise<void> {
+    if (this.#end.isLeft) throw AtollError.cancelled(this.#end.signal.reason);
     const { done, value } = await this.#end.during(() => this.#replies.next());
     if (done === true) throw AtollError.from(new Error("the watch ended before it began"));
     if (this.#share !== null) checkFollowed(value.resumeToken, this.#share);

@@ -449,6 +449,13 @@ describe("a watch", () => {
     expect(await next).toMatchObject({ code: "FAILED_PRECONDITION" });
   });
 
+  it("that was left does not begin, and reports no defect", async () => {
+    const { bucket } = await clusterOf(1);
+    const watch = bucket.watch();
+    await watch.return();
+    await expect(watch.ready()).rejects.toMatchObject({ code: "CANCELLED" });
+  });
+
   it("takes no token of which a part is missing", async () => {
     const { cluster, bucket } = await clusterOf(1);
     await bucket.put("k1", "v");
