@@ -22,9 +22,10 @@ export function needing<Reply>(feature: ClientFeature, dispatch: Dispatch<Reply>
     return afterQuestion((told) => level.ask(attempt.deadlineMs, told), sendAt, done);
   };
   // Some calls are of classes, whose getters a spread would leave out.
-  const { first, isLasting = false, isWrite, kind, onSilent, partition, terms } = dispatch;
+  const { first, hasItems, isLasting = false, isWrite, kind, onSilent, partition, terms } = dispatch;
   return {
     ...(first === undefined ? {} : { first }),
+    ...(hasItems === undefined ? {} : { hasItems }),
     isLasting,
     isWrite,
     kind,

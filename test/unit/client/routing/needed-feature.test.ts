@@ -1,4 +1,5 @@
-import { describe, expect, it, vi } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { QuorumOutages } from "../../../../src/client/routing/quorum-outages.js";
 import { encodeWatch } from "../../../../src/codec/index.js";
 import { FakeCluster } from "../fake-cluster.js";
 import type { FakeNode } from "../fake-node.js";
@@ -55,6 +56,17 @@ describe("a write in order", () => {
     );
     expect(await receiversOfPut({})).toEqual(["eu-1"]);
     expect(await receiversOfPut({ order: false })).toEqual(["eu-1"]);
+  });
+
+  it("in a batch does not count as served if the reply has only refusals", async () => {
+    const { cluster, db, key } = await start();
+    const answered = vi.spyOn(QuorumOutages.prototype, "answered");
+    onTestFinished(() => answered.mockRestore());
+    for (const node of cluster.nodes)
+      node.itemErrors.set(key, { code: 14, reason: "ERROR_REASON_QUORUM_UNAVAILABLE" });
+    const results = await db.batch((to) => [to.register("b").put(key, "a")], IN_ORDER);
+    expect(results).toMatchObject([{ error: { reason: "QUORUM_UNAVAILABLE" } }]);
+    expect(answered).not.toHaveBeenCalled();
   });
 
   it("fails unsent if no replica at home knows it, although other nodes do", async () => {
