@@ -37,7 +37,8 @@ import { countAvailable, requiredCount } from "./operations/quorum.js";
 import { StartWait } from "./operations/start-wait.js";
 import type { ReadCoordinator } from "./reads/read-coordinator.js";
 import type { Sessions } from "./reads/sessions.js";
-import { addressOf, batchProblem } from "./writes/atomic-batch.js";
+import { addressOf, batchProblem, ofItem } from "./writes/atomic-batch.js";
+import { changesProblem } from "./writes/update-edits.js";
 import type { WriteCoordinator } from "./writes/write-coordinator.js";
 
 /** Longer deadlines are cut: nobody waits an hour for one key. */
@@ -142,7 +143,7 @@ export class Coordinator {
     mayForward: boolean,
     done: (outcome: Outcome) => void,
   ): void {
-    const problem = this.#batchProblem(operation);
+    const problem = this.#problemOf(operation);
     if (problem !== undefined) return done(problem);
     this.endsByMs = Math.max(this.endsByMs, this.#environment.clock.monotonicMs() + options.timeoutMs);
     const partition = this.#partitionOf(operation);
@@ -156,9 +157,14 @@ export class Coordinator {
     done(refusal ?? failure("NOT_READY", "this node does not hold the key's partition; nothing was done"));
   }
 
-  /** Checks that all keys of a batch are in one partition, before it is routed. */
-  #batchProblem(operation: Operation): Failure | undefined {
+  /** Checks that changes fit their keys, and that all keys of a batch are in one partition, before the operation is routed. */
+  #problemOf(operation: Operation): Failure | undefined {
+    if (operation.kind === "update") return changesProblem(operation);
     if (operation.kind !== "batch") return undefined;
+    for (const [index, write] of operation.writes.entries()) {
+      const problem = changesProblem(write);
+      if (problem !== undefined) return ofItem(problem, index);
+    }
     const { view } = this.#environment;
     return batchProblem(operation.writes, (bucket, key) => view.partitionOf(bucket, key));
   }

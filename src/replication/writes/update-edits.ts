@@ -113,6 +113,7 @@ function tooMany(rows: number): Failure {
 }
 
 /**
+ * @param changes have passed `changesProblem`
  * @param cleared all existing row keys inside `clearedRanges`
  * @param expiresAtMs turns a time to live into the time at which the value expires
  */
@@ -123,10 +124,7 @@ export function editsOf(
   expiresAtMs: (ttlMs: Ttl) => number,
 ): ReadonlyMap<RowKey, RowEdit> | Failure {
   const edits = new Map<RowKey, RowEdit>();
-  for (const [index, { path, action, ttlMs }] of changes.entries()) {
-    const field = `operations[${index}]`;
-    const problem = problemOf(address.type, path, action);
-    if (problem !== undefined) return badRequest(field, problem);
+  for (const { path, action, ttlMs } of changes) {
     if (action.kind === "clear") clear(edits, address, path, cleared);
     else
       for (const rowKey of rowsOf(address, path, action))
@@ -187,6 +185,19 @@ const LEAF_TYPES: Readonly<Record<Exclude<Action["kind"], "clear">, LeafType>> =
   "remove-members": DataType.set,
   assign: DataType.register,
 };
+
+/**
+ * Refuses a change that does not fit the type of its key. This has to come before any row of the write is read: such a change names a
+ * row that cannot exist, and a peer that is asked for it closes the link.
+ */
+export function changesProblem(write: KeyWrite): Failure | undefined {
+  if (write.kind !== "update") return undefined;
+  for (const [index, { path, action }] of write.changes.entries()) {
+    const problem = problemOf(write.address.type, path, action);
+    if (problem !== undefined) return badRequest(`operations[${index}]`, problem);
+  }
+  return undefined;
+}
 
 /** The reason why a key of this type cannot take the change. Undefined if it can. */
 function problemOf(type: DataType, path: readonly Buffer[], action: Action): string | undefined {

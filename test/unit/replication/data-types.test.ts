@@ -2,7 +2,14 @@
 import { describe, expect, it } from "vitest";
 import { decodeRowKey, leafOf, mapElement, type RowKey } from "../../../src/codec/index.js";
 import { DataType } from "../../../src/crdt/index.js";
-import type { Action, Change, KeyAddress, Operation, Outcome } from "../../../src/replication/index.js";
+import type {
+  Action,
+  Change,
+  KeyAddress,
+  KeyWrite,
+  Operation,
+  Outcome,
+} from "../../../src/replication/index.js";
 import { Lab } from "./lab.js";
 
 const ALL = { consistency: { level: "ALL" } } as const;
@@ -321,5 +328,26 @@ describe("an update", () => {
     const lab = new Lab({ eu: 1 });
     expect(lab.execute(1, operation, ALL)).toMatchObject({ kind: "failed", reason: "BAD_REQUEST" });
     expect(lab.node(1).replica.clock.size).toBe(0);
+  });
+
+  it.each([
+    ["a removal of a member from a counter", update(DataType.counter, remove("a"))],
+    ["an add of a number to a set", update(DataType.set, count(1))],
+    ["an add to a map without a path", update(DataType.map, count(1))],
+    [
+      "a put beside a removal without a path",
+      updateMap(change("a", assign("x")), { path: [], action: remove("a") }),
+    ],
+  ])("that is %s is refused before a peer is asked for a row that cannot exist", (_what, operation) => {
+    const lab = new Lab({ eu: 3 });
+    expect(lab.execute(1, operation)).toMatchObject({
+      reason: "BAD_REQUEST",
+      metadata: { field: expect.stringMatching(/^operations\[\d\]$/) },
+    });
+    expect(lab.execute(1, { kind: "batch", writes: [operation as KeyWrite] })).toMatchObject({
+      reason: "BAD_REQUEST",
+      metadata: { field: expect.stringMatching(/^items\[0\]\.operations\[\d\]$/) },
+    });
+    expect(lab.node(1).sent.filter(({ message }) => message.type.endsWith("request"))).toEqual([]);
   });
 });

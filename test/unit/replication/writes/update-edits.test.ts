@@ -5,7 +5,12 @@ import { actorOf, hlcAt, VersionVector } from "../../../../src/causality/index.j
 import { leafOf } from "../../../../src/codec/index.js";
 import { ABSENT_ROW, compileEdit, DataType } from "../../../../src/crdt/index.js";
 import type { Action, Change } from "../../../../src/replication/index.js";
-import { clearedRanges, editsOf, tooManyRows } from "../../../../src/replication/writes/update-edits.js";
+import {
+  changesProblem,
+  clearedRanges,
+  editsOf,
+  tooManyRows,
+} from "../../../../src/replication/writes/update-edits.js";
 import { DeltaReader } from "../delta-reader.js";
 import { keyOf, membersOf } from "../lab-steps.js";
 
@@ -242,7 +247,8 @@ it("bounds the rows that a write names also where it clears, is a batch, or repe
 it.each([DataType.register, DataType.multi])(
   "refuses even a clear as a change of a whole value of type %i",
   (type) => {
-    expect(editsOf(keyOf(type), [{ path: [], action: { kind: "clear" } }], [], NEVER)).toMatchObject({
+    const changes: Change[] = [{ path: [], action: { kind: "clear" } }];
+    expect(changesProblem({ kind: "update", address: keyOf(type), changes })).toMatchObject({
       reason: "BAD_REQUEST",
       metadata: { field: "operations[0]" },
     });
