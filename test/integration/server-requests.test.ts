@@ -517,6 +517,20 @@ describe("batches", () => {
     expect(node.asked).toHaveLength(length);
   });
 
+  it("may be repeated without an id of the batch if every item has its own", async () => {
+    const put = { address: at("a"), value };
+    const options = { isRetry: true };
+    await batchWrite({ items: [{ put, requestId: REQUEST_ID }], options });
+    expect(node.asked.map((asked) => asked.options)).toMatchObject([
+      { requestId: REQUEST_ID.toString("hex"), isRetry: true },
+    ]);
+    const items = [{ put, requestId: REQUEST_ID }, { put }];
+    expect(await failureOf(batchWrite({ items, options }))).toMatchObject({
+      metadata: { field: "options.is_retry" },
+    });
+    expect(node.asked).toHaveLength(1);
+  });
+
   it("are refused whole when they are too long, atomic, or badly asked", async () => {
     const items = new Array(601).fill({ delete: { address: at("a") } });
     const addresses = new Array(601).fill(at("a"));

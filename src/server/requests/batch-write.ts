@@ -92,8 +92,12 @@ function decodeBatchCall(
   if (items.length > limits.batchItems) {
     return badRequest("items", `${items.length} items; the limit is ${limits.batchItems}`);
   }
-  const problem = retryProblem(options, "");
-  return problem ?? decodeCall(options, remainingMs, node, limits, caller);
+  const isRetry = options?.isRetry === true;
+  const hasOwnIds = items.length > 0 && items.every(({ requestId }) => requestId.length > 0);
+  const problem = hasOwnIds ? undefined : retryProblem(options, "");
+  const call = problem ?? decodeCall(options, remainingMs, node, limits, caller);
+  // The items are repeated under their own ids, also if the batch has none.
+  return isFailure(call) ? call : { ...call, options: { ...call.options, isRetry } };
 }
 
 function itemOptions(
