@@ -596,10 +596,22 @@ describe("batches", () => {
     node.asked.length = 0;
     const { results } = await batchGet({ addresses: new Array(600).fill(at("big")) });
     const fitting = results.filter((result) => result.outcome === "value").length;
-    // 196,608 bytes are left for results of 1,000 bytes and what is around them.
-    expect(fitting).toBe(172);
-    expect(node.asked.length).toBeLessThan(190);
+    // 196,608 bytes are left for results of 1,000 bytes, what is around them, and the refusals of the other keys.
+    expect(fitting).toBe(131);
+    expect(node.asked.length).toBeLessThan(150);
     expect(results[599]?.error).toMatchObject({ code: 8, reason: "ERROR_REASON_OVERLOADED" });
+  });
+
+  it("leave room for the refusals of a full reply, so that a client with gRPC's default limit can read it", async () => {
+    const usual = await ServerFixture.start();
+    onTestFinished(() => usual.close());
+    // Four of these values fill all the room that there is for results.
+    const large = { address, value: { data: Buffer.alloc(1_032_000) } };
+    await call((...rest) => usual.kv.put(large, ...rest));
+    const { results } = await call<kv.BatchGetResponse__Output>((...rest) =>
+      usual.kv.batchGet({ addresses: new Array(1_000).fill(address) }, ...rest),
+    );
+    expect(results.filter(({ outcome }) => outcome === "value")).toHaveLength(3);
   });
 });
 

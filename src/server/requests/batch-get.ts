@@ -20,6 +20,8 @@ import type { ReplyHeaders } from "./reply-header.js";
 
 /** Field tags, lengths, stamps and flags of one result, and of one value in it; generous. */
 const RESULT_OVERHEAD_BYTES = 64;
+/** Enough for the result of a key that did not fit. */
+const REFUSAL_BYTES = 100;
 
 export function batchGet(
   node: Pick<NodeApi, "execute"> & SessionNode,
@@ -40,7 +42,10 @@ export function batchGet(
   const results: kv.BatchGetResult[] = new Array(addresses.length);
   /** What ends each read that is under way. */
   const reading = new Set<(result: Failure) => void>();
-  let freeBytes = limits.messageBytes - MESSAGE_OVERHEAD_BYTES;
+  const roomBytes = limits.messageBytes - MESSAGE_OVERHEAD_BYTES;
+  // Room for a refusal is kept for each key until its value takes it. Half of the room is left to values under any limits.
+  const keptBytes = Math.min(REFUSAL_BYTES, roomBytes / 2 / Math.max(1, addresses.length));
+  let freeBytes = roomBytes - keptBytes * addresses.length;
   runBatch(
     addresses.length,
     limits,
@@ -71,8 +76,7 @@ export function batchGet(
   );
 
   function takeRoom(read: ReadOutcome): ReadOutcome | Failure {
-    const size = replyBytes(read);
-    freeBytes -= size;
+    freeBytes -= Math.max(0, replyBytes(read) - keptBytes);
     return freeBytes < 0 ? replyFull(limits) : read;
   }
 }
