@@ -4,8 +4,8 @@
 export interface AlterBucketRequest {
   'bucket'?: (string);
   /**
-   * ttl: milliseconds or "never". order, conflict_log: "true" or "false". level: a consistency level. siblings: a number. An empty text puts
-   * a setting back to what the configuration says.
+   * ttl: milliseconds or "never". order, conflict_log: "true" or "false". level: a consistency level without its prefix, such as "QUORUM".
+   * siblings: a number. An empty text puts a setting back to what the configuration says.
    */
   'settings'?: ({[key: string]: string});
 }
@@ -13,8 +13,8 @@ export interface AlterBucketRequest {
 export interface AlterBucketRequest__Output {
   'bucket': (string);
   /**
-   * ttl: milliseconds or "never". order, conflict_log: "true" or "false". level: a consistency level. siblings: a number. An empty text puts
-   * a setting back to what the configuration says.
+   * ttl: milliseconds or "never". order, conflict_log: "true" or "false". level: a consistency level without its prefix, such as "QUORUM".
+   * siblings: a number. An empty text puts a setting back to what the configuration says.
    */
   'settings': ({[key: string]: string});
 }

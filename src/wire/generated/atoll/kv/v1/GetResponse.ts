@@ -7,17 +7,21 @@ import type { Long } from '@grpc/proto-loader';
 
 export interface GetResponse {
   'header'?: (_atoll_kv_v1_ReplyHeader | null);
+  /**
+   * Of a page or a count: whether this reply has any elements. More may follow if there is a next_page_token.
+   */
   'found'?: (boolean);
   /**
    * A register: the value. A multi: every sibling.
    */
   'values'?: (_atoll_kv_v1_Value)[];
   /**
-   * Opaque causal context of what was read; hand it to the put or delete that replaces it.
+   * Of a register or a multi, also of one that is not found: the opaque causal context of what was read. Hand it to the put
+   * or delete that replaces it.
    */
   'context'?: (Buffer | Uint8Array | string);
   /**
-   * The highest stamp among what was read; 0 when nothing was.
+   * The highest stamp among `values`. It is 0 without them, as for a counter, a flag, a member or a page.
    */
   'hlc'?: (number | string | Long);
   'counter'?: (number | string | Long);
@@ -42,17 +46,21 @@ export interface GetResponse {
 
 export interface GetResponse__Output {
   'header': (_atoll_kv_v1_ReplyHeader__Output | null);
+  /**
+   * Of a page or a count: whether this reply has any elements. More may follow if there is a next_page_token.
+   */
   'found': (boolean);
   /**
    * A register: the value. A multi: every sibling.
    */
   'values': (_atoll_kv_v1_Value__Output)[];
   /**
-   * Opaque causal context of what was read; hand it to the put or delete that replaces it.
+   * Of a register or a multi, also of one that is not found: the opaque causal context of what was read. Hand it to the put
+   * or delete that replaces it.
    */
   'context': (Buffer);
   /**
-   * The highest stamp among what was read; 0 when nothing was.
+   * The highest stamp among `values`. It is 0 without them, as for a counter, a flag, a member or a page.
    */
   'hlc': (string);
   'counter': (string);
