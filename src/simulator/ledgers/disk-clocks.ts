@@ -15,6 +15,7 @@ import {
   openUnlessDamaged,
   type PartitionRecord,
   RecordDamagedError,
+  readMessagesOf,
   readPartition,
   readRow,
 } from "../../codec/index.js";
@@ -80,7 +81,7 @@ export class DiskClocks {
   #view: LayoutView | undefined;
   /** By node, the layout that it has stored last. */
   readonly #layouts = new Map<number, Layout>();
-  /** By partition, the nodes that were its replicas in every layout so far. */
+  /** By partition, the nodes that were its replicas in every layout so far, and have not filled theirs anew. */
   readonly #originals = new Map<number, readonly number[]>();
   #hasNewReplica = false;
   /** By node, the rows of its failed batches, until its next start shows whether they are on the disk. */
@@ -208,6 +209,18 @@ export class DiskClocks {
 
   layoutStored(node: number, layout: Layout): void {
     this.#layouts.set(node, layout);
+  }
+
+  /**
+   * A node that has skipped layouts may fill a replica anew. It tells its peers that they need not keep their logs for it, and
+   * on a slow disk it does so long before the batch with that layout and that doubt is written.
+   */
+  frameDelivered(from: number, frame: Buffer): void {
+    if (this.#view === undefined || this.#layouts.get(from)?.version === this.#view.layout.version) return;
+    readMessagesOf(["clock"], frame, ({ awaitsFirstCatchUp, partition }) => {
+      if (awaitsFirstCatchUp !== true) return;
+      this.#originals.set(partition, this.#originals.get(partition)?.filter((node) => node !== from) ?? []);
+    });
   }
 
   /** Call it with the first layout. */
@@ -373,8 +386,10 @@ export class DiskClocks {
   #left(node: number, partition: number): void {
     const disk = this.#disk(node, partition);
     if (disk === undefined) return;
+    // An emptied node may take an outdated layout from a peer, and drop a partition that is still its own. It has handed nothing over.
+    const isOfLostData = this.#lost.has(node) && disk.last?.clock.includes(disk.held) !== true;
+    if (!isOfLostData || this.#view?.isReplica(partition, node) !== true) disk.held = new VersionVector();
     disk.last = undefined;
-    disk.held = new VersionVector();
     disk.hasLeft = true;
     const row = `${node}/${rowRange(partition).from}`;
     for (const place of [...this.#tombstones.keys()])
