@@ -759,4 +759,64 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "changes-of-any-type",
+    rule: "links",
+    why: "the SDK sends no change of the wrong type, so the coordinator need not look for one",
+    edits: [
+      {
+        file: "src/replication/coordinator.ts",
+        find: '    if (operation.kind === "update") return changesProblem(operation);\n',
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "batch-repeated-by-its-own-id-only",
+    rule: "17",
+    why: "a batch is repeated like any write, under its request id",
+    edits: [
+      {
+        file: "src/server/requests/batch-write.ts",
+        find: 'hasOwnIds ? undefined : retryProblem(options, "")',
+        replace: 'hasOwnIds && !isRetry ? undefined : retryProblem(options, "")',
+      },
+    ],
+  },
+  {
+    name: "refusals-take-no-room",
+    rule: "batches",
+    why: "only values make the reply of a batch long",
+    edits: [
+      {
+        file: "src/server/requests/batch-get.ts",
+        find: "const REFUSAL_BYTES = 100;",
+        replace: "const REFUSAL_BYTES = 0;",
+      },
+    ],
+  },
+  {
+    name: "one-loop-is-woken",
+    rule: "watches",
+    why: "a subscription has one loop",
+    edits: [
+      {
+        file: "src/client/subscriptions/consumer.ts",
+        find: "this.#waiting.splice(0)",
+        replace: "this.#waiting.splice(0).slice(-1)",
+      },
+    ],
+  },
+  {
+    name: "waiting-loop-leaves-later",
+    rule: "watches",
+    why: "a consumer with a change that is not acknowledged is at work, and leaves when its loop comes back",
+    edits: [
+      {
+        file: "src/client/subscriptions/subscription.ts",
+        find: "this.#consumer.isAwaited || !this.#consumer.isAtWork",
+        replace: "!this.#consumer.isAtWork",
+      },
+    ],
+  },
 ];

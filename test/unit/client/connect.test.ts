@@ -152,7 +152,7 @@ describe("connect", () => {
       'the weight of node "eu-1" is "2"',
     ],
   ])("refuses %j", async (options, message) => {
-    const connecting = connect({ endpoints: ["127.0.0.1:7400"], ...options });
+    const connecting = connect({ endpoints: [await silentEndpoint()], ...options });
     await expect(connecting).rejects.toMatchObject({
       code: "INVALID_ARGUMENT",
       message: expect.stringContaining(message),

@@ -115,7 +115,8 @@ describe("a cluster that serves over TLS", () => {
   });
 
   it("is not tried with an authority that is no certificate", async () => {
-    const connecting = connect({ endpoints: ["127.0.0.1:7400"], tls: { ca: Buffer.from("no PEM") } });
+    const cluster = await FakeCluster.start({ eu: 1 });
+    const connecting = cluster.connect({ tls: { ca: Buffer.from("no PEM") } });
     await expect(connecting).rejects.toMatchObject({ code: "INVALID_ARGUMENT", metadata: { field: "tls" } });
   });
 });
