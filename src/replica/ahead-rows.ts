@@ -113,7 +113,7 @@ export class AheadRows {
       let bytes = 0;
       const taken: RowKey[] = [];
       for (const rowKey of keys.map(rowKeyOf)) {
-        if (bytes >= PAGE_BYTES) break;
+        if (bytes >= knob("page-bytes", PAGE_BYTES)) break;
         const row = this.#rows.stripAhead(rowKey);
         this.#note(sweep, isPast, rowKey, row);
         taken.push(rowKey);
@@ -131,7 +131,8 @@ export class AheadRows {
     if (damagedAt !== undefined) return;
     sweep.announced.closeAll(ahead.vector.lastClosed);
     const left = new Set(this.unannounced(rowKey, ahead, isPast));
-    if (left.size > 0 && sweep.orphaned.length < ORPHANED_MAX) sweep.orphaned.push(rowKey);
+    if (left.size > 0 && sweep.orphaned.length < knob("orphaned-rows", ORPHANED_MAX))
+      sweep.orphaned.push(rowKey);
     for (const { actor, counter } of tops(ahead))
       if (left.has(actor)) sweep.orphans.raise(actor, counter);
       else if (isPast(actor)) sweep.announced.raise(actor, counter);

@@ -1,6 +1,7 @@
 /** Finds the rows that have changed since a position, from the log in a partition's snapshot. */
 import type { VersionVector } from "../causality/index.js";
 import { isReceipt, type RowKey } from "../codec/index.js";
+import { knob } from "../runtime/index.js";
 import type { PartitionSnapshot } from "./partition-snapshot.js";
 
 /** The approximate limit for the memory of the row keys. */
@@ -36,7 +37,7 @@ export function changedRows(
         names.add(rowKey);
         bytes += rowKey.length + NAME_OVERHEAD_BYTES;
       }
-      if (bytes > NAMES_BYTES_MAX) done(undefined);
+      if (bytes > knob("changed-names-bytes", NAMES_BYTES_MAX)) done(undefined);
       else walk(at, reached + rowKeys.length);
     });
   };

@@ -6,6 +6,7 @@
  */
 import { type Actor, actorIncarnation, actorMember, type Dot, VersionVector } from "../causality/index.js";
 import { openRecord, readDots, readVector, sealRecord, writeDots, writeVector } from "../codec/index.js";
+import { knob } from "../runtime/index.js";
 import { metaKey, type StoreKey } from "../storage/index.js";
 
 /** The most actors that are kept. Beyond it the oldest go, and a watch that needs them has to begin anew. */
@@ -83,7 +84,7 @@ export class ForgottenActors {
   add(actor: Actor, lastCounter: number): void {
     this.#lastCounters.set(actor, lastCounter);
     const [oldest] = this.#lastCounters.keys();
-    if (this.#lastCounters.size <= ACTORS_MAX || oldest === undefined) return;
+    if (this.#lastCounters.size <= knob("forgotten-actors", ACTORS_MAX) || oldest === undefined) return;
     this.#lastCounters.delete(oldest);
     this.#unknown.close(actorMember(oldest), actorIncarnation(oldest));
   }

@@ -52,7 +52,7 @@ export class LeftoverRows {
   /** Reads the next leftovers, unless the last offer is still open. There is no call if the disk fails first. */
   read(done: () => void): void {
     if (this.#offered !== undefined) return done();
-    const most = { entries: knob("copy-offer-rows", this.#count), bytes: OFFER_BYTES };
+    const most = { entries: knob("copy-offer-rows", this.#count), bytes: knob("page-bytes", OFFER_BYTES) };
     this.#commit.snapshot([rowRange(this.#partition)], (snapshot) =>
       snapshot.scanBytes(storedRowsAfter(this.#partition, this.#after), most, (entries) =>
         // A leftover that the disk had skipped would stay in the partition.

@@ -20,7 +20,7 @@ import {
   writeRequestRecord,
 } from "../codec/index.js";
 import { ABSENT_ROW, damagedRow, type Row } from "../crdt/index.js";
-import type { PageLimits } from "../runtime/index.js";
+import { knob, type PageLimits } from "../runtime/index.js";
 import {
   addressOfChunk,
   bytesOf,
@@ -167,7 +167,7 @@ export class PartitionSnapshot {
     first: number,
     done: (rowKeys: readonly RowKey[] | undefined) => void,
   ): void {
-    const length = Math.min(LOG_PAGE_ENTRIES, end - first + 1);
+    const length = Math.min(knob("snapshot-log-entries", LOG_PAGE_ENTRIES), end - first + 1);
     const dots = Array.from({ length }, (_, at) => ({ actor, counter: first + at }));
     this.#readEntries(dots, (entries) =>
       done(entries.every((entry) => entry !== undefined) ? entries.map(({ rowKey }) => rowKey) : undefined),
@@ -272,7 +272,7 @@ export class PartitionSnapshot {
   #readEntries(dots: readonly Dot[], done: (entries: readonly (LogEntry | undefined)[]) => void): void {
     const keyOfDot = dots.map((dot) => this.#log.keyOf(dot));
     const keys = [...new Set(keyOfDot)].filter((key) => key !== undefined);
-    this.#stored.read(keys, LOG_PAGE_BYTES, (records) => {
+    this.#stored.read(keys, knob("page-bytes", LOG_PAGE_BYTES), (records) => {
       for (const [at, key] of keys.slice(0, records.length).entries()) this.#logRecords.set(key, records[at]);
       const unread = keys[records.length];
       const readable = unread === undefined ? dots : dots.slice(0, keyOfDot.indexOf(unread));

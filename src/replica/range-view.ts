@@ -1,6 +1,7 @@
 /** A replica's answer to a coordinator that reads a range: a page of its rows, from durable state only. */
 import type { VersionVector } from "../causality/index.js";
 import type { RangeBody, RowKey, RowKeyRange, RowSnapshot } from "../codec/index.js";
+import { knob } from "../runtime/index.js";
 import type { PartitionReplica } from "./partition-replica.js";
 import { touchedBeyond } from "./read-view.js";
 
@@ -60,8 +61,9 @@ function touchedWithin(
 /** A thorough look may find thousands of long keys. The page then ends early, because it has to name all touched rows that it covers. */
 function withFewTouched(body: RangeBody, { isReverse }: RowKeyRange): RangeBody {
   if (body.kind !== "rows" || body.touched === undefined) return body;
+  const most = knob("range-touched-bytes", TOUCHED_BYTES_MAX);
   const rowKeys = [...body.touched];
-  if (rowKeys.reduce((sum, { length }) => sum + length, 0) <= TOUCHED_BYTES_MAX) return body;
+  if (rowKeys.reduce((sum, { length }) => sum + length, 0) <= most) return body;
   const isUpTo = (rowKey: RowKey, end: RowKey | undefined): boolean =>
     end === undefined || (isReverse ? rowKey >= end : rowKey <= end);
   const ordered = rowKeys.filter((rowKey) => isUpTo(rowKey, body.upTo)).sort();
@@ -70,7 +72,7 @@ function withFewTouched(body: RangeBody, { isReverse }: RowKeyRange): RangeBody 
   const upTo =
     ordered.find(({ length }) => {
       bytes += length;
-      return bytes > TOUCHED_BYTES_MAX;
+      return bytes > most;
     }) ?? body.upTo;
   const rows = body.rows.filter(({ rowKey }) => isUpTo(rowKey, upTo));
   return { ...body, rows, upTo, touched: new Set(ordered.filter((rowKey) => isUpTo(rowKey, upTo))) };
@@ -90,9 +92,10 @@ function stretchOf(
     rows,
     touched: touchedWithin(replica, question),
   } as const;
+  const most = knob("range-page-bytes", BYTES_MAX);
   let bytes = 0;
   for (const rowKey of rowKeys) {
-    if (bytes > BYTES_MAX) return { ...body, upTo: rows.at(-1)?.rowKey };
+    if (bytes > most) return { ...body, upTo: rows.at(-1)?.rowKey };
     const { live, ahead, damagedAt } = replica.rows.readDurable(rowKey);
     if (damagedAt !== undefined) return { kind: "refused", reason: "damaged" };
     rows.push({ rowKey, live, ahead });

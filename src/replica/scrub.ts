@@ -65,7 +65,7 @@ function* readPage(
 ): Iterable<readonly [RowKey, readonly LiveDot[]]> {
   let bytes = 0;
   for (const rowKey of rowKeys) {
-    if (bytes >= PAGE_BYTES) break;
+    if (bytes >= knob("page-bytes", PAGE_BYTES)) break;
     const { live } = replica.rows.readStored(rowKey);
     read.push(live);
     bytes += rowBytes({ live });

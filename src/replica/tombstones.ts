@@ -55,7 +55,7 @@ export class Tombstones {
           // The purge of the next partition begins at once, and the pages of all must not add up.
           if (pages === 1 || error !== undefined) done(purged, left);
           else this.#commit.whenDurable(() => done(purged, left));
-        } else if (pages < PAGES_PENDING_MAX) purgeOn(last, pages + 1);
+        } else if (pages < knob("tombstone-pages", PAGES_PENDING_MAX)) purgeOn(last, pages + 1);
         else this.#commit.whenDurable(() => purgeOn(last, 1));
       });
     };

@@ -17,6 +17,7 @@ import {
   type StampRequest,
 } from "../codec/index.js";
 import { readForCoordinator } from "../replica/index.js";
+import { knob } from "../runtime/index.js";
 import type { Coordinator } from "./coordinator.js";
 import { partitionOfRow } from "./deltas/receiver.js";
 import type { Environment } from "./environment.js";
@@ -178,7 +179,7 @@ export class ReplicaService {
       );
     if (forwarded === undefined) return reply(badRequest("body", "the forwarded operation is malformed"));
     const bytes = body.length + FORWARDED_OVERHEAD_BYTES;
-    if (this.#forwardedBytes + bytes > FORWARDED_BYTES_MAX)
+    if (this.#forwardedBytes + bytes > knob("forwarded-bytes", FORWARDED_BYTES_MAX))
       return reply(
         failure(
           "NOT_READY",

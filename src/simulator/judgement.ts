@@ -40,6 +40,7 @@ import { lookOf, shownBy } from "./plan/compounds.js";
 import { lifetimeRead, lifetimeShown } from "./plan/lifetimes.js";
 import { enterOf, LISTED_REGISTERS } from "./plan/listed-keys.js";
 import { getOf, putOf } from "./plan/operations.js";
+import { readWhole } from "./plan/pages.js";
 import type { PlannedSettings } from "./plan/plan.js";
 import { Violation } from "./violation.js";
 
@@ -69,6 +70,8 @@ const ANSWER_WITHIN_MS = 5_000;
 /** Of two replicas, both are needed for a read, and one that has just started may take three seconds to repair a row. */
 const READ_ATTEMPTS_MAX = 8;
 const LAST_VALUE = "at-rest";
+
+type Level = "ALL" | "QUORUM" | "LOCAL_ONE";
 
 /** What clients did and were told, and what may have been lost of it. */
 interface Model {
@@ -414,7 +417,11 @@ export class Judgement {
     return node;
   }
 
-  #ask(node: RunningNode, operation: Operation, level: "ALL" | "QUORUM" | "LOCAL_ONE"): Outcome {
+  #ask(node: RunningNode, operation: Operation, level: Level): Outcome {
+    return readWhole(operation, (each) => this.#askUntilAnswered(node, each, level));
+  }
+
+  #askUntilAnswered(node: RunningNode, operation: Operation, level: Level): Outcome {
     const options = {
       consistency: { level },
       timeoutMs: 2_000,

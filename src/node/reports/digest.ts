@@ -5,7 +5,7 @@
 import type { RowKey } from "../../codec/index.js";
 import { hash64, rowDigest } from "../../codec/index.js";
 import { type PartitionReplica, rowBytes } from "../../replica/index.js";
-import { StoreError } from "../../runtime/index.js";
+import { knob, StoreError } from "../../runtime/index.js";
 import type { DigestReport } from "../node-api.js";
 
 const PAGE_ROWS = 1_000;
@@ -60,10 +60,10 @@ function addRows(
   after: RowKey | undefined,
   done: (error: Error | undefined) => void,
 ): void {
-  reading.replica.rows.scan(after, PAGE_ROWS, "durable", (error, rowKeys) => {
+  reading.replica.rows.scan(after, knob("digest-page-rows", PAGE_ROWS), "durable", (error, rowKeys) => {
     if (error !== undefined) return done(error);
     addPage(reading, rowKeys, 0, (unreadable) => {
-      if (unreadable !== undefined || rowKeys.length < PAGE_ROWS) done(unreadable);
+      if (unreadable !== undefined || rowKeys.length < knob("digest-page-rows", PAGE_ROWS)) done(unreadable);
       else addRows(reading, rowKeys.at(-1), done);
     });
   });

@@ -24,7 +24,7 @@ import {
 import { type Delta, decodeRowKey, isReceipt, type LogEntry, type RowKey } from "../../codec/index.js";
 import type { LiveDot, Payload } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
-import { StoreError } from "../../runtime/index.js";
+import { knob, StoreError } from "../../runtime/index.js";
 import { groupBy } from "../../topology/index.js";
 import type { StartedNode } from "../node.js";
 import type { UnreplicatedWrite } from "../node-api.js";
@@ -278,14 +278,14 @@ class ReplicaCollection {
   }
 
   #readRows(after: RowKey | undefined): void {
-    this.#replica.rows.scan(after, SCAN_ROWS, "durable", (error, rowKeys) => {
+    this.#replica.rows.scan(after, knob("quarantine-page-rows", SCAN_ROWS), "durable", (error, rowKeys) => {
       if (error !== undefined) return this.#done(error);
       this.#guarded(() =>
         this.#each(
           rowKeys,
           (rowKey) => this.#addRow(rowKey),
           () => {
-            if (rowKeys.length === SCAN_ROWS) this.#readRows(rowKeys.at(-1));
+            if (rowKeys.length === knob("quarantine-page-rows", SCAN_ROWS)) this.#readRows(rowKeys.at(-1));
             else this.#flush(() => this.#done(undefined));
           },
         ),
@@ -327,7 +327,7 @@ class ReplicaCollection {
     for (let at = from; at < items.length; at++) {
       const item = items[at];
       if (item !== undefined) add(item);
-      if (this.#page.length >= PAGE_WRITES || this.#pageBytes >= PAGE_BYTES)
+      if (this.#page.length >= knob("quarantine-page-rows", PAGE_WRITES) || this.#pageBytes >= PAGE_BYTES)
         return this.#flush(() => this.#each(items, add, done, at + 1));
     }
     done();

@@ -14,6 +14,7 @@ import {
   sealRecord,
   writeLoggedDots,
 } from "../../codec/index.js";
+import { knob } from "../../runtime/index.js";
 import { chunkKey, type StoreKey } from "../../storage/index.js";
 import type { ListedChunk, LogView, ReadRecord } from "./partition-log.js";
 
@@ -189,11 +190,12 @@ export class LogContents implements LogView {
   }
 
   chunksAfter(after = 0): Iterable<ListedChunk> | undefined {
+    const most = knob("copy-chunk-entries", SENT_ENTRIES_MAX);
     this.#listing ??= {
       numbers: [...this.#chunks.keys()],
-      hasLong: [...this.#chunks.values()].some(({ runs }) => entriesIn(runs) > SENT_ENTRIES_MAX),
+      hasLong: [...this.#chunks.values()].some(({ runs }) => entriesIn(runs) > most),
     };
-    if (this.#tailSize > SENT_ENTRIES_MAX || this.#listing.hasLong) return undefined;
+    if (this.#tailSize > most || this.#listing.hasLong) return undefined;
     return this.#chunksAfter(this.#listing.numbers, after);
   }
 

@@ -118,7 +118,7 @@ export class AuditExchange {
   #take(): FoundRow[] {
     const taken: FoundRow[] = [];
     let bytes = 0;
-    while (taken.length < knob("audit-rows", ROWS_MAX) && bytes < ROWS_BYTES_MAX) {
+    while (taken.length < knob("audit-rows", ROWS_MAX) && bytes < knob("audit-bytes", ROWS_BYTES_MAX)) {
       const next = this.#queue.shift();
       if (next === undefined) break;
       taken.push(next);
@@ -215,7 +215,10 @@ function askedFor(rowKey: RowKey): RowSnapshot {
 }
 
 function isFull({ parts }: AuditRowsReply): boolean {
-  return parts.flatMap((part) => part.rows).reduce((sum, row) => sum + sentBytes(row), 0) >= ROWS_BYTES_MAX;
+  return (
+    parts.flatMap((part) => part.rows).reduce((sum, row) => sum + sentBytes(row), 0) >=
+    knob("audit-bytes", ROWS_BYTES_MAX)
+  );
 }
 
 /** The rows that were asked for, and for which the reply had no room. They are always fewer than were asked for, so the exchange ends. */

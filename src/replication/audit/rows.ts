@@ -114,7 +114,7 @@ export class AuditRows {
     const versions = new Map<RowKey, bigint | undefined>();
     let bytes = 0;
     for (const rowKey of rowKeys) {
-      if (bytes >= ROWS_BYTES_MAX) break;
+      if (bytes >= knob("audit-bytes", ROWS_BYTES_MAX)) break;
       const row = this.snapshot({ replica, rowKey });
       versions.set(rowKey, row && replica.sketch.items.versionOf(row.live));
       if (row !== undefined) bytes += sentBytes(row);

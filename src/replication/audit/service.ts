@@ -241,7 +241,7 @@ class RowsAnswer {
   #bytes = 0;
 
   get isFull(): boolean {
-    return this.#bytes >= ROWS_BYTES_MAX;
+    return this.#bytes >= knob("audit-bytes", ROWS_BYTES_MAX);
   }
 
   get parts(): AuditPart[] {

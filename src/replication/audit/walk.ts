@@ -4,6 +4,7 @@
 import type { VersionVector } from "../../causality/index.js";
 import type { AuditListEntry, RowKey } from "../../codec/index.js";
 import { areMostlyFresh, type PartitionReplica } from "../../replica/index.js";
+import { knob } from "../../runtime/index.js";
 import type { AuditClient } from "./client.js";
 import { type AuditRows, type FoundRow, ROWS_BYTES_MAX } from "./rows.js";
 
@@ -71,7 +72,7 @@ export class AuditWalk {
     done: (found: readonly FoundRow[]) => void,
   ): void {
     const replica = this.#replica;
-    const limit = replica.listing.limit(OWN_ROWS, ROWS_BYTES_MAX);
+    const limit = replica.listing.limit(knob("audit-own-rows", OWN_ROWS), ROWS_BYTES_MAX);
     replica.rows.scan(after, limit, "durable", (error, rowKeys) => {
       if (error !== undefined) return this.#hooks.done(false);
       const inStretch = rowKeys.filter((rowKey) => upTo === undefined || rowKey <= upTo);

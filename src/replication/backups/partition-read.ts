@@ -101,7 +101,7 @@ export class PartitionRead {
 
   #readOn([range, ...others]: readonly RowKeyRange[]): void {
     if (range === undefined) return this.#show([], true);
-    const most = { entries: knob("backup-page-rows", PAGE_ROWS), bytes: PAGE_BYTES };
+    const most = { entries: knob("backup-page-rows", PAGE_ROWS), bytes: knob("page-bytes", PAGE_BYTES) };
     this.#parts.snapshot.rows(range, most, (rows, isRangeDone) => {
       const last = rows.at(-1);
       if (last === undefined) return this.#readOn(others);
@@ -113,7 +113,7 @@ export class PartitionRead {
 
   #readChanged(rowKeys: readonly RowKey[]): void {
     const page = rowKeys.slice(0, knob("backup-page-rows", PAGE_ROWS));
-    this.#parts.snapshot.rowsAt(page, PAGE_BYTES, (rows) => {
+    this.#parts.snapshot.rowsAt(page, knob("page-bytes", PAGE_BYTES), (rows) => {
       const left = rowKeys.slice(rows.length);
       this.#rest = { kind: "changed", rowKeys: left };
       this.#show(rows, left.length === 0);

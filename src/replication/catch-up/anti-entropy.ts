@@ -128,7 +128,7 @@ export class AntiEntropy {
         each.doubt === undefined ? this.#missingIn(each, replicaPeers(each.partition).local) : 0,
       )
       .filter((dots) => dots > 0);
-    return missing.reduce((sum, dots) => sum + dots, 0) > GAP_DOTS_MAX ? missing.length : 0;
+    return missing.reduce((sum, dots) => sum + dots, 0) > knob("gap-dots", GAP_DOTS_MAX) ? missing.length : 0;
   }
 
   /** Whether the replica knows a peer from which it may copy the partition, and has not begun to. */
@@ -455,7 +455,7 @@ export class AntiEntropy {
     if (doubt !== undefined || hasMissedHeartbeat(this.#environment, source)) return false;
     return (
       this.#environment.replicaPeers(partition).local.includes(source) ||
-      sourceClock.countBeyond(clock) <= GAP_DOTS_MAX
+      sourceClock.countBeyond(clock) <= knob("gap-dots", GAP_DOTS_MAX)
     );
   }
 

@@ -97,7 +97,7 @@ export class AbsentRows {
     const inStretch = rowKeys.filter((rowKey) => upTo === undefined || rowKey <= upTo);
     let bytes = 0;
     for (const rowKey of inStretch) {
-      if (bytes >= OWN_ROWS_BYTES) return false;
+      if (bytes >= knob("page-bytes", OWN_ROWS_BYTES)) return false;
       this.#after = rowKey;
       if (this.#sent.has(rowKey)) continue;
       bytes += this.#replica.rows.pendingBytes(rowKey);

@@ -5,7 +5,7 @@
  */
 import { type CatchUpPage, type CatchUpRequest, FEATURES } from "../../codec/index.js";
 import { buildPage } from "../../replica/index.js";
-import type { Timer } from "../../runtime/index.js";
+import { knob, type Timer } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 import { LogReaders } from "../hints/log-readers.js";
 import { ServedCopies } from "./served-copies.js";
@@ -95,7 +95,7 @@ export class CatchUpSender {
       asked.from === from && asked.request.partition === request.partition;
     this.#asked = this.#asked.filter((asked) => !isOlder(asked));
     this.#dropped = this.#dropped.filter((asked) => !isOlder(asked));
-    if (this.#asked.length + this.#dropped.length >= ASKED_MAX) return;
+    if (this.#asked.length + this.#dropped.length >= knob("catch-up-requests", ASKED_MAX)) return;
     this.#asked.push({ from, generation: this.#environment.links.generationOf(from), request, atMs });
     this.#serveSoon();
   }

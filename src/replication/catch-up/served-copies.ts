@@ -107,8 +107,9 @@ export class ServedCopies {
   ): void {
     this.#end(name);
     if (replica.doubt !== undefined) return void answer(refused("the source is itself in doubt"));
-    if (this.#served.size >= SNAPSHOTS_MAX) this.#endOneInterrupted();
-    if (this.#served.size >= SNAPSHOTS_MAX) return void answer(refused("the source serves too many copies"));
+    const most = knob("served-copies", SNAPSHOTS_MAX);
+    if (this.#served.size >= most) this.#endOneInterrupted();
+    if (this.#served.size >= most) return void answer(refused("the source serves too many copies"));
     replica.snapshot((snapshot) => {
       this.#end(name);
       const { partition } = replica;

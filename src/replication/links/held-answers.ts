@@ -5,7 +5,7 @@
  * The answers wait outside the queue, and enter it only while it is half empty. They keep their order as long as they move. On a line that stays
  * full, all would come too late in that order, so new answers then go first, and the old ones expire.
  */
-import type { Clock } from "../../runtime/index.js";
+import { type Clock, knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Counters } from "../counters.js";
 import type { PeerLink } from "./peer-link.js";
@@ -44,7 +44,7 @@ export class HeldAnswers {
 
   /** In bytes. */
   get fill(): Fill {
-    return { size: this.#bytes, max: HELD_BYTES_MAX };
+    return { size: this.#bytes, max: knob("held-answer-bytes", HELD_BYTES_MAX) };
   }
 
   /** Whether a new answer has to wait behind those that are held. */
@@ -74,7 +74,7 @@ export class HeldAnswers {
     deadlineMs: number,
     { bytes, isPostponed, send }: Omit<Held, "sinceMs" | "untilMs">,
   ): boolean {
-    while (this.#bytes + bytes > HELD_BYTES_MAX)
+    while (this.#bytes + bytes > knob("held-answer-bytes", HELD_BYTES_MAX))
       if (!this.#dropOneAbove((this.#bytesByLink.get(link) ?? 0) + bytes)) return false;
     this.#count(link, bytes);
     const sinceMs = this.#clock.monotonicMs();

@@ -47,6 +47,7 @@ export class PeerLink {
   readonly #header: () => Message | undefined;
   readonly #windowBytes = knob("link-credit-bytes", CREDIT_WINDOW_BYTES);
   readonly #queueBytesMax = knob("link-queue-bytes", QUEUE_BYTES_MAX);
+  readonly #frameBytesMax = knob("link-frame-bytes", FRAME_BYTES_MAX);
   #isUp = false;
   /** How often it came up. */
   #ups = 0;
@@ -145,7 +146,7 @@ export class PeerLink {
     this.#frame ??= this.#beginFrame();
     if (encoded === undefined) appendMessage(this.#frame, message);
     else this.#frame.raw(encoded);
-    if (this.#frame.length >= FRAME_BYTES_MAX) this.endFrame();
+    if (this.#frame.length >= this.#frameBytesMax) this.endFrame();
     return true;
   }
 

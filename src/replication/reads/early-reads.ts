@@ -9,6 +9,7 @@ import type {
   ReadRequest,
   StampRequest,
 } from "../../codec/index.js";
+import { knob } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { LayoutFence } from "../links/layout-fence.js";
 
@@ -29,13 +30,13 @@ export class EarlyReads {
   }
 
   get fill(): Fill {
-    return { size: this.#held.length, max: HELD_MAX };
+    return { size: this.#held.length, max: knob("early-reads", HELD_MAX) };
   }
 
   /** Answers a read at once, unless it is early. */
   receive(from: number, read: PeerRead): void {
     if (!this.#fence.lacksLayoutOf(from)) this.#answer(from, read);
-    else if (this.#held.length < HELD_MAX) this.#held.push({ from, read });
+    else if (this.#held.length < knob("early-reads", HELD_MAX)) this.#held.push({ from, read });
   }
 
   /** Call it when this node has got a layout, or a peer has corrected its version. */

@@ -6,6 +6,7 @@ import { type Covers, hasDot, VersionVector } from "../../causality/index.js";
 import { afterRowKey, type RowKey, type RowKeyRange, readTypeOfRow, rowKeyType } from "../../codec/index.js";
 import type { LiveDot, RowState } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
+import { knob } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
@@ -89,7 +90,7 @@ export class LevelPull {
     this.#rowKeys = rowKeys.values();
     this.#ranges = [...ranges];
     this.#rowsMax = rowsMax;
-    this.#rowsAtATime = areSmall ? SMALL_ROWS_AT_A_TIME : ROWS_AT_A_TIME;
+    this.#rowsAtATime = knob("pulled-rows", areSmall ? SMALL_ROWS_AT_A_TIME : ROWS_AT_A_TIME);
     this.#done = done;
   }
 
@@ -160,7 +161,7 @@ export class LevelPull {
   #readRange(range: RowKeyRange): void {
     this.#pages.set(range, "asked");
     const { rangeLatency: latency, replicaRanges: ranges, votes } = this.#shared;
-    const plan = { ...this.#plan, range, limit: Math.min(PAGE_ROWS, this.#rowsMax) };
+    const plan = { ...this.#plan, range, limit: Math.min(knob("pulled-rows", PAGE_ROWS), this.#rowsMax) };
     new RangeRead(this.#environment, { latency, ranges, votes }, plan, (result) => {
       if (result.kind === "failed") return this.#finish(result);
       this.#pages.set(range, result);

@@ -5,7 +5,7 @@
  */
 import type { RangeBody } from "../../codec/index.js";
 import { type PartitionReplica, type RangeQuestion, readRange } from "../../replica/index.js";
-import type { Timers } from "../../runtime/index.js";
+import { knob, type Timers } from "../../runtime/index.js";
 import { type Fill, Semaphore } from "../bounds.js";
 
 const PLACES = 4;
@@ -16,6 +16,7 @@ export class ReplicaRanges {
   readonly #places: Semaphore;
   /** A scan asks many partitions at once for their next keys. These questions wait apart, so that a page of a set or a clear does not wait for all of them. */
   readonly #namingPlaces: Semaphore;
+  readonly #waitingMax = knob("range-questions", WAITING_MAX);
 
   constructor(timers: Timers) {
     this.#places = new Semaphore(PLACES, (task) => timers.endOfTurn(task));
@@ -23,12 +24,12 @@ export class ReplicaRanges {
   }
 
   get fill(): Fill {
-    return { size: this.#places.waiting + this.#namingPlaces.waiting, max: WAITING_MAX };
+    return { size: this.#places.waiting + this.#namingPlaces.waiting, max: this.#waitingMax };
   }
 
   read(replica: PartitionReplica, question: RangeQuestion, done: (body: RangeBody) => void): void {
     // The requester then asks another replica, as it does when a replica is in doubt.
-    if (this.fill.size >= WAITING_MAX) return done({ kind: "refused", reason: "in-doubt" });
+    if (this.fill.size >= this.#waitingMax) return done({ kind: "refused", reason: "in-doubt" });
     (question.limit === 0 ? this.#namingPlaces : this.#places).run((leave) =>
       readRange(replica, question, (body) => {
         leave();

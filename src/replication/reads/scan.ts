@@ -139,7 +139,7 @@ export class Scan {
     const goOn = (): void => {
       const { count, isFull } = this.#readyPage(limit);
       const isRead = this.#sources.every(({ left, rows }) => left === undefined && rows.length === 0);
-      const isLong = ++refills > REFILLS_MAX || (refills > 1 && isLate());
+      const isLong = ++refills > knob("scan-refills", REFILLS_MAX) || (refills > 1 && isLate());
       if (isFull || isRead || (count > 0 && (isLong || !(this.#hasBegun || this.#areSmall)))) {
         this.#hasBegun = true;
         const rows = this.#ready.splice(0, count);
@@ -205,14 +205,15 @@ export class Scan {
   }
 
   get #areSmall(): boolean {
-    return this.#bytes <= SMALL_ROW_BYTES * this.#rows;
+    return this.#bytes <= knob("scan-small-row-bytes", SMALL_ROW_BYTES) * this.#rows;
   }
 
   #readyPage(limit: number): { readonly count: number; readonly isFull: boolean } {
     let bytes = 0;
     for (const [index, row] of this.#ready.entries()) {
       bytes += bytesOf(row);
-      if (bytes > PAGE_BYTES || index + 1 === limit) return { count: index + 1, isFull: true };
+      if (bytes > knob("page-bytes", PAGE_BYTES) || index + 1 === limit)
+        return { count: index + 1, isFull: true };
     }
     return { count: this.#ready.length, isFull: false };
   }
@@ -239,7 +240,7 @@ export class Scan {
     let bytes = 0;
     for (const { row, source } of large) {
       bytes += bytesOf(row);
-      const at = bytes > WAITING_BYTES_MAX ? source.rows.indexOf(row) : -1;
+      const at = bytes > knob("scan-waiting-bytes", WAITING_BYTES_MAX) ? source.rows.indexOf(row) : -1;
       if (at < 0) continue;
       this.#heldBytes -= memoryOf(source.rows.splice(at));
       source.left = fromRowKey(this.#range, row.rowKey);
@@ -367,7 +368,7 @@ function firstOfEachKey(rows: readonly PageRow[]): PageRow[] {
 }
 
 function isLarge(row: PageRow): boolean {
-  return bytesOf(row) > SMALL_ROW_BYTES;
+  return bytesOf(row) > knob("scan-small-row-bytes", SMALL_ROW_BYTES);
 }
 
 function memoryOf(rows: readonly PageRow[]): number {

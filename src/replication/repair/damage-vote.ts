@@ -11,6 +11,7 @@ import { Context, type Hlc, type VersionVector, ZERO_HLC } from "../../causality
 import type { RowKey } from "../../codec/index.js";
 import { type LiveDot, type RowState, rowState } from "../../crdt/index.js";
 import { mayHaveTouched, type PartitionReplica } from "../../replica/index.js";
+import { knob } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 import { replyTimeout } from "../links/reply-timeout.js";
 import { RowLog } from "./row-log.js";
@@ -59,7 +60,10 @@ export class DamageVotes {
   }
 
   get fill(): { readonly size: number; readonly max: number } {
-    return { size: this.#running + this.#waiting.length, max: VOTES_MAX + WAITING_MAX };
+    return {
+      size: this.#running + this.#waiting.length,
+      max: knob("damage-votes", VOTES_MAX) + knob("damage-votes-waiting", WAITING_MAX),
+    };
   }
 
   /**
@@ -71,7 +75,8 @@ export class DamageVotes {
   hold(vote: Vote, clock = vote.replica.durableClock): void {
     const row = `${vote.replica.partition}/${vote.rowKey}`;
     const isFilled = !this.#environment.view.isNewcomer(vote.replica.partition, vote.peer);
-    if (!isFilled || this.#rows.has(row) || this.#waiting.length >= WAITING_MAX) return vote.done(false);
+    if (!isFilled || this.#rows.has(row) || this.#waiting.length >= knob("damage-votes-waiting", WAITING_MAX))
+      return vote.done(false);
     this.#rows.add(row);
     const done = (isRestored: boolean): void => {
       this.#rows.delete(row);
@@ -105,7 +110,7 @@ export class DamageVotes {
     // A vote for which nobody can be asked ends at once, and leads here again. Thousands of these would overflow the stack.
     if (this.#isBeginning) return;
     this.#isBeginning = true;
-    while (this.#running < VOTES_MAX) {
+    while (this.#running < knob("damage-votes", VOTES_MAX)) {
       const next = this.#waiting.shift();
       if (next === undefined) break;
       this.#begin(next);

@@ -16,7 +16,7 @@ import { type Actor, actorMember } from "../../causality/index.js";
 import type { AuditRowsReply, AuditRowsRequest, RowKey } from "../../codec/index.js";
 import { ABSENT_ROW, coveringState, type RowState } from "../../crdt/index.js";
 import { type PartitionReplica, rowBytes } from "../../replica/index.js";
-import type { Timer } from "../../runtime/index.js";
+import { knob, type Timer } from "../../runtime/index.js";
 import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
 import type { Views } from "../stability/views.js";
@@ -104,7 +104,7 @@ export class RowRepair {
   }
 
   get fill(): Fill {
-    return { size: this.#patients.size, max: ROWS_MAX };
+    return { size: this.#patients.size, max: knob("damaged-rows", ROWS_MAX) };
   }
 
   /** Counts the rows that are still damaged, without those for which there was no room. */
@@ -125,7 +125,7 @@ export class RowRepair {
   repair(replica: PartitionReplica, rowKey: RowKey, isUrgent = false): boolean {
     const name = nameOf({ replica, rowKey });
     if (this.#patients.has(name)) return false;
-    if (this.#patients.size >= ROWS_MAX && !(isUrgent && this.#evictOverdue())) {
+    if (this.#patients.size >= knob("damaged-rows", ROWS_MAX) && !(isUrgent && this.#evictOverdue())) {
       this.#overflowed.add(replica.partition);
       return false;
     }
@@ -176,7 +176,7 @@ export class RowRepair {
       else if (!this.#asked.has(patient)) this.#waiting.add(patient);
     this.#askNext();
     this.#warnIfWaiting();
-    if (2 * this.#patients.size > ROWS_MAX) return;
+    if (2 * this.#patients.size > knob("damaged-rows", ROWS_MAX)) return;
     for (const partition of this.#overflowed) this.#hooks.scrub(partition);
     this.#overflowed.clear();
   }

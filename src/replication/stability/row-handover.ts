@@ -10,6 +10,7 @@
 import type { RowKey } from "../../codec/index.js";
 import { coveringState } from "../../crdt/index.js";
 import type { PartitionReplica } from "../../replica/index.js";
+import { knob } from "../../runtime/index.js";
 import type { Environment } from "../environment.js";
 
 /** Rows under way at once, to each of the others. */
@@ -173,8 +174,9 @@ class ReplicaHandover {
           return this.#environment.commit.whenDurable(() => {
             if (!isOver()) this.#finish();
           });
-        this.#give(rowKeys.slice(0, IN_FLIGHT_MAX), () => {
-          if (!isOver()) this.#given(rowKeys.slice(0, IN_FLIGHT_MAX));
+        const first = rowKeys.slice(0, knob("handover-rows", IN_FLIGHT_MAX));
+        this.#give(first, () => {
+          if (!isOver()) this.#given(first);
         });
       });
     });

@@ -268,8 +268,9 @@ export class Stability {
       this.#deltaSender.sendWithBatch(delta);
     }
     const rowKeys = toAnnounce.splice(0, taken);
+    const isCutShort = report.orphaned.length === knob("orphaned-rows", ORPHANED_MAX);
     // The search has not listed all. The rows that follow are taken without another one, for as long as they need an announcement.
-    if (toAnnounce.length === 0 && isAnyAnnounced && report.orphaned.length === ORPHANED_MAX)
+    if (toAnnounce.length === 0 && isAnyAnnounced && isCutShort)
       replica.aheadRows.list(rowKeys.at(-1), (following = []) => toAnnounce.push(...following));
     replica.rows.mayBeAhead = true;
   }

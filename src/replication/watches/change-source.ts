@@ -74,7 +74,7 @@ export class ChangeSource {
 
   /** A survey of clocks that may wait also learns of the writes on their way to the disk. One that finds no room is repeated by its peer. */
   #answerWhenDurable(from: number, question: ChangesQuestion, answer: (body: ChangesBody) => void): void {
-    if (this.#surveys >= SURVEYS_MAX) return;
+    if (this.#surveys >= knob("clock-surveys", SURVEYS_MAX)) return;
     this.#surveys++;
     this.#environment.commit.whenDurable(() => {
       this.#surveys--;

@@ -269,7 +269,7 @@ export class Watch {
   #hasRoomFor({ partition }: Part): boolean {
     const { bytes, changes } = this.#page;
     return (
-      bytes < PAGE_BYTES &&
+      bytes < knob("page-bytes", PAGE_BYTES) &&
       changes.length < knob("watch-page-changes", PAGE_CHANGES) &&
       changes.at(-1)?.partition !== partition
     );

@@ -1,8 +1,10 @@
 /** Clients that use counters, flags, sets and maps, and record what they were told. */
 
-import type { CompoundUnderTest, History, Update } from "../ledgers/history.js";
+import type { Operation } from "../../replication/index.js";
+import type { CompoundUnderTest, History, Look, Update } from "../ledgers/history.js";
 import { elementsOf, isCount, isSubtraction, lookOf, rowOf, shownBy, updateOf } from "../plan/compounds.js";
 import { amountOf, COUNTS_MAX } from "../plan/counting.js";
+import { nextPageOf } from "../plan/pages.js";
 import type { PlannedCall, PlannedLook, PlannedUpdate } from "../plan/plan.js";
 import type { ClientCalls } from "./client-calls.js";
 import type { CallSession } from "./client-sessions.js";
@@ -39,23 +41,31 @@ export class CompoundClients {
     const isWhole = planned.isWhole || elementsOf(key.type) === 1;
     const row = rowOf(key.type, planned.element);
     const session = this.#clients.sessionOf(planned, key.name);
-    const operation = lookOf(key, planned.element, isWhole);
     const what = isWhole ? "" : ` ${row}`;
     const name = `c${planned.client} look ${key.name}${what} ${planned.level}`;
-    this.#calls.read({ planned, operation, name, session }, planned.node, (outcome, askedOf) => {
-      const shown = shownBy(outcome, row);
-      if (shown === undefined) return;
-      this.#history.looks.push({
-        key,
-        row: isWhole ? undefined : row,
-        isStrict: planned.level === "QUORUM",
-        session: session?.name,
-        askedOf,
-        startedAtMs,
-        endedAtMs: this.#calls.nowMs,
-        shown,
+    const readOn = (operation: Operation, before?: Pick<Look, "askedOf" | "shown">): void => {
+      let hasGoneOn = false;
+      this.#calls.read({ planned, operation, name, session }, planned.node, (outcome, askedOf) => {
+        const page = shownBy(outcome, row);
+        // The checks have to know the member that a look has asked, so all of its pages must come from one.
+        if (page === undefined || hasGoneOn || (before !== undefined && before.askedOf !== askedOf)) return;
+        const shown = new Map([...(before?.shown ?? []), ...page]);
+        const next = nextPageOf(operation, outcome);
+        hasGoneOn = next !== undefined;
+        if (next !== undefined) return readOn(next, { askedOf, shown });
+        this.#history.looks.push({
+          key,
+          row: isWhole ? undefined : row,
+          isStrict: planned.level === "QUORUM",
+          session: session?.name,
+          askedOf,
+          startedAtMs,
+          endedAtMs: this.#calls.nowMs,
+          shown,
+        });
       });
-    });
+    };
+    readOn(lookOf(key, planned.element, isWhole));
   }
 
   #update(planned: PlannedUpdate, key: CompoundUnderTest): void {

@@ -3,7 +3,7 @@
  * got. It also changes to another node if a node is down or does not answer. It stops when it has all rows, or when it
  * has tried long enough.
  */
-import { afterKey, encodeRowKey, type RowKeyRange } from "../../codec/index.js";
+import { afterKey, encodeRowKey, keyOfRow, type RowKeyRange } from "../../codec/index.js";
 import { DataType } from "../../crdt/index.js";
 import { Scan, type ScanPage } from "../../replication/index.js";
 import type { ClusterProcesses } from "../cluster/cluster-processes.js";
@@ -103,7 +103,7 @@ export class ScanClients {
     listing.rows.push(...rows.map(listedRowOf));
     listing.endedAtMs = this.#calls.nowMs;
     listing.isComplete = isEnd;
-    if (upTo !== undefined) return afterKey(range, upTo);
+    if (upTo !== undefined) return afterKey(range, keyOfRow(upTo));
     const last = listing.rows.at(-1);
     if (last === undefined) return range;
     return afterKey(range, encodeRowKey(DataType[planned.type], BUCKET, Buffer.from(last.name)));

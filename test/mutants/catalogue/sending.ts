@@ -384,7 +384,7 @@ export const SENDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/catch-up/anti-entropy.ts",
-        find: "sourceClock.countBeyond(clock) <= GAP_DOTS_MAX",
+        find: 'sourceClock.countBeyond(clock) <= knob("gap-dots", GAP_DOTS_MAX)',
         replace: "true",
       },
     ],

@@ -56,6 +56,14 @@ describe("the actors that a replica has forgotten", () => {
     expect(lastOf(closed(2, 4))).toEqual([0, 0]);
   });
 
+  it("are taken over from the source of a catch-up, with those of which it knows no last counter", () => {
+    const source = new ForgottenActors(closed(3, 1));
+    source.add(FIRST, 4);
+    const copy = new ForgottenActors(new VersionVector());
+    copy.takeOver(source.toVector());
+    expect([FIRST, SECOND].map((actor) => copy.lastCounterOf(actor))).toEqual([4, undefined]);
+  });
+
   it("go in the order in which they came, also after a restart", () => {
     const before = new ForgottenActors(new VersionVector());
     for (let incarnation = 101; incarnation < 200; incarnation++) before.add(actorOf(2, incarnation), 3);
