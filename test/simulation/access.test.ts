@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { AccessChange } from "../../src/access/index.js";
 import type { AccessOutcome } from "../../src/replication/index.js";
 import { SimulatedCluster } from "../../src/simulator/cluster/simulated-cluster.js";
+import { apply } from "./moving.js";
 
 const ANN = { kind: "add-user", user: { name: "ann", id: "1", passwordHash: undefined } } as const;
 const WRITE = { verb: "write", bucket: "orders", prefix: Buffer.alloc(0) } as const;
@@ -116,4 +117,30 @@ describe("users of a cluster", () => {
     agree(cluster, "write");
     cluster.stopAll();
   });
+});
+
+it.each([
+  { leaver: "us-1", options: { regions: ["eu", "us"], nodesPerRegion: 1 } },
+  { leaver: "eu-4", options: { regions: ["eu"], nodesPerRegion: 4 } },
+  { leaver: "eu-4", options: { regions: ["eu"], nodesPerRegion: 4, waiting: ["eu-4"] } },
+])("a node that leaves takes no change of users with it: %j", ({ leaver, options }) => {
+  const cluster = SimulatedCluster.ready({ ...options, partitions: 4 });
+  const { api } = cluster.node(leaver);
+  const staying = cluster.node("eu-1").api;
+  const made: string[] = [];
+  const refusals = new Set<string>();
+  apply(cluster, "eu-1", { leaving: [leaver] });
+  for (let count = 0; count < 400; count++) {
+    const name = `u${count}`;
+    api.changeAccess({ kind: "add-user", user: { name, id: name, passwordHash: undefined } }, (outcome) => {
+      if (outcome.kind === "changed") made.push(name);
+      else refusals.add(outcome.reason);
+    });
+    cluster.runFor(50);
+  }
+  cluster.runFor(5_000);
+  expect(staying.layout.members.map(({ nodeId }) => nodeId)).not.toContain(leaver);
+  expect(made.filter((name) => staying.access?.user(name) === undefined)).toEqual([]);
+  expect(refusals).toContain("DRAINING");
+  cluster.stopAll();
 });

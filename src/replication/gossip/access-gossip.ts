@@ -233,8 +233,9 @@ export class AccessGossip {
   }
 
   #change(change: AccessChange, deadlineMs: number, done: (outcome: AccessOutcome) => void): void {
-    const { clock, hlc, liveness, self } = this.#environment;
+    const { clock, hlc, liveness, self, view } = this.#environment;
     if (this.#isClosed) return done(SHUTTING_DOWN);
+    if (view.isAboutToLeave(self.number)) return done(ABOUT_TO_LEAVE);
     // The change gets its stamp only now, so it would win over all that was changed since its caller gave up.
     if (clock.monotonicMs() >= deadlineMs) return done(TOO_LATE);
     const drift = liveness.clockDrift();
@@ -331,6 +332,12 @@ export class AccessGossip {
 }
 
 const SHUTTING_DOWN = failure("NOT_READY", "this node is shutting down; nothing was done");
+
+/** The others end their links to a member with the layout that leaves it out, so a change could end with this node. */
+const ABOUT_TO_LEAVE = failure(
+  "DRAINING",
+  "this node is about to leave the cluster; nothing was done, use another node",
+);
 
 const TOO_LATE = failure(
   "DEADLINE_PASSED",
