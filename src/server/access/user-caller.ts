@@ -105,7 +105,7 @@ function notAllowed(user: string, verb: Verb, { bucket, prefix }: Scope): Failur
       `user ${user} lacks the right to ${needed}; nothing was done: who consumes a subscription also writes there, and an administrator can grant it with "atoll admin user grant ${user} write${where} --prefix ${SUBSCRIPTION_TAG}NAME/"`,
       { user, verb, bucket },
     );
-  const isWhole = prefix.length === 0 || bucket === SUBSCRIPTION_BUCKET;
+  const isWhole = bucket === "" || prefix.length === 0 || bucket === SUBSCRIPTION_BUCKET;
   const part = isWhole ? "" : " --prefix …";
   return failure(
     "NOT_ALLOWED",

@@ -122,6 +122,12 @@ describe("a user without rights", () => {
     expect(await messageOf("not there")).toBe(message);
   });
 
+  it("is not told to ask for a right that has a prefix and no bucket, which nobody can grant", async () => {
+    await expect(admin.conflicts({ prefix: "eu/" }).next()).rejects.toThrow(
+      'lacks the right to administer the cluster; nothing was done: an administrator can grant it with "atoll admin user grant ida admin"',
+    );
+  });
+
   it("may see how the cluster is, and who it is itself", async () => {
     for (const call of [() => admin.status(), () => admin.layout.describe(), () => admin.access.caller()])
       expect(await outcomeOf(call)).toBe("done");
