@@ -27,9 +27,14 @@ export function certificateProblem(said: string): string | undefined {
   return undefined;
 }
 
+/** A node that refuses a certificate ends the connection without a word. So does a proxy whose node is down. */
+const HANGS_UP =
+  "it hangs up without an answer; if it runs, it may refuse this node's certificate: look at its status";
+
 /** @param said what gRPC or the peer has said */
 export function linkProblem(said: string, address: string): string {
   if (said.includes("ECONNREFUSED")) return `nothing listens on ${address}`;
+  if (said.includes("Last error: Failed to connect")) return HANGS_UP;
   return (
     certificateProblem(said) ??
     said

@@ -15,6 +15,10 @@ it.each([
     "Error: Hostname/IP does not match certificate's altnames: Host: b. is not in the cert's altnames: DNS:a",
     "its certificate is for other addresses (Host: b. is not in the cert's altnames: DNS:a)",
   ],
+  [
+    "Failed to connect (2027-01-05T03:58:57.497Z)",
+    "it hangs up without an answer; if it runs, it may refuse this node's certificate: look at its status",
+  ],
   ["Error: read ECONNRESET", "read ECONNRESET"],
 ])("says what operators can mend: %s", (cause, expected) => {
   const said = `No connection established. Last error: ${cause}. Resolution note: `;
