@@ -589,4 +589,5 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "refusals-take-no-room": { file: "test/integration/server-requests.test.ts" },
   "one-loop-is-woken": { file: "test/unit/client/subscriptions/subscription.test.ts" },
   "waiting-loop-leaves-later": { file: "test/unit/client/subscriptions/subscription.test.ts" },
+  "leaver-takes-changes-of-users": { file: "test/simulation/access.test.ts" },
 };

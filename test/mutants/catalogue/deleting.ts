@@ -177,4 +177,16 @@ export const DELETING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "own-rows-end-with-the-batch",
+    rule: "7",
+    why: "the rows that a batch has room for are all rows of the stretch",
+    edits: [
+      {
+        file: "src/replication/catch-up/page-rows.ts",
+        find: "OWN_ROWS_BYTES)) return false;",
+        replace: "OWN_ROWS_BYTES)) return true;",
+      },
+    ],
+  },
 ];

@@ -819,4 +819,16 @@ export const GUARDING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "leaver-takes-changes-of-users",
+    rule: "users",
+    why: "a node that is about to leave still has its links, and passes a change on",
+    edits: [
+      {
+        file: "src/replication/gossip/access-gossip.ts",
+        find: "view.isAboutToLeave(self.number)",
+        replace: "view.isAboutToLeave(-self.number)",
+      },
+    ],
+  },
 ];

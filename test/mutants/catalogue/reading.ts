@@ -781,4 +781,88 @@ export const READING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "short-page-is-the-last",
+    rule: "scans",
+    why: "a page with fewer rows than were asked for is the end of its range",
+    edits: [
+      {
+        file: "src/replica/range-view.ts",
+        find: "return { ...body, upTo: rows.at(-1)?.rowKey };",
+        replace: "return { ...body, upTo: undefined };",
+      },
+    ],
+  },
+  {
+    name: "touched-rows-cut-without-the-page",
+    rule: "scans",
+    why: "a page names as many touched rows as fit",
+    edits: [
+      {
+        file: "src/replica/range-view.ts",
+        find: "return { ...body, rows, upTo, touched:",
+        replace: "return { ...body, touched:",
+      },
+    ],
+  },
+  {
+    name: "distant-rows-not-read-again",
+    rule: "scans",
+    why: "a partition is read on where its last page has ended, also after its rows were dropped",
+    edits: [
+      {
+        file: "src/replication/reads/scan.ts",
+        find: "      source.left = fromRowKey(this.#range, row.rowKey);\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "changed-rows-cut-short",
+    rule: "backups",
+    why: "a backup takes as many of the changed rows as it can name",
+    edits: [
+      {
+        file: "src/replica/changed-rows.ts",
+        find: "NAMES_BYTES_MAX)) done(undefined);",
+        replace: "NAMES_BYTES_MAX)) done([...names].sort());",
+      },
+    ],
+  },
+  {
+    name: "backup-skips-the-rest-of-a-page",
+    rule: "backups",
+    why: "a snapshot returns all rows that it is asked for",
+    edits: [
+      {
+        file: "src/replication/backups/partition-read.ts",
+        find: "rowKeys.slice(rows.length);",
+        replace: "rowKeys.slice(page.length);",
+      },
+    ],
+  },
+  {
+    name: "oldest-actor-dropped-silently",
+    rule: "8",
+    why: "an actor that was forgotten so long ago concerns no watch any more",
+    edits: [
+      {
+        file: "src/replica/forgotten-actors.ts",
+        find: "    this.#unknown.close(actorMember(oldest), actorIncarnation(oldest));\n",
+        replace: "",
+      },
+    ],
+  },
+  {
+    name: "unknown-counters-not-taken-over",
+    rule: "8",
+    why: "a copy takes the last counters along, and these are all that its source knows",
+    edits: [
+      {
+        file: "src/replica/forgotten-actors.ts",
+        find: "    this.markUnknown(vector);\n",
+        replace: "",
+      },
+    ],
+  },
 ];
