@@ -205,7 +205,7 @@ export class Scan {
   }
 
   get #areSmall(): boolean {
-    return this.#bytes <= knob("scan-small-row-bytes", SMALL_ROW_BYTES) * this.#rows;
+    return this.#bytes <= knob("scan-large-bytes", SMALL_ROW_BYTES) * this.#rows;
   }
 
   #readyPage(limit: number): { readonly count: number; readonly isFull: boolean } {
@@ -240,7 +240,7 @@ export class Scan {
     let bytes = 0;
     for (const { row, source } of large) {
       bytes += bytesOf(row);
-      const at = bytes > knob("scan-waiting-bytes", WAITING_BYTES_MAX) ? source.rows.indexOf(row) : -1;
+      const at = bytes > knob("scan-large-bytes", WAITING_BYTES_MAX) ? source.rows.indexOf(row) : -1;
       if (at < 0) continue;
       this.#heldBytes -= memoryOf(source.rows.splice(at));
       source.left = fromRowKey(this.#range, row.rowKey);
@@ -368,7 +368,7 @@ function firstOfEachKey(rows: readonly PageRow[]): PageRow[] {
 }
 
 function isLarge(row: PageRow): boolean {
-  return bytesOf(row) > knob("scan-small-row-bytes", SMALL_ROW_BYTES);
+  return bytesOf(row) > knob("scan-large-bytes", SMALL_ROW_BYTES);
 }
 
 function memoryOf(rows: readonly PageRow[]): number {
