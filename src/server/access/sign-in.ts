@@ -243,7 +243,7 @@ function slowedDown(waitMs: number): Failure {
 
 const RECOVERING = failure(
   "NOT_READY",
-  "this node is recovering, and its /readyz and its log say why; nothing was done: try again, or ask another node",
+  "this node is recovering or about to end, and its /readyz and its log say why; nothing was done: try again, or ask another node",
 );
 const WHO = failure(
   "NOT_SIGNED_IN",

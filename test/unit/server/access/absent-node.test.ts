@@ -41,7 +41,7 @@ it.each([
     expect(await signIn.callerOf({ authorization, certificateName, address: "10.0.0.1" })).toMatchObject({
       reason: "NOT_READY",
       message:
-        "this node is recovering, and its /readyz and its log say why; nothing was done: try again, or ask another node",
+        "this node is recovering or about to end, and its /readyz and its log say why; nothing was done: try again, or ask another node",
     });
   },
 );
