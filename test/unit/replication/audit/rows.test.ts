@@ -9,7 +9,7 @@ import { withKnobs } from "../../../../src/runtime/index.js";
 import { deleteOf, putOf } from "../../../../src/simulator/index.js";
 import { syncThroughAllRows } from "../../replica/replica-fixture.js";
 import { Lab } from "../lab.js";
-import { alike, clockAt, rowOf, ScriptedNode, shownRow } from "../scripted-node.js";
+import { alike, clockAt, keysUpTo, rowOf, ScriptedNode, shownRow } from "../scripted-node.js";
 
 const ROW = encodeRowKey(DataType.multi, "b", Buffer.from("k"));
 const ALL = { consistency: { level: "ALL" } } as const;
@@ -173,6 +173,15 @@ describe("the rows of an audit", () => {
       () => undefined,
     );
     expect([node.counts, node.present(0, ["new"])]).toEqual([counts, isSyncing ? [] : ["new"]]);
+  });
+
+  it("are looked up in the log only so often in a second, if the peer lacks many writes", () => {
+    const { node, rows } = ofTwoPartitions();
+    node.write(0, keysUpTo(2_000));
+    const isAnswered = (): boolean => rows.touchedBeyond(node.replica(), clockAt(0)) !== undefined;
+    const answers = Array.from({ length: 100 }, isAnswered);
+    node.runFor(1_000);
+    expect([answers.at(0), answers.at(-1), isAnswered()]).toEqual([true, false, true]);
   });
 
   it("have one digest for the clocks of their partitions, in whatever order these are named", () => {

@@ -165,6 +165,14 @@ describe("rows that are ahead", () => {
     expect([goOnFor(400), isDone()]).toEqual([[], true]);
   });
 
+  it("are not waited for any more once none is ahead", () => {
+    const { goOnFor, isDone, member, replica } = handoverOf(1);
+    expect(goOnFor(200)).toHaveLength(2);
+    replica.rows.mayBeAhead = false;
+    goOnFor(60_000);
+    expect([isDone(), member.environment.calls.inFlight]).toEqual([true, 0]);
+  });
+
   it.each([true, false])("that a repair brings later are handed over only on demand: %s", (withLater) => {
     const { goOnFor, isDone, replica, takenBy } = handoverOf(1, withLater);
     takenBy(2, 3);
