@@ -37,7 +37,9 @@ export function clusterText(
   return [
     verdict,
     ...risks.slice(1).map((risk) => `         ${risk}`),
-    ...(isSafe ? [...emptyLines(cluster), ...spareLines(regions), ...hostLines(regions)] : []),
+    ...(isSafe
+      ? [...untoldLines(members), ...emptyLines(cluster), ...spareLines(regions), ...hostLines(regions)]
+      : []),
     "",
     ...tableLines(
       COLUMNS,
@@ -45,6 +47,17 @@ export function clusterText(
     ),
     ...upkeepLines(members),
   ].join("\n");
+}
+
+/** A node that is alive and has no report counts as well, even if it is being filled or hears few others. */
+function untoldLines(members: readonly MemberStatus[]): string[] {
+  const untold = members
+    .filter(({ isAlive, version }) => isAlive && version === "")
+    .map(({ nodeId }) => nodeId);
+  if (untold.length === 0) return [];
+  return [
+    `      not checked: ${namesOf(untold)}; nodes of an earlier version do not tell of their copies and links, so ask each with "atoll admin status" before you stop a node`,
+  ];
 }
 
 /** The first line leaves out regions without data, so these lines name them. */

@@ -121,6 +121,15 @@ it.each([{ partitionsHeld: 8 }, { partitionsHeld: 0, state: "draining" } as cons
   },
 );
 
+it("names the nodes that count as well without having told of themselves", () => {
+  const untold = { version: "", partitionsHeld: 0 };
+  const away = member("eu-4", { ...untold, isAlive: false });
+  const members = [member("eu-1"), member("eu-2", untold), member("eu-3", untold), away];
+  const [verdict, remark] = clusterText({ ...cluster([], region("eu", 3)), members }).split("\n");
+  expect(verdict).toBe("SAFE: 3 nodes in 1 region");
+  expect(remark).toMatch(/^ +not checked: eu-2, eu-3; nodes of an earlier version /);
+});
+
 it("names a host that keeps most of three copies", () => {
   const textWith = (copies: number) =>
     clusterText(cluster([], region("eu", 3), { ...region("us", 3), copies, essentialHosts: ["h1"] }));
