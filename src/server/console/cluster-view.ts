@@ -23,8 +23,16 @@ function verdict({ members, regions: all, risks }: ClusterState): Html {
   const holding = all.filter(({ partitions }) => partitions > 0).length;
   const where = `${all.length} ${all.length === 1 ? "region" : "regions"}${holding < all.length ? `, with data in ${holding}` : ""}`;
   if (risks.length === 0)
-    return html`<p class="verdict safe" role="status"><b>SAFE</b> ${alive} of ${members.length} nodes in ${where}</p>`;
+    return html`<p class="verdict safe" role="status"><b>SAFE</b> ${alive} of ${members.length} nodes in ${where}${untold(members)}</p>`;
   return html`<div class="verdict risk" role="status"><b>AT RISK</b><ul>${risks.map(riskLine)}</ul></div>`;
+}
+
+/** A node of an earlier version sends no report. It counts as well, even if it is being filled or hears few others. */
+function untold(members: readonly MemberState[]): string {
+  const names = members.flatMap(({ isAlive, nodeId, report }) =>
+    isAlive && report === undefined ? [nodeId] : [],
+  );
+  return names.length === 0 ? "" : `; not checked, because of an earlier version: ${names.join(", ")}`;
 }
 
 function riskLine({ message }: Risk): Html {
