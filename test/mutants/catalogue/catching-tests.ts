@@ -590,7 +590,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "one-loop-is-woken": { file: "test/unit/client/subscriptions/subscription.test.ts" },
   "waiting-loop-leaves-later": { file: "test/unit/client/subscriptions/subscription.test.ts" },
   "leaver-takes-changes-of-users": { file: "test/simulation/access.test.ts" },
-  "own-rows-end-with-the-batch": { file: "test/unit/replication/catch-up/page-rows.test.ts" },
+  "own-rows-end-with-the-batch": { file: "test/unit/replication/catch-up/catch-up.test.ts" },
   "touched-rows-cut-without-the-page": { file: "test/unit/replica/range-view.test.ts" },
   "oldest-actor-dropped-silently": { file: "test/unit/replica/forgotten-actors.test.ts" },
   "unknown-counters-not-taken-over": { file: "test/unit/replica/forgotten-actors.test.ts" },

@@ -66,12 +66,17 @@ function seenIn(steps: readonly Step[], isPacked: boolean): unknown[] {
   ];
 }
 
+/** A page replaces the row that was read last, and a later write must not take that read for the row's former value. Few draws have these steps. */
+const OVER_THE_LAST_READ = (["read", "page", "turn", "complete", "write", "read"] as const).map(
+  (kind): Step => ({ kind, partition: 0, row: "a" as RowKey }),
+);
+
 it("shows a page of rows as it shows a put of each, in both views, in scans and through the cache", () => {
   fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 16, size: "max" }), (steps) => {
       expect(seenIn(steps, true)).toEqual(seenIn(steps, false));
     }),
-    { numRuns: 2_000 },
+    { numRuns: 2_000, examples: [[OVER_THE_LAST_READ]] },
   );
 });
 

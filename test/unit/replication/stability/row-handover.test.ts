@@ -157,6 +157,15 @@ describe("rows that are ahead", () => {
     expect([goOnFor(2_000).length, isDone()]).toEqual([2, true]);
   });
 
+  it("go once if a search for them ends only after the next one has begun", () => {
+    const { goOnFor, replica, rowKeys } = handoverOf(1);
+    const list = vi.spyOn(replica.aheadRows, "list").mockImplementation(() => undefined);
+    goOnFor(60_000);
+    expect(list.mock.calls.length).toBeGreaterThan(1);
+    for (const [, listed] of list.mock.calls) listed(rowKeys);
+    expect(goOnFor(200).map(({ to }) => to)).toEqual([2, 3]);
+  });
+
   it("are not sent once the clock has overtaken them", () => {
     const { goOnFor, isDone, replica } = handoverOf(1);
     const clock = replica.clock.copy();
