@@ -20,6 +20,7 @@ const LOW_PRIORITY_TIMEOUT_MS = 20 * 60_000;
 const REPLACING_EXPORTS = [
   "test/unit/cli/backup/backup-command.test.ts",
   "test/unit/cli/backup/restoring/restore-command.test.ts",
+  "test/unit/cli/data/export-command.test.ts",
   "test/unit/cli/start/core-group.test.ts",
   "test/unit/client/admin/row-writes.test.ts",
 ];
