@@ -171,11 +171,19 @@ export class DownPeers {
 
   /**
    * This node has forgotten clocks of a peer because of a layout. That is stored in the batch of this turn. The hints stay pending, because the
-   * peer need not have lost anything, and the log is still kept for it.
+   * peer need not have lost anything, and the log is still kept for it. What it had acknowledged becomes pending, too, because it may have dropped that copy.
    */
   clocksForgotten(member: number): void {
-    this.#away.get(member)?.known.clear();
     this.#save(member);
+    const away = this.#away.get(member);
+    if (away === undefined) return;
+    away.known.clear();
+    for (const partition of away.ledger.partitions) {
+      const known = this.#environment.replica(partition)?.floor.copy();
+      if (known === undefined) continue;
+      known.join(this.#peerClocks.get(partition, member));
+      away.ledger.reopen(partition, known);
+    }
   }
 
   /** @param copiesHeld how many copies of sloppy writes this node keeps for a member */

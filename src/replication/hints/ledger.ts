@@ -5,7 +5,7 @@
  *     created = delivered + expired + dropped + pending
  *
  * For each actor there are two marks: up to where this node's log holds dots for the peer, and up to where those are
- * settled, because the peer acknowledged them or because they were given up. Both marks only rise while the peer has a replica. So each
+ * settled, because the peer acknowledged them or because they were given up. Both marks only rise while the peer has the same replica. So each
  * dot counts once, even if the peer loses its store meanwhile and its clock goes back.
  */
 import type { Actor, VersionVector } from "../../causality/index.js";
@@ -76,6 +76,19 @@ export class HintLedger {
   leave(partition: number): void {
     this.giveUp("dropped", partition);
     this.#partitions.delete(partition);
+  }
+
+  /**
+   * The peer may have begun its replica anew, so only the dots of `known` stay settled. Pending hints stay pending. An actor that has none
+   * gets them with the next `hold`, because the log may be kept no more.
+   */
+  reopen(partition: number, known: VersionVector): void {
+    for (const [actor, stretch] of this.#partitions.get(partition) ?? []) {
+      const before = pendingIn(stretch);
+      if (before === 0) stretch.held = 0;
+      stretch.settled = Math.min(stretch.settled, known.get(actor));
+      this.#counts.created += pendingIn(stretch) - before;
+    }
   }
 
   #settle(stretch: Stretch, upTo: number, how: HintEnd): void {

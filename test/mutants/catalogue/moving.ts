@@ -2103,4 +2103,16 @@ export const MOVING: readonly Mutant[] = [
       },
     ],
   },
+  {
+    name: "former-copy-settles-hints",
+    rule: "25",
+    why: "a write that the peer has acknowledged once is never a hint again",
+    edits: [
+      {
+        file: "src/replication/hints/down-peers.ts",
+        find: "away.ledger.reopen(partition, known);",
+        replace: "",
+      },
+    ],
+  },
 ];

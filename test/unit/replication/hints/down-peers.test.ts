@@ -204,12 +204,24 @@ describe("a peer that returns", () => {
     expect(hints()).toMatchObject({ created: 10, dropped: 7, pending: 3 });
   });
 
-  it("keeps its hints if only this node has forgotten its clock", () => {
-    const { hints, peerClocks, peers, stored } = withSevenHints();
+  it("keeps its hints if this node has forgotten its clock, and gets hints for what it had acknowledged of that partition", () => {
+    const { hints, holds, node, peerClocks, peers, stored } = withSevenHints();
+    node.write(1, keysUpTo(4));
+    holds(2, 2, 1);
+    node.replica().raiseFloor(WRITER, 1);
+    expect(hints()).toMatchObject({ created: 11, delivered: 2, pending: 9 });
     peerClocks.forget(0, 2);
     peers.clocksForgotten(2);
-    expect(hints()).toMatchObject({ dropped: 0, pending: 7 });
-    expect(stored()?.counters).toEqual([0, 0]);
+    expect(hints()).toMatchObject({ created: 13, delivered: 2, dropped: 0, pending: 11 });
+    expect(stored()?.counters).toEqual([0, 2]);
+  });
+
+  it("gets no hints for a forgotten clock once its hints have expired", () => {
+    const { hints, node, peerClocks, peers } = withSevenHints();
+    node.runFor(2 * WINDOW_MS);
+    peerClocks.forget(0, 2);
+    peers.clocksForgotten(2);
+    expect(hints()).toMatchObject({ created: 7, expired: 7, pending: 0 });
   });
 
   it("has the hints of all its absences summed up", () => {
