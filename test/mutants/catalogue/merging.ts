@@ -670,7 +670,7 @@ export const MERGING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/hints/down-peers.ts",
-        find: "this.#away.get(member)?.known.clear();",
+        find: "away.known.clear();",
         replace: "",
       },
     ],
