@@ -14,6 +14,7 @@ import {
   type LogAge,
   openFeatureLevel,
   type PeerRecord,
+  peerKey,
   type StoredEntries,
   type StoredWitness,
   sealCopy,
@@ -134,6 +135,8 @@ interface Prepared {
   readonly identity: Identity;
   /** All partitions are in doubt for it. */
   readonly hasRegressed: boolean;
+  /** A hole may have taken the batch in which this node forgot a peer's former copy (rule 25). So all records of peers are removed. */
+  readonly hasHoles: boolean;
 }
 
 type Opened = (error: Error | undefined, opened: OpenedStore | undefined) => void;
@@ -312,7 +315,7 @@ function prepare(runtime: Runtime, plan: FormedPlan, store: Store, hasHoles: boo
       isNew: found === undefined,
       hasHoles,
     }),
-    peers: readPeers(runtime, store, place),
+    peers: hasHoles ? new Map() : readPeers(runtime, store, place),
     catchUps: readCatchUps(runtime, store, place),
     logAges: readLogAges(runtime, store, place),
     partitions: readPartitions(runtime, store, place, hasRegressed),
@@ -320,7 +323,7 @@ function prepare(runtime: Runtime, plan: FormedPlan, store: Store, hasHoles: boo
     left: place.left,
     kept: place.kept,
   };
-  return { opened, identity: identityOf(plan), hasRegressed };
+  return { opened, identity: identityOf(plan), hasRegressed, hasHoles };
 }
 
 interface Standing {
@@ -474,11 +477,12 @@ function exceeding({ random }: Runtime, least: number): number {
 
 function begin(
   runtime: Runtime,
-  { opened, identity, hasRegressed }: Prepared,
+  { opened, identity, hasRegressed, hasHoles }: Prepared,
   done: (error: Error | undefined) => void,
 ): void {
   const { incarnation, batches, salvagedIn, hlc, left, store } = opened;
   const doubted = hasRegressed ? [...opened.partitions] : [];
+  const forgottenPeers = hasHoles ? opened.layout.members : [];
   const changes: Change[] = [
     // Before the mark says that all is well from here on.
     ...doubted.map(([partition, record]) => partitionChange(partition, record)),
@@ -488,6 +492,10 @@ function begin(
     { key: Buffer.from(FEATURE_LEVEL_KEY, "latin1"), value: sealFeatureLevel(opened.featureLevel) },
     { key: Buffer.from(ORIGINS_KEY, "latin1"), value: sealOrigins(opened.origins) },
     ...forgottenVotes(opened.votes),
+    ...forgottenPeers.map(({ number }) => ({
+      key: Buffer.from(peerKey(number), "latin1"),
+      value: undefined,
+    })),
     ...left.flatMap((partition) => [
       { key: Buffer.from(partitionKey(partition), "latin1"), value: undefined },
       { key: Buffer.from(catchUpKey(partition), "latin1"), value: sealCopy(partition) },

@@ -51,9 +51,13 @@ export function acknowledgedWrites(
     for (const set of view.levelSets(partition))
       for (const [region, members] of set) {
         const needed = members.length - Math.floor(members.length / 2);
-        const known = members.filter((member) => member === self.number || heard.has(member)).length;
+        const unanswered = members.filter((member) => member !== self.number && !heard.has(member));
+        const known = members.length - unanswered.length;
         // Each half of an even set has all acknowledged writes, unless a removal has made the set, or a move has gone on with the other half alone.
-        if (2 * known === members.length && (members.some(isAwaited) || mayLackLayout(environment)))
+        if (
+          2 * known === members.length &&
+          (members.some(isAwaited) || mayLackLayout(environment, unanswered))
+        )
           unheard.add(region);
         if (known >= needed) continue;
         if (region === self.region) return done(tooFew(needed, known, liveness.isDiscovering));
@@ -71,12 +75,15 @@ export function acknowledgedWrites(
 /**
  * Whether the members that are not heard could have made a layout by themselves. Any half could, because this node may have voted
  * for a join, and missed the layout with the newcomer.
+ *
+ * @param unanswered replicas that do not count although they may be alive, because one in doubt may have lost later layouts with its disk
  */
-function mayLackLayout({ liveness, self, view }: Environment): boolean {
+function mayLackLayout({ liveness, self, view }: Environment, unanswered: readonly number[]): boolean {
   const { members } = view.layout;
   const isHeard = (member: number): boolean =>
     member === self.number || (liveness.isAlive(member) && liveness.health(member).silentMs < SILENT_MS);
-  return 2 * members.filter(({ number }) => isHeard(number)).length <= members.length;
+  const witnesses = members.filter(({ number }) => isHeard(number) && !unanswered.includes(number));
+  return 2 * witnesses.length <= members.length;
 }
 
 function tooFew(needed: number, known: number, isDiscovering: boolean): Failure {

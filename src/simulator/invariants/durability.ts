@@ -45,7 +45,10 @@ export function checkBackupDurable(
   partition: number,
   position: VersionVector,
 ): void {
-  if (clocks.clockOf(node, partition)?.includes(position) !== true)
+  // A leaving replica may drop its copy after it has taken the snapshot.
+  const isOnDisk =
+    clocks.clockOf(node, partition)?.includes(position) ?? clocks.hadClock(node, partition, position);
+  if (!isOnDisk)
     throw new Violation(
       "k",
       `a backup of partition ${partition} covers what is not on the disk of member ${node}`,

@@ -283,6 +283,11 @@ export class DiskClocks {
     return this.#disk(node, partition)?.clock.covers(actor, counter) === true;
   }
 
+  /** The same for all dots of a clock. */
+  hadClock(node: number, partition: number, clock: VersionVector): boolean {
+    return this.#disk(node, partition)?.clock.includes(clock) === true;
+  }
+
   /** A replica that lacks the dot, and is in no doubt. Disks that may have gone back unnoticed are left out. */
   replicaWithout(partition: number, { actor, counter }: Dot): number | undefined {
     return this.#memberDisksOf(partition).find(

@@ -586,6 +586,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "newcomer-counts-as-an-ack": fixture("acknowledged-by-a-newcomer-of-an-aborted-move"),
   "former-copy-settles-hints": fixture("got-its-partition-back-in-skipped-layouts"),
   "copy-without-its-context": { file: "test/simulation/sloppy.test.ts" },
+  "peer-clocks-outlive-a-repair": fixture("former-copy-back-after-a-repair"),
+  "emptied-replica-confirms-a-layout": fixture("backup-beside-an-emptied-replica"),
   "changes-of-any-type": { file: "test/integration/odd-requests.test.ts" },
   "batch-repeated-by-its-own-id-only": { file: "test/integration/server-requests.test.ts" },
   "refusals-take-no-room": { file: "test/integration/server-requests.test.ts" },

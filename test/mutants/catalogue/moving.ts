@@ -2104,6 +2104,30 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "peer-clocks-outlive-a-repair",
+    rule: "25",
+    why: "a record of a peer that is whole is also the last one that was written",
+    edits: [
+      {
+        file: "src/node/folder/open-store.ts",
+        find: "hasHoles ? opened.layout.members : []",
+        replace: "hasHoles ? opened.layout.members.slice(0, 0) : []",
+      },
+    ],
+  },
+  {
+    name: "emptied-replica-confirms-a-layout",
+    rule: "25",
+    why: "a member that is alive would have told of a later layout",
+    edits: [
+      {
+        file: "src/replication/backups/acknowledged-writes.ts",
+        find: "!unanswered.includes(number)",
+        replace: "!unanswered.includes(-number)",
+      },
+    ],
+  },
+  {
     name: "former-copy-settles-hints",
     rule: "25",
     why: "a write that the peer has acknowledged once is never a hint again",

@@ -298,8 +298,8 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/backups/acknowledged-writes.ts",
-        find: " || mayLackLayout(environment)",
-        replace: " || (known < 0 && mayLackLayout(environment))",
+        find: " || mayLackLayout(environment, unanswered)",
+        replace: " || (known < 0 && mayLackLayout(environment, unanswered))",
       },
     ],
   },
