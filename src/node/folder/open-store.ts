@@ -135,7 +135,7 @@ interface Prepared {
   readonly identity: Identity;
   /** All partitions are in doubt for it. */
   readonly hasRegressed: boolean;
-  /** A hole may have taken the batch in which this node forgot a peer's former copy (rule 25). So all records of peers are removed. */
+  /** A repair has lost data. A stored clock may then be that of a copy which the peer has dropped (rule 25), so all records of peers are removed. */
   readonly hasHoles: boolean;
 }
 

@@ -76,7 +76,7 @@ export function acknowledgedWrites(
  * Whether the members that are not heard could have made a layout by themselves. Any half could, because this node may have voted
  * for a join, and missed the layout with the newcomer.
  *
- * @param unanswered replicas that do not count although they may be alive, because one in doubt may have lost later layouts with its disk
+ * @param unanswered the replicas that sent no clock. They do not count as heard, because they may have lost later layouts with their disks.
  */
 function mayLackLayout({ liveness, self, view }: Environment, unanswered: readonly number[]): boolean {
   const { members } = view.layout;

@@ -171,7 +171,8 @@ export class DownPeers {
 
   /**
    * This node has forgotten clocks of a peer because of a layout. That is stored in the batch of this turn. The hints stay pending, because the
-   * peer need not have lost anything, and the log is still kept for it. What it had acknowledged becomes pending, too, because it may have dropped that copy.
+   * peer need not have lost anything, and the log is still kept for it. The writes that the peer had acknowledged become pending, too,
+   * because the peer may have dropped its copy.
    */
   clocksForgotten(member: number): void {
     this.#save(member);

@@ -79,8 +79,8 @@ export class HintLedger {
   }
 
   /**
-   * The peer may have begun its replica anew, so only the dots of `known` stay settled. Pending hints stay pending. An actor that has none
-   * gets them with the next `hold`, because the log may be kept no more.
+   * The peer may have begun its replica anew, so only the dots of `known` stay settled. Pending hints stay pending. If an actor has no pending
+   * hints, this creates none: the next `hold` does, and that comes only while the log is kept for the peer.
    */
   reopen(partition: number, known: VersionVector): void {
     for (const [actor, stretch] of this.#partitions.get(partition) ?? []) {
