@@ -92,6 +92,8 @@ interface NodeHooks {
   isAnswering(): boolean;
   /** Whether the node has started empty, and must not serve by its layout. */
   doubtsLayout(): boolean;
+  /** The present batch has a higher feature level. */
+  levelRaised(level: number): void;
 }
 
 export class Replicator {
@@ -178,7 +180,10 @@ export class Replicator {
       isAnswering: () => hooks?.isAnswering() === true,
       exchangeClocks: (partitions) => this.#antiEntropy.exchangeClocks(partitions),
     });
-    this.featureLevel = new FeatureLevel(environment, stored.featureLevel, settings.isRejoining);
+    this.featureLevel = new FeatureLevel(environment, stored.featureLevel, {
+      isRejoining: settings.isRejoining,
+      onRaised: (level) => hooks?.levelRaised(level),
+    });
     this.access = new AccessGossip(environment, stored.access, this.featureLevel, settings.isRejoining);
     this.stability = new Stability(environment, this.#views, this.#statements, deltaSender);
     this.#clockGossip = new ClockGossip(

@@ -67,7 +67,7 @@ it.each(FORMATS)(
     await expectServed();
     await cluster.ask("eu-1", (admin) => admin.finalize());
     await cluster.stop(...cluster.nodeIds);
-    expect(await formats()).toEqual({ claimed: format, logs: [format] });
+    expect(await formats()).toEqual({ claimed: PRESENT, logs: [format] });
 
     await expectServed();
     await cluster.stop(...cluster.nodeIds);

@@ -19,6 +19,7 @@ import {
   readLoggedDots,
 } from "../../src/codec/index.js";
 import { DataType } from "../../src/crdt/index.js";
+import { IDENTITY_KEY } from "../../src/node/folder/node-record.js";
 import { FEATURE_LEVEL_KEY, type FinalizeOutcome, sealFeatureLevel } from "../../src/replication/index.js";
 import { withKnobs } from "../../src/runtime/index.js";
 import type { RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
@@ -38,11 +39,12 @@ import {
 } from "./support/released-data.js";
 import { type ReleasedFolders, writeReleasedFolders } from "./support/released-folders.js";
 import { report } from "./support/report.js";
-import { recordsOf, type SimulatedFolders, simulate } from "./support/simulated-folders.js";
+import { load, recordsOf, type SimulatedFolders, simulate } from "./support/simulated-folders.js";
 import { formatsOf, ofKinds, plantRecord, type Records, recordsIn } from "./support/store-records.js";
 
 const TIMEOUT_MS = 300_000;
 const UNCONVERTED = { claimed: 1, logs: [1] };
+const FINALIZED = { claimed: 2, logs: [1] };
 const CONVERTED = { claimed: 2, logs: [2] };
 /** With pages this small, a batch ends inside the log of a partition, and the next one spans two partitions. */
 const SMALL_PAGES = { "stored-page-entries": 13 };
@@ -67,7 +69,7 @@ describe.skipIf(!(await hasReleasedBuild()))("the data folders of the released b
     const cluster = await FolderCluster.copyOf(released);
     await expectRecovery(cluster);
     await cluster.ask("eu-1", (admin) => admin.finalize());
-    await expectThirdAlone(cluster, UNCONVERTED);
+    await expectThirdAlone(cluster, FINALIZED);
 
     await cluster.start(...cluster.nodeIds);
     await cluster.converge();
@@ -77,7 +79,7 @@ describe.skipIf(!(await hasReleasedBuild()))("the data folders of the released b
 
   it("are served whole if they are converted with hints and damage", { timeout: TIMEOUT_MS }, async () => {
     const cluster = await FolderCluster.copyOf(released);
-    // This is all that finalizing writes. Real processes cannot be kept from catching up meanwhile; those of the next test can.
+    // The level alone leads to the conversion. Real processes cannot be kept from catching up while they finalize; those of the next test can.
     for (const nodeId of cluster.nodeIds)
       await plantRecord(cluster.folderOf(nodeId), FEATURE_LEVEL_KEY, sealFeatureLevel(FEATURE_LEVEL));
     await expectRecovery(cluster);
@@ -87,11 +89,14 @@ describe.skipIf(!(await hasReleasedBuild()))("the data folders of the released b
   it("lose nothing, wherever a crash cuts their conversion", { timeout: TIMEOUT_MS }, async () => {
     const simulated = await simulate(released);
     const { cluster } = simulated;
+    const first = cluster.node("eu-1");
+    const identity = new Map([...recordsOf(first)].filter(([key]) => key === IDENTITY_KEY));
     finalizeBeforeCatchUp(simulated);
+    // Earlier versions left the claim of format 1 in a finalized folder.
+    load(cluster, first, identity);
     const disks = new Map(cluster.nodes.map((node) => [node, node.host.disk.snapshot()]));
     const before = new Map(cluster.nodes.slice(0, 2).map((node) => [node, recordsOf(node)]));
-    for (const records of before.values()) expect(formatsOf(records)).toEqual(UNCONVERTED);
-    const first = cluster.node("eu-1");
+    expect([...before.values()].map(formatsOf)).toEqual([UNCONVERTED, FINALIZED]);
     const recordsLeft = new Set<number>();
 
     let cuts = 0;

@@ -87,7 +87,10 @@ it.skipIf(!(await hasReleasedBuild()))(
     expect(await atFirst((admin) => admin.status())).toMatchObject({ isUpgradeOpen: false });
     await atFirst(addUser);
     await load.goesOn("with the finalized upgrade");
-    // The next start converts the logs.
+    // The next start converts the logs. The released build would serve the folder without checking any rights.
+    await expect(change(first, true)).rejects.toThrow("the data folder has format 3");
+    await writeFile(marked(first), "");
+    await local.start(first);
     for (const nodeId of [first, ...others]) await change(nodeId, false);
     await load.stop();
 

@@ -1,14 +1,16 @@
 /** An upgraded cluster writes nothing that its former version could not read, until an operator finalizes the upgrade. */
 import { describe, expect, it } from "vitest";
 import { FEATURE_LEVEL } from "../../src/codec/index.js";
+import { FORMAT_VERSION, FORMER_FORMAT_VERSION, IDENTITY_KEY } from "../../src/node/folder/node-record.js";
 import type { NodeApi } from "../../src/node/index.js";
 import { FEATURE_LEVEL_KEY, type FinalizeOutcome, type Outcome } from "../../src/replication/index.js";
+import { withKnobs } from "../../src/runtime/index.js";
 import { type RunningNode, SimulatedCluster } from "../../src/simulator/index.js";
 import { metaKey } from "../../src/storage/index.js";
 import { EPOCH_VERSIONS } from "../../src/topology/index.js";
 
 const PLAN = { kind: "stage", edit: { capacities: new Map([["eu-1", 2]]) } } as const;
-const FINAL = { kind: "finalized", level: FEATURE_LEVEL, isRepeated: false };
+const FINAL = { kind: "finalized", level: FEATURE_LEVEL, isRepeated: false, lacking: [] };
 const NOT_FINAL = { kind: "failed", reason: "NOT_FINALIZED" };
 
 function answerOf<Answer>(cluster: SimulatedCluster, ask: (done: (outcome: Answer) => void) => void) {
@@ -101,7 +103,25 @@ it("an upgraded one refuses what its former version does not know, until it is f
   restartedBy(cluster, () => undefined);
   expect(addUser(cluster, "eu-2", "ann")).toMatchObject({ kind: "changed" });
   cluster.kill(cluster.node("eu-3"));
-  expect(finalize(cluster, "eu-2")).toEqual({ ...FINAL, isRepeated: true });
+  expect(finalize(cluster, "eu-2")).toMatchObject({ kind: "finalized", isRepeated: true });
+  cluster.stopAll();
+});
+
+it("each folder claims the present format from the finalization on, so that the first release refuses it", () => {
+  const cluster = withKnobs({ "former-logs": 1 }, upgraded);
+  // The number follows the version of the record.
+  const formats = () => cluster.nodes.map(({ host }) => host.disk.snapshot().bytes.get(IDENTITY_KEY)?.[1]);
+  cluster.put("eu-1", "k", "before", { consistency: { level: "ALL" } });
+  expect(new Set(formats())).toEqual(new Set([FORMER_FORMAT_VERSION]));
+  expect(finalize(cluster, "eu-1")).toEqual(FINAL);
+  expect(new Set(formats())).toEqual(new Set([FORMAT_VERSION]));
+  cluster.kill(cluster.node("eu-3"), true);
+  cluster.put("eu-1", "k", "after");
+  for (const node of cluster.nodes) cluster.kill(node, true);
+  for (const node of cluster.nodes) cluster.start(node);
+  cluster.converge();
+  expect(cluster.held("eu-3", "k")).toEqual(["after"]);
+  expect(cluster.total("full_syncs")).toBe(0);
   cluster.stopAll();
 });
 
@@ -239,7 +259,8 @@ it("members that were lost can be given up before the upgrade is finalized, for 
 it("a member that has only just gone silent does not keep an upgrade open, and learns of its end later", () => {
   const cluster = upgraded();
   for (const nodeId of ["eu-1", "eu-2"]) cluster.cut("eu-3", nodeId);
-  expect(finalize(cluster, "eu-1")).toEqual(FINAL);
+  expect(finalize(cluster, "eu-1")).toEqual({ ...FINAL, lacking: ["eu-3"] });
+  expect(finalize(cluster, "eu-2")).toEqual({ ...FINAL, isRepeated: true, lacking: ["eu-3"] });
   expect(open(cluster)).toEqual([false, false, true]);
   cluster.healAll();
   cluster.waitUntil("all know", () => !open(cluster).includes(true));

@@ -246,16 +246,19 @@ export class AdminClient implements AsyncDisposable {
   /**
    * Lets an upgraded cluster use all that its version knows. From then on, no node can go back to an earlier version. Resolves once
    * the level is on the disk of this node, and the other members have confirmed it or have had two seconds for that.
+   * `nodesLacking` names the members that have not confirmed it.
    * @throws AtollError FAILED_PRECONDITION with NOT_FINALIZED while a member is away or has an earlier version. The message names it.
    */
-  async finalize(options: AdminCallOptions = {}): Promise<{ readonly level: number }> {
+  async finalize(
+    options: AdminCallOptions = {},
+  ): Promise<{ readonly level: number; readonly nodesLacking: readonly string[] }> {
     checkOptions(options, CALL_OPTIONS);
-    const { level } = await this.#call<admin.FinalizeResponse__Output>(
+    const { level, nodesLacking } = await this.#call<admin.FinalizeResponse__Output>(
       options,
       (callOptions, done) => this.#stub.finalize({}, callOptions, done),
       "change",
     );
-    return { level };
+    return { level, nodesLacking };
   }
 
   /** @internal The result has the client address of each member, by its id. */

@@ -29,7 +29,7 @@ import {
   type Store,
   StoreError,
 } from "../../runtime/index.js";
-import { partitionKey } from "../../storage/index.js";
+import { type GroupCommit, partitionKey } from "../../storage/index.js";
 import { type Layout, LayoutError, type Member } from "../../topology/index.js";
 import { convertLogs } from "./log-conversion.js";
 import { decodeMark, encodeMark, type Mark } from "./mark.js";
@@ -188,6 +188,19 @@ function openOnce(runtime: Runtime, plan: OpenPlan, done: Opened): void {
 function formatFor({ featureLevel, found }: Standing): number {
   const isOpen = found?.formatVersion === FORMER_FORMAT_VERSION && featureLevel < FEATURES.journals;
   return isOpen || knob("former-logs", 0) === 1 ? FORMER_FORMAT_VERSION : FORMAT_VERSION;
+}
+
+/**
+ * The first release knows no levels, and would serve a finalized folder without checking any rights. So the folder claims the present
+ * format from the batch of that level on. The next start converts its logs, as it does after a conversion that was cut off.
+ */
+export function endWayBack(
+  commit: Pick<GroupCommit, "put">,
+  { layout, logs, self }: Pick<OpenedStore, "layout" | "logs" | "self">,
+  level: number,
+): void {
+  if (logs === undefined && level >= FEATURES.journals)
+    commit.put(IDENTITY_KEY, sealIdentity(identityOf({ format: FORMAT_VERSION, layout, self })));
 }
 
 /** Earlier versions must refuse the folder from the first converted entry on. */
@@ -364,7 +377,7 @@ function refuseLaterLevel(store: Store): void {
     );
 }
 
-function identityOf({ format, layout, self }: FormedPlan): Identity {
+function identityOf({ format, layout, self }: Omit<FormedPlan, "minimumIncarnation">): Identity {
   return {
     formatVersion: format,
     clusterId: layout.clusterId,

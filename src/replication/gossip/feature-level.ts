@@ -43,14 +43,28 @@ export function openFeatureLevel(record: Buffer): number {
   return openRecord(FEATURE_LEVEL_KEY, record, (reader) => reader.varint());
 }
 
-/** It is repeated if the cluster had that level already, so that nothing was changed. */
 export type FinalizeOutcome =
-  | { readonly kind: "finalized"; readonly level: number; readonly isRepeated: boolean }
+  | {
+      readonly kind: "finalized";
+      readonly level: number;
+      /** The cluster had that level already, so nothing was changed. */
+      readonly isRepeated: boolean;
+      /** The ids of members that have not confirmed the level on their present link. */
+      readonly lacking: readonly string[];
+    }
   | Failure;
+
+interface FeatureLevelOptions {
+  /** See `ReplicationSettings`. */
+  readonly isRejoining?: boolean | undefined;
+  /** It is called while the higher level is in the present batch. */
+  readonly onRaised?: (level: number) => void;
+}
 
 export class FeatureLevel {
   readonly #environment: Environment;
   readonly #isRejoining: boolean;
+  readonly #onRaised: FeatureLevelOptions["onRaised"];
   #level: number;
   /** That of each peer, as of its last message on the present link. */
   readonly #theirs = new Map<number, number>();
@@ -59,15 +73,19 @@ export class FeatureLevel {
   readonly #unheard = new Set<{ heard(): void; end(refusal: Failure): void }>();
   #timer: Timer | undefined;
 
-  /** @param isRejoining see `ReplicationSettings` */
-  constructor(environment: Environment, stored: number, isRejoining = false) {
+  constructor(
+    environment: Environment,
+    stored: number,
+    { isRejoining = false, onRaised }: FeatureLevelOptions = {},
+  ) {
     this.#environment = environment;
     this.#isRejoining = isRejoining;
+    this.#onRaised = onRaised;
     this.#level = stored;
     this.#spreading = new Spreading<FinalizeOutcome>(environment, {
       isKnown: () =>
         this.#peers().every((peer) => !environment.liveness.isAlive(peer) || this.#hasOurs(peer)),
-      outcome: () => ({ kind: "finalized", level: this.#level, isRepeated: false }),
+      outcome: () => this.#finalized(false),
     });
   }
 
@@ -158,18 +176,15 @@ export class FeatureLevel {
 
   /** Ends the way back. Refused if a member may still be of an earlier version. */
   finalize(done: (outcome: FinalizeOutcome) => void): void {
-    const { liveness, view } = this.#environment;
+    const { liveness } = this.#environment;
     // The level that an earlier call has raised may not be on the disk yet.
     if (this.#spreading.isUnderWay)
       return this.#spreading.add(
         () => undefined,
         (outcome) => done(outcome.kind === "failed" ? outcome : { ...outcome, isRepeated: true }),
       );
-    if (this.#level >= FEATURE_LEVEL)
-      return done({ kind: "finalized", level: this.#level, isRepeated: true });
-    const others = this.#others();
-    const nameOf = (member: number): string => view.memberByNumber(member)?.nodeId ?? "";
-    const away = others.filter((member) => !liveness.isAlive(member)).map(nameOf);
+    if (this.#level >= FEATURE_LEVEL) return done(this.#finalized(true));
+    const away = this.#idsOfOthers((member) => !liveness.isAlive(member));
     if (away.length > 0)
       return done(
         failure(
@@ -177,7 +192,7 @@ export class FeatureLevel {
           `these members are away, and may have an earlier version: ${away.join(", ")}; nothing was done: start them, or remove them with \`atoll admin remove-member\``,
         ),
       );
-    const earlier = others.filter((member) => liveness.featuresOf(member) < FEATURE_LEVEL).map(nameOf);
+    const earlier = this.#idsOfOthers((member) => liveness.featuresOf(member) < FEATURE_LEVEL);
     if (earlier.length > 0)
       return done(
         failure(
@@ -187,6 +202,11 @@ export class FeatureLevel {
       );
     this.#raise(FEATURE_LEVEL);
     this.#spreading.add(() => undefined, done);
+  }
+
+  #finalized(isRepeated: boolean): FinalizeOutcome {
+    const lacking = this.#idsOfOthers((member) => !this.#hasOurs(member));
+    return { kind: "finalized", level: this.#level, isRepeated, lacking };
   }
 
   /**
@@ -209,6 +229,7 @@ export class FeatureLevel {
     if (level <= this.#level) return;
     this.#level = level;
     commit.putFlushed(FEATURE_LEVEL_KEY, sealFeatureLevel(level));
+    this.#onRaised?.(level);
     commit.whenDurable(() => {
       for (const peer of this.#peers()) this.#tell(peer, true);
     });
@@ -221,6 +242,13 @@ export class FeatureLevel {
   #others(): number[] {
     const { self, view } = this.#environment;
     return view.layout.members.map(({ number }) => number).filter((number) => number !== self.number);
+  }
+
+  #idsOfOthers(isMeant: (member: number) => boolean): string[] {
+    const { view } = this.#environment;
+    return this.#others()
+      .filter(isMeant)
+      .map((member) => view.memberByNumber(member)?.nodeId ?? "");
   }
 
   /** Those that know of levels. */

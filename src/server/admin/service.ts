@@ -151,9 +151,9 @@ export function adminServiceHandlers(parts: AdminServiceParts): UntypedServiceIm
       (_request, _remainingMs, answer, caller) => {
         node.present.finalize((outcome) => {
           if (outcome.kind === "failed") return answer(outcome);
-          const { isRepeated, level } = outcome;
+          const { isRepeated, lacking, level } = outcome;
           if (!isRepeated) parts.audit.changed(caller.user, "finalize", { featureLevel: level });
-          answer({ level });
+          answer({ level, nodesLacking: [...lacking] });
         });
       },
     ),

@@ -848,6 +848,11 @@ export const descriptor = `{
           "level": {
            "type": "uint32",
            "id": 1
+          },
+          "nodesLacking": {
+           "rule": "repeated",
+           "type": "string",
+           "id": 2
           }
          }
         },

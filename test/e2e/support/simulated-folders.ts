@@ -36,8 +36,14 @@ export function recordsOf({ host }: RunningNode): Records {
   return new Map(bytes.keys().map((key) => [key, bytes.get(key) ?? Buffer.alloc(0)]));
 }
 
-function load(cluster: SimulatedCluster, node: RunningNode, records: Records, mark?: Uint8Array): void {
-  const { disk } = node.host.runtime;
+/** Writes records into the folder of a node that does not run. */
+export function load(
+  cluster: SimulatedCluster,
+  node: RunningNode,
+  records: Records,
+  mark?: Uint8Array,
+): void {
+  const { disk } = node.host.restart();
   const changes = [...records].map(([key, value]) => ({ key: Buffer.from(key, "latin1"), value }));
   let isLoaded = false;
   if (mark !== undefined) disk.mark.write(mark);

@@ -1744,6 +1744,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "finalized-folder-claims-format-1",
+    rule: "layouts",
+    why: "the next start closes the folder to the first release",
+    edits: [
+      {
+        file: "src/node/folder/open-store.ts",
+        find: "logs === undefined && level >= FEATURES.journals",
+        replace: "logs === undefined && level > FEATURE_LEVEL",
+      },
+    ],
+  },
+  {
     name: "rejoining-node-begins-the-cluster",
     rule: "layouts",
     why: "a node with an empty folder whose layout names no member with a level has begun the cluster",

@@ -418,7 +418,7 @@ describe("a node that runs", () => {
     expect(node.api.finalizedLevel).toBe(1);
     expect(alter()).toMatchObject([{ reason: "NOT_FINALIZED" }]);
     expect(answerOf(cluster, (api, tell) => api.finalize(tell))).toEqual([
-      { kind: "finalized", level: FEATURE_LEVEL, isRepeated: false },
+      { kind: "finalized", level: FEATURE_LEVEL, isRepeated: false, lacking: [] },
     ]);
     expect(node.api.finalizedLevel).toBe(FEATURE_LEVEL);
     expect(alter()).toEqual([{ kind: "changed", lacking: [] }]);

@@ -113,7 +113,7 @@ export class FakeNode implements NodeApi {
   finalize(...[done]: Parameters<NodeApi["finalize"]>): void {
     const isRepeated = !this.isUpgradeOpen;
     this.isUpgradeOpen = false;
-    done(this.failure ?? { kind: "finalized", level: 6, isRepeated });
+    done(this.failure ?? { kind: "finalized", level: 6, isRepeated, lacking: ["eu-3"] });
   }
 
   release(): void {

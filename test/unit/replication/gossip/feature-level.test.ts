@@ -84,7 +84,7 @@ function telling(level: number, isAnswerWanted: boolean): FeatureLevelMessage {
 
 function levelOf(members: number, begun: number, isRejoining = false) {
   const member = ScriptedNode.among({ eu: members });
-  const level = new FeatureLevel(member.environment, begun, isRejoining);
+  const level = new FeatureLevel(member.environment, begun, { isRejoining });
   const outcomes: FinalizeOutcome[] = [];
   const answers: string[] = [];
   const stored = (): number | undefined => {
@@ -122,7 +122,9 @@ describe("finalizing", () => {
     expect(outcomes).toEqual([]);
     level.receive(3, telling(FEATURE_LEVEL, false));
     member.runFor(100);
-    expect(outcomes).toEqual([{ kind: "finalized", level: FEATURE_LEVEL, isRepeated: false }]);
+    expect(outcomes).toEqual([
+      { kind: "finalized", level: FEATURE_LEVEL, isRepeated: false, lacking: ["eu-4"] },
+    ]);
     expect(member.takeAll()).toEqual([]);
   });
 
@@ -140,7 +142,9 @@ describe("finalizing", () => {
     const { finalize, member, outcomes } = levelOf(2, FEATURE_LEVEL);
     member.dead.add(2);
     finalize();
-    expect(outcomes).toEqual([{ kind: "finalized", level: FEATURE_LEVEL, isRepeated: true }]);
+    expect(outcomes).toEqual([
+      { kind: "finalized", level: FEATURE_LEVEL, isRepeated: true, lacking: ["eu-2"] },
+    ]);
   });
 
   it("is not confirmed to a second caller before the level is on the disk", () => {

@@ -11,7 +11,8 @@ it("logs a finalization once, however often it is asked for", async () => {
   onTestFinished(() => fixture.close());
   for (const node of fixture.nodes.built) node.isUpgradeOpen = true;
   await using admin = connectAdmin(fixture.server.addresses.client);
-  expect([await admin.finalize(), await admin.finalize()]).toEqual([{ level: 6 }, { level: 6 }]);
+  const finalized = { level: 6, nodesLacking: ["eu-3"] };
+  expect([await admin.finalize(), await admin.finalize()]).toEqual([finalized, finalized]);
   expect(lines.filter((line) => line.includes("finalize"))).toHaveLength(1);
 });
 

@@ -6,6 +6,10 @@ export interface FinalizeResponse {
    * Up to which everything may be used. It rises with the versions that add something which earlier ones cannot read.
    */
   'level'?: (number);
+  /**
+   * Members that have not confirmed the level. One that lacks it learns of it when it hears the others, and must not go back either.
+   */
+  'nodesLacking'?: (string)[];
 }
 
 export interface FinalizeResponse__Output {
@@ -13,4 +17,8 @@ export interface FinalizeResponse__Output {
    * Up to which everything may be used. It rises with the versions that add something which earlier ones cannot read.
    */
   'level': (number);
+  /**
+   * Members that have not confirmed the level. One that lacks it learns of it when it hears the others, and must not go back either.
+   */
+  'nodesLacking': (string)[];
 }
