@@ -269,7 +269,7 @@ export class Replicator {
         this.#antiEntropy.hasRefused(partition, peer) ? undefined : this.#statements.get(peer, partition),
     };
     this.watches = new Watches(environment, this.sessions, sources, fetch, settings);
-    this.partitionReads = new PartitionReads(environment, fetch, doubtsLayout, this.#surviving);
+    this.partitionReads = new PartitionReads(environment, fetch, doubtsLayout);
     this.reclaimer = new ExpiryReclaimer(environment, deltaSender, this.#statements);
     this.downPeers = new DownPeers(environment, this.peerClocks, this.#statements, settings);
     this.#formerCopies = new FormerCopies(environment, {

@@ -171,3 +171,22 @@ it("a write that quorum reads miss, because most members of an old layout were e
   stage.regroup();
   expect(cluster.values("eu-2", "k", QUORUM)).toEqual(["new"]);
 });
+
+it.each([
+  { heard: "nobody", emptied: [] },
+  { heard: "an emptied replica", emptied: eu(1) },
+  { heard: "an emptied member that was no replica", emptied: eu(3) },
+])("a backup at a replica that has missed a move, and hears $heard, warns", ({ emptied }) => {
+  const { cluster, ...stage } = begin(2, 3);
+  stage.regroup(eu(2));
+  stage.resize(3, eu(3), 1);
+  stage.writeAndRefill(emptied, eu(2));
+  let read: unknown;
+  const plan = { partition: 0, since: undefined, bucket: undefined, prefix: Buffer.alloc(0) };
+  cluster.node("eu-2").api.readPartition(plan, (answer) => {
+    read = answer;
+  });
+  stage.until("the backup begins", () => read !== undefined);
+  expect(cluster.held("eu-2", "k")).toEqual(["old"]);
+  expect(read).toMatchObject({ unheardRegions: ["eu"] });
+});

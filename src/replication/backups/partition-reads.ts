@@ -11,7 +11,6 @@ import type { Fill } from "../bounds.js";
 import type { Environment } from "../environment.js";
 import { failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
-import type { SurvivingWrites } from "../stability/surviving-writes.js";
 import { type Acknowledged, acknowledgedWrites } from "./acknowledged-writes.js";
 import { PartitionRead, type PartitionReadHandle, type Rest } from "./partition-read.js";
 import { RowSelection } from "./row-selection.js";
@@ -41,23 +40,16 @@ export class PartitionReads {
   readonly #environment: Environment;
   readonly #fetch: (partition: number) => void;
   readonly #doubtsLayout: () => boolean;
-  readonly #surviving: Pick<SurvivingWrites, "awaits">;
   readonly #open = new Set<Open>();
 
   /**
    * @param fetch asks for what a partition lacks, soon
    * @param doubtsLayout whether other members may have what the node takes for its only copies
    */
-  constructor(
-    environment: Environment,
-    fetch: (partition: number) => void,
-    doubtsLayout: () => boolean,
-    surviving: Pick<SurvivingWrites, "awaits">,
-  ) {
+  constructor(environment: Environment, fetch: (partition: number) => void, doubtsLayout: () => boolean) {
     this.#environment = environment;
     this.#fetch = fetch;
     this.#doubtsLayout = doubtsLayout;
-    this.#surviving = surviving;
   }
 
   get fill(): Fill {
@@ -82,7 +74,7 @@ export class PartitionReads {
     this.#open.add(opening);
     const { fetchedUnder } = replica;
     const hasPosition = positionCheck(replica);
-    acknowledgedWrites(this.#environment, replica, this.#surviving, (acknowledged) => {
+    acknowledgedWrites(this.#environment, replica, (acknowledged) => {
       if ("kind" in acknowledged) return opening.fail(acknowledged);
       const wanted = acknowledged.dots.copy();
       if (plan.since !== undefined) wanted.join(openDots(plan.since));

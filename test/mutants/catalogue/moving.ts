@@ -409,18 +409,6 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
-    name: "one-survivor-backs-up-alone",
-    rule: "backups",
-    why: "each half of an even set has all acknowledged writes",
-    edits: [
-      {
-        file: "src/replication/backups/acknowledged-writes.ts",
-        find: "members.some(isAwaited)",
-        replace: "members.every(isAwaited)",
-      },
-    ],
-  },
-  {
     name: "earlier-catch-up-ends-a-new-doubt",
     rule: "13, 25",
     why: "a source is heard when its catch-up ends",
@@ -429,18 +417,6 @@ export const MOVING: readonly Mutant[] = [
         file: "src/replication/catch-up/anti-entropy.ts",
         find: "this.#catchUp.outdate(partition);",
         replace: "",
-      },
-    ],
-  },
-  {
-    name: "newcomer-trusts-one-survivor",
-    rule: "backups",
-    why: "a replica that awaits no survivor has their writes",
-    edits: [
-      {
-        file: "src/replication/backups/acknowledged-writes.ts",
-        find: "(cannotTell ||",
-        replace: "(cannotTell &&",
       },
     ],
   },
@@ -2124,18 +2100,6 @@ export const MOVING: readonly Mutant[] = [
         file: "src/node/folder/open-store.ts",
         find: "hasHoles ? opened.layout.members : []",
         replace: "hasHoles ? opened.layout.members.slice(0, 0) : []",
-      },
-    ],
-  },
-  {
-    name: "emptied-replica-confirms-a-layout",
-    rule: "25",
-    why: "a member that is alive would have told of a later layout",
-    edits: [
-      {
-        file: "src/replication/backups/acknowledged-writes.ts",
-        find: "!unanswered.includes(number)",
-        replace: "!unanswered.includes(-number)",
       },
     ],
   },

@@ -225,7 +225,7 @@ export const READING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/backups/partition-reads.ts",
-        find: "acknowledgedWrites(this.#environment, replica, this.#surviving, (acknowledged) => {",
+        find: "acknowledgedWrites(this.#environment, replica, (acknowledged) => {",
         replace:
           "((take: (all: Acknowledged | Failure) => void) => take({ dots: new VersionVector(), unheardRegions: [], hasWholeNeighbour: false }))((acknowledged) => {",
       },
@@ -268,38 +268,14 @@ export const READING: readonly Mutant[] = [
     ],
   },
   {
-    name: "backup-trusts-silent-members",
-    rule: "25",
-    why: "no move ends within the failure timeout",
-    edits: [
-      {
-        file: "src/replication/backups/acknowledged-writes.ts",
-        find: "liveness.health(member).silentMs",
-        replace: "liveness.silentMs(member)",
-      },
-    ],
-  },
-  {
-    name: "backup-trusts-half-the-members",
-    rule: "25",
-    why: "half of the members cannot move a partition",
-    edits: [
-      {
-        file: "src/replication/backups/acknowledged-writes.ts",
-        find: ".length <= members.length",
-        replace: ".length < members.length",
-      },
-    ],
-  },
-  {
     name: "backup-by-half-a-set",
     rule: "25",
     why: "one of two replicas has all acknowledged writes, whatever the others have done meanwhile",
     edits: [
       {
         file: "src/replication/backups/acknowledged-writes.ts",
-        find: " || mayLackLayout(environment, unanswered)",
-        replace: " || (known < 0 && mayLackLayout(environment, unanswered))",
+        find: "2 * known <= members.length",
+        replace: "2 * known < members.length",
       },
     ],
   },

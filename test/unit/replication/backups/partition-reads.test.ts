@@ -358,7 +358,7 @@ describe("the beginning of a read of a partition", () => {
     lab.loses = ({ type }) => type === "delta";
     put(lab, 2, "a", "1");
     const [fetch, done] = [vi.fn(), vi.fn()];
-    const reads = new PartitionReads(lab.node(1).environment, fetch, () => false, { awaits: () => false });
+    const reads = new PartitionReads(lab.node(1).environment, fetch, () => false);
     reads.begin(ALL, done);
     lab.runFor(100);
     reads.end(DRAINING);
