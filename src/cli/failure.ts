@@ -2,6 +2,7 @@
  * How a command fails: a message on stderr for people, a JSON document on stdout with `--json`, and an exit code for
  * scripts. Expected failures never show a stack trace.
  */
+import { jsonText } from "./json-text.js";
 
 /** What the exit codes mean, for every verb. */
 export const EXIT = { ok: 0, failed: 1, usage: 2, notFound: 3, unavailable: 4 } as const;
@@ -100,5 +101,5 @@ export function beginDocument(): void {
 /** The one document that `--json` promises. */
 export function printDocument(document: object): void {
   beginDocument();
-  process.stdout.write(`${JSON.stringify(document)}\n`);
+  process.stdout.write(`${jsonText(document)}\n`);
 }

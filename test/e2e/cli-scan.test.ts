@@ -154,6 +154,27 @@ describe("a scan", () => {
     expect(text.stderr).toMatch(/^the value of key "b" /);
   });
 
+  it("shows JSON that is nested thousands deep, as get, watch and export do", async () => {
+    await using db = await connect({ endpoints: [node.endpoint] });
+    const deep = `${"[".repeat(20_000)}${"]".repeat(20_000)}`;
+    const codec = {
+      encode: (text: string) => ({ data: Buffer.from(text), encoding: "json" }) as const,
+      decode: String,
+    };
+    await db.register("deep", { codec }).put("a", deep);
+    await db.register("deep").put("b", "behind");
+    expect(await scan("register", "deep")).toMatchObject({ code: 0, stdout: `a\t${deep}\nb\tbehind\n` });
+    for (const args of [
+      ["get", "a", "--bucket", "deep", "--json"],
+      ["scan", "register", "deep", "--json"],
+      ["watch", "register", "deep", "--existing", "--limit", "2", "--json"],
+      ["export", "--bucket", "deep"],
+    ]) {
+      const { code, stdout } = await node.run(args);
+      expect([args[0], code, stdout.includes(`"value":${deep},`)]).toEqual([args[0], 0, true]);
+    }
+  });
+
   it.each([
     ["an unknown type", ["heap", "b"], "Allowed choices are register, multi, counter, flag, set, map"],
     ["no bucket", ["set"], "missing required argument 'BUCKET'"],

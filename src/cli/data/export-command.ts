@@ -188,7 +188,7 @@ async function* rowLines(
   }
 }
 
-/** A value that cannot be written, such as JSON that is nested thousands deep, counts as failed at that line. */
+/** A value that cannot be written counts as failed at that line. */
 function linesOf(key: string, values: readonly unknown[], counts: ExportCounts, line: number): string[] {
   return values.flatMap((value) => {
     try {

@@ -1,12 +1,13 @@
 /**
  * One key and its value as a JSON line, for `import` and `export`. The line of a `ForeignValue` also names its `encoding`, and has its
- * bytes in `data` unless they are the plain JSON text of the value.
+ * bytes in `data` unless they are the plain JSON text of a value that `fromJson` takes.
  */
 import { isDeepStrictEqual } from "node:util";
 import { autoCodec, type EncodedValue } from "../../client/index.js";
+import { jsonText } from "../json-text.js";
 import { ForeignValue } from "./exact-codec.js";
 import { parseExactJson } from "./exact-json.js";
-import { fromJson, parseBase64, toJson } from "./json-value.js";
+import { fromJson, isTooDeep, parseBase64, toFormerJson, toJson } from "./json-value.js";
 
 export interface JsonRow {
   readonly key: string;
@@ -28,16 +29,14 @@ export function parseRow(line: string): JsonRow {
   if (!("value" in row)) throw new TypeError('has no "value"');
   const stray = Object.keys(row).find((name) => !FIELDS.has(name));
   if (stray !== undefined) throw new TypeError(`has ${JSON.stringify(stray)} beside "key" and "value"`);
-  const value = fromJson(row.value);
-  const stored = storedFormOf(value, row);
-  return { key: row.key, value: stored === undefined ? value : new ForeignValue(value, stored) };
+  return { key: row.key, value: valueToStore(row.value, row) };
 }
 
-/** Undefined: the default codec stores the value. A script may have changed the value of an exported line, so `data` counts only if it fits. */
-function storedFormOf(value: unknown, row: object): EncodedValue | undefined {
+/** A script may have changed the value of an exported line, so `data` counts only if it fits. */
+function valueToStore(json: unknown, row: object): unknown {
   if (!("encoding" in row)) {
     if ("data" in row) throw new TypeError('has "data" without an "encoding"');
-    return undefined;
+    return fromJson(json);
   }
   const { encoding } = row;
   if (encoding !== "json" && encoding !== "msgpack")
@@ -45,12 +44,20 @@ function storedFormOf(value: unknown, row: object): EncodedValue | undefined {
   if ("data" in row) {
     const data = typeof row.data === "string" ? parseBase64(row.data) : undefined;
     if (data === undefined) throw new TypeError('has "data" that is not base64');
-    if (isDeepStrictEqual(toJson(decoded({ data, encoding })), toJson(value))) return { data, encoding };
+    const stored = decoded({ data, encoding });
+    if (isShownAs(stored, json)) return new ForeignValue(stored, { data, encoding });
   }
-  if (encoding === "msgpack") return undefined;
+  const value = fromJson(json);
+  if (encoding === "msgpack") return value;
   const data = jsonTextOf(value);
   if (data === undefined) throw new TypeError('has the "encoding" json, and a value that JSON cannot hold');
-  return { data, encoding };
+  return new ForeignValue(value, { data, encoding });
+}
+
+/** The texts are compared first, because an unchanged line may have what `fromJson` refuses. */
+function isShownAs(value: unknown, json: unknown): boolean {
+  if (jsonText(toJson(value)) === jsonText(json)) return true;
+  return isDeepStrictEqual(toFormerJson(value), toJson(fromJson(json)));
 }
 
 function decoded(stored: EncodedValue): unknown {
@@ -78,11 +85,11 @@ function refuseOtherSpelling(row: object): void {
 
 export function formatRow({ key, value }: JsonRow): string {
   const fields = value instanceof ForeignValue ? foreignFields(value) : { value: toJson(value) };
-  return `${JSON.stringify({ key, ...fields })}\n`;
+  return `${jsonText({ key, ...fields })}\n`;
 }
 
 function foreignFields({ stored: { data, encoding }, value }: ForeignValue): object {
-  const isPlain = encoding === "json" && jsonTextOf(value)?.equals(data) === true;
+  const isPlain = encoding === "json" && !isTooDeep(value) && jsonTextOf(value)?.equals(data) === true;
   return {
     value: toJson(value),
     encoding,

@@ -4,16 +4,21 @@
  *   bytes                         {"$bytes": "<base64>"}
  *   integers beyond 2^53          {"$bigint": "<decimal>"}
  *   dates                         {"$date": "<ISO 8601>"}
+ *   times that no date can hold   {"$date": "out of range"}, which is not read back
  *   NaN, the infinities, -0       {"$number": "NaN" | "Infinity" | "-Infinity" | "-0"}
  *   an object that looks so       {"$literal": {…}}
  *
  * What is undefined is shown as null, in a field as in a list. Scripts count on that since the first release.
  */
+import { jsonText } from "../json-text.js";
 
 type JsonValue = null | boolean | number | string | JsonValue[] | { [name: string]: JsonValue };
 
 /** Deeper values cannot be read back by the SDK; a bound here keeps the recursion from using up the stack. */
 const DEPTH_MAX = 128;
+
+/** Another program may have stored a time beyond what a date can hold. The SDK reads it as an invalid date. */
+const FAR_TIME = { $date: "out of range" };
 
 const MARK = /^\$(?:bytes|bigint|date|number|literal)$/;
 const UNSAYABLE_NUMBERS: ReadonlyMap<string, number> = new Map([
@@ -23,8 +28,18 @@ const UNSAYABLE_NUMBERS: ReadonlyMap<string, number> = new Map([
   ["-0", -0],
 ]);
 
-/** A value as the SDK reads it. Throws `TypeError` for what no stored value is. */
+/** A value as the SDK reads it. Throws `TypeError` for what no stored value is. It does not recurse, because stored JSON has any depth. */
 export function toJson(value: unknown): JsonValue {
+  const open: object[] = [];
+  const json = outerToJson(value, open);
+  for (let copy = open.pop(); copy !== undefined; copy = open.pop())
+    for (const [name, inner] of Array.isArray(copy) ? copy.entries() : Object.entries(copy))
+      Reflect.set(copy, name, outerToJson(inner, open));
+  return json;
+}
+
+/** @param open gets the copy of a list or an object, whose contents are still to be converted */
+function outerToJson(value: unknown, open: object[]): JsonValue {
   switch (typeof value) {
     case "string":
     case "boolean":
@@ -38,19 +53,30 @@ export function toJson(value: unknown): JsonValue {
     case "undefined":
       return null;
     case "object":
-      return value === null ? null : objectToJson(value);
+      return value === null ? null : objectToJson(value, open);
     default:
       throw new TypeError(`a ${typeof value} is no value`);
   }
 }
 
-function objectToJson(value: object): JsonValue {
+function objectToJson(value: object, open: object[]): JsonValue {
   if (value instanceof Uint8Array) return { $bytes: Buffer.from(value).toString("base64") };
-  // Another program may have stored a time beyond what a date can hold.
-  if (value instanceof Date) return Number.isNaN(value.getTime()) ? null : { $date: value.toISOString() };
-  if (Array.isArray(value)) return value.map(toJson);
-  const object = Object.fromEntries(Object.entries(value).map(([name, field]) => [name, toJson(field)]));
-  return markOf(object) === undefined ? object : { $literal: object };
+  if (value instanceof Date) return Number.isNaN(value.getTime()) ? FAR_TIME : { $date: value.toISOString() };
+  const copy = Array.isArray(value) ? [...value] : { ...value };
+  open.push(copy);
+  return Array.isArray(copy) || markOf(copy) === undefined ? copy : { $literal: copy };
+}
+
+/** The same as earlier releases have exported it, with null for a time that no date can hold. */
+export function toFormerJson(value: unknown): unknown {
+  return JSON.parse(jsonText(toJson(value)).replaceAll(jsonText(FAR_TIME), "null"));
+}
+
+/** Whether `fromJson` would refuse the value for its depth. */
+export function isTooDeep(value: unknown, depth = 0): boolean {
+  if (depth > DEPTH_MAX) return true;
+  if (typeof value !== "object" || value === null) return false;
+  return Object.values(value).some((inner) => isTooDeep(inner, depth + 1));
 }
 
 /** What parsed JSON stands for, as the SDK stores it. Throws `TypeError` that says what is wrong. */
@@ -131,7 +157,7 @@ export function textOrBytes(bytes: Uint8Array): string | Uint8Array {
 
 /** A value for people: text as it is, everything else as JSON. */
 export function showValue(value: unknown): string {
-  return typeof value === "string" ? value : JSON.stringify(toJson(value));
+  return typeof value === "string" ? value : jsonText(toJson(value));
 }
 
 /** The same where each has a line: what would end the line or its column, or speak to the terminal, is shown as an escape. */

@@ -38,7 +38,8 @@ interface PutFlags extends WriteFlags, ValueOptions, LifetimeOptions {
 
 const VALUES_AS_JSON = `
 With --json: {found, value, values, context, hlc, expiresAt}. Bytes are {"$bytes": "<base64>"}; what else JSON cannot say is
-marked so too: $bigint, $date, $number.`;
+marked so too: $bigint, $date, $number. A time beyond the years that JavaScript can hold is {"$date": "out of range"}; "atoll export"
+has its bytes.`;
 
 export function getCommand(): Command {
   const command = new Command("get")

@@ -14,6 +14,7 @@ import { keyHash } from "../../codec/index.js";
 import { addRoutingOptions, type RoutingOptions } from "../client-options.js";
 import { failureOf, withClient } from "../client-session.js";
 import { beginDocument } from "../failure.js";
+import { jsonText } from "../json-text.js";
 import { wholeNumberIn } from "../number-options.js";
 import { expiryText } from "./data-command.js";
 import { showInLine, textOrBytes, toJson } from "./json-value.js";
@@ -213,7 +214,7 @@ async function* documentParts(
     for await (const { document, error } of shown) {
       undecoded ??= error;
       if (rows === 0) beginDocument();
-      yield `${rows === 0 ? '{"rows":[' : ","}${JSON.stringify(document)}`;
+      yield `${rows === 0 ? '{"rows":[' : ","}${jsonText(document)}`;
       rows += 1;
     }
     yield end(undecoded === undefined ? {} : failureOf(undecoded).document);

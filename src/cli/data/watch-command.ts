@@ -14,6 +14,7 @@ import {
 import { addRoutingOptions, lastingTlsOf, type RoutingOptions } from "../client-options.js";
 import { failureOf, withClient } from "../client-session.js";
 import { beginDocument } from "../failure.js";
+import { jsonText } from "../json-text.js";
 import { wholeNumberIn } from "../number-options.js";
 import { printPaced } from "../paced-output.js";
 import { interruptOnSignals } from "../stop-on-signals.js";
@@ -262,7 +263,7 @@ export function warnWhenCutOff(watch: Pick<Opened["watch"], "cutBy" | "cutSinceM
 
 function documentOf({ dots, hlc, initial, key, kind }: AnyChange, { document }: Shown): string {
   const named = { kind, key: toJson(textOrBytes(key)), ...document, initial, hlc: hlc.toString(), dots };
-  return `${JSON.stringify(named)}\n`;
+  return `${jsonText(named)}\n`;
 }
 
 function lineOf({ key, kind }: AnyChange, { columns }: Shown): string {

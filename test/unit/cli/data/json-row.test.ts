@@ -50,6 +50,9 @@ describe("a row of an import", () => {
 });
 
 describe("the line of a stored value", () => {
+  const nested = (depth: number): Buffer => Buffer.from(`${"[".repeat(depth)}1${"]".repeat(depth)}`);
+  /** Java's `Instant.MAX`, in a list. */
+  const farTime = Buffer.from("91c70cff3b9ac9ff00701cd2fa9578ff", "hex");
   const lineOf = (encoding: Encoding, data: Buffer): string =>
     formatRow({ key: "k", value: exactCodec.decode({ encoding, data }) });
   const storedBy = (line: string): [Encoding, Buffer] => {
@@ -62,6 +65,10 @@ describe("the line of a stored value", () => {
     ["JSON with blanks and a long number", "json", Buffer.from('{ "a": 1234567890123456789 }')],
     ["JSON with numbers that JavaScript cannot write", "json", Buffer.from("[-0,1e999]")],
     ["JSON that looks like a mark", "json", Buffer.from('{"$bytes":"x"}')],
+    ["JSON that is nested 128 deep", "json", nested(128)],
+    ["JSON that is nested 129 deep", "json", nested(129)],
+    ["JSON that is nested 50,000 deep", "json", nested(50_000)],
+    ["a timestamp beyond the range of dates", "msgpack", farTime],
     ["a string in MessagePack", "msgpack", Buffer.from("a161", "hex")],
     ["MessagePack with an integer key", "msgpack", Buffer.from("810102", "hex")],
     ["a timestamp with nanoseconds", "msgpack", Buffer.from("d7ff0000000400000001", "hex")],
@@ -89,6 +96,20 @@ describe("the line of a stored value", () => {
     const line = lineOf("msgpack", data);
     expect(JSON.parse(line).value).toEqual(shown);
     expect(storedBy(line)).toEqual(["msgpack", data]);
+  });
+
+  it("marks a timestamp beyond the range of dates, and brings it back from the null of an earlier release", () => {
+    const row = JSON.parse(lineOf("msgpack", farTime));
+    expect(row.value).toEqual([{ $date: "out of range" }]);
+    expect(storedBy(JSON.stringify({ ...row, value: [null] }))).toEqual(["msgpack", farTime]);
+    expect(() => parseRow(JSON.stringify({ ...row, value: [...row.value, 1] }))).toThrow(
+      "$date does not hold",
+    );
+  });
+
+  it("brings back the bytes after a script has sorted the fields", () => {
+    const data = Buffer.from('{ "b": 1, "a": 2 }');
+    expect(storedBy(lineOf("json", data).replace('"b":1,"a":2', '"a":2,"b":1'))).toEqual(["json", data]);
   });
 
   it("stores a value that a script has changed, and not the former bytes", () => {

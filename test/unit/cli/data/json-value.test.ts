@@ -32,7 +32,7 @@ describe("values as JSON", () => {
     expect(toJson(Uint8Array.of(1, 2, 255))).toEqual({ $bytes: "AQL/" });
     expect(toJson(new Uint8Array(0))).toEqual({ $bytes: "" });
     expect(toJson(12345678901234567890n)).toEqual({ $bigint: "12345678901234567890" });
-    expect(toJson(new Date(Number.NaN))).toBeNull();
+    expect(toJson(new Date(Number.NaN))).toEqual({ $date: "out of range" });
     expect(fromJson(toJson(2n ** 32_767n - 1n))).toBe(2n ** 32_767n - 1n);
     expect(toJson(new Date(0))).toEqual({ $date: "1970-01-01T00:00:00.000Z" });
     expect(toJson([Number.NaN, -0])).toEqual([{ $number: "NaN" }, { $number: "-0" }]);
@@ -56,6 +56,7 @@ describe("values as JSON", () => {
     [{ $bytes: "AQ=" + "!" }, "$bytes does not hold base64"],
     [{ $bytes: 1 }, "$bytes does not hold base64"],
     [{ $bigint: "1.5" }, "$bigint does not hold a decimal integer"],
+    [{ $date: "out of range" }, "$date does not hold an ISO 8601 date"],
     [{ $date: "tomorrow" }, "$date does not hold an ISO 8601 date"],
     [{ $date: "2024-02-30" }, "$date does not hold an ISO 8601 date"],
     [{ $date: "order 12" }, "$date does not hold an ISO 8601 date"],
@@ -63,6 +64,14 @@ describe("values as JSON", () => {
     [{ $literal: 1 }, "$literal does not hold an object"],
   ])("refuse %j", (json, message) => {
     expect(() => fromJson([json])).toThrow(message);
+  });
+
+  it("are shown however deep they are nested", () => {
+    const nested = (inner: string): string =>
+      `${'{"__proto__":[1,'.repeat(20_000)}${inner}${"]}".repeat(20_000)}`;
+    expect(showValue(JSON.parse(nested('{"$bytes":1e999}')))).toBe(
+      nested('{"$literal":{"$bytes":{"$number":"Infinity"}}}'),
+    );
   });
 
   it("refuse what is nested too deep, instead of running out of stack", () => {
