@@ -440,6 +440,7 @@ export class QuorumRequest<Answer extends { readonly kind: string; readonly cloc
   }
 
   #fail(reason: Failure): void {
+    // Each row of a page is repaired by itself, and each may find that a replica has restarted.
     if (this.#state === "over") return;
     this.#noteSilent();
     this.close();

@@ -116,6 +116,19 @@ describe("the repair of a read", () => {
     expect(leftAt(lab, 1)).toEqual({ calls: 0, timers: 0 });
   });
 
+  it("of a page begins the read anew only once, though each of its rows finds that a replica has restarted", () => {
+    const lab = ahead(3);
+    lab.loses = ({ type }, from) => type === "delta" || (type === "repair-reply" && from === 2);
+    const read = lab.begin(1, listOf(DataType.set));
+    lab.world.time.runUntil(() => sentBy(lab, 1, "repair-request").length > 0, 1_000);
+    const { liveness } = lab.node(1).environment;
+    vi.spyOn(liveness, "incarnationOf").mockImplementation((member) => (member === 2 ? 1 : 0));
+    // The lab throws if there is another outcome.
+    lab.runFor(1_100);
+    expect(read.outcome).toMatchObject({ rows: [{}, {}] });
+    expect(sentBy(lab, 1, "range-request").map(({ to }) => to)).toEqual([2, 2]);
+  });
+
   it("of a page does not count a replica that puts its rows off", () => {
     const lab = ahead(2);
     vi.spyOn(lab.node(2).environment.commit, "isBehind", "get").mockReturnValue(true);
