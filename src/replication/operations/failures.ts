@@ -50,6 +50,10 @@ export const LINK_FULL = failure(
   "the links from this node to the replicas of the key are full; nothing was done: try again later, or ask a replica",
 );
 
+const READ_CHANGES_NOTHING = "; a read changes nothing, so try again";
+const WRITE_NOT_BEGUN =
+  ", when the write read what it depends on; this attempt has written nothing, so try again, with the same request id if you gave one";
+
 /** Why a write that takes one step has changed nothing. */
 const UNDONE = new Set<FailureReason>([
   "ROW_DAMAGED",
@@ -63,7 +67,9 @@ const UNDONE = new Set<FailureReason>([
 ]);
 
 function isUndone(outcome: Outcome): outcome is Failure {
-  return outcome.kind === "failed" && UNDONE.has(outcome.reason);
+  return (
+    outcome.kind === "failed" && (UNDONE.has(outcome.reason) || outcome.message.endsWith(WRITE_NOT_BEGUN))
+  );
 }
 
 /** The outcome of a clear that has taken a step. It must not say that nothing was done. */
@@ -121,9 +127,15 @@ export function quorumInDoubt(required: number, sound: number, isMeeting: boolea
 export function readTimeout(required: number, received: number): Failure {
   return failure(
     "QUORUM_TIMEOUT",
-    `${received} of ${required} replicas answered within the deadline; a read changes nothing, so try again`,
+    `${received} of ${required} replicas answered within the deadline${READ_CHANGES_NOTHING}`,
     { required: String(required), received: String(received) },
   );
+}
+
+/** Words the failure of a read for the client of the write that needed it. Only a timeout speaks of a read. */
+export function ofReadBeforeWrite(failed: Failure): Failure {
+  if (failed.reason !== "QUORUM_TIMEOUT") return failed;
+  return { ...failed, message: failed.message.replace(READ_CHANGES_NOTHING, WRITE_NOT_BEGUN) };
 }
 
 export function writeTimeout(required: number, received: number): Failure {

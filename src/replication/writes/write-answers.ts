@@ -14,7 +14,13 @@ import {
 import { DataType } from "../../crdt/index.js";
 import { rowsOfRequest } from "../../replica/index.js";
 import type { Environment } from "../environment.js";
-import { badRequest, beginsAnew, REPEAT_INTERRUPTED, writeTimeout } from "../operations/failures.js";
+import {
+  badRequest,
+  beginsAnew,
+  ofReadBeforeWrite,
+  REPEAT_INTERRUPTED,
+  writeTimeout,
+} from "../operations/failures.js";
 import type { Failure, Outcome, WriteOperation } from "../operations/operation.js";
 import { requiredCount } from "../operations/quorum.js";
 import type { Pulled, PulledRows } from "../reads/level-pull.js";
@@ -88,9 +94,10 @@ export class WriteAnswers {
   /** The same for a request that another replica remembers. This node may still lack what made the write unnecessary. */
   endWithNothingAt(write: Write, member: number): void {
     if (write.options.session === undefined) return write.done(this.#nothingToDo(1, undefined));
-    this.#readClockOf(write, member, (outcome) =>
-      write.done("seen" in outcome ? this.#nothingToDo(1, outcome.seen) : outcome),
-    );
+    this.#readClockOf(write, member, (outcome) => {
+      if (outcome.kind === "failed") return write.done(ofReadBeforeWrite(outcome));
+      write.done("seen" in outcome ? this.#nothingToDo(1, outcome.seen) : outcome);
+    });
   }
 
   /** For a write in a session. The outcome has the clock as `seen`, unless it is a failure. */

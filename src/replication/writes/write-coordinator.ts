@@ -23,6 +23,7 @@ import {
   failure,
   LAYOUT_CHANGED,
   maybeApplied,
+  ofReadBeforeWrite,
   quorumUnavailable,
   writeTimeout,
 } from "../operations/failures.js";
@@ -327,7 +328,7 @@ export class WriteCoordinator {
     this.#pull(write, { ...rows, rowsMax: clearedAtOnce() }, (result) => {
       if (result.kind === "failed") {
         const isLate = before?.lastStep !== undefined && result.reason === "QUORUM_TIMEOUT";
-        return write.done(isLate ? writeTimeout(requiredCount(write.parts), 0) : result);
+        return write.done(isLate ? writeTimeout(requiredCount(write.parts), 0) : ofReadBeforeWrite(result));
       }
       const seenAtLevel = result.seen;
       if (before !== undefined && write.seenAtLevel !== undefined) seenAtLevel.join(write.seenAtLevel);

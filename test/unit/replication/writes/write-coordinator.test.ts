@@ -292,7 +292,7 @@ describe("a clear in steps", () => {
   const lose = (lab: Lab): void => void lab.dead.add(2);
 
   it.each([
-    ["silent before the first step", "QUORUM_TIMEOUT", 0, silence, "a read changes nothing"],
+    ["silent before the first step", "QUORUM_TIMEOUT", 0, silence, "this attempt has written nothing"],
     ["silent after it", "QUORUM_TIMEOUT", 1, silence, "the replicas that acknowledged the write keep it"],
     ["lost before the first step", "QUORUM_UNAVAILABLE", 0, lose, "nothing was done"],
     ["lost after it", "MAYBE_APPLIED", 1, lose, "a part of the elements is cleared"],
@@ -315,6 +315,20 @@ describe("a clear in steps", () => {
       lab.runFor(2_000);
       expect(verdictOf(clear.outcome)).toBe("QUORUM_TIMEOUT");
     }));
+});
+
+it("tells a write whose first read is late what became of the write, with the counts of the read", () => {
+  const lab = new Lab({ eu: 2 });
+  lab.execute(1, adding(1));
+  lab.loses = () => true;
+  const removal = lab.begin(1, REMOVAL);
+  lab.runFor(2_000);
+  expect(removal.outcome).toMatchObject({
+    reason: "QUORUM_TIMEOUT",
+    message: expect.stringMatching(/^1 of 2 replicas answered .* this attempt has written nothing/),
+    metadata: { required: "2", received: "1" },
+  });
+  expect(lab.execute(1, listOf(DataType.set), AT_ONE)).toMatchObject({ rows: [{}] });
 });
 
 it("brings to its level the removal of another write that has left it nothing to do", () => {
