@@ -38,6 +38,18 @@ it("lists the settings that a node applies, also while it has not heard the othe
   cluster.stopAll();
 });
 
+it.each([
+  ["bucket", { bucket: "b/c", settings: {} }, /^bucket: /],
+  ["settings", { bucket: "b", settings: { siblings: "0" } }, /^settings: siblings cannot be 0/],
+  ["settings", { bucket: "b", settings: { colour: "red" } }, /^settings: .*colour/],
+])("names the field %s when it refuses %j", (field, request, message) => {
+  const cluster = SimulatedCluster.ready();
+  expect(
+    answerOf(cluster, (answer) => callsAt(cluster, "us-1").AlterBucket(request, 5_000, answer, ANYBODY)),
+  ).toMatchObject({ reason: "BAD_REQUEST", message: expect.stringMatching(message), metadata: { field } });
+  cluster.stopAll();
+});
+
 it("groups the types of each bucket without a pass over all contents for each name", () => {
   let looks = 0;
   const size = { rows: 1, bytes: 2, isEstimated: false };
