@@ -3,7 +3,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import { given, givenText } from "../options/given.js";
 import { checkOptions, keptOptions, type OptionNames, optionNames } from "../options/option-names.js";
 import { checkPageSize, type PageOptions } from "../options/settings.js";
-import { boundBytes, type Key, keptKey } from "../values/key.js";
+import { boundBytes, type Key, keptKey, keyText } from "../values/key.js";
 import { decodeText } from "../values/utf8.js";
 import { plainBytes } from "../values/value-codec.js";
 import type { BucketCalls } from "./bucket-calls.js";
@@ -190,7 +190,7 @@ export const TEXT_KEYS: KeyCodec<string> = {
       throw new AtollError({
         code: "DATA_LOSS",
         reason: undefined,
-        message: `a key of bucket "${bucket}" is not UTF-8: ${key}; scan it with { keys: "bytes" }`,
+        message: `a key of bucket "${bucket}" is not UTF-8: ${keyText(key)}; scan it with { keys: "bytes" }`,
         metadata: { bucket, key },
         cause,
       });

@@ -1,6 +1,13 @@
 /** Encodes and decodes members of sets, as text or as bytes. */
 import { AtollError } from "../errors/atoll-error.js";
-import { type Key, type KeyLocation, keyBytes, locationMetadata, locationText } from "../values/key.js";
+import {
+  type Key,
+  type KeyLocation,
+  keyBytes,
+  keyText,
+  locationMetadata,
+  locationText,
+} from "../values/key.js";
 import { decodeText } from "../values/utf8.js";
 import { plainBytes } from "../values/value-codec.js";
 
@@ -24,7 +31,7 @@ export const TEXT_MEMBERS: MemberCodec<string> = {
         code: "DATA_LOSS",
         reason: undefined,
         message:
-          `a member of the set of ${locationText(location)} is not UTF-8: 0x${Buffer.from(bytes).toString("hex")}; ` +
+          `a member of the set of ${locationText(location)} is not UTF-8: ${keyText(bytes)}; ` +
           'read the set with { members: "bytes" }',
         metadata: locationMetadata(location),
         cause,

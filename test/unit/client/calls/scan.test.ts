@@ -331,6 +331,15 @@ describe("a scan", () => {
     expect(await listed(raw.keys({ keys: "bytes" }))).toEqual([Uint8Array.of(0xff)]);
   });
 
+  it("names the beginning of a long key that is not UTF-8, and has all of it in the metadata", async () => {
+    const raw = (await filled()).db.register("raw");
+    await raw.put(Buffer.alloc(4_000, 0xff), "v");
+    await expect(listed(raw.keys())).rejects.toMatchObject({
+      message: expect.stringContaining(`not UTF-8: 0x${"f".repeat(126)}…; scan it`),
+      metadata: { key: `0x${"ff".repeat(4_000)}` },
+    });
+  });
+
   it("that a loop leaves over a value that cannot be decoded goes on behind it", async () => {
     const { cluster, bucket } = await filled();
     cluster.store.plant("b", "k4", { data: Buffer.from([0xc1]), encoding: "VALUE_ENCODING_MSGPACK" });

@@ -55,6 +55,12 @@ describe("a set", () => {
     });
   });
 
+  it("names only the beginning of a long member that is not UTF-8", async () => {
+    const db = await (await FakeCluster.start({ eu: 1 })).connect();
+    await db.set("raw", { members: "bytes" }).add("k", Buffer.alloc(1_000, 0xff));
+    await expect(listed(db.set("raw"), "k")).rejects.toThrow(`not UTF-8: 0x${"f".repeat(126)}…; read`);
+  });
+
   it("refuses what can be no member, and no page", async () => {
     const cluster = await FakeCluster.start({ eu: 1 });
     const tags = (await cluster.connect()).set("tags");
