@@ -63,7 +63,7 @@ export class BackupClients {
       }
       const begunAtMs = this.#cluster.world.time.nowMs;
       const { number } = node.member;
-      checkBackupDurable(this.#clocks, number, partition, read.clock);
+      checkBackupDurable(this.#clocks, number, partition, read.clock, startedAtMs);
       const isUp = (): boolean => node.isUp && node.api === api;
       this.#takeAll(planned, isUp, read, (rows) => {
         if (!Array.isArray(rows)) return goOn();

@@ -38,17 +38,20 @@ export function checkReadDurable(clocks: DiskClocks, partition: number, dots: re
       );
 }
 
-/** @param position what the backup says that it covers */
+/**
+ * @param position what the backup says that it covers
+ * @param askedAtMs when the client asked for the backup
+ */
 export function checkBackupDurable(
   clocks: DiskClocks,
   node: number,
   partition: number,
   position: VersionVector,
+  askedAtMs: number,
 ): void {
   // A leaving replica may drop its copy after it has taken the snapshot.
-  const isOnDisk =
-    clocks.clockOf(node, partition)?.includes(position) ?? clocks.hadClock(node, partition, position);
-  if (!isOnDisk)
+  const clock = clocks.clockOf(node, partition) ?? clocks.clockDroppedSince(node, partition, askedAtMs);
+  if (clock?.includes(position) !== true)
     throw new Violation(
       "k",
       `a backup of partition ${partition} covers what is not on the disk of member ${node}`,

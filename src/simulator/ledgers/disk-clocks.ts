@@ -58,6 +58,8 @@ interface Disk {
   filledAtMs: number;
   /** The node has given up its replica, and has none since. */
   hasLeft: boolean;
+  /** The clock of the copy that the node has dropped last, and when it did that. */
+  dropped?: { readonly clock: VersionVector; readonly atMs: number };
 }
 
 export class DiskClocks {
@@ -108,7 +110,7 @@ export class DiskClocks {
     for (const { key } of batch) if (key.startsWith(CATCH_UP_PREFIX)) catchUps.add(key);
     const number = progressIn(batch)?.batches;
     for (const { key, value } of batch) {
-      if (dropsPartition({ key, value })) this.#left(node, partitionOf(key));
+      if (dropsPartition({ key, value })) this.#left(node, partitionOf(key), atMs);
       if (key.startsWith("p") && value !== undefined) {
         const record = openUnlessDamaged(key, value, readPartition);
         const partition = partitionOf(key);
@@ -283,9 +285,10 @@ export class DiskClocks {
     return this.#disk(node, partition)?.clock.covers(actor, counter) === true;
   }
 
-  /** The same for all dots of a clock. */
-  hadClock(node: number, partition: number, clock: VersionVector): boolean {
-    return this.#disk(node, partition)?.clock.includes(clock) === true;
+  /** The last clock of a copy that the node has dropped at that time or later. */
+  clockDroppedSince(node: number, partition: number, sinceMs: number): VersionVector | undefined {
+    const dropped = this.#disk(node, partition)?.dropped;
+    return dropped !== undefined && dropped.atMs >= sinceMs ? dropped.clock : undefined;
   }
 
   /** A replica that lacks the dot, and is in no doubt. Disks that may have gone back unnoticed are left out. */
@@ -388,9 +391,10 @@ export class DiskClocks {
     return own !== undefined && !viewOf(own).isReplica(partition, node);
   }
 
-  #left(node: number, partition: number): void {
+  #left(node: number, partition: number, atMs: number): void {
     const disk = this.#disk(node, partition);
     if (disk === undefined) return;
+    if (disk.last !== undefined) disk.dropped = { clock: disk.last.clock, atMs };
     // An emptied node may take an outdated layout from a peer, and drop a partition that is still its own. It has handed nothing over.
     const isOfLostData = this.#lost.has(node) && disk.last?.clock.includes(disk.held) !== true;
     if (!isOfLostData || this.#view?.isReplica(partition, node) !== true) disk.held = new VersionVector();

@@ -1,18 +1,22 @@
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { encodeRowKey, sealRecord, writePartition, writeRow } from "../../../../src/codec/index.js";
 import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
-import { checkDurable } from "../../../../src/simulator/invariants/durability.js";
+import { checkBackupDurable, checkDurable } from "../../../../src/simulator/invariants/durability.js";
 import { DiskClocks } from "../../../../src/simulator/ledgers/disk-clocks.js";
 import { partitionKey, rowStoreKey } from "../../../../src/storage/index.js";
 
 const ACTOR = actorOf(1, 1);
 const DOT = { actor: ACTOR, counter: 2 };
+const DROP = { key: partitionKey(0), value: undefined };
 
-function holding(counter: number) {
+function clockAt(counter: number): VersionVector {
+  return VersionVector.from(counter === 0 ? [] : [[ACTOR, counter]]);
+}
+
+function holding(counter: number, floor = 0) {
   const key = partitionKey(0);
-  const clock = VersionVector.from([[ACTOR, counter]]);
-  const record = { clock, floor: new VersionVector(), doubt: undefined };
+  const record = { clock: clockAt(counter), floor: clockAt(floor), doubt: undefined };
   return { key, value: sealRecord(key, (writer) => writePartition(writer, record)) };
 }
 
@@ -63,4 +67,36 @@ it("an emptied disk counts for a write until the coordinator has a link with its
   expect(check(true)).toThrow("has 2 acknowledgements and is on 1 disks");
   clocks.batchWritten(2, [holding(2)]);
   expect(check(true)).not.toThrow();
+});
+
+describe("a backup of a node that has no copy", () => {
+  const REFUSAL = "covers what is not on the disk of member 2";
+  const backup = (clocks: DiskClocks, counter: number, askedAtMs: number) => () =>
+    checkBackupDurable(clocks, 2, 0, clockAt(counter), askedAtMs);
+
+  it("may cover the copy that the node has dropped during the request", () => {
+    const clocks = new DiskClocks();
+    clocks.batchWritten(2, [holding(2)], 10);
+    clocks.batchWritten(2, [DROP], 30);
+    expect(backup(clocks, 2, 20)).not.toThrow();
+    expect(backup(clocks, 3, 20)).toThrow(REFUSAL);
+  });
+
+  it("must not cover a copy that was dropped before the request", () => {
+    const clocks = new DiskClocks();
+    clocks.batchWritten(2, [holding(2)], 10);
+    clocks.batchWritten(2, [DROP], 30);
+    expect(backup(clocks, 2, 40)).toThrow(REFUSAL);
+    clocks.batchWritten(2, [holding(1)], 50);
+    clocks.batchWritten(2, [DROP], 70);
+    expect(backup(clocks, 2, 60)).toThrow(REFUSAL);
+  });
+
+  it("must not cover what was lost with the disk", () => {
+    const clocks = new DiskClocks();
+    clocks.batchWritten(2, [holding(2)], 10);
+    clocks.diskLost(2, "wiped");
+    clocks.started(2, 1, () => undefined);
+    expect(backup(clocks, 2, 20)).toThrow(REFUSAL);
+  });
 });
