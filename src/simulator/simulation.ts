@@ -459,7 +459,7 @@ export class Simulation {
           this.#doubtWatch.frameDelivered(from, to, frame);
           this.#told.frameDelivered(from, to, frame);
           this.#cutHints.frameDelivered(from, to, atMs);
-          this.#clocks.frameDelivered(from, frame);
+          this.#clocks.frameDelivered(from, to, frame);
           this.#clocks.cuts.frameDelivered(frame, atMs);
           this.#noteFetched(from, to, frame);
         },

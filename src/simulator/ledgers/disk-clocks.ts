@@ -15,7 +15,6 @@ import {
   openUnlessDamaged,
   type PartitionRecord,
   RecordDamagedError,
-  readMessagesOf,
   readPartition,
   readRow,
 } from "../../codec/index.js";
@@ -37,6 +36,7 @@ import { DiskDoubts } from "./disk-doubts.js";
 import { progressIn } from "./disk-progress.js";
 import { dropsPartition, nameOfDot, partitionOf } from "./disk-record.js";
 import { DiskRowDots, type StampedDot } from "./disk-row-dots.js";
+import { LogWaivers } from "./log-waivers.js";
 import { WitnessedDots } from "./witnessed-dots.js";
 
 type Batch = Parameters<WorldObserver["batchWritten"]>[1];
@@ -67,6 +67,7 @@ export class DiskClocks {
   readonly doubts = new DiskDoubts();
   readonly #witnessed = new WitnessedDots();
   readonly #rowDots = new DiskRowDots();
+  readonly #waivers = new LogWaivers((node, partition) => this.#disk(node, partition)?.clock);
   /** By partition and node. */
   readonly #disks = new Map<number, Map<number, Disk>>();
   /** By node and store key, the dot of a row that is a tombstone. */
@@ -83,7 +84,7 @@ export class DiskClocks {
   #view: LayoutView | undefined;
   /** By node, the layout that it has stored last. */
   readonly #layouts = new Map<number, Layout>();
-  /** By partition, the nodes that were its replicas in every layout so far, and have not filled theirs anew. */
+  /** By partition, the nodes that were its replicas in every layout so far. */
   readonly #originals = new Map<number, readonly number[]>();
   #hasNewReplica = false;
   /** By node, the rows of its failed batches, until its next start shows whether they are on the disk. */
@@ -213,16 +214,10 @@ export class DiskClocks {
     this.#layouts.set(node, layout);
   }
 
-  /**
-   * A node that has skipped layouts may fill a replica anew. It tells its peers that they need not keep their logs for it, and
-   * on a slow disk it does so long before the batch with that layout and that doubt is written.
-   */
-  frameDelivered(from: number, frame: Buffer): void {
-    if (this.#view === undefined || this.#layouts.get(from)?.version === this.#view.layout.version) return;
-    readMessagesOf(["clock"], frame, ({ awaitsFirstCatchUp, partition }) => {
-      if (awaitsFirstCatchUp !== true) return;
-      this.#originals.set(partition, this.#originals.get(partition)?.filter((node) => node !== from) ?? []);
-    });
+  frameDelivered(from: number, to: number, frame: Buffer): void {
+    if (this.#view === undefined) return;
+    const lacksLayout = this.#layouts.get(from)?.version !== this.#view.layout.version;
+    this.#waivers.frameDelivered(from, to, frame, lacksLayout);
   }
 
   /** Call it with the first layout. */
@@ -461,7 +456,8 @@ export class DiskClocks {
           if (
             !clock.covers(actor, counter) &&
             atMs - filledAtMs >= HEARD_MS &&
-            this.#keepsLogFor(node, other, partition)
+            this.#keepsLogFor(node, other, partition) &&
+            !this.#waivers.isWaived(other, node, partition, { actor, counter })
           )
             this.#trimmed.push(
               `node ${node} trims its log of partition ${partition} up to ${formatDot({ actor, counter })}, and node ${other} holds ${clock.get(actor)}`,

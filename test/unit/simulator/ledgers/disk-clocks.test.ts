@@ -1,10 +1,18 @@
 import { describe, expect, it } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
-import { encodeRowKey, sealRecord, writePartition, writeRow } from "../../../../src/codec/index.js";
+import {
+  appendMessage,
+  beginFrame,
+  encodeRowKey,
+  sealRecord,
+  writePartition,
+  writeRow,
+} from "../../../../src/codec/index.js";
 import { ABSENT_ROW, DataType } from "../../../../src/crdt/index.js";
 import { checkBackupDurable, checkDurable } from "../../../../src/simulator/invariants/durability.js";
 import { DiskClocks } from "../../../../src/simulator/ledgers/disk-clocks.js";
 import { partitionKey, rowStoreKey } from "../../../../src/storage/index.js";
+import { layoutOf } from "./layouts.js";
 
 const ACTOR = actorOf(1, 1);
 const DOT = { actor: ACTOR, counter: 2 };
@@ -98,5 +106,50 @@ describe("a backup of a node that has no copy", () => {
     clocks.diskLost(2, "wiped");
     clocks.started(2, 1, () => undefined);
     expect(backup(clocks, 2, 20)).toThrow(REFUSAL);
+  });
+});
+
+describe("a replica that lacks the latest layout, and says that it needs no log", () => {
+  const NODES = ["a", "b", "c"];
+
+  function tell(clocks: DiskClocks, awaitsFirstCatchUp: boolean): void {
+    const frame = beginFrame();
+    const said = { partition: 0, hlc: 0n, clock: clockAt(1), isInDoubt: true, view: 1, orphans: undefined };
+    appendMessage(frame, { type: "clock", ...said, awaitsFirstCatchUp });
+    clocks.frameDelivered(3, 1, frame.take());
+  }
+
+  /** Node 3 has one of two dots, and has told node 1 alone. */
+  function waived(storedVersion = 1): DiskClocks {
+    const clocks = new DiskClocks();
+    clocks.layoutChanged(layoutOf(2, NODES));
+    clocks.layoutStored(3, layoutOf(storedVersion, NODES));
+    for (const node of [1, 2]) clocks.batchWritten(node, [holding(2)]);
+    clocks.batchWritten(3, [holding(1)]);
+    tell(clocks, true);
+    return clocks;
+  }
+
+  it("excuses only the peers that have heard it", () => {
+    const clocks = waived();
+    for (const node of [1, 2]) clocks.batchWritten(node, [holding(2, 2)]);
+    expect(clocks.trimmed).toEqual(["node 2 trims its log of partition 0 up to 1.1:2, and node 3 holds 1"]);
+  });
+
+  it("needs the log of what is written after its catch-up has begun", () => {
+    const clocks = waived();
+    clocks.layoutStored(3, layoutOf(2, NODES));
+    tell(clocks, false);
+    for (const node of [1, 2]) clocks.batchWritten(node, [holding(3)]);
+    clocks.batchWritten(1, [holding(3, 2)]);
+    expect(clocks.trimmed).toEqual([]);
+    clocks.batchWritten(1, [holding(3, 3)]);
+    expect(clocks.trimmed).toEqual(["node 1 trims its log of partition 0 up to 1.1:3, and node 3 holds 1"]);
+  });
+
+  it("excuses nothing once its disk has that layout, and shows no doubt", () => {
+    const clocks = waived(2);
+    clocks.batchWritten(1, [holding(2, 2)]);
+    expect(clocks.trimmed).toHaveLength(1);
   });
 });
