@@ -53,6 +53,8 @@ interface Disk {
    * are of members that still wait for others to acknowledge them.
    */
   held: VersionVector;
+  /** What `held` was when the disk last lost data. */
+  heldAtLoss?: VersionVector | undefined;
   last: PartitionRecord | undefined;
   /** When the replica, which had nothing, was last filled by another one. */
   filledAtMs: number;
@@ -84,6 +86,8 @@ export class DiskClocks {
   #view: LayoutView | undefined;
   /** By node, the layout that it has stored last. */
   readonly #layouts = new Map<number, Layout>();
+  /** By node, the version of the layout that it had before its disk lost data, until it has stored that one or a later one again. */
+  readonly #lostLayouts = new Map<number, number>();
   /** By partition, the nodes that were its replicas in every layout so far. */
   readonly #originals = new Map<number, readonly number[]>();
   #hasNewReplica = false;
@@ -212,6 +216,7 @@ export class DiskClocks {
 
   layoutStored(node: number, layout: Layout): void {
     this.#layouts.set(node, layout);
+    if (layout.version >= (this.#lostLayouts.get(node) ?? 0)) this.#lostLayouts.delete(node);
   }
 
   frameDelivered(from: number, to: number, frame: Buffer): void {
@@ -249,6 +254,11 @@ export class DiskClocks {
   /** Notes that a node's disk may have lost data. */
   diskLost(node: number, damage: Damage): void {
     this.#lost.add(node);
+    if (!this.#lostLayouts.has(node)) this.#lostLayouts.set(node, this.#layouts.get(node)?.version ?? 0);
+    for (const disks of this.#disks.values()) {
+      const disk = disks.get(node);
+      if (disk !== undefined) disk.heldAtLoss = disk.held.copy();
+    }
     this.doubts.diskLost(node, (partition) => this.clockOf(node, partition));
     if (damage === "unseen") this.#lostUnseen.add(node);
     for (const known of [this.#tombstones, this.#learned])
@@ -390,14 +400,23 @@ export class DiskClocks {
     const disk = this.#disk(node, partition);
     if (disk === undefined) return;
     if (disk.last !== undefined) disk.dropped = { clock: disk.last.clock, atMs };
-    // An emptied node may take an outdated layout from a peer, and drop a partition that is still its own. It has handed nothing over.
-    const isOfLostData = this.#lost.has(node) && disk.last?.clock.includes(disk.held) !== true;
-    if (!isOfLostData || this.#view?.isReplica(partition, node) !== true) disk.held = new VersionVector();
+    disk.heldAtLoss = this.#lostBeforeDrop(disk, partition);
+    disk.held = disk.heldAtLoss?.copy() ?? new VersionVector();
     disk.last = undefined;
     disk.hasLeft = true;
     const row = `${node}/${rowRange(partition).from}`;
     for (const place of [...this.#tombstones.keys()])
       if (place.startsWith(row)) this.#tombstones.delete(place);
+  }
+
+  /**
+   * A node that has lost layouts with its disk may take an outdated one from a peer, and drop a partition that is still its own. The writes
+   * that it has lost still count as held then. Those that it has got since the loss do not, because the node itself drops them.
+   */
+  #lostBeforeDrop({ heldAtLoss, last, node }: Disk, partition: number): VersionVector | undefined {
+    const isStillOwn = this.#lostLayouts.has(node) && this.#view?.isReplica(partition, node) === true;
+    if (!isStillOwn || heldAtLoss === undefined) return undefined;
+    return last?.clock.includes(heldAtLoss) === true ? undefined : heldAtLoss;
   }
 
   #disk(node: number, partition: number): Disk | undefined {

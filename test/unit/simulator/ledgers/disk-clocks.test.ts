@@ -153,3 +153,33 @@ describe("a replica that lacks the latest layout, and says that it needs no log"
     expect(clocks.trimmed).toHaveLength(1);
   });
 });
+
+describe("an emptied node that drops a partition which the latest layout gives to it", () => {
+  const NODES = ["a", "b", "c"];
+  const LATER = actorOf(3, 1);
+
+  /** Node 2 has lost two dots and layout 5. It has got a dot of another actor since, and drops the partition under this layout. */
+  function heldAfterDrop(version: number): number[] {
+    const clocks = new DiskClocks();
+    clocks.layoutChanged(layoutOf(8, NODES));
+    clocks.layoutStored(2, layoutOf(5, NODES));
+    clocks.batchWritten(2, [holding(2)]);
+    clocks.diskLost(2, "wiped");
+    clocks.started(2, 1, () => undefined);
+    clocks.layoutStored(2, layoutOf(1, NODES));
+    const key = partitionKey(0);
+    const record = { clock: VersionVector.from([[LATER, 1]]), floor: clockAt(0), doubt: undefined };
+    clocks.batchWritten(2, [{ key, value: sealRecord(key, (writer) => writePartition(writer, record)) }]);
+    clocks.layoutStored(2, layoutOf(version, NODES));
+    clocks.batchWritten(2, [DROP]);
+    return [ACTOR, LATER].map((actor) => clocks.heldBy(2, 0)?.get(actor) ?? 0);
+  }
+
+  it("still counts for the writes that it has lost, and not for those that it has dropped", () => {
+    expect(heldAfterDrop(3)).toEqual([2, 0]);
+  });
+
+  it("counts for nothing if it would have dropped the partition without the loss, too", () => {
+    expect(heldAfterDrop(6)).toEqual([0, 0]);
+  });
+});
