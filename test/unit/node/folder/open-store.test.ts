@@ -28,6 +28,7 @@ import {
   LEVEL_UNTOLD,
   sealFeatureLevel,
 } from "../../../../src/replication/gossip/feature-level.js";
+import { sealPeer } from "../../../../src/replication/hints/peer-record.js";
 import {
   ACCESS_KEY,
   abstention,
@@ -611,6 +612,30 @@ describe("a disk that fails while the folder is opened", () => {
     f.failsAt = (step) => step.startsWith("get");
     expect(tryOpening(f)).toBe(f.failure);
     expect(f.steps.filter((step) => step === "open")).toHaveLength(2);
+  });
+});
+
+describe("the record of a peer", () => {
+  const record = sealPeer(2, { absence: undefined, clocks: new Map([[0, clockOf(WRITER)]]) });
+  const folder = (): FolderFixture => usedFolder().plant([peerKey(2), record]);
+
+  it("is kept by an ordinary start, and unknown to the start that repairs the store and to the next one", () => {
+    const f = folder();
+    expect(opening(f).peers.size).toBe(1);
+    expect(opening(f.repair()).peers.size).toBe(0);
+    expect(opening(f).peers.size).toBe(0);
+  });
+
+  it("is gone after a repair, at whichever step the first start has ended", () => {
+    const whole = folder().repair();
+    opening(whole);
+    for (const [at, step] of whole.steps.entries()) {
+      if (step.startsWith("get")) continue;
+      const f = folder().repair();
+      f.failsAt = () => f.steps.length === at + 1;
+      expect(tryOpening(f), step).toBe(f.failure);
+      expect([opening(f).peers.size, opening(f).peers.size], step).toEqual([0, 0]);
+    }
   });
 });
 
