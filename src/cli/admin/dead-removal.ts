@@ -35,7 +35,8 @@ const WEAK_QUORUM =
   "Use ALL meanwhile where that matters.";
 const NO_WAY_BACK =
   "warning: the upgrade of this cluster is not finalized, and after this removal no node can go back to the earlier version. " +
-  'Run "atoll admin finalize" afterwards.';
+  "Start all nodes that are away with this version, also the lost ones: the first release cannot follow the removal, " +
+  'and may not save their writes to a quarantine. Run "atoll admin finalize" afterwards.';
 
 /**
  * Asks for a confirmation, unless the options have one, and then calls `remove`.

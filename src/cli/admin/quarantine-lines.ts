@@ -50,7 +50,7 @@ export async function quarantineFiles(folders: readonly string[]): Promise<reado
     throw failed(
       lacking.join("; "),
       (await Promise.all(folders.map(isDataFolder))).includes(true)
-        ? "A node that was removed from its cluster leaves one in its data folder, if it has writes that no other has. It writes the file when it hears of its removal, so start it once where it reaches a member."
+        ? "A node that was removed from its cluster leaves one in its data folder, if it has writes that no other has. It writes the file when it hears of its removal, so start it once, with this version, where it reaches a member."
         : "Name the data folder of the removed node, or a folder with its quarantine file.",
     );
   for (const line of lacking) process.stderr.write(`${line}\n`);
