@@ -213,8 +213,9 @@ function exitCodeOf(error: AtollError): ExitCode {
 
 const ADVICE: Partial<Record<ErrorReason, string>> = {
   QUORUM_UNAVAILABLE:
-    "Ask for a lower --consistency, or bring replicas back: `atoll admin status` shows which are gone.",
-  QUORUM_TIMEOUT: "Give it more time with --timeout, or ask for a lower --consistency.",
+    "Ask for a lower --consistency, if the command has it, or bring replicas back: `atoll admin status` shows which are gone.",
+  QUORUM_TIMEOUT:
+    "Give it more time with --timeout, or ask for a lower --consistency, if the command has it.",
   NOT_READY: "Try again in a moment, or name another node with --endpoint.",
   DRAINING: "Try again when it is back, or name another node with --endpoint.",
   OVERLOADED: "Try again later, or with less load.",

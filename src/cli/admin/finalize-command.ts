@@ -8,7 +8,7 @@ const HELP = `
 Until then, an upgraded cluster refuses commands that its earlier version does not know, such as those for users and for the layout,
 and its nodes can go back. Afterwards they must not. The command is refused while a member is away or has an earlier version, and names
 it. It changes nothing in a cluster that is finalized or was never upgraded.
-With --json: {level, nodesLacking}, the members that have not confirmed the level.`;
+With --json: {level, nodesLacking}, the members that are away or have not confirmed the level.`;
 
 export function finalizeCommand(): Command {
   return addEndpointOptions(
@@ -33,7 +33,7 @@ export function finalizeCommand(): Command {
       );
       if (nodesLacking.length > 0)
         process.stderr.write(
-          `not confirmed by ${nodesLacking.join(", ")}: do not take such a member back, even if its own status says that nodes can go back\n`,
+          `no confirmation from ${nodesLacking.join(", ")}: do not run an earlier version there, even if its own status says that nodes can go back\n`,
         );
     });
 }

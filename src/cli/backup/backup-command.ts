@@ -176,7 +176,7 @@ async function create(folder: string, options: CreateFlags): Promise<void> {
   const unheardRegions = unheardIn(manifest);
   if (unheardRegions.length > 0)
     process.stderr.write(
-      `warning: ${unheardText(unheardRegions)}, so the backup may lack writes that were acknowledged there. Take another one when all regions are back\n`,
+      `warning: ${unheardText(unheardRegions)}, so the backup may lack writes that were acknowledged there. Take another one when the nodes are back\n`,
     );
   const inFull = manifest.parts.filter(({ holds }) => holds === "full").length;
   const tookMs = performance.now() - startedAtMs;

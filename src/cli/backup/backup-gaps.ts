@@ -154,11 +154,11 @@ export async function unheardNow(status: () => Promise<RegionQuorums>): Promise<
   }
 }
 
-/** The beginning of a sentence about one or more regions that did not answer. */
+/** The beginning of a sentence about one or more regions in which too few replicas answered. */
 export function unheardText(regions: readonly string[]): string {
   return regions.length === 1
-    ? `region ${regions[0]} was not heard`
-    : `regions ${regions.join(", ")} were not heard`;
+    ? `no quorum of region ${regions[0]} was heard`
+    : `no quorums of regions ${regions.join(", ")} were heard`;
 }
 
 /** The same backup without what it lacks of moments before this time, in milliseconds since 1970. */

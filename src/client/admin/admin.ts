@@ -246,7 +246,7 @@ export class AdminClient implements AsyncDisposable {
   /**
    * Lets an upgraded cluster use all that its version knows. From then on, no node can go back to an earlier version. Resolves once
    * the level is on the disk of this node, and the other members have confirmed it or have had two seconds for that.
-   * `nodesLacking` names the members that have not confirmed it.
+   * `nodesLacking` names the members that are away or have not confirmed it.
    * @throws AtollError FAILED_PRECONDITION with NOT_FINALIZED while a member is away or has an earlier version. The message names it.
    */
   async finalize(

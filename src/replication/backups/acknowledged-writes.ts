@@ -41,7 +41,8 @@ export function acknowledgedWrites(
     for (const set of view.levelSets(partition))
       for (const [region, members] of set) {
         const known = members.filter((member) => member === self.number || heard.has(member)).length;
-        const needed = Math.ceil(members.length / 2);
+        // A node that has just started would rather wait for a quorum than leave a warning in the backup.
+        const needed = Math.ceil((members.length + (liveness.isDiscovering ? 1 : 0)) / 2);
         if (region === self.region && known < needed)
           return done(tooFew(needed, known, liveness.isDiscovering));
         // Half of an even set usually has all acknowledged writes. It may not after a removal, or if the other half has moved the partition.

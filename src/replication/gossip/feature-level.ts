@@ -68,6 +68,8 @@ export class FeatureLevel {
   #level: number;
   /** That of each peer, as of its last message on the present link. */
   readonly #theirs = new Map<number, number>();
+  /** The members that the log has named as too old. Some of them end every link at once, so this outlasts their links. */
+  readonly #tooOld = new Set<number>();
   readonly #spreading: Spreading<FinalizeOutcome>;
   /** Those who wait until another member was heard. */
   readonly #unheard = new Set<{ heard(): void; end(refusal: Failure): void }>();
@@ -104,6 +106,8 @@ export class FeatureLevel {
     this.#timer = this.#environment.timers.every(TELL_MS, () => {
       this.#findBeginning();
       for (const peer of this.#peers()) if (!this.#hasOurs(peer)) this.#tell(peer, true);
+      for (const member of this.#others())
+        if (this.#environment.liveness.isAlive(member)) this.#logIfTooOld(member);
     });
   }
 
@@ -118,6 +122,7 @@ export class FeatureLevel {
     if (features >= FEATURES.levels) this.#tell(peer, true);
     // A member that keeps no level uses what it knows. The first release knows nothing of this.
     else this.#raise(Math.max(LEVEL_OF_FIRST_RELEASE, features));
+    this.#logIfTooOld(peer);
     this.#answerUnheard();
   }
 
@@ -233,6 +238,20 @@ export class FeatureLevel {
     commit.whenDurable(() => {
       for (const peer of this.#peers()) this.#tell(peer, true);
     });
+  }
+
+  /** The first versions know no levels, so they do not refuse to run. They cannot read the layout that gives members up, either. */
+  #logIfTooOld(member: number): void {
+    const { liveness, log, view } = this.#environment;
+    const needed = Math.max(this.#level, view.layout.isManaged === true ? FEATURES.layouts : 0);
+    if (Math.max(LEVEL_OF_FIRST_RELEASE, liveness.featuresOf(member)) >= needed)
+      return void this.#tooOld.delete(member);
+    if (this.#tooOld.has(member)) return;
+    this.#tooOld.add(member);
+    log.error(
+      { peer: member },
+      "a member runs an earlier version than the cluster needs, and may fail calls or check no rights: start it with this version",
+    );
   }
 
   #answerUnheard(): void {

@@ -5,7 +5,7 @@
  * With one version both peers see what differs. Other addresses are no difference: each node has them from its own
  * configuration. Everything else stands in the status of the node.
  */
-import { FEATURES, type LayoutMessage, type ViewMessage } from "../../codec/index.js";
+import type { LayoutMessage, ViewMessage } from "../../codec/index.js";
 import {
   decodeLayout,
   encodeLayout,
@@ -26,8 +26,6 @@ export class LayoutGossip {
   readonly #disputes = new Map<number, string>();
   /** The peers that were sent our layout since their last view. */
   readonly #sentTo = new Set<number>();
-  /** The peers that the log has named as too old for our layout. They end each link when they get it, so this outlasts their links. */
-  readonly #tooOld = new Set<number>();
 
   constructor(environment: Environment, views: Pick<Views, "hasOurLayout" | "isLayoutShared" | "recognise">) {
     this.#environment = environment;
@@ -52,7 +50,6 @@ export class LayoutGossip {
   compare(from: number, { layoutVersion }: ViewMessage): void {
     const { version } = this.#environment.view.layout;
     this.#sentTo.delete(from);
-    this.#logIfTooOld(from);
     if (this.#views.hasOurLayout(from)) this.#disputes.delete(from);
     else if (layoutVersion < version) this.#send(from);
     else if (layoutVersion === version) {
@@ -125,18 +122,6 @@ export class LayoutGossip {
     this.#environment.log.error(
       { peer, difference },
       "a peer has another layout of this cluster: nothing is purged until both are alike",
-    );
-  }
-
-  #logIfTooOld(peer: number): void {
-    const { liveness, log, view } = this.#environment;
-    const isTooOld = view.layout.isManaged === true && liveness.featuresOf(peer) < FEATURES.layouts;
-    if (!isTooOld) this.#tooOld.delete(peer);
-    if (!isTooOld || this.#tooOld.has(peer)) return;
-    this.#tooOld.add(peer);
-    log.error(
-      { peer },
-      "a member runs an earlier version that cannot read the layout, and serves its clients without the others: start it with this version",
     );
   }
 

@@ -67,9 +67,10 @@ const UNDONE = new Set<FailureReason>([
 ]);
 
 function isUndone(outcome: Outcome): outcome is Failure {
-  return (
-    outcome.kind === "failed" && (UNDONE.has(outcome.reason) || outcome.message.endsWith(WRITE_NOT_BEGUN))
-  );
+  if (outcome.kind !== "failed") return false;
+  return outcome.reason === "QUORUM_TIMEOUT"
+    ? outcome.message.includes(WRITE_NOT_BEGUN)
+    : UNDONE.has(outcome.reason);
 }
 
 /** The outcome of a clear that has taken a step. It must not say that nothing was done. */

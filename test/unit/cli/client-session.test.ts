@@ -50,7 +50,7 @@ describe("what they mean to a person", () => {
     const text = failure({ code: "UNAVAILABLE", reason: "QUORUM_UNAVAILABLE", message: "needs 2" }).text;
     expect(text.split("\n")).toEqual([
       "error: needs 2 (QUORUM_UNAVAILABLE)",
-      "Ask for a lower --consistency, or bring replicas back: `atoll admin status` shows which are gone.",
+      "Ask for a lower --consistency, if the command has it, or bring replicas back: `atoll admin status` shows which are gone.",
     ]);
   });
 

@@ -346,7 +346,7 @@ function summarizeInPlace(
   // Without --at, the next run would take a later moment of a backup that is kept current.
   const again = at === undefined ? "" : `, with --at ${at}`;
   process.stderr.write(
-    `incomplete: ${unheardText(unheardRegions)}, so keys that have changed only there were not found, and these changes will arrive later. Run the command again when all regions are back${again}.\n`,
+    `incomplete: ${unheardText(unheardRegions)}, so keys that have changed only there were not found, and these changes will arrive later. Run the command again when the nodes are back${again}.\n`,
   );
   process.exitCode = EXIT.unavailable;
 }

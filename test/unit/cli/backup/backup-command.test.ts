@@ -12,7 +12,9 @@ test("it names an unheard region on stderr and in --json, and exits with 0", asy
   session.cluster.unheardRegions = ["us"];
   const { code, stderr, stdout } = await session.run("backup", "create", session.path("sun"), "--json");
   expect([code, JSON.parse(stdout)]).toMatchObject([0, { unheardRegions: ["us"], lacksWritesOf: [] }]);
-  expect(stderr).toMatch(/^warning: region us was not heard, so the backup may lack writes[^\n]+\n$/);
+  expect(stderr).toMatch(
+    /^warning: no quorum of region us was heard, so the backup may lack writes[^\n]+\n$/,
+  );
 });
 
 test("it names the earlier backup whose writes are lost on stderr and in --json, and exits with 0", async () => {

@@ -487,6 +487,16 @@ it.each([
   },
 );
 
+it("a node that has just started waits for the other one of two replicas, instead of naming its region", () => {
+  const lab = new Lab({ eu: 2 });
+  put(lab, 1, "a", "1");
+  Object.assign(lab.node(1).environment.liveness, { isDiscovering: true });
+  lab.dead.add(2);
+  expect(refusal(lab, 1)).toBe("NOT_READY");
+  lab.dead.delete(2);
+  expect(open(lab, 1).unheardRegions).toEqual([]);
+});
+
 describe("a read since a position whose writer has been closed", () => {
   const WRITER = actorOf(9, 1);
 

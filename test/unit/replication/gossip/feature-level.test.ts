@@ -109,6 +109,35 @@ it("an upgrade is open only while the level is known and below that of this vers
   expect(levels.map((begun) => levelOf(2, begun).level.isOpen)).toEqual([false, true, true, false]);
 });
 
+describe("a member of the first release", () => {
+  const complaints = ({ logged }: ScriptedNode): number =>
+    logged.filter(({ message }) => message.includes("an earlier version than the cluster needs")).length;
+
+  it("is logged once in a finalized cluster, however often its link ends", () => {
+    const { level, member } = levelOf(2, FEATURE_LEVEL);
+    const meet = (features: number): number => {
+      member.features.set(2, features);
+      level.peerUp(2);
+      level.peerDown(2);
+      return complaints(member);
+    };
+    expect([0, 0, FEATURE_LEVEL, 0].map(meet)).toEqual([1, 1, 1, 2]);
+  });
+
+  it("is logged in an open upgrade only under a layout that it cannot read", () => {
+    const { level, member } = levelOf(2, LEVEL_OF_FIRST_RELEASE);
+    member.features.set(2, 0);
+    level.start();
+    level.peerUp(2);
+    member.runFor(2_000);
+    expect(complaints(member)).toBe(0);
+    member.goBy({ ...member.layout, isManaged: true });
+    member.runFor(2_000);
+    expect(complaints(member)).toBe(1);
+    level.close();
+  });
+});
+
 describe("finalizing", () => {
   it("stores the level, tells all members, and answers when the live ones have it", () => {
     const { finalize, level, member, outcomes, stored } = levelOf(4, LEVEL_OF_FIRST_RELEASE);

@@ -1,6 +1,6 @@
 /** A peer is sent the layout once, when it says that it has an older one: so that one may not get lost. */
 import { describe, expect, it, vi } from "vitest";
-import { FEATURES, type ViewMessage } from "../../../../src/codec/index.js";
+import type { ViewMessage } from "../../../../src/codec/index.js";
 import type { Replicator } from "../../../../src/replication/index.js";
 import { LayoutGossip } from "../../../../src/replication/layouts/layout-gossip.js";
 import {
@@ -207,24 +207,4 @@ it("a stranger changes nothing with what is no layout, or with another one of no
   for (let capacity = 10; capacity < 20; capacity++)
     gossip.learn(encodeLayout(stageChange(earlier, { capacities: new Map([["eu-3", capacity]]) })));
   expect([member.adopted, member.resets]).toEqual([[], []]);
-});
-
-it("logs once that a member is too old for the layout, although that one ends every link", () => {
-  const { compare, gossip, member } = gossipOf();
-  const meet = (features: number): number => {
-    member.features.set(2, features);
-    compare(1);
-    gossip.peerDown(2);
-    return member.logged.filter(({ message }) => message.includes("cannot read the layout")).length;
-  };
-  const tooOld = FEATURES.layouts - 1;
-  expect([tooOld, tooOld, FEATURES.layouts, tooOld].map(meet)).toEqual([1, 1, 1, 2]);
-});
-
-it("logs nothing of an old member under a layout that it can read", () => {
-  const member = ScriptedNode.among({ eu: 2 });
-  const views = { hasOurLayout: () => true, isLayoutShared: true, recognise: () => undefined };
-  member.features.set(2, FEATURES.layouts - 1);
-  new LayoutGossip(member.environment, views).compare(2, OF_AN_OLDER_LAYOUT);
-  expect(member.logged).toEqual([]);
 });

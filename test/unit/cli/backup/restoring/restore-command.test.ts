@@ -94,7 +94,7 @@ test.each(["--yes", "--dry-run"])("--in-place %s exits with 4 while a region is 
   const { code, stderr, stdout } = await session.run("restore", live, "--in-place", flag, "--json");
   expect([code, JSON.parse(stdout)]).toMatchObject([4, { restored: 1, unheardRegions: ["us"] }]);
   expect(stderr).toContain(
-    `To go on after an interruption, add --at ${at}\nincomplete: region us was not heard`,
+    `To go on after an interruption, add --at ${at}\nincomplete: no quorum of region us was heard`,
   );
   session.cluster.unheardRegions = [];
   expect((await session.run("restore", live, "--in-place", flag)).code).toBe(0);
@@ -121,7 +121,7 @@ test("a restore warns of writes that its backup lacks and of an unheard region, 
   const { code, stderr } = await session.run("restore", mon);
   expect(code).toBe(0);
   expect(stderr).toContain(`warning: the earlier backup ${sun} (`);
-  expect(stderr).toContain("warning: region us was not heard, so the buckets may hold keys");
+  expect(stderr).toContain("warning: no quorum of region us was heard, so the buckets may hold keys");
 });
 
 test("a restore warns of a region that its backup did not hear, and in place of what that deletes", async () => {
@@ -131,7 +131,7 @@ test("a restore warns of a region that its backup did not hear, and in place of 
   await session.run("backup", "create", sun);
   session.cluster.unheardRegions = [];
   const warning =
-    "warning: region us was not heard when this backup was taken, so it may lack writes that were acknowledged there";
+    "warning: no quorum of region us was heard when this backup was taken, so it may lack writes that were acknowledged there";
   expect(await session.run("restore", sun)).toMatchObject({ code: 0, stderr: `${warning}\n` });
   expect(await session.run("restore", sun, "--in-place", "--dry-run")).toMatchObject({
     code: 0,
@@ -154,7 +154,7 @@ test("a restore warns only at the moments that did not hear a region, also when 
     const warned: boolean[] = [];
     for (const at of times) {
       const { stderr } = await session.run("restore", live, "--at", at, "--in-place", "--dry-run");
-      warned.push(stderr.includes("warning: region us was not heard when"));
+      warned.push(stderr.includes("warning: no quorum of region us was heard when"));
     }
     return warned;
   };

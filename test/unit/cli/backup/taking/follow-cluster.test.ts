@@ -515,7 +515,7 @@ test("the follower names a region once that is not heard, and says when that is 
     return moments === 5;
   });
   expect(troubles).toEqual([
-    "region us was not heard, so moments may lack writes that were acknowledged there",
+    "no quorum of region us was heard, so moments may lack writes that were acknowledged there",
     "each region that was not heard has come back or was given up",
   ]);
 });

@@ -7,7 +7,7 @@ export interface FinalizeResponse {
    */
   'level'?: (number);
   /**
-   * Members that have not confirmed the level. One that lacks it learns of it when it hears the others, and must not go back either.
+   * Members that are away or have not confirmed the level. One that lacks it learns of it when it hears the others, and must not go back either.
    */
   'nodesLacking'?: (string)[];
 }
@@ -18,7 +18,7 @@ export interface FinalizeResponse__Output {
    */
   'level': (number);
   /**
-   * Members that have not confirmed the level. One that lacks it learns of it when it hears the others, and must not go back either.
+   * Members that are away or have not confirmed the level. One that lacks it learns of it when it hears the others, and must not go back either.
    */
   'nodesLacking': (string)[];
 }

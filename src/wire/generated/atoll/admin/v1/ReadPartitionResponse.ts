@@ -26,7 +26,7 @@ export interface ReadPartitionResponse {
   'isLast'?: (boolean);
   'rowsTotal'?: (number | string | Long);
   /**
-   * Of the first message: so few replicas of these regions answered that the read may lack writes which were acknowledged there.
+   * Of the first message: no quorum of the replicas in these regions answered, so the read may lack writes which were acknowledged there.
    * A node of an earlier version names none.
    */
   'unheardRegions'?: (string)[];
@@ -61,7 +61,7 @@ export interface ReadPartitionResponse__Output {
   'isLast': (boolean);
   'rowsTotal': (string);
   /**
-   * Of the first message: so few replicas of these regions answered that the read may lack writes which were acknowledged there.
+   * Of the first message: no quorum of the replicas in these regions answered, so the read may lack writes which were acknowledged there.
    * A node of an earlier version names none.
    */
   'unheardRegions': (string)[];
