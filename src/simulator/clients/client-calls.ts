@@ -160,11 +160,15 @@ export class ClientCalls {
       });
     };
     // The call arrives as if over the network: a paused process takes it later, and a dead one never does.
-    const arrive = (): void =>
+    const arrive = (): void => {
+      const { isSuspended } = node.host;
       node.host.runtime.timers.endOfTurn(() => {
-        if (!isRetry || this.nowMs <= call.lateFromMs) execute();
+        // A suspended machine cannot tell how long a first attempt has waited, and the replicas may have forgotten its retries.
+        const isRepeated = isRetry || (isSuspended && call.attempts > 1);
+        if (!isRepeated || this.nowMs <= call.lateFromMs) execute();
         else this.#tell(`  ${call.name} comes too late to ${node.member.nodeId}`);
       });
+    };
     if (isRetry || planned.lingersMs === 0) arrive();
     else
       this.#cluster.world.time.schedule(planned.lingersMs, () => {

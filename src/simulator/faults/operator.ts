@@ -60,7 +60,7 @@ export function takeIn(
     if (attempt < IN_VAIN.pausesAt || attempt >= IN_VAIN.asksAgainAt)
       api?.changeLayout({ kind: "join", newcomer, number: undefined }, take);
     // Members that never started cannot tell an emptied one how it voted, so too few may be left to vote. The manual has this way out.
-    else if (attempt >= IN_VAIN.isGivenUpAt)
+    else if (attempt >= IN_VAIN.isGivenUpAt && !isNameTaken())
       api?.changeLayout({ kind: "give-up", nodeIds: [name] }, () => undefined);
     // It goes on also when faults stop: whoever was asked may have made it a member, and died before the answer.
     stage.time.schedule(JOIN_AGAIN_MS, () => ask(attempt + 1));

@@ -1,10 +1,11 @@
 /**
  * Observes how replicas in doubt answer (rule 13). They must vote in no read, and must be a source only for replicas
  * that are in doubt themselves. A node answers in the turn in which a request arrives, so its doubt at that moment
- * counts.
+ * counts. Only a read by a later layout waits for that layout, and may be answered if the doubt has ended meanwhile.
  */
 import { type CatchUpPage, type CatchUpRequest, type Message, readMessagesOf } from "../../codec/index.js";
 import type { NodeApi } from "../../node/index.js";
+import type { Layout } from "../../topology/index.js";
 import type { DiskDoubts } from "./disk-doubts.js";
 
 const WATCHED = ["read-request", "read-reply", "catch-up-request", "catch-up-page"] as const;
@@ -13,7 +14,7 @@ type WatchedMessage = Extract<Message, { type: (typeof WATCHED)[number] }>;
 interface Watched {
   readonly member: { readonly number: number };
   /** Identifies the present process. */
-  readonly api: Pick<NodeApi, "inspect">;
+  readonly api: Pick<NodeApi, "inspect"> & { readonly layout: Pick<Layout, "version"> };
 }
 
 /** A request that must be refused. */
@@ -21,6 +22,8 @@ interface Asked {
   readonly by: Watched["api"];
   readonly of: Watched["api"];
   readonly partition: number;
+  /** The node that holds the request until it has the layout of the sender, if it does so. */
+  readonly heldBy: number | undefined;
 }
 
 export class DoubtWatch {
@@ -42,6 +45,8 @@ export class DoubtWatch {
   /** Called before the node takes the frame. */
   frameDelivered(from: number, to: number, frame: Buffer): void {
     if (this.#asked.size === 0 && !this.#disks.isAnyIn(to)) return;
+    for (const [name, { heldBy, partition }] of this.#asked)
+      if (heldBy !== undefined && !this.#isInDoubt(heldBy, partition)) this.#asked.delete(name);
     readMessagesOf(WATCHED, frame, (message) => this.#take(from, to, message));
   }
 
@@ -57,7 +62,7 @@ export class DoubtWatch {
   #take(from: number, to: number, message: WatchedMessage): void {
     switch (message.type) {
       case "read-request":
-        return this.#ask({ from, to }, `read ${message.id}`, message.partition);
+        return this.#ask({ from, to }, `read ${message.id}`, message.partition, true);
       case "read-reply":
         return this.#answer({ from, to }, `read ${message.id}`, "votes in a read", message.body.kind);
       case "catch-up-request":
@@ -70,11 +75,17 @@ export class DoubtWatch {
     }
   }
 
-  #ask({ from, to }: { readonly from: number; readonly to: number }, what: string, partition: number): void {
+  #ask(
+    { from, to }: { readonly from: number; readonly to: number },
+    what: string,
+    partition: number,
+    isRead = false,
+  ): void {
     const [by, of] = [this.#processOf(from), this.#processOf(to)];
     if (by === undefined || of === undefined) return;
     const name = `${from} asks ${to}: ${what}`;
-    if (this.#isInDoubt(to, partition)) this.#asked.set(name, { by, of, partition });
+    const heldBy = isRead && by.layout.version > of.layout.version ? to : undefined;
+    if (this.#isInDoubt(to, partition)) this.#asked.set(name, { by, of, partition, heldBy });
     // The earlier one was of a process that had ended by then. It waited while the node that was asked was paused.
     else this.#asked.delete(name);
   }

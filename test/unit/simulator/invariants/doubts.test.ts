@@ -198,7 +198,7 @@ describe("(p) a replica in doubt", () => {
     });
     const nodes = [1, 2].map((number) => ({
       member: { number },
-      api: { inspect: () => inspection(number === 1 ? doubtInside : undefined) },
+      api: { inspect: () => inspection(number === 1 ? doubtInside : undefined), layout: { version: 1 } },
     }));
     const clocks = new DiskClocks();
     clocks.batchWritten(1, [saved(1, newDoubt("regressed"))]);
@@ -228,11 +228,28 @@ describe("(p) a replica in doubt", () => {
     expect(check).not.toThrow();
   });
 
+  it.each([
+    { askedBy: 2, isOver: true, isWrong: false },
+    { askedBy: 2, isOver: false, isWrong: true },
+    { askedBy: 1, isOver: true, isWrong: true },
+  ])(
+    "may vote after its doubt only if the read has waited for a layout: %j",
+    ({ askedBy, isOver, isWrong }) => {
+      const { check, deliver, nodes } = watch(newDoubt("regressed"));
+      Object.assign(nodes[1]?.api.layout ?? {}, { version: askedBy });
+      deliver(2, 1, readRequest);
+      if (isOver) Object.assign(nodes[0]?.api ?? {}, watch(undefined).nodes[0]?.api);
+      deliver(1, 2, { type: "read-reply", id: 7, body: vote });
+      if (isWrong) expect(check).toThrow("node 1 votes in a read");
+      else expect(check).not.toThrow();
+    },
+  );
+
   it("is not mistaken for a process before or after it", () => {
     const { check, deliver, nodes } = watch(newDoubt("regressed"));
     const [first] = nodes;
     deliver(2, 1, readRequest);
-    if (first !== undefined) first.api = { inspect: first.api.inspect };
+    if (first !== undefined) first.api = { ...first.api };
     deliver(1, 2, { type: "read-reply", id: 7, body: vote });
     expect(check).not.toThrow();
   });
