@@ -680,7 +680,10 @@ describe("AdminService", () => {
     expect(await isOpen()).toBe(false);
     node.isUpgradeOpen = true;
     expect(await isOpen()).toBe(true);
-    expect(await call((...rest) => fixture.admin.finalize({}, ...rest))).toEqual({ level: 6 });
+    expect(await call((...rest) => fixture.admin.finalize({}, ...rest))).toEqual({
+      level: 6,
+      nodesLacking: ["eu-3"],
+    });
     expect(await isOpen()).toBe(false);
   });
 
