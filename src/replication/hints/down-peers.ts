@@ -309,8 +309,8 @@ export class DownPeers {
   #acknowledgeKnown(member: number, partition: number, ledger: HintLedger): void {
     const replica = this.#environment.replica(partition);
     if (replica === undefined) return;
-    ledger.acknowledge(partition, replica.floor);
     ledger.acknowledge(partition, this.#peerClocks.get(partition, member));
+    ledger.dropBelow(partition, replica.floor);
   }
 
   #cut(member: number, away: Away, why: "expired" | "dropped"): void {

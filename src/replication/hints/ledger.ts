@@ -16,7 +16,7 @@ export interface HintCounts {
   readonly delivered: number;
   /** Given up because the peer was away for too long. */
   readonly expired: number;
-  /** Given up for the disk budget, or because the peer lost its store or left the cluster. */
+  /** Given up for the disk budget, or because the log lacks them, or the peer lost its store or left the cluster. */
   readonly dropped: number;
 }
 
@@ -60,9 +60,12 @@ export class HintLedger {
 
   /** The peer holds these dots durably. */
   acknowledge(partition: number, clock: VersionVector): void {
-    for (const [actor] of clock.entries()) this.#stretch(partition, actor);
-    for (const [actor, stretch] of this.#partitions.get(partition) ?? [])
-      this.#settle(stretch, clock.get(actor), "delivered");
+    this.#settleUpTo(partition, clock, "delivered");
+  }
+
+  /** Our log does not have these dots, as after a full sync, so it cannot deliver them. */
+  dropBelow(partition: number, floor: VersionVector): void {
+    this.#settleUpTo(partition, floor, "dropped");
   }
 
   /** What is pending, of one partition or of all, is given up. */
@@ -89,6 +92,12 @@ export class HintLedger {
       stretch.settled = Math.min(stretch.settled, known.get(actor));
       this.#counts.created += pendingIn(stretch) - before;
     }
+  }
+
+  #settleUpTo(partition: number, clock: VersionVector, how: HintEnd): void {
+    for (const [actor] of clock.entries()) this.#stretch(partition, actor);
+    for (const [actor, stretch] of this.#partitions.get(partition) ?? [])
+      this.#settle(stretch, clock.get(actor), how);
   }
 
   #settle(stretch: Stretch, upTo: number, how: HintEnd): void {

@@ -2104,6 +2104,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "hints-below-the-floor-are-delivered",
+    rule: "25",
+    why: "what the log has no more, every peer has got",
+    edits: [
+      {
+        file: "src/replication/hints/down-peers.ts",
+        find: "ledger.dropBelow(partition, replica.floor);",
+        replace: "ledger.acknowledge(partition, replica.floor);",
+      },
+    ],
+  },
+  {
     name: "former-copy-settles-hints",
     rule: "25",
     why: "a write that the peer has acknowledged once is never a hint again",
