@@ -46,7 +46,7 @@ import { DamageReports } from "./damage-reports.js";
 import { BatchCount } from "./folder/batch-count.js";
 import { sealCheckpoint } from "./folder/checkpoint.js";
 import { incarnationKey, PROGRESS_KEY, sealIncarnation, sealProgress } from "./folder/node-record.js";
-import { endWayBack, type OpenedStore } from "./folder/open-store.js";
+import { claimPresentFormat, type OpenedStore } from "./folder/open-store.js";
 import { HeldPartitions } from "./held-partitions.js";
 import { HistoryCheck } from "./history-check.js";
 import { LayoutChange } from "./layout-change.js";
@@ -203,7 +203,7 @@ export class StartedNode {
       storeWentBack: () => (opened.isNew ? soleCopies.noteLoss() : soleCopies.noteRegression()),
       isAnswering: () => this.isAnswering,
       doubtsLayout: () => this.layoutDoubt.refusal !== undefined,
-      levelRaised: (level) => endWayBack(this.#commit, opened, level),
+      levelRaised: (level) => claimPresentFormat(this.#commit, opened, level),
     });
     this.#partitions.onReopened = (partition) => {
       if (!this.#isOver) this.replicator.hearEarlyClocks(partition);

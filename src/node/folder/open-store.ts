@@ -194,7 +194,7 @@ function formatFor({ featureLevel, found }: Standing): number {
  * The first release knows no levels, and would serve a finalized folder without checking any rights. So the folder claims the present
  * format from the batch of that level on. The next start converts its logs, as it does after a conversion that was cut off.
  */
-export function endWayBack(
+export function claimPresentFormat(
   commit: Pick<GroupCommit, "put">,
   { layout, logs, self }: Pick<OpenedStore, "layout" | "logs" | "self">,
   level: number,

@@ -240,7 +240,7 @@ export class FeatureLevel {
     });
   }
 
-  /** The first versions know no levels, so they do not refuse to run. They cannot read the layout that gives members up, either. */
+  /** The first versions know no levels, so they run on in a finalized cluster, and after a removal with `--lost`, whose layout they cannot read. */
   #logIfTooOld(member: number): void {
     const { liveness, log, view } = this.#environment;
     const needed = Math.max(this.#level, view.layout.isManaged === true ? FEATURES.layouts : 0);

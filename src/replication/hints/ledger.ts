@@ -16,7 +16,7 @@ export interface HintCounts {
   readonly delivered: number;
   /** Given up because the peer was away for too long. */
   readonly expired: number;
-  /** Given up for the disk budget, or because the log lacks them, or the peer lost its store or left the cluster. */
+  /** Given up for the disk budget, because the log lacks them, or because the peer lost its store or left the cluster. */
   readonly dropped: number;
 }
 

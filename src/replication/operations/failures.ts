@@ -68,6 +68,7 @@ const UNDONE = new Set<FailureReason>([
 
 function isUndone(outcome: Outcome): outcome is Failure {
   if (outcome.kind !== "failed") return false;
+  // A write and the read before it time out with the same reason, so only the message tells them apart.
   return outcome.reason === "QUORUM_TIMEOUT"
     ? outcome.message.includes(WRITE_NOT_BEGUN)
     : UNDONE.has(outcome.reason);
@@ -133,7 +134,7 @@ export function readTimeout(required: number, received: number): Failure {
   );
 }
 
-/** Words the failure of a read for the client of the write that needed it. Only a timeout speaks of a read. */
+/** Rewords the timeout of a read that a write has made first, so that its client learns that nothing was written. */
 export function ofReadBeforeWrite(failed: Failure): Failure {
   if (failed.reason !== "QUORUM_TIMEOUT") return failed;
   return { ...failed, message: failed.message.replace(READ_CHANGES_NOTHING, WRITE_NOT_BEGUN) };

@@ -1,7 +1,7 @@
 /**
  * Observes how replicas in doubt answer (rule 13). They must vote in no read, and must be a source only for replicas
  * that are in doubt themselves. A node answers in the turn in which a request arrives, so its doubt at that moment
- * counts. Only a read by a later layout waits for that layout, and may be answered if the doubt has ended meanwhile.
+ * counts. The exception is a read whose sender has a later layout. It waits for that layout, and the doubt may end meanwhile.
  */
 import { type CatchUpPage, type CatchUpRequest, type Message, readMessagesOf } from "../../codec/index.js";
 import type { NodeApi } from "../../node/index.js";
