@@ -174,6 +174,8 @@ export interface NodeStatus {
   readonly layoutDisputes: readonly LayoutDispute[];
   /** The cluster was upgraded and can still go back, until `finalize`. */
   readonly isUpgradeOpen: boolean;
+  /** The ids of members that had an earlier version than the cluster needs when they were last heard. */
+  readonly outdatedMembers?: readonly string[];
   readonly peers: readonly PeerStatus[];
 }
 

@@ -99,6 +99,25 @@ it.skipIf(!(await hasReleasedBuild()))(
     expect(history.count("refused")).toBe(0);
     expect(history.failures()).toEqual([]);
     expect(await history.brokenIn(db, Load.bucket)).toEqual([]);
+
+    // Nothing keeps the released build from an empty folder, so the other nodes have to tell the operator.
+    const last = others.at(-1) ?? "";
+    const untilOutdated = (expected: string[]): Promise<void> =>
+      until(`the status to name ${expected.length} outdated members`, async () => {
+        const { risks } = await atFirst((admin) => admin.cluster());
+        const named = risks.filter(({ kind }) => kind === "outdated-node").map(({ nodeId }) => nodeId);
+        return named.join() === expected.join() ? undefined : JSON.stringify(risks);
+      });
+    await untilOutdated([]);
+    await local.stop(last);
+    await rm(join(local.dataDir, last, "data"), { recursive: true });
+    await rm(marked(last));
+    await local.start(last);
+    await untilOutdated([last]);
+    await local.stop(last);
+    await writeFile(marked(last), "");
+    await local.start(last);
+    await untilOutdated([]);
   },
   TIMEOUT_MS,
 );

@@ -15,6 +15,7 @@ export function risksAt(cluster: SimulatedCluster, nodeId: string): string[] {
     alive,
     reports,
     silent: new Set(),
+    outdated: new Set(cluster.node(nodeId).api.status().outdatedMembers),
     maxClockDriftMs: 500,
     nowMs: 0,
   });

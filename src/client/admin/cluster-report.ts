@@ -21,6 +21,7 @@ export type RiskKind =
   | "data-lost"
   | "no-report"
   | "rows-damaged"
+  | "outdated-node"
   | "unknown";
 
 /** Something that could cost data, or stop requests. */
@@ -124,6 +125,7 @@ const KINDS: Readonly<Record<admin.RiskKind__Output, RiskKind>> = {
   RISK_KIND_DATA_LOST: "data-lost",
   RISK_KIND_NO_REPORT: "no-report",
   RISK_KIND_ROWS_DAMAGED: "rows-damaged",
+  RISK_KIND_OUTDATED_NODE: "outdated-node",
 };
 
 /** @internal */

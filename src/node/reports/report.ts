@@ -99,6 +99,9 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
       ...node.membership.disputes(),
     ],
     isUpgradeOpen: node.replicator.featureLevel.isOpen,
+    outdatedMembers: others(node).flatMap(({ nodeId, number }) =>
+      node.replicator.featureLevel.isOutdated(number) ? [nodeId] : [],
+    ),
     peers: others(node).map(({ number, nodeId, region }): PeerStatus => {
       const health = node.membership.health(number);
       return {

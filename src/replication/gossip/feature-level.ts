@@ -101,6 +101,11 @@ export class FeatureLevel {
     return this.#level !== LEVEL_UNTOLD && this.#level < FEATURE_LEVEL;
   }
 
+  /** Whether the member had an earlier version than the cluster needs when this node last heard it. */
+  isOutdated(member: number): boolean {
+    return this.#tooOld.has(member);
+  }
+
   start(): void {
     this.#findBeginning();
     this.#timer = this.#environment.timers.every(TELL_MS, () => {

@@ -350,7 +350,8 @@ export const descriptor = `{
           "RISK_KIND_PARTIAL_REGION": 14,
           "RISK_KIND_DATA_LOST": 15,
           "RISK_KIND_NO_REPORT": 16,
-          "RISK_KIND_ROWS_DAMAGED": 17
+          "RISK_KIND_ROWS_DAMAGED": 17,
+          "RISK_KIND_OUTDATED_NODE": 18
          }
         },
         "Risk": {

@@ -222,6 +222,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "votes-flushed-like-writes": { file: "test/simulation/power-cut.test.ts" },
   "level-flushed-like-writes": { file: "test/simulation/finalize.test.ts" },
   "finalized-folder-claims-format-1": { file: "test/simulation/finalize.test.ts" },
+  "outdated-member-is-no-risk": { file: "test/unit/server/admin/status/cluster-reports.test.ts" },
   "rejoining-node-begins-the-cluster": { file: "test/unit/replication/gossip/feature-level.test.ts" },
   "moved-while-it-runs": { file: "test/unit/node/layout-change.test.ts" },
   "clear-in-steps-is-nothing": { file: "test/unit/replication/writes/write-coordinator.test.ts" },

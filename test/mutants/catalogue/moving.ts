@@ -1732,6 +1732,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "outdated-member-is-no-risk",
+    rule: "layouts",
+    why: "the log is enough to tell of a member whose version is too old",
+    edits: [
+      {
+        file: "src/server/admin/status/cluster-reports.ts",
+        find: "new Set(node.status().outdatedMembers)",
+        replace: "new Set<string>()",
+      },
+    ],
+  },
+  {
     name: "rejoining-node-begins-the-cluster",
     rule: "layouts",
     why: "a node with an empty folder whose layout names no member with a level has begun the cluster",

@@ -38,7 +38,9 @@ export function askCluster(
     const heard = node.status().peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : []));
     const heardByOthers = [...reports.values()].flatMap(({ hears }) => hears);
     const alive = new Set([self, ...heard, ...reports.keys(), ...heardByOthers]);
-    done(clusterStateOf({ layout: node.layout, alive, reports, silent, maxClockDriftMs, nowMs: Date.now() }));
+    const outdated = new Set(node.status().outdatedMembers);
+    const nowMs = Date.now();
+    done(clusterStateOf({ layout: node.layout, alive, reports, silent, outdated, maxClockDriftMs, nowMs }));
   });
 }
 

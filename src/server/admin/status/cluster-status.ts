@@ -66,6 +66,7 @@ export function clusterStateOf(parts: ClusterParts): ClusterState {
       ...layout.members.flatMap((member) => backlogRisks(member, parts)),
       ...layout.members.flatMap((member) => healingRisks(member, parts)),
       ...copies.flatMap((each) => removalRisks(each, view)),
+      ...layout.members.flatMap((member) => versionRisks(member, parts)),
       ...signInRisks(parts),
       ...layout.members.flatMap((member) => memberRisks(member, view, parts)),
       ...trustRisks(parts),
@@ -316,6 +317,13 @@ function moveRisks(view: LayoutView, { alive, reports }: ClusterParts): Risk[] {
   if (awaited.length === 0) return [];
   const message = `a change of the layout stands still, because it waits for ${awaited.join(", ")}: "atoll admin layout" says what helps`;
   return [{ kind: "RISK_KIND_MOVE_STALLED", message }];
+}
+
+/** The first release sends no report and does not know that it is too old, so only other members can tell. */
+function versionRisks({ nodeId, region }: Member, { outdated }: ClusterParts): Risk[] {
+  if (!outdated.has(nodeId)) return [];
+  const message = `${nodeId}: its version was too old for the cluster when it was last heard, so it may fail calls or check no rights: start it with the version of the others`;
+  return [{ kind: "RISK_KIND_OUTDATED_NODE", region, nodeId, message }];
 }
 
 function memberRisks(

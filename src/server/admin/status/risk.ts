@@ -10,6 +10,8 @@ export interface ClusterParts {
   readonly reports: ReadonlyMap<string, MemberReport>;
   /** The ids of members that were asked for a report, and have sent none in time. */
   readonly silent: ReadonlySet<string>;
+  /** The ids of members that had an earlier version than the cluster needs when the asked node last heard them. */
+  readonly outdated: ReadonlySet<string>;
   /** The most that a clock may be wrong. */
   readonly maxClockDriftMs: number;
   readonly nowMs: number;

@@ -211,7 +211,7 @@ function nodeIn(condition: Condition): StartedNode {
           [99, "other partitions"],
         ]),
       },
-      featureLevel: { isOpen: true },
+      featureLevel: { isOpen: true, isOutdated: (member: number) => member === 3 },
       access: { hasOldUsers: condition.hasOldUsers === true },
       room: { isTight: full !== undefined, fullReplicaOf: (partition: number) => full?.[partition] },
       peerClocks: {
@@ -259,7 +259,7 @@ describe("the status of a node", () => {
         partitionsInDoubt: [],
         catchUp: NO_CATCH_UP,
       },
-      ...{ auditAgeMs: 77, rowsToReclaim: 8, isUpgradeOpen: true },
+      ...{ auditAgeMs: 77, rowsToReclaim: 8, isUpgradeOpen: true, outdatedMembers: ["n3"] },
       purgeBlockers: [{ nodeId: "n2", blockingMs: 5, partitions: 1 }],
       reclaimBlockers: [{ nodeId: "", blockingMs: 6, partitions: 2 }],
       layoutDisputes: [

@@ -124,6 +124,17 @@ describe("a member of the first release", () => {
     expect([0, 0, FEATURE_LEVEL, 0].map(meet)).toEqual([1, 1, 1, 2]);
   });
 
+  it("counts as outdated in a finalized cluster until it comes with a later version", () => {
+    const { level, member } = levelOf(2, FEATURE_LEVEL);
+    const meet = (features: number): boolean => {
+      member.features.set(2, features);
+      level.peerUp(2);
+      level.peerDown(2);
+      return level.isOutdated(2);
+    };
+    expect([FEATURE_LEVEL, 0, FEATURE_LEVEL].map(meet)).toEqual([false, true, false]);
+  });
+
   it("is logged in an open upgrade only under a layout that it cannot read", () => {
     const { level, member } = levelOf(2, LEVEL_OF_FIRST_RELEASE);
     member.features.set(2, 0);

@@ -15,7 +15,7 @@ const WELL = encodeReport({
 });
 
 /** The kinds of the risks that eu-1 tells of, or the reason why it refuses. */
-function statusAfter(hinder: (cluster: SimulatedCluster) => void): unknown {
+function statusAfter(hinder: (cluster: SimulatedCluster) => void, outdatedMembers: string[] = []): unknown {
   const cluster = SimulatedCluster.ready({
     regions: ["eu"],
     nodesPerRegion: 3,
@@ -24,7 +24,7 @@ function statusAfter(hinder: (cluster: SimulatedCluster) => void): unknown {
   const { api } = cluster.node("eu-1");
   hinder(cluster);
   let told: unknown;
-  const node = { present: api, layout: api.layout, status: () => api.status() };
+  const node = { present: api, layout: api.layout, status: () => ({ ...api.status(), outdatedMembers }) };
   askCluster(node as Parameters<typeof askCluster>[0], "eu-1", 500, (state) => {
     told = "risks" in state ? state.risks.map(({ kind }) => kind) : state.reason;
   });
@@ -40,6 +40,10 @@ it("finds no risk if all members answer", () => {
 
 it("names a member that has stalled for too short a time to count as away", () => {
   expect(statusAfter((cluster) => cluster.node("eu-2").host.pause())).toEqual(["RISK_KIND_NO_REPORT"]);
+});
+
+it("names a member whose version is too old, unless it was removed", () => {
+  expect(statusAfter(() => undefined, ["eu-3", "eu-4"])).toEqual(["RISK_KIND_OUTDATED_NODE"]);
 });
 
 it("is refused by a node that is stopping, and asks nobody", () => {

@@ -48,6 +48,7 @@ function statusOf(
     alive: new Set(alive),
     reports: new Map(alive.map((nodeId) => [nodeId, { ...WELL, hears: alive, ...reports[nodeId] }])),
     silent: new Set(),
+    outdated: new Set(),
     maxClockDriftMs: 500,
     nowMs: NOW_MS,
   });

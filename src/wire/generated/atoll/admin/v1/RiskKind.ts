@@ -70,6 +70,10 @@ export const RiskKind = {
    * Damaged rows of a node have waited for longer than a repair takes.
    */
   RISK_KIND_ROWS_DAMAGED: 'RISK_KIND_ROWS_DAMAGED',
+  /**
+   * A member runs an earlier version than the cluster needs, as after it has missed the end of an upgrade.
+   */
+  RISK_KIND_OUTDATED_NODE: 'RISK_KIND_OUTDATED_NODE',
 } as const;
 
 export type RiskKind =
@@ -160,5 +164,10 @@ export type RiskKind =
    */
   | 'RISK_KIND_ROWS_DAMAGED'
   | 17
+  /**
+   * A member runs an earlier version than the cluster needs, as after it has missed the end of an upgrade.
+   */
+  | 'RISK_KIND_OUTDATED_NODE'
+  | 18
 
 export type RiskKind__Output = typeof RiskKind[keyof typeof RiskKind]
