@@ -92,6 +92,47 @@ describe("users of a cluster", () => {
     cluster.stopAll();
   });
 
+  describe.each([
+    { what: "two of three nodes", shape: { regions: ["eu"], nodesPerRegion: 3 }, kept: ["eu-3"] },
+    { what: "four of five nodes", shape: { regions: ["eu"], nodesPerRegion: 5 }, kept: ["eu-5"] },
+    { what: "a region", shape: { regions: ["eu", "us"], nodesPerRegion: 2 }, kept: ["us-1", "us-2"] },
+    {
+      what: "a host with cores and another one",
+      shape: { regions: ["eu"], nodesPerRegion: 4, cores: 2 },
+      kept: ["eu-4"],
+    },
+  ])("after $what came back empty while the rest is down", ({ kept, shape }) => {
+    it("are not taken for none, so that nobody adds a user in the place of one with rights", () => {
+      const cluster = SimulatedCluster.ready(shape);
+      const survivors = kept.map((id) => cluster.node(id));
+      const emptied = cluster.nodes.filter((node) => !survivors.includes(node));
+      const first = cluster.nodes[0]?.member.nodeId ?? "";
+      change(cluster, first, ANN);
+      change(cluster, first, { kind: "grant", user: "ann", right: WRITE });
+      for (const node of survivors) cluster.stop(node);
+      for (const node of emptied) cluster.wipe(node);
+      for (const node of emptied) cluster.start(node);
+      cluster.runFor(15_000);
+      expect(change(cluster, first, { ...ANN, user: { ...ANN.user, id: "2" } })).toMatchObject({
+        reason: "NOT_READY",
+      });
+      expect(emptied.filter(({ api }) => api.access !== undefined)).toHaveLength(0);
+      for (const node of survivors) cluster.start(node);
+      agree(cluster, "write");
+      cluster.stopAll();
+    });
+  });
+
+  it("can be added at an emptied node beside a dead one, once it has data of the third", () => {
+    const cluster = SimulatedCluster.ready({ regions: ["eu"], nodesPerRegion: 3 });
+    cluster.stop(cluster.node("eu-3"));
+    cluster.wipe(cluster.node("eu-1"));
+    cluster.start(cluster.node("eu-1"));
+    cluster.runFor(15_000);
+    expect(change(cluster, "eu-1", ANN)).toEqual({ kind: "changed", lacking: ["eu-3"] });
+    cluster.stopAll();
+  });
+
   it("are unknown to a first node that waits to rejoin its cluster", () => {
     const cluster = SimulatedCluster.ready({
       regions: ["eu"],

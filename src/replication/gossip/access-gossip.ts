@@ -53,7 +53,7 @@ export class AccessGossip {
   readonly #environment: Environment;
   readonly #list: AccessList;
   readonly #isRejoining: boolean;
-  readonly #featureLevel: Pick<FeatureLevel, "askFor">;
+  readonly #featureLevel: Pick<FeatureLevel, "askFor" | "refusalOf">;
   /** The fingerprint of each peer's list, as of its last message on the present link. */
   readonly #theirs = new Map<number, bigint>();
   /** The list that each peer was sent last on the present link, and until when, on the monotonic clock, it counts as under way. */
@@ -76,7 +76,7 @@ export class AccessGossip {
   constructor(
     environment: Environment,
     list: AccessList,
-    featureLevel: Pick<FeatureLevel, "askFor">,
+    featureLevel: Pick<FeatureLevel, "askFor" | "refusalOf">,
     isRejoining = false,
   ) {
     this.#isRejoining = isRejoining;
@@ -183,11 +183,26 @@ export class AccessGossip {
     if (![...this.#theirs.keys()].every((peer) => this.#hasOurs(peer))) return false;
     const others = this.#witnesses();
     const heard = others.filter(({ number }) => this.#theirs.has(number));
+    // Those that it has heard may have been emptied with it, and a user that is added now would replace the one of that name.
+    const mayHaveUsers = this.#featureLevel.refusalOf(FEATURES.access) === undefined;
+    if (mayHaveUsers && heard.length < others.length && this.#awaitsData()) return false;
     // A few members that are new themselves know as little as this one.
     if (others.length > 0 && heard.length * 2 >= others.length) return true;
     const isKnown =
       others.length === 0 || heard.length > 0 || others.some(({ number }) => this.#isOlder(number));
     return isKnown && !liveness.isDiscovering;
+  }
+
+  /** The node holds no write, and waits for a member that may have some. */
+  #awaitsData(): boolean {
+    const environment = this.#environment;
+    const replicas = environment.view
+      .partitionsOf(environment.self.number)
+      .flatMap((partition) => environment.replica(partition) ?? []);
+    return (
+      replicas.every(({ clock }) => clock.size === 0) &&
+      replicas.some((replica) => !replica.mayMint(environment.replicaPeers(replica.partition)))
+    );
   }
 
   start(): void {
@@ -351,5 +366,5 @@ const TOO_MANY = failure(
 
 const LIST_UNKNOWN = failure(
   "NOT_READY",
-  "this node has not heard from enough others yet which users and settings of buckets there are; if it is alone, start a member on another host",
+  "this node has not heard from enough others yet which users and settings of buckets there are; start the members on other hosts that are away, or remove those that are lost",
 );

@@ -13,7 +13,10 @@ import { SPREAD_MS } from "../../../../src/replication/gossip/spreading.js";
 import { Lab } from "../lab.js";
 import { ScriptedNode } from "../scripted-node.js";
 
-const FINALIZED: Pick<FeatureLevel, "askFor"> = { askFor: (_feature, done) => done(undefined) };
+const FINALIZED: Pick<FeatureLevel, "askFor" | "refusalOf"> = {
+  askFor: (_feature, done) => done(undefined),
+  refusalOf: () => undefined,
+};
 
 it("answers a change once, also if the node ends before it is on the disk", () => {
   const lab = new Lab({ eu: 1 });
