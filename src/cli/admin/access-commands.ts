@@ -1,9 +1,9 @@
 /** `atoll admin init`, `whoami`, `user` and `token`: who may use the cluster, and what for. */
 
-import { randomBytes } from "node:crypto";
+import { randomBytes, X509Certificate } from "node:crypto";
 import { Command, InvalidArgumentError, Option } from "commander";
 import type { AccessAdmin, AccessChanged, Right, User, Verb } from "../../client/index.js";
-import { ANY_NODE, addEndpointOptions, type EndpointOptions } from "../client-options.js";
+import { ANY_NODE, addEndpointOptions, type EndpointOptions, signInOf, tlsOf } from "../client-options.js";
 import { withAnyAdmin } from "../client-session.js";
 import { failed, printDocument } from "../failure.js";
 import { wholeNumberIn } from "../number-options.js";
@@ -60,6 +60,11 @@ export function initCommand(): Command {
             "the cluster has users already",
             `An administrator can add others. If an earlier init ended before it printed the password, run "atoll admin user password ${user}".`,
           );
+        if (await signsInByCertificateAs(user, options))
+          throw failed(
+            `the client certificate names ${user}, so this command would become that user before it could give it a right; nothing was done`,
+            "Give the token of a node's admin_token_file as --token, or use a certificate of another name this once.",
+          );
         // An earlier try may have ended before it could say the password, or give the right.
         if (users.length > 0) await access.setPassword(user, password, callOf(options));
         else await access.addUser(user, password, callOf(options));
@@ -69,6 +74,13 @@ export function initCommand(): Command {
       process.stdout.write(`user      ${user}\npassword  ${password}\n`);
       warnOf(nodesLacking);
     });
+}
+
+/** A node goes by the certificate only if the client gives no other credentials. */
+async function signsInByCertificateAs(user: string, options: EndpointOptions): Promise<boolean> {
+  const cert = (await tlsOf(options))?.cert;
+  if (cert === undefined || Object.keys(signInOf(options)).length > 0) return false;
+  return new X509Certificate(cert).subject.split("\n").includes(`CN=${user}`);
 }
 
 export function whoamiCommand(): Command {
