@@ -1,4 +1,5 @@
-import { PassThrough } from "node:stream";
+import { PassThrough, Writable } from "node:stream";
+import { setImmediate as turn } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { printPaced } from "../../../src/cli/paced-output.js";
 
@@ -15,6 +16,19 @@ describe("output that its reader takes slowly", () => {
       await printed;
     }
     expect(output.eventNames().map((name) => [name, output.listenerCount(name)])).toEqual(before);
+  });
+
+  it("waits for a line that a full pipe has not taken, although the process has room to keep it", async () => {
+    let take = (): void => undefined;
+    const fullPipe = new Writable({
+      write: (_chunk, _encoding, taken) => {
+        take = taken;
+      },
+    });
+    const printed = printPaced("a line\n", fullPipe).then(() => "printed");
+    expect(await Promise.race([printed, turn("waiting")])).toBe("waiting");
+    take();
+    expect(await printed).toBe("printed");
   });
 
   it("does not wait for one that has gone", async () => {
