@@ -12,7 +12,7 @@ import { type Route, RoutingTable } from "./routing-table.js";
 const REFRESH_PAUSE_MS = 250;
 /** The shortest time between two looks for members that may have moved. Each fetches a whole layout. */
 const LOOK_PAUSE_MS = 2_000;
-/** A client that has had no reply for so long asks whether its layout is the present one. The answer is a header alone if it is. */
+/** A client that has had no reply to a call for so long asks whether its layout is the present one. The answer is a header alone if it is. */
 const QUIET_MS = 5_000;
 
 /** What the client signs in with. The header is undefined if it has none. */
@@ -28,7 +28,7 @@ interface Credentials {
  * Members can move while the layout keeps its version, and then nobody tells. So a member that cannot be reached is looked for, and
  * so is one at whose address another server may be answering.
  *
- * A client that gets no replies asks now and then. Otherwise all nodes that it knows could leave before it has heard of a new one.
+ * A client that gets no replies to calls asks now and then. Otherwise all nodes that it knows could leave before it has heard of a new one.
  */
 export class ClusterView {
   readonly #homeRegion: string;
@@ -124,6 +124,14 @@ export class ClusterView {
     this.#refreshRefused = undefined;
     this.#searchRefused = undefined;
     node.mayHaveMoved = false;
+    this.noticedLayout(header, node);
+  }
+
+  /**
+   * Takes note of the layout's version alone. A reply of a stream may have waited for its loop for minutes, so it does not show that
+   * there is no newer layout by now, and the client counts as quiet all the same.
+   */
+  noticedLayout(header: kv.ReplyHeader__Output, node: NodeHandle): void {
     if (header.layoutVersion === this.#table.versionText) return;
     if (BigInt(header.layoutVersion) > this.#table.version) this.refresh(node);
   }

@@ -189,8 +189,9 @@ export class Dispatcher {
 
   /** Takes note of a later reply of a stream, which may tell of a newer layout. */
   streamAnswered(header: kv.ReplyHeader__Output | null): void {
-    const node = this.#view.nodeOf(header?.nodeId ?? "");
-    if (node !== undefined) this.#view.noticed(header, node);
+    if (header === null) return;
+    const node = this.#view.nodeOf(header.nodeId);
+    if (node !== undefined) this.#view.noticedLayout(header, node);
   }
 
   /** Takes note of a refusal that came inside an answer, of one item of a batch or one page of a stream. */

@@ -69,6 +69,33 @@ it("an idle client whose password is refused stops signing in while a node is aw
   });
 });
 
+it("a client learns of a new node while its watch works through replies from before that node joined", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  const asks = vi.spyOn(LayoutSource.prototype, "newerLayout");
+  onTestFinished(() => {
+    asks.mockRestore();
+    vi.useRealTimers();
+  });
+  const cluster = await FakeCluster.start({ eu: 2 });
+  cluster.outside.add("eu-2");
+  const backlog = Array.from({ length: 10 }, (_, at) => ({
+    changes: [{ key: Buffer.from(`k${at}`), isDeleted: true, dots: [{ actor: 7, counter: at + 1 }] }],
+  }));
+  cluster.node("eu-1").watches = [{ replies: [{ resumeToken: Buffer.from("start") }, ...backlog] }];
+  const db = await cluster.connect({ endpoints: [cluster.node("eu-1").address] });
+  await using watch = db.register("b").watch();
+  await watch.ready();
+  cluster.outside.clear();
+  cluster.version += 1;
+  for (const _ of backlog) {
+    await watch.next();
+    vi.advanceTimersByTime(1_000);
+  }
+  expect(await asks.mock.results[0]?.value).toMatchObject({
+    members: [{ nodeId: "eu-1" }, { nodeId: "eu-2" }],
+  });
+});
+
 const NOT_SIGNED_IN = { does: "refuse", code: "UNAUTHENTICATED", reason: "NOT_SIGNED_IN" } as const;
 
 it.each([NOT_SIGNED_IN, { does: "refuse", code: "UNIMPLEMENTED" } as const])(
