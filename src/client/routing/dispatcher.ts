@@ -217,8 +217,8 @@ export class Dispatcher {
   }
 
   /**
-   * Takes note of the failure of a stream that had begun well.
-   * @throws the error itself where no other node can do better, or the retry budget is spent
+   * Takes note of the failure of a stream that had begun well. To go on behind its last page repeats no work, so it costs no retry.
+   * @throws the error itself where no other node can do better
    */
   streamFailed(
     header: kv.ReplyHeader__Output | null,
@@ -227,7 +227,7 @@ export class Dispatcher {
     error: AtollError,
   ): void {
     const { scope } = attemptFailure(error);
-    if (scope === "answer" || !this.mayRetry(terms)) {
+    if (scope === "answer") {
       const node = this.#view.nodeOf(header?.nodeId ?? "");
       throw node?.explain(error) ?? error;
     }

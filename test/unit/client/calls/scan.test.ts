@@ -3,6 +3,7 @@ import { afterEach, describe, expect, expectTypeOf, it, vi } from "vitest";
 import { actorOf, VersionVector } from "../../../../src/causality/index.js";
 import { PageStream } from "../../../../src/client/calls/page-stream.js";
 import type { CounterRow, RegisterRow, Scan, ScanOptions } from "../../../../src/client/index.js";
+import { RetryBudget } from "../../../../src/client/routing/retry-budget.js";
 import { encodeSession } from "../../../../src/codec/index.js";
 import { FakeCluster } from "../fake-cluster.js";
 import { onVirtualTime } from "../virtual-time.js";
@@ -113,6 +114,14 @@ describe("a scan", () => {
       expect((await listed(bucket.scan())).map(({ key }) => key)).toEqual(KEYS);
       expect(cluster.nodes.flatMap((node) => node.requests("scan")).length).toBe(3);
     });
+  });
+
+  it("goes on at another node although the retry budget is spent, as when hundreds of scans lose their node", async () => {
+    const { bucket, cluster } = await filled();
+    vi.spyOn(RetryBudget.prototype, "withdraw").mockReturnValue(false);
+    for (const node of cluster.nodes) node.scanEnd = { afterPages: 2, does: "drain" };
+    expect(await listed(bucket.keys({ pageSize: 3 }))).toEqual(KEYS);
+    expect(new Set(cluster.receivers("scan")).size).toBe(2);
   });
 
   it("signs in again when the token of its stream expires, and fails if the present one has expired, too", async () => {
