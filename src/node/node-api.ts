@@ -176,6 +176,8 @@ export interface NodeStatus {
   readonly isUpgradeOpen: boolean;
   /** The ids of members that had an earlier version than the cluster needs when they were last heard. */
   readonly outdatedMembers?: readonly string[];
+  /** The ids of members that are alive and run the first release. */
+  readonly firstReleaseMembers?: readonly string[];
   readonly peers: readonly PeerStatus[];
 }
 

@@ -15,7 +15,8 @@ export function risksAt(cluster: SimulatedCluster, nodeId: string): string[] {
     alive,
     reports,
     silent: new Set(),
-    outdated: new Set(cluster.node(nodeId).api.status().outdatedMembers),
+    outdated: new Set(),
+    firstRelease: new Set(),
     maxClockDriftMs: 500,
     nowMs: 0,
   });

@@ -99,8 +99,10 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
       ...node.membership.disputes(),
     ],
     isUpgradeOpen: node.replicator.featureLevel.isOpen,
-    outdatedMembers: others(node).flatMap(({ nodeId, number }) =>
-      node.replicator.featureLevel.isOutdated(number) ? [nodeId] : [],
+    outdatedMembers: idsOf(node, (member) => node.replicator.featureLevel.isOutdated(member)),
+    firstReleaseMembers: idsOf(
+      node,
+      (member) => node.membership.isAlive(member) && node.membership.featuresOf(member) === 0,
     ),
     peers: others(node).map(({ number, nodeId, region }): PeerStatus => {
       const health = node.membership.health(number);
@@ -121,6 +123,10 @@ export function statusOf(node: StartedNode, isDraining: boolean): NodeStatus {
       };
     }),
   };
+}
+
+function idsOf(node: StartedNode, isMeant: (member: number) => boolean): string[] {
+  return others(node).flatMap(({ nodeId, number }) => (isMeant(number) ? [nodeId] : []));
 }
 
 /**

@@ -591,6 +591,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "refusals-take-no-room": { file: "test/integration/server-requests.test.ts" },
   "one-loop-is-woken": { file: "test/unit/client/subscriptions/subscription.test.ts" },
   "waiting-loop-leaves-later": { file: "test/unit/client/subscriptions/subscription.test.ts" },
+  "first-release-counts-as-guarded": { file: "test/unit/server/admin/status/cluster-reports.test.ts" },
+  "emptied-nodes-confirm-no-users": { file: "test/simulation/access.test.ts" },
   "leaver-takes-changes-of-users": { file: "test/simulation/access.test.ts" },
   "own-rows-end-with-the-batch": { file: "test/unit/replication/catch-up/catch-up.test.ts" },
   "touched-rows-cut-without-the-page": { file: "test/unit/replica/range-view.test.ts" },

@@ -820,6 +820,30 @@ export const GUARDING: readonly Mutant[] = [
     ],
   },
   {
+    name: "first-release-counts-as-guarded",
+    rule: "users",
+    why: "a member that tells no settings has those of the others",
+    edits: [
+      {
+        file: "src/server/admin/status/cluster-reports.ts",
+        find: "new Set(firstReleaseMembers)",
+        replace: "new Set<string>()",
+      },
+    ],
+  },
+  {
+    name: "emptied-nodes-confirm-no-users",
+    rule: "users",
+    why: "half of the other members know whether there are users",
+    edits: [
+      {
+        file: "src/replication/gossip/access-gossip.ts",
+        find: "heard.length < others.length && this.#awaitsData()",
+        replace: "heard.length === 0 && this.#awaitsData()",
+      },
+    ],
+  },
+  {
     name: "leaver-takes-changes-of-users",
     rule: "users",
     why: "a node that is about to leave still has its links, and passes a change on",

@@ -1738,7 +1738,7 @@ export const MOVING: readonly Mutant[] = [
     edits: [
       {
         file: "src/server/admin/status/cluster-reports.ts",
-        find: "new Set(node.status().outdatedMembers)",
+        find: "new Set(outdatedMembers)",
         replace: "new Set<string>()",
       },
     ],

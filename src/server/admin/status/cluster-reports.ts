@@ -35,12 +35,22 @@ export function askCluster(
     if (!answers.has(self)) return refuse();
     const reports = reportsOf(answers);
     const silent = new Set([...answers.keys()].filter((nodeId) => !reports.has(nodeId)));
-    const heard = node.status().peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : []));
+    const { firstReleaseMembers, outdatedMembers, peers } = node.status();
+    const heard = peers.flatMap(({ isAlive, nodeId }) => (isAlive ? [nodeId] : []));
     const heardByOthers = [...reports.values()].flatMap(({ hears }) => hears);
     const alive = new Set([self, ...heard, ...reports.keys(), ...heardByOthers]);
-    const outdated = new Set(node.status().outdatedMembers);
-    const nowMs = Date.now();
-    done(clusterStateOf({ layout: node.layout, alive, reports, silent, outdated, maxClockDriftMs, nowMs }));
+    done(
+      clusterStateOf({
+        layout: node.layout,
+        alive,
+        reports,
+        silent,
+        outdated: new Set(outdatedMembers),
+        firstRelease: new Set(firstReleaseMembers),
+        maxClockDriftMs,
+        nowMs: Date.now(),
+      }),
+    );
   });
 }
 

@@ -12,6 +12,8 @@ export interface ClusterParts {
   readonly silent: ReadonlySet<string>;
   /** The ids of members that had an earlier version than the cluster needs when the asked node last heard them. */
   readonly outdated: ReadonlySet<string>;
+  /** The ids of members that the asked node hears, and that run the first release. */
+  readonly firstRelease: ReadonlySet<string>;
   /** The most that a clock may be wrong. */
   readonly maxClockDriftMs: number;
   readonly nowMs: number;

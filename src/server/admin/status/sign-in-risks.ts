@@ -3,7 +3,7 @@ import type { Member } from "../../../topology/index.js";
 import type { ClusterParts, Risk } from "./risk.js";
 
 export function signInRisks(parts: ClusterParts): Risk[] {
-  return [...openNodeRisks(parts), ...jwtRisks(parts), ...jwtKeyRisks(parts)];
+  return [...openNodeRisks(parts), ...firstReleaseRisks(parts), ...jwtRisks(parts), ...jwtKeyRisks(parts)];
 }
 
 /** What lets a node refuse strangers, and what it means if the node lacks it while others have it. */
@@ -30,6 +30,20 @@ function openNodeRisks({ layout, reports }: ClusterParts): Risk[] {
         return { kind: "RISK_KIND_OPEN_NODE", region, nodeId, message };
       });
   });
+}
+
+/** The first release has none of the guards, and sends no report that would say so. */
+function firstReleaseRisks({ firstRelease, layout, reports }: ClusterParts): Risk[] {
+  const isGuarded = [...reports.values()].some((report) =>
+    GUARDS.some(({ field }) => report[field] === "required"),
+  );
+  if (!isGuarded) return [];
+  return layout.members
+    .filter(({ nodeId }) => firstRelease.has(nodeId))
+    .map(({ nodeId, region }): Risk => {
+      const message = `${nodeId}: this node runs the first release, which admits every client, while others require users or certificates: upgrade it, and give it their settings`;
+      return { kind: "RISK_KIND_OPEN_NODE", region, nodeId, message };
+    });
 }
 
 /** A client uses all nodes of its region. Regions may differ on purpose. */

@@ -177,6 +177,7 @@ function nodeIn(condition: Condition): StartedNode {
       },
       refusals: new Map(refusal === undefined ? [] : [[2, refusal]]),
       disputes: () => [{ nodeId: "stranger", difference: "another cluster" }],
+      featuresOf: (number: number) => (number < 4 ? 1 : 0),
       incarnationOf: (number: number) => 10 + number,
       silentMs: (number: number) => 20 + number,
       health: (number: number) => ({
@@ -259,7 +260,8 @@ describe("the status of a node", () => {
         partitionsInDoubt: [],
         catchUp: NO_CATCH_UP,
       },
-      ...{ auditAgeMs: 77, rowsToReclaim: 8, isUpgradeOpen: true, outdatedMembers: ["n3"] },
+      ...{ auditAgeMs: 77, rowsToReclaim: 8, isUpgradeOpen: true },
+      ...{ outdatedMembers: ["n3"], firstReleaseMembers: ["n5"] },
       purgeBlockers: [{ nodeId: "n2", blockingMs: 5, partitions: 1 }],
       reclaimBlockers: [{ nodeId: "", blockingMs: 6, partitions: 2 }],
       layoutDisputes: [

@@ -1,5 +1,6 @@
 /** A node calls the cluster safe only if it has heard from all members that count as alive. */
 import { expect, it } from "vitest";
+import type { NodeStatus } from "../../../../../src/node/index.js";
 import { askCluster } from "../../../../../src/server/admin/status/cluster-reports.js";
 import {
   decodeReport,
@@ -9,22 +10,26 @@ import {
 import { SimulatedCluster } from "../../../../../src/simulator/index.js";
 
 const NODES = ["eu-1", "eu-2", "eu-3"];
-const WELL = encodeReport({
+const WELL: MemberReport = {
   ...(decodeReport(encodeReport({} as MemberReport)) as MemberReport),
   hears: NODES,
-});
+};
 
 /** The kinds of the risks that eu-1 tells of, or the reason why it refuses. */
-function statusAfter(hinder: (cluster: SimulatedCluster) => void, outdatedMembers: string[] = []): unknown {
+function statusAfter(
+  hinder: (cluster: SimulatedCluster) => void,
+  known: Partial<NodeStatus> = {},
+  reported: Partial<MemberReport> = {},
+): unknown {
   const cluster = SimulatedCluster.ready({
     regions: ["eu"],
     nodesPerRegion: 3,
-    settings: { describeSelf: () => WELL },
+    settings: { describeSelf: () => encodeReport({ ...WELL, ...reported }) },
   });
   const { api } = cluster.node("eu-1");
   hinder(cluster);
   let told: unknown;
-  const node = { present: api, layout: api.layout, status: () => ({ ...api.status(), outdatedMembers }) };
+  const node = { present: api, layout: api.layout, status: () => ({ ...api.status(), ...known }) };
   askCluster(node as Parameters<typeof askCluster>[0], "eu-1", 500, (state) => {
     told = "risks" in state ? state.risks.map(({ kind }) => kind) : state.reason;
   });
@@ -43,7 +48,17 @@ it("names a member that has stalled for too short a time to count as away", () =
 });
 
 it("names a member whose version is too old, unless it was removed", () => {
-  expect(statusAfter(() => undefined, ["eu-3", "eu-4"])).toEqual(["RISK_KIND_OUTDATED_NODE"]);
+  expect(statusAfter(() => undefined, { outdatedMembers: ["eu-3", "eu-4"] })).toEqual([
+    "RISK_KIND_OUTDATED_NODE",
+  ]);
+});
+
+it.each([
+  { reported: { clientCertificates: "required" }, kinds: ["RISK_KIND_OPEN_NODE"] },
+  { reported: { auth: "required" }, kinds: ["RISK_KIND_OPEN_NODE"] },
+  { reported: { auth: "optional", clientCertificates: "optional" }, kinds: [] },
+] as const)("takes the first release for an open door only beside guarded nodes: $reported", (row) => {
+  expect(statusAfter(() => undefined, { firstReleaseMembers: ["eu-3"] }, row.reported)).toEqual(row.kinds);
 });
 
 it("is refused by a node that is stopping, and asks nobody", () => {

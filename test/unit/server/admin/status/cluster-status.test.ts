@@ -49,6 +49,7 @@ function statusOf(
     reports: new Map(alive.map((nodeId) => [nodeId, { ...WELL, hears: alive, ...reports[nodeId] }])),
     silent: new Set(),
     outdated: new Set(),
+    firstRelease: new Set(),
     maxClockDriftMs: 500,
     nowMs: NOW_MS,
   });
