@@ -407,6 +407,43 @@ export const CALLING: readonly Mutant[] = [
     ],
   },
   {
+    name: "buffered-line-counts-as-printed",
+    rule: "watches",
+    why: "a line that the stream has room for is printed",
+    edits: [
+      {
+        file: "src/cli/paced-output.ts",
+        find: "if (output.destroyed) return;",
+        replace:
+          "if (output.destroyed) return;\n  if (output.writableLength + text.length < output.writableHighWaterMark) return void output.write(text);",
+      },
+    ],
+  },
+  {
+    name: "old-reply-is-news-of-the-layout",
+    rule: "watches",
+    why: "a client that gets replies knows the present layout",
+    edits: [
+      {
+        file: "src/client/routing/dispatcher.ts",
+        find: "this.#view.noticedLayout(header, node)",
+        replace: "this.#view.noticed(header, node)",
+      },
+    ],
+  },
+  {
+    name: "scan-goes-on-by-the-budget",
+    rule: "scans",
+    why: "a scan that goes on at another node is a retry",
+    edits: [
+      {
+        file: "src/client/routing/dispatcher.ts",
+        find: 'if (scope === "answer") {',
+        replace: 'if (scope === "answer" || !this.mayRetry(terms)) {',
+      },
+    ],
+  },
+  {
     name: "lag-by-a-wrong-clock",
     rule: "21",
     why: "lag is the own time minus the stamp",
