@@ -179,6 +179,7 @@ export class ClusterView {
   async #refresh(first: NodeHandle | undefined): Promise<void> {
     const { clusterId, nodes } = this.#table;
     const reached = nodes.filter((node) => node !== first && !node.isAvoided);
+    const avoided = nodes.filter((node) => node !== first && node.isAvoided);
     const isLooking =
       first === undefined &&
       reached.length < nodes.length &&
@@ -186,14 +187,23 @@ export class ClusterView {
     if (isLooking) this.#lookedAtMs = performance.now();
     const header = this.#channel.authorization?.();
     try {
-      const layout = isLooking
-        ? await this.#source.layoutInTurn(reached, clusterId)
-        : await this.#source.newerLayout(first === undefined ? reached : [first, ...reached], this.#table);
-      await this.#learn(layout);
+      const asked = isLooking
+        ? this.#source.layoutInTurn(reached, clusterId)
+        : this.#source.newerLayout(first === undefined ? reached : [first, ...reached], this.#table);
+      await this.#learn(await asked.catch((thrown: unknown) => this.#askAvoided(avoided, thrown)));
     } catch (thrown) {
       // The layout at hand still serves; the next reply that tells of a newer one asks again.
       this.#refreshRefused = isSignedOut(thrown) ? { header } : undefined;
     }
+  }
+
+  /**
+   * A node that is leaving serves no calls, but still tells the layout. It may be the last one that the client knows.
+   * @param thrown is why no other node has told it
+   */
+  #askAvoided(avoided: readonly NodeHandle[], thrown: unknown): Promise<kv.Layout__Output | undefined> {
+    if (avoided.length === 0 || isSignedOut(thrown)) return Promise.reject(thrown);
+    return this.#source.layoutOfNodes(avoided, this.#table.clusterId);
   }
 
   async #searchMoved(): Promise<void> {

@@ -296,6 +296,14 @@ export class LayoutSource {
     return this.#askWith(nodes, others, clusterId);
   }
 
+  /**
+   * Like `layoutInTurn`, but no endpoint is asked.
+   * @throws AtollError when nobody answers
+   */
+  layoutOfNodes(nodes: readonly NodeHandle[], clusterId: string): Promise<kv.Layout__Output | undefined> {
+    return this.#askWith(nodes, [], clusterId);
+  }
+
   /** Whether this node of the cluster answers at this address. Never rejects. */
   async isAt(address: string, nodeId: string, clusterId: string): Promise<boolean> {
     const nodes = endpointHandles([address], this.#terms);

@@ -105,6 +105,8 @@ export class FakeNode {
   answersRetries = true;
   /** It is overloaded for single reads. */
   refusesGets = false;
+  /** It tells the layout whatever its behaviour is, like a node that is draining. */
+  alwaysTellsLayout = false;
   /** It refuses the level ALL, like a node that misses a replica. */
   lacksAll = false;
   /** Like a node of another version. */
@@ -262,7 +264,7 @@ export class FakeNode {
       }
       const reply = (): void => done(null, { header: this.#header(request), ...answer(request) });
       // Clients ask for the layout whenever they like, and the tests are about what comes of a certain request.
-      if (behaviour.does === "break" && method === "getLayout") return reply();
+      if ((behaviour.does === "break" || this.alwaysTellsLayout) && method === "getLayout") return reply();
       switch (behaviour.does) {
         case "answer":
           if (behaviour.afterMs === undefined) reply();

@@ -96,6 +96,22 @@ it("a client learns of a new node while its watch works through replies from bef
   });
 });
 
+it("a client learns of a new node from one that is leaving, if no other one is left to ask", async () => {
+  const cluster = await FakeCluster.start({ eu: 3 });
+  const [gone, leaving] = [cluster.node("eu-1"), cluster.node("eu-2")];
+  cluster.outside.add("eu-3");
+  const bucket = (await cluster.connect({ endpoints: [gone.address] })).register("b");
+  gone.kill();
+  leaving.behaviour = { does: "refuse", code: "UNAVAILABLE", reason: "DRAINING" };
+  await expect(bucket.get("k")).rejects.toMatchObject({ code: "UNAVAILABLE" });
+  cluster.outside.clear();
+  cluster.outside.add("eu-1").add("eu-2");
+  cluster.version += 1;
+  leaving.alwaysTellsLayout = true;
+  await vi.waitFor(() => bucket.get("k"), { timeout: 10_000 });
+  expect(cluster.node("eu-3").requests("get")).toHaveLength(1);
+});
+
 const NOT_SIGNED_IN = { does: "refuse", code: "UNAUTHENTICATED", reason: "NOT_SIGNED_IN" } as const;
 
 it.each([NOT_SIGNED_IN, { does: "refuse", code: "UNIMPLEMENTED" } as const])(
