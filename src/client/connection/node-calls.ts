@@ -4,7 +4,6 @@
  */
 import type { CallOptions, ClientReadableStream, Metadata } from "@grpc/grpc-js";
 import type { kv, TraceContext } from "../../wire/index.js";
-import type { KvStub } from "../channels/channel.js";
 import type { AddressedKey } from "../values/key.js";
 import type { EncodedValue } from "../values/value-codec.js";
 import type { PutTerms, ValueRead, ValueWritten } from "../values/values.js";
@@ -74,7 +73,11 @@ export interface NodeCalls {
   readonly batchGet: NodeCall<kv.BatchGetRequest, kv.BatchGetResponse__Output>;
   readonly batchWrite: NodeCall<kv.BatchWriteRequest, kv.BatchWriteResponse__Output>;
   readonly getLayout: NodeCall<kv.GetLayoutRequest, kv.GetLayoutResponse__Output>;
-  readonly scan: KvStub["scan"];
+  readonly scan: (
+    request: kv.ScanRequest,
+    metadata: Metadata,
+    options: CallOptions,
+  ) => ClientReadableStream<kv.ScanResponse__Output>;
   readonly watch: (
     request: kv.WatchRequest,
     metadata: Metadata,

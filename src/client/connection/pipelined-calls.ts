@@ -58,7 +58,7 @@ export class PipelinedCalls implements NodeCalls {
   constructor(
     stub: KvStub,
     clusterId: string,
-    watches: Pick<NodeCalls, "watch">,
+    watches: Pick<NodeCalls, "scan" | "watch">,
     authorization?: Authorization,
   ) {
     this.#authorization = authorization;

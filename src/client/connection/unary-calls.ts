@@ -30,7 +30,7 @@ class SentCall extends InterceptingCall {
   }
 }
 
-export function unaryCalls(stub: KvStub, watches: Pick<NodeCalls, "watch">): NodeCalls {
+export function unaryCalls(stub: KvStub, watches: Pick<NodeCalls, "scan" | "watch">): NodeCalls {
   const call =
     <Request, Reply>(name: string, send: UnaryMethod<Request, Reply>): NodeCall<Request, Reply> =>
     (request, options, given) => {
@@ -59,7 +59,7 @@ export function unaryCalls(stub: KvStub, watches: Pick<NodeCalls, "watch">): Nod
     batchGet: call("BatchGet", stub.batchGet.bind(stub)),
     batchWrite: call("BatchWrite", stub.batchWrite.bind(stub)),
     getLayout: call("GetLayout", stub.getLayout.bind(stub)),
-    scan: stub.scan.bind(stub),
+    scan: watches.scan,
     watch: watches.watch,
     arrivedBytes: () => arrivedBytes(stub),
     traced: (method, options, done) => tracedAttempt(method, stub, options, done),

@@ -122,6 +122,8 @@ export class FakeNode {
   /** What each watch from now on is sent, and how it ends then; the last one stays open. */
   watches: readonly FakeWatch[] = [];
   readonly watched: kv.WatchRequest__Output[] = [];
+  /** It refuses the scans that come over this connection, as if too many pages waited there. "next" stands for that of the next scan. */
+  crowdedPeer: string | undefined;
   /** Scans that clients ended before their end. */
   scansCancelled = 0;
   /** Watches that clients ended. */
@@ -293,6 +295,9 @@ export class FakeNode {
     stream.on("cancelled", () => {
       this.scansCancelled += 1;
     });
+    if (this.crowdedPeer === "next") this.crowdedPeer = stream.getPeer();
+    if (this.crowdedPeer === stream.getPeer())
+      return void stream.emit("error", refusal("RESOURCE_EXHAUSTED", "OVERLOADED"));
     const { behaviour } = this;
     if (behaviour.does === "keep-silent" || behaviour.does === "stall") return;
     if (behaviour.does === "break") return this.kill();

@@ -31,7 +31,9 @@ it("a large request counts as sent only once the connection has taken it", async
     onSent: () => void arrivedWhenSent.push(arrivedBytes),
   };
   const request = { address: { key: Buffer.alloc(bytes) } };
-  await new Promise((done) => unaryCalls(stub, { watch: vi.fn() }).get(request, options, done));
+  await new Promise((done) =>
+    unaryCalls(stub, { scan: vi.fn(), watch: vi.fn() }).get(request, options, done),
+  );
   expect(arrivedWhenSent).toHaveLength(1);
   expect(arrivedWhenSent[0]).toBeGreaterThan(bytes / 2);
 });

@@ -3,6 +3,7 @@ import { Metadata } from "@grpc/grpc-js";
 import { expect, it, vi } from "vitest";
 import type { KvStub } from "../../../../src/client/channels/channel.js";
 import { WatchConnections } from "../../../../src/client/connection/watch-connections.js";
+import { FakeCluster } from "../fake-cluster.js";
 
 class FakeConnection {
   readonly watches: EventEmitter[] = [];
@@ -39,3 +40,23 @@ it("share the connection of the other calls up to a number, and others get one t
   watches.close();
   await vi.waitFor(() => expect(opened.map(({ close }) => close.mock.calls.length)).toEqual([0, 1, 1]));
 });
+
+it.each([true, false])(
+  "the rows of subscriptions are read over another connection once too many pages wait on the first, with pipelining %s",
+  async (pipelining) => {
+    const cluster = await FakeCluster.start({ eu: 1 });
+    const node = cluster.node("eu-1");
+    const db = await cluster.connect({ pipelining });
+    node.crowdedPeer = "next";
+    await expect(db.subscriptions()).rejects.toMatchObject({ reason: "OVERLOADED" });
+    expect(await db.subscriptions()).toEqual([]);
+    await expect(db.register("b").scan().next()).rejects.toMatchObject({ reason: "OVERLOADED" });
+
+    // A node may also refuse the other connection, because its user has too many.
+    node.crowdedPeer = "next";
+    await expect(db.subscriptions()).rejects.toMatchObject({ reason: "OVERLOADED" });
+    expect(await db.subscriptions()).toEqual([]);
+    await db.close();
+    await vi.waitFor(() => expect(node.connections).toEqual([]), { timeout: 10_000 });
+  },
+);
