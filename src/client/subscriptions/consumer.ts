@@ -223,7 +223,7 @@ export class Consumer<Item extends AnyChange> {
     for (const { feed } of this.#followed.values()) feed.checkpoint();
     await this.#store.putConsumer(this.#id);
     await Promise.all([...this.#followed.keys()].map((index) => this.#save(index)));
-    const stored = await this.#store.read();
+    const stored = await this.#readOrMakeRoom();
     if (stored === undefined || this.#isOther(stored)) throw deleted(this.#name);
     // An earlier deletion may have come late. A restore gives it a new stamp, and then only its id shows that it has ended nothing.
     if (stored.deletion !== undefined) this.#generation = { ...this.#generation, after: stored.deletion.id };
@@ -235,6 +235,20 @@ export class Consumer<Item extends AnyChange> {
     this.#leaseEndsMs = startedAtMs + LEASE_MS;
     this.#roundOutage = undefined;
     this.#wake();
+  }
+
+  /**
+   * Its own streams may be why a node has no room for the scan. Without a lease nobody reads them, so they would never end. That is why
+   * it ends them then. Their positions have just been saved, and `shareOut` follows the shares again after the next read.
+   */
+  async #readOrMakeRoom(): Promise<Stored | undefined> {
+    try {
+      return await this.#store.read();
+    } catch (thrown) {
+      if (AtollError.from(thrown).reason === "OVERLOADED" && performance.now() >= this.#leaseEndsMs)
+        for (const [index, { feed }] of this.#followed) if (!feed.isAtWork) this.#drop(index);
+      throw thrown;
+    }
   }
 
   /**

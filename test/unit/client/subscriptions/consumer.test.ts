@@ -378,6 +378,20 @@ describe("a consumer", () => {
     await leave(reader);
   });
 
+  it("goes on although its own watches leave no room for the scan that renews its lease", async () => {
+    const reader = await join(store);
+    const read = store.read.bind(store);
+    store.read = () => (log.watches < TARGET.shares ? read() : Promise.reject(OVERLOADED));
+    const names = Array.from({ length: 8 }, (_, at) => `a${at}`);
+    for (const name of names) {
+      log.write(0, name);
+      await pass(5_000);
+    }
+    await pass(LEASE_MS);
+    expect(reader.names).toEqual(names);
+    await leave(reader);
+  });
+
   it("ends with an error that would come again", async () => {
     const cause = Object.assign(new Error("grpc"), { details: "Received message larger than max (9 vs 5)" });
     const reader = await join(store);
