@@ -1,5 +1,5 @@
 /** `atoll export`: writes a bucket, or selected keys, to a file of JSON lines that `import` can read. */
-import { createWriteStream } from "node:fs";
+import { createWriteStream, writeFileSync } from "node:fs";
 import { access, constants, copyFile, lstat, realpath, rename, rm, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
@@ -39,6 +39,7 @@ written, such as JSON, also has the fields "encoding" and, if needed, "data", wi
 So has a value with a field or an item that is undefined, which "value" shows as null.
 "import" writes the lines of a key one after the other, so the siblings of a multi come back in reverse order, and an import into a
 register keeps the oldest. To keep the order, or the newest, reverse the lines first, for example with tac.
+A FILE that exists is replaced at the end. To /dev/stdout and /dev/fd/N, the rows are written as they come, behind what is there.
 With --json: {rows, missing, failed, seconds, errors: [{line, message}]}, where line is a line of the --keys file, or without
 --keys a line of the export.`;
 
@@ -114,6 +115,14 @@ async function exportRows(
  * where no other may be made, and a link to a file that does not exist yet.
  */
 async function writeWhole(rows: AsyncIterable<string>, file: string, signal: AbortSignal): Promise<void> {
+  const descriptor = await descriptorOfFile(file);
+  if (descriptor !== undefined) {
+    for await (const row of rows) {
+      signal.throwIfAborted();
+      writeFileSync(descriptor, row);
+    }
+    return;
+  }
   const path = await realpath(file).catch(() => file);
   const isLoose = (await lstat(path).catch(() => undefined))?.isSymbolicLink() === true;
   const before = await stat(path).catch(() => undefined);
@@ -142,6 +151,16 @@ async function writeWhole(rows: AsyncIterable<string>, file: string, signal: Abo
     if (await isOurs()) await rm(unfinished, { force: true });
     throw error;
   }
+}
+
+/**
+ * The number behind a name such as `/dev/stdout`, if the shell has opened a file there. That file may hold the output of other commands,
+ * and more may follow. So it must be neither replaced nor opened anew.
+ */
+async function descriptorOfFile(name: string): Promise<number | undefined> {
+  const number = name === "/dev/stdout" ? "1" : /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(name)?.[1];
+  if (number === undefined) return undefined;
+  return (await stat(name).catch(() => undefined))?.isFile() === true ? Number(number) : undefined;
 }
 
 /** The lines of all keys, in their order. */

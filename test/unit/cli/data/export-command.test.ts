@@ -1,3 +1,4 @@
+import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { describe, expect, it, vi } from "vitest";
 import * as session from "../../../../src/cli/client-session.js";
 import { readListed } from "../../../../src/cli/data/export-command.js";
@@ -66,4 +67,23 @@ it("an export names only the beginning of a long key that it cannot write", asyn
   const { stderr } = await commands.run("export", commands.path("rows.jsonl"));
   expect(stderr).toContain(`the value of ${"k".repeat(128)}… cannot be written`);
   expect(stderr).toContain(`the key 0x${"f".repeat(126)}… is not UTF-8`);
+});
+
+it("exports to an open descriptor add to its file, and do not replace it", async () => {
+  const commands = new FakeSession();
+  const bucket: Pick<ValueBucket, "scan"> = {
+    async *scan() {
+      yield { key: Buffer.from("a"), values: [1] };
+    },
+  };
+  vi.spyOn(session, "withBucket").mockImplementation((_options, work) => work(bucket as ValueBucket));
+  const file = commands.path("rows.jsonl");
+  const descriptor = openSync(file, "w");
+  writeSync(descriptor, "before\n");
+  const first = await commands.run("export", `/dev/fd/${descriptor}`);
+  const second = await commands.run("export", `/dev/fd/${descriptor}`);
+  writeSync(descriptor, "after\n");
+  closeSync(descriptor);
+  expect([first.code, second.code]).toEqual([0, 0]);
+  expect(readFileSync(file, "utf8")).toBe(`before\n${'{"key":"a","value":1}\n'.repeat(2)}after\n`);
 });
