@@ -40,6 +40,7 @@ So has a value with a field or an item that is undefined, which "value" shows as
 "import" writes the lines of a key one after the other, so the siblings of a multi come back in reverse order, and an import into a
 register keeps the oldest. To keep the order, or the newest, reverse the lines first, for example with tac.
 A FILE that exists is replaced at the end. To /dev/stdout and /dev/fd/N, the rows are written as they come, behind what is there.
+If the cluster is gone or refuses the credentials, the export ends, and does not replace FILE. It does if only some keys have failed.
 With --json: {rows, missing, failed, seconds, errors: [{line, message}]}, where line is a line of the --keys file, or without
 --keys a line of the export.`;
 
@@ -236,7 +237,8 @@ interface ListedRead extends ListedKey {
 
 /**
  * Reads the keys of a list, in its order. Lists carry blanks around their keys that nobody sees: a key that does not exist as
- * it is written is read without them, and a line of blanks is an empty line. Rejects when the cluster is not there.
+ * it is written is read without them, and a line of blanks is an empty line. Rejects when the cluster is not there,
+ * or refuses the credentials.
  */
 export async function readListed(
   bucket: Pick<ValueBucket, "getMany">,
@@ -262,6 +264,8 @@ async function readAll(
   const results = await bucket.getMany(keys.map(({ key }) => key));
   const gone = clusterGone(results);
   if (gone !== undefined) throw gone;
+  // This says nothing about the key. To count it as failed would put the rows so far in the place of an earlier, whole export.
+  for (const read of results) if (!read.ok && read.error.code === "UNAUTHENTICATED") throw read.error;
   return results.flatMap((read, at) => {
     const listed = keys[at];
     return listed === undefined ? [] : { ...listed, read };

@@ -53,6 +53,17 @@ describe("the keys of a list", () => {
     };
     await expect(listed(bucket, "a", "b")).rejects.toBe(error);
   });
+
+  it("end the export when a node no longer takes the credentials", async () => {
+    const error = new AtollError({ code: "UNAUTHENTICATED", reason: "NOT_SIGNED_IN", message: "expired" });
+    const bucket = {
+      getMany: async (keys: readonly Key[]) => [
+        ...(await bucketOf("a").getMany(keys.slice(0, 1))),
+        ...keys.slice(1).map((key) => ({ key, ok: false as const, error })),
+      ],
+    };
+    await expect(listed(bucket, "a", "b")).rejects.toBe(error);
+  });
 });
 
 it("an export names only the beginning of a long key that it cannot write", async () => {
