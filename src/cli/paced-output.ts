@@ -1,5 +1,6 @@
 /** Long output, printed no faster than its reader takes it. */
 import type { Writable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 
 /**
  * Resolves when the text has left the process, or nobody reads any more. Room in the buffer of the stream is not enough: a subscription
@@ -16,4 +17,14 @@ export async function printPaced(text: string, output: Writable = process.stdout
       else resolve();
     });
   });
+}
+
+/** Resolves when all pieces have left the process, so that a summary or a token that follows is true. The output stays open. */
+export async function printAll(
+  pieces: AsyncIterable<string | Uint8Array>,
+  output: Writable = process.stdout,
+): Promise<void> {
+  await pipeline(pieces, output, { end: false });
+  // The pipeline ends as soon as the last piece is in the buffer of the stream.
+  if (output.writableLength > 0) await printPaced("", output);
 }

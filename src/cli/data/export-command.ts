@@ -11,6 +11,7 @@ import { isUnavailable, withBucket } from "../client-session.js";
 import { CommandFailure, EXIT, failed, printDocument, usageError } from "../failure.js";
 import { flushFolder } from "../flush-folder.js";
 import { openReplacement } from "../open-replacement.js";
+import { printAll } from "../paced-output.js";
 import { ProgressBar } from "../progress-bar.js";
 import { interruptOnSignals } from "../stop-on-signals.js";
 import { counted, wholeNumber } from "../table.js";
@@ -98,7 +99,7 @@ async function exportRows(
         keys === undefined
           ? scannedLines(bucket, counts, progress)
           : rowLines(bucket, keys, counts, progress);
-      return file === "-" ? pipeline(rows, process.stdout, { end: false }) : writeWhole(rows, file, signal);
+      return file === "-" ? printAll(rows) : writeWhole(rows, file, signal);
     });
     return counts;
   } catch (error) {

@@ -1,5 +1,4 @@
 /** `atoll scan`: prints the keys of a bucket in order, with their values, as they arrive. */
-import { pipeline } from "node:stream/promises";
 import { Argument, Command } from "commander";
 import {
   type AtollClient,
@@ -16,6 +15,7 @@ import { failureOf, withClient } from "../client-session.js";
 import { beginDocument } from "../failure.js";
 import { jsonText } from "../json-text.js";
 import { wholeNumberIn } from "../number-options.js";
+import { printAll } from "../paced-output.js";
 import { expiryText } from "./data-command.js";
 import { showInLine, textOrBytes, toJson } from "./json-value.js";
 import { showUndecoded } from "./undecoded-value.js";
@@ -182,7 +182,7 @@ async function show(rows: Rows, given: string | undefined, isJson: boolean): Pro
   const fail = (error: AtollError): void => {
     failure = error;
   };
-  await pipeline(isJson ? documentParts(rows, fail) : lines(rows, fail), process.stdout, { end: false });
+  await printAll(isJson ? documentParts(rows, fail) : lines(rows, fail));
   const { pageToken } = rows.scan;
   // A token that the caller gave is not printed again: it is either refused or known already.
   if (!isJson && typeof pageToken === "string" && pageToken !== given)

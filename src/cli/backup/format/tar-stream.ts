@@ -1,9 +1,9 @@
 /** A backup as one stream, for pipes: its files as a tar, the manifest last. */
 import { posix } from "node:path";
 import { Readable, type Writable } from "node:stream";
-import { pipeline } from "node:stream/promises";
 import { createTarDecoder, createTarPacker } from "modern-tar";
 import { failed } from "../../failure.js";
+import { printAll } from "../../paced-output.js";
 import type { BackupTarget } from "./backup-files.js";
 import { MANIFEST } from "./manifest.js";
 
@@ -18,7 +18,7 @@ export class TarTarget implements BackupTarget {
   #last: Promise<void> = Promise.resolve();
 
   constructor(output: Writable) {
-    this.#sent = pipeline(Readable.fromWeb(this.#packer.readable), output, { end: false });
+    this.#sent = printAll(Readable.fromWeb(this.#packer.readable), output);
     // `write` and `end` tell of it.
     this.#sent.catch((thrown: unknown) => this.#packer.controller.error(thrown));
   }

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { PassThrough, Readable } from "node:stream";
+import { PassThrough, Readable, Writable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { BackupFolder } from "../../../../../src/cli/backup/format/backup-files.js";
@@ -90,6 +90,14 @@ test.each([
 ])("a stream that %s is refused", async (_fault, bytes) => {
   const unpacking = unpackBackup(Readable.from([await bytes()]), new MemoryFiles());
   await expect(unpacking).rejects.toThrow("stdin is no whole backup");
+});
+
+test("a stream ends only when its last bytes have left the process", async () => {
+  const slowPipe = new Writable({ write: (_chunk, _encoding, taken) => void setImmediate(taken) });
+  const target = new TarTarget(slowPipe);
+  await target.write("manifest.json", [Buffer.from("{}")]);
+  await target.end();
+  expect(slowPipe.writableLength).toBe(0);
 });
 
 test("a reader that goes away ends the stream", async () => {
