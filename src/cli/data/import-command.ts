@@ -28,7 +28,8 @@ With --if-absent, a key that has a value keeps it, so only the first line of a k
 that follow within 4,096 keys, as siblings. A key that was deleted has no value. If an import of a multi was killed, its last keys may lack
 siblings, which another run with --if-absent does not add.
 With --json: {rows, failed, seconds, rowsPerSecond, errors: [{line, message}], stoppedAtLine}, and with --if-absent also skipped. After an interruption,
-stoppedAtLine is the last line that was imported or reported as failed.`;
+stoppedAtLine is the last line that was imported or has failed. Hundreds of lines before it may have failed, and only the first 20
+are named. So for a register, go on from the first line that has failed.`;
 
 const SIBLINGS_LEFT =
   "The last keys may lack siblings. Another run would add all siblings again, and with --if-absent none of those that are missing: " +
@@ -114,6 +115,11 @@ function summarize(
   for (const line of problems.lines()) process.stderr.write(`${line}\n`);
   if (stopped !== undefined) {
     process.stderr.write(`stopped at line ${stopped.line}: ${stopText(stopped.cause)}\n`);
+    const lastNamed = problems.kept.at(-1);
+    if (lastNamed !== undefined && problems.count > problems.kept.length)
+      process.stderr.write(
+        `The failed lines that are not named are among the lines ${lastNamed.line + 1} to ${stopped.line}. An import of only the lines behind them would leave them out.\n`,
+      );
     if (type === "multi") process.stderr.write(`${SIBLINGS_LEFT}\n`);
   }
   if (json === true) {
