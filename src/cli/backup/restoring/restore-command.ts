@@ -134,8 +134,9 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
   const onDeleting = (keys: "new" | "changed"): void => {
     aftermath = keys === "changed" ? EMPTIED : (aftermath ?? DELETED);
   };
+  let outcome: InPlaceOutcome | RestoreOutcome;
   try {
-    const outcome = await runLong(options.dryRun !== true, async (run) => {
+    outcome = await runLong(options.dryRun !== true, async (run) => {
       const source = new BackupFolder(unpacked ?? folder);
       if (unpacked !== undefined) await unpackBackup(addAbortSignal(run.signal, process.stdin), source);
       found = await momentIn(source, options, progress);
@@ -179,14 +180,6 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
       });
     });
     isDone = true;
-    if ("restored" in outcome) {
-      summarizeInPlace(outcome, performance.now() - startedAtMs, found?.moment.at, options);
-      if (!outcome.hasKeys) tellOfNoKeys(options);
-      return;
-    }
-    summarize(outcome, performance.now() - startedAtMs, found?.moment.at, options.json === true);
-    const rows = outcome.written + outcome.expired + outcome.refused + outcome.damaged.length;
-    if (rows === 0) tellOfNoKeys(options);
   } catch (thrown) {
     throw aftermath !== undefined && thrown instanceof CommandFailure
       ? thrown.followedBy(`${aftermath} To finish it, ${again}.`)
@@ -197,6 +190,15 @@ async function restore(folder: string, options: RestoreFlags): Promise<void> {
     await reading?.end(isDone || !isBegun);
     if (unpacked !== undefined) await rm(unpacked, { recursive: true, force: true });
   }
+  // An output that cannot be written ends the process at once, so the files above are removed first.
+  if ("restored" in outcome) {
+    summarizeInPlace(outcome, performance.now() - startedAtMs, found?.moment.at, options);
+    if (!outcome.hasKeys) tellOfNoKeys(options);
+    return;
+  }
+  summarize(outcome, performance.now() - startedAtMs, found?.moment.at, options.json === true);
+  const rows = outcome.written + outcome.expired + outcome.refused + outcome.damaged.length;
+  if (rows === 0) tellOfNoKeys(options);
 }
 
 /** The progress file is the only one that a restore writes while it runs. Returns undefined for a failure of something else. */

@@ -1,5 +1,5 @@
 /** Which moment `atoll restore` chooses, what it says, and how it exits. */
-import { symlinkSync } from "node:fs";
+import { existsSync, symlinkSync } from "node:fs";
 import { expect, test, vi } from "vitest";
 import { BackupFolder } from "../../../../../src/cli/backup/format/backup-files.js";
 import { BackupSeal } from "../../../../../src/cli/backup/format/backup-seal.js";
@@ -8,6 +8,7 @@ import { openBackup } from "../../../../../src/cli/backup/format/manifest.js";
 import { followCluster } from "../../../../../src/cli/backup/taking/follow-cluster.js";
 import { mergeBackups } from "../../../../../src/cli/backup/taking/merge-backups.js";
 import { failed } from "../../../../../src/cli/failure.js";
+import { runProgram } from "../../../../../src/cli/program.js";
 import { AtollError } from "../../../../../src/client/index.js";
 import { FakeBackupCluster, member, register } from "../fake-backup-cluster.js";
 import { FakeSession } from "../fake-session.js";
@@ -333,4 +334,20 @@ test.each([
   session.cluster.refuses = () => true;
   const { stderr } = await session.run("restore", session.path("sun"));
   expect(stderr).toContain(`refused: key "${name}" in bucket "people": no\n`);
+});
+
+test("a restore removes its files before it prints its summary, which ends the process if nobody reads it", async () => {
+  const session = new FakeSession();
+  const live = session.path("live");
+  session.cluster.write(register("a", "1"));
+  await takeMoment(session.cluster, live);
+  session.cluster = new FakeBackupCluster("new");
+  const wasLeft: boolean[] = [];
+  vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  vi.spyOn(process.stdout, "write").mockImplementation(() => {
+    wasLeft.push(existsSync(`${live}.reading.restore`));
+    return true;
+  });
+  expect(await runProgram(["restore", live])).toBe(0);
+  expect(wasLeft).toEqual([false]);
 });
