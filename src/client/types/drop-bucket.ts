@@ -6,6 +6,9 @@ import { AtollError } from "../errors/atoll-error.js";
 import { afterDeletes } from "../errors/failure-messages.js";
 import type { Buckets } from "./buckets.js";
 
+/** A delete is tried so often, if it stays unknown whether it was applied. */
+const TRIES_MAX = 3;
+
 interface Handle {
   keys(options: ScanOptions & ByteKeys): Scan<Uint8Array>;
   remove(key: Uint8Array): Promise<WriteResult>;
@@ -20,11 +23,25 @@ export async function dropBucket(
   let count = 0;
   try {
     for (const { keys, remove } of handlesOf(buckets, name))
-      await deleteKeys(presentRange(keys), remove, () => deleted(++count));
+      await deleteKeys(
+        presentRange(keys),
+        (key) => removeSurely(remove, key),
+        () => deleted(++count),
+      );
   } catch (thrown) {
     throw count > 0 && thrown instanceof AtollError ? afterDeletes(thrown, count) : thrown;
   }
   return count;
+}
+
+/** A node that dies leaves its deletes in doubt. A second delete does no harm here, because the key is to go whatever it holds. */
+async function removeSurely(remove: Handle["remove"], key: Uint8Array): Promise<WriteResult> {
+  for (let tries = 1; ; tries++)
+    try {
+      return await remove(key);
+    } catch (thrown) {
+      if (tries === TRIES_MAX || AtollError.from(thrown).reason !== "MAYBE_APPLIED") throw thrown;
+    }
 }
 
 /** The keys from the highest to the lowest one that there is now. Without both ends, the drop would follow a writer of ascending or descending keys. */

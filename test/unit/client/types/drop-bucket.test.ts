@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished, vi } from "vitest";
-import type { ScanOptions } from "../../../../src/client/index.js";
+import { AtollError, type ScanOptions } from "../../../../src/client/index.js";
 import { FakeCluster } from "../fake-cluster.js";
 
 it("deletes the keys of a bucket of all types, and leaves other buckets alone", async () => {
@@ -33,6 +33,22 @@ it("says how many keys it had deleted when it fails", async () => {
     message: expect.stringContaining("had deleted 1 of the keys"),
   });
   await expect(db.dropBucket("b")).rejects.toMatchObject({ maybeApplied: false });
+});
+
+it.each([
+  { reason: "MAYBE_APPLIED", failures: 2, tries: 3, end: 1 },
+  { reason: "MAYBE_APPLIED", failures: 9, tries: 3, end: "MAYBE_APPLIED" },
+  { reason: "QUORUM_UNAVAILABLE", failures: 1, tries: 1, end: "QUORUM_UNAVAILABLE" },
+] as const)("tries a delete $tries times that fails $failures times with $reason", async (row) => {
+  const cluster = await FakeCluster.start({ eu: 1 });
+  const db = await cluster.connect();
+  await db.register("b").put("r", 1);
+  const deleted = vi.spyOn(Object.getPrototypeOf(db.register("b")), "delete");
+  onTestFinished(() => deleted.mockRestore());
+  const error = new AtollError({ code: "UNAVAILABLE", reason: row.reason, message: "the node has died" });
+  for (let failure = 0; failure < row.failures; failure++) deleted.mockRejectedValueOnce(error);
+  expect(await db.dropBucket("b").catch(({ reason }) => reason)).toBe(row.end);
+  expect(deleted).toHaveBeenCalledTimes(row.tries);
 });
 
 it("begins with the highest keys, so that it does not follow a writer of ascending ones", async () => {
