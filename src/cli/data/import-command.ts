@@ -139,7 +139,8 @@ function summarize(
       `${counted(rows, "row")} in ${seconds.toFixed(1)} s, ${wholeNumber(rowsPerSecond)} rows/s${kept}${bad}\n`,
     );
   }
-  if (stopped?.cause instanceof AtollError) process.exitCode = EXIT.unavailable;
+  if (stopped?.cause instanceof AtollError && stopped.cause.code !== "UNAUTHENTICATED")
+    process.exitCode = EXIT.unavailable;
   else if (stopped !== undefined || problems.count > 0) process.exitCode = EXIT.failed;
 }
 

@@ -5,7 +5,7 @@
  *
  * Rows beyond what the user may write in a second are sent again after a wait, and the import stops if that does not help.
  * A row that fails for another reason is recorded and the import continues. When many rows fail in sequence without a success, the
- * cluster is considered unavailable and the import stops.
+ * cluster is unavailable or refuses the credentials, and the import stops.
  */
 import { isOverLimit, LimitWaits } from "../../client/backup.js";
 import { AtollError, type BatchResult, type Lifetime, type PutResult } from "../../client/index.js";
@@ -235,7 +235,7 @@ export class RowImporter {
 
   #failed(line: number, error: AtollError): void {
     this.#problems.add(line, inCommandTerms(error));
-    if (!isUnavailable(error)) return;
+    if (!isUnavailable(error) && error.code !== "UNAUTHENTICATED") return;
     this.#failuresInARow += 1;
     if (this.#failuresInARow >= FAILURES_IN_A_ROW_MAX) this.#gone ??= error;
   }

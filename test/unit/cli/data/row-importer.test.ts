@@ -264,6 +264,15 @@ describe("an import", () => {
     expect(outcome.stopped?.line).toBeLessThan(3_000);
   });
 
+  it("stops when the cluster refuses the credentials", async () => {
+    const refusal = new AtollError({ code: "UNAUTHENTICATED", reason: "NOT_SIGNED_IN", message: "no token" });
+    const bucket = new HeldBucket();
+    bucket.fault = () => refusal;
+    const outcome = await run(bucket, rows(5_000));
+    expect(outcome.stopped).toMatchObject({ cause: refusal });
+    expect(outcome.stopped?.line).toBeLessThan(3_000);
+  });
+
   it("does not take some rows that are out of reach for that", async () => {
     const bucket = new HeldBucket();
     bucket.fault = (key) => (String(key).endsWith("0") ? undefined : GONE);
