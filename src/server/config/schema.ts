@@ -166,12 +166,12 @@ const limitsSchema = z.strictObject({
   user_streams: whole(1, 1_000_000)
     .optional()
     .describe(
-      "Most calls and streams that one user has open at this node, over all connections. A program that uses the SDK has one stream for each connection, and one for each watch and scan.",
+      "Most calls and streams that one user has open at this node, over all connections. A program that uses the SDK has one stream for each connection, and one for each watch and scan. Allow 34 for each consumer of a subscription.",
     ),
   user_connections: whole(1, 1_000_000)
     .optional()
     .describe(
-      "Most connections over which one user has calls or streams open at this node. A program that uses the SDK keeps one to each node that it speaks to.",
+      "Most connections over which one user has calls or streams open at this node. A program that uses the SDK keeps one to each node that it speaks to, one more for each further 250 watches, and at times a spare one for its subscriptions.",
     ),
   user_operations_per_second: whole(1, 10_000_000)
     .optional()
