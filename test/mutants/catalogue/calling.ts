@@ -444,6 +444,102 @@ export const CALLING: readonly Mutant[] = [
     ],
   },
   {
+    name: "drop-ends-at-a-doubt",
+    rule: "scans",
+    why: "a delete that may have been applied must not be repeated",
+    edits: [
+      {
+        file: "src/client/types/drop-bucket.ts",
+        find: "const TRIES_MAX = 3;",
+        replace: "const TRIES_MAX = 1;",
+      },
+    ],
+  },
+  {
+    name: "import-goes-on-signed-out",
+    rule: "backups",
+    why: "credentials that are refused are the fault of one row",
+    edits: [
+      {
+        file: "src/cli/data/row-importer.ts",
+        find: 'error.code !== "UNAUTHENTICATED"',
+        replace: 'error.code !== "CANCELLED"',
+      },
+    ],
+  },
+  {
+    name: "lease-waits-behind-its-pages",
+    rule: "watches",
+    why: "the scan of a lease may share the connection of the pages that wait for it",
+    edits: [
+      {
+        file: "src/client/connection/watch-connections.ts",
+        find: "this.#usesSpare = !usesSpare",
+        replace: "this.#usesSpare = usesSpare",
+      },
+    ],
+  },
+  {
+    name: "consumer-keeps-all-its-streams",
+    rule: "watches",
+    why: "a node that has no room for a scan will have some later",
+    edits: [
+      {
+        file: "src/client/subscriptions/consumer.ts",
+        find: "if (!feed.isAtWork) this.#drop(index);",
+        replace: "if (feed.isDrained) this.#drop(index);",
+      },
+    ],
+  },
+  {
+    name: "leaving-node-is-not-asked-for-the-layout",
+    rule: "layouts",
+    why: "a node that serves no calls tells no layout",
+    edits: [
+      {
+        file: "src/client/routing/cluster-view.ts",
+        find: "avoided.length === 0 || isSignedOut(thrown)",
+        replace: "avoided.length >= 0 || isSignedOut(thrown)",
+      },
+    ],
+  },
+  {
+    name: "token-comes-before-its-lines",
+    rule: "scans",
+    why: "a pipeline ends when all has left the process",
+    edits: [
+      {
+        file: "src/cli/paced-output.ts",
+        find: "output.writableLength > 0",
+        replace: "output.writableLength < 0",
+      },
+    ],
+  },
+  {
+    name: "export-replaces-the-file-of-the-shell",
+    rule: "backups",
+    why: "/dev/stdout is a file like any other",
+    edits: [
+      {
+        file: "src/cli/data/export-command.ts",
+        find: "if (descriptor !== undefined) {",
+        replace: "if (descriptor === -1) {",
+      },
+    ],
+  },
+  {
+    name: "signed-out-export-replaces-a-whole-one",
+    rule: "backups",
+    why: "credentials that are refused are the fault of one key",
+    edits: [
+      {
+        file: "src/cli/data/export-command.ts",
+        find: 'read.error.code === "UNAUTHENTICATED"',
+        replace: 'read.error.code === "CANCELLED"',
+      },
+    ],
+  },
+  {
     name: "lag-by-a-wrong-clock",
     rule: "21",
     why: "lag is the own time minus the stamp",
