@@ -21,6 +21,8 @@ const REPLACING_EXPORTS = [
   "test/unit/cli/backup/backup-command.test.ts",
   "test/unit/cli/backup/restoring/restore-command.test.ts",
   "test/unit/cli/data/export-command.test.ts",
+  "test/unit/cli/data/import-command.test.ts",
+  "test/unit/cli/data/scan-command.test.ts",
   "test/unit/cli/start/core-group.test.ts",
   "test/unit/client/admin/row-writes.test.ts",
 ];
