@@ -123,9 +123,13 @@ export class Consumer<Item extends AnyChange> {
    */
   async join(withExisting: boolean): Promise<void> {
     if (this.#isOver) throw this.#failure ?? AtollError.cancelled(this.#ending.signal.reason);
-    await this.#findOrMake(withExisting);
+    const failed = (thrown: unknown): never => {
+      this.#roundFailed(AtollError.from(thrown), Date.now());
+      throw thrown;
+    };
+    await this.#findOrMake(withExisting).catch(failed);
     try {
-      await this.#runRound();
+      await this.#runRound().catch(failed);
     } catch (thrown) {
       this.end(AtollError.from(thrown));
       await this.leave();
@@ -210,11 +214,15 @@ export class Consumer<Item extends AnyChange> {
       this.#round = this.#runRound()
         .catch((thrown: unknown) => {
           const error = AtollError.from(thrown);
-          this.#roundOutage = { sinceMs: this.#roundOutage?.sinceMs ?? startedMs, error };
+          this.#roundFailed(error, startedMs);
           if (!mayPass(error)) this.end(error);
         })
         .finally(() => this.#schedule());
     }, ROUND_MS);
+  }
+
+  #roundFailed(error: AtollError, startedMs: number): void {
+    this.#roundOutage = { sinceMs: this.#roundOutage?.sinceMs ?? startedMs, error };
   }
 
   /** Begins in a turn of its own, so that the checkpoints are right. */

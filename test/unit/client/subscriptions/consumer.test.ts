@@ -392,6 +392,16 @@ describe("a consumer", () => {
     await leave(reader);
   });
 
+  it.each(["read", "putConsumer"] as const)("names the refusal of its %s if it cannot join", async (call) => {
+    vi.spyOn(store, call).mockRejectedValue(OVERLOADED);
+    const { consumer } = new Reader(store, log);
+    const sinceMs = Date.now();
+    const refused = expect(consumer.join(true)).rejects.toBe(OVERLOADED);
+    await pass(1_000);
+    await refused;
+    expect(consumer.outage).toEqual({ sinceMs, error: OVERLOADED });
+  });
+
   it("ends with an error that would come again", async () => {
     const cause = Object.assign(new Error("grpc"), { details: "Received message larger than max (9 vs 5)" });
     const reader = await join(store);
