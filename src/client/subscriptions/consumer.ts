@@ -269,7 +269,10 @@ export class Consumer<Item extends AnyChange> {
     const { context, feed, saved, savedAtMs } = followed;
     const { progress } = feed;
     const nowMs = performance.now();
-    const isNews = progress.token !== saved.token || progress.oldestMs !== saved.oldestMs;
+    const isNews =
+      progress.token !== saved.token ||
+      progress.oldestMs !== saved.oldestMs ||
+      progress.resyncs !== saved.resyncs;
     if (!feed.isDrained && !isNews && nowMs - savedAtMs < SAVED_MS) return;
     const holder = feed.isDrained ? "" : this.#id;
     const next = await this.#store.putShare(index, { holder, ...progress }, context, this.#generation);

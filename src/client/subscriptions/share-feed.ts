@@ -205,7 +205,21 @@ export class ShareFeed<Item extends AnyChange> {
     } catch (thrown) {
       return this.#failed(AtollError.from(thrown));
     }
+    if (!this.#hasToken) void this.#countOnceBegun(this.#watch);
     void this.#pull(this.#watch);
+  }
+
+  /**
+   * Programs look for deleted keys when the count rises. Every watch without a token misses the deletes before its beginning, so each of them
+   * counts, and only once it has begun.
+   */
+  async #countOnceBegun(watch: ShareWatch<Item>): Promise<void> {
+    try {
+      await watch.ready();
+      this.#resyncs += 1;
+    } catch {
+      // `pull` meets the same failure.
+    }
   }
 
   async #pull(watch: ShareWatch<Item>): Promise<void> {
@@ -230,7 +244,6 @@ export class ShareFeed<Item extends AnyChange> {
       return;
     }
     if (error.reason === "RESYNC" || (this.#hasToken && isTokenRefused(error))) {
-      this.#resyncs += 1;
       this.#acknowledgements.beginAnew();
       if (this.#state === "following") this.#begin();
       return;

@@ -30,6 +30,7 @@ function unavailable(): AtollError {
 }
 
 const OVERLOADED = new AtollError({ code: "RESOURCE_EXHAUSTED", reason: "OVERLOADED", message: "too much" });
+const RESYNC = new AtollError({ code: "OUT_OF_RANGE", reason: "RESYNC", message: "the log is gone" });
 
 /** One row of the store, and the context that its last write gave. */
 interface Kept<Value> {
@@ -121,6 +122,8 @@ class Log {
   tokenFailure: AtollError | undefined;
   /** So many changes each watch gives before nodes refuse it: its user asks for too much at once. */
   changesAllowed = Number.POSITIVE_INFINITY;
+  /** Watches are ready once this has resolved. */
+  begun = Promise.resolve();
   /** That nobody has ended. */
   watches = 0;
   #waiting: (() => void)[] = [];
@@ -150,8 +153,7 @@ class Log {
       const refused = given >= this.changesAllowed ? OVERLOADED : undefined;
       const failure = this.failure ?? refused ?? (isWhole ? undefined : this.tokenFailure);
       if (failure !== undefined) throw failure;
-      if (!isWhole && at < this.trimmedTo)
-        throw new AtollError({ code: "OUT_OF_RANGE", reason: "RESYNC", message: "the log is gone" });
+      if (!isWhole && at < this.trimmedTo) throw RESYNC;
       while (!isOver && changes[at] === undefined)
         await new Promise<void>((wake) => this.#waiting.push(wake));
       const value = changes[at];
@@ -176,7 +178,7 @@ class Log {
       get bookmark() {
         return { token: tokenOf(passed) };
       },
-      ready: async () => undefined,
+      ready: () => this.begun,
       next,
       return: end,
     };
@@ -425,6 +427,46 @@ describe("a consumer", () => {
     ]);
     await leave(second);
     expect(store.shares.get(0)?.value).toMatchObject({ resyncs: 1, token: tokenOf(2) });
+  });
+
+  it("counts it again if a share begins anew once more, because it was given back without a position", async () => {
+    const first = await join(store);
+    first.isAcknowledging = false;
+    log.write(0, "a1");
+    await pass(0);
+    // The change that is not acknowledged is from before the new beginning, so no later position can be saved.
+    log.tokenFailure = RESYNC;
+    log.write(0, "a2");
+    await pass(5_000);
+    await leave(first);
+    expect(store.shares.get(0)?.value).toMatchObject({ resyncs: 1, token: "" });
+
+    // What is deleted now comes to nobody.
+    log.tokenFailure = undefined;
+    const second = await join(store);
+    second.isAcknowledging = false;
+    await pass(5_000);
+    expect(store.shares.get(0)?.value.resyncs).toBe(2);
+    await leave(second);
+  });
+
+  it("counts a new beginning only once its watch has begun, because deletes are missed until then", async () => {
+    const reader = await join(store);
+    reader.isAcknowledging = false;
+    log.write(0, "a1");
+    await pass(0);
+    let begin = (): void => undefined;
+    log.begun = new Promise((resolve) => {
+      begin = resolve;
+    });
+    log.tokenFailure = RESYNC;
+    log.write(0, "a2");
+    await pass(5_000);
+    expect(store.shares.get(0)?.value).toMatchObject({ resyncs: 0, token: "" });
+    begin();
+    await pass(5_000);
+    expect(store.shares.get(0)?.value).toMatchObject({ resyncs: 1, token: "" });
+    await leave(reader);
   });
 
   it("goes on after failures that pass, and counts as behind until then", async () => {
