@@ -89,9 +89,11 @@ export async function* watchReplies(
       }
     } catch (thrown) {
       const error = AtollError.from(thrown);
+      if (options.signal.aborted) throw error;
       // A watch that never began fails like any other call.
-      if (!connection.hasBegun || !mayPass(error) || options.signal.aborted) throw error;
-      connection.cutBy = error;
+      const goesOn = connection.hasBegun && mayPass(error);
+      if (goesOn || connection.cutSinceMs !== undefined) connection.cutBy = error;
+      if (!goesOn) throw error;
     } finally {
       end(calls, opened);
     }

@@ -176,6 +176,7 @@ describe("a watch", () => {
     for (const node of cluster.nodes) node.watches = full;
     await using refused = bucket.watch();
     await expect(refused.ready()).rejects.toMatchObject({ code: "RESOURCE_EXHAUSTED", reason: "OVERLOADED" });
+    expect(refused.cutBy?.reason).toBe("OVERLOADED");
     expect(cluster.nodes.map(({ watched }) => watched.length)).toEqual([1, 1, 1]);
 
     const [served, ...others] = cluster.nodes;
