@@ -166,7 +166,7 @@ const limitsSchema = z.strictObject({
   user_streams: whole(1, 1_000_000)
     .optional()
     .describe(
-      "Most calls and streams that one user has open at this node, over all connections. A program that uses the SDK has one stream for each connection, and one for each watch and scan. Allow 34 for each consumer of a subscription.",
+      "Most calls and streams that one user has open at this node, over all connections. A program that uses the SDK has one stream for each connection, and one for each watch and scan. Allow 34 for each consumer of a subscription, or 48 without pipelining.",
     ),
   user_connections: whole(1, 1_000_000)
     .optional()
