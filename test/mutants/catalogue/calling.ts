@@ -540,6 +540,30 @@ export const CALLING: readonly Mutant[] = [
     ],
   },
   {
+    name: "heir-begins-anew-uncounted",
+    rule: "watches",
+    why: "the consumer that met the gap has counted it",
+    edits: [
+      {
+        file: "src/client/subscriptions/share-feed.ts",
+        find: "if (!this.#hasToken) void",
+        replace: "if (!this.#hasToken && this.#failures !== undefined) void",
+      },
+    ],
+  },
+  {
+    name: "count-of-gaps-is-no-news",
+    rule: "watches",
+    why: "only a new position has to be saved",
+    edits: [
+      {
+        file: "src/client/subscriptions/consumer.ts",
+        find: "progress.resyncs !== saved.resyncs",
+        replace: "false",
+      },
+    ],
+  },
+  {
     name: "lag-by-a-wrong-clock",
     rule: "21",
     why: "lag is the own time minus the stamp",

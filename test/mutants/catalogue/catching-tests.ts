@@ -560,6 +560,8 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "token-comes-before-its-lines": { file: "test/unit/cli/data/scan-command.test.ts" },
   "export-replaces-the-file-of-the-shell": { file: "test/unit/cli/data/export-command.test.ts" },
   "signed-out-export-replaces-a-whole-one": { file: "test/unit/cli/data/export-command.test.ts" },
+  "heir-begins-anew-uncounted": { file: "test/unit/client/subscriptions/consumer.test.ts" },
+  "count-of-gaps-is-no-news": { file: "test/unit/client/subscriptions/consumer.test.ts" },
   "lag-by-a-wrong-clock": { file: "test/simulation/wrong-clocks.test.ts" },
   "row-ahead-is-a-mismatch": { file: "test/unit/replication/audit/audit.test.ts" },
   "distance-sets-the-pace": { file: "test/simulation/busy-partitions.test.ts" },
