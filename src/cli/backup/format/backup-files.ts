@@ -68,7 +68,7 @@ export class BackupFolder implements BackupTarget, BackupSource {
     } catch (thrown) {
       // A disk that is full gets its room back.
       await rm(unfinished, { force: true });
-      throw this.#withPath(thrown);
+      throw this.#withPath(thrown, name);
     }
     await rename(unfinished, join(this.path, name));
     await flushFolder(this.path);
@@ -80,7 +80,7 @@ export class BackupFolder implements BackupTarget, BackupSource {
       await file.writeFile(line);
       await file.sync();
     } catch (thrown) {
-      throw this.#withPath(thrown);
+      throw this.#withPath(thrown, name);
     }
   }
 
@@ -109,9 +109,11 @@ export class BackupFolder implements BackupTarget, BackupSource {
     return (await this.#ifThere(stat(join(this.path, name))))?.mtimeMs;
   }
 
-  /** The error of a file that is open does not say where that is. */
-  #withPath(thrown: unknown): unknown {
-    return thrown instanceof Error ? Object.assign(thrown, { path: this.path }) : thrown;
+  /** The error of a file that is open does not say where that is. Its message gets the file, as Node.js gives it in other errors. */
+  #withPath(thrown: unknown, name: string): unknown {
+    if (!(thrown instanceof Error)) return thrown;
+    const message = `${thrown.message} '${join(this.path, name)}'`;
+    return Object.assign(thrown, { path: this.path, message });
   }
 
   async #ifThere<Result>(asked: Promise<Result>): Promise<Result | undefined> {

@@ -43,6 +43,19 @@ test("a write that finds the disk full names the folder", async () => {
   await expect(files.append("lines", "first\n")).rejects.toMatchObject(named);
 });
 
+test("a write that fails for another reason names the file", async () => {
+  const files = new BackupFolder(folder());
+  await using any = await open(join(files.path, "any"), "w");
+  const write = vi.spyOn(Object.getPrototypeOf(any), "writeFile");
+  onTestFinished(() => write.mockRestore());
+  const message = "EFBIG: file too large, write";
+  write.mockImplementation(() => Promise.reject(Object.assign(new Error(message), { code: "EFBIG" })));
+  await expect(files.write("one", [Buffer.from("a")])).rejects.toThrow(
+    `${message} '${join(files.path, "one")}'`,
+  );
+  await expect(files.append("lines", "first\n")).rejects.toThrow(`${message} '${join(files.path, "lines")}'`);
+});
+
 test("a file is no folder, and is called what it is", async () => {
   const file = join(folder(), "file");
   writeFileSync(file, "");
