@@ -26,7 +26,8 @@ The file is UTF-8 or UTF-16. If two lines have the same key, the later one wins;
 imported is left out: the first 20 are reported with their numbers, and the exit code is 1.
 With --if-absent, a key that has a value keeps it, so only the first line of a key is imported. A multi also gets the lines of that key
 that follow within 4,096 keys, as siblings. A key that was deleted has no value. If an import of a multi was killed, its last keys may lack
-siblings, which another run with --if-absent does not add.
+siblings, which another run with --if-absent does not add. Nor does it add those that have failed. A sibling also fails if its key has a value
+that may come from an earlier line that has failed.
 With --json: {rows, failed, seconds, rowsPerSecond, errors: [{line, message}], stoppedAtLine}, and with --if-absent also skipped. After an interruption,
 stoppedAtLine is the last line that was imported or has failed. Hundreds of lines before it may have failed, and only the first 20
 are named. So for a register, go on from the first line that has failed.`;
@@ -34,6 +35,9 @@ are named. So for a register, go on from the first line that has failed.`;
 const SIBLINGS_LEFT =
   "The last keys may lack siblings. Another run would add all siblings again, and with --if-absent none of those that are missing: " +
   "import only the lines that follow and those that have failed, without --if-absent for the keys that were begun.";
+
+const SIBLING_IN_DOUBT =
+  "not written: the key has a value, which may be that of an earlier line that has failed; if so, import this line without --if-absent";
 
 /** How many keys `whereAbsent` remembers. It must exceed the rows that are in flight at once, or a sibling could come too late. */
 const BEGUN_KEYS_MAX = 4_096;
@@ -84,14 +88,20 @@ async function importFile(file: string, options: ImportFlags): Promise<ImportOut
 function whereAbsent(bucket: ValueBucket, type: BucketType): Pick<ValueBucket, "putMany"> {
   /** The latest keys of a multi that this import has begun, oldest first. Their further values are siblings. */
   const begun = new Set<Key>();
+  /** The latest keys of a multi whose first write has failed, and may have been applied. A value that they have may be that of this import. */
+  const inDoubt = new Set<Key>();
   const put = async ({ key, value }: Entry<unknown>, lifetime: Lifetime | undefined): Promise<PutResult> => {
-    const result = await bucket.put(key, value, { ...lifetime, ifAbsent: !begun.has(key) });
-    if (type === "multi") begun.add(key);
-    for (const oldest of begun) {
-      if (begun.size <= BEGUN_KEYS_MAX) break;
-      begun.delete(oldest);
+    try {
+      const result = await bucket.put(key, value, { ...lifetime, ifAbsent: !begun.has(key) });
+      if (type === "multi") remember(begun, key);
+      return result;
+    } catch (thrown) {
+      const { code, maybeApplied, reason } = AtollError.from(thrown);
+      if (reason === "CONDITION_FAILED" && inDoubt.has(key))
+        throw new AtollError({ code, reason: undefined, message: SIBLING_IN_DOUBT });
+      if (type === "multi" && maybeApplied) remember(inDoubt, key);
+      throw thrown;
     }
-    return result;
   };
   return {
     putMany: (entries, lifetime) =>
@@ -104,6 +114,14 @@ function whereAbsent(bucket: ValueBucket, type: BucketType): Pick<ValueBucket, "
         ),
       ),
   };
+}
+
+function remember(keys: Set<Key>, key: Key): void {
+  keys.add(key);
+  for (const oldest of keys) {
+    if (keys.size <= BEGUN_KEYS_MAX) break;
+    keys.delete(oldest);
+  }
 }
 
 function summarize(
