@@ -12,6 +12,7 @@ import { EXIT, printDocument } from "../failure.js";
 import { ProgressBar } from "../progress-bar.js";
 import { interruptOnSignals } from "../stop-on-signals.js";
 import { counted, wholeNumber } from "../table.js";
+import { FailureFile } from "./failure-file.js";
 import { addTtlOption, type LifetimeOptions, lifetimeOf } from "./lifetime.js";
 import { type ImportOutcome, RowImporter } from "./row-importer.js";
 import { openLines, textLines } from "./text-lines.js";
@@ -30,7 +31,9 @@ siblings, which another run with --if-absent does not add. Nor does it add those
 that may come from an earlier line that has failed.
 With --json: {rows, failed, seconds, rowsPerSecond, errors: [{line, message}], stoppedAtLine}, and with --if-absent also skipped. After an interruption,
 stoppedAtLine is the last line that was imported or has failed. Hundreds of lines before it may have failed, and only the first 20
-are named. So for a register, go on from the first line that has failed.`;
+are named. So for a register, go on from the first line that has failed.
+--failures writes {line, message, maybeApplied} for every line that fails, one on each line, in no certain order. With maybeApplied, the
+cluster may have the row all the same: look at the key before you import that line into a multi again. The import stops if the file cannot be written.`;
 
 const SIBLINGS_LEFT =
   "The last keys may lack siblings. Another run would add all siblings again, and with --if-absent none of those that are missing: " +
@@ -42,13 +45,15 @@ const SIBLING_IN_DOUBT =
 /** How many keys `whereAbsent` remembers. It must exceed the rows that are in flight at once, or a sibling could come too late. */
 const BEGUN_KEYS_MAX = 4_096;
 
-type ImportFlags = ClusterOptions & LifetimeOptions & { readonly ifAbsent?: boolean };
+type ImportFlags = ClusterOptions &
+  LifetimeOptions & { readonly ifAbsent?: boolean; readonly failures?: string };
 
 export function importCommand(): Command {
   const command = new Command("import")
     .description("Write many keys from a file of JSON lines, or from stdin.")
     .argument("<FILE>", "the file; - is stdin")
     .option("--if-absent", "write only keys that have no value")
+    .option("--failures <FILE>", "name every line that fails in this new file")
     .addHelpText("after", IMPORT_HELP);
   return addTtlOption(addClusterOptions(command, BULK_TIMEOUT_MS)).action(
     async (file: string, options: ImportFlags) => {
@@ -63,11 +68,14 @@ async function importFile(file: string, options: ImportFlags): Promise<ImportOut
   const { chunks, totalBytes } = await openLines(file);
   const progress = ProgressBar.onStderr("rows");
   const interrupted = new AbortController();
-  const signals = interruptOnSignals(async () => {
+  const interrupt = (): void => {
     interrupted.abort();
     chunks.destroy();
-  });
+  };
+  const signals = interruptOnSignals(async () => interrupt());
+  let failures: FailureFile | undefined;
   try {
+    if (options.failures !== undefined) failures = new FailureFile(options.failures);
     return await withBucket(options, (bucket) =>
       RowImporter.run(textLines(chunks), {
         bucket: options.ifAbsent === true ? whereAbsent(bucket, options.type) : bucket,
@@ -76,11 +84,18 @@ async function importFile(file: string, options: ImportFlags): Promise<ImportOut
         signal: interrupted.signal,
         onProgress: (rows, bytes) =>
           progress.update(rows, totalBytes === undefined ? undefined : bytes / totalBytes),
+        onFailure: (failure) => {
+          failures?.add(failure);
+          if (failures?.problem !== undefined) interrupt();
+        },
       }),
     );
   } finally {
     signals.close();
     progress.clear();
+    chunks.destroy();
+    failures?.close();
+    if (failures?.problem !== undefined) process.stderr.write(`error: ${failures.problem}\n`);
   }
 }
 
@@ -127,14 +142,14 @@ function remember(keys: Set<Key>, key: Key): void {
 function summarize(
   { rows, problems, skipped, stopped }: ImportOutcome,
   seconds: number,
-  { ifAbsent, json, type }: ImportFlags,
+  { failures, ifAbsent, json, type }: ImportFlags,
 ): void {
   const rowsPerSecond = Math.round(rows / seconds);
   for (const line of problems.lines()) process.stderr.write(`${line}\n`);
   if (stopped !== undefined) {
     process.stderr.write(`stopped at line ${stopped.line}: ${stopText(stopped.cause)}\n`);
     const lastNamed = problems.kept.at(-1);
-    if (lastNamed !== undefined && problems.count > problems.kept.length)
+    if (failures === undefined && lastNamed !== undefined && problems.count > problems.kept.length)
       process.stderr.write(
         `The failed lines that are not named are among the lines ${lastNamed.line + 1} to ${stopped.line}. An import of only the lines behind them would leave them out.\n`,
       );

@@ -31,7 +31,17 @@ export interface ImportOptions {
   readonly signal: AbortSignal;
   /** Called after each request, with the rows written so far and the bytes of the file behind them. */
   readonly onProgress: (rows: number, bytes: number) => void;
+  /** Is told of every line that fails, in no certain order. It must not throw. */
+  readonly onFailure?: (failure: LineFailure) => void;
   readonly waits?: LimitWaits;
+}
+
+export interface LineFailure {
+  /** From 1. */
+  readonly line: number;
+  readonly message: string;
+  /** The cluster may have the row all the same. */
+  readonly maybeApplied: boolean;
 }
 
 /** The cluster fails, somebody interrupts the import, or the lines end with an error. */
@@ -114,14 +124,14 @@ export class RowImporter {
   /** Undefined for an empty line, and for one that cannot be used. */
   #parse({ number, content }: TextLine): JsonRow | undefined {
     if ("fault" in content) {
-      this.#problems.add(number, content.fault);
+      this.#report(number, content.fault);
       return undefined;
     }
     if (content.text.trim() === "") return undefined;
     try {
       return parseRow(content.text);
     } catch (error) {
-      this.#problems.add(number, error instanceof Error ? error.message : String(error));
+      this.#report(number, error instanceof Error ? error.message : String(error));
       return undefined;
     }
   }
@@ -233,8 +243,13 @@ export class RowImporter {
     this.#failuresInARow = 0;
   }
 
+  #report(line: number, message: string, maybeApplied = false): void {
+    this.#problems.add(line, message);
+    this.#options.onFailure?.({ line, message, maybeApplied });
+  }
+
   #failed(line: number, error: AtollError): void {
-    this.#problems.add(line, inCommandTerms(error));
+    this.#report(line, inCommandTerms(error), error.maybeApplied);
     if (!isUnavailable(error) && error.code !== "UNAUTHENTICATED") return;
     this.#failuresInARow += 1;
     if (this.#failuresInARow >= FAILURES_IN_A_ROW_MAX) this.#gone ??= error;
