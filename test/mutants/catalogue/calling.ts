@@ -564,6 +564,18 @@ export const CALLING: readonly Mutant[] = [
     ],
   },
   {
+    name: "own-value-skips-its-siblings",
+    rule: "backups",
+    why: "a write that has failed has left no value",
+    edits: [
+      {
+        file: "src/cli/data/import-command.ts",
+        find: 'type === "multi" && maybeApplied',
+        replace: 'type === "register" && maybeApplied',
+      },
+    ],
+  },
+  {
     name: "lag-by-a-wrong-clock",
     rule: "21",
     why: "lag is the own time minus the stamp",

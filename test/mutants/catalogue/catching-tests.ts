@@ -562,6 +562,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "signed-out-export-replaces-a-whole-one": { file: "test/unit/cli/data/export-command.test.ts" },
   "heir-begins-anew-uncounted": { file: "test/unit/client/subscriptions/consumer.test.ts" },
   "count-of-gaps-is-no-news": { file: "test/unit/client/subscriptions/consumer.test.ts" },
+  "own-value-skips-its-siblings": { file: "test/unit/cli/data/import-command.test.ts" },
   "lag-by-a-wrong-clock": { file: "test/simulation/wrong-clocks.test.ts" },
   "row-ahead-is-a-mismatch": { file: "test/unit/replication/audit/audit.test.ts" },
   "distance-sets-the-pace": { file: "test/simulation/busy-partitions.test.ts" },
