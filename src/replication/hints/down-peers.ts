@@ -238,7 +238,6 @@ export class DownPeers {
     const rate = ((away.ledger.counts.delivered - delivered) * 1_000) / ROUND_MS;
     away.ratePerSecond = isAlive ? away.ratePerSecond * (1 - RATE_WEIGHT) + rate * RATE_WEIGHT : 0;
     if (!isAlive) {
-      away.owed = undefined;
       const isExpired = this.#ageMs(away) > this.#settings.maxHintWindowMs && !this.#isStarting();
       if (isExpired && !away.record.isCut) this.#cut(member, away, "expired");
       return;
@@ -253,6 +252,8 @@ export class DownPeers {
 
   /** Brings the ledger up to date: what we hold for it by now, and what it is known to hold. */
   #update(member: number, away: Away): void {
+    // A peer that had come back may fall silent again between two rounds, while its link is still open.
+    if (!this.#environment.liveness.isAlive(member)) away.owed = undefined;
     for (const partition of this.#sharedWith(member)) {
       const replica = this.#environment.replica(partition);
       const clock = this.#peerClocks.get(partition, member);

@@ -2128,6 +2128,18 @@ export const MOVING: readonly Mutant[] = [
     ],
   },
   {
+    name: "silent-peer-counts-as-back",
+    rule: "25",
+    why: "a peer that has come back is there until its link ends",
+    edits: [
+      {
+        file: "src/replication/hints/down-peers.ts",
+        find: "if (!this.#environment.liveness.isAlive(member)) away.owed = undefined;",
+        replace: "",
+      },
+    ],
+  },
+  {
     name: "former-copy-settles-hints",
     rule: "25",
     why: "a write that the peer has acknowledged once is never a hint again",

@@ -432,3 +432,14 @@ it("a member that is removed has its latest hints counted before they are droppe
   peers.memberRemoved(2);
   expect(node.counts).toEqual({ hints_created: 9, hints_delivered: 1, hints_dropped: 8 });
 });
+
+it("counts the latest writes as hints as soon as a peer that had come back falls silent again", () => {
+  const { hints, node, peers } = withSevenHints();
+  node.dead.delete(2);
+  node.runFor(1_000);
+  node.write(0, keysUpTo(2));
+  expect(hints()?.pending).toBe(7);
+  node.dead.add(2);
+  expect(hints()?.pending).toBe(9);
+  peers.close();
+});
