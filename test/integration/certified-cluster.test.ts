@@ -5,7 +5,7 @@ import type { IncomingMessage } from "node:http";
 import { get } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { findFreePorts } from "../../cluster/free-ports.js";
 import {
   type CertificatePair,
@@ -42,9 +42,8 @@ beforeAll(async () => {
       ...{ client: next(), peer: next(), admin: next() },
     };
   });
-  for (const [at, host] of HOSTS.entries()) {
-    // The third one has the certificate of the first: whoever copied it cannot pose as another node.
-    const { cert, key } = await makeNodeCertificate(nodes, [at === 2 ? "127.0.0.1" : host], 2);
+  const start = async (at: number, named: string): Promise<void> => {
+    const { cert, key } = await makeNodeCertificate(nodes, [named], 2);
     await writeFile(join(folder, `${at}.crt`), cert);
     await writeFile(join(folder, `${at}.key`), key);
     const tls = {
@@ -59,7 +58,13 @@ beforeAll(async () => {
       admin_token_file: join(folder, "token"),
     });
     servers.push(await AtollServer.start(config, { log: SILENT }));
-  }
+  };
+  for (const [at, host] of HOSTS.entries()) await start(at, host);
+  // A new cluster takes no users until its members have met.
+  await vi.waitUntil(() => servers.every((server) => server.status().state === "READY"), { timeout: 30_000 });
+  await servers.pop()?.stop();
+  // The third one comes back with the certificate of the first: whoever copied it cannot pose as another node.
+  await start(2, "127.0.0.1");
 });
 
 afterAll(async () => {
