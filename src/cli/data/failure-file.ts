@@ -1,4 +1,4 @@
-/** The file of `atoll import --failures`. It names every line that has failed, at once, so that an import that is killed leaves it, too. */
+/** The file of `atoll import --failures`. Each failure is written at once, so the file survives an import that is killed. */
 import { closeSync, fstatSync, openSync, writeFileSync } from "node:fs";
 import { usageError } from "../failure.js";
 import type { LineFailure } from "./row-importer.js";

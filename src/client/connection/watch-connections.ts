@@ -1,5 +1,5 @@
 /**
- * Spreads the watches of a client over connections. A connection takes only so many streams, and what comes then waits on this side without a
+ * Spreads the watches of a client, and the scans of its subscriptions, over connections. A connection takes only so many streams, and what comes then waits on this side without a
  * word: enough open watches would hold up all other calls. So the first ones share the connection of the other calls, and more of them get
  * connections of their own.
  *

@@ -6,7 +6,7 @@ import { AtollError } from "../errors/atoll-error.js";
 import { afterDeletes } from "../errors/failure-messages.js";
 import type { Buckets } from "./buckets.js";
 
-/** A delete is tried so often, if it stays unknown whether it was applied. */
+/** The most attempts of a delete that ends with `MAYBE_APPLIED`. */
 const TRIES_MAX = 3;
 
 interface Handle {
@@ -25,7 +25,7 @@ export async function dropBucket(
     for (const { keys, remove } of handlesOf(buckets, name))
       await deleteKeys(
         presentRange(keys),
-        (key) => removeSurely(remove, key),
+        (key) => removeWithRetries(remove, key),
         () => deleted(++count),
       );
   } catch (thrown) {
@@ -35,7 +35,7 @@ export async function dropBucket(
 }
 
 /** A node that dies leaves its deletes in doubt. A second delete does no harm here, because the key is to go whatever it holds. */
-async function removeSurely(remove: Handle["remove"], key: Uint8Array): Promise<WriteResult> {
+async function removeWithRetries(remove: Handle["remove"], key: Uint8Array): Promise<WriteResult> {
   for (let tries = 1; ; tries++)
     try {
       return await remove(key);

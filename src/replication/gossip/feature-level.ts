@@ -68,8 +68,8 @@ export class FeatureLevel {
   #level: number;
   /** That of each peer, as of its last message on the present link. */
   readonly #theirs = new Map<number, number>();
-  /** The members that the log has named as too old. Some of them end every link at once, so this outlasts their links. */
-  readonly #tooOld = new Set<number>();
+  /** The members whose version is too old for the cluster. Some of them end every link at once, so this outlasts their links. */
+  readonly #outdated = new Set<number>();
   readonly #spreading: Spreading<FinalizeOutcome>;
   /** Those who wait until another member was heard. */
   readonly #unheard = new Set<{ heard(): void; end(refusal: Failure): void }>();
@@ -103,7 +103,7 @@ export class FeatureLevel {
 
   /** Whether the member had an earlier version than the cluster needs when this node last heard it. */
   isOutdated(member: number): boolean {
-    return this.#tooOld.has(member);
+    return this.#outdated.has(member);
   }
 
   start(): void {
@@ -112,7 +112,7 @@ export class FeatureLevel {
       this.#findBeginning();
       for (const peer of this.#peers()) if (!this.#hasOurs(peer)) this.#tell(peer, true);
       for (const member of this.#others())
-        if (this.#environment.liveness.isAlive(member)) this.#logIfTooOld(member);
+        if (this.#environment.liveness.isAlive(member)) this.#checkVersion(member);
     });
   }
 
@@ -127,7 +127,7 @@ export class FeatureLevel {
     if (features >= FEATURES.levels) this.#tell(peer, true);
     // A member that keeps no level uses what it knows. The first release knows nothing of this.
     else this.#raise(Math.max(LEVEL_OF_FIRST_RELEASE, features));
-    this.#logIfTooOld(peer);
+    this.#checkVersion(peer);
     this.#answerUnheard();
   }
 
@@ -246,13 +246,13 @@ export class FeatureLevel {
   }
 
   /** The first versions know no levels, so they run on in a finalized cluster, and after a removal with `--lost`, whose layout they cannot read. */
-  #logIfTooOld(member: number): void {
+  #checkVersion(member: number): void {
     const { liveness, log, view } = this.#environment;
     const needed = Math.max(this.#level, view.layout.isManaged === true ? FEATURES.layouts : 0);
     if (Math.max(LEVEL_OF_FIRST_RELEASE, liveness.featuresOf(member)) >= needed)
-      return void this.#tooOld.delete(member);
-    if (this.#tooOld.has(member)) return;
-    this.#tooOld.add(member);
+      return void this.#outdated.delete(member);
+    if (this.#outdated.has(member)) return;
+    this.#outdated.add(member);
     log.error(
       { peer: member },
       "a member runs an earlier version than the cluster needs, and may fail calls or check no rights: start it with this version",
