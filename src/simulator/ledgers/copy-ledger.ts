@@ -6,7 +6,7 @@ import { actorMember, type Dot, formatDot } from "../../causality/index.js";
 import { openUnlessDamaged, type RowKey, readDelta, readPartition, readRow } from "../../codec/index.js";
 import type { WorldObserver } from "../../runtime/simulated/index.js";
 import { copyAddressOf, partitionKey, rowStoreKey, type StoreKey } from "../../storage/index.js";
-import { viewOf } from "../../topology/index.js";
+import { type Layout, viewOf } from "../../topology/index.js";
 import { layoutOn } from "./disk-layouts.js";
 import { nameOfDot } from "./disk-record.js";
 
@@ -84,14 +84,24 @@ export class CopyLedger {
   /**
    * Whether the copy is no longer needed. If the node that it was for was removed from the cluster, or the partition was moved away
    * from it, the copy goes to another replica. The author of the write counts only if it is the last one.
+   *
+   * On a disk that hangs, the deletion arrives long after the node has confirmed the write. That node may have handed the partition over and
+   * dropped it by then, under a layout that the fallback has not stored yet.
    */
   #isHome(fallback: number, copy: Copy): boolean {
     if (this.#has(copy.home, copy)) return true;
-    const layout = layoutOn({ peek: (key) => this.#peek(fallback, key) });
-    if (layout === undefined || viewOf(layout).isVoter(copy.partition, copy.home)) return false;
+    const [known, atHome] = [this.#layoutAt(fallback), this.#layoutAt(copy.home)];
+    if (known === undefined) return false;
+    const isLater = atHome !== undefined && atHome.version > known.version;
+    const layout = isLater && !viewOf(atHome).isReplica(copy.partition, copy.home) ? atHome : known;
+    if (viewOf(layout).isVoter(copy.partition, copy.home)) return false;
     const isAuthor = (node: number): boolean => node === actorMember(copy.dot.actor);
     const isAuthorLast = layout.replicaSets[copy.partition]?.every(isAuthor) === true;
     return this.#nodes().some((node) => (isAuthorLast || !isAuthor(node)) && this.#has(node, copy));
+  }
+
+  #layoutAt(node: number): Layout | undefined {
+    return layoutOn({ peek: (key) => this.#peek(node, key) });
   }
 
   /** Whether the node's row shows the dot, or knows that it was removed. */
