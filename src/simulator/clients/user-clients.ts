@@ -4,6 +4,9 @@ import type { ClusterProcesses } from "../cluster/cluster-processes.js";
 import type { History, UserChange } from "../ledgers/history.js";
 import type { PlannedUserChange } from "../plan/plan.js";
 
+/** How often a client looks whether the process that has its unanswered change still runs. */
+const LOOK_MS = 50;
+
 export class UserClients {
   readonly #cluster: ClusterProcesses;
   readonly #history: History;
@@ -27,6 +30,7 @@ export class UserClients {
       node: node.member.number,
       startedAtMs: world.time.nowMs,
       endedAtMs: Number.POSITIVE_INFINITY,
+      heldUntilMs: world.time.nowMs,
       isEverywhere: false,
     };
     this.#count += 1;
@@ -36,7 +40,16 @@ export class UserClients {
     const what = `c${client} ${kind} ${user} at ${node.member.nodeId}`;
     this.#tell(what);
     this.#history.userChanges.push(made);
-    node.api.changeAccess(change, (outcome) => {
+    const { api } = node;
+    let isAnswered = false;
+    const look = (): void => {
+      if (isAnswered || !node.isUp || node.api !== api) return;
+      made.heldUntilMs = world.time.nowMs + LOOK_MS;
+      world.time.schedule(LOOK_MS, look);
+    };
+    look();
+    api.changeAccess(change, (outcome) => {
+      isAnswered = true;
       if (outcome.kind === "failed") {
         this.#tell(`  ${what}: ${outcome.reason} (${outcome.message})`);
         // It counts as one that never ends, because its effect may show at any time.

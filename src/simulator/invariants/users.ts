@@ -23,9 +23,9 @@ export function checkUsers(
     const { kind, startedAtMs, user } = change;
     const others = userChanges.filter((other) => other.user === user && other.kind !== kind);
     if (kind === "remove-user") {
-      // A node that has just started holds a change back, so an add may be made as late as its answer.
+      // An add may be made as late as its answer, or as the end of the process that has held it back.
       const isLater = (added: UserChange): boolean =>
-        (isDone(added) ? added.endedAtMs : added.startedAtMs) >= startedAtMs;
+        (isDone(added) ? added.endedAtMs : added.heldUntilMs) >= startedAtMs;
       if (present.has(user) && !others.some(isLater))
         throw new Violation("users", `${user} was removed at ${startedAtMs.toFixed(0)}, and is a user again`);
       continue;

@@ -3,7 +3,15 @@ import { checkUsers } from "../../../../src/simulator/invariants/users.js";
 import type { UserChange } from "../../../../src/simulator/ledgers/history.js";
 
 const at = (kind: UserChange["kind"], startedAtMs: number, more: Partial<UserChange> = {}): UserChange => ({
-  ...{ kind, user: "u", node: 1, startedAtMs, endedAtMs: startedAtMs + 5, isEverywhere: true },
+  ...{
+    kind,
+    user: "u",
+    node: 1,
+    startedAtMs,
+    endedAtMs: startedAtMs + 5,
+    heldUntilMs: startedAtMs + 5,
+    isEverywhere: true,
+  },
   ...more,
 });
 const check =
@@ -24,6 +32,15 @@ it("finds a removed user that is back although nobody added it again", () => {
   expect(check([at("add-user", 10, { endedAtMs: 32 }), at("remove-user", 30)], true)).not.toThrow();
   expect(check(history, true, true)).not.toThrow();
   expect(check([at("add-user", 10), at("remove-user", 30, { node: 3 })], true)).not.toThrow();
+});
+
+it("dates an add without an answer by the end of the process that has held it", () => {
+  const heldUntil = (heldUntilMs: number): UserChange[] => [
+    at("add-user", 10, { endedAtMs: Number.POSITIVE_INFINITY, heldUntilMs }),
+    at("remove-user", 30),
+  ];
+  expect(check(heldUntil(32), true)).not.toThrow();
+  expect(check(heldUntil(28), true)).toThrow("is a user again");
 });
 
 it("excuses no change at another node by the loss of the victim's disk", () => {
