@@ -255,18 +255,22 @@ it("half of the members recall their votes while the other half tries to finish 
   cluster.stopAll();
 });
 
-it("a host with most of the members makes no first change alone, but for the removal of a dead one", () => {
-  const cluster = SimulatedCluster.ready({ ...SHAPE, cores: 3 });
-  for (const nodeId of ["eu-4", "eu-5"]) cluster.kill(cluster.node(nodeId));
-  cluster.runFor(5_000);
-  expect(change(cluster, "eu-1-core-1", planning("eu-4", 2))).toMatchObject({
-    message: expect.stringContaining("needs the vote of a second host"),
-  });
-  const { api } = cluster.node("eu-1-core-1");
-  api.removeMember("eu-4", () => undefined);
-  cluster.waitUntil("it is removed", () => api.layout.members.length === 4, 10_000);
-  cluster.stopAll();
-});
+it.each(["first", "later"])(
+  "a host with most of the members makes no %s change alone, but for the removal of a dead one",
+  (which) => {
+    const cluster = SimulatedCluster.ready({ ...SHAPE, cores: 3 });
+    if (which === "later") expect(change(cluster, "eu-1-core-1", planning("eu-5", 2)).kind).toBe("changed");
+    for (const nodeId of ["eu-4", "eu-5"]) cluster.kill(cluster.node(nodeId));
+    cluster.runFor(5_000);
+    expect(change(cluster, "eu-1-core-1", planning("eu-4", 2))).toMatchObject({
+      message: expect.stringContaining("needs the vote of a second host"),
+    });
+    const { api } = cluster.node("eu-1-core-1");
+    api.removeMember("eu-4", () => undefined);
+    cluster.waitUntil("it is removed", () => api.layout.members.length === 4, 10_000);
+    cluster.stopAll();
+  },
+);
 
 it.each(["runs on", "crashes"])(
   "a member that has recalled its votes from those who were given up, and %s, votes once",

@@ -477,7 +477,7 @@ export class LayoutVotes {
     if (2 * heard.length > voters.length && lacksOtherHost(heard, proposal, view))
       return failure(
         "LAYOUT_REFUSED",
-        `the first change of the layout needs the vote of a second host, and these are not heard: ${namesOf(silent)}. Nothing was changed: start one of them, or remove them with \`atoll admin remove-member\``,
+        `a change of the layout needs the vote of a second host, and these are not heard: ${namesOf(silent)}. Nothing was changed: start one of them, or remove them with \`atoll admin remove-member\``,
       );
     const reasons = [
       ...(silent.length === 0 ? [] : [`; not heard, or of an earlier version: ${namesOf(silent)}`]),
@@ -511,19 +511,24 @@ function winsBallot(
 }
 
 /**
- * Whether only the cores of one host agree to the first change, although another host can vote. The cores lose their disk together and begin
- * again with the layout of their member list, and only another host can tell them that they have voted before. The host of a member that asks to
- * come back is not waited for, and an operator has to be able to remove dead hosts.
+ * Whether only the cores of one host agree, although another host can vote. The cores lose their disk together, and only another host can
+ * tell them afterwards what they have voted for.
+ *
+ * An operator has to be able to remove dead hosts, so a removal needs no other host. Neither is a host waited for of which a member asks to come
+ * back, or one that has only joined: its cores join one after the other, and no data outlives the disk because of it.
  */
 function lacksOtherHost(
   agreed: readonly number[],
   { emptied, layout, voters }: Proposal,
   view: LayoutView,
 ): boolean {
-  if (view.layout.version > 1 || removesMembers(view.layout, layout)) return false;
+  const agreeing = new Set(agreed.map((member) => view.machineOf(member)));
+  if (agreeing.size !== 1 || removesMembers(view.layout, layout)) return false;
   const canVote = ({ number }: Member): boolean => number !== emptied && voters.includes(number);
-  const voting = view.machines.filter((cores) => cores.every(canVote));
-  return voting.length > 1 && new Set(agreed.map((member) => view.machineOf(member))).size === 1;
+  const holdsData = ({ number }: Member): boolean => view.partitionsOf(number).length > 0;
+  const counts = (cores: readonly Member[]): boolean =>
+    view.layout.version === 1 || agreeing.has(cores) || cores.some(holdsData);
+  return view.machines.filter((cores) => cores.every(canVote) && counts(cores)).length > 1;
 }
 
 /** The promise that tells of the latest vote. */

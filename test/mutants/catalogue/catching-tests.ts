@@ -471,6 +471,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "other-addresses-known-one-way": fixture("other-addresses-known-one-way"),
   "removal-waits-for-recalled-votes": { file: "test/simulation/finalize.test.ts" },
   "one-host-makes-the-first-change": { file: "test/simulation/layout-votes.test.ts" },
+  "one-host-makes-later-changes": fixture("joined-a-host-that-was-cut-off"),
   "outbid-recall-waits": { file: "test/simulation/layout-votes.test.ts" },
   "cores-confirm-their-own-users": { file: "test/simulation/access.test.ts" },
   "failed-node-drains": { file: "test/unit/node/create-node.test.ts" },

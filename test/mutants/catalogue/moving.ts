@@ -919,7 +919,19 @@ export const MOVING: readonly Mutant[] = [
     name: "one-host-makes-the-first-change",
     rule: "layouts",
     why: "a majority of the members never loses its disks at once",
-    edits: [{ file: VOTES, find: "view.layout.version > 1 ||", replace: "view.layout.version > 0 ||" }],
+    edits: [
+      {
+        file: VOTES,
+        find: "agreeing.size !== 1 ||",
+        replace: "view.layout.version === 1 || agreeing.size !== 1 ||",
+      },
+    ],
+  },
+  {
+    name: "one-host-makes-later-changes",
+    rule: "layouts",
+    why: "the layouts that a host makes alone are lost with its disk, and nobody else has them",
+    edits: [{ file: VOTES, find: " || cores.some(holdsData);", replace: " && cores.some(holdsData);" }],
   },
   {
     name: "outbid-recall-waits",
