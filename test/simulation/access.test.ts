@@ -95,6 +95,11 @@ describe("users of a cluster", () => {
   describe.each([
     { what: "two of three nodes", shape: { regions: ["eu"], nodesPerRegion: 3 }, kept: ["eu-3"] },
     { what: "four of five nodes", shape: { regions: ["eu"], nodesPerRegion: 5 }, kept: ["eu-5"] },
+    {
+      what: "two of three nodes without other copies",
+      shape: { regions: ["eu"], nodesPerRegion: 3, replicas: 1 },
+      kept: ["eu-3"],
+    },
     { what: "a region", shape: { regions: ["eu", "us"], nodesPerRegion: 2 }, kept: ["us-1", "us-2"] },
     {
       what: "a host with cores and another one",

@@ -12,7 +12,7 @@ import type { Environment } from "../environment.js";
 import { badRequest, failure } from "../operations/failures.js";
 import type { Failure } from "../operations/operation.js";
 import { StartWait } from "../operations/start-wait.js";
-import type { FeatureLevel } from "./feature-level.js";
+import { type FeatureLevel, LEVEL_UNTOLD } from "./feature-level.js";
 import { PacedQueue } from "./paced-queue.js";
 import { SPREAD_MS, Spreading } from "./spreading.js";
 
@@ -53,7 +53,7 @@ export class AccessGossip {
   readonly #environment: Environment;
   readonly #list: AccessList;
   readonly #isRejoining: boolean;
-  readonly #featureLevel: Pick<FeatureLevel, "askFor" | "refusalOf">;
+  readonly #featureLevel: Pick<FeatureLevel, "askFor" | "level" | "refusalOf">;
   /** The fingerprint of each peer's list, as of its last message on the present link. */
   readonly #theirs = new Map<number, bigint>();
   /** The list that each peer was sent last on the present link, and until when, on the monotonic clock, it counts as under way. */
@@ -76,7 +76,7 @@ export class AccessGossip {
   constructor(
     environment: Environment,
     list: AccessList,
-    featureLevel: Pick<FeatureLevel, "askFor" | "refusalOf">,
+    featureLevel: Pick<FeatureLevel, "askFor" | "level" | "refusalOf">,
     isRejoining = false,
   ) {
     this.#isRejoining = isRejoining;
@@ -185,7 +185,7 @@ export class AccessGossip {
     const heard = others.filter(({ number }) => this.#theirs.has(number));
     // Those that it has heard may have been emptied with it, and a user that is added now would replace the one of that name.
     const mayHaveUsers = this.#featureLevel.refusalOf(FEATURES.access) === undefined;
-    if (mayHaveUsers && heard.length < others.length && this.#awaitsData()) return false;
+    if (mayHaveUsers && heard.length < others.length && this.#mayBeEmptied()) return false;
     // A few members that are new themselves know as little as this one.
     if (others.length > 0 && heard.length * 2 >= others.length) return true;
     const isKnown =
@@ -193,8 +193,12 @@ export class AccessGossip {
     return isKnown && !liveness.isDiscovering;
   }
 
-  /** The node holds no write, and waits for a member that may have some. */
-  #awaitsData(): boolean {
+  /**
+   * The node has begun with an empty folder, and may have heard only others like it. Either none of them knew the feature level of the cluster,
+   * or the node holds no write, and waits for a member that may have some.
+   */
+  #mayBeEmptied(): boolean {
+    if (this.#featureLevel.level === LEVEL_UNTOLD) return true;
     const environment = this.#environment;
     const replicas = environment.view
       .partitionsOf(environment.self.number)

@@ -472,6 +472,7 @@ export const CATCHING_TESTS: Readonly<Record<string, CatchingTest>> = {
   "removal-waits-for-recalled-votes": { file: "test/simulation/finalize.test.ts" },
   "one-host-makes-the-first-change": { file: "test/simulation/layout-votes.test.ts" },
   "one-host-makes-later-changes": fixture("joined-a-host-that-was-cut-off"),
+  "only-copies-confirm-no-users": { file: "test/simulation/access.test.ts" },
   "outbid-recall-waits": { file: "test/simulation/layout-votes.test.ts" },
   "cores-confirm-their-own-users": { file: "test/simulation/access.test.ts" },
   "failed-node-drains": { file: "test/unit/node/create-node.test.ts" },

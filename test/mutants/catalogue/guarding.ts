@@ -838,8 +838,20 @@ export const GUARDING: readonly Mutant[] = [
     edits: [
       {
         file: "src/replication/gossip/access-gossip.ts",
-        find: "heard.length < others.length && this.#awaitsData()",
-        replace: "heard.length === 0 && this.#awaitsData()",
+        find: "heard.length < others.length && this.#mayBeEmptied()",
+        replace: "heard.length === 0 && this.#mayBeEmptied()",
+      },
+    ],
+  },
+  {
+    name: "only-copies-confirm-no-users",
+    rule: "users",
+    why: "a node that was emptied waits for the data of another replica",
+    edits: [
+      {
+        file: "src/replication/gossip/access-gossip.ts",
+        find: "    if (this.#featureLevel.level === LEVEL_UNTOLD) return true;\n",
+        replace: "",
       },
     ],
   },

@@ -13,7 +13,8 @@ import { SPREAD_MS } from "../../../../src/replication/gossip/spreading.js";
 import { Lab } from "../lab.js";
 import { ScriptedNode } from "../scripted-node.js";
 
-const FINALIZED: Pick<FeatureLevel, "askFor" | "refusalOf"> = {
+const FINALIZED: Pick<FeatureLevel, "askFor" | "level" | "refusalOf"> = {
+  level: FEATURES.access,
   askFor: (_feature, done) => done(undefined),
   refusalOf: () => undefined,
 };
